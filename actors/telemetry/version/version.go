@@ -12,7 +12,7 @@ import (
 
 const (
 	// Number is the version of this program.
-	Number = "0.1.0"
+	Number = "0.2.0"
 	// ZooKeeper is the version of Apache ZooKeeper whose behaviour this program
 	// has. Clients read it to decide which features they use.
 	ZooKeeper = "3.9.6"
@@ -104,7 +104,7 @@ func ownTags(tags string) string {
 }
 
 // Shown returns the version in the form that ZooKeeper's clients and monitors parse:
-// 3.9.6-troupe.0.1.0, built on 2026-01-31 12:00 UTC.
+// 3.9.6-troupe.0.2.0, built on 2026-01-31 12:00 UTC.
 func (b Build) Shown() string {
 	built := "unknown date"
 	if !b.Time.IsZero() {
