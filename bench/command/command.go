@@ -46,6 +46,9 @@ most that many requests outstanding. The targets take turns, A B B A. The tables
 to standard output, progress to standard error. Rates mean little if the machine does
 other work at the same time; processor time per operation means more.`
 
+// classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
+const classPathFlag = "classpath"
+
 // flags are flags that need to be converted into options.
 type flags struct {
 	workloads, shapes   []string
@@ -119,6 +122,7 @@ func New() *cobra.Command {
 	fs.Float64Var(&o.CPUs, "processors", 0, "processors that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a quota; 0 is all")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "znodes of the filled server whose memory and starts are measured; 0 leaves these out")
 	f.bindEnd(cmd, &o)
+	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(), newModel(), newScenario(), newClickHouse())
 	return cmd
 }
@@ -162,6 +166,9 @@ func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run 
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program, to start it as a server: %w", err)
+	}
+	if o.ClassPath, err = cmd.Flags().GetString(classPathFlag); err != nil {
+		return err
 	}
 	made, err := os.MkdirTemp(o.Dir, "troupe-bench-")
 	if err != nil {

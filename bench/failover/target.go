@@ -25,9 +25,7 @@ func (o *Options) newTarget(name string, cuttable bool) (*target, error) {
 	if cuttable {
 		dir += "-cuttable"
 	}
-	s := o.Spec(name, dir)
-	e, err := mesh.New(mesh.Spec{Cuttable: cuttable,
-		EnsembleSpec: servers.EnsembleSpec{Kind: s.Kind, Dir: s.Dir, Servers: o.Servers, Config: s.Config, Heap: s.Heap, Binary: s.Binary}})
+	e, err := mesh.New(mesh.Spec{Cuttable: cuttable, EnsembleSpec: o.Spec(name, dir).Ensemble(o.Servers)})
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"troupe/actors/telemetry/version"
-	"troupe/bench/servers"
 )
 
 // Machine describes the machine and the programs that a report comes from. Unknown fields are "".
@@ -41,16 +40,9 @@ type Header struct {
 	Machine Machine   `json:"machine"`
 }
 
-// Begin starts a report on some targets, whose servers keep their data below dir. It fails if Apache ZooKeeper is a
-// target and is not installed.
-func Begin(ctx context.Context, dir string, targets []string) (Header, error) {
-	java := slices.Contains(targets, string(servers.Apache))
-	if java {
-		if err := servers.Available(servers.Apache); err != nil {
-			return Header{}, err
-		}
-	}
-	return Header{Began: time.Now(), Machine: thisMachine(ctx, dir, java)}, nil
+// Begin starts a report on servers that keep their data below dir. If java is set, it records the JVM's version.
+func Begin(ctx context.Context, dir string, java bool) Header {
+	return Header{Began: time.Now(), Machine: thisMachine(ctx, dir, java)}
 }
 
 // End notes how long the measurement took, and the machine's load at its end.

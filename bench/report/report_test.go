@@ -29,10 +29,7 @@ func TestMarkdown_WritesTables(t *testing.T) {
 }
 
 func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
-	h, err := Begin(t.Context(), t.TempDir(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := Begin(t.Context(), t.TempDir(), false)
 	h.Machine.Note("troupe", "Zookeeper version: 3.9.0-x, built on a day\nLatency")
 	h.End()
 	var b bytes.Buffer

@@ -14,14 +14,15 @@ import (
 
 // Options are the options that all benchmarks have.
 type Options struct {
-	Targets  []string  // the kinds of servers to start, in the order of the first round
-	Rounds   int       // measurements of each row on each target
-	Config   []string  // further lines of every zoo.cfg
-	Heap     string    // -Xmx of the JVM
-	Binary   string    // path of the troupe binary to measure
-	Self     string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
-	Dir      string    // absolute; the servers' data goes below it
-	Progress io.Writer // gets a line for each step
+	Targets   []string  // the kinds of servers to start, in the order of the first round
+	Rounds    int       // measurements of each row on each target
+	Config    []string  // further lines of every zoo.cfg
+	Heap      string    // -Xmx of the JVM
+	ClassPath string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
+	Binary    string    // path of the troupe binary to measure
+	Self      string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
+	Dir       string    // absolute; the servers' data goes below it
+	Progress  io.Writer // gets a line for each step
 }
 
 // Defaults returns the default options for the given targets and number of rounds.
@@ -37,10 +38,14 @@ func (o *Options) Check(wrong *report.OptionErrors, known []string) {
 
 // Run calls measure, and records the date, the duration and the machine in a report's header. It fails before measuring
 // if a target is not installed.
-func (o *Options) Run(ctx context.Context, header *report.Header, measure func() error) (err error) {
-	if *header, err = report.Begin(ctx, o.Dir, o.Targets); err != nil {
-		return err
+func (o *Options) Run(ctx context.Context, header *report.Header, measure func() error) error {
+	java := slices.Contains(o.Targets, string(servers.Apache))
+	if java && o.ClassPath == "" {
+		if err := servers.Available(servers.Apache); err != nil {
+			return err
+		}
 	}
+	*header = report.Begin(ctx, o.Dir, java)
 	if err := measure(); err != nil {
 		return err
 	}
@@ -51,7 +56,8 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 // Spec returns the configuration of a target's servers, with their data below dir. They have no connection limit, and
 // otherwise their default settings, so that both kinds sync every write.
 func (o *Options) Spec(target, dir string) servers.Spec {
-	s := servers.Spec{Kind: servers.Kind(target), Dir: dir, Heap: o.Heap, Config: append([]string{"maxClientCnxns=0"}, o.Config...)}
+	s := servers.Spec{Kind: servers.Kind(target), Dir: dir, Heap: o.Heap, ClassPath: o.ClassPath,
+		Config: append([]string{"maxClientCnxns=0"}, o.Config...)}
 	if s.Kind == servers.Troupe {
 		s.Binary = o.Binary
 	}
