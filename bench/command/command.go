@@ -98,7 +98,7 @@ func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 }
 
 // New is the command "troupe bench".
-func New() *cobra.Command {
+func New(credentials Credentials) *cobra.Command {
 	o := load.Defaults()
 	f := newFlags(&o)
 	cmd := &cobra.Command{
@@ -116,14 +116,14 @@ func New() *cobra.Command {
 	fs.StringVar(&o.Connect, "connect", "", "load running servers instead, at host:port,host:port")
 	fs.StringSliceVar(&f.workloads, "workloads", f.workloads, "workloads to measure")
 	fs.StringSliceVar(&f.shapes, "shapes", f.shapes, "shapes to measure: sessions x outstanding requests")
-	fs.BoolVar(&o.TLS, "tls", false, "clients use TLS; the workload connect then includes a handshake")
+	bindCredentials(cmd, credentials, &o)
 	f.bindRun(cmd, &o)
 	fs.Float64Var(&f.burst, "burst", 0, "seconds between bursts, in which all sessions send at once; 0 is a steady load")
 	fs.Float64Var(&o.CPUs, "processors", 0, "processors that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a quota; 0 is all")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "znodes of the filled server whose memory and starts are measured; 0 leaves these out")
 	f.bindEnd(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
-	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(), newModel(), newScenario(), newClickHouse())
+	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newClickHouse())
 	return cmd
 }
 

@@ -4,7 +4,19 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
+
+	"troupe/wire/client"
 )
+
+type noCredentials struct{}
+
+func (noCredentials) Bind(cmd *cobra.Command) {
+	cmd.Flags().Bool("tls", false, "")
+	cmd.Flags().String("auth", "", "")
+}
+func (noCredentials) ClientOptions(io.Writer) (client.Options, error) { return client.Options{}, nil }
 
 func TestNew_RefusesBadFlags(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
@@ -13,6 +25,7 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"--target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"--rounds 0 --dir " + t.TempDir(), "rounds"},
 		{"--seconds=-1 --dir " + t.TempDir(), "length of a run"},
+		{"--auth digest:a:b", "--auth needs --connect"},
 		{"now", "unknown command"},
 		{"failover --target etcd --dir " + t.TempDir(), `"etcd"`},
 		{"failover --faults rain --dir " + t.TempDir(), `"rain"`},
@@ -28,7 +41,7 @@ func TestNew_RefusesBadFlags(t *testing.T) {
 		{"ceiling-server --peers 127.0.0.1:1 --dir " + t.TempDir(), "refused"},
 		{"ceiling-server --dir " + t.TempDir() + "/none", "no such file"},
 	} {
-		cmd := New()
+		cmd := New(noCredentials{})
 		cmd.SetArgs(strings.Fields(c.args))
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)

@@ -25,7 +25,7 @@ may need seven times --heap of memory. The processor time of an ensemble that ru
 already (--connect) is not measured.`
 
 // newSweep is the command "troupe bench sweep".
-func newSweep() *cobra.Command {
+func newSweep(credentials Credentials) *cobra.Command {
 	o := sweep.Defaults()
 	f := newFlags(&o.Load)
 	shape := f.shapes[0]
@@ -51,6 +51,7 @@ func newSweep() *cobra.Command {
 	fs.IntSliceVar(&o.Reads, "reads", o.Reads, "shares of reads, in percent")
 	fs.StringSliceVar(&o.Load.Targets, "target", o.Load.Targets, fmt.Sprintf("servers to start, of %v", load.Targets))
 	fs.StringVar(&o.Load.Connect, "connect", "", "load a running ensemble instead, at host:port,host:port")
+	bindCredentials(cmd, credentials, &o.Load)
 	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")
 	f.bindRun(cmd, &o.Load)
 	f.bindEnd(cmd, &o.Load)

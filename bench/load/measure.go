@@ -153,5 +153,5 @@ func (t *target) undo(ctx context.Context, sessions int) error {
 	if len(scripts) == 0 {
 		return nil
 	}
-	return loadgen.Execute(ctx, t.addrs, scripts...)
+	return loadgen.ExecuteWith(ctx, t.options(), t.addrs, scripts...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"troupe/bench/report"
 	"troupe/bench/runner"
+	"troupe/wire/client"
 )
 
 // CeilingCommand is the subcommand of "troupe bench" that runs the no-op baseline server.
@@ -22,7 +23,9 @@ type Options struct {
 	// spread.
 	Servers int
 	// Connect lists running servers, as host:port,host:port, to benchmark instead of Targets.
-	Connect   string
+	Connect string
+	// Client has the TLS settings and credentials for the servers in Connect.
+	Client    client.Options
 	Workloads []Workload
 	Shapes    []Shape
 	Duration  time.Duration // measured duration of a run

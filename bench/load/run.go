@@ -82,7 +82,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 		}
 	}
 	if o.Connect != "" {
-		err = loadgen.Execute(ctx, targets[0].addrs, targets[0].data.tearDown())
+		err = loadgen.ExecuteWith(ctx, targets[0].options(), targets[0].addrs, targets[0].data.tearDown())
 	}
 	return rows, err
 }
@@ -90,7 +90,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 // startAll starts the targets. If one of them fails, it returns those that run and the error.
 func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 	if o.Connect != "" {
-		return []*target{{name: Connected, addrs: strings.Split(o.Connect, ","), stop: func() error { return nil }}}, nil
+		return []*target{{name: Connected, addrs: strings.Split(o.Connect, ","), client: o.Client, stop: func() error { return nil }}}, nil
 	}
 	var targets []*target
 	for _, name := range o.Targets {
@@ -117,7 +117,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 		sessions = max(sessions, s.Sessions)
 	}
 	t.data = newDataset(loadgen.NewKeys(o.Keys, o.Skew), o.Value, sessions)
-	if err := loadgen.Execute(ctx, t.addrs, t.data.setUp()); err != nil {
+	if err := loadgen.ExecuteWith(ctx, t.options(), t.addrs, t.data.setUp()); err != nil {
 		return err
 	}
 	if err := t.verify(ctx, o.Workloads); err != nil {

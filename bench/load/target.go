@@ -3,7 +3,6 @@ package load
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -40,8 +39,8 @@ type target struct {
 	pids   []int        // of the servers' processes; none for Connected
 	stop   func() error // ends all processes; never nil
 	data   *dataset
-	groups int         // number of znode groups of the Production workload that exist
-	tls    *tls.Config // of the clients that are measured; nil without TLS
+	groups int            // number of znode groups of the Production workload that exist
+	client client.Options // TLS settings and credentials
 
 	servers []*servers.Server // none for Ceiling and Connected
 	leader  int               // index of the ensemble's leader in pids; -1 if there is none
@@ -57,9 +56,11 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	}
 	t, spec := &target{name: name}, o.spec(name, dir)
 	if o.TLS {
-		if t.tls, err = secure(&spec); err != nil {
+		settings, err := secure(&spec)
+		if err != nil {
 			return nil, err
 		}
+		t.client.TLS = client.SameTLS(settings)
 	}
 	e, err := servers.StartSome(ctx, spec, o.Servers)
 	if err != nil {
@@ -209,7 +210,9 @@ func awaitIdle(ctx context.Context, targets []*target, while, atMost time.Durati
 // verify checks that the target returns the data that was written, and that a multi succeeds: a run does not
 // look into replies.
 func (t *target) verify(ctx context.Context, asked []Workload) error {
-	conn, err := client.Dial(ctx, client.Options{Servers: t.addrs})
+	o := t.options()
+	o.Servers = t.addrs
+	conn, err := client.Dial(ctx, o)
 	if err != nil {
 		return err
 	}

@@ -69,7 +69,9 @@ func secure(spec *servers.Spec) (*tls.Config, error) {
 
 // options are the options of a measured client.
 func (t *target) options() client.Options {
-	return client.Options{SessionTimeout: loadgen.SessionTimeout, TLS: client.SameTLS(t.tls)}
+	o := t.client
+	o.SessionTimeout = loadgen.SessionTimeout
+	return o
 }
 
 // playConnect measures the workload Connect: each client connects and closes its session, again and again.

@@ -67,8 +67,13 @@ func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scri
 
 // Execute sends all requests of the scripts as fast as they are answered, with one session per script.
 func Execute(ctx context.Context, addrs []string, scripts ...Script) error {
+	return ExecuteWith(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, scripts...)
+}
+
+// ExecuteWith is like Execute, for sessions with options.
+func ExecuteWith(ctx context.Context, o client.Options, addrs []string, scripts ...Script) error {
 	const outstanding = 40
-	w, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, scripts)
+	w, err := openSessions(ctx, o, addrs, scripts)
 	if err != nil {
 		return err
 	}

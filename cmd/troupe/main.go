@@ -110,7 +110,7 @@ func newRoot() *cobra.Command {
 	addGroup(root, "Work with znodes:", cli.New(), newHistory(), newCompare(), newExport(), newImport())
 	addGroup(root, "Back up, repair and migrate:", newBackup(), newRestore(), newRepair(), newTakeover(), newMigrate())
 	addGroup(root, "Diagnose:", newTop(), newSessions(), newLogLevel(), newDebug())
-	addGroup(root, "Test and measure:", newTestServer(), bench.New(), chaos.New())
+	addGroup(root, "Test and measure:", newTestServer(), bench.New(new(remote.Flags)), chaos.New())
 	addGroup(root, groupOther, newDigest(), newVersion(), newMan())
 	root.AddCommand(newPages()...)
 	root.SetHelpCommand(newHelp())

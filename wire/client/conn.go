@@ -40,7 +40,7 @@ type Conn struct {
 }
 
 // Dial connects to the first of opts.Servers that answers, and creates or resumes a session. It returns
-// ErrSessionExpired if the session to resume has expired, and ErrLogin if SASL authentication fails.
+// ErrSessionExpired if the session to resume has expired, and ErrLogin if authentication fails.
 func Dial(ctx context.Context, opts Options) (*Conn, error) {
 	opts, err := opts.withDefaults()
 	if err != nil {
@@ -78,6 +78,9 @@ func dialOne(ctx context.Context, server string, opts Options) (*Conn, error) {
 	hello, err := handshake(socket, opts)
 	if err == nil && opts.Login != nil {
 		err = authenticate(socket, server, opts.Login)
+	}
+	if err == nil {
+		err = addAuth(socket, opts.Auth)
 	}
 	if err == nil && !stop() {
 		err = ctx.Err()

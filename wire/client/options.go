@@ -49,6 +49,8 @@ type Options struct {
 	TLS func(host string) *tls.Config
 	// Login starts a SASL exchange on each new connection; nil disables SASL.
 	Login func(server string) (Login, error)
+	// Auth has credentials that each new connection adds, after the SASL exchange.
+	Auth []wire.Auth
 	// ReadOnly accepts a server that is partitioned from its quorum and serves only reads.
 	ReadOnly bool
 	// OldHello leaves the readOnly byte out of the handshake, as clients before

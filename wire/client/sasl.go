@@ -48,7 +48,7 @@ func authenticate(socket net.Conn, server string, begin func(string) (Login, err
 		if done {
 			return nil
 		}
-		token, err = exchange(socket, xid, next)
+		token, err = exchangeToken(socket, xid, next)
 		if l, ok := by.(refusalExplainer); ok && errors.Is(err, ErrLogin) {
 			return &refusal{l.Refused(), err}
 		}
@@ -58,10 +58,29 @@ func authenticate(socket net.Conn, server string, begin func(string) (Login, err
 	}
 }
 
-// exchange sends a token, and returns the server's answer.
-func exchange(socket net.Conn, xid wire.Xid, token []byte) ([]byte, error) {
+// addAuth adds credentials to a new connection, before any other request.
+func addAuth(socket net.Conn, credentials []wire.Auth) error {
+	for i := range credentials {
+		if _, err := exchange(socket, wire.XidAuth, &credentials[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exchangeToken sends a SASL token, and returns the server's token.
+func exchangeToken(socket net.Conn, xid wire.Xid, token []byte) ([]byte, error) {
+	d, err := exchange(socket, xid, &wire.Sasl{Token: token})
+	if err != nil {
+		return nil, err
+	}
+	return d.Buffer(), d.Err()
+}
+
+// exchange sends an authentication request, and returns a decoder of the reply's body.
+func exchange(socket net.Conn, xid wire.Xid, request wire.Request) (*wire.Decoder, error) {
 	var e wire.Encoder
-	e.RequestFrame(xid, &wire.Sasl{Token: token})
+	e.RequestFrame(xid, request)
 	if _, err := socket.Write(e.Bytes()); err != nil {
 		return nil, err
 	}
@@ -76,5 +95,5 @@ func exchange(socket net.Conn, xid wire.Xid, token []byte) ([]byte, error) {
 	case h.Err != wire.OK:
 		return nil, fmt.Errorf("%w: %w", ErrLogin, h.Err)
 	}
-	return d.Buffer(), d.Err()
+	return d, nil
 }

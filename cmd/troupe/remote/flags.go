@@ -19,6 +19,7 @@ import (
 	"troupe/actors/security/sasl"
 	"troupe/actors/security/tlsstore"
 	"troupe/actors/security/trust"
+	"troupe/wire"
 	"troupe/wire/client"
 )
 
@@ -145,6 +146,20 @@ func (id *Identity) Client() (o client.Options, addAuth []string) {
 		id.warnCleartext()
 	}
 	return o, addAuth
+}
+
+// ClientOptions resolves the flags, and returns options with which every new connection authenticates.
+func (f *Flags) ClientOptions(errs io.Writer) (client.Options, error) {
+	id, err := f.Resolve(errs)
+	if err != nil {
+		return client.Options{}, err
+	}
+	o, addAuth := id.Client()
+	for _, one := range addAuth {
+		scheme, credential, _ := strings.Cut(one, ":")
+		o.Auth = append(o.Auth, wire.Auth{Scheme: scheme, Auth: []byte(credential)})
+	}
+	return o, nil
 }
 
 func hasPassword(auth string) bool {

@@ -1,0 +1,42 @@
+package command
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"troupe/bench/load"
+	"troupe/wire/client"
+)
+
+// Credentials are the TLS and authentication flags that all commands of the binary share.
+type Credentials interface {
+	// Bind adds the flags to a command. One of them is --tls.
+	Bind(*cobra.Command)
+	// ClientOptions returns the options that the flags select. Warnings and prompts go to errs.
+	ClientOptions(errs io.Writer) (client.Options, error)
+}
+
+// bindCredentials adds the flags to a command that has --connect, and applies them to o before the command runs. Without
+// --connect, --tls makes the benchmark create certificates for the servers that it starts.
+func bindCredentials(cmd *cobra.Command, credentials Credentials, o *load.Options) {
+	var shared cobra.Command
+	credentials.Bind(&shared)
+	shared.Flags().Lookup("tls").Usage = "clients use TLS; the workload connect then includes a handshake"
+	cmd.Flags().AddFlagSet(shared.Flags())
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
+		if o.Connect != "" {
+			o.Client, err = credentials.ClientOptions(cmd.ErrOrStderr())
+			return err
+		}
+		o.TLS, err = cmd.Flags().GetBool("tls")
+		shared.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Changed && f.Name != "tls" {
+				err = fmt.Errorf("--%s needs --connect", f.Name)
+			}
+		})
+		return err
+	}
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/security/certtest"
+	"troupe/bench/servers"
+	"troupe/cmd/troupe/remote"
+)
+
+func TestSharedFlags_EveryCommandThatConnectsHasAll(t *testing.T) {
+	var visit func(*cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		has := func(name string) bool { return cmd.Flag(name) != nil }
+		if !cmd.Hidden && slices.ContainsFunc([]string{"server", "connect", "admin", "tls-ca"}, has) {
+			for _, name := range append([]string{"tls"}, remote.WithValue...) {
+				if !has(name) {
+					t.Errorf("%s connects to a server, but has no flag --%s", cmd.CommandPath(), name)
+				}
+			}
+		}
+		for _, c := range cmd.Commands() {
+			visit(c)
+		}
+	}
+	visit(newRoot())
+}
+
+func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
+	t.Parallel()
+	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
+	certtest.Write(t, dir, map[string][]byte{"server.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
+	ports, err := servers.FreePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := foreground(t, "admin.enableServer=false", fmt.Sprint("secureClientPort=", ports[0]), "secureClientPortAddress=127.0.0.1",
+		"ssl.keyStore.location="+filepath.Join(dir, "server.pem"), "ssl.clientAuth=none", testSuper)
+	expect(t, 0, "", "cli", "--server", s.Addr, "setAcl", "/", "world:anyone:r")
+	bench := append(strings.Fields("bench --workloads create,connect --shapes 2x2 --rounds 1 --seconds 0.05 --lead 0 --warm 0 --keys 5"),
+		"--connect", fmt.Sprint("127.0.0.1:", ports[0]), "--tls-ca", filepath.Join(dir, "ca.pem"), "--dir", dir)
+	expect(t, 1, "NoAuth", bench...)
+	expect(t, 0, "create", append(bench, "--auth", "digest:super:test")...)
+	expect(t, 0, "[zookeeper]", "cli", "--server", s.Addr, "ls", "/")
+}
