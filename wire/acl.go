@@ -59,7 +59,7 @@ var ReadACL = []ACL{{PermRead, ID{"world", "anyone"}}}
 // NullID represents an ACL id that is null on the wire, which ZooKeeper rejects. It is not a valid id in any scheme.
 const NullID = "\x00"
 
-const minACLBytes = 12 // perms and two empty strings
+const minACLBytes = 12 // minimum encoded size of an ACL entry: perms and two empty strings
 
 func (e *Encoder) acls(v []ACL) {
 	e.Int32(int32(len(v)))

@@ -13,7 +13,7 @@ const (
 	ProtocolCompressed int32 = 10
 	ProtocolXid64      int32 = 11
 	ProtocolTraced     int32 = 12
-	ProtocolRefused    int32 = 42 // only in an answer: the server cannot serve now, and the client should go to another one
+	ProtocolRefused    int32 = 42 // sent only in a connect response: the server is not serving, so the client should try another server
 )
 
 // Dialect has the ClickHouse extensions to ZooKeeper's framing that a connection uses.
@@ -35,9 +35,9 @@ func ConnectExcess(frame []byte) int {
 	return 0
 }
 
-// ConnectRequest opens a connection. If Session is 0, it asks for a new session, else it resumes that
-// one. Old clients do not send the readOnly byte. HasReadOnly says whether it was there, since only
-// then the answer has one, too.
+// ConnectRequest is the first frame of a connection. Session 0 asks for a new session; any other id resumes that
+// session. Clients before ZooKeeper 3.4 omit the readOnly byte. HasReadOnly reports whether the byte was present,
+// because the response includes it only then.
 type ConnectRequest struct {
 	Protocol     int32
 	LastZxidSeen Zxid

@@ -74,8 +74,7 @@ func (e *Encoder) Strings(v []string) {
 	}
 }
 
-// BeginFrame leaves room for the length of a frame. It returns the mark that EndFrame needs to write
-// the length there.
+// BeginFrame reserves the length prefix of a frame. It returns the prefix's offset, to be passed to EndFrame.
 func (e *Encoder) BeginFrame() (directionByte int) {
 	directionByte = len(e.buf)
 	e.Int32(0)

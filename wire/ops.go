@@ -18,8 +18,8 @@ type operation struct {
 	short   string // as in the output of the four-letter words cons and stat
 	kind    opKind
 	access  Access
-	cost    int                // see Cost; perPart counts the parts of a request
-	audited string             // its name in the audit log; "" if it is not written there
+	cost    int                // weight in fair scheduling (see Cost); perPart sums the weights of a multi's operations
+	audited string             // the operation's name in the audit log; "" if the operation is not audited
 	request func() Request     // returns an empty request to decode into; nil if the operation has none
 	reply   func() decodedBody // returns an empty body to decode a reply into; nil if clients get no reply
 }

@@ -75,8 +75,8 @@ func (e *Encoder) multiOps(ops []Request) {
 // multiOps reads the operations of a multi, or of a multiRead if read is set.
 func (d *Decoder) multiOps(read bool) []Request {
 	var ops []Request
-	// ZooKeeper refuses a multi as soon as it reads a create whose mode is not allowed, or a read
-	// among writes. It does not get to a null ACL behind that.
+	// ZooKeeper rejects a multi as soon as it decodes a create with a forbidden mode, or a read among writes. A null
+	// ACL later in that multi is therefore never reported.
 	refused := false
 	for {
 		op, done, _ := d.multiHeader()

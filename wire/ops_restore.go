@@ -4,7 +4,7 @@ package wire
 // version ClusterVersionRestore on. Earlier releases and Apache ZooKeeper answer such a multi with MarshallingError.
 const (
 	OpRaiseCounters OpCode = 400
-	OpMultiSetACL   OpCode = 401 // a SetACL; ZooKeeper's own is not allowed in a multi
+	OpMultiSetACL   OpCode = 401 // a SetACL inside a multi, where ZooKeeper's own opcode is not allowed
 	OpGetKind       OpCode = 402
 )
 

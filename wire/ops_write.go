@@ -122,7 +122,7 @@ type SetACL struct {
 	Path    string
 	ACL     []ACL
 	Version int32
-	InMulti bool // it is sent as OpMultiSetACL
+	InMulti bool // the request is sent with the opcode OpMultiSetACL
 }
 
 // Op implements Request.
@@ -206,7 +206,7 @@ func (r *DeleteContainer) withPaths(to func(string) string) Request {
 // HasEmptyMembership reports whether an encoded Reconfig has an empty string as its new membership, as opposed to null.
 func HasEmptyMembership(body []byte) bool {
 	d := Decoder{buf: body}
-	_, _ = d.String(), d.String() // the servers to add and to remove
+	_, _ = d.String(), d.String() // skip the lists of joining and leaving servers
 	list, null := d.nullString()
 	return list == "" && !null && d.err == nil
 }

@@ -133,7 +133,7 @@ type (
 		Count int // number of all paths
 		Bytes int // length of all paths
 	}
-	// PathList has the children of one znode. The parent's path ends in a slash.
+	// PathList has the names of one znode's children. Below is that znode's path, with a trailing slash.
 	PathList struct {
 		Below string
 		Names []string
@@ -246,7 +246,7 @@ func (r *MultiReply) decode(d *Decoder) {
 			return
 		case op == OpError:
 			r.Results = append(r.Results, Result{Op: OpError, Err: ErrorCode(d.Int32())})
-		case op.inMulti(true) && code != OK: // as ClickHouse expects a failed read
+		case op.inMulti(true) && code != OK: // a failed read in the format that ClickHouse expects
 			r.Results = append(r.Results, Result{Op: OpError, Err: code})
 		case op.inMulti(true):
 			r.Results = append(r.Results, Result{Op: op, Body: d.body(op)})

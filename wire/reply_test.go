@@ -39,7 +39,7 @@ func TestReply_EveryRequestHasItsReply(t *testing.T) {
 	}
 	for _, r := range sampleRequests() {
 		switch op := r.Op(); op {
-		case OpCreateSession, OpDeleteContainer: // only in the log
+		case OpCreateSession, OpDeleteContainer: // these operations occur only in the WAL
 		case OpSasl: // wire/client decodes these replies itself
 		default:
 			if !seen[op] {
@@ -90,7 +90,7 @@ func TestDecodeReply_RejectsInvalidOperationsInMulti(t *testing.T) {
 	for _, body := range []string{
 		"00000007 00 00000000" + "ffffffff 01 ffffffff",          // setACL
 		"0000000e 00 00000000" + "ffffffff 01 ffffffff",          // multi
-		"00000001 00 00000000 7fffffff" + "ffffffff 01 ffffffff", // a path longer than all
+		"00000001 00 00000000 7fffffff" + "ffffffff 01 ffffffff", // a path length that exceeds the frame
 	} {
 		if got, err := DecodeReply(OpMulti, NewDecoder(unhex(t, body))); err == nil {
 			t.Errorf("%s: got %+v, want an error", body, got)

@@ -67,7 +67,7 @@ func TestRequest_SamplesHaveEveryOperation(t *testing.T) {
 // TestWithPaths_ReachesEveryPath: WithPaths replaces every path of a request, and does not change the request
 // itself.
 func TestWithPaths_ReachesEveryPath(t *testing.T) {
-	path := regexp.MustCompile("[\x00-\x1f]/") // behind its length
+	path := regexp.MustCompile("[\x00-\x1f]/") // an encoded path follows its length prefix
 	for _, q := range sampleRequests() {
 		before, paths := fmt.Sprintf("%q", encodeRequest(q)), 0
 		changed := WithPaths(q, func(string) string { paths++; return "|" })
@@ -228,9 +228,9 @@ func TestDecodeRequest_ACLs(t *testing.T) {
 	}
 	world, anyone := "00000005 776f726c64", "00000006 616e796f6e65"
 	for acl, fine := range map[string]bool{
-		"00000000": true, "ffffffff": true, "80000000": true, // none, for the operation to refuse
+		"00000000": true, "ffffffff": true, "80000000": true, // no entries: decoding succeeds, and evaluation rejects the ACL
 		"00000001 0000001f" + world + anyone:                   true,
-		"00000001 0000001f" + world + "ffffffff":               true, // for the operation to refuse
+		"00000001 0000001f" + world + "ffffffff":               true, // a null id: decoding succeeds, and evaluation rejects the ACL
 		"00000001 0000001f" + "ffffffff" + anyone:              true,
 		"00000001 0000001f" + "00000004 61757468" + "ffffffff": true,
 		"00000002 0000001f" + world + anyone:                   false,
@@ -248,10 +248,10 @@ func TestDecodeRequest_Multi(t *testing.T) {
 		ops  int // < 0: malformed
 	}{
 		{end, 0}, {"00000001 01 00000000", 0}, {"00000001 ff 00000000 junk"[:20], 0},
-		{"0000000d 00 00000000 00000000 00000001" + end, 1},                     // a header's err is not looked at
-		{"0000000d 00 ffffffff 00000000 00000001", -1},                          // no end
-		{"0000000d 00 ffffffff 00000000 000000", -1},                            // cut
-		{"ffffffff 00 ffffffff" + end, -1},                                      // an end that is not done
+		{"0000000d 00 00000000 00000000 00000001" + end, 1},                     // the err field of a multi header is ignored
+		{"0000000d 00 ffffffff 00000000 00000001", -1},                          // the terminating header is missing
+		{"0000000d 00 ffffffff 00000000 000000", -1},                            // truncated
+		{"ffffffff 00 ffffffff" + end, -1},                                      // a terminating header without the done flag
 		{"0000000e 00 ffffffff" + end + end, -1},                                // a multi in a multi
 		{"00000007 00 ffffffff 00000000 00000000 00000000" + end, -1},           // setACL
 		{"00000003 00 ffffffff 00000000 00" + end, -1},                          // exists

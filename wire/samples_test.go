@@ -177,7 +177,7 @@ func (m generator) members() []Request {
 	return ops
 }
 
-// allOps calls f for all numbers between -120 and 520, among which all operations are.
+// allOps calls f for every number from -120 to 520, a range that includes all opcodes.
 func allOps(f func(OpCode)) {
 	for op := OpCode(-120); op <= 520; op++ {
 		f(op)

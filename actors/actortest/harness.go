@@ -23,7 +23,7 @@ const timeout = 20 * time.Second
 type Harness struct {
 	t      testing.TB
 	system *actor.ActorSystem
-	Parent *Recorder  // gets what the actor sends to its parent
+	Parent *Recorder  // records the messages that the actor sends to its parent
 	Actor  *actor.PID // the actor under test
 }
 
@@ -72,7 +72,7 @@ func (s *Harness) Start(kind string, producer actor.Producer) {
 		s.Parent.receive(c, nil)
 	}))
 	s.Actor = <-spawned
-	s.t.Cleanup(func() { _ = s.system.Root.StopFuture(s.Parent.PID).Wait() }) // it has stopped, or the test has failed already
+	s.t.Cleanup(func() { _ = s.system.Root.StopFuture(s.Parent.PID).Wait() }) // a failure to stop is ignored: the test has failed already
 }
 
 // Tell sends the actor under test a message.

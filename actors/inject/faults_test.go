@@ -85,7 +85,8 @@ func TestJump_ShiftsTheWallClock(t *testing.T) {
 	}
 }
 
-// TestKnown_IsTheSupervisionTree: the kinds are the actors in the drawing of package actors, and Frame.
+// TestKnown_IsTheSupervisionTree checks that the injectable kinds are Frame and the actors in the supervision tree of
+// actors/doc.go.
 func TestKnown_IsTheSupervisionTree(t *testing.T) {
 	doc, err := os.ReadFile("../doc.go")
 	require.NoError(t, err)

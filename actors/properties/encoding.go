@@ -23,7 +23,7 @@ type EncodingIssue uint8
 
 // The encoding issues.
 const (
-	Latin1          EncodingIssue = iota + 1 // as ISO 8859-1, as Java reads a properties file
+	Latin1          EncodingIssue = iota + 1 // decoded as ISO 8859-1, as Java reads a properties file
 	InvalidEncoding                          // in no known encoding; characters that can't be read are U+FFFD
 )
 
@@ -33,7 +33,7 @@ var (
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
 
-const endOfFile = "\x1a" // some editors for DOS write it at the end
+const endOfFile = "\x1a" // Ctrl-Z, which some DOS editors append to a file
 
 // Decode reads UTF-8 and UTF-16, with or without a byte order mark. It marks lines that are neither.
 func Decode(data []byte) (Text, error) {
@@ -78,7 +78,7 @@ func utf16Order(data []byte) binary.ByteOrder {
 	case bytes.HasPrefix(data, []byte("\xfe\xff")):
 		return binary.BigEndian
 	}
-	var nul [2]int // at even and at odd indexes
+	var nul [2]int // number of NUL bytes at even and at odd offsets
 	for i, b := range data {
 		if b == 0 {
 			nul[i%2]++
@@ -97,8 +97,8 @@ func isUTF32(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff"))
 }
 
-// decodeLine reads a line that is not UTF-8. A single wrong byte among UTF-8 characters does not make
-// it ISO 8859-1, and neither does a byte that is no character there.
+// decodeLine decodes a line that is not valid UTF-8. It assumes ISO 8859-1, unless the line also has valid multi-byte
+// UTF-8 characters, or a byte that ISO 8859-1 does not define.
 func decodeLine(line string) (string, EncodingIssue) {
 	runes := make([]rune, 0, len(line))
 	for i := 0; i < len(line); i++ {
@@ -140,7 +140,7 @@ func (t Text) encodingIssue(p Property) EncodingIssue {
 	return worst
 }
 
-// ReadPrefix reads at most the first most bytes of a file.
+// ReadPrefix reads the beginning of a file, up to the given number of bytes.
 func ReadPrefix(path string, most int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

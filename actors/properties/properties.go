@@ -9,8 +9,8 @@ import (
 // Property is one key and value of a Java properties file.
 type Property struct {
 	Key, Value string
-	Line       int // number of its first line, from 1
-	end        int // number of its last line
+	Line       int // 1-based number of the property's first line
+	end        int // number of the property's last line
 	// Lossy says that a backslash in the value was read as an escape, but may not have been meant as
 	// one, as in C:\data.
 	Lossy bool

@@ -8,7 +8,7 @@ import (
 // Redact returns a text without the values for which secret reports true, and without the comments for which
 // secretComment does.
 func Redact(t Text, secret func(key, value string) bool, secretComment func(string) bool) string {
-	lines := naturalLines(t.Content) // numbered like the lines of properties
+	lines := naturalLines(t.Content) // split as the parser does, so that line numbers agree
 	for i, line := range lines {
 		if isComment(strings.TrimLeft(line, whitespace)) && secretComment(line) {
 			lines[i] = "# <hidden>"

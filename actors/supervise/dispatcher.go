@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// maxIdle is how many idle workers are kept; any more end when they have no work.
+// maxIdle is the maximum number of idle worker goroutines. Any further worker exits when it runs out of work.
 const maxIdle = 256
 
 // workers is a Proto.Actor dispatcher that reuses goroutines. The default dispatcher starts a new goroutine whenever an
@@ -48,8 +48,8 @@ func (w *workers) run(fn func()) {
 	}
 }
 
-// KeepIdleWorkers sets whether idle workers are kept. KeepIdleWorkers(false) ends them, and later each that
-// runs out of work: it is for a process in which no server runs any more.
+// KeepIdleWorkers sets whether idle worker goroutines are pooled. With false, every worker exits as soon as it is idle,
+// so that no goroutine is left once the last server in the process has stopped.
 func KeepIdleWorkers(keep bool) { dispatcher.keep(keep) }
 
 func (w *workers) keep(keep bool) {

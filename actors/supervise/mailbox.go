@@ -19,13 +19,13 @@ const keptCapacity = 8
 type mailbox struct {
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
-	process    func()        // m.run
+	process    func()        // the method value m.run, allocated once
 	inline     bool          // see Inline
-	world      *inject.World // the simulated surroundings of a server under test, or nil
+	world      *inject.World // a test's control over the clock and pauses; nil in production
 
 	mu           sync.Mutex
 	system, user queue
-	running      bool // a goroutine handles its messages, or is about to
+	running      bool // a goroutine is processing this mailbox, or is scheduled to
 	suspended    bool // only system messages are handled
 }
 
@@ -33,7 +33,7 @@ func newMailbox() actor.Mailbox { return &mailbox{} }
 
 // RegisterHandlers implements actor.Mailbox.
 func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
-	m.mu.Lock() // an actor can be found, and sent messages, before it has its handlers
+	m.mu.Lock() // messages can arrive before the handlers are registered
 	defer m.mu.Unlock()
 	m.invoker, m.dispatcher, m.process = invoker, dispatcher, m.run
 	if c, ok := invoker.(actor.Context); ok {
@@ -92,9 +92,9 @@ func (m *mailbox) wake(due bool) bool {
 
 // direct is a message whose sender may run the receiving actor on its own goroutine.
 type direct struct {
-	message any      // nil queries the mailbox's length
+	message any      // the message to deliver; nil to query the mailbox's length
 	idle    *mailbox // the mailbox that the sender has to run; nil if the actor runs already
-	waiting int      // the mailbox's length, in reply to that query
+	waiting int      // the mailbox's length, set in reply to a length query
 }
 
 // SendInline sends a message to an actor made with Props, and runs the actor on the sender's goroutine if it is idle.
@@ -123,8 +123,8 @@ func (m *mailbox) run() {
 	}
 }
 
-// handle handles up to most messages. It returns true if there may be more: after most messages,
-// and after one that made the actor panic.
+// handle processes a bounded number of messages. It reports whether more may be waiting, which is the case after
+// reaching the bound and after a panic.
 func (m *mailbox) handle(most int) (more bool) {
 	var message any
 	defer func() {
@@ -182,7 +182,7 @@ func (m *mailbox) next() (message any, what kind) {
 // queue is a first-in, first-out queue.
 type queue struct {
 	all  []any
-	head int // all[:head] have been taken
+	head int // index of the first queued element; earlier ones have been popped
 }
 
 func (q *queue) len() int { return len(q.all) - q.head }

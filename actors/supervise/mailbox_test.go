@@ -47,7 +47,7 @@ func TestQueue_IsFirstInFirstOut(t *testing.T) {
 	}
 }
 
-// steps is the dispatcher and the invoker of a mailbox under test. The mailbox runs only when the test calls run.
+// steps is a manual dispatcher and invoker: the mailbox under test runs only when the test calls run.
 type steps struct {
 	actor.MessageInvoker
 	due     []func()

@@ -66,7 +66,7 @@ func (g *guard) tell(c actor.Context) {
 		var bug runtime.Error
 		if err, given := p.(error); !given || errors.As(err, &bug) {
 			e.Bytes("stack", debug.Stack())
-		} // else the actor has given up on purpose, and the error says why
+		} // no stack for a deliberate panic with an error, which explains itself
 		e.Msg("actor failed")
 		panic(p)
 	}

@@ -17,7 +17,7 @@ import (
 	"troupe/actors/actortest/wait"
 )
 
-// locked is a writer for several goroutines.
+// locked is an output buffer that is safe for concurrent use.
 type locked struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -35,7 +35,7 @@ func (l *locked) String() string {
 	return l.b.String()
 }
 
-// bug makes an actor panic like a mistake in the program.
+// bug is a message that makes an actor panic with a runtime error.
 type bug string
 
 // TestProps_APanicStopsTheChild: a child that has panicked handles no more messages, and is neither

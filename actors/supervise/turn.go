@@ -17,5 +17,5 @@ func (t *Turn) Await(c actor.Context) {
 	}
 }
 
-// Ended must be called when EndOfTurn has come.
+// Ended must be called when the actor receives EndOfTurn, so that Await can schedule the next one.
 func (t *Turn) Ended() { t.asked = false }

@@ -86,7 +86,8 @@ func expect(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// otherCalls makes the rest of the calls, on the znodes that everyCall has created, and deletes these.
+// otherCalls exercises the remaining client calls on the znodes that everyCall has created, and then deletes those
+// znodes.
 func otherCalls(t *testing.T, c *Conn) {
 	ctx := wait.Context(t)
 	var got []string

@@ -39,7 +39,7 @@ func withRequest(req wire.Request, path string, err error) error {
 	return fmt.Errorf("%v %s: %w", req.Op(), path, err)
 }
 
-// ask is call for requests that have one type of reply.
+// ask sends a request like call, and checks that the reply's body has the expected type.
 func ask[B wire.Body](ctx context.Context, a API, req wire.Request, path string) (body B, err error) {
 	b, err := a.call(ctx, req, path)
 	if err != nil {

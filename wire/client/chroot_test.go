@@ -64,7 +64,7 @@ func rooted(req wire.Request) wire.Request {
 func TestChroot_IsStrippedFromEveryReply(t *testing.T) {
 	for op := wire.OpCode(-20); op < 520; op++ {
 		body, err := wire.DecodeReply(op, wire.NewDecoder(make([]byte, 256)))
-		if err != nil || body == nil || op == wire.OpNotification { // events are handled apart
+		if err != nil || body == nil || op == wire.OpNotification { // watch events are tested separately
 			continue
 		}
 		path := reflect.ValueOf(body).Elem().FieldByName("Path")

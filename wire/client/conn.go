@@ -30,7 +30,7 @@ type Conn struct {
 
 	mu         sync.Mutex
 	out        *wire.Encoder // frames not written yet
-	spare      *wire.Encoder // the other buffer, nil while it is being written
+	spare      *wire.Encoder // the second write buffer; nil while it is being written to the socket
 	writing    bool          // a goroutine is writing to the socket
 	reading    bool          // the reader is handling replies, and wakes the flusher afterwards
 	xid        wire.Xid
@@ -106,7 +106,7 @@ func startTLS(ctx context.Context, socket net.Conn, server string, settings func
 	}
 	c := tls.Client(socket, settings(host))
 	if err := c.HandshakeContext(ctx); err != nil {
-		_ = socket.Close() // the error tells enough
+		_ = socket.Close() // the handshake error is the one to report
 		if errors.Is(err, io.EOF) || errors.As(err, new(tls.RecordHeaderError)) {
 			return nil, fmt.Errorf("TLS: %w; does this port speak TLS?", err)
 		}
@@ -143,8 +143,8 @@ func handshake(socket net.Conn, opts Options) (*wire.ConnectResponse, error) {
 	return hello, nil
 }
 
-// readAnswer reads one frame of at most maxSize bytes, and leaves the rest of the input to the reader goroutine. to
-// names the request in errors.
+// readAnswer reads one frame of at most maxSize bytes, and leaves further input to the reader goroutine. The argument
+// to names the request in error messages.
 func readAnswer(socket io.Reader, to string, maxSize uint32) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(socket, size[:]); err != nil {
@@ -170,7 +170,7 @@ func (c *Conn) start() {
 // Server returns the server's address.
 func (c *Conn) Server() string { return c.server }
 
-// LocalAddr returns the address of this end.
+// LocalAddr returns the local address of the TCP connection.
 func (c *Conn) LocalAddr() net.Addr { return c.socket.LocalAddr() }
 
 // SessionID returns the session's id.

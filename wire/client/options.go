@@ -111,7 +111,8 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// SameTLS returns a function for Options.TLS that has the same settings for all hosts, or nil for nil.
+// SameTLS returns a function for Options.TLS that uses one TLS configuration for all hosts. It returns nil if that
+// configuration is nil.
 func SameTLS(settings *tls.Config) func(host string) *tls.Config {
 	if settings == nil {
 		return nil

@@ -34,7 +34,7 @@ func (s *Session) seekReadWrite(ctx context.Context, conn *Conn) {
 		case <-ctx.Done():
 			return
 		}
-		for i, server := range s.opts.Servers { // which do not change
+		for i, server := range s.opts.Servers { // Options.Servers is immutable, so no lock is needed
 			if server == conn.server || !takesWrites(ctx, server, conn.opts) {
 				continue
 			}

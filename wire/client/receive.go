@@ -48,7 +48,7 @@ func (r *Reply) Body() (wire.Body, error) {
 	return stripBody(r.chroot, r.op, body), nil
 }
 
-// Keep returns a copy of r with memory of its own.
+// Keep returns a deep copy of the reply, which stays valid after the callback has returned.
 func (r Reply) Keep() Reply {
 	r.body = bytes.Clone(r.body)
 	return r

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// count is a SASL mechanism in which client and server count to three together.
+// count is a fake SASL mechanism: client and server exchange increasing numbers up to three.
 type count struct{ from byte }
 
 func (c *count) Step(token []byte) ([]byte, bool, error) {
@@ -26,12 +26,12 @@ func (c *count) Step(token []byte) ([]byte, bool, error) {
 	return []byte{c.from}, false, nil
 }
 
-// userCount is a count that knows why a server refuses it.
+// userCount is the fake SASL mechanism count, extended to explain a rejection by the server.
 type userCount struct{ count }
 
 func (*userCount) Refused() string { return "wrong user" }
 
-// body is an answer's token.
+// body is a SASL reply body that carries a token.
 type body []byte
 
 func (b body) Encode(e *wire.Encoder) { e.Buffer(b) }

@@ -31,7 +31,7 @@ func (s State) String() string {
 }
 
 const (
-	minRetryPause = 50 * time.Millisecond // between attempts to connect
+	minRetryPause = 50 * time.Millisecond // initial backoff between connection attempts
 	maxRetryPause = time.Second
 )
 
@@ -48,10 +48,10 @@ type Session struct {
 	mu      sync.Mutex
 	opts    Options // updated with what the next connection needs to resume the session
 	next    int     // index of the server to try next
-	conn    *Conn   // nil while there is none
+	conn    *Conn   // the current connection; nil while disconnected
 	last    *Conn   // the connection that is still to be closed when state is Closed
 	state   State
-	failure error         // of the last attempt to connect
+	failure error         // error of the last connection attempt
 	changed chan struct{} // closed, and replaced, with every change of state
 	watches watches
 	auths   []*wire.Auth
@@ -263,8 +263,8 @@ func (s *Session) serve(conn *Conn) {
 	restore = append(restore, s.watches.requests(s.opts.LastZxidSeen)...)
 	s.mu.Unlock()
 	for _, req := range restore {
-		// If this fails, the session cannot use the connection, which is closed. If it is closed already, maintain
-		// notices through Done.
+		// If the request fails, the session cannot use this connection, so the callback closes it. If the connection is
+		// already closed, maintain notices through Done.
 		_ = conn.Go(req, func(r Reply) {
 			if err := r.Err(); err != nil {
 				conn.fail(err)

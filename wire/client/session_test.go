@@ -117,7 +117,7 @@ func TestSession_ReconnectsAndRestores(t *testing.T) {
 	}
 }
 
-// setWatches sets a watch of each kind, and takes one back.
+// setWatches sets a watch of each kind, and removes one of them again.
 func setWatches(t *testing.T, s *Session) {
 	t.Helper()
 	ctx := wait.Context(t)
@@ -178,7 +178,7 @@ func TestSession_ReplaysEachAuthOnce(t *testing.T) {
 	before := len(asked.of(wire.OpAuth))
 	server.drop()
 	err := error(ErrConnectionLost)
-	for errors.Is(err, ErrConnectionLost) { // until the client has noticed
+	for errors.Is(err, ErrConnectionLost) { // retry until the client has noticed the lost connection
 		err = s.Delete(wait.Context(t), "/x", AnyVersion)
 	}
 	if err != nil {
@@ -384,7 +384,8 @@ func TestSession_AbandonSendsNoClose(t *testing.T) {
 	}
 }
 
-// TestSession_LeavesAReadOnlyServer: it moves to a server that takes writes, with a new session and its watches.
+// TestSession_LeavesAReadOnlyServer checks that a client moves to a read-write server, with a new session and its
+// watches.
 func TestSession_LeavesAReadOnlyServer(t *testing.T) {
 	t.Parallel()
 	var asked recorder

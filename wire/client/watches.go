@@ -85,7 +85,7 @@ func (w *watches) on(path string) WatchSet {
 		Persistent: w.persistent.has(path), Recursive: w.recursive.has(path)}
 }
 
-// fired removes the watches that an event has used up; persistent ones stay.
+// fired removes the one-time watches that an event has triggered. Persistent watches stay.
 func (w *watches) fired(e wire.WatchEvent) {
 	var used []paths
 	switch e.Type {

@@ -55,12 +55,12 @@ func EncodePacket(e *wire.Encoder, p *Packet) {
 	}
 }
 
-// Relayed is a transaction of a followed Apache ZooKeeper as a Record, with the digest of its leader's tree after that
-// transaction.
+// Relayed is a transaction received from an Apache ZooKeeper leader during live migration, converted to a Record. It
+// has the digest of that leader's tree after the transaction.
 type Relayed struct {
 	schema.Record
 	Digest    uint64
-	HasDigest bool // there is a digest
+	HasDigest bool // the leader has sent a digest with the transaction
 	// Servers are the members after a reconfiguration.
 	Servers []wire.ServerID
 }

@@ -7,8 +7,8 @@ import "troupe/wire"
 type Health struct {
 	Server   wire.ServerID `json:"server"`
 	Ensemble string        `json:"ensemble,omitempty"` // the cluster id
-	Serving  bool          `json:"serving,omitempty"`  // it leads or follows, and is synchronized
-	Damaged  bool          `json:"damaged,omitempty"`  // it has found damage in its own files
+	Serving  bool          `json:"serving,omitempty"`  // the server is a leader or a synchronized learner
+	Damaged  bool          `json:"damaged,omitempty"`  // the server has found corruption in its own files
 	Ends     []wire.Zxid   `json:"ends,omitempty"`     // the last record of each epoch in its log, newest first
 	Servers  string        `json:"servers,omitempty"`  // the active configuration, as in /zookeeper/config
 }

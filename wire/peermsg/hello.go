@@ -59,7 +59,8 @@ type Hello struct {
 	// Settings has the configuration keys that must be equal on all servers, and the address of the admin server.
 	// Releases of cluster version 5 and before do not send it.
 	Settings []Setting
-	// Imported reports that no record follows the data of a backup or an Apache ZooKeeper.
+	// Imported reports that the server's data were imported from a backup or from Apache ZooKeeper, and that nothing
+	// has been logged since.
 	Imported bool
 	// Stored summarizes the data on the server's disk. Releases of cluster version 5 and before do not send it.
 	Stored DataSummary
@@ -78,7 +79,7 @@ type Hello struct {
 // received its data from another one.
 type RestorePoint struct {
 	ID   string `json:"id"`   // equal on all servers that restored the same state
-	Time int64  `json:"time"` // of the last transaction in that state, in ms since 1970
+	Time int64  `json:"time"` // time of the last restored transaction, in Unix milliseconds
 }
 
 // DataSummary describes the data on a server's disk.
@@ -108,12 +109,12 @@ const GroupsUnknown = "?"
 // exchange a Hello and report why they are incompatible.
 const (
 	helloFormat  = 1
-	helloFields  = 14              // in commit 838eb4d
-	helloListed  = helloFields + 2 // with Address and ConfigVersion
-	helloGroups  = helloListed + 1 // with Groups
-	helloShared  = helloGroups + 2 // with Settings and Imported
-	helloHolds   = helloShared + 5 // with Stored and Leaderless
-	helloRestore = helloHolds + 4  // with Restore, Static and Lineage
+	helloFields  = 14              // number of fields in commit 838eb4d
+	helloListed  = helloFields + 2 // number of fields since Address and ConfigVersion were added
+	helloGroups  = helloListed + 1 // number of fields since Groups was added
+	helloShared  = helloGroups + 2 // number of fields since Settings and Imported were added
+	helloHolds   = helloShared + 5 // number of fields since Stored and Leaderless were added
+	helloRestore = helloHolds + 4  // number of fields since Restore, Static and Lineage were added
 )
 
 // Hello appends a packed Hello to dst.

@@ -31,7 +31,7 @@ func TestHello_RoundTrip(t *testing.T) {
 func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 	h := sampleHello()
 	b := NewPacker().Hello(nil, &h)
-	b[2]++ // one element more
+	b[2]++ // increase the array length by one
 	got, err := UnpackHello(append(b, 0xc4, 2, 1, 2))
 	if err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
@@ -44,17 +44,17 @@ func TestHello_DecodesEarlierReleases(t *testing.T) {
 	h.Groups, h.Settings, h.Imported, h.Stored, h.Leaderless = "", nil, false, DataSummary{}, false
 	h.Restore, h.Static, h.Lineage = RestorePoint{}, false, nil
 	b := NewPacker().Hello(nil, &h)
-	b = b[:len(b)-4] // without Restore, Static and Lineage
+	b = b[:len(b)-4] // drop the fields Restore, Static and Lineage
 	b[2] = helloHolds
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
-	b = b[:len(b)-5] // without Stored and Leaderless, which are an empty string and four zeros
+	b = b[:len(b)-5] // drop Stored and Leaderless, encoded as an empty string and four zeros
 	b[2] = helloShared
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
-	b = b[:len(b)-3] // without the empty string, the empty list and the zero
+	b = b[:len(b)-3] // drop Groups, Settings and Imported, encoded in one byte each
 	b[2] = helloListed
 	got, err := UnpackHello(b)
 	if h.Groups = GroupsUnknown; err != nil || !reflect.DeepEqual(got, h) {

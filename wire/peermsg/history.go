@@ -13,7 +13,7 @@ import (
 // Tenure is the period in which one server leads. It covers the epochs from First up to the next tenure.
 type Tenure struct {
 	First  wire.Epoch
-	Number uint64 // drawn at random; 0 if it is not known
+	Number uint64 // random id of the tenure; 0 if unknown
 }
 
 // History lists the tenures from which a log has its records, oldest first. The oldest ones may be missing. A tenure

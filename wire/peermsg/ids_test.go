@@ -41,7 +41,7 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	first, _ := hex.DecodeString("9e01ccfe05a165960101cc8000ccfe01010101010101090708")
 	h := Hello{Server: 254, Incarnation: 5, Ensemble: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
 		Link: Versions{1, 1}, Record: Versions{1, 1}, ClusterVersions: Versions{1, 1}, MaxMessage: 9, ID: 7, Echo: 8, Groups: GroupsUnknown}
-	if got := p.Hello(nil, &h); !bytes.Contains(got, first[1:]) { // there may be more behind it
+	if got := p.Hello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
 		t.Errorf("%x has not %x", got, first[1:])
 	}
 	if got, err := UnpackHello(first); err != nil || !reflect.DeepEqual(got, h) {

@@ -15,25 +15,25 @@ import (
 // and before ignore it.
 type Lineage struct {
 	Server  wire.ServerID `json:"server"`
-	Address string        `json:"address"`           // of its quorum port
+	Address string        `json:"address"`           // the member's quorum address
 	Cluster string        `json:"cluster,omitempty"` // the cluster id; "" while that may still change
 
 	// Invariant: Applied is committed in the history that History describes.
 	Applied wire.Zxid `json:"applied"`
 	Last    wire.Zxid `json:"last"` // the last record in the log
 	History History   `json:"history,omitempty"`
-	Znodes  int64     `json:"znodes"` // that clients have created
+	Znodes  int64     `json:"znodes"` // number of znodes that clients have created
 
-	Version wire.Zxid `json:"version"` // of the committed configuration; 0 for the initial one
+	Version wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
 	Voters  int       `json:"voters"`
-	Members []string  `json:"members,omitempty"` // the addresses in that configuration
-	Linked  []string  `json:"linked,omitempty"`  // the addresses of the members that it has a link to, and its own
-	Seeds   []string  `json:"seeds,omitempty"`   // its discovery addresses
+	Members []string  `json:"members,omitempty"` // quorum addresses of the members in the committed configuration
+	Linked  []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is linked to
+	Seeds   []string  `json:"seeds,omitempty"`   // the member's discovery addresses
 
-	Serving bool `json:"serving,omitempty"` // it serves with a quorum
-	Leading bool `json:"leading,omitempty"` // it is the leader of that quorum
-	Alone   bool `json:"alone,omitempty"`   // its own vote is a quorum
-	Fenced  bool `json:"fenced,omitempty"`  // it has lost a split brain
+	Serving bool `json:"serving,omitempty"` // the member serves clients as part of a quorum
+	Leading bool `json:"leading,omitempty"` // the member is the leader of that quorum
+	Alone   bool `json:"alone,omitempty"`   // the member's own vote is a quorum
+	Fenced  bool `json:"fenced,omitempty"`  // the member is fenced after losing a split brain
 
 	// Standalone is set while all of the member's data were written when it ran standalone.
 	Standalone Fingerprint `json:"standalone,omitzero"`
@@ -41,7 +41,7 @@ type Lineage struct {
 
 // Fingerprint has hashes of the first and the last record of a log. A hash is 0 if that record was trimmed.
 type Fingerprint struct {
-	Zxid  wire.Zxid `json:"zxid"` // of the last record
+	Zxid  wire.Zxid `json:"zxid"` // zxid of the last record
 	First uint64    `json:"first"`
 	Last  uint64    `json:"last"`
 }
@@ -53,7 +53,7 @@ func (l *Lineage) pack() string {
 	}
 	b, err := json.Marshal(l)
 	if err != nil {
-		panic(err) // it has no field that JSON cannot represent
+		panic(err) // unreachable: every field can be represented in JSON
 	}
 	return string(b)
 }

@@ -13,10 +13,10 @@ import (
 // later versions can add fields.
 type NodeInfo struct {
 	ProcessID uint64 `json:"Process"` // random id of the process, by which a server recognizes itself at a seed address
-	Server    string `json:"Server"`  // its server.N line without id and role; "" while it does not know its address
+	Server    string `json:"Server"`  // the sender's server.N line without id and role; "" while its address is unknown
 	DiskID    string `json:"Disk"`    // random disk id, generated on an empty disk
-	Size      int    `json:"Size"`    // its ensemble.size
-	HasData   bool   `json:"Data"`    // it has standalone data, and is not a member yet
+	Size      int    `json:"Size"`    // the sender's ensemble.size
+	HasData   bool   `json:"Data"`    // the sender has standalone data, and is not a member yet
 
 	// Imported reports that the data come from a backup or an Apache ZooKeeper, so other servers may have the same. It
 	// is also set if the server has ZooKeeper's files and will import them once it is a member.
@@ -75,7 +75,7 @@ const MaxNodeInfo = 64 << 10
 func (c NodeInfo) Pack() []byte {
 	b, err := json.Marshal(c)
 	if err != nil {
-		panic(err) // it has no field that JSON cannot represent
+		panic(err) // unreachable: every field can be represented in JSON
 	}
 	return append(b, '\n')
 }

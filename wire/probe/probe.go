@@ -13,7 +13,7 @@ import (
 
 const (
 	wordTimeout  = 5 * time.Second
-	wordMaxReply = 64 << 20 // bytes; more than any answer has
+	wordMaxReply = 64 << 20 // maximum reply size in bytes, far above any real reply
 )
 
 var modeLine = regexp.MustCompile(`(?m)^Mode: ([\w-]+)$`)
@@ -45,7 +45,7 @@ func WordOverTLS(ctx context.Context, settings func(host string) *tls.Config, ad
 		return "", fmt.Errorf("%s: %w", word, err)
 	}
 	if settings != nil {
-		host, _, _ := net.SplitHostPort(addr) // the address was dialed, so it has a port
+		host, _, _ := net.SplitHostPort(addr) // cannot fail: the address has just been dialed
 		conn = tls.Client(conn, settings(host))
 	}
 	defer conn.Close()

@@ -108,7 +108,7 @@ func TestUnpack_ReportsNewerFormat(t *testing.T) {
 			}
 		}
 		old := bytes.Clone(b)
-		old[1] = 0 // was never written
+		old[1] = 0 // format version 0 was never written
 		for _, b := range [][]byte{old, {}, {0x90}, {0xc0}, {0x80}, {0xa1, 'x'}, b[1:]} {
 			if v, err := unpackers[kind](b); err == nil || errors.Is(err, wire.ErrNewer) {
 				t.Errorf("%s: got %x: %+v, %v, want an error and not errors.Is(err, ErrNewer)", kind, b, v, err)

@@ -52,7 +52,7 @@ type Record struct {
 	Op             wire.OpCode
 	Time           int64 // the leader's clock, milliseconds since 1970
 	Session        wire.SessionID
-	Generation     Generation // of the connection that sent the request; 0 for the leader's own records
+	Generation     Generation // generation of the connection that sent the request; 0 for the leader's own records
 	Cxid           wire.Xid
 	Flags          RecordFlags
 	Auth           []wire.ID // the client's authenticated identities

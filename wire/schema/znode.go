@@ -22,7 +22,7 @@ type Znode struct {
 	Aversion     int32
 	Creates      int32 // number of children ever created, for the names of sequential nodes
 	Kind         wire.NodeKind
-	Owner        int64 // for an ephemeral its session, for a TTL node its time to live in milliseconds
+	Owner        int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
 }
 
 // Stat returns the Stat of z, which has the given number of children. Cversion is the number of times
@@ -165,7 +165,7 @@ func readACL(u *pack.Reader) *[]wire.ACL {
 
 // Session is the entry of a session in the replicated table.
 type Session struct {
-	Timeout  int32 // milliseconds
+	Timeout  int32 // session timeout, in milliseconds
 	Password []byte
 }
 

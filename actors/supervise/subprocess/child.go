@@ -21,17 +21,18 @@ type Child struct {
 // child counts as running until any other reader has ended.
 func Spawn(cmd *exec.Cmd) (*Child, error) { return SpawnFrom(nil, cmd) }
 
-// SpawnFrom is Spawn, but calls enter before on the thread that starts the process, for example to enter a namespace.
+// SpawnFrom is like Spawn, but first calls enter on the thread that starts the process, for example to enter a
+// namespace.
 func SpawnFrom(enter func() error, cmd *exec.Cmd) (*Child, error) {
 	dieWithParent(cmd)
 	c := &Child{cmd: cmd, exited: make(chan struct{})}
 	started := make(chan error, 1)
-	// The kernel kills the child when the thread that has started it ends, not the process. So the
-	// thread is kept until the child has ended.
+	// The kernel sends Pdeathsig when the thread that started the child exits, not when the process does. That thread
+	// is therefore kept until the child has exited.
 	thread.Go(func() {
 		var err error
 		if enter == nil {
-			defer runtime.UnlockOSThread() // it is unchanged, and may be used again
+			defer runtime.UnlockOSThread() // the thread was not modified, so the runtime may reuse it
 		} else {
 			err = enter()
 		}

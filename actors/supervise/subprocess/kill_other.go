@@ -8,10 +8,10 @@ import (
 	"os/exec"
 )
 
-// dieWithParent does nothing: only Linux offers it.
+// dieWithParent does nothing, because only Linux can kill a child when its parent exits.
 func dieWithParent(*exec.Cmd) {}
 
-// killGroup kills the child alone.
+// killGroup kills only the child, not its descendants.
 func killGroup(cmd *exec.Cmd) error {
 	if err := cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err

@@ -2,5 +2,5 @@
 
 package thread
 
-// isMain is false: only on Linux is there something to change about a thread.
+// isMain returns false: the main thread needs special treatment only on Linux.
 func isMain() bool { return false }

@@ -24,7 +24,7 @@ func start(do func(), placed chan struct{}) {
 	}()
 }
 
-// Run is Go, and waits for the result.
+// Run is like Go, but waits for the function and returns its error.
 func Run(do func() error) error {
 	done := make(chan error)
 	Go(func() { done <- do() })

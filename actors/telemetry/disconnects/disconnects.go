@@ -17,7 +17,7 @@ type Reason string
 // Error is why the server ends a client's connection.
 type Error struct {
 	Reason Reason
-	Fields []any // keys and values for the log, in turn; small, since they are kept for a minute
+	Fields []any // alternating log keys and values; they must be small, since they are kept for a minute
 }
 
 // NewError returns an Error.
@@ -44,8 +44,8 @@ type Log struct {
 	closed bool
 }
 
-// key is an address and a reason, which have one line in each interval. The zero address stands for all addresses without
-// a key of their own.
+// key identifies the events that share one log line per interval: an address and a reason. The zero address collects
+// the addresses beyond maxKept.
 type key struct {
 	address netip.Addr
 	reason  Reason

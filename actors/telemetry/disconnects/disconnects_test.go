@@ -74,7 +74,8 @@ func TestLog_OneLineForEachAddressAndReason(t *testing.T) {
 	}
 }
 
-// TestLog_FlushesAtEndOfInterval end by themselves, without further events.
+// TestLog_FlushesAtEndOfInterval checks that suppressed events are logged when the interval ends, even if no further
+// event arrives.
 func TestLog_FlushesAtEndOfInterval(t *testing.T) {
 	var out lines
 	l := New(zerolog.New(&out))

@@ -26,11 +26,11 @@ type Control struct {
 	level atomic.Int32
 
 	mu     sync.Mutex
-	base   zerolog.Level // the level when a temporary one ends
+	base   zerolog.Level // the permanent level, restored when a temporary level expires
 	revert *time.Timer   // nil unless the level is temporary
 	until  time.Time
 	recent [][]byte
-	bytes  int // of recent
+	bytes  int // total size of the recent lines
 }
 
 // New returns a logger that writes to w, and its Control.
@@ -77,7 +77,7 @@ func (c *Control) SetLevel(level zerolog.Level, duration time.Duration) {
 	timer = time.AfterFunc(duration, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.revert == timer { // otherwise Stop came too late
+		if c.revert == timer { // otherwise the timer was replaced after it had fired
 			c.level.Store(int32(c.base))
 			c.revert, c.until = nil, time.Time{}
 		}

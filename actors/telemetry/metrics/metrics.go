@@ -18,21 +18,21 @@ type Registry struct {
 	Started  time.Time
 	Received atomic.Int64 // packets from clients
 	Sent     atomic.Int64 // packets to clients, watch events included
-	Latency  Requests     // from reading a request until writing its reply
+	Latency  Requests     // latency from reading a request until writing its reply
 
 	Proposals         atomic.Int64 // records that this server has proposed as the leader
 	Applied           atomic.Int64 // records applied
 	AppliedZxid       atomic.Uint64
-	Znodes            atomic.Int64 // in the tree, after the last record applied
+	Znodes            atomic.Int64 // number of znodes after the last applied record
 	SessionsExpired   atomic.Int64
-	Rejected          atomic.Int64 // connections over a limit
+	Rejected          atomic.Int64 // connections rejected by a connection limit
 	SlowReadersClosed atomic.Int64 // connections closed because the client did not read
-	BadFrames         atomic.Int64 // connections closed for what they sent
+	BadFrames         atomic.Int64 // connections closed because of a malformed frame
 	AuthFailed        atomic.Int64
 	OldPasswords      atomic.Int64 // SASL authentications with a password that is being rotated out
 	Incarnations      atomic.Int64 // starts of the replica's actors, the first included
 	LargeReplies      atomic.Int64 // replies over jute.maxbuffer
-	Responses         Size         // of replies, in bytes
+	Responses         Size         // sizes of replies, in bytes
 	Checkpoint        Checkpoint
 	Notices           Notices
 	Disk              Disk
@@ -67,7 +67,7 @@ func NewRegistry() *Registry {
 }
 
 // Latency measures durations.
-type Latency struct{ count, total, min, max, last atomic.Int64 } // in microseconds; min has one added, since 0 means that there is none yet
+type Latency struct{ count, total, min, max, last atomic.Int64 } // in microseconds; min is stored plus 1, so that 0 means no value
 
 // Observe adds n requests that took d each.
 func (l *Latency) Observe(d time.Duration, n int) {
@@ -117,11 +117,11 @@ type Connection struct {
 	Sent        atomic.Int64
 	Outstanding atomic.Int64
 	Session     atomic.Int64
-	Timeout     atomic.Int32 // milliseconds
+	Timeout     atomic.Int32 // session timeout, in milliseconds
 	LastOp      atomic.Int32
 	LastXid     atomic.Int32
 	LastZxid    atomic.Uint64
-	LastReply   atomic.Int64 // milliseconds since 1970
+	LastReply   atomic.Int64 // time of the last reply, in Unix milliseconds
 	Latency     Latency
 }
 

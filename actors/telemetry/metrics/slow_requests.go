@@ -8,13 +8,13 @@ import (
 
 // SlowRequests has the threshold for slow requests, and rate-limits their logging.
 type SlowRequests struct {
-	After     atomic.Int64 // nanoseconds; 0 if no request counts as slow
+	After     atomic.Int64 // threshold in nanoseconds; 0 disables slow request logging
 	PerMinute atomic.Int64
 
 	mu    sync.Mutex
-	since time.Time // beginning of the present minute
-	told  int64     // number of slow requests logged in it
-	left  int       // number of slow requests that were not logged since the last one that was
+	since time.Time // start of the current one-minute window
+	told  int64     // number of slow requests logged in the current window
+	left  int       // number of slow requests suppressed since the last log line
 }
 
 // IsSlow reports whether a request that took this long is slow.

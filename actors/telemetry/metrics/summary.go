@@ -11,7 +11,7 @@ import (
 // Summary tracks the count, sum, minimum and maximum of values and, after EnableQuantiles, their distribution. It is safe for
 // concurrent use.
 type Summary struct {
-	count, sum, least, most atomic.Int64 // least has one added, since 0 means that there is none yet
+	count, sum, least, most atomic.Int64 // the minimum is stored plus 1, so that 0 means no value
 	spread                  atomic.Pointer[spread]
 }
 
@@ -71,8 +71,7 @@ func (s *Summary) Reset() {
 }
 
 const (
-	// steps is the number of buckets between a value and its double. With 16, the error of a quantile
-	// is a sixteenth at most.
+	// steps is the number of histogram buckets per power of two. With 16, a quantile's relative error is at most 1/16.
 	steps = 16
 	// window is the length of a histogram window. A value counts for one to two windows, if quantiles are read
 	// regularly.

@@ -43,7 +43,7 @@ func TestBucket_IsMonotonicWithBoundedError(t *testing.T) {
 	}
 }
 
-// TestQuantiles_DropValuesAfterTwoWindows values that are older than two windows.
+// TestQuantiles_DropValuesAfterTwoWindows checks that quantiles ignore values older than two histogram windows.
 func TestQuantiles_DropValuesAfterTwoWindows(t *testing.T) {
 	p, out := newSpread(), []float64{0}
 	at := func(later time.Duration) float64 {

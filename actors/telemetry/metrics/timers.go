@@ -10,8 +10,8 @@ import (
 
 // Requests measures request latency as clients see it.
 type Requests struct {
-	Reads   Timer // including pings
-	Updates Timer // requests that changed something
+	Reads   Timer // latency of reads, including pings
+	Updates Timer // latency of successful writes
 }
 
 // Observe adds n requests that took d each. updates is the number of those that changed something.
@@ -51,7 +51,7 @@ type Disk struct {
 	// Synced is called after each write, to report slow ones. It may be nil.
 	Synced       atomic.Pointer[func(z wire.Zxid, records int, took time.Duration)]
 	Queue        Timer // on the leader: from assigning the zxid until the WAL append starts
-	QueueAndSync Timer // Queue and Sync together
+	QueueAndSync Timer // the sum of Queue and Sync
 	Snapshot     Timer // writing a checkpoint
 
 	Load     Timer   // recovery at startup, in total
@@ -60,10 +60,10 @@ type Disk struct {
 
 	Damaged    atomic.Bool  // files are known to be damaged, and are not replaced yet
 	Repairs    atomic.Int64 // automatic repairs, as counted on the disk
-	LastRepair atomic.Int64 // in seconds since 1970; 0 for none
-	Scrubs     atomic.Int64 // passes that have ended, with or without a finding
+	LastRepair atomic.Int64 // time of the last repair, in Unix seconds; 0 for none
+	Scrubs     atomic.Int64 // completed scrub passes, whether or not they found corruption
 	ScrubBytes atomic.Int64
-	LastScrub  atomic.Int64 // end of the last pass without a finding, in seconds since 1970; 0 for none
+	LastScrub  atomic.Int64 // end of the last clean scrub pass, in Unix seconds; 0 for none
 }
 
 // Recovered records the duration of recovery, that of its WAL replay, and the number of records replayed.
@@ -80,7 +80,7 @@ type Election struct {
 	Won         Timer        // like Unavailable, if this server becomes the leader
 	Enabled     atomic.Bool  // false for a server that is not in an ensemble
 	began       atomic.Int64 // start of the election in Unix nanoseconds; 0 if none is running
-	found       atomic.Bool  // the search has found a leader, and clients are not served yet
+	found       atomic.Bool  // a leader is elected, but clients are not served yet
 }
 
 // Began records the start of an election.
@@ -115,14 +115,14 @@ func (e *Election) ServingResumed(now time.Time, leads bool) {
 
 // Traffic counts client bytes, sessions, authentications, TLS handshakes and some causes of disconnects.
 type Traffic struct {
-	In, Out                atomic.Int64 // bytes
+	In, Out                atomic.Int64 // bytes received from and sent to clients
 	Connects               atomic.Int64 // sessions begun or resumed
 	Resumes                atomic.Int64 // sessions resumed, which are also in Connects
 	TooLarge               atomic.Int64 // requests longer than jute.maxbuffer
 	SessionlessTimeouts    atomic.Int64 // connections closed because they had no session in time
 	ClosedWhileUnavailable atomic.Int64 // connections closed because the server did not serve clients
 
-	EnsembleAuthOK, EnsembleAuthFailed, EnsembleAuthSkipped atomic.Int64 // logins with the scheme ensemble, by the name that the client gave
+	EnsembleAuthOK, EnsembleAuthFailed, EnsembleAuthSkipped atomic.Int64 // outcomes of authentications with the "ensemble" scheme
 	Handshakes, HandshakesRefused, HandshakesFailed         atomic.Int64 // TLS handshakes: in progress, and refused
 }
 

@@ -13,12 +13,12 @@ import (
 type Request struct {
 	Op              string
 	Write           bool
-	Path            string // "" if they have none or several
+	Path            string // the requests' path; "" if they have none, or different ones
 	Session, Client string
 	BatchSize       int       // number of requests
-	Zxid            wire.Zxid // of the last one, if it is a write
+	Zxid            wire.Zxid // zxid of the last request, if it is a write
 	Began, Ended    time.Time
-	Stages          []StageTime       // of a write, in their order
+	Stages          []StageTime       // when a write reached each stage, in order
 	Parent          *wire.TraceParent // the client's span; nil if it sent none
 }
 
@@ -37,16 +37,16 @@ const (
 
 // Traces decides which requests are exported as traces: a random sample, and the slow ones.
 type Traces struct {
-	one    atomic.Int64 // one in this number of requests is exported; 0: none is
+	one    atomic.Int64 // sampling ratio: one in this many requests is exported; 0 disables tracing
 	export atomic.Pointer[func(Request)]
 
 	mu     sync.Mutex
-	second int64 // the present second, since 1970
-	slow   int   // number of slow requests in it
-	traced int   // number of requests in it that belong to traces of clients
+	second int64 // the current rate limit window, in Unix seconds
+	slow   int   // slow requests exported in the current second
+	traced int   // requests of clients' traces exported in the current second
 }
 
-// Start begins to export one in a number of requests, chosen at random, and slow ones.
+// Start enables the export of slow requests, and of a random sample of one in the given number of requests.
 func (t *Traces) Start(one int, export func(Request)) {
 	t.export.Store(&export)
 	t.one.Store(int64(one))

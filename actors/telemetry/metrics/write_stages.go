@@ -13,8 +13,8 @@ type Stage int
 // The stages, in their order.
 const (
 	Ordered Stage = iota // assigned a zxid; on the leader only
-	Logged               // it is durable on this server
-	Applied              // it is committed, and applied to this server's tree
+	Logged               // the write is durable in this server's WAL
+	Applied              // the write is committed, and applied to this server's tree
 	stages
 )
 
@@ -29,7 +29,7 @@ const keptNotes = 1 << 10
 type Stages struct {
 	mu   sync.Mutex
 	kept [stages]struct {
-		notes [keptNotes]note // a ring
+		notes [keptNotes]note // ring buffer of the most recent batches
 		next  int
 	}
 }
@@ -62,7 +62,7 @@ func (s *Stages) At(what Stage, z wire.Zxid) (time.Time, bool) {
 		found = n
 	}
 	if k.next > keptNotes {
-		return time.Time{}, false // it may have been earlier than anything that is remembered
+		return time.Time{}, false // the write may be older than every entry in the ring buffer
 	}
 	return time.Unix(0, found.at), found.zxid != 0
 }

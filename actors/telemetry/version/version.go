@@ -22,7 +22,7 @@ const (
 // are zero.
 type Build struct {
 	Revision string    // commit of the source; "" if it was built neither from a checkout nor as a module with a version
-	Time     time.Time // of the revision
+	Time     time.Time // commit time of the revision
 	Modified bool      // the source differed from the revision
 	Tags     string    // build tags that change behaviour, comma-separated
 }
@@ -113,7 +113,7 @@ func (b Build) Shown() string {
 	return ZooKeeper + "-troupe." + Number + ", built on " + built
 }
 
-// String returns the version for people.
+// String returns the version in human-readable form.
 func (b Build) String() string {
 	source := "not built from a checkout"
 	if b.Revision != "" {

@@ -40,8 +40,8 @@ func TestBuild_ReadsRevisionFromBuildSettings(t *testing.T) {
 	}
 }
 
-// TestBuild_IgnoresRevisionOfImportingModule: if the program was built as a dependency, the checkout in the build information is
-// not its own.
+// TestBuild_IgnoresRevisionOfImportingModule: when Troupe is built as a dependency, the VCS revision in the build
+// information belongs to the importing module.
 func TestBuild_IgnoresRevisionOfImportingModule(t *testing.T) {
 	others := []debug.BuildSetting{{Key: "vcs.revision", Value: "ffffffffffff"}, {Key: "vcs.time", Value: "2020-02-02T02:02:02Z"}}
 	want := Build{Revision: "0123456789ab", Time: time.Date(2026, 1, 31, 12, 34, 56, 0, time.UTC)}

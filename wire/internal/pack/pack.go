@@ -40,7 +40,7 @@ func (p *Writer) Begin(dst []byte, n int) {
 	_ = p.enc.EncodeArrayLen(n)
 }
 
-// Start makes dst the buffer.
+// Start makes the Writer append to dst.
 func (p *Writer) Start(dst []byte) { p.out.b = dst }
 
 // End returns the buffer, and drops the reference to it.
@@ -69,7 +69,7 @@ func (p *Writer) Array(n int) { _ = p.enc.EncodeArrayLen(n) }
 // it allocates anything. After the first error, every read returns a zero value.
 type Reader struct {
 	all []byte
-	in  bytes.Reader // reads all of the input; the decoder reads no byte before it needs it
+	in  bytes.Reader // the input, which the decoder reads without buffering ahead
 	dec *msgpack.Decoder
 	err error
 
@@ -118,7 +118,7 @@ func NewReader(b []byte) *Reader {
 // Get returns a Reader from the pool. Only its caches may be used before Reset.
 func Get() *Reader { return readerPool.Get().(*Reader) }
 
-// Reset makes b the input.
+// Reset makes the Reader decode b from its start.
 func (u *Reader) Reset(b []byte) {
 	u.err, u.all = nil, b
 	u.in.Reset(b)

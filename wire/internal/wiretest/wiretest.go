@@ -17,8 +17,8 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// Decoding may allocate a multiple of the frame, and a little besides for the
-// decoder itself, its errors, and whatever else runs in this process.
+// A decoder may allocate allocFactor times the size of the frame, plus allocBase bytes for its own state, its errors
+// and unrelated goroutines.
 const (
 	allocFactor = 16
 	allocBase   = 16 << 10
