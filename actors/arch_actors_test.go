@@ -14,8 +14,8 @@ import (
 	"troupe/actors/supervise"
 )
 
-// TestArch_MessagesAreHandled: every message that a package says it accepts is a
-// case of the type switch in its Receive, and the other way round.
+// TestArch_MessagesAreHandled checks that the messages that a package declares as accepted are exactly the cases of the
+// type switch in its Receive.
 func TestArch_MessagesAreHandled(t *testing.T) {
 	looked := 0
 	ours(module(t), func(p *pkg) {
@@ -105,7 +105,7 @@ func typeName(e ast.Expr) string {
 	return fmt.Sprintf("%T", e)
 }
 
-// treeLine is a line of the supervision tree in doc.go: bars, then a kind.
+// treeLine matches a line of the supervision tree in doc.go, and captures the kind of actor.
 var treeLine = regexp.MustCompile(`^([|' -]*?)(\w+)( x \w)?   `)
 
 // TestArch_SupervisionTreeMatchesDoc compares doc.go with the actors of the

@@ -11,8 +11,8 @@ import (
 	"unicode"
 )
 
-// TestArch_CommentsNameTheirSubject finds comments that begin with another name than the declaration has, as they
-// do after a renaming. A comment may also begin with a word in upper case, like any sentence.
+// TestArch_CommentsNameTheirSubject finds doc comments that begin with a different identifier than the one they
+// document, which happens after a rename. An ordinary capitalized word is allowed.
 func TestArch_CommentsNameTheirSubject(t *testing.T) {
 	looked := 0
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
@@ -43,7 +43,7 @@ func TestArch_CommentsNameTheirSubject(t *testing.T) {
 	}
 }
 
-// subject returns the name that a declaration of one thing declares, and its comment.
+// subject returns the name and the doc comment of a declaration that declares a single identifier.
 func subject(d ast.Decl) (name string, doc *ast.CommentGroup) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:

@@ -198,7 +198,8 @@ func pure(p *pkg) bool {
 		p.ImportPath == "troupe/actors/clientconn/session/connection" || p.ImportPath == "troupe/actors/security/authn"
 }
 
-// TestArch_PurePackagesHaveNoSideEffects forbids actors, files, sockets, clocks, randomness and goroutines in them.
+// TestArch_PurePackagesHaveNoSideEffects forbids actors, files, sockets, clocks, randomness and goroutines in the state
+// machine packages.
 func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 	all := module(t)
 	looked := 0

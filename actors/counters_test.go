@@ -49,8 +49,8 @@ func TestCounters_MatchZooKeeper(t *testing.T) {
 	r.ask(4, &wire.GetChildren{Path: "/abcdef", Watch: true}, wire.OK)
 	r.ask(5, &wire.AddWatch{Path: "/p", Mode: wire.WatchPersistent}, wire.OK)
 	r.ask(6, &wire.AddWatch{Path: "/r", Mode: wire.WatchPersistentRecursive}, wire.OK)
-	has("mntr", `zk_watch_count\t5\n`)            // /p counts for its node and for its children
-	has("mntr", `zk_approximate_data_size\t56\n`) // 44 of /, /zookeeper, its config and its quota
+	has("mntr", `zk_watch_count\t5\n`)            // the watch on /p counts twice: as a data watch and as a child watch
+	has("mntr", `zk_approximate_data_size\t56\n`) // 44 bytes come from /, /zookeeper, /zookeeper/config and /zookeeper/quota
 	has("mntr", `zk_commit_count\t0\n`)           // a standalone server needs no quorum commit
 }
 
@@ -71,7 +71,7 @@ func TestCounters_EachRejectionHasAMetric(t *testing.T) {
 	r = dialRaw(t, s)
 	r.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, Session: h.Session, Password: h.Password}))
 	r.readConnectResponse()
-	_, _ = r.TCPConn.Write(requestBytes(4, rawCreate("/a", make([]byte, 2000)))) // it may be closed before all is written
+	_, _ = r.TCPConn.Write(requestBytes(4, rawCreate("/a", make([]byte, 2000)))) // the server may close the connection before the write completes
 	r.wantClosed("a frame over the limit")
 	for _, name := range []string{"sessionless_connections_expired", "ensemble_auth_success", "ensemble_auth_skip", "ensemble_auth_fail",
 		"connection_revalidate_count", "large_requests_rejected", "cnt_dbinittime", "cnt_startup_txns_load_time"} {
@@ -88,7 +88,7 @@ func TestCounters_AuthFailureDelayIsNotLatency(t *testing.T) {
 	r := dialRaw(t, s)
 	r.handshake()
 	r.ask(1, &wire.Sasl{Token: []byte{}}, wire.OK)
-	begin, earlier := time.Now(), registry.Latency.Stats().Max // the session has waited for the disk
+	begin, earlier := time.Now(), registry.Latency.Stats().Max // exclude the latency of the session's creation, which includes an fsync
 	r.ask(2, &wire.Sasl{Token: []byte("username=eve")}, wire.OK)
 	waited, most := time.Since(begin), registry.Latency.Stats().Max
 	if waited < 200*time.Millisecond || most > max(earlier, waited-time.Second/2) {

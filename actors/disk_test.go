@@ -143,7 +143,7 @@ func TestDisk_FullStopsTheServerAndLosesNoWrite(t *testing.T) {
 	for seed := range int64(3) {
 		disk, options := faultyDisk(10 + seed)
 		cfg := testConfig(t)
-		cfg.SnapCount = 200 // so that checkpoints also meet the full disk
+		cfg.SnapCount = 200 // frequent checkpoints, so that they also hit the full disk
 		s, _ := startWith(t, cfg, options)
 		a := &acknowledged{nodes: map[string]string{}}
 		ended, _ := a.startWriters(t, s, 4, "w")

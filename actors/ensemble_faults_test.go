@@ -15,7 +15,7 @@ import (
 	"troupe/wire"
 )
 
-// find is the PID of a server's actor of a kind.
+// find returns the PID of a server's actor of the given kind.
 func (s *Server) find(kind string) *actor.PID {
 	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		for _, id := range shard.Keys() {
@@ -96,7 +96,7 @@ func TestEnsemble_WipedServerDoesNotCountForQuorum(t *testing.T) {
 	if _, err := c.Create(ctx, "/on-all", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
-	e.awaitEqualTrees() // a server without any data could not tell this from a first start
+	e.awaitEqualTrees() // wait for replication: an ensemble without any data would look like a first start
 	e.stop(kept)
 	e.leader()
 	if _, err := c.Create(ctx, "/only-on-two", nil, wire.OpenACL, wire.ModePersistent); err != nil {

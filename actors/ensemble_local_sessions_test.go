@@ -39,7 +39,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 		}
 		other := e.servers[3-l-i]
 		elsewhere := client.Options{Servers: []string{other.Addr().String()}, Session: c.SessionID(), Password: c.Password()}
-		until(t, "another server refuses the local session", func() bool { // it may not accept clients yet
+		until(t, "another server refuses the local session", func() bool { // retry, because the server may not accept clients yet
 			_, err := client.Dial(ctx, elsewhere)
 			if err == nil {
 				t.Fatal("another server accepts a local session")
@@ -96,7 +96,7 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 		return d
 	}
 	unknownSession := client.Options{Servers: []string{e.servers[i].Addr().String()}, ReadOnly: true, Session: reader.SessionID(), Password: make([]byte, wire.PasswordSize)}
-	reader = again(reader, true) // it tries until the server accepts clients
+	reader = again(reader, true) // reconnects until the server accepts clients
 	if _, err := client.Dial(ctx, unknownSession); !errors.Is(err, client.ErrSessionExpired) {
 		t.Errorf("without its password, the session is given: %v", err)
 	}

@@ -58,7 +58,7 @@ func TestEnsemble_WritingConfigZnodeDoesNotReconfigure(t *testing.T) {
 	if err := write(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil { // the logs say that the write is committed
+	if _, err := e.dial(0).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil { // a further write records in the WALs that the previous one is committed
 		t.Fatal(err)
 	}
 	for i := range e.servers {
@@ -78,7 +78,7 @@ func withWipedSeed(t *testing.T) *ensemble {
 	e, ctx := newEnsemble(t, 3, reconfigurable, func(c *config.Config) { c.SkipACL, c.NeverAlone = true, true }), wait.Context(t)
 	all := slices.Clone(e.configs[2].Servers)
 	for i := range all {
-		e.configs[i].Servers = slices.Clone(all[:i+1]) // the server keeps reading it
+		e.configs[i].Servers = slices.Clone(all[:i+1]) // cloned, because the server keeps reading the slice
 		e.start(i)
 		if e.leader(); i > 0 {
 			all[i].ClientPort = 1
@@ -160,7 +160,7 @@ func (w *syncBuffer) has(what string) bool {
 func TestEnsemble_MemberDataIsRefusedInAStandaloneConfig(t *testing.T) {
 	e := withSpareServer(t)
 	e.reconfig(wait.Context(t), &wire.Reconfig{Joining: e.joining(3), ConfigID: -1})
-	e.awaitEqualTrees() // a quorum need not include the first server
+	e.awaitEqualTrees() // wait for the first server, which may not have been part of the quorum
 	e.stop(0)
 	e.configs[0].Servers = e.configs[3].Servers[:1]
 	e.configs[0].Reconfig = false

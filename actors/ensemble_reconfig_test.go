@@ -83,7 +83,7 @@ func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 	for _, i := range rest {
 		e.stop(i)
 	}
-	e.start(rest[:2]...) // two of the three that are left
+	e.start(rest[:2]...) // start two of the three remaining members
 	d := e.dial(e.leader())
 	if _, err := d.Exists(ctx, "/a", false); err != nil {
 		t.Fatalf("what was written is lost: %v", err)
@@ -127,7 +127,7 @@ func TestEnsemble_ReconfigWorksWithoutANeverStartedMember(t *testing.T) {
 	t.Parallel()
 	e, ctx := newEnsemble(t, 3, func(c *config.Config) {
 		reconfigurable(c)
-		c.SkipACL, c.InitLimit = true, int(shortTimeout/c.TickTime) // the two wait this long for the third
+		c.SkipACL, c.InitLimit = true, int(shortTimeout/c.TickTime) // the two running servers wait initLimit for the third
 	}), wait.Context(t)
 	e.start(0, 1)
 	if _, err := e.dial(e.leader()).Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {

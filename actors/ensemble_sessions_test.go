@@ -138,7 +138,7 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 		large := make([]byte, 100_000)
 		var sent []byte
 		for i, q := range []wire.Request{
-			rawCreate(name+"/child", large), // there is no parent yet
+			rawCreate(name+"/child", large), // fails, because the parent does not exist yet
 			rawCreate(name, nil),
 			rawCreate(name+"/child", large),
 			&wire.SetData{Path: name + "/child", Data: large, Version: 7},

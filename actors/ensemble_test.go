@@ -24,10 +24,10 @@ import (
 type ensemble struct {
 	*testing.T
 	configs []*config.Config
-	servers []*Server // nil where stopped
+	servers []*Server // an element is nil while that server is stopped
 	roles   []*metrics.Registry
 	logs    []io.Writer // optional, one per server
-	// lastCounter makes epochs short.
+	// lastCounter is the zxid counter at which the epoch rolls over. A low value forces frequent rollovers.
 	lastCounter uint32
 }
 
@@ -52,7 +52,7 @@ func newEnsemble(t *testing.T, n int, change ...func(*config.Config)) *ensemble 
 	for i := range n {
 		cfg := testConfig(t)
 		cfg.MyID, cfg.Servers = wire.ServerID(i+1), list
-		cfg.PeerTimeout = 10 * time.Second // so that a busy machine causes no election
+		cfg.PeerTimeout = 10 * time.Second // a long timeout, so that a busy machine causes no election
 		for _, f := range change {
 			f(cfg)
 		}
@@ -153,7 +153,7 @@ func TestEnsemble_ConnectionsSurviveLeaderStop(t *testing.T) {
 	}
 	before := time.Now()
 	e.stop(l)
-	e.leader() // what is sent before the follower knows that its leader is gone has no known outcome
+	e.leader() // wait for the new leader: a write sent before the follower notices the loss has an unknown outcome
 	if _, err := c.Create(ctx, "/b", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatalf("the connection did not survive the change of leader: %v", err)
 	}

@@ -62,12 +62,12 @@ func (n *neighbour) check(t *testing.T) {
 
 // watchHeap samples the heap until stopped, and returns its highest use.
 func watchHeap(t *testing.T) (stop func() (peak uint64)) {
-	was := debug.SetGCPercent(20) // so that little of what is measured is garbage
+	was := debug.SetGCPercent(20) // collect often, so that the measured heap contains little garbage
 	t.Cleanup(func() { debug.SetGCPercent(was) })
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	before := m.HeapAlloc // what the tests before have left
+	before := m.HeapAlloc // baseline: the heap that earlier tests have left
 	done, result := make(chan struct{}), make(chan uint64)
 	go func() {
 		var peak uint64
@@ -142,8 +142,7 @@ func TestFlood_UnreadWatchEventsDisconnectTheClient(t *testing.T) {
 	stillServes(t, s)
 }
 
-// received is how many requests a connection has sent, as the server counts; a
-// large number when the connection is gone.
+// received returns the server's count of a connection's requests, or a large number once the connection is closed.
 func received(registry *metrics.Registry, r *rawClient) int64 {
 	for _, c := range registry.Connections() {
 		if c.Remote.String() == r.LocalAddr().String() {
@@ -171,7 +170,7 @@ func TestFlood_PipelinedLargeReadsAreNotMaterializedAtOnce(t *testing.T) {
 			t.Fatalf("reply %d: %+v, %d bytes", i, h, n)
 		}
 	}
-	if peak := heap(); peak > 300<<20 { // made at once, they take half a gigabyte
+	if peak := heap(); peak > 300<<20 { // building all replies at once would take half a gigabyte
 		t.Errorf("the heap grew to %d MB for %d MB of replies", peak>>20, reads)
 	}
 }
@@ -200,7 +199,7 @@ func TestFlood_BackpressureHoldsRequestsAtTheClient(t *testing.T) {
 			continue
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			break // held back, perhaps in the middle of a request
+			break // backpressure has blocked the write, possibly in the middle of a request
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -276,7 +275,7 @@ func TestFlood_LargeWriteOfNonReadingClientReleasesCapacity(t *testing.T) {
 			r.send(packet)
 			until(t, "its reads are worked off", func() bool { return received(registry, r) >= int64(c.reads) })
 			if !c.close {
-				go r.TCPConn.Write(write) // the server need not read it
+				go r.TCPConn.Write(write) // in a goroutine, because the server may not read the request
 			}
 			other := dial(t, s, client.Options{})
 			for range 100 {
@@ -330,7 +329,7 @@ func TestFlood_SmallOutstandingLimitStarvesNoClient(t *testing.T) {
 	if len(errs) > 0 {
 		t.Fatal(<-errs)
 	}
-	// Each client that found a credit may overdraw by one batch of at most 128.
+	// Each client that has acquired a credit may overdraw by one batch of at most 128 requests.
 	if most.Load() > 3*128 {
 		t.Errorf("%d requests were outstanding", most.Load())
 	}

@@ -56,7 +56,7 @@ func TestHostile_GarbageBeforeHandshakeClosesTheConnection(t *testing.T) {
 		"a word nobody knows":        {[]byte("abcd"), false},
 	} {
 		r := dialRaw(t, s)
-		_, _ = r.TCPConn.Write(c.bytes) // the server may have closed before it has all
+		_, _ = r.TCPConn.Write(c.bytes) // the server may close the connection before the write completes
 		if c.half {
 			if err := r.CloseWrite(); err != nil {
 				t.Fatal(err)
@@ -144,7 +144,7 @@ func TestHostile_IncompleteHandshakeTimesOut(t *testing.T) {
 	begin := time.Now()
 	mute, slow := dialRaw(t, s), dialRaw(t, s)
 	done := make(chan struct{})
-	go func() { // a byte now and then does not help
+	go func() { // trickling bytes must not extend the handshake timeout
 		defer close(done)
 		pace := time.NewTicker(shortTimeout / 20)
 		defer pace.Stop()
@@ -257,7 +257,7 @@ func TestHandshake_WrongPasswordLeavesTheSessionAlone(t *testing.T) {
 		}
 		c.wantClosed("after the refusal")
 	}
-	r.ask(1, &wire.Exists{Path: "/never"}, wire.NoNode) // it is not disturbed
+	r.ask(1, &wire.Exists{Path: "/never"}, wire.NoNode) // the session's real client is not affected
 }
 
 func TestHandshake_ResumeClosesTheOldConnection(t *testing.T) {
@@ -275,7 +275,7 @@ func TestHandshake_ResumeClosesTheOldConnection(t *testing.T) {
 			t.Fatalf("response = %+v, want the same session with a timeout of 30 s", g)
 		}
 		r.wantClosed("the session has moved")
-		c.ask(1, &wire.SetData{Path: "/e", Version: -1}, wire.OK) // and its watches are gone
+		c.ask(1, &wire.SetData{Path: "/e", Version: -1}, wire.OK) // the old connection's watches are gone
 		r = c
 	}
 }
@@ -317,7 +317,7 @@ func TestSession_FatalRequestsCloseTheConnectionInOrder(t *testing.T) {
 		}
 		r := dialRaw(t, s)
 		h := r.handshake()
-		// Requests before it are answered, and those after it are not.
+		// Requests before the fatal one are answered, and requests after it are not.
 		before, behind := requestBytes(1, &wire.Exists{Path: "/"}), requestBytes(9, rawCreate("/behind", nil))
 		if c.want == nil {
 			before = nil
@@ -386,7 +386,7 @@ func TestSession_AcceptsFramesUpToTheLimit(t *testing.T) {
 		if h, d := r.reply(); h.Err != wire.OK || !bytes.Equal(d.Buffer(), data) {
 			t.Errorf("limit %d: %+v", limit, h)
 		}
-		_, _ = r.TCPConn.Write(requestBytes(3, rawCreate("/b", append(data, 'x')))) // it may be closed before all is written
+		_, _ = r.TCPConn.Write(requestBytes(3, rawCreate("/b", append(data, 'x')))) // the server may close the connection before the write completes
 		r.wantClosed("a frame over the limit")
 		stillServes(t, s)
 	}
@@ -419,7 +419,7 @@ func TestHostile_ClosedConnectionsLeakNothing(t *testing.T) {
 	until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
 	readers := func() int {
 		var b strings.Builder
-		_ = pprof.Lookup("goroutine").WriteTo(&b, 2) // a Builder does not fail
+		_ = pprof.Lookup("goroutine").WriteTo(&b, 2) // writing to a strings.Builder cannot fail
 		return strings.Count(b.String(), "session.(*reader).run")
 	}
 	until(t, "no reader is left", func() bool { return readers() == 0 })

@@ -51,7 +51,7 @@ func (s *Server) SampleWatches(paths []string, within time.Duration) (*responder
 // EndSession expires a session of the ensemble, whichever server it is connected to. It returns once the session and its
 // ephemerals are gone from this server's tree. found is false if there is no such session.
 func (s *Server) EndSession(id wire.SessionID, within time.Duration) (found bool, err error) {
-	// The generation is that of a connection that supersedes all others, so every release's leader accepts the record.
+	// The record carries the highest possible generation, so that the leader of any release accepts it.
 	end := &sessions.Submit{Requests: []schema.Record{sessions.NewRequest(id, math.MaxUint64, &wire.CloseSession{})}}
 	for deadline := time.Now().Add(within); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		session, err := queryTree[*responder.SessionFound](s, &responder.FindSession{Session: id}, within)

@@ -116,7 +116,7 @@ func TestPanic_TooManyReplicaRestartsStopTheServer(t *testing.T) {
 			return
 		case <-deadline:
 			t.Fatal("the server is still running, want it stopped")
-		case <-time.After(10 * time.Millisecond): // until the next incarnation has a tree
+		case <-time.After(10 * time.Millisecond): // retry until the restarted replica has a tree actor
 		}
 	}
 }
@@ -135,7 +135,7 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		made++
-		victim := e.leader() // only the write shows that the last election is over
+		victim := e.leader() // the preceding write has shown that the last election is over
 		if kind == "follower" {
 			victim = (victim + 1) % 3
 		}

@@ -12,7 +12,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// From its own goroutines.
+// Messages from the root actor's scrub and repair goroutines.
 type (
 	// scrubbed reports that the scrub has found corruption, and that the quorum can spare this server.
 	scrubbed struct {
@@ -60,7 +60,7 @@ func (t *diskTask) stop() {
 
 // startScrub begins to scrub the files that an incarnation has just opened.
 func (r *root) startScrub(c actor.Context) {
-	if r.replica.Persistence.Open != nil { // a disk in memory, or one that injects faults
+	if r.replica.Persistence.Open != nil { // an in-memory or fault-injecting disk is not scrubbed
 		r.replica.Metrics.Disk.Damaged.Store(false)
 		return
 	}
@@ -75,7 +75,7 @@ func (r *root) startScrub(c actor.Context) {
 
 // onScrubbed shuts the replica down gracefully, so that a leader transfers its leadership first.
 func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
-	if m.task == r.task && !r.ending { // otherwise other files have been opened since
+	if m.task == r.task && !r.ending { // ignore a stale result: the replica has reopened its files since
 		r.damage = m.damage
 		c.Send(r.replicaPID, &replica.Close{})
 	}
@@ -94,7 +94,7 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 		r.finish(c)
 		return
 	}
-	r.markRecovered() // from here on, the server waits for nothing but its peers
+	r.markRecovered() // from now on, startup depends only on the peers
 	self, sys := c.Self(), c.ActorSystem().Root
 	r.startTask(func(ctx context.Context, _ *diskTask) {
 		r.repairer.LoadHistory()
@@ -107,7 +107,7 @@ func (r *root) onRepaired(c actor.Context, m *repaired) {
 	case r.ending:
 	case m.err != nil:
 		r.beginShutdown(c, m.err)
-	case r.replica.Config.Gather.Enabled(): // its id is among the files, so the configuration has to be read again
+	case r.replica.Config.Gather.Enabled(): // the quarantined files include the server's id, so the configuration must be reloaded
 		r.beginShutdown(c, replica.ErrJoined)
 	default:
 		c.Stop(r.replicaPID)

@@ -55,7 +55,7 @@ func (r *rawClient) measure(w *inject.World, request []byte, answer int) cost {
 func TestCost_ReadsAndWritesStayWithinBudget(t *testing.T) {
 	world := new(inject.World)
 	cfg := testConfig(t)
-	cfg.TickTime = time.Minute // few ticks, however long a busy machine takes
+	cfg.TickTime = time.Minute // a long tick, so that few tick messages are counted even on a slow machine
 	s := launch(t, cfg, Options{Log: zerolog.Nop(), World: world})
 	r := dialRaw(t, s)
 	r.handshake()
@@ -70,7 +70,8 @@ func TestCost_ReadsAndWritesStayWithinBudget(t *testing.T) {
 		{"read", &wire.GetData{Path: "/a"}, header + 4 + len("value") + wire.StatSize, cost{3.1, 18.5}},
 		{"write", &wire.SetData{Path: "/a", Data: []byte("value"), Version: -1}, header + wire.StatSize, cost{9.2, 35.5}},
 	} {
-		// Allocations are counted for the whole process, so background work can only add to them. The lowest count is the truest.
+		// Allocations are counted for the whole process, so background work can only add to them. The lowest count is
+		// therefore the most accurate.
 		got := r.measure(world, requestBytes(2, c.q), c.answer)
 		for try := 1; try < 10 && got.allocations > c.most.allocations; try++ {
 			got.allocations = min(got.allocations, r.measure(world, requestBytes(2, c.q), c.answer).allocations)

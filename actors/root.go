@@ -17,7 +17,7 @@ import (
 	"troupe/cluster/sessions"
 )
 
-// To itself, from Server's methods and the gateway.
+// Messages to the root actor, from Server's methods and from the gateway.
 type (
 	// stop requests a graceful shutdown.
 	stop struct{}
@@ -35,7 +35,7 @@ type root struct {
 	replicaPID, gwPID *actor.PID
 	serving           *replica.Serving // nil while the replica is not serving
 	readOnly          bool             // the server has no leader, and serves only reads
-	recovered, served bool             // each has happened at least once
+	recovered, served bool             // whether the server has ever recovered its data, and ever served clients
 	ending            bool
 	reason            error // why the server is stopping; nil after a requested shutdown
 	doneSignaled      bool

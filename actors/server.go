@@ -131,7 +131,7 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 	o.Resolver = resolver.New(resolver.Options{Server: cfg.Gather.DNS, Store: resolver.Disk{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
 	if o.SelfManaged { // the membership may have a former address of this server
 		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortVaries()
-		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // "" if it is not set
+		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
 	}
 	if ip := net.ParseIP(self.Host); ip != nil && !ip.IsUnspecified() && len(self.More) == 0 {
 		o.LocalAddress = self.Host
@@ -150,7 +150,7 @@ func security(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
 	return link.AddressesOnly(), nil
 }
 
-// Addr is where clients connect.
+// Addr returns the address of the client port.
 func (s *Server) Addr() net.Addr { return s.addr }
 
 // Recovered is closed once the snapshot and the WAL are loaded. After that, an ensemble member waits only for its

@@ -29,7 +29,7 @@ func testConfig(t *testing.T) *config.Config {
 	cfg.DataLogDir = cfg.DataDir
 	cfg.ClientPort = 0
 	cfg.TickTime = 200 * time.Millisecond
-	cfg.InitLimit, cfg.SyncLimit = 100, 50 // as long as with the usual tick
+	cfg.InitLimit, cfg.SyncLimit = 100, 50 // scaled, so that the timeouts are as long as with the default tickTime
 	cfg.MinSessionTimeout, cfg.MaxSessionTimeout = 400*time.Millisecond, time.Minute
 	return &cfg
 }
@@ -115,7 +115,7 @@ func TestServer_SessionExpires(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin := time.Now()
-	// Only now the timeout is short, so that the session does not expire while it is in use.
+	// Resume with a short timeout only now, so that the session could not expire while it was in use.
 	dialRaw(t, s).send(connectBytes(wire.ConnectRequest{Timeout: 400, Session: dead.SessionID(), Password: dead.Password()}))
 	select {
 	case e := <-watcher:

@@ -20,7 +20,7 @@ func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 	data := make([]byte, 600_000)
 	request := requestBytes(1, rawCreate("/slow", data))
 	var slow []*rawClient
-	for range 3 { // more than may be in flight at once
+	for range 3 { // more large requests than may be in flight at once
 		r := dialRaw(t, s)
 		r.send(connectBytes(wire.ConnectRequest{Timeout: int32(timeout.Milliseconds())}))
 		r.readConnectResponse()

@@ -9,7 +9,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// noZxid is the zxid of a packet with a request, which has none yet.
+// noZxid is the placeholder zxid in a REQUEST packet, whose request the leader has not ordered yet.
 const noZxid = ^wire.Zxid(0)
 
 // clients contains the sessions, and the requests of this server's clients to the leader.
@@ -17,10 +17,10 @@ type clients struct {
 	sessions map[wire.SessionID]int32             // all sessions of the ensemble, with their timeouts
 	attached map[wire.SessionID]schema.Generation // sessions with a connection to this server
 	touched  map[wire.SessionID]struct{}
-	waiting  []*request // requests without an answer, in the order in which they came
+	waiting  []*request // unanswered requests, in arrival order
 	claims   int        // number of connections whose sessions are being revalidated
 	next     schema.Generation
-	ids      int64 // time and counter in the id of the last session that began here
+	ids      int64 // timestamp and counter part of the last session id that this server generated
 }
 
 // request is a request that the leader has not answered.
@@ -40,7 +40,7 @@ func newClients(o *Options) clients {
 	}
 	for _, a := range o.Attached {
 		c.attached[a.Session] = a.Generation
-		c.next = max(c.next, a.Generation&(1<<32-1)) // later connections have higher ones
+		c.next = max(c.next, a.Generation&(1<<32-1)) // new connections must get higher generations than the existing ones
 	}
 	return c
 }
@@ -60,7 +60,7 @@ func (l *Learner) asked(e Event) {
 			if d := &e.Requests[i]; l.attached[d.Session] == d.Generation {
 				l.waiting = append(l.waiting, &request{record: d})
 				op, body := d.Op, d.Body
-				if op.OfKeeper() { // the leader does not answer what it does not know, but it does answer an invalid multi
+				if op.OfKeeper() { // the old leader ignores unknown operations, but answers an invalid multi with an error
 					op, body = wire.OpMulti, nil
 				}
 				l.request(d.Session, d.Cxid|passedOn, op, body, d.Auth)
@@ -84,7 +84,7 @@ func (l *Learner) request(s wire.SessionID, cxid wire.Xid, op wire.OpCode, body 
 	b.Int32(int32(cxid))
 	b.Int32(int32(op))
 	if auth == nil {
-		auth = []wire.ID{} // the leader refuses null
+		auth = []wire.ID{} // the old leader rejects a null list of identities
 	}
 	l.write(peermsg.Packet{Kind: peermsg.PacketRequest, Zxid: noZxid, Data: append(b.Bytes(), body...), Auth: auth})
 }
@@ -132,7 +132,7 @@ func sorted[V any](m map[wire.SessionID]V) []wire.SessionID {
 	return ids
 }
 
-// take removes and returns the first request that fits, or nil if there is none.
+// take removes and returns the first waiting request that matches, or nil if there is none.
 func (l *Learner) take(fits func(*request) bool) *request {
 	i := slices.IndexFunc(l.waiting, fits)
 	if i < 0 {
@@ -174,7 +174,7 @@ func (l *Learner) attach(r *request, fresh bool) schema.Generation {
 	return g
 }
 
-// expel closes the connection of a session that has moved to another server. Its writes have no answer.
+// expel closes the connection of a session that has moved to another server. The session's pending writes get no reply.
 func (l *Learner) expel(id wire.SessionID) {
 	if _, here := l.attached[id]; here {
 		delete(l.attached, id)
@@ -228,7 +228,7 @@ func (l *Learner) apply(t *peermsg.Relayed) {
 	}
 }
 
-// forget drops the writes of a session that are waiting.
+// forget drops a session's unanswered writes.
 func (l *Learner) forget(id wire.SessionID) {
 	l.waiting = slices.DeleteFunc(l.waiting, func(r *request) bool { return r.record != nil && r.record.Session == id })
 }

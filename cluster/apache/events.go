@@ -10,7 +10,7 @@ import (
 // Event is an event that a Learner handles.
 type Event interface{ event() }
 
-// Events.
+// The events that a Learner handles.
 type (
 	// Received is a packet from the leader, with its transaction, if it has one.
 	Received struct {
@@ -46,7 +46,7 @@ func (Reconfigure) event() {}
 // Effect is an action for a Learner's driver, which must perform effects in order.
 type Effect interface{ effect() }
 
-// Effects.
+// The effects that a Learner returns.
 type (
 	// Write sends a packet to the leader.
 	Write struct{ peermsg.Packet }
@@ -56,7 +56,7 @@ type (
 		*peermsg.Relayed
 		Committed wire.Zxid
 	}
-	// Commit applies a record to the tree. It is in the log.
+	// Commit applies a record, which is already in the WAL, to the tree.
 	Commit struct{ *peermsg.Relayed }
 	// Truncate removes the records after a zxid from the log. They were never committed.
 	Truncate struct{ After wire.Zxid }
@@ -66,9 +66,9 @@ type (
 	Serve struct{ Epoch wire.Epoch }
 	// OldMembership contains the old ensemble's membership, in the form of /zookeeper/config. Version 3.4 does not send it.
 	OldMembership struct{ List string }
-	// Cutover reports the cutover at Zxid. Unanswered holds the client requests that the old ensemble did not execute, in
-	// order: a *schema.Record for a write, a *sessions.Admit for a connection, or the Waiting of an Ask. Sessions maps
-	// every session to its timeout.
+	// Cutover reports the cutover at Zxid. Unanswered holds the client requests that the old ensemble did not execute,
+	// in order: a *schema.Record for a write, a *sessions.Admit for a connection, or the Waiting of a Sync. Sessions
+	// maps every session to its timeout.
 	Cutover struct {
 		Zxid       wire.Zxid
 		Unanswered []any

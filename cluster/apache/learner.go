@@ -168,7 +168,7 @@ func (l *Learner) heard(p Received) {
 		l.upToDate()
 	case peermsg.PacketPing:
 		if l.phase <= entering {
-			return // the leader waits for the acknowledgement of NEWLEADER, and would end the connection at anything else
+			return // the leader expects the ACK of NEWLEADER first, and would disconnect on any other packet
 		}
 		l.write(peermsg.Packet{Kind: peermsg.PacketPing, Zxid: p.Zxid, Data: l.heardOf()})
 	case peermsg.PacketRevalidate:
@@ -225,7 +225,7 @@ func (l *Learner) append(t *peermsg.Relayed) {
 	l.last = t.Zxid
 	l.origin(t)
 	if l.o.succeeds(t.Servers) {
-		t.Op, t.Session, t.Cxid = wire.OpCreateSession, Marker(byte(t.Servers[0]), Last), 0 // the same on all servers that take over
+		t.Op, t.Session, t.Cxid = wire.OpCreateSession, Marker(byte(t.Servers[0]), Last), 0 // the cutover record must be identical on all new servers
 		q := &wire.CreateSession{Timeout: MarkerTimeout, Password: make([]byte, wire.PasswordSize)}
 		var e wire.Encoder
 		e.EncodeRequest(q)
@@ -313,7 +313,7 @@ var super = []wire.ID{{Scheme: "super"}}
 // reconfigure requests the cutover reconfiguration, in this server's Vote marker session.
 func (l *Learner) reconfigure(e Reconfigure) {
 	id := Marker(l.o.Self, Vote)
-	l.revalidate(id, MarkerTimeout) // the session began on another connection
+	l.revalidate(id, MarkerTimeout) // the marker session was created over an earlier connection
 	var b wire.Encoder
 	b.EncodeRequest(&wire.Reconfig{NewMembers: e.Members, ConfigID: -1})
 	l.request(id, 1, wire.OpReconfig, b.Bytes(), super)

@@ -14,7 +14,7 @@ import (
 
 const me = 201
 
-// stage is a learner, with the effects since the last call of want.
+// stage is a Learner under test, with the effects that it has returned since the last call of want.
 type stage struct {
 	*testing.T
 	*Learner
@@ -107,11 +107,11 @@ func TestLearner_Joins(t *testing.T) {
 	s.tell(packet(peermsg.PacketDiff, z+1), txn(peermsg.PacketProposal, sets(z+1, 9, 1)), packet(peermsg.PacketCommit, z+1))
 	s.want("append 0x200000001/0x100000007")
 	s.tell(packet(peermsg.PacketNewLeader, z))
-	s.want() // not everything is in the log
+	s.want() // not all transactions are durable yet
 	s.tell(packet(peermsg.PacketPing, z+1))
 	s.want() // the leader accepts nothing before the acknowledgement of NEWLEADER
 	s.tell(Logged{z + 1})
-	s.want("commit 0x200000001 0x0 0", "send 3 0x200000000") // the session is a local one of another server
+	s.want("commit 0x200000001 0x0 0", "send 3 0x200000000") // the session is a local session of another server
 	s.tell(txn(peermsg.PacketInform, sets(z+2, 0, 1)), packet(peermsg.PacketUpToDate, 0))
 	s.want("append 0x200000002/0x200000002", "send 3 0x200000000")
 	s.tell(Logged{z + 2})
@@ -171,7 +171,8 @@ func TestLearner_ServesClients(t *testing.T) {
 	s.want("send 1 0xffffffffffffffff", "append 0x200000009/0x200000009", "SessionMoved", "commit 0x200000009 0x7 0")
 }
 
-// TestLearner_ClaimsSessions: before a learner serves, it asks the new leader for the sessions whose connections have stayed.
+// TestLearner_ClaimsSessions: before a learner serves, it asks the new leader to revalidate the sessions whose
+// connections stayed open.
 func TestLearner_ClaimsSessions(t *testing.T) {
 	for _, valid := range []bool{true, false} {
 		s := begin(t, Options{Last: 5, Committed: 5, Sessions: map[wire.SessionID]int32{7: 4000}, Attached: []peermsg.Attachment{{Session: 7, Generation: 3}}})
@@ -214,7 +215,7 @@ func TestLearner_CutoverByReconfiguration(t *testing.T) {
 		h.Txn.Servers = servers
 		return h
 	}
-	s.tell(reconfigures(z+6, 1, 2, me), packet(peermsg.PacketCommit, z+6), Logged{z + 6}) // one of the old ensemble's own
+	s.tell(reconfigures(z+6, 1, 2, me), packet(peermsg.PacketCommit, z+6), Logged{z + 6}) // an ordinary reconfiguration of the old ensemble, not the cutover
 	s.want("append 0x200000006/0x200000005", "send 3 0x200000006", "commit 0x200000006 0x0 0")
 	s.tell(reconfigures(z+7, me, 202), Logged{z + 7}, txn(peermsg.PacketProposal, sets(z+8, 0, 1)))
 	s.want("append 0x200000007/0x200000006", "send 3 0x200000007")
@@ -222,8 +223,8 @@ func TestLearner_CutoverByReconfiguration(t *testing.T) {
 	s.want("commit 0x200000007 "+Marker(me, Last).String()+" 0", "cut 0x200000007 0")
 }
 
-// TestLearner_CutoverWaitsForAQuorum: a new leader sends the reconfiguration that it has found in its log as committed. It may be lost before a
-// quorum has that record, and the next one lacks it.
+// TestLearner_CutoverWaitsForAQuorum: a new leader sends the reconfiguration in its log as committed before a quorum
+// has it. That leader may fail, and the next leader may lack the record.
 func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 	s := begin(t, Options{Votes: true, Accepted: 1, Current: 1, Last: 1<<32 + 7, Committed: 1<<32 + 7})
 	end := txn(peermsg.PacketProposal, schema.Record{Zxid: 1<<32 + 8, Op: wire.OpError, Body: schema.Failure{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
@@ -264,8 +265,8 @@ func TestMarker(t *testing.T) {
 	}
 }
 
-// TestLearner_DetectsForeignWrites: a learner tells a client's write at an old server from one that a server of its own ensemble has passed on, and from
-// what the old ensemble does by itself.
+// TestLearner_DetectsForeignWrites: a learner distinguishes a client's write at an old server from a write that a new
+// server has forwarded, and from the old ensemble's own transactions.
 func TestLearner_DetectsForeignWrites(t *testing.T) {
 	const client = 0x100005295a90000
 	const own = wire.SessionID((202 - 256) << 56)

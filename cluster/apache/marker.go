@@ -9,7 +9,7 @@ const marker = uint64('T')<<48 | uint64('R')<<40 | uint64('O')<<32 | uint64('U')
 // Mark is what a marker session signals to the servers that follow the old ensemble.
 type Mark byte
 
-// The marks.
+// The kinds of marker sessions.
 const (
 	// Last marks the last transaction of the old ensemble.
 	Last Mark = iota

@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-// answers listens on a free port, and answers srvr with this text.
+// answers starts a fake server on a free port that replies to srvr with the given text.
 func answers(t *testing.T, atomicString string) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

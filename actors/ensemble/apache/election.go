@@ -24,7 +24,7 @@ const (
 	electionVersion = -65536
 	voteSize        = 40
 	maxVoteSize     = 512 << 10
-	looking         = 0 // the state of a server without a leader
+	looking         = 0 // ZooKeeper's LOOKING state
 )
 
 // electionAddresses returns the election addresses in a membership.
@@ -73,7 +73,7 @@ func (e *Ensemble) vote(ctx context.Context, addresses []string) *election {
 	for _, address := range addresses {
 		go func() {
 			for ctx.Err() == nil {
-				_ = p.exchangeVotes(ctx, address) // that server is down, or has started another election
+				_ = p.exchangeVotes(ctx, address) // on an error the old server is down, or has started another election
 				select {
 				case <-ctx.Done():
 				case <-time.After(pollAgain):
@@ -102,7 +102,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 	var hello wire.Encoder
 	hello.Int64(electionVersion)
 	hello.Int64(int64(p.Self))
-	hello.String(conn.LocalAddr().String()) // that server does not dial back, because its id is lower
+	hello.String(conn.LocalAddr().String()) // the old server does not dial back, because its id is lower
 	if _, err := conn.Write(hello.Bytes()); err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 			p.over.Store(true)
 		}
 		if state != looking {
-			continue // there is a leader, which Join finds
+			continue // the old ensemble has a leader, which Join will find
 		}
 		p.mu.Lock()
 		if p.ballot.Received(v) {
@@ -136,7 +136,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 	}
 }
 
-// send sends this server's vote. If that fails, the reader learns it, too.
+// send sends this server's vote. A write error is ignored, because the next read fails too.
 func (p *election) send(conn net.Conn) {
 	v := p.ballot.Vote()
 	var e wire.Encoder

@@ -42,7 +42,7 @@ func (l *leaderConn) next() (h apache.Received, err error) {
 	switch h.Kind {
 	case peermsg.PacketProposal, peermsg.PacketInform:
 		h.Txn, err = zookeeper.TxnToRecord(h.Data)
-	case peermsg.PacketInformAndActivate: // the id of the next leader comes first
+	case peermsg.PacketInformAndActivate: // the packet's data start with the id of the next leader
 		h.Txn, err = zookeeper.TxnToRecord(h.Data[min(8, len(h.Data)):])
 	}
 	return h, err

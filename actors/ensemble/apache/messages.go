@@ -9,7 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// Accepts, besides the messages that every leader and follower gets from sessions (package leader).
+// Messages that the Follower accepts, besides the session messages that every leader and follower receives (see package
+// leader).
 type (
 	// HandOver asks this server to take over from the old ensemble.
 	HandOver struct {
@@ -30,7 +31,7 @@ type (
 	NewRole struct{ Role *actor.PID }
 )
 
-// Emits, besides the messages that the peer sends to the replica.
+// Messages that the Follower sends to the replica, besides those that package peer also sends.
 type (
 	// HandedOver reports that this server's ensemble now orders writes. Zxid is the old ensemble's last transaction,
 	// and Sessions are its sessions at that zxid.
@@ -40,7 +41,7 @@ type (
 	}
 )
 
-// To itself.
+// Messages that the Follower sends to itself.
 type (
 	// caughtUp reports that this server has applied all transactions that were committed in the old ensemble
 	// when it asked.
@@ -52,7 +53,7 @@ type (
 	retryReconfig struct{}
 )
 
-// From its own goroutines.
+// Messages from the Follower's own goroutines.
 type (
 	heard struct {
 		from  *leaderConn

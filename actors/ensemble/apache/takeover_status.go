@@ -19,8 +19,8 @@ var ownEnsembleMode = regexp.MustCompile(`(?s)^Zookeeper version: [^\n]*-troupe.
 
 const askTimeout = time.Second
 
-// takenOver asks the other servers of this one's ensemble whether they have taken over. A server that was down at that time
-// cannot tell by itself: the old leader may also be gone for another reason.
+// takenOver asks the other new servers whether they have already taken over. A server that was down during the cutover
+// cannot tell by itself, because the old leader may be gone for another reason.
 func (e *Ensemble) takenOver(ctx context.Context) bool {
 	for _, s := range e.config.Others() {
 		if port := e.config.ClientPortOf(s); port != 0 && ownEnsembleMode.MatchString(srvr(ctx, net.JoinHostPort(s.Host, strconv.Itoa(port)))) {

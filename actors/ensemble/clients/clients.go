@@ -16,7 +16,7 @@ import (
 type Clients struct {
 	*sessions.Clients
 	tree  *actor.PID
-	local *LocalSessions // nil unless this role owns them
+	local *LocalSessions // the local sessions; nil unless this role owns them
 }
 
 // New returns the Clients of a role for one leadership. join identifies this server's connection to the leader. local

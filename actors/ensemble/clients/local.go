@@ -25,7 +25,7 @@ type LocalSessions struct {
 type LocalOptions struct {
 	Self     wire.ServerID
 	TickTime time.Duration
-	Password func(wire.SessionID) []byte // as in sessions.Leader
+	Password func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
 	Count    func(sessions int)          // called by Report with the number of sessions
 	Expired  func(sessions int)          // called with the number of sessions that have expired together
 	Logger   zerolog.Logger
@@ -33,7 +33,7 @@ type LocalOptions struct {
 
 // NewLocalSessions returns an empty set of local sessions.
 func NewLocalSessions(o LocalOptions) *LocalSessions {
-	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardEvery) // each role ticks at least that often
+	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardEvery) // an upper bound on the tick interval of every role
 	h := &LocalSessions{LocalOptions: o, local: sessions.NewLocal(o.Self, every, 0, inject.Wall().UnixMilli()), started: time.Now()}
 	h.local.Password = o.Password
 	return h

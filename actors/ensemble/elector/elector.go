@@ -35,7 +35,7 @@ type (
 		LogPosition      peermsg.LogPosition
 		Config           quorum.Config
 		Ineligible       bool // this server must not lead
-		UnverifiedImport bool // its tree may differ from that of another server with the same zxid
+		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
 		Served           bool // this server has served clients since its process began
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications.
@@ -67,7 +67,7 @@ type (
 	expired struct{ wait uint64 }
 )
 
-// Elector is the actor.
+// Elector is the actor that drives the leader election state machine.
 type Elector struct {
 	core    *election.Elector
 	look    uint64 // Number of the last StartElection

@@ -46,7 +46,7 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 		t.Errorf("this server joins server %d, not 2", e.Leader)
 	}
 
-	// The leader gives up.
+	// The elected leader steps down.
 	lost := *better
 	lost.Leader = wire.Nobody
 	s.Tell(&Received{From: 2, What: &lost})

@@ -34,7 +34,7 @@ type Options struct {
 	WallMillis     int64                  // wall clock, milliseconds since 1970
 }
 
-// Role is the actor.
+// Role is the actor that owns client sessions in read-only mode.
 type Role struct {
 	o        Options
 	sessions *sessions.ReadOnlySessions
@@ -42,7 +42,7 @@ type Role struct {
 	timer    *time.Timer
 }
 
-// New makes the actor.
+// New returns a Role actor.
 func New(o Options) *Role {
 	r := &Role{o: o, started: time.Now()}
 	r.sessions = sessions.NewReadOnlySessions(o.Self, o.Local.Sessions(), o.ClusterVersion, tickEvery, r.now(), o.WallMillis)

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestNew_PausesLocalSessionTimeouts: they do not expire while the server has no leader, since a client that does not
-// accept a read-only server cannot return. Their time continues with the next leader.
+// TestNew_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a client that
+// refuses read-only servers cannot reconnect. Their timeouts resume with the next leader.
 func TestNew_PausesLocalSessionTimeouts(t *testing.T) {
 	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, Count: func(int) {}, Expired: func(int) {}, Logger: zerolog.Nop()})
 	if _, ok := local.Sessions().Admit(&sessions.Admit{Timeout: 1000}, true, local.Now()).(sessions.Attach); !ok {

@@ -14,7 +14,7 @@ func DataDigest(e *snapshot.Export) (uint64, error) {
 	if e.Zxid() == 0 {
 		return empty.DataDigest(), nil
 	}
-	config, _ := empty.Lookup(znode.ConfigPath) // the state has it only if it has changed
+	config, _ := empty.Lookup(znode.ConfigPath) // a checkpoint contains /zookeeper/config only if that znode has changed
 	stored, err := e.Node(znode.ConfigPath)
 	if stored != nil {
 		config, err = schema.UnpackZnode(stored)

@@ -9,7 +9,7 @@ import (
 	"troupe/persistence/zookeeper"
 )
 
-// zeros is a reader without an end.
+// zeros is an endless reader of zero bytes.
 type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
@@ -18,7 +18,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 func TestLimitByMemory_FailsBeforeMemoryRunsOut(t *testing.T) {
 	const all = 200 << 20
 	b := &bounded{in: zeros{}}
-	b.room = func() int64 { return all - 2*b.read } // as if each byte took two
+	b.room = func() int64 { return all - 2*b.read } // simulate two bytes of memory per byte read
 	n, err := io.Copy(io.Discard, b)
 	if !errors.Is(err, zookeeper.ErrOutOfMemory) || n < all/4 || n > all/2 {
 		t.Errorf("%d bytes, %v", n, err)

@@ -28,7 +28,7 @@ type Restored struct {
 	// comes from the configuration.
 	Servers string
 	Version wire.Zxid
-	Time    time.Time // of the last record in the tree
+	Time    time.Time // time of the last record in the tree
 }
 
 // finish prepares the tree for serving. All servers that restore the same backup get the same tree. It closes all
