@@ -16,7 +16,7 @@ import (
 type Client struct {
 	Session *client.Session
 
-	conn  *client.Conn // of the last request
+	conn  *client.Conn // the connection of the last request
 	conns int
 
 	mu      sync.Mutex

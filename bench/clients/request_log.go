@@ -79,7 +79,7 @@ func Describe(req wire.Request) string {
 // RequestLog is one client's requests and their outcomes, in the order sent.
 type RequestLog []Entry
 
-// At returns the log as it was at a moment.
+// At returns the log as it was at an earlier time.
 func (a RequestLog) At(moment time.Time) (then RequestLog) {
 	for _, e := range a {
 		if !e.Sent.Before(moment) {

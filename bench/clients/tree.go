@@ -17,10 +17,10 @@ type Node struct {
 	Data string
 	Null bool // the data are null, and not merely empty
 	Stat wire.Stat
-	ACL  string // as fmt.Sprint shows it, so that nodes can be compared
+	ACL  string // the ACL as text, so that Nodes are comparable
 }
 
-// Tree is znodes by their paths.
+// Tree maps paths to znodes.
 type Tree map[string]Node
 
 // Below returns the znodes at and below a path.
@@ -55,7 +55,7 @@ func (t Tree) read(conn *client.Conn, paths, fleeting []string) (below []string,
 	var unsent error
 	ask := func(p string, req wire.Request, answered func(wire.Body)) {
 		all.Add(1)
-		failed := conn.Go(req, func(r client.Reply) { // callbacks run one after the other
+		failed := conn.Go(req, func(r client.Reply) { // callbacks run sequentially, so no lock is needed
 			defer all.Done()
 			r = r.Keep()
 			body, bad := r.Body()

@@ -19,8 +19,8 @@ type Writer struct {
 	Root string
 
 	o            Options
-	number       int                    // of the next write
-	version      int32                  // of the counter, once all requests in flight are applied
+	number       int                    // sequence number of the next write
+	version      int32                  // the counter znode's version once all requests in flight are applied
 	pair         atomic.Pointer[string] // common path prefix of two znodes, "a" and "b", whose multi was acknowledged
 	acknowledged atomic.Int64
 	failed       atomic.Pointer[error]
@@ -49,7 +49,7 @@ func (w *Writer) prepare(ctx context.Context) error {
 	return nil
 }
 
-// work writes over one connection after the other.
+// work writes until the load ends, and reconnects whenever the connection is lost.
 func (w *Writer) work(ctx context.Context) {
 	for ctx.Err() == nil && w.failed.Load() == nil {
 		conn, err := w.Session.Wait(ctx)

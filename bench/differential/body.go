@@ -79,7 +79,7 @@ func quoteEnd(line string, i int) (int, error) {
 	return 0, fmt.Errorf("open quote in %q", line)
 }
 
-// body encodes tokens; zxid is the last one seen on the server they go to.
+// body encodes tokens as a request body. zxid is the last zxid seen on the target server.
 func body(tokens []Token, zxid int64) ([]byte, error) {
 	var b []byte
 	for _, t := range tokens {
@@ -123,7 +123,7 @@ func appendToken(b []byte, t string, zxid int64) ([]byte, error) {
 	return appendNumber(b, t)
 }
 
-// inner is what is between an opening and the last character.
+// inner returns the text between an opening prefix and the closing bracket.
 func inner(t, open string) string { return t[len(open) : len(t)-1] }
 
 func appendInt(b []byte, v int32) []byte  { return binary.BigEndian.AppendUint32(b, uint32(v)) }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	replyTimeout = 20 * time.Second // far beyond any pause of a loaded machine
+	replyTimeout = 20 * time.Second // far longer than any stall of a loaded machine
 	maxFrame     = 64 << 20
 )
 
@@ -25,8 +25,8 @@ type conn struct {
 	tcp     net.Conn
 	in      *bufio.Reader
 	pending []request // sent and not answered yet, oldest first
-	xid     int32     // of the last request that was numbered
-	mute    bool      // not pinged after other connections' steps
+	xid     int32     // xid of the last request that was numbered automatically
+	mute    bool      // the connection is not pinged for events after other connections' steps
 }
 
 func dial(addr string) (*conn, error) {

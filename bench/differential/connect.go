@@ -9,7 +9,7 @@ import (
 	"troupe/wire"
 )
 
-const defaultTimeout = 30000 // milliseconds
+const defaultTimeout = 30000 // session timeout, in milliseconds
 
 // credentials is what a connection needs to resume its session on another server.
 type credentials struct {
@@ -59,7 +59,7 @@ func (s *Side) connectFrame(args []Token) ([]byte, error) {
 	return append(appendInt(nil, int32(len(b))), b...), err
 }
 
-// open makes a TCP connection in place of the one of that name.
+// open dials a TCP connection, replacing any earlier connection of that name.
 func (s *Side) open(name, where string) (*conn, error) {
 	c, err := s.dial(where)
 	if err != nil {
@@ -70,8 +70,7 @@ func (s *Side) open(name, where string) (*conn, error) {
 	return c, nil
 }
 
-// connect opens a connection, with requests right behind its first frame, and
-// shows the answers.
+// connect opens a connection, pipelines requests after the connect request, and renders the replies.
 func (s *Side) connect(step *Step, behind []Step) ([]string, error) {
 	where, args := destination(step.Args)
 	out, err := s.connectFrame(args)
@@ -139,7 +138,7 @@ func (s *Side) connected(r *wire.ConnectResponse, raw []byte) string {
 	return line
 }
 
-// setBase makes the first session's zxid 1, as it is on a fresh Apache.
+// setBase numbers zxids so that the first session's creation is 1, as on a fresh Apache ZooKeeper.
 func (s *Side) setBase(name string) error {
 	if s.based || s.conns[name] == nil {
 		return nil

@@ -8,7 +8,7 @@ import (
 // Explanation describes an intended difference from Apache ZooKeeper. It applies if all three patterns match; replies
 // are matched as one text, with lines joined by newlines.
 type Explanation struct {
-	Name   string // its heading in the manual's page on differences
+	Name   string // the difference's heading in the manual's page on differences
 	Step   *regexp.Regexp
 	Apache *regexp.Regexp
 	Troupe *regexp.Regexp

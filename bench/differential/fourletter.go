@@ -28,7 +28,7 @@ func (s *Side) word(args []Token) ([]string, error) {
 	return sortedBlocks(text), nil
 }
 
-// answer is what a server says to a four-letter word.
+// answer returns a server's response to a four-letter word.
 func (s *Side) answer(where, word string) (string, error) {
 	c, err := s.dial(where)
 	if err != nil {

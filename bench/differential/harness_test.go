@@ -33,7 +33,7 @@ func TestBody_EncodesTokens(t *testing.T) {
 	}
 }
 
-// TestBody_MatchesWireEncoder builds the same request here and in wire.
+// TestBody_MatchesWireEncoder checks that tokens encode a request to the same bytes as package wire.
 func TestBody_MatchesWireEncoder(t *testing.T) {
 	var e wire.Encoder
 	e.EncodeRequest(&wire.Multi{Ops: []wire.Request{
@@ -58,8 +58,7 @@ func TestParseStep_RefusesMalformedSteps(t *testing.T) {
 	}
 }
 
-// TestScripts_RoundTripThroughText writes every script back as it was read, and every step so
-// that it reads as the same step.
+// TestScripts_RoundTripThroughText checks that formatting a parsed script, or a single step, reproduces it.
 func TestScripts_RoundTripThroughText(t *testing.T) {
 	for _, s := range scripts(t) {
 		again, err := ParseScript(s.Text())
@@ -77,7 +76,8 @@ func TestScripts_RoundTripThroughText(t *testing.T) {
 	}
 }
 
-// TestScripts_EditedScriptIsUnconfirmed: a script that was changed by hand is not what Apache has confirmed.
+// TestScripts_EditedScriptIsUnconfirmed checks that a hand-edited script no longer counts as confirmed by Apache
+// ZooKeeper.
 func TestScripts_EditedScriptIsUnconfirmed(t *testing.T) {
 	s, err := ParseScript("a connect\n< a connected\n")
 	if err != nil || s.Confirmed() {
@@ -110,7 +110,7 @@ func TestMasks_HideValuesThatMayDiffer(t *testing.T) {
 	if got := m.show(&wire.NamesReply{Names: []string{"b", "a"}}); got != `["a" "b"]` {
 		t.Errorf("names %s", got)
 	}
-	// A reply that has more than wire reads is shown byte by byte.
+	// A reply with trailing bytes that package wire does not decode is rendered in hex.
 	var e wire.Encoder
 	(&wire.StatReply{Stat: stat}).Encode(&e)
 	if got, want := m.body(wire.OpExists, append(e.Bytes(), 1)), " bytes "+hex.EncodeToString(e.Bytes())+"01"; got != want {

@@ -37,7 +37,7 @@ func (p *Pair) Run(step *Step) (*Difference, error) {
 	}
 	both.Wait()
 	if errors.Is(errs[0], errNotOpen) && errors.Is(errs[1], errNotOpen) {
-		return nil, nil // the step that opened it was left out
+		return nil, nil // shrinking has removed the step that opened this connection
 	}
 	for i, name := range []string{"apache", "troupe"} {
 		if errs[i] != nil {

@@ -16,8 +16,8 @@ import (
 
 var pauses = flag.Int("pauses", 0, "so many changes of the servers to measure how long writes stand still")
 
-// TestReconfig_Pause prints for how long clients write nothing while a server leaves or joins, beside Apache. Each
-// server has a client that writes all the time, and a pause is the longest time without a reply at any of the servers that stay.
+// TestReconfig_Pause prints the write outage while a server leaves or joins, for Troupe and for Apache ZooKeeper. Each
+// server has a client that writes continuously. The outage is the longest time without a reply at any remaining server.
 func TestReconfig_Pause(t *testing.T) {
 	if *pauses == 0 {
 		t.Skip("-pauses says how many changes to measure")
@@ -46,10 +46,10 @@ func (e *changeable) pause(t *testing.T, q *wire.Reconfig) time.Duration {
 	for _, addr := range e.addrs[:2] {
 		go func() { done <- write(ctx, addr, &longest) }()
 	}
-	time.Sleep(time.Second) // they write evenly
+	time.Sleep(time.Second) // let the write rate stabilize
 	longest.Store(0)
 	askFor(t, e.ctx, e.addrs, q, finding)
-	time.Sleep(time.Second) // a leader may leave after its answer
+	time.Sleep(time.Second) // a removed leader may step down after its reply
 	end()
 	for range 2 {
 		if err := <-done; err != nil {

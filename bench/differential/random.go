@@ -15,7 +15,7 @@ import (
 type Generator struct {
 	rng   *rand.Rand
 	conns []string
-	many  bool            // for ensembles
+	many  bool            // generate steps for an ensemble, not for a standalone server
 	burst int             // maximum requests in a burst
 	open  map[string]bool // connections that are open
 	known map[string]bool // connections whose session can be resumed
@@ -24,8 +24,7 @@ type Generator struct {
 // super is the superuser's connection. It keeps the tree from filling up with znodes that nobody else can delete.
 const super = "super"
 
-// SuperConfig is the line of zoo.cfg by which that connection's identity is the
-// superuser's.
+// SuperConfig is the zoo.cfg line that makes the Generator's super connection the super user.
 const SuperConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
 // NewGenerator returns a generator of bursts of a maximum size, for standalone servers or for ensembles.
@@ -34,7 +33,7 @@ func NewGenerator(seed uint64, burst int, many bool) *Generator {
 		burst: burst, open: make(map[string]bool), known: make(map[string]bool)}
 }
 
-// Next is the next step, and how many requests it holds.
+// Next returns the next random step, and the number of requests in it.
 func (g *Generator) Next() (*Step, int) {
 	name := pick(g, g.conns)
 	if !g.open[name] {
@@ -62,8 +61,8 @@ func (g *Generator) Next() (*Step, int) {
 	return step, len(step.Burst)
 }
 
-// connect opens a session, or resumes the one the connection had; in an ensemble
-// on any server, but mostly on one follower.
+// connect opens a session, or resumes the connection's previous session. In an ensemble it picks any server, but mostly
+// the same follower.
 func (g *Generator) connect(name string) *Step {
 	step := verb(name, "connect", "timeout=600000")
 	if name != super && g.known[name] && g.chance(0.5) {
@@ -232,7 +231,7 @@ func (g *Generator) version() Token {
 	return Token(strconv.Itoa(g.rng.IntN(4)))
 }
 
-// create is any of the four creates, with any kind of node.
+// create returns a random create, create2, createContainer or createTTL request, with a random mode.
 func (g *Generator) create() (string, []Token) {
 	path := g.path()
 	flags := pick(g, []Token{"0", "0", "0", "0", "1", "1", "2", "3", "4"})
@@ -274,7 +273,7 @@ func (g *Generator) setACL() (string, []Token) {
 	return "setACL", []Token{g.path(), g.acl(), g.version()}
 }
 
-// multi leaves out null ACLs in ensembles, since those of ZooKeeper never answer them.
+// multi returns a random multi. For ensembles it avoids null ACLs, which a ZooKeeper ensemble never answers.
 func (g *Generator) multi() (string, []Token) {
 	var args []Token
 	for range g.rng.IntN(5) {
@@ -364,7 +363,7 @@ func (g *Generator) other() (string, []Token) {
 	case "sync":
 		path := g.path()
 		if path == "null" {
-			path = "/a" // the echo of other paths is an intended difference, which a script covers
+			path = "/a" // the reply to a sync of other paths is an intended difference, which a script covers
 		}
 		return op, []Token{path}
 	case "reconfig":

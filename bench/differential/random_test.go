@@ -19,15 +19,15 @@ var (
 )
 
 const (
-	episodeOps  = 10000 // requests on one pair of fresh servers, at most
-	fewestOps   = 700   // and at least, unless they are the last: to start servers takes longer
+	episodeOps  = 10000 // maximum number of requests on one pair of fresh servers
+	fewestOps   = 700   // minimum, except in the last episode: fewer requests take less time than starting the servers
 	shrinkTries = 200
 )
 
 // variant is one way to run random requests.
 type variant struct {
 	name   string
-	burst  int // most requests in one segment
+	burst  int // maximum number of requests in one TCP segment
 	config []string
 	form   form
 }
@@ -83,7 +83,7 @@ func episode(t *testing.T, v variant, seed uint64, ops int) {
 	t.Logf("%d requests in %.1f s; Apache was woken %d times", ops, time.Since(began).Seconds(), pair.StallPings())
 }
 
-// startPair starts two servers, from empty, that expire and reap nothing.
+// startPair starts an empty Apache ZooKeeper and an empty Troupe, configured not to expire sessions or reap znodes.
 func startPair(t *testing.T, v variant) *Pair {
 	t.Helper()
 	config := append([]string{"maxSessionTimeout=3600000", "extendedTypesEnabled=true",
@@ -94,7 +94,7 @@ func startPair(t *testing.T, v variant) *Pair {
 	return pair
 }
 
-// shrink prints the fewest steps it finds that still differ.
+// shrink prints a minimal sequence of steps that still shows the difference.
 func shrink(t *testing.T, v variant, steps []Step) {
 	attempt := 0
 	fails := func(steps []Step) (failed bool) {

@@ -65,7 +65,7 @@ var changes = []struct{ joining, leaving, members string }{
 	{members: "server.1=$1;%1,server.2=$2;%2,server.4=$2;%2"},
 }
 
-// differing has what Troupe answers in another way: BadArguments each time.
+// differing lists the requests that Troupe, unlike Apache ZooKeeper, rejects with BadArguments.
 var differing = map[string]string{
 	`{"server.4=$3;%3" "" ""}`:                               sharedAddress,
 	`{"" "" "server.1=$1;%1,server.2=$2;%2,server.4=$2;%2"}`: sharedAddress,
@@ -106,7 +106,7 @@ func TestReconfig_RepliesMatchApache(t *testing.T) {
 	}
 }
 
-// changeable is an ensemble of three whose servers clients may change.
+// changeable is a three-server ensemble with dynamic reconfiguration enabled.
 type changeable struct {
 	ctx          context.Context
 	addrs        []string
@@ -130,7 +130,7 @@ func startChangeable(t *testing.T, kind servers.Kind) *changeable {
 	}
 	killed := sync.OnceValue(running.Kill)
 	killAfter(t, killed)
-	e := &changeable{ctx: ctx, end: func() { _ = killed() }} // what the test's end tells, too
+	e := &changeable{ctx: ctx, end: func() { _ = killed() }} // a failed kill is also reported by the test's cleanup
 	for _, s := range running.Servers {
 		e.addrs = append(e.addrs, s.Addr)
 	}
@@ -139,8 +139,8 @@ func startChangeable(t *testing.T, kind servers.Kind) *changeable {
 	return e
 }
 
-// change asks an ensemble for all changes, and returns a line for each. Where Apache's answers, if they are known, show that
-// the new list has a quorum, the servers get much time to find each other.
+// change sends all reconfig requests to an ensemble, and returns one line per reply. If Apache's recorded reply shows
+// that the new membership has a quorum, the servers get a long timeout to connect.
 func change(t *testing.T, kind servers.Kind, answers []string) (lines []string) {
 	e := startChangeable(t, kind)
 	for i, c := range changes {
@@ -157,7 +157,7 @@ func change(t *testing.T, kind servers.Kind, answers []string) (lines []string) 
 
 var versionLine = regexp.MustCompile(`version=[0-9a-f]+$`)
 
-// finding is how long servers usually take at most to find each other after a change.
+// finding is the usual upper bound on the time that servers need to connect after a reconfiguration.
 const finding = 5 * time.Second
 
 // askFor reconfigures the ensemble, and returns the new membership. Until its timeout, it retries after errors that
@@ -177,7 +177,7 @@ func askFor(t *testing.T, ctx context.Context, addrs []string, q *wire.Reconfig,
 			data, _, err = c.Get(ctx, "/zookeeper/config", false)
 		}
 		if c != nil {
-			_ = c.Close(ctx) // the leader may have gone with the change
+			_ = c.Close(ctx) // the reconfiguration may have removed the leader
 		}
 		var code wire.ErrorCode
 		unsettled := err != nil || refused != nil && !errors.As(refused, &code) || code == wire.ReconfigInProgress || code == wire.ConnectionLoss ||
@@ -191,7 +191,8 @@ func askFor(t *testing.T, ctx context.Context, addrs []string, q *wire.Reconfig,
 	}
 }
 
-// addresses returns what puts the servers' real ports into a request, and what takes them out of a list.
+// addresses returns two replacers: one substitutes the servers' real ports into a request, the other masks them in a
+// membership.
 func addresses(list string, addrs []string) (names, masks *strings.Replacer) {
 	var in, out []string
 	for i, addr := range addrs {

@@ -15,7 +15,7 @@ import (
 // masks normalize the values that may differ between two correct servers. They learn from the frames in the order in
 // which these are rendered.
 type masks struct {
-	base     int64 // what zxids are counted from, once based
+	base     int64 // the origin of rendered zxids; valid once based is set
 	based    bool
 	last     int64 // the last zxid seen in a header
 	sessions map[wire.SessionID]string

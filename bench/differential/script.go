@@ -23,26 +23,25 @@ const confirmed = "confirmed "
 type Script struct {
 	Name   string
 	Config []string // lines of zoo.cfg
-	JVM    []string // arguments for Apache's JVM, for what it does not take from zoo.cfg
+	JVM    []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
 	Only   string   // the only kind of Servers that the script runs on; "" for both
 	Lines  []Line
-	// Recorded is the one kind of ZooKeeper's Servers that answers it, "" if both do.
-	// Writes that cannot be decoded are never answered by an ensemble.
+	// Recorded is the only kind of ZooKeeper deployment (standalone or ensemble) that answers the script; "" if both
+	// do. An ensemble never answers a write that it cannot decode.
 	Recorded string
-	Sum      string // of the text that was confirmed, see Confirmed
+	Sum      string // checksum of the text that Apache ZooKeeper has confirmed; see Confirmed
 }
 
-// Line is one step with its recorded answers, or, without a step, a line of the
-// file that is only kept.
+// Line is one step with its recorded replies. Without a step it is a comment or setting, which is preserved verbatim.
 type Line struct {
-	Number       int // in the file, from 1
+	Number       int // 1-based line number in the file
 	Text         string
 	Step         *Step
 	Want         []string // a standalone server's replies, or those of the only kind that the script runs on
-	WantEnsemble []string // from an ensemble, nil if the same
+	WantEnsemble []string // an ensemble's replies; nil if they equal the standalone replies
 }
 
-// answers are the recorded ones.
+// answers returns the recorded replies of a standalone server or of an ensemble.
 func (l *Line) answers(many bool) []string {
 	if many && l.WantEnsemble != nil {
 		return l.WantEnsemble
@@ -74,9 +73,9 @@ func (l *Line) answers(many bool) []string {
 //	- values srvr Mode Zxid         what it tells of these
 type Step struct {
 	Conn  string
-	Verb  string // one of the words above, "request" or "burst"
-	Op    string // of a request
-	Xid   *int32 // of a request, if it is given
+	Verb  string // one of the verbs listed above, "request" or "burst"
+	Op    string // the operation, if the step is a request
+	Xid   *int32 // the request's explicit xid, or nil
 	Args  []Token
 	Burst []Step
 }
@@ -128,7 +127,7 @@ func ParseScript(text string) (*Script, error) {
 	return s, nil
 }
 
-// add takes one line: a comment, a setting or a step.
+// add parses one line of a script: a comment, a setting or a step.
 func (s *Script) add(line Line) error {
 	if sum, ok := strings.CutPrefix(line.Text, confirmed); ok {
 		s.Sum = sum
@@ -254,7 +253,7 @@ func (step *Step) Text() string {
 	return b.String() + "}"
 }
 
-// action is the step without its connection.
+// action formats the step without the name of its connection.
 func (step *Step) action() string {
 	var words []string
 	if step.Verb != "request" {

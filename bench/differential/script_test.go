@@ -20,13 +20,13 @@ var (
 )
 
 const (
-	shownDifferences = 12 // of one script; what follows is often their echo
-	replays          = 2  // of a script that an ensemble of the original answers otherwise
+	shownDifferences = 12 // maximum differences printed per script; later ones often follow from the first
+	replays          = 2  // maximum replays of a script whose replies from an Apache ensemble differ from the recording
 )
 
-// TestScripts_RepliesMatchRecordedApache plays every script against troupe and compares with what Apache
-// answered when it was recorded. Unless tests are thorough, only those are played on an ensemble, too, that it
-// answers in a way of its own.
+// TestScripts_RepliesMatchRecordedApache plays every script against Troupe, and compares the replies with those
+// recorded from Apache ZooKeeper. Without TROUPE_LONG, a script runs on an ensemble only if its recorded ensemble
+// replies differ from the standalone ones.
 func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -59,8 +59,8 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 	}
 }
 
-// TestRecorded_RepliesMatchLiveApache plays scripts against Apache itself: the recorded answers must be the ones it gives, or are
-// replaced by them. What it has confirmed is not asked again, unless with a flag.
+// TestRecorded_RepliesMatchLiveApache plays scripts against Apache ZooKeeper, and checks or replaces the recorded
+// replies. Scripts with a valid checksum are skipped unless -live or -record is given.
 func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 	var open []scriptRun
 	for _, p := range scriptRuns(t) {
@@ -74,7 +74,7 @@ func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 	recorded := make(map[string]*Script)
 	for _, p := range open {
 		t.Run(p.s.Name+"/"+string(p.form), func(t *testing.T) {
-			if p.s.Waits() && !*record { // what an ensemble answers is merged into what one server does
+			if p.s.Waits() && !*record { // recording is sequential, because the ensemble's replies are merged into the standalone ones
 				t.Parallel()
 			}
 			played := play(t, p, servers.Apache)
@@ -170,7 +170,7 @@ func TestIntendedDifferences_AreAllInTheManual(t *testing.T) {
 	}
 }
 
-// found has the path of testdata in settings, since servers run elsewhere.
+// found substitutes the absolute path of testdata into settings, since servers run in other directories.
 func found(t *testing.T, settings []string) []string {
 	t.Helper()
 	dir, err := filepath.Abs("testdata")

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	os.Exit(servertest.Run(m))
 }
 
-// form is how many servers play one side, as a subtest's name.
+// form is the deployment under test, standalone or ensemble. It is also the subtest's name.
 type form string
 
 const (
@@ -35,7 +35,7 @@ func start(t *testing.T, f form, kind servers.Kind, config, jvm []string) Server
 	return servers
 }
 
-// launch does the same, and returns what ends all but home; nil if there are no others.
+// launch is like start, and also returns a function that stops all servers except home; nil for a standalone server.
 func launch(t *testing.T, f form, kind servers.Kind, config, jvm []string) (_ Servers, alone func() error) {
 	t.Helper()
 	spec := servers.EnsembleSpec{Kind: kind, Dir: t.TempDir(), Servers: 3, Config: config}

@@ -11,25 +11,25 @@ import (
 	"troupe/wire"
 )
 
-// request is one that was sent and not answered yet.
+// request is a request that has been sent and not answered yet.
 type request struct {
 	xid   int32
 	op    wire.OpCode
-	named bool // its xid was given in the script
+	named bool // the script specifies the request's xid
 	nudge bool // a ping that only wakes the server
 }
 
 // Side holds all connections to one server, or one ensemble, of a comparison. It is not safe for concurrent use.
 type Side struct {
 	MayStall   bool // the servers may stall a request until they are pinged
-	StallPings int  // how often they had to be pinged, or nearly
+	StallPings int  // number of pings sent to unblock a stalled server
 
 	// StopOthers stops all servers but home; nil if there are no others.
 	StopOthers func() error
 
 	servers Servers
 	conns   map[string]*conn
-	logins  map[string]credentials // by connection; also of closed ones
+	logins  map[string]credentials // session credentials by connection name, including closed connections
 	masks
 }
 
@@ -169,7 +169,7 @@ func (s *Side) enqueueAll(c *conn, out []byte, steps []Step) ([]byte, error) {
 
 // enqueue appends the step's frame and remembers to expect a reply.
 func (c *conn) enqueue(out []byte, step *Step, body []byte) []byte {
-	op, _ := parseOp(step.Op) // was parsed with the script
+	op, _ := parseOp(step.Op) // cannot fail: the operation was validated when the script was parsed
 	r := request{op: op}
 	if step.Xid != nil {
 		r.xid, r.named = *step.Xid, true
@@ -179,7 +179,7 @@ func (c *conn) enqueue(out []byte, step *Step, body []byte) []byte {
 	}
 	out = appendFrame(out, r.xid, int32(op), body)
 	if op == wire.OpPing {
-		r.xid = int32(wire.XidPing) // whatever it was sent with
+		r.xid = int32(wire.XidPing) // a ping's reply has the ping xid, whatever xid was sent
 	}
 	c.pending = append(c.pending, r)
 	return out
@@ -237,7 +237,7 @@ func (s *Side) reply(c *conn, raw []byte) (line string, ends bool) {
 		return "", false
 	}
 	line = r.op.String() + " "
-	if r.op.OfKeeper() { // Apache has no name for it
+	if r.op.OfKeeper() { // Apache ZooKeeper has no name for Keeper's operations
 		line = fmt.Sprintf("op%d ", r.op)
 	}
 	if r.named {

@@ -67,7 +67,7 @@ func (s *Side) await(step *Step) ([]string, error) {
 	}
 }
 
-// rebase counts zxids from the last one on; with an argument, from the one with which that znode is created.
+// rebase renumbers zxids from the latest one or, given a path, from the zxid that created that znode.
 func (s *Side) rebase(name string, args []Token) error {
 	first := ping
 	if len(args) > 0 {
@@ -80,7 +80,7 @@ func (s *Side) rebase(name string, args []Token) error {
 	return nil
 }
 
-// alone ends the other servers, and waits until home serves reads without them.
+// alone stops the other servers, and waits until the home server serves in read-only mode.
 func (s *Side) alone() error {
 	if s.StopOthers == nil {
 		return errors.New("there are no other servers")

@@ -54,7 +54,7 @@ func (s *Side) awaitApplied() error {
 	return nil
 }
 
-// wait returns once there is something to read.
+// wait blocks until the connection has data to read.
 func (c *conn) wait(timeout time.Duration) error {
 	if err := c.tcp.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("wait: %w", err)

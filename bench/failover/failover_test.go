@@ -75,7 +75,7 @@ func TestRun_Smoke(t *testing.T) {
 	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 2
 	o.Faults = []Fault{Restart}
 	if servertest.Thorough() {
-		o.Faults = []Fault{KillLeader, Restart, IsolateLeader} // the last one needs an ensemble with proxies
+		o.Faults = []Fault{KillLeader, Restart, IsolateLeader} // IsolateLeader needs an ensemble with proxies
 	}
 	o.Window, o.Warmup, o.After, o.Downtime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
 	o.Config = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election

@@ -16,11 +16,11 @@ type Fault string
 
 // The faults.
 const (
-	KillLeader    Fault = "kill-leader"    // SIGKILL
-	StopLeader    Fault = "stop-leader"    // SIGTERM
-	PauseLeader   Fault = "pause-leader"   // SIGSTOP: its connections stay open, and it answers nothing
-	IsolateLeader Fault = "isolate-leader" // partitioned from the other servers; troupe only
-	KillFollower  Fault = "kill-follower"  // SIGKILL
+	KillLeader    Fault = "kill-leader"    // the leader gets SIGKILL
+	StopLeader    Fault = "stop-leader"    // the leader gets SIGTERM
+	PauseLeader   Fault = "pause-leader"   // the leader gets SIGSTOP: its connections stay open, but it answers nothing
+	IsolateLeader Fault = "isolate-leader" // the leader is partitioned from the other servers; Troupe only
+	KillFollower  Fault = "kill-follower"  // a follower gets SIGKILL
 	Restart       Fault = "restart"        // a killed follower starts again and has to catch up
 )
 

@@ -130,7 +130,7 @@ func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, er
 // roundTimes are the times of one round's events. For Restart, fault is when the killed server was started again.
 type roundTimes struct {
 	fault          time.Time
-	killed, served time.Time // of Restart only
+	killed, served time.Time // set only for the fault Restart
 }
 
 // strike injects the fault after the warm-up, and waits until the load has continued for long enough.

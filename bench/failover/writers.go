@@ -33,7 +33,7 @@ type writers struct {
 
 	mu     sync.Mutex
 	latest time.Time     // when the latest successful write was sent
-	next   chan struct{} // closed and replaced whenever that changes
+	next   chan struct{} // closed and replaced whenever latest changes
 }
 
 // startWriters opens the sessions, which write until stop is called.

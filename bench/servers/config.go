@@ -31,8 +31,8 @@ func zooCfg(spec Spec, port int) []byte {
 	return b.Bytes()
 }
 
-// MergeConfig returns lines of a zoo.cfg without those whose key is in more, and then the lines of more. A line
-// "key=" without a value only removes the key.
+// MergeConfig returns the lines of a zoo.cfg, overridden by the lines in more. A line "key=" without a value removes
+// the key.
 func MergeConfig(lines, more []string) (merged []string) {
 	for _, line := range lines {
 		k, _ := split(line)
@@ -48,7 +48,7 @@ func MergeConfig(lines, more []string) (merged []string) {
 	return merged
 }
 
-// split is the key and the value of a line.
+// split returns the key and the value of a zoo.cfg line.
 func split(line string) (key, value string) {
 	key, value, _ = strings.Cut(line, "=")
 	return strings.TrimSpace(key), strings.TrimSpace(value)

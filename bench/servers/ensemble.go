@@ -158,7 +158,7 @@ func (e *Ensemble) launch(ctx context.Context, servers []*Server) error {
 	}
 	errs := []error{first}
 	for i, s := range servers {
-		if serving[i] { // Server.launch has killed the others
+		if serving[i] { // the servers that failed to start have already been killed
 			errs = append(errs, s.Kill())
 		}
 	}
@@ -170,7 +170,7 @@ func (e *Ensemble) Restart(ctx context.Context) error {
 	return e.launch(ctx, slices.DeleteFunc(e.started(), (*Server).Running))
 }
 
-// started returns the servers that have been started at some time.
+// started returns the servers that have been started at least once.
 func (e *Ensemble) started() []*Server {
 	return slices.DeleteFunc(slices.Clone(e.Servers), func(s *Server) bool { return s == nil })
 }

@@ -105,7 +105,7 @@ func TestEnsemble_WritesConfigAndMyidPerServer(t *testing.T) {
 	}
 }
 
-// TestSpec_EnsembleInheritsAllFields: the servers run with everything that the specification of one server has.
+// TestSpec_EnsembleInheritsAllFields checks that Spec.Ensemble copies every field of the Spec.
 func TestSpec_EnsembleInheritsAllFields(t *testing.T) {
 	one := Spec{Kind: Apache, Dir: "/d", Config: []string{"a=1"}, Binary: "java", Args: []string{"-x"}, Env: []string{"A=1"},
 		ClassPath: "zookeeper.jar", Heap: "1g"}
@@ -137,7 +137,7 @@ func TestStartEnsemble_ReportsServerThatExits(t *testing.T) {
 var quickJVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 
 func TestEnsemble_ApacheFailsOver(t *testing.T) {
-	servertest.Long(t) // starts six JVMs
+	servertest.Long(t) // a long test, because it starts six JVMs
 	servertest.Require(t, Available(Apache))
 	failover(t, EnsembleSpec{Kind: Apache, Dir: t.TempDir(), Servers: 3, Observers: 1, Heap: "128m",
 		Config: []string{"tickTime=500"}, Args: quickJVM})

@@ -2,7 +2,7 @@ package servers
 
 import "syscall"
 
-// holdForks keeps this process from starting others until the function that it returns is called.
+// holdForks blocks this process from forking until the returned function is called.
 func holdForks() (release func()) {
 	syscall.ForkLock.RLock()
 	return syscall.ForkLock.RUnlock

@@ -13,7 +13,7 @@ import (
 type Member struct {
 	ID                       int64 // the N of its line server.N
 	Host                     string
-	Client, Quorum, Election int    // ports
+	Client, Quorum, Election int    // the server's client, quorum and election ports
 	ExtraAddresses           string // further addresses for its server.N line, as "|host:port:port"
 }
 
@@ -47,7 +47,7 @@ func (e *Ensemble) Addr(server int) string {
 	return net.JoinHostPort(m.Host, strconv.Itoa(m.Client))
 }
 
-// SpecOf returns what a server is started with.
+// SpecOf returns the Spec with which a server is started.
 func (e *Ensemble) SpecOf(server int) Spec {
 	all, m := &e.spec, &e.layout.Members[server]
 	lines := []string{fmt.Sprintf("clientPort=%d", m.Client), "initLimit=10", "syncLimit=5"}

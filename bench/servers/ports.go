@@ -32,7 +32,7 @@ func ClaimPort(port int) error {
 		return fmt.Errorf("claim port %d: %w", port, err)
 	}
 	if err := tryPort(port); err != nil {
-		_ = claim.Close() // the port cannot be used
+		_ = claim.Close() // release the claim, since the port is in use
 		return fmt.Errorf("port %d: %w", port, err)
 	}
 	claims.Lock()

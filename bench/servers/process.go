@@ -103,7 +103,7 @@ func (s *Server) Restart(ctx context.Context) error {
 	return s.launch(ctx)
 }
 
-// Install sets the program that the next Restart starts, as an upgrade does.
+// Install sets the binary that the next Restart runs, to simulate an upgrade.
 func (s *Server) Install(binary string) { s.spec.Binary = binary }
 
 // Kill kills the server and reaps it. It returns nil if the server has ended already.
@@ -207,7 +207,7 @@ func spawnServer(spec Spec, logPath string) (*subprocess.Child, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer out.Close() // the child has a descriptor of its own
+	defer out.Close() // the child process has its own copy of the descriptor
 	cmd.Stdout, cmd.Stderr = out, out
 	return subprocess.SpawnFrom(spec.Enter, cmd)
 }

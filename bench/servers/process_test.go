@@ -21,7 +21,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// waitTimeout is how long tests wait for what must happen.
+// waitTimeout limits every wait in these tests.
 const waitTimeout = time.Minute
 
 // TestMain also runs this test binary as a fake server, and as a parent that is killed.
@@ -176,10 +176,10 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 	spec.Env = []string{"FAKE=mute"}
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	go func() { // gives up once the server listens, and has been asked in vain a few times
+	go func() { // cancel the start once the server listens and has ignored a few probes
 		defer cancel()
 		for asked := 0; asked < 3 && Pause(ctx, pollInterval) == nil; {
-			log, _ := os.ReadFile(filepath.Join(spec.Dir, logName)) // it is not there at first
+			log, _ := os.ReadFile(filepath.Join(spec.Dir, logName)) // the log file may not exist yet
 			asked = strings.Count(string(log), "asked\n")
 		}
 	}()
@@ -223,7 +223,7 @@ func TestStart_DiesWithParent(t *testing.T) {
 	if err := parent.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = parent.Wait() // the error is that it was killed
+	_ = parent.Wait() // Wait only reports the kill
 	for deadline := time.Now().Add(waitTimeout); alive(pid); {
 		if time.Now().After(deadline) {
 			t.Fatalf("server %d outlived its parent", pid)
@@ -270,7 +270,7 @@ func TestZooCfg_OwnLinesReplaceGenerated(t *testing.T) {
 }
 
 func TestServer_RunsApacheZooKeeper(t *testing.T) {
-	servertest.Long(t) // starts two JVMs
+	servertest.Long(t) // a long test, because it starts two JVMs
 	servertest.Require(t, Available(Apache))
 	t.Parallel()
 	s := mustStart(t, Spec{Kind: Apache, Dir: t.TempDir(), Heap: "128m", Config: []string{"tickTime=500"}, Args: quickJVM})
@@ -299,7 +299,7 @@ func TestClaimPort_WhileProcessesStart(t *testing.T) {
 	for range 4 {
 		starting.Go(func() {
 			for ctx.Err() == nil {
-				_ = exec.CommandContext(ctx, "true").Run() // it may be killed at the end
+				_ = exec.CommandContext(ctx, "true").Run() // the end of the test may kill the process
 			}
 		})
 	}

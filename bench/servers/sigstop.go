@@ -21,7 +21,7 @@ func awaitStopped(pid int) {
 }
 
 func stopped(pid int) bool {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // the pattern is right
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // Glob fails only for a malformed pattern
 	for _, name := range threads {
 		stat, err := os.ReadFile(name) // fails if the thread has ended
 		if state := stat[bytes.LastIndexByte(stat, ')')+1:]; err == nil && len(state) > 1 && !bytes.ContainsAny(state[1:2], "TZX") {

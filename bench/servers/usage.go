@@ -14,7 +14,7 @@ import (
 
 // Usage is the resources that a server uses.
 type Usage struct {
-	Memory int64 `json:"memory"` // bytes, resident
+	Memory int64 `json:"memory"` // resident memory, in bytes
 	Files  int64 `json:"files"`  // open file descriptors
 	Tasks  int64 `json:"tasks"`  // goroutines, or threads of the JVM
 	Disk   int64 `json:"disk"`   // bytes of the files in its data directory

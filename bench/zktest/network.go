@@ -37,7 +37,7 @@ func (n *network) dialer(from wire.ServerID) func(context.Context, wire.ServerID
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if n.partitioned[from] || n.partitioned[to] {
-			_ = conn.Close() // nothing has been sent
+			_ = conn.Close() // nothing has been sent, so the error does not matter
 			return nil, errPartitioned
 		}
 		n.conns = append(n.conns, link{[2]wire.ServerID{from, to}, conn})
@@ -56,7 +56,7 @@ func (n *network) partition(id wire.ServerID) {
 	rest := n.conns[:0]
 	for _, l := range n.conns {
 		if l.of(id) {
-			_ = l.conn.Close() // it may be closed already
+			_ = l.conn.Close() // the connection may be closed already
 		} else {
 			rest = append(rest, l)
 		}

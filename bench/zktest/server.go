@@ -25,8 +25,8 @@ type Server struct {
 	cluster     *Cluster
 	config      config.Config
 	log         zerolog.Logger
-	world       inject.World             // clock and pauses, the same after a restart
-	disk        *faultfs.Disk            // in memory
+	world       inject.World             // the server's clock offset and pause state, which survive a restart
+	disk        *faultfs.Disk            // the server's in-memory disk
 	instance    atomic.Pointer[instance] // nil while the server is killed
 	paused, cut atomic.Bool
 }
@@ -147,7 +147,7 @@ func (s *Server) reachable() *instance {
 // isServing reports whether the server is serving clients.
 func (r *instance) isServing() bool {
 	select {
-	case <-r.Serving(): // closed when it has served for the first time
+	case <-r.Serving(): // this channel is closed once the server has first served clients
 		return r.counters.Role() != ""
 	default:
 		return false

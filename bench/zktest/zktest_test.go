@@ -48,7 +48,7 @@ func TestCleanup_LeavesNothing(t *testing.T) {
 		addrs = append(ensemble.Addrs(), alone.Addr())
 		ephemeral(t, "/a", alone.Addr())
 		ephemeral(t, "/a", ensemble.Addrs()...)
-		time.Sleep(50 * time.Millisecond) // the server then counts the clients as idle
+		time.Sleep(50 * time.Millisecond) // long enough for the server to treat the connections as idle
 		ensemble.Servers[0].Kill()
 		ensemble.Servers[0].Restore()
 		ensemble.Servers[0].CutOff()
@@ -94,7 +94,7 @@ func TestServer_KillAndRestoreKeepDataAndSessions(t *testing.T) {
 		c.Close()
 		t.Error("a killed server accepts connections")
 	}
-	server.Kill() // does nothing
+	server.Kill() // killing a killed server does nothing
 	server.Restore()
 	wait.Until(t, "the client is back", func() bool { there, _, err := conn.Exists("/a"); return err == nil && there })
 	if conn.SessionID() != session {

@@ -19,7 +19,7 @@ func (o *Op) CleanupPath() string {
 	return ""
 }
 
-// clears are the paths that a Clear deletes, in one transaction.
+// clears returns the paths that a Clear operation deletes in one transaction.
 func (o *Op) clears() []string {
 	if value, ok := strings.CutPrefix(o.Path, Pairs+"/"); ok {
 		return Pair(&Op{Value: value})

@@ -1,8 +1,9 @@
-// Package history has the sessions of "troupe chaos", and the account that they keep together. They use registers, counters, locks,
-// watches, multis, quotas, ACLs and TTL nodes below Root, and their sessions end and expire. Package checks judges what they have seen.
+// Package history is the workload of "troupe chaos", and records its history of operations. The sessions use registers,
+// counters, locks, watches, multis, quotas, ACLs and TTL nodes below Root, and they close and expire. Package checks
+// verifies the history.
 //
 //	Start -> Workload (a worker for each session) -> History -> []Op
 //
-// An Op is a line of history.jsonl. Unlike a clients.Entry it keeps neither request nor reply, since a run of an hour has millions,
-// and it may be an event: that a watch has fired, or a connection was lost.
+// An Op is a line of history.jsonl. Unlike a clients.Entry it keeps neither request nor reply, since a run of an hour
+// has millions. An Op may also be an event, such as a fired watch or a lost connection.
 package history

@@ -10,8 +10,8 @@ import (
 
 const (
 	lives    = Root + "/live"
-	lifetime = 100 // operations, on average, of sessions with the duty oneOrEnd
-	recent   = 12  // how many of the newest sessions' ephemerals are looked for more often
+	lifetime = 100 // mean number of operations before oneOrEnd ends a session
+	recent   = 12  // the ephemerals of this many newest sessions are read more often
 )
 
 // oneOrEnd performs one operation, or ends the session by closing it or dropping its connection.
@@ -25,7 +25,7 @@ func (w *worker) oneOrEnd(ctx context.Context) error {
 	return w.operate(ctx)
 }
 
-// look is a read of a random session's ephemeral.
+// look returns an operation that reads a random session's ephemeral.
 func (w *worker) look() Op {
 	newest := int(w.numbers.Load())
 	number := 1 + w.rnd.IntN(newest)

@@ -11,7 +11,7 @@ import (
 // Paths of the expiring znodes, and the TTL.
 const (
 	ExpiringRoot = Root + "/passing"
-	Child        = "/child" // of a container
+	Child        = "/child" // name of a container's child
 	TTL          = 3 * time.Second
 )
 

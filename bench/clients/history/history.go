@@ -15,19 +15,19 @@ type Kind string
 
 // The kinds of operations. The last group are client-side events, which involve no request.
 const (
-	Read          Kind = "read"     // of a register, after a sync
+	Read          Kind = "read"     // a read of a register, after a sync
 	StaleRead     Kind = "peek"     // a read of a register without a sync
-	Write         Kind = "write"    // of a register, whatever its version is
+	Write         Kind = "write"    // an unconditional write of a register
 	CompareAndSet Kind = "swap"     // compare-and-set: a write of a register if it has a given version
-	Create        Kind = "create"   // of a znode that only this session creates
-	Sequence      Kind = "sequence" // of a sequential znode
+	Create        Kind = "create"   // creates a znode that no other session creates
+	Sequence      Kind = "sequence" // creates a sequential znode
 	Clear         Kind = "clear"    // deletes old znodes of the session
 
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
 
 	GroupWrite   Kind = "group"  // a multi that writes all members of a group and creates a pair of znodes
-	FailingMulti Kind = "doomed" // the same, with a last operation that must fail
+	FailingMulti Kind = "doomed" // a GroupWrite whose last operation must fail
 	ReadMember   Kind = "member" // a read of one member of a group
 	All          Kind = "all"    // a read of all members of a group, in one multiRead
 
@@ -36,20 +36,20 @@ const (
 
 	Increment   Kind = "count"  // increases a counter if it has a given version
 	QuotaCreate Kind = "fill"   // a create below a quota
-	QuotaWrite  Kind = "refill" // a write of such a znode
-	QuotaDelete Kind = "drain"  // a delete of such a znode
+	QuotaWrite  Kind = "refill" // a write of a znode below a quota
+	QuotaDelete Kind = "drain"  // a delete of a znode below a quota
 	List        Kind = "list"   // a read of the names below the quota
 
 	SetACL            Kind = "permit" // sets the ACL of a znode of the session
 	CreateTTL         Kind = "brief"  // creates a TTL node
 	CreateContainer   Kind = "box"    // creates a container
 	CreateInContainer Kind = "pack"   // creates a znode in a container
-	DeleteInContainer Kind = "unpack" // deletes that child, so that the container expires
+	DeleteInContainer Kind = "unpack" // deletes a container's child, so that the container expires
 	ReadTTL           Kind = "glance" // a read of the session's last TTL znode
 
 	CreateEphemeral Kind = "live"  // creates the ephemeral that shows whether the session is alive
-	ReadEphemeral   Kind = "look"  // a read of such an ephemeral, after a sync
-	Close           Kind = "close" // of the session
+	ReadEphemeral   Kind = "look"  // a read of another session's ephemeral, after a sync
+	Close           Kind = "close" // closes the session
 
 	GuardedWrite Kind = "guard" // a write that succeeds only while the session's znode of a lock exists
 
@@ -57,8 +57,8 @@ const (
 	Watch         Kind = "watch"  // a read that sets a watch
 	ReadWatched   Kind = "see"    // a read of a watched znode that sets no watch
 	CreateWatched Kind = "make"   // creates a watched znode
-	WriteWatched  Kind = "touch"  // a write of such a znode
-	Remove        Kind = "remove" // a delete of such a znode
+	WriteWatched  Kind = "touch"  // a write of a watched znode
+	Remove        Kind = "remove" // a delete of a watched znode
 
 	LockAcquired   Kind = "hold"  // the session has got a lock
 	WatchFired     Kind = "fired" // a watch has fired
@@ -82,9 +82,9 @@ type Outcome string
 // The outcomes.
 const (
 	Done    Outcome = "done"
-	Refused Outcome = "refused" // a version or a znode was not as the operation requires
-	NotDone Outcome = "notdone" // it was certainly not applied
-	Unknown Outcome = "unknown" // it may have been applied, may be applied later, or never
+	Refused Outcome = "refused" // the server rejected the operation: a version or existence check failed
+	NotDone Outcome = "notdone" // the operation was certainly not applied
+	Unknown Outcome = "unknown" // the operation may have been applied, may be applied later, or never
 )
 
 // Op is one operation of a session. Times are in nanoseconds from the start of the run.
@@ -95,17 +95,17 @@ type Op struct {
 	Path    string        `json:"path,omitempty"`
 	Value   string        `json:"value,omitempty"`   // data written, or the kind of a watch or of its event
 	If      int32         `json:"if,omitempty"`      // version that the znode must have
-	Conn    int           `json:"conn,omitempty"`    // of pipelined operations: number of the session's connection
-	Nth     int           `json:"nth,omitempty"`     // of pipelined operations: number in the order in which the session sent them
-	Timeout time.Duration `json:"timeout,omitempty"` // of the session
+	Conn    int           `json:"conn,omitempty"`    // for pipelined operations: sequence number of the session's connection
+	Nth     int           `json:"nth,omitempty"`     // for pipelined operations: position in the order in which the session sent them
+	Timeout time.Duration `json:"timeout,omitempty"` // the session's timeout
 	Begun   time.Duration `json:"begun"`
 	Ended   time.Duration `json:"ended"`
 	Outcome Outcome       `json:"outcome"`
 	Got     string        `json:"got,omitempty"`     // data read, or path of the created znode
-	Version int32         `json:"version,omitempty"` // of the znode, as the reply has it
-	Zxid    wire.Zxid     `json:"zxid,omitempty"`    // of the write, or of the last write to the znode that was read
-	Seen    wire.Zxid     `json:"seen,omitempty"`    // the server's last zxid when it replied; of a write, its own
-	Made    wire.Zxid     `json:"made,omitempty"`    // czxid of the znode, for hold and guard of the lock's znode; 0 if there is none
+	Version int32         `json:"version,omitempty"` // the znode's version in the reply
+	Zxid    wire.Zxid     `json:"zxid,omitempty"`    // zxid of the write, or mzxid of the znode that was read
+	Seen    wire.Zxid     `json:"seen,omitempty"`    // the zxid in the reply's header
+	Made    wire.Zxid     `json:"made,omitempty"`    // czxid of the znode, or of the lock's znode for lock operations; 0 if there is none
 	Error   string        `json:"error,omitempty"`
 }
 

@@ -22,7 +22,7 @@ const (
 	guardName        = "/guarded"
 	queueName        = "/queue"
 	maxGuardedWrites = 8               // maximum writes of the guarded znode by one holder
-	waitAgain        = 3 * time.Second // after which a waiting session looks at the queue, even without an event
+	waitAgain        = 3 * time.Second // a waiting session rereads the lock queue after this time, even without a watch event
 )
 
 func lockPaths() (paths []string) {
@@ -61,7 +61,7 @@ func (w *worker) hold(ctx context.Context, dir string) (string, error) {
 	mine, stat, err := w.session.Create2(ctx, dir+queueName+"/n-", nil, wire.OpenACL, wire.ModeEphemeralSequential)
 	if err != nil {
 		if client.OutcomeUnknown(err) {
-			return "", errClose // removes the ephemeral if it was created
+			return "", errClose // closing the session removes the ephemeral, if it was created
 		}
 		return "", err
 	}
@@ -86,7 +86,7 @@ func (w *worker) hold(ctx context.Context, dir string) (string, error) {
 // awaitTurn reports whether the session holds the lock. If it does not, awaitTurn first waits for the queue to change.
 func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) {
 	select {
-	case <-w.fired: // an earlier watch
+	case <-w.fired: // discard an event of an earlier watch
 	default:
 	}
 	names, _, err := w.session.Children(ctx, dir, false)
@@ -113,7 +113,7 @@ func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) 
 	return false, nil // the caller looks at the queue again, also after an error
 }
 
-// guarded is the write of the guarded znode. It fails if the session's ephemeral is gone.
+// guarded returns a write of the znode that the lock protects. The write fails if the session's ephemeral is gone.
 func (o *Op) guarded() wire.Request {
 	return &wire.Multi{Ops: []wire.Request{
 		&wire.Check{Path: o.Got, Version: 0},

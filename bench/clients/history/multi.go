@@ -31,7 +31,7 @@ func groupPaths() (paths []string) {
 	return paths
 }
 
-// group is a multi, one that must fail, or a read of a member.
+// group returns a random operation on a group: a multi, a multi that must fail, or a read of one member.
 func (w *worker) group() Op {
 	path := groupPath(w.rnd.IntN(groups))
 	switch n := w.rnd.IntN(8); n {
@@ -45,7 +45,7 @@ func (w *worker) group() Op {
 	return Op{Kind: ReadMember, Path: path + Members[w.rnd.IntN(len(Members))]}
 }
 
-// all is a read of all members at the same moment.
+// all returns an atomic read of all members of a group.
 func (o *Op) all() wire.Request {
 	m := &wire.MultiRead{}
 	for _, member := range Members {

@@ -65,7 +65,7 @@ func (w *worker) send(conn *client.Conn, o *Op, outstanding *sync.WaitGroup) boo
 	outstanding.Add(1)
 	err := conn.Go(o.request(), func(r client.Reply) {
 		defer outstanding.Done()
-		_ = w.answered(o, &r) // the history has the error
+		_ = w.answered(o, &r) // the error is recorded in the history
 	})
 	if err != nil {
 		outstanding.Done()

@@ -69,7 +69,7 @@ func (o *Op) request() wire.Request {
 
 func (o *Op) create(mode wire.CreateMode) wire.Request {
 	acl := wire.OpenACL
-	if o.Kind == Create && len(o.Path)%2 == 0 { // for some znodes with another ACL
+	if o.Kind == Create && len(o.Path)%2 == 0 { // about half of the created znodes get a different ACL
 		acl = append(acl[:1:1], wire.ACL{Perms: wire.PermRead, ID: wire.ID{Scheme: "ip", ID: "127.0.0.1"}})
 	}
 	return &wire.Create{Kind: wire.OpCreate2, Path: o.Path, Data: []byte(o.Value), ACL: acl, Mode: mode}
@@ -100,7 +100,7 @@ func (o *Op) learn(r *client.Reply) error {
 	return err
 }
 
-// show sets the results that are in a znode's stat.
+// show copies the fields of a znode's Stat into the operation's results.
 func (o *Op) show(s *wire.Stat) {
 	o.Version, o.Zxid = s.Version, s.Mzxid
 	if o.Kind == SetACL {
@@ -111,7 +111,7 @@ func (o *Op) show(s *wire.Stat) {
 	}
 }
 
-// parts sets the results from those of a multi's operations, and returns the error of the one that has failed.
+// parts records the results of a multi's operations, and returns the error of the operation that failed.
 func (o *Op) parts(results []wire.Result) error {
 	for i, r := range results {
 		if r.Err != wire.OK && r.Err != wire.RuntimeInconsistency {
@@ -146,7 +146,7 @@ func (w *worker) ask(ctx context.Context, o Op) (Op, error) {
 		ended := make(chan error, 1)
 		err = w.session.Go(o.request(), func(r client.Reply) { ended <- w.answered(&o, &r) })
 		if err == nil {
-			err = <-ended // comes also if the connection is lost
+			err = <-ended // the callback also runs if the connection is lost
 			return o, err
 		}
 	}

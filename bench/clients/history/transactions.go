@@ -29,7 +29,7 @@ func (w *worker) transact(ctx context.Context) error {
 	return err
 }
 
-// gather is a read of lists at the same moment.
+// gather returns an atomic read of several lists.
 func (o *Op) gather() wire.Request {
 	m := &wire.MultiRead{}
 	for _, path := range strings.Fields(o.Path) {
@@ -38,7 +38,7 @@ func (o *Op) gather() wire.Request {
 	return m
 }
 
-// append is a transaction that appends to lists if they are as they were when the session has read them.
+// append returns a multi that appends to lists, on condition that they are unchanged since the session read them.
 func (o *Op) append() wire.Request {
 	m, was := &wire.Multi{}, strings.Fields(o.Got)
 	for i, path := range strings.Fields(o.Path) {
@@ -47,7 +47,7 @@ func (o *Op) append() wire.Request {
 	return m
 }
 
-// Appended is a list with one more element.
+// Appended returns an EDN list with one element appended.
 func Appended(list, element string) string {
 	list = strings.TrimSuffix(list, "]")
 	if list != "[" {

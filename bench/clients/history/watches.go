@@ -12,11 +12,11 @@ import (
 
 const (
 	watched  = Root + "/watched"
-	once     = watched + "/once"     // znodes below it have one-time watches
-	parent   = watched + "/parent"   // likewise, and it has child watches itself
-	followed = watched + "/followed" // znodes below it have persistent watches
-	below    = watched + "/below"    // has a persistent recursive watch
-	subjects = 3                     // watched znodes below each of these
+	once     = watched + "/once"     // parent of znodes with one-time watches
+	parent   = watched + "/parent"   // parent of znodes with one-time watches, which has child watches itself
+	followed = watched + "/followed" // parent of znodes with persistent watches
+	below    = watched + "/below"    // root of a persistent recursive watch
+	subjects = 3                     // number of watched znodes below each of these parents
 )
 
 // Kinds of watches on a znode.

@@ -17,13 +17,14 @@ import (
 
 const (
 	Root           = "/chaos"
-	SequenceParent = Root + "/numbered" // has sequential znodes
+	SequenceParent = Root + "/numbered" // parent of the sequential znodes
 	SessionTimeout = 10 * time.Second
-	shortTimeout   = 4 * time.Second        // of sessions that often expire: two ticks, the shortest possible timeout
-	connectTimeout = 200 * time.Millisecond // for one server; then the session tries the next
+	shortTimeout   = 4 * time.Second        // timeout of the sessions that often expire: two ticks, the minimum
+	connectTimeout = 200 * time.Millisecond // timeout for connecting to one server, after which the session tries the next
 	retryPause     = 10 * time.Millisecond
 	closeTime      = 20 * time.Second // the longest wait for the reply to a close
-	// Sessions use other registers and lists after each period, since one with a long history takes too long to check.
+	// Sessions switch to new registers and lists in each period, because a long history of one register takes too long
+	// to check.
 	registers      = 4
 	registerPeriod = 5 * time.Second
 	// changeServerEvery is the average number of operations after which a session voluntarily moves to another server.
@@ -33,7 +34,7 @@ const (
 // workerRole describes one group of workers.
 type workerRole struct {
 	many    int           // number of workers; the first role uses Options.Sessions instead
-	timeout time.Duration // of their sessions
+	timeout time.Duration // session timeout of these workers
 	paces   int           // the time between two steps, in units of Options.Pace
 	step    func(*worker, context.Context) error
 }
@@ -168,11 +169,11 @@ type worker struct {
 	made       int      // number of texts from newText
 	own        []string // paths to clear later, the oldest first
 
-	// Of the present session:
+	// State of the current session.
 	session *client.Session
 	number  int
 	brief   Op               // the last TTL node
-	box     Op               // what was done last with the last container
+	box     Op               // the last operation on the last container
 	seen    map[string]int32 // last known versions of registers and the counter
 	fired   chan struct{}    // gets a value when a watch fires
 	conn    *client.Conn     // the connection of the last pipelined requests
@@ -253,9 +254,9 @@ func (w *worker) leave(ctx context.Context, last error) error {
 	return fmt.Errorf("session %d does not close: %w", w.number, err)
 }
 
-// servers are the addresses that the session may connect to. Pinned workers have one server each. Without them, all
-// sessions might be connected to a server that stops answering, and the longest time without a write would be the
-// timeout of these clients.
+// servers returns the addresses that the session may connect to. A pinned worker has a single server. Without pinned
+// workers, all sessions could be connected to one unresponsive server, and the measured write outage would be just the
+// clients' timeout.
 func (w *worker) servers() []string {
 	first := w.place % len(w.addrs)
 	if w.pinned {
@@ -323,13 +324,13 @@ func (w *worker) period() int { return min(int(time.Since(w.Began)/registerPerio
 // register is the path of a random register of this period.
 func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(registers)) }
 
-// swap is a compare-and-set of a register, conditional on this session's last read.
+// swap returns a compare-and-set of a register, conditional on this session's last read.
 func (w *worker) swap() Op {
 	path := w.register()
 	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), If: w.seen[path]}
 }
 
-// newText is a text that no other operation writes.
+// newText returns a unique value for a write.
 func (w *worker) newText() string {
 	w.made++
 	return fmt.Sprintf("%d.%d", w.number, w.made)

@@ -125,8 +125,8 @@ func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 	}
 }
 
-// TestUnmount_FailsProcessesThatStillUseTheDisk: this process never sees the mount, and a process that is at work on
-// the disk gets an error.
+// TestUnmount_FailsProcessesThatStillUseTheDisk: the test process never sees the mount, and a child that still uses the
+// disk gets an error after Unmount.
 func TestUnmount_FailsProcessesThatStillUseTheDisk(t *testing.T) {
 	d, dir := mounted(t)
 	said, says, err := os.Pipe()

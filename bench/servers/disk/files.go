@@ -22,7 +22,7 @@ type slot struct {
 	name string
 }
 
-// link makes a slot name an inode, or removes it.
+// link points a directory entry at an inode, or removes the entry.
 type link struct {
 	slot
 	to inode
@@ -48,9 +48,9 @@ type Step struct {
 
 	op     operation
 	file   inode
-	mode   fs.FileMode // of a new file
+	mode   fs.FileMode // mode of a new file
 	links  []link      // directory entries that a create, remove or rename changes atomically
-	offset int         // of a write; the new size after a truncate
+	offset int         // offset of a write, or the new size after a truncate
 	data   []byte
 }
 

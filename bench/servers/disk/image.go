@@ -21,7 +21,7 @@ type File struct {
 	LoseData []byte
 }
 
-// image returns the files that have names.
+// image returns the files that are reachable from the root directory.
 func (all files) image() Image {
 	image := Image{}
 	var visit func(dir inode, at string)

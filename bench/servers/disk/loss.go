@@ -86,7 +86,7 @@ func (p *platter) step(s *Step) {
 			return slices.ContainsFunc(change.links, func(l link) bool { return l.dir == s.file })
 		})
 	case opCreate:
-		p.durable[s.file] = newFile(s.mode) // it is empty and has no name
+		p.durable[s.file] = newFile(s.mode) // a new file is durable as an empty, unlinked inode
 		fallthrough
 	default:
 		p.names = append(p.names, s)

@@ -56,7 +56,7 @@ func newInterface(number int) (*os.File, error) {
 	if err := configure(fd, number); err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
-	return os.NewFile(uintptr(fd), tunDevice), nil // not earlier: an unconfigured device cannot be polled
+	return os.NewFile(uintptr(fd), tunDevice), nil // the device is wrapped only now, because an unconfigured device cannot be polled
 }
 
 // configure gives the interface its address and starts it.

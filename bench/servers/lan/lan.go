@@ -22,9 +22,9 @@ var Cut = Path{Loss: 1}
 type LAN struct {
 	hosts  []*host
 	mu     sync.Mutex    // guards paths and healed
-	paths  [][]Path      // from, to
+	paths  [][]Path      // indexed by source and destination host
 	healed chan struct{} // closed and replaced by Heal
-	queues [][]*queue    // from, to
+	queues [][]*queue    // indexed by source and destination host
 	work   sync.WaitGroup
 }
 
@@ -123,7 +123,7 @@ func (l *LAN) forward(from int, rnd *rand.Rand) {
 	for {
 		n, err := l.hosts[from].tun.Read(buf)
 		if err != nil {
-			return // closed
+			return // the LAN is closed
 		}
 		if n <= destination || buf[0]>>4 != version4 {
 			continue
@@ -134,7 +134,7 @@ func (l *LAN) forward(from int, rnd *rand.Rand) {
 	}
 }
 
-// pass delivers a packet, queues it, or loses it, as its path says.
+// pass delivers, delays or drops a packet, according to its Path.
 func (l *LAN) pass(from, to int, packet []byte, rnd *rand.Rand) {
 	l.mu.Lock()
 	p, healed := l.paths[from][to], l.healed

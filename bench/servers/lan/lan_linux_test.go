@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	case !inside:
 		os.Exit(status)
 	}
-	servertest.Parallel(8) // they wait
+	servertest.Parallel(8) // these tests mostly wait, so many can run at once
 	os.Exit(m.Run())
 }
 
@@ -37,7 +37,7 @@ func newLAN(t *testing.T, hosts int) *LAN {
 	if unavailable != nil {
 		t.Skip(unavailable)
 	}
-	runtime.LockOSThread() // permanently: the thread ends with the test
+	runtime.LockOSThread() // never unlocked, so that the thread exits with the test
 	err := unix.Unshare(unix.CLONE_NEWNET)
 	var l *LAN
 	if err == nil {
@@ -64,7 +64,7 @@ func newLAN(t *testing.T, hosts int) *LAN {
 	return l
 }
 
-// at calls do on a host.
+// at calls do in the network namespace of a host.
 func at(t *testing.T, l *LAN, host int, do func() error) {
 	t.Helper()
 	err := thread.Run(func() error {
@@ -123,7 +123,7 @@ func dial(t *testing.T, l *LAN, from int, addr string) (c net.Conn) {
 	return c
 }
 
-// soon is how long tests wait for data that must not come, long for data that must.
+// soon is the timeout for data that must not arrive, and long the timeout for data that must.
 const soon, long = 100 * time.Millisecond, time.Minute
 
 // TestLAN_CutPathDropsPackets: packets on a cut path are lost, other paths still work, and TCP sends the data again
@@ -195,7 +195,7 @@ func TestLAN_HealDelivers(t *testing.T) {
 	}
 }
 
-// TestLAN_CloseDoesNotWaitForDelayedPackets does not wait for delayed packets.
+// TestLAN_CloseDoesNotWaitForDelayedPackets closes a LAN while packets are queued with a long delay.
 func TestLAN_CloseDoesNotWaitForDelayedPackets(t *testing.T) {
 	t.Parallel()
 	l := newLAN(t, 1)
@@ -227,7 +227,7 @@ func TestLAN_DropsConfiguredShareOfPackets(t *testing.T) {
 			_, failed := out.Write([]byte("datagram"))
 			err = errors.Join(err, failed)
 		}
-		for range 20 { // one of them arrives
+		for range 20 { // at least one of these packets gets through
 			_, failed := out.Write([]byte(last))
 			err = errors.Join(err, failed)
 		}

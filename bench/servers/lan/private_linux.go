@@ -61,7 +61,7 @@ func Private() (inside bool, status int, err error) {
 		return false, 0, err
 	}
 	if !cmd.ProcessState.Exited() {
-		return false, 1, nil // a signal has ended it
+		return false, 1, nil // the process was killed by a signal
 	}
 	return false, cmd.ProcessState.ExitCode(), nil
 }

@@ -11,7 +11,7 @@ type link struct {
 	listener    net.Listener
 	target      string // address of the other server
 	dialer      net.Dialer
-	there, back *gate // gates for the data to the target, and from it
+	there, back *gate // the gates for traffic to the target and from the target
 	quit        chan struct{}
 	work        sync.WaitGroup
 }
@@ -66,7 +66,7 @@ func (l *link) carry(near *net.TCPConn) {
 	l.work.Go(func() {
 		select {
 		case <-carried:
-		case <-l.quit: // the pumps then fail
+		case <-l.quit: // closing the connections makes the pump goroutines fail
 			near.Close()
 			far.Close()
 		}
@@ -77,7 +77,7 @@ func (l *link) carry(near *net.TCPConn) {
 	both.Wait()
 }
 
-// pump copies the data of one direction, and its end. It ignores errors, which the servers notice themselves.
+// pump copies the data and the EOF of one direction. It ignores errors, which the servers notice themselves.
 func (l *link) pump(to, from *net.TCPConn, g *gate) {
 	buf := make([]byte, 64<<10)
 	for {

@@ -36,7 +36,7 @@ type Ensemble struct {
 	spec    Spec
 	members []servers.Member
 	gates   [][]*gate
-	links   [][][2]*link // from, to: quorum, elections
+	links   [][][2]*link // proxies by source and destination server: one for the quorum port, one for the election port
 }
 
 // New chooses ports, writes the myid files and starts the proxies, but no server.
@@ -64,7 +64,7 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 	if spec.LAN == nil {
 		all, err = servers.OnLoopback(n)
 	} else {
-		for i := range n { // with ZooKeeper's usual ports
+		for i := range n { // each LAN host uses ZooKeeper's default ports
 			all = append(all, servers.Member{ID: int64(i) + 1, Host: lan.IP(i + 1), Client: 2181, Quorum: 2888, Election: 3888})
 		}
 	}
@@ -90,7 +90,8 @@ func (e *Ensemble) adapt(server int, spec *servers.Spec) {
 	}
 }
 
-// route returns a server with the ports of the proxies through which another one reaches it.
+// route returns a server's entry with the ports replaced by those of the proxies through which another server reaches
+// it.
 func (e *Ensemble) route(from, to int) servers.Member {
 	m := e.members[to]
 	m.Quorum, m.Election = e.links[from][to][0].port(), e.links[from][to][1].port()

@@ -32,7 +32,7 @@ func echo(t *testing.T) (address string) {
 			}
 			go func() {
 				defer c.Close()
-				_, _ = io.Copy(c, c) // ends with the connection
+				_, _ = io.Copy(c, c) // the copy ends when the connection closes
 			}()
 		}
 	}()
@@ -91,7 +91,7 @@ func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
 	if _, err := held.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.close(); err != nil { // does not wait for the gate
+	if err := l.close(); err != nil { // close must not wait for the closed gate
 		t.Fatal(err)
 	}
 }

@@ -18,7 +18,7 @@ type Proxy struct {
 	// FailPercent is the share of requests that fail: before the server sees them, after it has carried them out, or in the
 	// middle of the answer.
 	FailPercent atomic.Int32
-	// IgnoreConditions makes it a store without conditional writes.
+	// IgnoreConditions strips the preconditions from requests, to simulate a store without conditional writes.
 	IgnoreConditions atomic.Bool
 	Failed           atomic.Int32
 }
@@ -32,7 +32,7 @@ func (s *Server) Proxy(t testing.TB) *Proxy {
 	forward := &httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Transport: &http.Transport{DisableCompression: true},
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
-			r.Out.Host = r.In.Host // it is signed
+			r.Out.Host = r.In.Host // the Host header is part of the request's signature
 		}}
 	p := new(Proxy)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -16,8 +16,7 @@ import (
 // ApacheVersion is the release of Apache ZooKeeper that serves as the reference.
 const ApacheVersion = "3.9.6"
 
-// zookeeper is ZooKeeper with the libraries that its server and its shell need, which it declares
-// as provided.
+// zookeeper lists the Maven artifacts of ZooKeeper and of the "provided" libraries that its server and shell need.
 var zookeeper = []string{
 	"org.apache.zookeeper:zookeeper:" + ApacheVersion,
 	"commons-cli:commons-cli:1.5.0",
@@ -101,7 +100,7 @@ func fromMaven(ctx context.Context, dir, library string, artifacts []string) (cl
 	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
 		return "", err
 	}
-	// Tests of other packages may read it meanwhile.
+	// Write atomically, because tests of other packages may read the file concurrently.
 	whole := filepath.Join(filepath.Dir(kept), fmt.Sprintf("%s-%d", library, os.Getpid()))
 	if err := os.WriteFile(whole, b, 0o644); err != nil {
 		return "", err

@@ -17,7 +17,7 @@ import (
 // shared is what the tests of a package have in common.
 var shared struct {
 	sync.Mutex
-	dir   string // removed at the end
+	dir   string // temporary directory, removed after the last test
 	built map[string]func() (string, error)
 }
 
@@ -55,7 +55,7 @@ func first(dir string, build func(ctx context.Context, dir string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, list.Close()) }() // which unlocks it
+	defer func() { err = errors.Join(err, list.Close()) }() // closing the file releases the lock
 	if err := unix.Flock(int(list.Fd()), unix.LOCK_EX); err != nil {
 		return "", fmt.Errorf("lock %s: %w", list.Name(), err)
 	}
