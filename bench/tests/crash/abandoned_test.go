@@ -28,12 +28,13 @@ type abandoned struct {
 	czxid    wire.Zxid
 	id       wire.SessionID
 	password []byte
-	long     bool // it has a long timeout
+	long     bool // the session has a long timeout
 	gone     bool // the ephemeral was seen to be gone
 }
 
-// abandon opens a session, creates its ephemeral, and abandons the connection. On a busy machine a short session may
-// end before it has its reply: then another one follows, and the ephemeral of the first goes when that expires.
+// abandon opens a session, creates its ephemeral, and drops the connection. On a busy machine a short session may
+// expire before the reply arrives. It then retries with a new session, and the first session's ephemeral is deleted on
+// expiry.
 func abandon(ctx context.Context, addr string, round int, long bool) (*abandoned, error) {
 	for {
 		a, err := abandonOne(ctx, addr, round, long)

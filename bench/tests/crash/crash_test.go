@@ -27,7 +27,8 @@ var variants = []struct {
 	{"checkpoints all the time", []string{"snapCount=100"}},
 }
 
-// TestKill_LosesNoWriteOrSession kills a server under load again and again, and judges what is there after each restart.
+// TestKill_LosesNoWriteOrSession repeatedly kills a server under load, and checks its tree and sessions after each
+// restart.
 func TestKill_LosesNoWriteOrSession(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -60,7 +61,7 @@ func TestKill_NoticesLostWrites(t *testing.T) {
 	}
 	s := newHarness(t, spec)
 	s.prepare(0)
-	s.loadAndKill(func() { s.answered(4 * workers * window) }) // more than are outstanding, and few enough for one file
+	s.loadAndKill(func() { s.answered(4 * workers * window) }) // more replies than can be outstanding, but few enough to fit one WAL file
 	cutLog(t, spec.Dir)
 	s.restart()
 	r, err := s.examine()
@@ -78,7 +79,7 @@ func cutLog(t *testing.T, dir string) {
 		t.Fatalf("files of the log: %v, %v", files, err)
 	}
 	content, err := os.ReadFile(files[0])
-	if err == nil { // the file ends with zeros, for later writes
+	if err == nil { // the file ends in preallocated zeros
 		err = os.Truncate(files[0], int64(len(bytes.TrimRight(content, "\x00"))/2))
 	}
 	if err == nil {

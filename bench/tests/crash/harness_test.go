@@ -19,9 +19,9 @@ import (
 
 const (
 	workers      = 6
-	stepTimeout  = 60 * time.Second       // for each step except the load
-	maxLoadTime  = 120 * time.Millisecond // between the beginning of the load and the kill
-	maxStartTime = 60 * time.Millisecond  // between a start and a kill during that start
+	stepTimeout  = 60 * time.Second       // timeout of each step except the load
+	maxLoadTime  = 120 * time.Millisecond // maximum time from the start of the load to the kill
+	maxStartTime = 60 * time.Millisecond  // maximum time from a server's start to a kill during startup
 )
 
 // harness tests one server.
@@ -30,12 +30,12 @@ type harness struct {
 	server    *servers.Server
 	rng       *rand.Rand
 	workers   []*worker
-	answers   chan struct{} // gets a value for each reply that a worker gets, as long as there is room
+	answers   chan struct{} // receives a value for each reply to a worker; values are dropped when it is full
 	abandoned []*abandoned
 	before    *replay.Observation
-	parent    string // of this round's shared sequential nodes
+	parent    string // parent of this round's shared sequential znodes
 
-	acknowledged, unknown, carriedOut, starts int // for the log
+	acknowledged, unknown, carriedOut, starts int // statistics for the test's log
 	slowestStart                              time.Duration
 }
 
@@ -86,14 +86,14 @@ func (s *harness) with(do func(context.Context, *client.Conn) error) {
 	}
 }
 
-// run kills the server under load, the given number of times, and judges the data after each restart. If the server
-// has hardly answered before these kills, as on a busy machine, it continues until there has been a load.
+// run kills the server under load the given number of times, and checks the data after each restart. If the server
+// answered too few requests before those kills, as on a busy machine, run adds further rounds.
 func (s *harness) run(kills int) {
 	const mostMore = 100
 	round := 0
 	for ; round < kills || s.acknowledged < kills*workers && round < kills+mostMore; round++ {
 		s.prepare(round)
-		s.loadAndKill(func() { time.Sleep(time.Duration(s.rng.Int64N(int64(maxLoadTime)))) }) // at a random moment
+		s.loadAndKill(func() { time.Sleep(time.Duration(s.rng.Int64N(int64(maxLoadTime)))) }) // kill at a random moment
 		s.killStarts()
 		s.restart()
 		s.account(round)
@@ -232,7 +232,7 @@ func (s *harness) examine() (*replay.Round, error) {
 	return r, errors.Join(err, conn.Close(ctx))
 }
 
-// account judges the round and prepares the workers for the next one.
+// account checks the round's request logs against the tree, and prepares the workers for the next round.
 func (s *harness) account(number int) {
 	r, err := s.examine()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	longTimeout = 60 * time.Second // of sessions that must not expire during the test
+	longTimeout = 60 * time.Second // timeout of sessions that must not expire during the test
 	window      = 16               // requests that a worker keeps outstanding
 )
 
@@ -22,11 +22,11 @@ type worker struct {
 	addr     string
 	root     string
 	rng      *rand.Rand
-	gen      *replay.Generator // of this round
+	gen      *replay.Generator // generates this round's requests
 	base     *replay.State
-	client   *clients.Client // keeps the account of this round
+	client   *clients.Client // records this round's requests and replies
 	conn     *client.Conn
-	id       wire.SessionID // of the present session; 0 if there is none
+	id       wire.SessionID // id of the current session; 0 if there is none
 	password []byte
 	seen     wire.Zxid // highest zxid in a reply
 
@@ -52,7 +52,7 @@ func (w *worker) load(ctx context.Context) {
 			answered <- e.Answered
 		})
 		if err != nil {
-			return // it was not sent
+			return // the request was not sent
 		}
 		if req.Op() != wire.OpCloseSession {
 			continue

@@ -13,9 +13,9 @@ import (
 	"troupe/wire/client"
 )
 
-// TestLeak_OnlyTheLeakingConnectionIsRefused lets one connection add watches, or ephemerals, for as long as it can.
+// TestLeak_OnlyTheLeakingConnectionIsRefused lets one connection add watches or ephemerals until the server refuses it.
 func TestLeak_OnlyTheLeakingConnectionIsRefused(t *testing.T) {
-	const limit = 128 // MiB
+	const limit = 128 // memory limit, in MiB
 	padding := strings.Repeat("x", 400)
 	for resource, leak := range map[string]func(path string) wire.Request{
 		"watches": func(path string) wire.Request { return &wire.Exists{Path: path, Watch: true} },
@@ -29,7 +29,7 @@ func TestLeak_OnlyTheLeakingConnectionIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := e.Servers[0]
-			t.Cleanup(func() { _ = s.Kill() }) // nothing else ends it
+			t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
 			watch(t, s, limit)
 			leaker, other := dial(t, s.Addr), dial(t, s.Addr)
 			var refused atomic.Int64

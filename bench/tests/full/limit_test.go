@@ -19,8 +19,8 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 
 const mib = 1 << 20
 
-// limited returns the path of a program that runs troupe with the limit of its server, in MiB. Server N is in a directory
-// server.N.
+// limited returns the path of a wrapper script that runs troupe under a per-server memory limit, in MiB. The script
+// identifies server N by its directory, server.N.
 func limited(t *testing.T, limits ...int) string {
 	t.Helper()
 	script := "#!/bin/sh\ncase \"$*\" in\n"
@@ -40,8 +40,8 @@ func limited(t *testing.T, limits ...int) string {
 	return path
 }
 
-// group makes a control group with a memory limit below the one of this process. It needs version 1, where a group with
-// processes may have others below it.
+// group creates a memory-limited cgroup below this process's cgroup. It needs cgroup v1, where a group with processes
+// may have child groups.
 func group(t *testing.T, limit int) (string, error) {
 	text, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -56,7 +56,7 @@ func group(t *testing.T, limit int) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		t.Cleanup(func() { // when its processes have been reaped, which ended before
+		t.Cleanup(func() { // remove the cgroup once its processes have been reaped
 			wait.Until(t, dir+" can be removed", func() bool { return os.Remove(dir) == nil })
 		})
 		return dir, os.WriteFile(filepath.Join(dir, "memory.limit_in_bytes"), strconv.AppendInt(nil, int64(limit)*mib, 10), 0o644)
@@ -87,7 +87,7 @@ func watch(t *testing.T, s *servers.Server, limit int) {
 	}()
 }
 
-// anonymous returns how many bytes a process has that are no pages of files; 0 if it has ended.
+// anonymous returns a process's anonymous (not file-backed) resident memory in bytes; 0 if it has exited.
 func anonymous(pid int) int {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -58,7 +58,7 @@ type outcome struct {
 	mu      sync.Mutex
 	conns   int
 	closed  int // connections closed by the server
-	early   int // of those, the ones closed before grace elapsed
+	early   int // connections closed by the server before grace had elapsed
 	told    map[wire.ErrorCode]int
 	expired int // connect requests answered with "session expired"
 	large   int
@@ -125,7 +125,7 @@ func (a *attacker) connect(ctx context.Context, addr string, i int, o *outcome) 
 		return
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer func() { stop(); _ = conn.Close() }() // it may be closed already
+	defer func() { stop(); _ = conn.Close() }() // the connection may be closed already
 	if a.mute {
 		_ = conn.(*net.TCPConn).SetReadBuffer(4096) // best effort: a small buffer fills sooner
 		_ = a.send(conn, i)                         // the server may block or close the connection

@@ -181,7 +181,7 @@ func again(t *testing.T, env string) (in io.Writer, out io.Reader) {
 	out, itsOut := pipe(t)
 	cmd.Stdin, cmd.Stdout = itsIn, itsOut
 	child, err := subprocess.Spawn(cmd)
-	if err = errors.Join(err, itsIn.Close(), itsOut.Close()); err != nil { // the child has its own copies
+	if err = errors.Join(err, itsIn.Close(), itsOut.Close()); err != nil { // the child process has its own copies of these descriptors
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-const turns = 3 // of a pair of measurements
+const turns = 3 // number of pairs of measurements
 
-// TestLatency measures, forevery attacker, the neighbour's p99 while a server that
-// discards everything is attacked beside its own, and while its own is, in turns. It
-// prints the medians, and wants that of the second below twice the first, or as much as
-// the attacker says.
+// TestLatency measures a well-behaved client's p99 latency for every attacker: alternately while a discarding server is
+// attacked (the baseline) and while the client's own server is. It prints the medians, and requires a slowdown below 2,
+// or below the attacker's own limit.
 func TestLatency(t *testing.T) {
 	if !long {
 		t.Skip("takes minutes; TROUPE_HOSTILE=long")
@@ -42,7 +41,7 @@ func measure(t *testing.T, a *attacker, discarder string, table *strings.Builder
 		last = a.run(t.Context(), addr, lasts(), waitTimeout)
 		d := n.order(t, tell).P99
 		n.check(t)
-		nothingIsLeft(t, s, before) // nor any work that would disturb the next turn
+		nothingIsLeft(t, s, before) // leftover work would disturb the next measurement
 		return d
 	}
 	var base, attacked []time.Duration

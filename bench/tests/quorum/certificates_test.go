@@ -65,7 +65,7 @@ func (a *authority) issue(t *testing.T, path string) {
 	writePEM(t, path, &pem.Block{Type: "PRIVATE KEY", Bytes: private}, &pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
-// trust writes the certificate of the authority itself.
+// trust writes the CA's own certificate to a file.
 func (a *authority) trust(t *testing.T, path string) {
 	t.Helper()
 	writePEM(t, path, &pem.Block{Type: "CERTIFICATE", Bytes: a.der})

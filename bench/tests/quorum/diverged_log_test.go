@@ -63,7 +63,7 @@ func TestHistory_MergedStandaloneKeepsCopy(t *testing.T) {
 		_, port, _ := strings.Cut(e.Addr(i), ":")
 		alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
 		e.must(err)
-		t.Cleanup(func() { _ = alone.Kill() }) // it may have been stopped
+		t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 		e.puts(i, path, 50-48*i)
 		e.must(alone.Stop(e.within(waitTimeout)))
 	}
@@ -88,7 +88,7 @@ func TestHistory_DivergedServerKeepsCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := start(t, mesh.Spec{})
 			e.put(0, mark)
-			e.agree() // or one of them may have no data at all
+			e.agree() // wait for replication, or a server might have no data at all
 			e.stop(e.others()...)
 			yesterday := filepath.Join(t.TempDir(), "data")
 			e.must(os.CopyFS(yesterday, os.DirFS(e.data(2))))

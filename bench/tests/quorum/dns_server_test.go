@@ -23,8 +23,8 @@ type names struct {
 	address string
 
 	mu    sync.Mutex
-	shown []string          // the addresses that the name has
-	code  int               // of all answers, if it is not 0
+	shown []string          // the addresses that the shared name resolves to
+	code  int               // if not 0, the DNS error code of all answers
 	hosts map[string]string // further names, with their addresses
 }
 
@@ -41,7 +41,7 @@ func serveNames(t *testing.T) *names {
 	n.address = conn.LocalAddr().String()
 	s := &dns.Server{PacketConn: conn, Handler: dns.HandlerFunc(n.answer)}
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = s.ActivateAndServe() }) // it ends with the connection
+	serving.Go(func() { _ = s.ActivateAndServe() }) // the DNS server stops when its socket is closed
 	t.Cleanup(func() { _ = conn.Close(); serving.Wait() })
 	return n
 }
@@ -66,17 +66,17 @@ func (n *names) answer(w dns.ResponseWriter, q *dns.Msg) {
 	if n.code == 0 && len(n.shown) == 0 {
 		m.Rcode = dns.RcodeNameError
 	}
-	_ = w.WriteMsg(m) // whoever has asked may be gone
+	_ = w.WriteMsg(m) // the DNS client may be gone
 }
 
-// show sets the addresses of the name all.
+// show sets the addresses that the shared name resolves to.
 func (n *names) show(servers ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.shown, n.code = servers, 0
 }
 
-// host gives some names an address.
+// host makes DNS names resolve to an address.
 func (n *names) host(ip string, names ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -96,7 +96,7 @@ func (n *names) fail(code int) {
 type selfManaged struct {
 	*ensemble
 	*names
-	at   []string // the servers' addresses for each other
+	at   []string // the servers' quorum addresses
 	size []int    // each server's ensemble.size
 	more []string // further lines of zoo.cfg
 }
@@ -137,7 +137,7 @@ func (e *ensemble) list(server int) string {
 	return string(data)
 }
 
-// empty removes all that a server has on its disk.
+// empty deletes all files on a server's disk.
 func (g *selfManaged) empty(which ...int) {
 	g.Helper()
 	for _, i := range which {

@@ -21,7 +21,7 @@ func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 			t.Parallel()
 			e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: size}})
 			l := e.load(2*size, 10)
-			const rounds = 2 // one with the leader among the victims, one without
+			const rounds = 2 // one round kills the leader, the other only followers
 			for begun, round := time.Now(), 0; round < rounds || time.Since(begun) < minutes(t); round++ {
 				l.more(200)
 				victims := e.victims(round, (size-1)/2)

@@ -19,7 +19,7 @@ func (e *ensemble) load(writers, bytes int) *load {
 	e.Helper()
 	o := clients.Options{Servers: e.Addrs(0), Writers: writers, Window: 8, Padding: bytes, FailFast: true}
 	if minutes(e.T) == 0 {
-		o.ThinkTime = 10 * time.Millisecond // leaves the CPUs to other tests
+		o.ThinkTime = 10 * time.Millisecond // leaves CPU time to other tests
 	}
 	e.leader()
 	var l *clients.Load

@@ -34,7 +34,7 @@ func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
 
 	servers, _, _ := strings.Cut(e.list(e.leader()), "\nversion=")
 	line := regexp.MustCompile(fmt.Sprintf(`(server\.%d)=[^|]*(\|.*):participant`, victim+1))
-	want := line.ReplaceAllString(servers, "$1="+unused(t)+"$2:observer") // as the new first address
+	want := line.ReplaceAllString(servers, "$1="+unused(t)+"$2:observer") // an unused address becomes the new first address
 	var list []byte
 	e.use(e.leader(), func(conn *client.Conn) (err error) {
 		list, _, err = conn.Reconfig(e.within(waitTimeout), &wire.Reconfig{NewMembers: want, ConfigID: -1})

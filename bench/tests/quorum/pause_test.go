@@ -54,7 +54,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 		again = func(r client.Reply) {
 			if r.Err() == nil {
 				sets.Add(1)
-				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again) // ends with the connection
+				_ = conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again) // the requests end when the connection closes
 			}
 		}
 		for range each {
@@ -77,11 +77,11 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 	return peak
 }
 
-// TestPause_FollowerDoesNotGrowLeaderMemory: while one follower is stopped under full load the others go on, and the leader's
-// memory does not grow by what it misses.
+// TestPause_FollowerDoesNotGrowLeaderMemory: while one follower is paused under full load, the others keep serving, and
+// the leader does not buffer the follower's backlog in memory.
 func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
 	servertest.Long(t)
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}}) // the other follower is needed
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}}) // the quorum depends on the other follower, so the peer timeout is long
 	const bytes, most = 10 << 10, 100 << 20
 	var pause, warm time.Duration
 	if minutes(t) > 0 {
@@ -117,13 +117,13 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{Cuttable: true}))
 	l := e.load(6, 10)
 	cuts := []func(leader int){
-		func(leader int) { // it can send, but not receive
+		func(leader int) { // the leader can send, but not receive
 			for _, i := range e.others(leader) {
 				e.Cut(i, leader)
 			}
 		},
 		e.Isolate,
-		func(leader int) { // it can receive, but not send
+		func(leader int) { // the leader can receive, but not send
 			for _, i := range e.others(leader) {
 				e.Cut(leader, i)
 			}

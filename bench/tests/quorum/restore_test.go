@@ -19,7 +19,8 @@ func (m *managed) backup() string {
 
 var undoCommand = regexp.MustCompile(` --from (\S+) --replace\n`)
 
-// restore restores stopped servers, and returns for each the source of the undo that it has printed.
+// restore restores stopped servers from a backup. For each server it returns the undo directory that the command
+// printed.
 func (m *managed) restore(from string, which ...int) (undo []string) {
 	m.Helper()
 	for _, i := range which {
@@ -39,7 +40,7 @@ func (m *managed) reports(server int, pattern string) {
 	m.Helper()
 	want := regexp.MustCompile(pattern)
 	m.until("status matches "+pattern, waitTimeout, func() bool {
-		out, _ := m.command(server, "status") // it fails while the server does not serve
+		out, _ := m.command(server, "status") // the command fails while the server is not serving
 		return want.Match(out)
 	})
 }
@@ -114,7 +115,7 @@ func TestRestore_DrillNeverContactsProduction(t *testing.T) {
 	t.Parallel()
 	production, _ := withBackup(t)
 	production.stop(2)
-	production.at[2] = "127.0.0.5" // a change puts the membership into the tree, and so into the backup
+	production.at[2] = "127.0.0.5" // a membership change stores the membership in the tree, and so in the backup
 	production.show(production.at...)
 	production.up(2)
 	production.lists(0, production.at...)
@@ -156,6 +157,6 @@ func TestRestore_DifferentBackupsAreNotReplaced(t *testing.T) {
 	m.holds(backedUp, 0, 1)
 	m.stop(0, 1)
 	m.restore(tuesday, 0, 1)
-	m.up() // the third server still has its backup
+	m.up() // the third server still has the data of its own backup
 	m.holds(live)
 }

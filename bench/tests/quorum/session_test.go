@@ -50,8 +50,8 @@ func (e *ensemble) there(server int, path string) (there bool) {
 	return there
 }
 
-// TestSession_ResumesOnAnotherServer: a session is resumed on another server with id and password, and not with another
-// password; the connection that it had is closed.
+// TestSession_ResumesOnAnotherServer: a session resumes on another server with the right password, but not with a wrong
+// one. Its previous connection is closed.
 func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
@@ -65,7 +65,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 	select {
 	case <-conn.Done():
-	case <-time.After(waitTimeout / 2): // before its first ping
+	case <-time.After(waitTimeout / 2): // shorter than the client's ping interval
 		t.Error("the old connection is not closed")
 	}
 	paths, err := moved.Ephemerals(e.within(waitTimeout), "/")
@@ -104,7 +104,7 @@ func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 		select {
 		case <-conn.Done():
 			t.Logf("server.%d sends its clients away %v after it was cut off", server+1, time.Since(began).Round(time.Millisecond))
-		case <-time.After(waitTimeout / 2): // before its first ping
+		case <-time.After(waitTimeout / 2): // shorter than the client's ping interval
 			t.Fatalf("server.%d still has its client", server+1)
 		}
 		if _, err := e.resume(conn, e.others(leader)[1]); err != nil {
@@ -131,9 +131,9 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	if _, err := stays.Exists(e.within(waitTimeout), "/news", true); !errors.Is(err, wire.NoNode) {
 		t.Fatalf("got %v, want NoNode", err)
 	}
-	abandoned := time.Now() // neither session's last heartbeat was before this
+	abandoned := time.Now() // both sessions' last heartbeats are later than this
 	goes := e.ephemeralOwner(at, "/goes", sessionTimeout)
-	orphan := e.ephemeralOwner(leader, "/orphan", sessionTimeout) // its server is the one to be killed
+	orphan := e.ephemeralOwner(leader, "/orphan", sessionTimeout) // this session's server is the one that gets killed
 	goes.Abandon()
 	e.kill(leader)
 	e.must(stays.Sync(e.within(waitTimeout), "/"))
@@ -169,7 +169,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 // TestSession_SurvivesServerPauses: a session does not expire because the leader, or all servers, were paused for longer than its
 // timeout.
 func TestSession_SurvivesServerPauses(t *testing.T) {
-	const sessionTimeout = 6 * time.Second // which its client keeps alive on a busy machine, too
+	const sessionTimeout = 6 * time.Second // long enough for the client to keep the session alive on a busy machine
 	const pause = sessionTimeout + time.Second
 	for _, c := range []struct {
 		name  string
@@ -193,7 +193,7 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 			e.persist(func() error { return create(session.API) })
 			paused := c.which(e, leader)
 			e.signal(syscall.SIGSTOP, paused...)
-			<-time.After(pause) // the pause itself
+			<-time.After(pause) // stay paused for longer than the session timeout
 			e.signal(syscall.SIGCONT, paused...)
 			e.writable(at)
 			e.never("the session expires after the pause", sessionTimeout, func() bool { return session.State() == client.Expired })

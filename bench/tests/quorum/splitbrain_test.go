@@ -16,8 +16,8 @@ import (
 	"troupe/bench/servers/mesh"
 )
 
-// grown returns an ensemble that has grown from one server to three, and a volume snapshot of the first from its time alone. Discovery
-// names only the first server.
+// grown returns an ensemble that has grown from one server to three, and a volume snapshot taken while the first server
+// was the only member. Discovery names only the first server.
 func grown(t *testing.T) (g *selfManaged, snapshot string) {
 	t.Helper()
 	g, snapshot = planSelfManaged(t, 3, 1), t.TempDir()
@@ -32,7 +32,7 @@ func grown(t *testing.T) (g *selfManaged, snapshot string) {
 	return g, snapshot
 }
 
-// rollBacks are the ways in which the first server comes to believe that it is alone.
+// rollBacks are the disk rollbacks after which the first server believes that it is the only member.
 var rollBacks = map[string]func(g *selfManaged, snapshot string){
 	"empty disk":   func(g *selfManaged, _ string) { g.empty(0) },
 	"old snapshot": func(g *selfManaged, snapshot string) { g.exchange(0, snapshot) },
@@ -44,7 +44,7 @@ func (e *ensemble) runStandalone(server int, use func()) {
 	_, port, _ := strings.Cut(e.Addr(server), ":")
 	alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
 	e.must(err)
-	e.Cleanup(func() { _ = alone.Kill() }) // it may have been stopped
+	e.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	use()
 	e.must(alone.Stop(e.within(waitTimeout)))
 }
@@ -53,12 +53,12 @@ func (e *ensemble) runStandalone(server int, use func()) {
 func (g *selfManaged) prints(server int, text string) {
 	g.Helper()
 	g.until("status prints "+text, waitTimeout, func() bool {
-		out, _ := g.command(server, "status") // it fails while the server does not serve
+		out, _ := g.command(server, "status") // the command fails while the server is not serving
 		return strings.Contains(string(out), text)
 	})
 }
 
-// answers waits until a URL has a text.
+// answers waits until the response from a URL contains a text.
 func (e *ensemble) answers(url, text string) {
 	e.Helper()
 	e.until(url+" has "+text, waitTimeout, func() bool {
@@ -128,7 +128,7 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 			}
 			g.put(1, "/later")
 
-			g.stop(0) // the remedy
+			g.stop(0) // apply the advised remedy
 			g.must(os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
 			if out, err := g.troupe("log", "/split", "--below", "--data", g.aside(0)[0]); err != nil || !strings.Contains(out, "/split/2") {
 				t.Errorf("the fenced server's data: %v, %s; want the creation of /split/2", err, out)
@@ -191,7 +191,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}
-	e.stop(1, 2) // the remedy
+	e.stop(1, 2) // apply the advised remedy
 	e.wipe(1, 2)
 	more = []string{"trustEmptyServers=true"}
 	e.up()
@@ -205,7 +205,7 @@ func TestBootstrap_StartAsFollowerOnlyJoins(t *testing.T) {
 	e := plan(t, mesh.Spec{Each: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.begin(1, 2)
 	for _, i := range []int{1, 2} {
-		if e.says(i, `"code":"join_only"`); e.serves(i) { // that is logged long after initLimit
+		if e.says(i, `"code":"join_only"`); e.serves(i) { // this event is logged long after initLimit
 			t.Errorf("server %d serves, want it to wait", i+1)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 const cliMt = "/usr/lib/zookeeper/bin/cli_mt"
 
-// cliMtEvent is the line that shows a watch event or, without a path, a change of the connection.
+// cliMtEvent matches cli_mt's output for a watch event or, without a path, for a connection state change.
 var cliMtEvent = regexp.MustCompile(`^Watcher (\w+) state = (\w+)(?: for path (.*))?$`)
 
 var cliMtDialect = dialect{
@@ -32,7 +32,8 @@ var cliMtDialect = dialect{
 	log:   regexp.MustCompile(`\d{4}-\d\d-\d\d [\d:,]+\(0x[0-9a-f]+\):ZOO_`),
 }
 
-// TestCliMt_ParsesInterleavedLogLines: the shell writes a line in parts, its library a whole one at any moment.
+// TestCliMt_ParsesInterleavedLogLines: cli_mt prints a line in several writes, and its library may print a log line
+// between them.
 func TestCliMt_ParsesInterleavedLogLines(t *testing.T) {
 	const log = "2026-12-19 22:30:24,985:2744(0x7ff376ff86c0):ZOO_ERROR@check_events@2985: refused\n"
 	c := &console{t: t, lines: make(chan string, 10), events: make(chan string, 10)}
@@ -51,8 +52,8 @@ func openCliMt(t *testing.T, addr string) *console {
 	return c
 }
 
-// The shell's own way to resume a session, from a file, is broken in 3.8.0: it mistakes the one
-// item read for a number of bytes. Its library resumes whenever it loses a connection.
+// cli_mt's option to resume a session from a file is broken in 3.8.0: it mistakes fread's item count for a byte count.
+// The test relies on the C library, which resumes the session after a lost connection.
 func TestCliMt_RunsScriptAndResumesSession(t *testing.T) { everywhere(t, cliMtShell) }
 
 func cliMtShell(t *testing.T, f form) {
@@ -65,8 +66,7 @@ func cliMtShell(t *testing.T, f form) {
 	c := openCliMt(t, p.addr())
 	c.follow(testdata(t, "climt.txt"))
 
-	// On its next connection the session is the same, and its watch is there. It sees what
-	// happened meanwhile.
+	// After reconnecting, the client has the same session and its watch, and is notified of the change that it missed.
 	c.say("wexists /climt/mine")
 	c.say("wexists /climt/late")
 	c.expect("Error -101 for /climt/late")
@@ -91,10 +91,11 @@ func cliMtShell(t *testing.T, f form) {
 	c.expectEvent("CONNECTING_STATE")
 	c.expectEvent("EXPIRED_SESSION_STATE")
 	c.expect("Session expired. Shutting down...")
-	// It does so inside its own callback, which now and then never returns: no waiting for its end.
+	// cli_mt shuts down inside its own callback, which sometimes never returns, so the test does not wait for it to
+	// exit.
 }
 
-// Leaving the shell closes its session, and with it go its ephemeral nodes.
+// Quitting cli_mt closes its session, which deletes its ephemerals.
 func TestCliMt_QuitRemovesEphemerals(t *testing.T) { everywhere(t, cliMtQuit) }
 
 func cliMtQuit(t *testing.T, f form) {
@@ -114,10 +115,10 @@ func cliMtQuit(t *testing.T, f form) {
 	c.say("quit")
 	c.expect("Quitting...")
 	c.end()
-	z.awaitClosed("/climt-quit") // the shell waits for the answer for a moment only
+	z.awaitClosed("/climt-quit") // cli_mt waits only briefly for the reply to closeSession
 }
 
-// An unknown scheme costs the connection, and this client gives up then.
+// The server closes the connection on an unknown auth scheme, and cli_mt then exits.
 func TestCliMt_UnknownAuthSchemeClosesConnection(t *testing.T) { everywhere(t, cliMtBadScheme) }
 
 func cliMtBadScheme(t *testing.T, f form) {

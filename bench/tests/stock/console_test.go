@@ -17,32 +17,32 @@ import (
 	"troupe/actors/supervise/subprocess"
 )
 
-// dialect tells a client's output lines apart.
+// dialect classifies the output lines of one client program.
 type dialect struct {
-	// event makes "Type path" of a line that shows a watch event.
+	// event converts a line that shows a watch event to "Type path".
 	event func(line string) (event string, ok bool)
 	// noise says whether to ignore a line. Blank lines always are.
 	noise func(line string) bool
-	// log is how a line of the client's log begins, which another thread may write into the middle
-	// of any other; nil: there are none.
+	// log matches the start of a log line, which another client thread may print in the middle of any other line. It is
+	// nil if the client does not log.
 	log *regexp.Regexp
 }
 
-// console is an interactive client. Its watch events come in an order of their own, since clients
-// print them from another thread: expect and expectEvent each see only theirs.
+// console drives an interactive client process. Clients print watch events from another thread, so events and other
+// output are matched separately, by expectEvent and expect.
 type console struct {
 	t      *testing.T
 	child  *subprocess.Child
 	in     *os.File
 	lines  chan string
 	events chan string
-	bound  map[string]string // what placeholders stand for
-	said   []string          // all that was sent and printed, for failures
-	at     string            // where in a test this is, for failures
-	form   form              // of the servers, for scripts
+	bound  map[string]string // values bound to the placeholders of patterns
+	said   []string          // transcript of input and output, for failure messages
+	at     string            // position in the test or script, for failure messages
+	form   form              // standalone or ensemble, for conditional script lines
 }
 
-// consoleBacklog is more than any script makes a client print between two expectations.
+// consoleBacklog is the buffer size for output lines. No script makes a client print more between two expectations.
 const consoleBacklog = 4096
 
 // open starts an interactive client.
@@ -52,7 +52,7 @@ func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer input.Close() // the child has its own
+	defer input.Close() // the child process has its own copy of the descriptor
 	output, out := io.Pipe()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, out, out
 	c := &console{
@@ -67,15 +67,15 @@ func open(t *testing.T, cmd *exec.Cmd, d dialect) *console {
 		if err := c.child.Kill(); err != nil {
 			t.Error(err)
 		}
-		out.Close() // ends sort
+		out.Close() // makes the sort goroutine return
 		in.Close()
 	})
 	return c
 }
 
-// sort passes on each line of output to those that wait for its sort.
+// sort routes each output line to the channel for watch events or to the channel for other lines.
 func (c *console) sort(output io.Reader, d dialect) {
-	begun := "" // of a line that a log line has cut in two
+	begun := "" // first part of a line that a log line has interrupted
 	for s := bufio.NewScanner(output); s.Scan(); {
 		line := begun + s.Text()
 		if begun = ""; d.log != nil {
@@ -125,11 +125,11 @@ func (c *console) await(from <-chan string, mark, pattern string) {
 	}
 }
 
-// expectLines and expectEvents wait for just these, in whatever order.
+// expectLines and expectEvents wait for exactly these lines or events, in any order.
 func (c *console) expectLines(want ...string)  { c.t.Helper(); c.awaitAll(c.lines, "", want) }
 func (c *console) expectEvents(want ...string) { c.t.Helper(); c.awaitAll(c.events, "! ", want) }
 
-// expectWatchEvents is expectEvents, whatever happens to the connection meanwhile.
+// expectWatchEvents is like expectEvents, but ignores connection state events.
 func (c *console) expectWatchEvents(want ...string) {
 	c.t.Helper()
 	var got []string
@@ -172,7 +172,7 @@ func (c *console) next(from <-chan string, mark, want string) string {
 	}
 }
 
-// expectNothing fails if the client printed anything that nobody asked for.
+// expectNothing fails the test if the client has printed an unexpected line.
 func (c *console) expectNothing() {
 	c.t.Helper()
 	select {
@@ -184,12 +184,12 @@ func (c *console) expectNothing() {
 	}
 }
 
-// transcript is the last part of the conversation.
+// transcript returns the last lines of input and output.
 func (c *console) transcript() string {
 	return strings.Join(c.said[max(0, len(c.said)-15):], "\n")
 }
 
-// end closes the client's input and waits for its end.
+// end closes the client's stdin and waits for it to exit.
 func (c *console) end() {
 	c.t.Helper()
 	if err := c.in.Close(); err != nil {
@@ -204,9 +204,9 @@ func (c *console) end() {
 
 var placeholder = regexp.MustCompile(`<[a-z]+[0-9]*>`)
 
-// match compares a line with a pattern, literally but for placeholders: <any> is any text; <z1>,
-// <z2>, ... are zxids, each the same number wherever it stands and greater than those of lower
-// index; other names stand for the same text wherever they stand.
+// match compares a line with a pattern, which is literal except for placeholders. <any> matches any text. <z1>, <z2>
+// and so on match zxids, which must increase with the index. Any other placeholder must match the same text wherever it
+// occurs.
 func (c *console) match(pattern, line string) error {
 	var names []string
 	expr, rest := "^", pattern
@@ -247,7 +247,7 @@ func (c *console) bind(name, text string) error {
 	return nil
 }
 
-// ordered says whether a new zxid is where its name puts it among the known ones.
+// ordered checks that a newly bound zxid placeholder is in order with those bound earlier.
 func (c *console) ordered(name, text string) error {
 	zxid, err := strconv.ParseUint(text, 16, 64)
 	if err != nil {
@@ -255,7 +255,7 @@ func (c *console) ordered(name, text string) error {
 	}
 	index, err := strconv.Atoi(name[1:])
 	if err != nil {
-		return nil // not a zxid but a word that begins with z
+		return nil // the placeholder begins with z, but is not a zxid
 	}
 	for other, known := range c.bound {
 		i, err := strconv.Atoi(other[1:])
@@ -273,7 +273,7 @@ func (c *console) ordered(name, text string) error {
 	return nil
 }
 
-// fill replaces the placeholders of a command by what they stand for.
+// fill replaces the placeholders in a command with their bound values.
 func (c *console) fill(command string) string {
 	return placeholder.ReplaceAllStringFunc(command, func(p string) string {
 		if text, ok := c.bound[p[1:len(p)-1]]; ok {

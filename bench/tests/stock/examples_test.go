@@ -11,7 +11,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestExamples_RunAgainstServer runs the programs that the manual has for 'troupe test-server', as they stand there.
+// TestExamples_RunAgainstServer runs the manual's example programs for 'troupe test-server' verbatim.
 func TestExamples_RunAgainstServer(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../cmd/troupe/manual/testservers.md")
@@ -24,7 +24,7 @@ func TestExamples_RunAgainstServer(t *testing.T) {
 	}
 	for _, c := range []struct {
 		language, file string
-		command        func(t *testing.T) []string // with the variables of the environment in front
+		command        func(t *testing.T) []string // the command line, preceded by its environment variables
 	}{
 		{"python", "example.py", func(t *testing.T) []string {
 			servertest.Require(t, kazooMissing())

@@ -9,9 +9,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestFailover_ClientsSurviveLossOfLeaderAndFollower takes servers of an ensemble from under all clients at once: first the one that
-// leads, then one to which clients are connected. Sessions, ephemeral nodes and watches go on, on
-// whatever server. Java's clients, which take long to start, are among them only if tests are thorough.
+// TestFailover_ClientsSurviveLossOfLeaderAndFollower kills the leader, and then a follower with clients, while all
+// third-party clients are connected. Sessions, ephemerals and watches must survive. The Java clients, which start
+// slowly, take part only with TROUPE_LONG.
 func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
 	client(t)
 	servertest.Require(t, servers.Available(kind()))
@@ -62,14 +62,14 @@ func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
 	unharmed()
 	for _, client := range alive {
 		client.console.at = client.name + ": "
-		// What happens before a server has them back, watches that stay never tell.
+		// Persistent watches do not report changes made before the client has re-registered them.
 		wait.Until(t, client.name+"'s watches are back", func() bool { return s.watched(t, "/restart/"+client.name) })
 		client.console.expectWatchEvents(client.provoke(z)...)
 	}
 	expire(t, z, alive)
 }
 
-// watched says whether one of the servers that run holds a watch of the data at a path.
+// watched reports whether any running server has a data watch on a path.
 func (s *group) watched(t *testing.T, path string) bool {
 	for _, server := range s.Servers {
 		if !server.Running() {

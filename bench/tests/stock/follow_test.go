@@ -14,12 +14,12 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// growing is an ensemble that begins as one server, and whose clients give it others.
+// growing is an ensemble that starts as one server, and that clients grow with reconfig requests.
 type growing struct {
 	*testing.T
 	spec    servers.EnsembleSpec
-	ports   []int    // three of each server
-	lines   []string // each server's, as a client adds it
+	ports   []int    // three ports per server
+	lines   []string // each server's line for a reconfig request
 	servers []*servers.Server
 }
 
@@ -27,8 +27,8 @@ func newGrowing(t *testing.T, most int) *growing {
 	t.Helper()
 	servertest.Require(t, servers.Available(kind()))
 	g := &growing{T: t, spec: specify(t, t.TempDir(), "tickTime=500", "initLimit=20", "reconfigEnabled=true", "standaloneEnabled=false",
-		"peerTimeout=3000")} // a server without a leader keeps its clients for twice as long
-	if kind() == servers.Apache { // which takes two from the JVM's properties only, and serves only local sessions without a majority
+		"peerTimeout=3000")} // a leaderless server keeps its clients connected for twice this timeout
+	if kind() == servers.Apache { // Apache reads two of these settings only from JVM properties, and needs local sessions for read-only mode
 		g.spec.Config = append(g.spec.Config, "localSessionsEnabled=true", "localSessionsUpgradingEnabled=true")
 		g.spec.Args = append(g.spec.Args, "-Dzookeeper.skipACL=yes", "-Dreadonlymode.enabled=true")
 	} else {
@@ -44,7 +44,7 @@ func newGrowing(t *testing.T, most int) *growing {
 	return g
 }
 
-// addrs are where clients reach some servers, by their numbers, in the order of the text.
+// addrs returns the sorted client addresses of the servers with the given ids.
 func (g *growing) addrs(numbers ...int) string {
 	var all []string
 	for _, n := range numbers {
@@ -54,7 +54,7 @@ func (g *growing) addrs(numbers ...int) string {
 	return strings.Join(all, ",")
 }
 
-// start starts the next server, which knows those before it.
+// start starts the next server, whose zoo.cfg lists the servers started before it.
 func (g *growing) start() {
 	g.Helper()
 	n := len(g.servers) + 1
@@ -81,16 +81,16 @@ func (g *growing) start() {
 	})
 }
 
-// follower is a client that follows the ensemble by itself.
+// follower is a client that tracks the ensemble's membership by itself.
 type follower struct {
 	name    string
 	missing error
 	command func(t *testing.T, addr string) *exec.Cmd
-	again   bool // it keeps the majority's session until it is told to begin another
+	again   bool // the client keeps its read-write session until it is told to open a new one
 	*console
 }
 
-// followers are kazoo and, if tests are thorough, Curator, whose Java takes long to start.
+// followers returns kazoo and, with TROUPE_LONG, Curator, whose JVM starts slowly.
 func followers(t *testing.T) []*follower {
 	all := []*follower{
 		{name: "kazoo", missing: kazooMissing(), again: true, command: func(t *testing.T, addr string) *exec.Cmd {
@@ -111,27 +111,28 @@ func followers(t *testing.T) []*follower {
 	return all
 }
 
-// until waits for an event that ends so, whatever comes before it: how often a connection is lost on the way is chance.
+// until waits for an event with the given suffix, and skips earlier events, because the number of disconnects varies.
 func (f *follower) until(event string) {
 	f.t.Helper()
 	for !strings.HasSuffix(f.next(f.events, "! ", event), event) {
 	}
 }
 
-// does has the client obey a command.
+// does sends the client a command, and waits until it has succeeded.
 func (f *follower) does(command, answer string) {
 	f.t.Helper()
 	f.say("%s", command)
 	f.expect(answer)
 }
 
-// TestClients_FollowReconfiguration has clients change an ensemble and follow it: from one server to three, and on when the first one leaves and
-// stops. Then the majority ends, and they read what is left until it is back.
+// TestClients_FollowReconfiguration has clients grow an ensemble from one server to three, and stay connected when the
+// first server is removed and stopped. The quorum is then lost, and the clients read from a read-only server until it
+// returns.
 func TestClients_FollowReconfiguration(t *testing.T) {
 	client(t)
 	g := newGrowing(t, 3)
 	g.start()
-	z := connect(t, g.addrs(1, 2, 3)) // it never learns of others
+	z := connect(t, g.addrs(1, 2, 3)) // go-zookeeper never discovers other servers, so it is given all addresses
 	z.mustCreate("/follow", "all")
 	var all []*follower
 	for _, f := range followers(t) {
@@ -145,7 +146,7 @@ func TestClients_FollowReconfiguration(t *testing.T) {
 	}
 	told := func(numbers ...int) {
 		t.Helper()
-		wait.Until(t, fmt.Sprint("the servers are ", numbers), func() bool { // its server may be behind, or be the one that leaves
+		wait.Until(t, fmt.Sprint("the servers are ", numbers), func() bool { // the client's server may lag, or be the one that is removed
 			list, _, err := z.Get("/zookeeper/config")
 			var listed []int
 			for i, line := range g.lines {

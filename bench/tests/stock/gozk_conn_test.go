@@ -15,7 +15,7 @@ import (
 
 var worldACL = zk.WorldACL(zk.PermAll)
 
-// conn is a go-zookeeper connection that remembers what it was told, in order.
+// conn is a go-zookeeper connection that records its events in order.
 type conn struct {
 	*zk.Conn
 	t *testing.T
@@ -51,7 +51,7 @@ type silent struct{}
 
 func (silent) Printf(string, ...any) {}
 
-// record is called by the library for every event, before the reply that follows it is handed out.
+// record is go-zookeeper's event callback. It runs before any later reply is returned to its caller.
 func (c *conn) record(e zk.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +62,7 @@ func (c *conn) record(e zk.Event) {
 	}
 }
 
-// awaitState waits until the state has come for the nth time.
+// awaitState waits until the connection has entered a state for the nth time.
 func (c *conn) awaitState(want zk.State, nth int) {
 	c.t.Helper()
 	wait.Until(c.t, fmt.Sprintf("state %v for time %d", want, nth), func() bool {
@@ -78,7 +78,7 @@ func (c *conn) awaitState(want zk.State, nth int) {
 	})
 }
 
-// has says whether these watch events, and no others, have come since it last said yes.
+// has reports whether exactly these watch events have arrived since it last returned true.
 func (c *conn) has(want ...string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,8 +89,8 @@ func (c *conn) has(want ...string) bool {
 	return true
 }
 
-// wantFired demands that these watch events, and no others, have come by now. A session's own
-// events come before the reply to the write that causes them, so there is nothing to wait for.
+// wantFired fails the test unless exactly these watch events have arrived. A session receives the events of its own
+// write before the reply, so there is no need to wait.
 func (c *conn) wantFired(want ...string) {
 	c.t.Helper()
 	if !c.has(want...) {
@@ -142,7 +142,7 @@ func (c *conn) mustSet(path, data string) zk.Stat {
 	return *stat
 }
 
-// catchUp makes sure that what other sessions were told to have written is seen here.
+// catchUp syncs, so that this connection sees the acknowledged writes of other sessions.
 func (c *conn) catchUp() {
 	c.t.Helper()
 	if _, err := c.Sync("/"); err != nil {
@@ -167,8 +167,8 @@ func (c *conn) exists(path string) bool {
 	return there
 }
 
-// awaitClosed waits for the end of an ephemeral node, whose client has just closed its session of 30 s. It does not wait so long
-// that the session could have expired: the client's last ping was at most a third of that ago.
+// awaitClosed waits for the deletion of an ephemeral whose client has just closed its 30 s session. The wait is too
+// short for expiry to be the cause, since the client pinged at most 10 s earlier.
 func (c *conn) awaitClosed(path string) {
 	c.t.Helper()
 	c.catchUp()

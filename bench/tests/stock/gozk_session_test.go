@@ -11,8 +11,8 @@ import (
 	"troupe/actors/actortest/wait"
 )
 
-// A client that loses its connection comes back to the same session, with its ephemeral nodes, its
-// watches and its credentials, and is told what it missed.
+// A client that loses its connection resumes its session, with its ephemerals, watches and credentials, and gets the
+// watch events that it missed.
 func TestGoZk_ResumesSession(t *testing.T) { everywhere(t, goZkResume) }
 
 func goZkResume(t *testing.T, f form) {
@@ -63,7 +63,7 @@ func goZkResume(t *testing.T, f form) {
 	z.awaitFired("NodeDeleted /gozk-resume/eph")
 }
 
-// A session that someone else has closed is expired for its client, which gets a new one.
+// A session that was closed from another connection looks expired to its client, which opens a new session.
 func TestGoZk_LearnsOfSessionExpiry(t *testing.T) { everywhere(t, goZkExpired) }
 
 func goZkExpired(t *testing.T, f form) {
@@ -100,7 +100,7 @@ func goZkSilent(t *testing.T, f form) {
 		t.Fatalf("ephemeral node: %t, %v", there, err)
 	}
 	last := time.Now()
-	if _, err := z.Sync("/"); err != nil { // the server hears it for the last time
+	if _, err := z.Sync("/"); err != nil { // this request is the session's last heartbeat
 		t.Fatal(err)
 	}
 	p.refuse(true)

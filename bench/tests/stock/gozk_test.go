@@ -12,7 +12,7 @@ import (
 	"troupe/actors/actortest/wait"
 )
 
-// wantErr demands an error of an operation.
+// wantErr fails the test unless an operation has returned the expected error.
 func wantErr(t *testing.T, what string, got, want error) {
 	t.Helper()
 	if !errors.Is(got, want) {
@@ -121,7 +121,7 @@ func goZkKinds(t *testing.T, f form) {
 	wait.Until(t, "emptied container gone", func() bool { return !z.exists("/gozk-kinds/box") })
 	wait.Until(t, "TTL node gone", func() bool { return !z.exists("/gozk-kinds/ttl") })
 
-	z.Close() // which waits for the answer for a second only
+	z.Close() // Close waits at most a second for the reply
 	other.awaitClosed("/gozk-kinds/eph")
 	children, _, err := other.Children("/gozk-kinds")
 	if err != nil || !slices.Equal(children, []string{"0000000003"}) {
@@ -129,7 +129,8 @@ func goZkKinds(t *testing.T, f form) {
 	}
 }
 
-// A session's own events are there when its write returns; another's come in the order of writes.
+// A session has the watch events of its own write when that write returns. Events caused by other sessions arrive in
+// write order.
 func TestGoZk_WatchesFire(t *testing.T) { everywhere(t, goZkWatches) }
 
 func goZkWatches(t *testing.T, f form) {
@@ -155,7 +156,7 @@ func goZkWatches(t *testing.T, f form) {
 	z.wantFired()
 	other.awaitFired("NodeCreated /gozk-watch/kid", "NodeChildrenChanged /gozk-watch", "NodeDataChanged /gozk-watch")
 
-	// A node's data and child watch are told of its end once, the parent's child watch after it.
+	// Deleting a znode fires one event for its data and child watches, and then the parent's child watch.
 	for _, err := range []error{
 		third(z.GetW("/gozk-watch/kid")), third(z.ChildrenW("/gozk-watch/kid")), third(z.ExistsW("/gozk-watch/kid")),
 		third(z.ChildrenW("/gozk-watch")),
@@ -177,7 +178,7 @@ func goZkWatches(t *testing.T, f form) {
 	other.wantFired()
 }
 
-// third drops what a watching read returned but its error.
+// third returns only the error of a read that sets a watch.
 func third[A, B, C any](_ A, _ B, _ C, err error) error { return err }
 
 func TestGoZk_MultiIsAtomic(t *testing.T) { everywhere(t, goZkMulti) }
@@ -276,10 +277,10 @@ func goZkACL(t *testing.T, f form) {
 	}
 	_, err = other.Create("/gozk-acl/none", nil, 0, nil)
 	wantErr(t, "empty ACL", err, zk.ErrInvalidACL)
-	z.mustDelete("/gozk-acl/mine") // the parent's permission counts
+	z.mustDelete("/gozk-acl/mine") // a delete is checked against the parent's ACL
 }
 
-// The recipe that comes with the library, and the fairness that sequential nodes give it.
+// go-zookeeper's lock recipe must be mutually exclusive, and fair by the order of its sequential znodes.
 func TestGoZk_LockIsExclusive(t *testing.T) { everywhere(t, goZkLock) }
 
 func goZkLock(t *testing.T, f form) {

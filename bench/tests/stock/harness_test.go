@@ -13,12 +13,12 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// waitTimeout bounds every wait for something that comes at once on an idle machine.
+// waitTimeout limits every wait in these tests.
 const waitTimeout = time.Minute
 
-// sharedConfig suits all suites at once: sessions short enough to see them expire, and long enough
-// for a client that has to wait for a core; ticks long enough that a server that has to wait for
-// one does not take that for a pause of its own; containers and TTL nodes that go soon.
+// sharedConfig is the zoo.cfg for all suites. Session timeouts are short enough to test expiry, and long enough for a
+// CPU-starved client. Ticks are long enough that a CPU-starved server does not detect a pause. Containers and TTL nodes
+// are reaped quickly.
 var sharedConfig = []string{
 	"tickTime=1000",
 	"minSessionTimeout=4000",
@@ -31,15 +31,15 @@ var sharedConfig = []string{
 // common are the servers that most suites share.
 var common = map[form]*sharedServers{standalone: {}, ensemble: {}}
 
-// sharedServers are started when first asked for.
+// sharedServers are servers that start on first use.
 type sharedServers struct {
 	start   sync.Once
 	servers *group
-	failed  error // of the start
+	failed  error // error from starting the servers
 }
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // clients wait more than they work
+	servertest.Parallel(4) // these tests mostly wait, so several can run at once
 	os.Exit(servertest.Run(m, endShared))
 }
 
@@ -56,7 +56,7 @@ func endShared(status int) (err error) {
 	return err
 }
 
-// kind is the server under test.
+// kind returns the server under test: Troupe or Apache ZooKeeper.
 func kind() servers.Kind {
 	if os.Getenv("TROUPE_STOCK_TARGET") == string(servers.Apache) {
 		return servers.Apache
@@ -64,7 +64,7 @@ func kind() servers.Kind {
 	return servers.Troupe
 }
 
-// client is the start of every client's test: it may run beside the others, and not in short mode.
+// client marks a client's test as parallel, and skips it in short mode.
 func client(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -73,7 +73,7 @@ func client(t *testing.T) {
 	t.Parallel()
 }
 
-// program says what is missing if a program is: the Debian package that has it.
+// program returns an error that names the Debian package to install if a program is missing.
 func program(path, debian string) error {
 	if _, err := exec.LookPath(path); err != nil {
 		return fmt.Errorf("Debian's package %s is needed: %w", debian, err)

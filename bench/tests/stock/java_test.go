@@ -20,7 +20,7 @@ var recipeJars = []string{
 	"/usr/share/java/zookeeper-recipes-queue.jar",
 }
 
-// javaMissing says what keeps the Java client's suite from being compiled and run.
+// javaMissing returns the missing dependency, if any, of the Java client's suite.
 func javaMissing() error {
 	missing := []error{servers.Available(servers.Apache), program("javac", "default-jdk-headless")}
 	for _, jar := range recipeJars {

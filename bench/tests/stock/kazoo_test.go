@@ -12,7 +12,7 @@ import (
 // Debian's Python; another one on the path would not see Debian's packages.
 const python = "/usr/bin/python3"
 
-// kazooMissing says what keeps kazoo from running.
+// kazooMissing returns the missing dependency, if any, of kazoo's suite.
 func kazooMissing() error {
 	if out, err := exec.Command(python, "-c", "import kazoo").CombinedOutput(); err != nil {
 		return fmt.Errorf("Debian's package python3-kazoo is needed: %w: %s", err, out)

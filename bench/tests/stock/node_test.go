@@ -34,7 +34,7 @@ func nodeModules(ctx context.Context) (string, error) {
 	if _, err := os.Stat(modules); err == nil {
 		return modules, nil
 	}
-	// Two tests at once may both install; each does so aside, and the first to finish counts.
+	// Concurrent tests may both install. Each uses a temporary directory, and the first rename wins.
 	if err := os.MkdirAll(filepath.Dir(home), 0o755); err != nil {
 		return "", err
 	}
@@ -56,7 +56,7 @@ func nodeModules(ctx context.Context) (string, error) {
 	return modules, nil
 }
 
-// nodeCommand runs a script with the npm client in reach.
+// nodeCommand returns a command that runs a script with the npm client on its module path.
 func nodeCommand(t *testing.T, modules, script string, args ...string) *exec.Cmd {
 	cmd := exec.Command("node", append([]string{testdata(t, script)}, args...)...)
 	cmd.Env = append(os.Environ(), "NODE_PATH="+modules)

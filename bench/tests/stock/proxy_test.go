@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// proxy stands between one client and the servers: each of the client's connections goes to the
-// next server, which may be the same. It can cut the client's connection, and it knows the client's
-// session, which not every client tells.
+// proxy forwards one client's connections to the servers, round robin. It can cut the connection, and it records the
+// session's id and password, which not every client exposes.
 type proxy struct {
 	t        *testing.T
 	servers  []string
@@ -19,12 +18,12 @@ type proxy struct {
 
 	mu    sync.Mutex
 	next  int  // counts connections
-	shut  bool // no new connections
+	shut  bool // new connections are refused
 	conns []net.Conn
 	known session
 }
 
-// session is what it takes to resume one.
+// session has the id and the password that resume a session.
 type session struct {
 	id       uint64
 	password [16]byte
@@ -72,7 +71,7 @@ func (p *proxy) accept() {
 	}
 }
 
-// turn is the server whose turn it is.
+// turn returns the address of the next server, round robin.
 func (p *proxy) turn() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,7 +83,7 @@ func (p *proxy) turn() string {
 func relay(to, from net.Conn) {
 	defer to.Close()
 	defer from.Close()
-	_, _ = io.Copy(to, from) // how a connection ends is the client's business
+	_, _ = io.Copy(to, from) // the client handles connection errors itself
 }
 
 // learn relays the server's side and notes the session in its first frame, the connect response:
@@ -100,12 +99,12 @@ func (p *proxy) learn(client, server net.Conn) {
 			p.known = s
 		}
 		p.mu.Unlock()
-		_, _ = client.Write(reply[:]) // as for relay
+		_, _ = client.Write(reply[:]) // the client handles connection errors itself
 	}
 	relay(client, server)
 }
 
-// cut closes the client's connections. It may come back at once.
+// cut closes the client's connections. The client may reconnect immediately.
 func (p *proxy) cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -160,14 +159,14 @@ func (p *proxy) endSession() {
 	if _, err := conn.Write(b); err != nil {
 		p.t.Fatal(err)
 	}
-	// 40 bytes of connect response, 20 of reply, and the end.
+	// Expect a 40-byte connect response, a 20-byte reply, and EOF.
 	got, err := io.ReadAll(conn)
 	if err != nil || len(got) != 60 || binary.BigEndian.Uint64(got[12:]) != s.id {
 		p.t.Fatalf("closing session %x for its client: got % x, %v", s.id, got, err)
 	}
 }
 
-// spread is one address whose connections go to one server and the other by turns.
+// spread returns one address whose connections alternate between two servers.
 func spread(t *testing.T, s *group) string {
 	if s.here == s.there {
 		return s.here

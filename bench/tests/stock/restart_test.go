@@ -19,17 +19,17 @@ import (
 type survivor struct {
 	name    string
 	missing error
-	start   func(t *testing.T, addr string) *console // comes back once it holds and watches
-	// How it shows the end of its connection, the next one, and the three events.
+	start   func(t *testing.T, addr string) *console // returns once the client has created its ephemeral and set its watches
+	// The client's output for a disconnect, a reconnect, and the three watch events.
 	disconnected, connected, changed, children, created string
 	console                                             *console
-	owner                                               int64 // of its ephemeral node
+	owner                                               int64 // ephemeralOwner of the client's ephemeral
 }
 
 // survivorConfig has sessions that are short enough to see them expire, and long enough for clients to come back on a busy machine.
 var survivorConfig = []string{"tickTime=1000", "maxSessionTimeout=12000", "extendedTypesEnabled=true"}
 
-// survivorDialect is that of testdata's own survivors.
+// survivorDialect classifies the output of the survivor programs in testdata.
 var survivorDialect = dialect{
 	event: func(line string) (string, bool) { return strings.CutPrefix(line, "EVENT ") },
 	noise: func(string) bool { return false },
@@ -78,16 +78,16 @@ func startCliMtSurvivor(t *testing.T, addr string) *console {
 	return c
 }
 
-// TestRestart_ClientsSurviveKillOfAllServers kills all servers under all clients at once and starts them again on their data: their
-// sessions, ephemeral nodes and watches go on. Then it kills the clients: their sessions end. Unless tests are
-// thorough, only TestFailover_ClientsSurviveLossOfLeaderAndFollower does that.
+// TestRestart_ClientsSurviveKillOfAllServers kills all servers while all clients are connected, and restarts them:
+// sessions, ephemerals and watches must survive. With TROUPE_LONG it then kills the clients, whose sessions must
+// expire; otherwise only TestFailover_ClientsSurviveLossOfLeaderAndFollower checks that.
 func TestRestart_ClientsSurviveKillOfAllServers(t *testing.T) { everywhere(t, restart) }
 
 func restart(t *testing.T, f form) {
 	servertest.Require(t, servers.Available(kind()))
 	server := start(t, f, survivorConfig...)
-	// Clients knock while the server starts. Apache may leave such a connection without an answer,
-	// for which some clients wait longer than their session lives, so there they are kept out.
+	// Clients try to connect while the server starts. Apache ZooKeeper may never answer such a connection, and some
+	// clients then wait longer than their session timeout. With Apache, a proxy therefore refuses them until it serves.
 	address, keepOut := server.here, func(bool) {}
 	if kind() == servers.Apache {
 		p := interpose(t, server.here)
@@ -126,7 +126,7 @@ func restart(t *testing.T, f form) {
 	back(3)
 }
 
-// startSurvivors starts all clients that are installed, but for those that are left out.
+// startSurvivors starts all installed clients except the excluded ones.
 func startSurvivors(t *testing.T, z *conn, address string, without ...string) (alive []*survivor) {
 	t.Helper()
 	z.mustCreate("/restart", "")
@@ -147,7 +147,7 @@ func startSurvivors(t *testing.T, z *conn, address string, without ...string) (a
 	return alive
 }
 
-// goesOn demands that a client is back in its session, and that its watches work.
+// goesOn checks that a client has resumed its session, and that its watches fire.
 func (s *survivor) goesOn(t *testing.T, z *conn) {
 	t.Helper()
 	s.console.at = s.name + ": "
@@ -157,7 +157,7 @@ func (s *survivor) goesOn(t *testing.T, z *conn) {
 	s.console.expectEvents(s.provoke(z)...)
 }
 
-// owns demands that the client's ephemeral node is there and still its own.
+// owns checks that the client's ephemeral still exists and belongs to its session.
 func (s *survivor) owns(t *testing.T, z *conn) {
 	t.Helper()
 	if _, stat := z.mustGet("/restart/" + s.name + "-eph"); stat.EphemeralOwner != s.owner {
@@ -165,8 +165,8 @@ func (s *survivor) owns(t *testing.T, z *conn) {
 	}
 }
 
-// provoke changes all that the client watches, and returns the events. What was written before the
-// client's watches were back is told in the order of its lists.
+// provoke changes every znode that the client watches, and returns the expected events. Changes made before the client
+// has re-registered its watches are reported in the order of its setWatches request.
 func (s *survivor) provoke(z *conn) []string {
 	base := "/restart/" + s.name
 	z.mustSet(base, "x")
@@ -175,7 +175,7 @@ func (s *survivor) provoke(z *conn) []string {
 	return []string{s.changed + " " + base, s.children + " " + base, s.created + " " + base + "-late"}
 }
 
-// expire kills the clients and waits for the end of their ephemeral nodes.
+// expire kills the clients and waits until their ephemerals are deleted.
 func expire(t *testing.T, z *conn, clients []*survivor) {
 	t.Helper()
 	for _, s := range clients {
@@ -212,7 +212,7 @@ func keep(t *testing.T, z *conn) *kept {
 	if _, err := z.CreateContainer("/restart/kept/box", []byte("b"), zk.FlagContainer, worldACL); err != nil {
 		t.Fatal(err)
 	}
-	_, err := z.Set("/restart/kept/node", nil, 77) // leaves nothing but a zxid
+	_, err := z.Set("/restart/kept/node", nil, 77) // a failed write, which only consumes a zxid
 	wantErr(t, "set of an old version", err, zk.ErrBadVersion)
 	k := &kept{data: make(map[string]string), stat: make(map[string]zk.Stat), sequence: 6}
 	for _, name := range []string{"node", "eph", "ttl", "box"} {
@@ -222,7 +222,7 @@ func keep(t *testing.T, z *conn) *kept {
 	return k
 }
 
-// check compares, and moves the sequence on by one.
+// check compares the server's znodes with the recorded ones, and creates one more sequential znode.
 func (k *kept) check(t *testing.T, z *conn) {
 	t.Helper()
 	for path, want := range k.stat {

@@ -10,7 +10,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// form is how many servers a test's clients have before them.
+// form is the deployment under test: standalone or ensemble.
 type form string
 
 const (
@@ -18,8 +18,8 @@ const (
 	ensemble   form = "ensemble"
 )
 
-// everywhere runs a client's test against the followers of an ensemble and, if tests are thorough, against
-// a server alone. Not in short mode.
+// everywhere runs a client's test against the followers of an ensemble and, with TROUPE_LONG, against a standalone
+// server. It skips the test in short mode.
 func everywhere(t *testing.T, test func(t *testing.T, f form)) {
 	t.Helper()
 	client(t)
@@ -38,11 +38,11 @@ func everywhere(t *testing.T, test func(t *testing.T, f form)) {
 // group is one server, or an ensemble.
 type group struct {
 	*servers.Ensemble
-	// here and there are where clients connect to: two followers, or twice the only server.
+	// here and there are two client addresses: of two followers, or both of the standalone server.
 	here, there string
 }
 
-// specify says how servers of the kind under test are started.
+// specify returns the Spec for the kind of server under test.
 func specify(t *testing.T, dir string, config ...string) servers.EnsembleSpec {
 	t.Helper()
 	// A server that is starved of CPU must not be considered dead: few clients retry a request after an election.
@@ -60,7 +60,7 @@ func specify(t *testing.T, dir string, config ...string) servers.EnsembleSpec {
 	return spec
 }
 
-// launch starts them.
+// launch starts a standalone server or an ensemble.
 func launch(ctx context.Context, f form, spec servers.EnsembleSpec) (*group, error) {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
@@ -98,7 +98,7 @@ func (s *group) logs() (text string) {
 	return text
 }
 
-// start starts servers of the test's own.
+// start starts servers for the calling test only.
 func start(t *testing.T, f form, config ...string) *group {
 	t.Helper()
 	servertest.Require(t, servers.Available(kind()))
@@ -117,7 +117,7 @@ func start(t *testing.T, f form, config ...string) *group {
 	return s
 }
 
-// shared are the servers that most suites share, each below a node of its own.
+// shared returns the servers that most suites share. Each suite uses a subtree of its own.
 func shared(t *testing.T, f form) *group {
 	t.Helper()
 	servertest.Require(t, servers.Available(kind()))

@@ -16,10 +16,9 @@ import (
 // suiteTime bounds a client's whole suite.
 const suiteTime = 5 * time.Minute
 
-// runSuite runs a suite written in a client's own language and makes its cases subtests. The
-// suite tells one line for each: "ok NAME", or "not ok NAME: WHY" with line ends as \n; and at the
-// end "cases N". What else it prints is shown if something fails. TROUPE_STOCK_MODE tells it how its
-// servers call themselves.
+// runSuite runs a test suite written in a client's own language, and reports its cases as subtests. The suite prints
+// one line per case, "ok NAME" or "not ok NAME: WHY" with newlines escaped as \n, and finally "cases N". Its other
+// output is shown on a failure. TROUPE_STOCK_MODE passes it the mode that its servers report.
 func runSuite(t *testing.T, f form, cmd *exec.Cmd) {
 	t.Helper()
 	mode := map[form]string{standalone: "standalone", ensemble: "follower"}[f]
@@ -68,7 +67,7 @@ func runSuite(t *testing.T, f form, cmd *exec.Cmd) {
 	}
 }
 
-// testdata is the absolute path of a file there.
+// testdata returns the absolute path of a file in the testdata directory.
 func testdata(t *testing.T, name string) string {
 	t.Helper()
 	dir, err := os.Getwd()

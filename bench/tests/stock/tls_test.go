@@ -18,7 +18,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// tlsRig is a server that takes clients with TLS at its one port, and the stores of some clients.
+// tlsRig is a server with a TLS-only client port, and the key stores of several clients.
 type tlsRig struct {
 	t    *testing.T
 	dir  string
@@ -47,11 +47,12 @@ func startTLS(t *testing.T) *tlsRig {
 	return &tlsRig{t, dir, port}
 }
 
-// java is ZooKeeper's shell with a key store. named has it look at the server's name, which is another one.
+// java returns the zkCli command for a key store. If named is set, zkCli verifies the server's host name, which does
+// not match.
 func (r *tlsRig) java(ctx context.Context, store string, named bool, command ...string) *exec.Cmd {
 	password := "-Dzookeeper.ssl.keyStore.password=" + certtest.Password
 	if strings.HasSuffix(store, ".pem") {
-		password = "-Dnone" // with one, Java takes the key for encrypted
+		password = "-Dnone" // given a password, Java would treat the key as encrypted
 	}
 	return exec.CommandContext(ctx, "java", append([]string{"-cp", servertest.ClassPath(r.t), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=info", "-Dzookeeper.client.secure=true",
@@ -61,7 +62,7 @@ func (r *tlsRig) java(ctx context.Context, store string, named bool, command ...
 		"org.apache.zookeeper.ZooKeeperMain", "-server", "localhost:" + r.port}, command...)...)
 }
 
-// says runs a client until it has said all that is wanted, in any order, and ends it then.
+// says runs a client until it has printed all wanted texts, in any order, and then kills it.
 func says(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string) {
 	t.Helper()
 	read, write := io.Pipe()
@@ -70,7 +71,7 @@ func says(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string
 		t.Fatal(err)
 	}
 	go func() {
-		_ = cmd.Wait() // it is ended in the midst of its work
+		_ = cmd.Wait() // the client is killed while it still runs
 		_ = write.Close()
 	}()
 	var all []string
@@ -87,13 +88,14 @@ func says(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string
 	}
 }
 
-// TestTLS_StockClientsConnect: the Java client and kazoo come in with their certificates, and hear why if they don't.
+// TestTLS_StockClientsConnect: the Java client and kazoo connect with valid certificates, and get a TLS alert that
+// explains an invalid one.
 func TestTLS_StockClientsConnect(t *testing.T) {
 	client(t)
 	servertest.Require(t, kazooMissing())
 	r := startTLS(t)
 	none, unknown, expired := "alert: certificate_required", "alert unknown ca", "alert certificate expired"
-	if kind() == servers.Apache { // says the same of the two, and of a missing one what its Java does
+	if kind() == servers.Apache { // Apache sends the same alert for both invalid certificates, and a JVM-dependent one for a missing certificate
 		none, unknown, expired = "fatal alert", "alert certificate unknown", "alert certificate unknown"
 	}
 	java := func(store string, named bool, command ...string) func(context.Context) *exec.Cmd {
@@ -108,7 +110,7 @@ func TestTLS_StockClientsConnect(t *testing.T) {
 		name    string
 		command func(context.Context) *exec.Cmd
 		want    []string
-		long    bool // only if tests are thorough
+		long    bool // the case runs only with TROUPE_LONG
 	}{
 		{"PKCS12 and ACLs", java("one.p12", false, "create", "/java", "x", "auth::cdrwa"), []string{"Created /java"}, false},
 		{"another authority's", java("stranger.jks", false, "ls", "/"), []string{none}, true},

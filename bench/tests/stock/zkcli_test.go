@@ -12,7 +12,7 @@ import (
 
 const zkCli = "/usr/share/zookeeper/bin/zkCli.sh"
 
-// zkCliEvent is the line that shows a watch event or, with type None, a change of the connection.
+// zkCliEvent matches zkCli's output for a watch event or, with type None, for a connection state change.
 var zkCliEvent = regexp.MustCompile(`^WatchedEvent state:(\w+) type:(\w+) path:(.*)$`)
 
 var zkCliDialect = dialect{

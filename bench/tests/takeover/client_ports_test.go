@@ -84,7 +84,8 @@ func (h *newServers) unfollow(instead ...string) {
 	}
 }
 
-// TestFollow_CopyWithoutTakeoverDoesNotServe: servers that have only copied data do not serve once they follow the old ensemble no longer.
+// TestFollow_CopyWithoutTakeoverDoesNotServe: servers that have copied data but not taken over refuse to serve once the
+// key follow is removed.
 func TestFollow_CopyWithoutTakeoverDoesNotServe(t *testing.T) {
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)

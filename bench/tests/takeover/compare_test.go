@@ -10,8 +10,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestCompare_ImportedTreeEqualsSource: the old server's data, and the live tree of the one that has taken them over, are the same until
-// something is written.
+// TestCompare_ImportedTreeEqualsSource: 'troupe compare' finds no difference between ZooKeeper's data and the imported
+// tree, until a client writes.
 func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 	servertest.Long(t)
 	t.Parallel()

@@ -33,7 +33,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A server that stalls on a busy machine is not taken for dead.
+	// A long peerTimeout, so that a server that stalls on a busy machine is not considered dead.
 	lines := append([]string{"initLimit=10", "syncLimit=5", "peerTimeout=10000"}, settings...)
 	for i := range n {
 		lines = append(lines, fmt.Sprintf("server.%d=127.0.0.1:%d:%d", i+1, ports[2*i], ports[2*i+1]))
@@ -87,7 +87,7 @@ func (c *cluster) put(server int, path string) {
 
 func (s *site) put(path string) {
 	s.Helper()
-	lost := false // an earlier attempt may have made it
+	lost := false // set once a connection is lost, after which the znode may already exist
 	s.use(func(conn *client.Conn) error {
 		_, err := conn.Create(s.within(), path, []byte(path), wire.OpenACL, wire.ModePersistent)
 		if lost && errors.Is(err, wire.NodeExists) {
@@ -98,7 +98,7 @@ func (s *site) put(path string) {
 	})
 }
 
-// has checks what a server has, once it has caught up.
+// has syncs a server, and checks which znodes exist on it.
 func (c *cluster) has(server int, paths ...string) {
 	c.Helper()
 	s := c.sites[server]
@@ -222,7 +222,7 @@ func (c *cluster) withoutData() {
 	}
 }
 
-// epoch is the highest that the old server accepted.
+// epoch returns the highest epoch that the ZooKeeper server has accepted.
 func (s *site) epoch() wire.Epoch {
 	s.Helper()
 	b, err := os.ReadFile(filepath.Join(s.dir, "data/version-2/acceptedEpoch"))
@@ -233,7 +233,7 @@ func (s *site) epoch() wire.Epoch {
 	return e
 }
 
-// leader is which of the servers leads.
+// leader waits for a leader, and returns its index.
 func (c *cluster) leader() (leader int) {
 	c.Helper()
 	wait.Until(c.T, "a server leads", func() bool { leader = c.leading(); return leader >= 0 })
@@ -329,7 +329,7 @@ func TestEnsemble_OneImportSeedsEmptyServers(t *testing.T) {
 		cases[fmt.Sprint(order)] = func(c *cluster) {
 			for _, i := range order {
 				c.begin(servers.Troupe, i)
-				time.Sleep(time.Second) // a wrong bootstrap would happen sooner
+				time.Sleep(time.Second) // long enough for a wrong bootstrap to happen
 			}
 			c.serve(0, 1, 2)
 			for i := range c.sites {

@@ -20,7 +20,7 @@ const saslProvider = "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.aut
 // fixture is the data that clients have written to a server.
 type fixture struct {
 	*site
-	guest *client.Session // stays connected, and owns an ephemeral
+	guest *client.Session // a session that stays connected, and owns an ephemeral
 	next  string          // the name of the next sequential znode below /seq
 }
 
@@ -107,7 +107,7 @@ func (s *site) load(clients int) (stop func() map[string]string) {
 				case n < 300:
 					_, err = c.Create(s.Context(), path, []byte(value), wire.OpenACL, wire.ModePersistent)
 				case n%7 == 0:
-					acked.Delete(path) // it may be deleted even if the reply is lost
+					acked.Delete(path) // the znode may be deleted even if the reply is lost
 					if err = c.Delete(s.Context(), path, -1); err == nil {
 						_, err = c.Create(s.Context(), path, []byte(value), wire.OpenACL, wire.ModePersistent)
 					}

@@ -54,7 +54,7 @@ func dial(t *testing.T, o client.Options) *client.Conn {
 // fetching keeps two runs of Maven from writing the same files.
 var fetching sync.Mutex
 
-// jars is the class path of a version: its own jars, and behind them those of Debian's that it needs.
+// jars returns the class path of a ZooKeeper version: its own jars, followed by its dependencies from Debian.
 func jars(t *testing.T, version string) string {
 	t.Helper()
 	servertest.Require(t, servers.Available(servers.Apache))
@@ -158,7 +158,7 @@ func (s *site) dial(o client.Options) *client.Conn {
 	return c
 }
 
-// use does something in a session of its own, and again in another one if the connection is lost.
+// use runs a function in a new session, and retries in another session after a connection loss.
 func (s *site) use(do func(*client.Conn) error) {
 	s.Helper()
 	wait.Until(s.T, "a connection lasts", func() bool {

@@ -46,7 +46,7 @@ func interrupt(t *testing.T, after time.Duration) {
 		t.Fatal(err)
 	}
 	out := bufio.NewReader(stdout)
-	if _, err := out.ReadString('\n'); err != nil { // it reports that another new server follows
+	if _, err := out.ReadString('\n'); err != nil { // the first line reports that another new server follows
 		t.Fatal(err)
 	}
 	time.Sleep(after)
@@ -61,7 +61,7 @@ func interrupt(t *testing.T, after time.Duration) {
 		said, _ = h.result(0) // only its output is checked
 	}
 	switch {
-	case failed == nil, strings.Contains(said, "Taken over"): // the signal may have met the command as it ended
+	case failed == nil, strings.Contains(said, "Taken over"): // the signal may have arrived just as the command finished
 	case strings.Contains(said, "nothing has changed"):
 		time.Sleep(time.Second) // a takeover that had continued would have finished by now
 		if h.leads() {

@@ -12,8 +12,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestTakeover_SurvivesKillOfAllNewServers kills all new servers at once while the old ensemble hands over by a reconfiguration. It cannot elect a leader then
-// without a majority of them. Once they are back, either ensemble serves again, and the server that was asked says which.
+// TestTakeover_SurvivesKillOfAllNewServers kills all new servers during a cutover by reconfiguration. The old ensemble
+// then cannot elect a leader without a majority of the new servers. After their restart, either the old or the new
+// ensemble serves, and the server that was asked to take over reports which.
 func TestTakeover_SurvivesKillOfAllNewServers(t *testing.T) {
 	t.Parallel()
 	size, moments := 1, []time.Duration{20}
@@ -25,8 +26,8 @@ func TestTakeover_SurvivesKillOfAllNewServers(t *testing.T) {
 	}
 }
 
-// rejoined matches the log of a server that is about to ask for the reconfiguration. It has joined the old leader again, at once or
-// after reading its state anew.
+// rejoined matches the log of a server that has rejoined the old leader as a voter, possibly after another snapshot,
+// and is about to request the reconfiguration.
 var rejoined = regexp.MustCompile(`(?s)asked to take over.*(acknowledges the old ensemble's writes|following the old ensemble)`)
 
 func killAll(t *testing.T, size int, after time.Duration) {

@@ -23,7 +23,8 @@ func (k killed) String() string {
 	return [...]string{"the old leader", "the server asked", "another server"}[k]
 }
 
-// TestTakeover_KilledAtEachStep kills one of the servers a little after the takeover was asked for, and starts it again. It takes minutes.
+// TestTakeover_KilledAtEachStep kills and restarts one server shortly after the takeover is requested, with varying
+// delays. It takes minutes.
 func TestTakeover_KilledAtEachStep(t *testing.T) {
 	if os.Getenv("TROUPE_TAKEOVER") != "kills" {
 		t.Skip("TROUPE_TAKEOVER=kills kills servers at each step of a takeover, for half an hour")

@@ -140,7 +140,7 @@ func (o *oldEnsemble) mode(i int) string {
 	return mode
 }
 
-// leader waits until there is one.
+// leader waits until the old ensemble has a leader, and returns its index.
 func (o *oldEnsemble) leader() int {
 	o.Helper()
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
@@ -169,7 +169,7 @@ func startNewServers(o *oldEnsemble, n int) *newServers {
 	o.Helper()
 	h := &newServers{newCluster(o.T, n)}
 	for _, s := range h.sites {
-		for i := range s.config { // the others can be asked what they do
+		for i := range s.config { // enable the four-letter words with which the new servers query each other
 			for k, other := range h.sites {
 				if strings.HasPrefix(s.config[i], fmt.Sprintf("server.%d=", k+1)) {
 					s.config[i] += fmt.Sprintf(":participant;127.0.0.1:%d", other.port)
@@ -202,7 +202,7 @@ func (h *newServers) takeOver(i int, args ...string) (string, error) {
 	}
 }
 
-// result waits until the takeover that a server was asked for has ended, and returns what the command says of it.
+// result waits until a server's takeover has ended, and returns the command's output.
 func (h *newServers) result(i int) (out string, err error) {
 	h.Helper()
 	wait.Until(h.T, "the takeover ends", func() bool {

@@ -21,11 +21,11 @@ type load struct {
 	*testing.T
 	writers  *clients.Load
 	lockPath string
-	since    time.Time // pauses are measured from then
+	since    time.Time // client stalls are measured from this time on
 	stop     context.CancelFunc
 	locking  sync.WaitGroup
 	inside   atomic.Int64 // clients that hold the lock
-	rounds   atomic.Int64 // of the lock, acknowledged
+	rounds   atomic.Int64 // number of acknowledged lock acquisitions
 }
 
 const (
@@ -68,7 +68,7 @@ func (l *load) await(do func(context.Context) error) {
 // lock acquires the lock if it is free, and checks mutual exclusion.
 func (l *load) lock(ctx context.Context, s *client.Session, id wire.SessionID) {
 	if _, err := s.Create(ctx, l.lockPath, nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
-		if errors.Is(err, client.ErrConnectionLost) { // it may be this client's now
+		if errors.Is(err, client.ErrConnectionLost) { // the lost create may have acquired the lock
 			l.unlock(ctx, s, id)
 		}
 		return
@@ -76,7 +76,7 @@ func (l *load) lock(ctx context.Context, s *client.Session, id wire.SessionID) {
 	if l.inside.Add(1) != 1 {
 		l.Error("the lock has two holders")
 	}
-	_, _, _ = s.Get(ctx, l.lockPath, false) // only lets some time pass
+	_, _, _ = s.Get(ctx, l.lockPath, false) // a read that only serves as a short delay
 	l.inside.Add(-1)
 	l.rounds.Add(1)
 	l.unlock(ctx, s, id)
@@ -109,7 +109,7 @@ func (l *load) verify(addr string) {
 	}
 	c := dialAny(l.T, []string{addr})
 	l.await(func(ctx context.Context) error {
-		for _, w := range l.writers.Writers { // others may still write elsewhere
+		for _, w := range l.writers.Writers { // other loads may still write to other subtrees
 			tree, err := clients.ReadTree(ctx, c, w.Root)
 			if err != nil {
 				return err

@@ -20,10 +20,10 @@ import (
 // thirdPartyClient is a client of another project. It writes until it sees the stop znode and a write is acknowledged.
 type thirdPartyClient struct {
 	name string
-	said <-chan string // what it has done, once it has ended
+	said <-chan string // the client's output lines; the last one reports its acknowledged writes
 }
 
-// next waits for what the client says next.
+// next waits for the client's next line of output.
 func (f thirdPartyClient) next(t *testing.T, what string) string {
 	t.Helper()
 	select {
@@ -48,12 +48,12 @@ func startExternalClient(t *testing.T, name string, cmd *exec.Cmd) thirdPartyCli
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it has ended, unless the test has failed
+		_ = cmd.Process.Kill() // the client has already exited, unless the test has failed
 		if err := cmd.Wait(); t.Failed() {
 			t.Logf("%s (%v):\n%s", name, err, errs.Bytes()[max(0, errs.Len()-4<<10):])
 		}
 	})
-	said := make(chan string, 2) // it prints two lines
+	said := make(chan string, 2) // the client prints two lines
 	go func() {
 		defer close(said)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
