@@ -23,28 +23,30 @@ const long = `Measure servers of the ZooKeeper protocol side by side.
 
   troupe bench                                everything: troupe, Apache ZooKeeper, the ceiling
   troupe bench --target troupe --seconds 1 --rounds 1 --znodes 0
-  troupe bench --connect 127.0.0.1:2181       load a server that runs already
+  troupe bench --connect 127.0.0.1:2181       load a running server
   troupe bench --json results.json
   troupe bench --workloads exists,getChildren,multi,mixed:50 --keys 100000 --skew 0.99
   troupe bench --workloads set --shapes 20x10 --rate 2000
-  troupe bench --workloads set --processors 1         servers on one processor
-  troupe bench --workloads set --processors 0.5       with a quota
+  troupe bench --workloads set --processors 1         servers on one CPU
+  troupe bench --workloads set --processors 0.5       with a CPU quota
   troupe bench --workloads set --shapes 50x1 --burst 0.3
 
 The command starts the servers, each as a process, with their data in a new
-directory below --dir, which is removed at the end. Apache ZooKeeper is that of
-Debian's packages zookeeper and libslf4j-java. The ceiling does the least that any
-server has to do: it answers each request with as many bytes as a real server, and
-each write after it has been synced to a file, on a majority of the servers if there
-are several.
+directory below --dir, which is removed at the end. The targets are:
+
+  troupe    this binary
+  apache    Apache ZooKeeper, from Debian's package or from --classpath
+  ceiling   a no-op baseline that only sends replies of realistic size, and syncs
+            each write to a file on a majority of its servers
+  etcd      the etcd in PATH, for get, set and mixed; not started by default
 
 A row of the tables is a workload (get, set, create, delete, exists, getChildren,
 multi, connect, or mixed:R with R % of reads) and a shape: the number of sessions, x,
 and the number of requests that each keeps outstanding. With --rate, requests are
 sent at fixed times, latency counts from when each was due, and a session has at
-most that many requests outstanding. The targets take turns, A B B A. The tables go
+most that many requests outstanding. The targets are interleaved, A B B A. The tables go
 to standard output, progress to standard error. Rates mean little if the machine does
-other work at the same time; processor time per operation means more.`
+other work at the same time; CPU time per operation is more reliable.`
 
 // classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
 const classPathFlag = "classpath"
@@ -73,8 +75,8 @@ func (f *flags) bindTimes(cmd *cobra.Command, o *load.Options) {
 	fs := cmd.Flags()
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each row on each target")
 	fs.Float64Var(&f.seconds, "seconds", f.seconds, "length of a run")
-	fs.Float64Var(&f.lead, "lead", f.lead, "seconds of load before each run that are not measured")
-	fs.Float64Var(&f.warm, "warm", f.warm, "seconds of load on each target before the first row")
+	fs.Float64Var(&f.lead, "lead", f.lead, "seconds of unmeasured load before each run")
+	fs.Float64Var(&f.warm, "warm", f.warm, "seconds of warm-up for each target")
 }
 
 // bindRun adds the flags for a single run.
@@ -84,15 +86,15 @@ func (f *flags) bindRun(cmd *cobra.Command, o *load.Options) {
 	fs.Float64Var(&o.Rate, "rate", 0, "requests per second of all sessions, sent at fixed times; 0 sends the next one after each reply")
 	fs.IntVar(&o.Value, "value", o.Value, "bytes of data per znode")
 	fs.IntVar(&o.Keys, "keys", o.Keys, "znodes that sessions choose from")
-	fs.Float64Var(&o.Skew, "skew", 0, "exponent of Zipf's law for the choice of znodes; 0 chooses evenly")
+	fs.Float64Var(&o.Skew, "skew", 0, "Zipf exponent for the choice of znodes; 0 is uniform")
 }
 
 // bindEnd adds the flags that --help lists last.
 func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 	fs := cmd.Flags()
 	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
-	fs.IntVar(&o.Slow, "slow", 0, "show at which stages requests of a troupe server that take so many milliseconds spend their time; 0 shows nothing")
-	fs.IntVar(&o.Procs, "procs", o.Procs, "cores that a troupe server uses; 0 is all")
+	fs.IntVar(&o.Slow, "slow", 0, "break down the latency of Troupe's requests that take at least this many milliseconds; 0 disables that")
+	fs.IntVar(&o.Procs, "procs", o.Procs, "GOMAXPROCS of a Troupe server; 0 is all CPUs")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.StringVar(&f.json, "json", "", "write all results to this file")
 }
@@ -103,7 +105,7 @@ func New(credentials Credentials) *cobra.Command {
 	f := newFlags(&o)
 	cmd := &cobra.Command{
 		Use:          "bench",
-		Short:        "Measure throughput, latency, memory and starts, next to Apache ZooKeeper",
+		Short:        "Measure throughput, latency, memory and startup time beside Apache ZooKeeper",
 		Long:         long,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
@@ -119,8 +121,8 @@ func New(credentials Credentials) *cobra.Command {
 	bindCredentials(cmd, credentials, &o)
 	f.bindRun(cmd, &o)
 	fs.Float64Var(&f.burst, "burst", 0, "seconds between bursts, in which all sessions send at once; 0 is a steady load")
-	fs.Float64Var(&o.CPUs, "processors", 0, "processors that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a quota; 0 is all")
-	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "znodes of the filled server whose memory and starts are measured; 0 leaves these out")
+	fs.Float64Var(&o.CPUs, "processors", 0, "CPUs that the servers of a target share; the load generator gets the others. A fraction such as 0.5 is a CPU quota; 0 is all")
+	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "tree size for the memory and startup measurements; 0 skips them")
 	f.bindEnd(cmd, &o)
 	cmd.PersistentFlags().String(classPathFlag, "", "Java class path of Apache ZooKeeper, such as '/opt/zookeeper/lib/*'; Debian's package if empty")
 	cmd.AddCommand(newCeiling(), newGreedy(), newFailover(), newSweep(credentials), newModel(), newScenario(), newClickHouse())
@@ -165,7 +167,7 @@ type results interface {
 func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run func(context.Context) (results, error)) (err error) {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program, to start it as a server: %w", err)
+		return fmt.Errorf("find the troupe binary: %w", err)
 	}
 	if o.ClassPath, err = cmd.Flags().GetString(classPathFlag); err != nil {
 		return err

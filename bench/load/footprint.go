@@ -46,7 +46,7 @@ func (f *Footprint) PerZnode(resident, empty int64) float64 {
 	return float64(resident-empty) / float64(f.Znodes)
 }
 
-// footprint measures all targets except the baseline, which stores no znodes.
+// footprint measures the targets that store znodes.
 func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 	f = &Footprint{Znodes: o.Znodes, DataBytes: fillData}
 	var all []*servers.Server
@@ -56,7 +56,7 @@ func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 		}
 	}()
 	for _, name := range o.Targets {
-		if name == Ceiling {
+		if name == Ceiling || name == Etcd {
 			continue
 		}
 		s, err := servers.Start(ctx, o.spec(name, filepath.Join(o.Dir, "footprint-"+name)))

@@ -100,8 +100,11 @@ const stockShare = 2
 
 // play performs one run, and leaves the znodes that it creates.
 func (t *target) play(ctx context.Context, r run) (Sample, error) {
-	if r.Workload == Connect {
-		return t.playConnect(ctx, r)
+	switch {
+	case t.name == Etcd:
+		return t.playEtcd(ctx, r)
+	case r.Workload == Connect:
+		return t.playWorkers(ctx, r, r.Sessions, t.connect)
 	}
 	return t.playScripts(ctx, r, nil, func(session int) loadgen.Script { return t.data.script(r.Workload, session) })
 }

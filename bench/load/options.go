@@ -69,7 +69,7 @@ const (
 func (o *Options) check() error {
 	var wrong report.OptionErrors
 	wrong.Between("servers", o.Servers, 1, 9)
-	o.Check(&wrong, Targets)
+	o.Check(&wrong, append(slices.Clone(Targets), Etcd))
 	wrong.Between("value", o.Value, 0, maxValue)
 	wrong.Between("keys", o.Keys, 1, maxKeys)
 	wrong.Between("znodes", o.Znodes, 0, maxZnodes)
@@ -96,6 +96,9 @@ func (o *Options) check() error {
 	}
 	if o.TLS && (o.Connect != "" || slices.Contains(o.Targets, Ceiling)) {
 		wrong = append(wrong, fmt.Errorf("TLS is for the targets %s and %s that are started here", Troupe, Apache))
+	}
+	if slices.Contains(o.Targets, Etcd) {
+		wrong = append(wrong, o.checkEtcd())
 	}
 	if o.Connect == "" && len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))

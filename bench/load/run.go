@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"troupe/bench/load/etcd"
 	"troupe/bench/loadgen"
 	"troupe/bench/report"
 )
@@ -46,10 +47,18 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 
 // describe notes the version that a target reports.
 func (t *target) describe(ctx context.Context, m *report.Machine) error {
-	if len(t.servers) == 0 {
+	var (
+		answer string
+		err    error
+	)
+	switch {
+	case t.name == Etcd:
+		answer, err = etcd.Version(ctx)
+	case len(t.servers) > 0:
+		answer, err = t.servers[0].FourLetterWord(ctx, "srvr")
+	default:
 		return nil
 	}
-	answer, err := t.servers[0].FourLetterWord(ctx, "srvr")
 	if err == nil {
 		m.Note(t.name, answer)
 	}
@@ -117,10 +126,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 		sessions = max(sessions, s.Sessions)
 	}
 	t.data = newDataset(loadgen.NewKeys(o.Keys, o.Skew), o.Value, sessions)
-	if err := loadgen.ExecuteWith(ctx, t.options(), t.addrs, t.data.setUp()); err != nil {
-		return err
-	}
-	if err := t.verify(ctx, o.Workloads); err != nil {
+	if err := t.fill(ctx, o.Workloads); err != nil {
 		return err
 	}
 	for _, w := range o.Workloads {
@@ -134,6 +140,17 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	}
 	_, err := t.slow() // discard slow requests from the warm-up
 	return err
+}
+
+// fill creates the dataset on a target, and checks that the target serves it.
+func (t *target) fill(ctx context.Context, workloads []Workload) error {
+	if t.name == Etcd {
+		return t.fillEtcd(ctx)
+	}
+	if err := loadgen.ExecuteWith(ctx, t.options(), t.addrs, t.data.setUp()); err != nil {
+		return err
+	}
+	return t.verify(ctx, workloads)
 }
 
 // row measures one row, alternating between the targets (A B B A).

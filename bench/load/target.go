@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"troupe/actors/supervise/subprocess"
+	"troupe/bench/loadgen"
 	"troupe/bench/runner"
 	"troupe/bench/servers"
 	"troupe/wire"
@@ -26,10 +27,11 @@ const (
 	Troupe    = string(servers.Troupe)
 	Apache    = string(servers.Apache)
 	Ceiling   = "ceiling"
+	Etcd      = "etcd"
 	Connected = "connected"
 )
 
-// Targets are the targets that the benchmark can start.
+// Targets are the ZooKeeper-protocol targets, which the benchmark starts by default.
 var Targets = []string{Troupe, Apache, Ceiling}
 
 // target is a server or an ensemble to be measured.
@@ -42,7 +44,7 @@ type target struct {
 	groups int            // number of znode groups of the Production workload that exist
 	client client.Options // TLS settings and credentials
 
-	servers []*servers.Server // none for Ceiling and Connected
+	servers []*servers.Server // only for Troupe and Apache
 	leader  int               // index of the ensemble's leader in pids; -1 if there is none
 	told    []int64           // per server, how far slow has read its log
 	dir     string            // holds the servers' data
@@ -51,8 +53,11 @@ type target struct {
 // startTarget starts the named target, with its data below dir.
 func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, err error) {
 	dir = filepath.Join(dir, name)
-	if name == Ceiling {
+	switch name {
+	case Ceiling:
 		return startCeiling(dir, o)
+	case Etcd:
+		return startEtcd(ctx, dir, o)
 	}
 	t, spec := &target{name: name}, o.spec(name, dir)
 	if o.TLS {
@@ -152,6 +157,13 @@ func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, str
 		return nil, "", errors.Join(fmt.Errorf("start ceiling: no address: %w", err), child.Kill())
 	}
 	return child, strings.TrimSpace(line), nil
+}
+
+// options are the options of a measured client.
+func (t *target) options() client.Options {
+	o := t.client
+	o.SessionTimeout = loadgen.SessionTimeout
+	return o
 }
 
 // explain adds the status and the end of the log to an error if a server has ended.

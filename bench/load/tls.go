@@ -1,7 +1,6 @@
 package load
 
 import (
-	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
@@ -15,9 +14,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"troupe/bench/loadgen"
 	"troupe/bench/servers"
-	"troupe/wire/client"
 )
 
 // netty has the jars of Debian's package libnetty-java that Apache ZooKeeper needs for TLS.
@@ -65,50 +62,4 @@ func secure(spec *servers.Spec) (*tls.Config, error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(certificate)
 	return &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots, ServerName: "localhost"}, nil
-}
-
-// options are the options of a measured client.
-func (t *target) options() client.Options {
-	o := t.client
-	o.SessionTimeout = loadgen.SessionTimeout
-	return o
-}
-
-// playConnect measures the workload Connect: each client connects and closes its session, again and again.
-func (t *target) playConnect(ctx context.Context, r run) (Sample, error) {
-	all := make([]loadgen.Latencies, r.Sessions)
-	for i := range all {
-		all[i] = loadgen.NewLatencies()
-	}
-	begin := time.Now().Add(r.lead)
-	shift := loadgen.StartWorkers(ctx, r.Sessions, func(ctx context.Context, i int) error { return t.connect(ctx, i, begin, all[i]) })
-	t.leader = t.leads(ctx)
-	_ = servers.Pause(shift, time.Until(begin)) // shift.End returns the same error
-	before, err := t.usage()
-	_ = servers.Pause(shift, time.Until(begin.Add(r.long)))
-	err = errors.Join(err, shift.Stop())
-	if err != nil {
-		return Sample{}, err
-	}
-	after, err := t.usage()
-	sum := loadgen.NewLatencies()
-	for _, l := range all {
-		sum.Merge(l.Histogram)
-	}
-	return newSample(sum, before, after), err
-}
-
-// connect opens one session, records how long that took if it began after from, and closes the session.
-func (t *target) connect(ctx context.Context, i int, from time.Time, l loadgen.Latencies) error {
-	o := t.options()
-	o.Servers, o.ConnectTimeout = t.addrs[i%len(t.addrs):][:1], loadgen.SessionTimeout // a server under this load may be slow to accept
-	begun := time.Now()
-	c, err := client.Dial(ctx, o)
-	if err != nil {
-		return err
-	}
-	if begun.After(from) {
-		l.Record(time.Since(begun))
-	}
-	return c.Close(ctx)
 }

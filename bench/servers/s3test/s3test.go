@@ -33,25 +33,7 @@ const (
 	SecretKey = "test-secret-key-0123456789"
 )
 
-var installed = sync.OnceValues(func() (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	program := filepath.Join(cache, "troupe-stock", "seaweedfs-"+version)
-	if _, err := os.Stat(program); err == nil {
-		return program, nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	prefix := fmt.Sprintf("%s-%d", program, os.Getpid())
-	defer os.RemoveAll(prefix)
-	install := exec.CommandContext(ctx, "micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", "seaweedfs="+version)
-	if out, err := install.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("install SeaweedFS with micromamba: %w: %s", err, out)
-	}
-	return program, os.Rename(filepath.Join(prefix, "bin", "weed"), program)
-})
+var installed = sync.OnceValues(func() (string, error) { return servertest.FromCondaForge("seaweedfs", version, "weed") })
 
 // Server is a running S3 server.
 type Server struct {

@@ -1,0 +1,99 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"troupe/bench/load/etcd"
+)
+
+// startEtcd starts an etcd cluster as a target.
+func startEtcd(ctx context.Context, dir string, o *Options) (*target, error) {
+	c, err := etcd.Start(ctx, dir, o.Servers, o.enter)
+	if err != nil {
+		return nil, err
+	}
+	return &target{name: Etcd, addrs: c.Addrs, pids: c.Pids, stop: c.Kill, dir: dir}, nil
+}
+
+// checkEtcd refuses the options that have no equivalent for etcd.
+func (o *Options) checkEtcd() error {
+	for _, w := range o.Workloads {
+		if _, ok := readShare(w); !ok {
+			return fmt.Errorf("target %s supports the workloads get, set and mixed, not %s", Etcd, w)
+		}
+	}
+	if o.TLS || o.Rate > 0 || o.Burst > 0 {
+		return fmt.Errorf("target %s does not support --tls, --rate or --burst", Etcd)
+	}
+	return nil
+}
+
+// readShare returns the percentage of reads in a workload that consists of gets and sets only.
+func readShare(w Workload) (percent int, ok bool) {
+	switch w {
+	case Get:
+		return 100, true
+	case Set:
+		return 0, true
+	}
+	return w.Reads()
+}
+
+// fillEtcd creates the keys, and returns when every member has them.
+func (t *target) fillEtcd(ctx context.Context) error {
+	return t.withEtcdClients(len(t.addrs), func(clients []*etcd.Client) error {
+		rng := rand.New(rand.NewPCG(0, 1))
+		for _, key := range t.data.paths {
+			if err := clients[0].Put(ctx, key, t.data.values.Draw(rng)); err != nil {
+				return err
+			}
+		}
+		// A member answers a put only after it has applied all earlier ones.
+		for _, c := range clients {
+			if err := c.Put(ctx, t.data.root, nil); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// playEtcd performs one run. Each session is a gRPC connection, with one goroutine per outstanding request.
+func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error) {
+	reads, _ := readShare(r.Workload)
+	rngs := make([]*rand.Rand, r.Sessions*r.Outstanding)
+	for i := range rngs {
+		rngs[i] = rand.New(rand.NewPCG(uint64(i), 0))
+	}
+	err = t.withEtcdClients(r.Sessions, func(clients []*etcd.Client) (err error) {
+		sample, err = t.playWorkers(ctx, r, len(rngs), func(ctx context.Context, i int) (time.Duration, error) {
+			c, rng, begun := clients[i%len(clients)], rngs[i], time.Now()
+			key := t.data.paths[t.data.keys.Draw(rng)]
+			var err error
+			if rng.IntN(100) < reads {
+				err = c.Get(ctx, key, t.data.values.Size)
+			} else {
+				err = c.Put(ctx, key, t.data.values.Draw(rng))
+			}
+			return time.Since(begun), err
+		})
+		return err
+	})
+	return sample, err
+}
+
+// withEtcdClients calls use with n clients, which are spread over the members.
+func (t *target) withEtcdClients(n int, use func([]*etcd.Client) error) (err error) {
+	clients := make([]*etcd.Client, n)
+	for i := range clients {
+		if clients[i], err = etcd.Dial(t.addrs[i%len(t.addrs)]); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, clients[i].Close()) }()
+	}
+	return use(clients)
+}
