@@ -81,7 +81,7 @@ func (d clientPorts) close() (err error) {
 func certificateSecurity(q *config.QuorumTLS, log zerolog.Logger) (link.Security, error) {
 	own, err := tlsstore.Open(q.KeyStore, q.TrustStore)
 	if err != nil {
-		return link.Security{}, fmt.Errorf("certificates between servers: %w", err)
+		return link.Security{}, fmt.Errorf("quorum TLS: %w", err)
 	}
 	const what = "certificates between servers"
 	own.Register(what, q.Reload, tlsserver.LogReload(log, what))

@@ -17,7 +17,7 @@ import (
 // ("troupe test-server", package zktest) calls them.
 
 // ErrNotLeading is returned when this server is not the leader, or is not serving as leader yet.
-var ErrNotLeading = errors.New("the server does not lead")
+var ErrNotLeading = errors.New("the server is not the leader")
 
 // answerTimeout limits a request to a local actor, which answers immediately unless it is stopping.
 const answerTimeout = time.Second

@@ -21,7 +21,7 @@ const restoreTimeout = time.Minute
 // read.
 func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	if s.config.Ensemble() {
-		return 0, errors.New("only a standalone server can restore a snapshot online: the leader would overwrite a member's data")
+		return 0, errors.New("only a standalone server can restore a snapshot online: in an ensemble, the leader would overwrite the restored data")
 	}
 	state, log := s.state.Load(), s.txlog.Load()
 	if state == nil {
@@ -60,5 +60,5 @@ func (s *Server) awaitRestored(at wire.Zxid) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the snapshot is stored, but not served after %v: see the log", restoreTimeout)
+	return fmt.Errorf("the snapshot is stored, but the server is still not serving it after %v: see the log", restoreTimeout)
 }

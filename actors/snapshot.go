@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNotServing is returned while the server is not serving clients.
-var ErrNotServing = errors.New("this server does not serve clients at the moment")
+var ErrNotServing = errors.New("this server is not serving clients")
 
 // Snapshot returns a consistent snapshot of everything that this server has applied. The server keeps running while it
 // is read. The caller must close it.

@@ -35,7 +35,7 @@ const (
 )
 
 // Evicted is the reason for closing a connection of the largest holder.
-const Evicted disconnects.Reason = "connection closed: memory is nearly full, and this client holds the most"
+const Evicted disconnects.Reason = "connection closed: memory is nearly full, and this client is the largest consumer"
 
 // memoryGuard stops the client that holds the most memory when memory runs short.
 type memoryGuard struct {
@@ -128,13 +128,13 @@ func (c *Controller) refuse(culprit *client, percent int64, now time.Duration) {
 	switch {
 	case culprit == nil && g.logged != nil:
 		g.logged = nil
-		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: no client is refused any more")
+		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: no client is refused any longer")
 	case culprit != nil && (g.loggedAt == 0 || now-g.loggedAt >= time.Minute || culprit != g.logged && now-g.loggedAt >= 5*time.Second):
 		g.logged, g.loggedAt = culprit, now
 		r := culprit.held.largest()
 		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", culprit.id).Stringer("resource", r).
 			Int64("count", culprit.held[r].Count).Int64("bytes", culprit.held[r].Bytes).Int64("percent", percent).
-			Msg("memory is short: the client that holds the most is refused more of this resource, and other clients are not; " +
+			Msg("memory is low: the client that holds the most of this resource is refused more, and other clients are not affected; " +
 				"fix or restart that application (see troupe top), or give the server more memory")
 	}
 }
@@ -184,7 +184,7 @@ func (n *Conn) CountRefusal() {
 }
 
 // SessionRefused is the reason for closing a connection that asks for a new session.
-const SessionRefused disconnects.Reason = "connection refused: memory is short, and this client's connections and sessions hold the most"
+const SessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions use the most"
 
 // RefuseSession returns why the connection may not create a session, or nil.
 func (n *Conn) RefuseSession() error {

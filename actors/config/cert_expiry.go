@@ -50,9 +50,9 @@ func (p *parser) warnOfExpiry(e entry, own bool, list []*x509.Certificate) {
 		case left > 0:
 			p.warn(e, fmt.Sprintf("the certificate of %q expires on %s", c.Subject, on))
 		case own:
-			p.warn(e, fmt.Sprintf("the certificate of %q has expired on %s: peers and clients reject it unless their trust stores contain it", c.Subject, on))
+			p.warn(e, fmt.Sprintf("the certificate of %q expired on %s: peers and clients reject it unless their trust stores contain it", c.Subject, on))
 		default:
-			p.warn(e, fmt.Sprintf("the certificate of %q has expired on %s; it is still trusted, as in Java", c.Subject, on))
+			p.warn(e, fmt.Sprintf("the certificate of %q expired on %s; it is still trusted, as in Java", c.Subject, on))
 		}
 	}
 	if late > most {

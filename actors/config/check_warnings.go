@@ -37,13 +37,13 @@ func (p *parser) adviseOnProtections(c *Config) {
 		}
 	}
 	if c.SkipACL {
-		p.warn(p.entries["skipACL"], "ACLs are not checked: everybody who reaches a port may read, change and delete everything")
+		p.warn(p.entries["skipACL"], "ACLs are not checked: anyone who can reach a port may read, change and delete everything")
 	}
 	if slices.Contains(c.Secure.Login.Required, "digest") {
-		p.warn(p.entries[requiredKey], "digest turns nobody away: any name with any password is an identity of this scheme. Require only sasl or x509, or protect the znodes with ACLs")
+		p.warn(p.entries[requiredKey], "the digest scheme rejects nobody, because it accepts any name and password. Require only sasl or x509, or protect the znodes with ACLs")
 	}
 	if slices.Contains(c.Secure.Login.Required, "ip") {
-		p.warn(p.entries[requiredKey], "ip turns nobody away: every client has an address. Require only sasl or x509, or protect the znodes with ACLs")
+		p.warn(p.entries[requiredKey], "the ip scheme rejects nobody, because every client has an address. Require only sasl or x509, or protect the znodes with ACLs")
 	}
 }
 
@@ -61,7 +61,7 @@ func (p *parser) adviseOnAdmin(c *Config) {
 		p.warn(e, "admin commands that export, restore or control the server also require authentication: see 'troupe help access-control'")
 	}
 	if !c.Admin.Snapshot {
-		p.warn(p.entries["admin.snapshot.enabled"], "also switches off the commands transactions and znode, the znodes in the console, troupe backup and, unless admin.restore.enabled=true, restore")
+		p.warn(p.entries["admin.snapshot.enabled"], "also disables the commands transactions and znode, the console's znode browser, troupe backup and, unless admin.restore.enabled=true, restore")
 	}
 	if e, ok := p.entries[fourLetterWordsKey]; ok && !c.AllowsAnonymousReset() {
 		p.warn(e, "the admin server resets counters only for authenticated users, unless this list has srst, crst and stmk")

@@ -74,7 +74,7 @@ func clientLogin(path string, java map[string]string) (SASLClientFactory, error)
 	section := sections[cmp.Or(name, "Client")]
 	switch {
 	case len(section) == 0 && named:
-		return nil, fmt.Errorf("there is no section %q in it", name)
+		return nil, fmt.Errorf("the file has no section %q", name)
 	case len(section) == 0:
 		return nil, nil
 	}
@@ -98,7 +98,7 @@ func kerberosLogin(m jaas.Module, java map[string]string) (SASLClientFactory, er
 		Principal: m.Options["principal"], Cache: m.Options["ticketCache"]}
 	if strings.EqualFold(m.Options["useKeyTab"], "true") {
 		if c.KeyTab = kerberos.KeyTabPath(m.Options["keyTab"]); c.KeyTab == "" || c.Principal == "" {
-			return nil, fmt.Errorf("line %d: useKeyTab=true wants keyTab and principal", m.Line)
+			return nil, fmt.Errorf("line %d: useKeyTab=true requires keyTab and principal", m.Line)
 		}
 	}
 	tickets, err := c.Open()
@@ -129,7 +129,7 @@ func canonicalHost(server string) (string, error) {
 		err = errors.New("no name")
 	}
 	if err != nil {
-		return "", fmt.Errorf("a Kerberos login needs the name of the server %s: %w", host, err)
+		return "", fmt.Errorf("Kerberos authentication needs the host name of the server %s: %w", host, err)
 	}
 	return strings.TrimSuffix(names[0], "."), nil
 }

@@ -32,8 +32,8 @@ func TestLoad_MemberNeedsListedMyID(t *testing.T) {
 	for myid, problem := range map[string]string{
 		"2\n": "",
 		"":    "@/data/myid: myid: there is no such file; " + want,
-		"two": "@/data/myid:1: myid=two: want this server's number, and nothing else; " + want,
-		" \n": `@/data/myid:1: myid="": want this server's number, and nothing else; ` + want,
+		"two": "@/data/myid:1: myid=two: want this server's id, and nothing else; " + want,
+		" \n": `@/data/myid:1: myid="": want this server's id, and nothing else; ` + want,
 		"7":   "@/data/myid:1: myid=7: there is no line server.7; " + want,
 	} {
 		files := map[string]string{"zoo.cfg": threeServers}
@@ -49,7 +49,7 @@ func TestLoad_MemberNeedsListedMyID(t *testing.T) {
 // TestLoad_DataDirThatIsAFileIsReportedOnce: where no myid can be, the file is not said to be missing.
 func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 	_, _, got := load(t, map[string]string{"zoo.cfg": threeServers, "data": "a file"})
-	if !strings.HasSuffix(got, "want a directory; this is a file, or lies below one") || strings.Contains(got, "\n") {
+	if !strings.HasSuffix(got, "want a directory, but this path or one of its parents is a file") || strings.Contains(got, "\n") {
 		t.Errorf("problems = %q, want only that dataDir is no directory", got)
 	}
 }
@@ -145,9 +145,9 @@ func TestLoad_QuorumSecretSourcesMustAgree(t *testing.T) {
 		{name: "environment", environment: aSecret, want: aSecret},
 		{name: "all the same", lines: "quorumSecret=" + aSecret + "\nquorumSecretFile=@/secret", file: aSecret, environment: aSecret, want: aSecret},
 		{name: "two", lines: "quorumSecret=" + aSecret + "\nquorumSecretFile=@/secret", file: other,
-			problem: "@/zoo.cfg:8: quorumSecretFile: not the same secret as in quorumSecret; keep one"},
+			problem: "@/zoo.cfg:8: quorumSecretFile: differs from the secret in quorumSecret; keep one"},
 		{name: "line and environment", lines: "quorumSecret=" + aSecret, environment: other,
-			problem: "environment: TROUPE_QUORUM_SECRET: not the same secret as in quorumSecret; keep one"},
+			problem: "environment: TROUPE_QUORUM_SECRET: differs from the secret in quorumSecret; keep one"},
 		{name: "no file", lines: "quorumSecretFile=@/secret",
 			problem: "@/zoo.cfg:7: quorumSecretFile=@/secret: open @/secret: no such file or directory"},
 		{name: "short file", lines: "quorumSecretFile=@/secret", file: "0123456789abcde\n",
@@ -202,8 +202,8 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 		{"JKS", passwords, string(id.JKS(t)), string(ca.TrustJKS(t)), ""},
 		{"PKCS12", passwords, string(id.PKCS12(t)), string(ca.TrustPKCS12(t)), ""},
 		{"no password", "", string(id.JKS(t)), string(ca.CertificatePEM()), "ssl.quorum.keyStore.password is not set"},
-		{"no key", "", string(id.CertificatePEM()), string(ca.CertificatePEM()), "there is no private key in it"},
-		{"trust in a key", "", string(id.PEM(t)), string(id.KeyPEM(t)), "there is no trusted certificate in it"},
+		{"no key", "", string(id.CertificatePEM()), string(ca.CertificatePEM()), "it contains no private key"},
+		{"trust in a key", "", string(id.PEM(t)), string(id.KeyPEM(t)), "it contains no trusted certificate"},
 	} {
 		files := map[string]string{"zoo.cfg": threeServers + lines + c.lines, "data/myid": "1", "key": c.key, "ca": c.trust}
 		got, warnings, problems := load(t, files)
@@ -213,7 +213,7 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 			}
 			continue
 		}
-		if problems != "" || strings.Contains(strings.ReplaceAll(warnings, "everybody on this machine can read", ""), "ssl") && c.lines == "" ||
+		if problems != "" || strings.Contains(strings.ReplaceAll(warnings, "world-readable", ""), "ssl") && c.lines == "" ||
 			got.QuorumTLS == nil || !filepath.IsAbs(got.QuorumTLS.KeyStore.Path) || got.QuorumUnauthenticated() {
 			t.Errorf("%s: %+v\n%s%s", c.name, got.QuorumTLS, warnings, problems)
 		}

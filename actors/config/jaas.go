@@ -52,7 +52,7 @@ func (p *parser) readJAAS(e entry) {
 		p.bad(e, "there is no such section in "+p.entries[jaasKey].value)
 		return
 	case !there:
-		p.warn(e, "there is no section "+serverSection+" in it: no client can log in by SASL")
+		p.warn(e, "there is no section "+serverSection+" in it: no client can authenticate with SASL")
 		return
 	}
 	for _, m := range section {
@@ -128,11 +128,11 @@ func (p *parser) checkMechanism(e entry) {
 	switch {
 	case l.Kerberos != nil:
 		if len(l.Users) > 0 {
-			p.warn(e, "its DIGEST-MD5 users cannot log in, since the section has a Kerberos login, too: a server can have only one of them")
+			p.warn(e, "its DIGEST-MD5 users cannot authenticate, because the section also has a Kerberos module, and a server offers only one mechanism")
 		}
 		l.Users = nil
 	case fips && l.Users != nil:
-		p.bad(p.entries["fips-mode"], "it refuses DIGEST-MD5, and "+jaasKey+" has users who can log in by DIGEST-MD5 only; remove one of the two")
+		p.bad(p.entries["fips-mode"], "it forbids DIGEST-MD5, and "+jaasKey+" has users who can authenticate only with DIGEST-MD5; remove one of the two")
 	case l.Users != nil && given && super.value != "":
 		l.Users["super"] = sasl.Password(super.value)
 	}
@@ -142,7 +142,7 @@ func (p *parser) checkMechanism(e entry) {
 		}
 	}
 	if l.Users != nil && len(l.Users) == 0 {
-		p.warn(e, "its section has no user, written as user_NAME=\"PASSWORD\", so nobody can log in by SASL")
+		p.warn(e, "its section defines no user (user_NAME=\"PASSWORD\"), so no client can authenticate with SASL")
 	}
 }
 
@@ -150,7 +150,7 @@ func (p *parser) checkMechanism(e entry) {
 func (p *parser) takeKerberos(e entry, m jaas.Module) {
 	bad := func(reason string) { p.bad(e, fmt.Sprintf("line %d: %s", m.Line, reason)) }
 	if strings.EqualFold(m.Options["useKeyTab"], "false") || m.Options["keyTab"] == "" {
-		bad("a server logs in to Kerberos by a keytab: want useKeyTab=true keyTab=\"PATH\" and principal=\"zookeeper/HOST@REALM\"")
+		bad("a server needs a keytab for Kerberos: want useKeyTab=true keyTab=\"PATH\" and principal=\"zookeeper/HOST@REALM\"")
 		return
 	}
 	k := &Kerberos{Principal: m.Options["principal"], Conf: cmp.Or(p.entries[krbConfKey].value, "/etc/krb5.conf"), Names: p.names()}

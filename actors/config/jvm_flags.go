@@ -116,11 +116,11 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 	for _, f := range slices.Backward(flags) {
 		e := f.entry()
 		if strings.HasPrefix(f.word, "-javaagent:") {
-			p.warn(e, "ignored: there is no JVM to watch; mntr has the counters")
+			p.warn(e, "ignored: there is no JVM to monitor; use mntr or the Prometheus metrics")
 		}
 		if !strings.HasPrefix(f.word, "-D") {
 			if !strings.HasPrefix(f.word, "-") && strings.Contains(f.word, "zookeeper.") {
-				p.refuse(e, "Java takes no such flag; want -Dzookeeper.NAME=VALUE")
+				p.refuse(e, "not a valid Java flag; want -Dzookeeper.NAME=VALUE")
 			}
 			continue
 		}

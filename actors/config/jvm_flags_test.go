@@ -51,21 +51,21 @@ export SERVER_JVMFLAGS="${HEAP} \
 			want: "EnsembleAuthNames: [a]\nSnapCount: 5\n"},
 		{name: "unset", env: map[string]string{"JVMFLAGS": "-Dzookeeper.snapCount=5"}, files: map[string]string{"java.env": "unset JVMFLAGS"}},
 		{name: "what protects", env: map[string]string{"SERVER_JVMFLAGS": "-Dzookeeper.enforce.auth.enabled=true"},
-			problems: "SERVER_JVMFLAGS in the environment: -Dzookeeper.enforce.auth.enabled=true: no client could do anything: " +
+			problems: "SERVER_JVMFLAGS in the environment: -Dzookeeper.enforce.auth.enabled=true: no client could authenticate: " +
 				"enforce.auth.schemes has to name digest, sasl or x509"},
 		{name: "what protects, in a file", files: map[string]string{"java.env": "JVMFLAGS=\"-Dx=1 \\\n-Dzookeeper.sessionRequireClientSASLAuth=true\"\n"},
-			problems: "@/java.env:2: -Dzookeeper.sessionRequireClientSASLAuth=true: no client could do anything: " +
-				"there is no SASL login without java.security.auth.login.config=FILE, a JAAS file with the users"},
+			problems: "@/java.env:2: -Dzookeeper.sessionRequireClientSASLAuth=true: no client could authenticate: " +
+				"SASL requires java.security.auth.login.config=FILE, a JAAS file with the users"},
 		{name: "what protects, switched off in the zoo.cfg", env: map[string]string{"JVMFLAGS": "-Dzookeeper.enforce.auth.enabled=true"},
 			cfg:  "enforce.auth.enabled=false\n",
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.enforce.auth.enabled: ignored: @/zoo.cfg:3 sets it, too\n"},
 		{name: "no effect", env: map[string]string{"JVMFLAGS": "-Dzookeeper.nonsense=1 -Dzookeeper.preAllocSize=1 -Dlog4j.debug -DskipACL=yes"},
 			want: "warning: JVMFLAGS in the environment: -Dzookeeper.nonsense: unknown key, ignored\n" +
-				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: it tunes a file format that is not used here\n" +
+				"warning: JVMFLAGS in the environment: -Dzookeeper.preAllocSize: ignored: it tunes a file format that Troupe does not use\n" +
 				"warning: JVMFLAGS in the environment: -Dlog4j.debug: ignored: it is for the JVM\n" +
 				"warning: JVMFLAGS in the environment: -DskipACL: ignored: Apache ZooKeeper reads -Dzookeeper.skipACL only\n"},
 		{name: "dashes and quotes of a word processor", env: map[string]string{"JVMFLAGS": "\u2013Dzookeeper.enforce.auth.enabled=true"},
-			problems: "JVMFLAGS in the environment: \u2013Dzookeeper.enforce.auth.enabled: Java takes no such flag; want -Dzookeeper.NAME=VALUE"},
+			problems: "JVMFLAGS in the environment: \u2013Dzookeeper.enforce.auth.enabled: not a valid Java flag; want -Dzookeeper.NAME=VALUE"},
 		{name: "what gives up a protection", env: map[string]string{"JVMFLAGS": "-Dzookeeper.skipACL=yes"}, want: "SkipACL: true\n"},
 		{name: "what needs a shell", files: map[string]string{"java.env": `JVMFLAGS="-Dzookeeper.snapCount=$(touch @/ran; echo 5) -Dzookeeper.maxCnxns=7"
 if [ -n "$X" ]; then

@@ -117,19 +117,19 @@ func TestKeeperFile_AppliesSupportedKeys(t *testing.T) {
 // TestKeeperFile_ReportsIgnoredAndRefusedKeys: each key without effect is named, with its line. One that restricts, and can't be honoured, refuses the start.
 func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 	for _, c := range []struct{ top, server, raft, warned, refused string }{
-		{top: "<logger><level>trace</level></logger>", warned: "k.xml:1: logger: ignored: the log goes"},
+		{top: "<logger><level>trace</level></logger>", warned: "k.xml:1: logger: ignored: Troupe logs"},
 		{top: "<openSSL><server><certificateFile>/none</certificateFile></server></openSSL>", warned: "openSSL: ignored: it takes effect with tcp_port_secure"},
 		{top: "<troupe><tickTim>1</tickTim></troupe>", warned: "troupe.tickTim: unknown key, ignored; did you mean tickTime?"},
 		{server: "<coordination_settings><fresh_log_gap>1</fresh_log_gap></coordination_settings>", warned: "k.xml:2: keeper_server.coordination_settings.fresh_log_gap: ignored"},
-		{server: "<tcp_port>1</tcp_port>", warned: "keeper_server.tcp_port: ignored: of several elements with this name, the first counts"},
+		{server: "<tcp_port>1</tcp_port>", warned: "keeper_server.tcp_port: ignored: only the first element with this name is used"},
 		{server: "<feature_flags><list_with_options>1</list_with_options></feature_flags>", warned: "list_with_options: ignored"},
 		{raft: "<server><id>4</id><hostname>k4</hostname><port>1</port><priority>3</priority></server>", warned: "k.xml:3: keeper_server.raft_configuration.server.priority: ignored"},
-		{server: "<client_password_sha256_hex>9f86</client_password_sha256_hex>", refused: "k.xml:2: keeper_server.client_password_sha256_hex: a password in the handshake"},
-		{top: `<client_password from_env="TEST_NOT_SET"/>`, refused: "client_password: a password"},
+		{server: "<client_password_sha256_hex>9f86</client_password_sha256_hex>", refused: "k.xml:2: keeper_server.client_password_sha256_hex: Troupe does not support a password in the handshake"},
+		{top: `<client_password from_env="TEST_NOT_SET"/>`, refused: "client_password: Troupe does not support a password"},
 		{server: "<coordination_settings><check_node_acl_on_remove>1</check_node_acl_on_remove></coordination_settings>", refused: "check_node_acl_on_remove: a delete"},
-		{raft: "<server4><id>4</id><hostname>k4</hostname><port>1</port><priority>3</priority></server4>", warned: "server4.priority: ignored: every server with a vote"},
+		{raft: "<server4><id>4</id><hostname>k4</hostname><port>1</port><priority>3</priority></server4>", warned: "server4.priority: ignored: every voter"},
 		{raft: "<servers><id>4</id></servers>", refused: "servers: want an id, a hostname and a port"},
-		{server: "<force_recovery>true</force_recovery>", refused: "force_recovery: a lost quorum"},
+		{server: "<force_recovery>true</force_recovery>", refused: "force_recovery: Troupe does not recover a lost quorum"},
 		{server: "<s3_snapshot><endpoint>x</endpoint></s3_snapshot>", refused: "s3_snapshot: snapshots are not uploaded"},
 		{server: "<http_control><handlers><rule/></handlers></http_control>", refused: "handlers: the port would serve all routes"},
 		{server: "<max_memory_usage_soft_limit>much</max_memory_usage_soft_limit>", refused: "want a number of bytes"},
@@ -138,9 +138,9 @@ func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 			refused: "quorum_reads=1: troupe.readonlymode.enabled serves reads"},
 		{top: `<listen_host from_env="TEST_NOT_SET"/>`, refused: `listen_host: the environment variable "TEST_NOT_SET" is not set`},
 		{top: "<listen_host/>", refused: `listen_host="": the host is empty`},
-		{server: `<superdigest from_zk="/a"/>`, refused: "superdigest: from_zk is not supported"},
+		{server: `<superdigest from_zk="/a"/>`, refused: "superdigest: Troupe does not support from_zk"},
 		{server: `<include incl="more"/>`, refused: `keeper_server.include: incl="more" is not in a file`},
-		{server: "<log_storage_disk>s3</log_storage_disk>", refused: "log_storage_disk: disks are not supported"},
+		{server: "<log_storage_disk>s3</log_storage_disk>", refused: "log_storage_disk: Troupe does not support disks"},
 		{server: "<server_id>9</server_id>", warned: "server_id: ignored", refused: "server_id=9: raft_configuration has no server with this id"},
 		{server: "<tcp_port_secure>9281</tcp_port_secure>", refused: "openSSL.server.certificateFile: not set"},
 		{raft: "<server><id>1</id><hostname>k</hostname><port>1</port></server>", refused: "server.id=1: another server has this id"},
@@ -190,13 +190,13 @@ keeper_server:
 
 func TestKeeperFile_MalformedFilesAreRefused(t *testing.T) {
 	for want, files := range map[string][]string{
-		"XML syntax error on line 2":               {"k.xml", "<clickhouse>\n<a></clickhouse>"},
-		"want one element":                         {"k.xml", ""},
-		"keeper_server: not set":                   {"k.yaml", ""},
-		"want one document":                        {"k.yaml", "a: 1\n---\nb: 2\n"},
-		"k.yaml: too many elements":                {"k.yaml", "a: &a {b: *a, c: *a}"},
-		"k.xml: too many elements":                 {"k.xml", `<clickhouse><include_from>$DIR/k.xml</include_from><a><b incl="a"/><c incl="a"/></a></clickhouse>`},
-		"logs has the data of a ClickHouse Keeper": {"k.xml", keeperXML("", "<storage_path>$DIR</storage_path>", ""), "logs/changelog_1_100000.bin.zstd", ""},
+		"XML syntax error on line 2":                      {"k.xml", "<clickhouse>\n<a></clickhouse>"},
+		"want a single root element":                      {"k.xml", ""},
+		"keeper_server: not set":                          {"k.yaml", ""},
+		"want a single YAML document":                     {"k.yaml", "a: 1\n---\nb: 2\n"},
+		"k.yaml: the configuration has too many elements": {"k.yaml", "a: &a {b: *a, c: *a}"},
+		"k.xml: the configuration has too many elements":  {"k.xml", `<clickhouse><include_from>$DIR/k.xml</include_from><a><b incl="a"/><c incl="a"/></a></clickhouse>`},
+		"logs has the data of a ClickHouse Keeper":        {"k.xml", keeperXML("", "<storage_path>$DIR</storage_path>", ""), "logs/changelog_1_100000.bin.zstd", ""},
 	} {
 		if _, _, refused := loadKeepers(t, files...); !strings.Contains(refused, want) {
 			t.Errorf("got %q, want %q", refused, want)
@@ -234,7 +234,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 	if c, refused = load("", ""); refused != "" || c.Secure.ClientAuth != tls.NoClientCert || c.QuorumTLS != nil {
 		t.Errorf("without authorities: %s%+v", refused, c)
 	}
-	for _, c := range [][3]string{{strict, "", "caConfig: not set"}, {"", "<secure>1</secure>", "caConfig: not set"}, {"<cipherList>HIGH</cipherList>", "", "cipherList: OpenSSL's lists"}} {
+	for _, c := range [][3]string{{strict, "", "caConfig: not set"}, {"", "<secure>1</secure>", "caConfig: not set"}, {"<cipherList>HIGH</cipherList>", "", "cipherList: Troupe does not support"}} {
 		if _, refused := load(c[0], c[1]); !strings.Contains(refused, c[2]) || strings.Contains(refused, "\n") {
 			t.Errorf("%s%s: problems = %q, want only %q", c[0], c[1], refused, c[2])
 		}

@@ -46,6 +46,6 @@ func auditKeys(c *Config) []Key {
 			boolean(&c.Secure.Audit.Complete)),
 		supported("auditlog.file", auditName, "the file name or path of the audit log", auditFile),
 		supported("log.dir", "", "the directory of the audit log; by default that of the server's log, $ZOO_LOG_DIR or dataDir", logDir),
-		ignored("audit.impl.class", "one kind of audit log is written", "org.apache.zookeeper.audit.slf4jauditlogger"),
+		ignored("audit.impl.class", "there is only one audit log implementation", "org.apache.zookeeper.audit.slf4jauditlogger"),
 	}
 }

@@ -40,7 +40,7 @@ func (l *Login) SASL() bool { return l.Users != nil || l.Kerberos != nil }
 
 // Reasons why other keys have no effect.
 const (
-	quorumNotSASL = "servers authenticate each other with a secret or with certificates, not by SASL"
+	quorumNotSASL = "servers authenticate each other with a quorum secret or certificates, not with SASL"
 	ownKerberos   = "Kerberos does not need Java's settings and commands"
 )
 
@@ -81,11 +81,11 @@ func authKeys(c *Config) []Key {
 		supported(jaasKey, "", "the JAAS file with the SASL users and their passwords, or with this server's Kerberos key",
 			func(p *parser, e entry) { p.path(e) }),
 		supported(sectionKey, serverSection, "the section of the JAAS file that is used", func(*parser, entry) {}).requires(needJAAS),
-		supported(superPassKey, "", "the password of the SASL user super, in place of that in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
+		supported(superPassKey, "", "the password of the SASL user super; it overrides the one in the JAAS file", func(*parser, entry) {}).requires(needJAAS),
 		supported(oldSuperDigestKey, "", "a second hash that is accepted besides DigestAuthenticationProvider.superDigest, while the password is rotated",
 			func(_ *parser, e entry) { l.OldSuperDigest = e.value }).requires(needDigest),
 		supported("superUser", "", "a SASL user with all permissions", superUser),
-		supported("superUser.*", "", "more of them, one a line", superUser),
+		supported("superUser.*", "", "additional SASL super users, one per line", superUser),
 		supported("allowSaslFailedClients", "false", "whether a client stays connected, unauthenticated, after its SASL authentication has failed", boolean(&l.AllowFailed)),
 		supported("fips-mode", "false", "true disables DIGEST-MD5", checked),
 		supported(mustSASLKey, "false", "whether clients must authenticate with SASL before any other request", checked),
@@ -93,14 +93,14 @@ func authKeys(c *Config) []Key {
 		supported(requiredKey, "", "the schemes that enforce.auth.enabled accepts, comma-separated: digest, sasl, x509, ip", func(*parser, entry) {}).requires(needEnforce),
 		supported("authProvider*", "", "a class of Apache ZooKeeper for an ACL scheme: SASLAuthenticationProvider, X509AuthenticationProvider, "+
 			"EnsembleAuthenticationProvider; others are refused", authProvider),
-		supported("kerberos.removeHostFromPrincipal", "false", "whether a SASL user is service rather than service/host", checked),
-		supported("kerberos.removeRealmFromPrincipal", "false", "whether a SASL user is name rather than name@REALM", checked),
-		supported(rulesKey, "DEFAULT", "rules by which Kerberos principals become SASL users", authToLocal),
-		supported(krbConfKey, "/etc/krb5.conf", "the file with the default realm of Kerberos", func(p *parser, e entry) { p.path(e) }),
-		supported(krbRealmKey, "", "the default Kerberos realm, in place of that in krb5.conf", func(*parser, entry) {}),
+		supported("kerberos.removeHostFromPrincipal", "false", "whether the host is removed from a Kerberos principal: service rather than service/host", checked),
+		supported("kerberos.removeRealmFromPrincipal", "false", "whether the realm is removed from a Kerberos principal: name rather than name@REALM", checked),
+		supported(rulesKey, "DEFAULT", "rules that map Kerberos principals to SASL user names", authToLocal),
+		supported(krbConfKey, "/etc/krb5.conf", "the krb5.conf file that names the default realm", func(p *parser, e entry) { p.path(e) }),
+		supported(krbRealmKey, "", "the default Kerberos realm; it overrides the one in krb5.conf", func(*parser, entry) {}),
 	}
 	for _, name := range []string{"enableSasl", "learnerRequireSasl", "serverRequireSasl"} {
-		list = append(list, supported("quorum.auth."+name, "false", "needs a secret or certificates, with which servers authenticate each other: "+
+		list = append(list, supported("quorum.auth."+name, "false", "requires a quorum secret or quorum TLS, which replace SASL between servers: "+
 			"quorumSecretFile or sslQuorum", checked))
 	}
 	return list
@@ -128,7 +128,7 @@ func authProvider(p *parser, e entry) {
 	class, apache := strings.CutPrefix(e.value, "org.apache.zookeeper.server.auth.")
 	scheme, known := providers[class]
 	if !apache || !known {
-		p.bad(e, "a Java class, whose clients could not authenticate here: remove the "+e.noun()+" to start without it")
+		p.bad(e, "Troupe cannot load this Java class, so its clients could not authenticate: remove the "+e.noun()+" to start without it")
 		return
 	}
 	p.cfg.Secure.Login.Schemes = append(p.cfg.Secure.Login.Schemes, scheme)
@@ -144,7 +144,7 @@ func (p *parser) checkAuth() {
 	switch {
 	case !p.resolve(needJAAS), p.rejected[e.name]:
 	case !p.onDisk:
-		p.refuse(e, "the file it names can only be read beside a configuration file on disk")
+		p.refuse(e, "this key names a file, which requires a configuration that is read from disk")
 	default:
 		p.readJAAS(e)
 	}
@@ -161,8 +161,8 @@ func (p *parser) checkQuorumSASL() {
 		case p.sslQuorum || len(p.secrets) > 0:
 			p.warn(e, "taken as satisfied: "+quorumNotSASL)
 		default:
-			p.bad(e, quorumNotSASL+": give all of them a file with the same secret by quorumSecretFile=PATH ('openssl rand -hex 32' "+
-				"makes one), or certificates by sslQuorum=true")
+			p.bad(e, quorumNotSASL+": give all servers the same secret with quorumSecretFile=PATH ('openssl rand -hex 32' "+
+				"generates one), or certificates with sslQuorum=true")
 		}
 	}
 }
@@ -184,7 +184,7 @@ func (p *parser) checkRequired() {
 		}
 	}
 	if len(l.Required) == 0 && !p.rejected[schemes.name] {
-		p.bad(p.entries[enforceKey], "no client could do anything: "+requiredKey+" has to name digest, sasl or x509")
+		p.bad(p.entries[enforceKey], "no client could authenticate: "+requiredKey+" has to name digest, sasl or x509")
 	}
 }
 
@@ -200,13 +200,13 @@ func (p *parser) require(e entry, scheme string) {
 	l := &p.cfg.Secure.Login
 	switch {
 	case !slices.Contains([]string{"digest", "sasl", "x509", "ip"}, scheme):
-		p.bad(e, fmt.Sprintf("nobody can log in by %q; want digest, sasl or x509", scheme))
+		p.bad(e, fmt.Sprintf("clients cannot authenticate with %q; want digest, sasl or x509", scheme))
 	case scheme == "digest" && l.NoDigest:
-		p.bad(e, "no client could do anything: DigestAuthenticationProvider.enabled=false switches the scheme digest off")
+		p.bad(e, "no client could authenticate: DigestAuthenticationProvider.enabled=false disables the digest scheme")
 	case scheme == "x509" && !p.tls.secure.TLSEnabled():
-		p.bad(e, "no client could do anything: there are certificates only with secureClientPort or client.portUnification")
+		p.bad(e, "no client could authenticate: client certificates require secureClientPort or client.portUnification")
 	case scheme == "sasl" && !l.SASL() && !p.rejected[jaasKey]:
-		p.bad(e, "no client could do anything: there is no SASL login without "+jaasKey+"=FILE, a JAAS file with the users")
+		p.bad(e, "no client could authenticate: SASL requires "+jaasKey+"=FILE, a JAAS file with the users")
 	}
 	l.Required = append(l.Required, scheme)
 }

@@ -25,15 +25,15 @@ Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=tru
 		{"another section", named + "sasl.serverconfig=Other\n", users, "ann"},
 		{"a section that is not there", named + "sasl.serverconfig=Mine\n", users, "sasl.serverconfig=Mine: there is no such section in @/jaas.conf"},
 		{"no section", named, "Client { DigestLoginModule required; };", "warning: there is no section Server in it"},
-		{"no users", named + "sasl.serverconfig=Nobody\n", users, "warning: its section has no user"},
+		{"no users", named + "sasl.serverconfig=Nobody\n", users, "warning: its section defines no user"},
 		{"a damaged file", named, "Server { DigestLoginModule required user_bob=\"hunter2 };", "@/jaas.conf: line 1: a quote is not closed"},
 		{"another module", named + "sasl.serverconfig=Kafka\n", users, "line 4: unknown login module PlainLoginModule"},
-		{"no keytab", named + "sasl.serverconfig=Keys\n", users, "line 5: stat /none: no such file"},
-		{"a ticket cache", named + "sasl.serverconfig=Cache\n", users, "line 6: a server logs in to Kerberos by a keytab"},
-		{"FIPS", named + "fips-mode=true\n", users, "fips-mode=true: it refuses DIGEST-MD5"},
+		{"not a keytab", named + "sasl.serverconfig=Keys\n", users, "line 5: stat /none: no such file"},
+		{"a ticket cache", named + "sasl.serverconfig=Cache\n", users, "line 6: a server needs a keytab for Kerberos"},
+		{"FIPS", named + "fips-mode=true\n", users, "fips-mode=true: it forbids DIGEST-MD5"},
 		{"required", named + "sessionRequireClientSASLAuth=true\n", users, "bob super, by [sasl]"},
 		{"one of several", named + "enforce.auth.enabled=true\nenforce.auth.schemes= digest , sasl\n", users, "bob super, by [digest sasl]"},
-		{"schemes alone", plain + "enforce.auth.schemes=digest\n", users, "warning: ignored: it has an effect only beside enforce.auth.enabled=true"},
+		{"schemes alone", plain + "enforce.auth.schemes=digest\n", users, "warning: ignored: it takes effect only together with enforce.auth.enabled=true"},
 	} {
 		got, warnings, problems := load(t, map[string]string{"zoo.cfg": c.cfg, "jaas.conf": c.jaas, "data/myid": "1"})
 		said := problems + warnings
@@ -60,11 +60,11 @@ Cache { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=tru
 // TestLoad_QuorumSASLNeedsSecretOrTLS: a file that wants SASL between servers needs a secret or certificates.
 func TestLoad_QuorumSASLNeedsSecretOrTLS(t *testing.T) {
 	files := map[string]string{"zoo.cfg": threeServers + "quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\n", "data/myid": "1"}
-	if _, _, problems := load(t, files); strings.Count(problems, "give all of them a file with the same secret by quorumSecretFile=PATH") != 2 {
+	if _, _, problems := load(t, files); strings.Count(problems, "give all servers the same secret with quorumSecretFile=PATH") != 2 {
 		t.Errorf("problems = %q, want two that ask for a quorum secret", problems)
 	}
 	files["zoo.cfg"] += "quorumSecret=0123456789abcdef\n"
-	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "taken as satisfied: servers authenticate each other with a secret") != 2 {
+	if _, warnings, problems := load(t, files); problems != "" || strings.Count(warnings, "taken as satisfied: servers authenticate each other with a quorum secret") != 2 {
 		t.Errorf("got %q, %q; want two warnings and no problem", warnings, problems)
 	}
 }

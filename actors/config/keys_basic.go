@@ -23,7 +23,7 @@ func basicKeys(c *Config) []Key {
 		supported("clientPortAddress", "", "the address of the client port; by default all interfaces",
 			address(&c.ClientAddress)),
 		supported("clientTcpKeepAlive", "false", "whether client connections use TCP keepalive", boolean(&c.TCPKeepAlive)),
-		supported("tickTime", "3000", "the length of a tick, the unit of other times, in milliseconds", millis(&c.TickTime, 1, maxTick, "the length of a tick")),
+		supported("tickTime", "3000", "the length of a tick in milliseconds, the unit of initLimit, syncLimit and the default session timeouts", millis(&c.TickTime, 1, maxTick, "the length of a tick")),
 		supported("minSessionTimeout", "-1", "the minimum session timeout, in milliseconds; -1 for 2 ticks",
 			sessionTimeout(&c.MinSessionTimeout)),
 		supported("maxSessionTimeout", "-1", "the maximum session timeout, in milliseconds; -1 for 20 ticks",
@@ -77,13 +77,13 @@ func accessKeys(c *Config) []Key {
 
 func diskKeys(c *Config) []Key {
 	return []Key{
-		supported("forceSync", "yes", "no acknowledges writes before they are fsynced", yesNo(&c.ForceSync, "no")),
+		supported("forceSync", "yes", "whether writes are fsynced before they are acknowledged; with no, a power failure can lose acknowledged writes", yesNo(&c.ForceSync, "no")),
 		supported("snapCount", "100000", "the number of log records after which a checkpoint is written", number(&c.SnapCount, 2, math.MaxInt32, "a number of log records")),
 		supported("autoRepair.enabled", "true", "whether a member with damaged files quarantines them and copies the data from its peers, once a healthy quorum confirms that it does not need them; "+
 			"with false, it exits", boolean(&c.AutoRepair)),
-		supported("scrub.interval", "3600000", "how many milliseconds pass between two background verifications of all checksums on the disk; 0 for none", millis(&c.ScrubInterval, 0, math.MaxInt32, "a time")),
+		supported("scrub.interval", "3600000", "the interval in milliseconds between background scrubs, which verify all checksums on disk; 0 disables them", millis(&c.ScrubInterval, 0, math.MaxInt32, "a time")),
 		{Name: "autopurge.snapRetainCount", Default: "3", Effect: Ignored, Description: "there is only one snapshot, which is updated in place", rule: snapRetainCount},
-		{Name: "autopurge.purgeInterval", Effect: Ignored, Description: "old log is always removed", rule: purgeInterval},
+		{Name: "autopurge.purgeInterval", Effect: Ignored, Description: "old transaction logs are always purged", rule: purgeInterval},
 	}
 }
 
@@ -109,7 +109,7 @@ func yesNo(field *bool, word string) rule {
 		switch {
 		case v != (word == "yes"):
 		case e.value != word:
-			p.warn(e, fmt.Sprintf("taken as %s; Apache ZooKeeper knows only that word and would have ignored this one", word))
+			p.warn(e, fmt.Sprintf("treated as %s; Apache ZooKeeper accepts only that spelling, and would have ignored this value", word))
 		default:
 			p.warnOfSpelling(e)
 		}
@@ -120,7 +120,7 @@ func yesNo(field *bool, word string) rule {
 // ZooKeeper would ignore in a file.
 func (p *parser) warnOfSpelling(e entry) {
 	if e.key != e.name && !e.flag && !p.isKeeperFile {
-		p.warn(e, "taken as "+e.name+"; Apache ZooKeeper knows only that in a file and would have ignored this")
+		p.warn(e, "taken as "+e.name+"; Apache ZooKeeper reads only that key from a file, and would have ignored this one")
 	}
 }
 
@@ -129,7 +129,7 @@ func superDigest(p *parser, e entry) {
 	p.warnOfSpelling(e)
 }
 
-const systemBacklog = "the system's own limit holds (net.core.somaxconn)"
+const systemBacklog = "the operating system's limit applies (net.core.somaxconn)"
 
 func listenBacklog(p *parser, e entry) {
 	number(&p.cfg.ClientPortListenBacklog, -1, math.MaxInt32, "a number of connections")(p, e)
@@ -150,7 +150,7 @@ func ensembleAuthName(p *parser, e entry) {
 func snapRetainCount(p *parser, e entry) {
 	v, ok := p.number(e, math.MinInt32, math.MaxInt32, "a number of snapshots")
 	if ok && v < 3 {
-		p.warn(e, "taken as 3, the least")
+		p.warn(e, "raised to the minimum of 3")
 	}
 	if ok {
 		p.cfg.AutopurgeSnapRetainCount = max(v, 3)
@@ -165,7 +165,7 @@ func purgeInterval(p *parser, e entry) {
 		return
 	}
 	if every <= 0 {
-		p.warn(e, "old log is always removed")
+		p.warn(e, "old transaction logs are always purged")
 	}
 	p.cfg.AutopurgePurgeInterval = max(every, 0)
 }

@@ -47,7 +47,7 @@ func (p *parser) checkSuperDigest() {
 	user, hash, ok := strings.Cut(e.value, ":")
 	sum, err := base64.StdEncoding.DecodeString(hash)
 	if !ok || user == "" || err != nil || len(sum) != size {
-		p.warn(e, fmt.Sprintf("no client can log in as super with it: "+
+		p.warn(e, fmt.Sprintf("no client can authenticate as super with this value: "+
 			"want super: followed by the %s hash of super:password in base64", p.cfg.DigestAlg))
 	}
 }

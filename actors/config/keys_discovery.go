@@ -47,8 +47,8 @@ func (c Config) NeedsBootstrap() bool { return c.Gather.Enabled() && len(c.Serve
 
 func discoveryKeys(c *Config) []Key {
 	return []Key{
-		supported(discoveryKey, "", "in place of `server.N` lines and `myid`: a name that stands for all servers, or the addresses of some, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
-			"A name that begins with `_` has SRV records", discoveryNames),
+		supported(discoveryKey, "", "replaces `server.N` lines and `myid`: a DNS name that resolves to all servers, or a list of seed addresses, as in `zk.example` or `zk1.example:2888,zk2.example:2888`. "+
+			"A name that begins with `_` is looked up as an SRV record", discoveryNames),
 		supported(sizeKey, "", "the number of servers that bootstrap the ensemble; it has no effect on a running one. 0: this server only joins", number(&c.Gather.Size, 0, 1000, "a number of servers")).requires(needDiscovery),
 		supported("ensemble.address", "", "the address that this server advertises to its peers, if it differs from those in ensemble.servers: a host, or host:port", endpoint(&c.Gather.Own, usualPort)),
 		supported("ensemble.replaceAfter", "", "the time in milliseconds after which an unreachable voter is replaced by a standby server, if there is one: 600000 by default, 0 for never",
@@ -115,13 +115,13 @@ func (p *parser) checkDiscovery() {
 	for name := range p.entries {
 		switch {
 		case isMembership(name), name == "dynamicConfigFile":
-			p.bad(e, "the servers are either listed by server.N lines, or found by this key: remove one of the two")
+			p.bad(e, "this key and server.N lines are mutually exclusive: remove one of the two")
 			return
 		case name == "follow":
 			p.bad(e, "a server that follows an Apache ZooKeeper needs server.N lines")
 			return
 		case name == "peerType":
-			p.warn(p.entries[name], "without effect: the ensemble decides which of its servers vote")
+			p.warn(p.entries[name], "no effect: a self-managed ensemble chooses its own voters")
 		}
 	}
 	if _, ok := p.entries[sizeKey]; !ok {
@@ -204,7 +204,7 @@ func (p *parser) readMembership() {
 func (c *Config) SetMembership(m metadata.Membership) error {
 	l, err := serverlist.Parse(m.Servers)
 	if err != nil {
-		return fmt.Errorf("%s: the list of servers: %w", filepath.Join(c.StateDir(), "membership"), err)
+		return fmt.Errorf("%s: membership: %w", filepath.Join(c.StateDir(), "membership"), err)
 	}
 	c.MyID, c.Servers, c.Groups = m.Number, l.Servers, l.Groups
 	c.Gather.lastID, c.Gather.held = l.LastID, l.Paused

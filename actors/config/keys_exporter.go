@@ -35,11 +35,11 @@ func exporterKeys(c *Config, t *tlsParts) []Key {
 		supported("metricsProvider.httpPort", "7000", "the Prometheus metrics port; if only the HTTPS port is set, this one stays closed", number(&m.Port, 0, 65535, "a port")),
 		supported("metricsProvider.exportJvmInfo", "true", "whether the metrics include those of the process and its memory", boolean(&m.Runtime)),
 		supported(exporterHTTPS, "", "the HTTPS port for Prometheus metrics", number(&m.HTTPSPort, 0, 65535, "a port")),
-		supported(exporterCerts+"need.client.auth", "true", "whether Prometheus has to show a certificate there that the trust store knows",
+		supported(exporterCerts+"need.client.auth", "true", "whether Prometheus must present a client certificate that the trust store accepts",
 			func(p *parser, e entry) { p.tls.exporterOpen = isFalse(p, e) }),
-		ignored(exporterCerts+"want.client.auth", "a certificate counts only where need.client.auth is true"),
+		ignored(exporterCerts+"want.client.auth", "client certificates are checked only if need.client.auth is true"),
 		ignored(exporterCerts+"enabledProtocols", "TLS 1.2 and 1.3 are accepted"),
-		ignored(exporterCerts+"ciphersuites", "all that are safe are accepted"),
+		ignored(exporterCerts+"ciphersuites", "all secure cipher suites are accepted"),
 		ignored("metricsProvider.*", "it tunes the threads of a Java server"),
 	}
 	for _, k := range storeKeys(&t.exporter, "Prometheus") {
@@ -55,7 +55,7 @@ func metricsProvider(p *parser, e entry) {
 		p.cfg.Exporter.Enabled = true
 	case "DefaultMetricsProvider", "NullMetricsProvider":
 	default:
-		p.warn(e, "ignored: there is no such provider here; "+prometheusProvider+" is one")
+		p.warn(e, "ignored: Troupe does not have this metrics provider; "+prometheusProvider+" is one")
 	}
 }
 

@@ -11,11 +11,11 @@ const (
 	noProxy      = "the admin server identifies clients by their connection's address, never by a header"
 	noThrottle   = "connections and requests are bounded by maxClientCnxns, maxCnxns and globalOutstandingLimit"
 	javaOnly     = "it tunes the threads and buffers of a Java server"
-	debugOnly    = "it switches a debugging aid that does not exist here"
-	ownFiles     = "it tunes a file format that is not used here"
-	ownPeers     = "peers share one connection in each direction, whose timeout is peerTimeout"
+	debugOnly    = "it enables a debugging feature that Troupe does not have"
+	ownFiles     = "it tunes a file format that Troupe does not use"
+	ownPeers     = "peers use one connection in each direction, with the timeout peerTimeout"
 	ownSync      = "the leader chooses between log and snapshot synchronization, and limits its cost"
-	noPing       = "a server's other addresses are dialed while the first one is silent, without a ping"
+	noPing       = "a server's other addresses are tried when the first one does not answer, without an ICMP check"
 	clientOnly   = "it is read by clients, not by servers"
 	readByNobody = "no ZooKeeper server reads it"
 )
@@ -42,7 +42,7 @@ var ignoredNames = []struct {
 }{
 	{quorumNotSASL, []string{"quorum.auth.*", "quorum.cnxn.threads.size", "kerberos.canonicalizeHostNames"}},
 	{ownKerberos, []string{"kinit", "requireKerberosConfig", "kerberos.*"}},
-	{"it would give every SASL user the permissions of the user that it names", []string{"letAnySaslUserDoX"}},
+	{"it would let every SASL user act as any user that it names", []string{"letAnySaslUserDoX"}},
 	{noThrottle, []string{
 		"connectionMaxTokens", "connectionTokenFillTime", "connectionTokenFillCount", "connectionFreezeTime",
 		"connectionDropIncrease", "connectionDropDecrease", "connectionDecreaseRatio", "connection_throttle_*",
@@ -87,19 +87,19 @@ func ignoredKeys() []Key {
 			"org.apache.zookeeper.server.nioservercnxnfactory"),
 		ignored("IPAuthenticationProvider.usexforwardedfor", noProxy, "false"),
 		ignored("jvm.pause.monitor", javaOnly, "false"),
-		ignored("portUnification", "with sslQuorum=true all traffic between servers uses TLS, without it none does", "false"),
+		ignored("portUnification", "with sslQuorum=true, all traffic between servers uses TLS; there is no mixed mode", "false"),
 		ignored("multiAddress.reachabilityCheckEnabled", noPing, "true"),
 		ignored("multiAddress.reachabilityCheckTimeoutMs", noPing, "1000"),
-		ignored("leaderServes", "the leader serves clients, too", "yes", "true"),
+		ignored("leaderServes", "the leader always serves clients", "yes", "true"),
 		ignored("initialConfig", "the server lines are read from this file at every start"),
 		ignored("syncEnabled", "observers always keep a log", "true"),
 		ignored("observer.syncEnabled", "observers always keep a log", "true"),
 		ignored("db.autocreate", "a server that has lost its data does not vote until it has caught up", "true", "false"),
 		ignored("snapshot.trust.empty", ownFiles, "false"),
-		ignored("digest.enabled", "the digest of the tree is always kept", "true"),
-		ignored("closeSessionTxn.enabled", "the log of a closed session always lists the znodes that it removes", "true"),
+		ignored("digest.enabled", "the digest of the tree is always computed", "true"),
+		ignored("closeSessionTxn.enabled", "closing a session always deletes its ephemeral znodes in the same transaction", "true"),
 		ignored("enableEagerACLCheck", "ACLs are always checked, once, in zxid order", "false"),
-		ignored("emulate353TTLNodes", "TTL nodes are kept as since 3.5.4", "false"),
+		ignored("emulate353TTLNodes", "TTL znodes always use the format of ZooKeeper 3.5.4 and later", "false"),
 	}
 	for _, group := range ignoredNames {
 		for _, name := range group.names {
@@ -122,7 +122,7 @@ func refusedKeys() []Key {
 
 // refused returns a key that is refused with every value.
 func refused(name, what, consequence string) Key {
-	reason := fmt.Sprintf("needs %s, not supported here: %s", what, consequence)
+	reason := fmt.Sprintf("needs %s, which Troupe does not support: %s", what, consequence)
 	return Key{Name: name, Effect: Refused, Description: reason, rule: func(p *parser, e entry) {
 		p.bad(e, fmt.Sprintf("%s; remove the %s to start without it", reason, e.noun()))
 	}}

@@ -39,7 +39,7 @@ func keeperFeatures(hidden *wire.Features) rule {
 			for name := range strings.SplitSeq(e.value, ",") {
 				one := wire.Feature(strings.TrimSpace(name))
 				if one&wire.AllFeatures == 0 {
-					p.bad(e, "want all, none, or some of these with commas between them: "+strings.Join(wire.AllFeatures.Names(), ", "))
+					p.bad(e, "want all, none, or a comma-separated list of: "+strings.Join(wire.AllFeatures.Names(), ", "))
 					return
 				}
 				chosen |= one

@@ -36,7 +36,7 @@ func follow(p *parser, e entry) {
 			return
 		}
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			p.bad(e, fmt.Sprintf("%q: %q is no port", address, port))
+			p.bad(e, fmt.Sprintf("%q: %q is not a port number", address, port))
 			return
 		}
 		list = append(list, net.JoinHostPort(name, port))

@@ -15,7 +15,7 @@ func TestParse_FollowListsQuorumAddresses(t *testing.T) {
 		"old1:2888, old2:2888,[::1]:2889": "[old1:2888 old2:2888 [::1]:2889]",
 		"old1":                            "want the address of each old server with its quorum port",
 		"old1:2888,":                      "want the address of each old server with its quorum port",
-		"old1:0":                          "is no port",
+		"old1:0":                          "is not a port number",
 		"old 1:2888":                      "cannot be in a host name",
 		"old1:2888:3888":                  "want the address of each old server with its quorum port",
 	} {

@@ -12,8 +12,8 @@ const maxTicks = 1<<16 - 1
 // quorumKeys returns the keys about the links between servers.
 func quorumKeys(c *Config) []Key {
 	return []Key{
-		supported("initLimit", "", "how many ticks a server may take to join its leader", number(&c.InitLimit, 1, maxTicks, "a number of ticks")),
-		supported("syncLimit", "", "how many ticks a server may be behind its leader", number(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
+		supported("initLimit", "", "how many ticks a server may take to connect to the leader and synchronize", number(&c.InitLimit, 1, maxTicks, "a number of ticks")),
+		supported("syncLimit", "", "how many ticks a follower may lag behind the leader", number(&c.SyncLimit, 1, maxTicks, "a number of ticks")),
 		supported("peerTimeout", "1000", "the time in milliseconds after which a silent peer is considered down; at most syncLimit ticks",
 			millis(&c.PeerTimeout, 50, math.MaxInt32, "a time")),
 		supported("quorumListenOnAllIPs", "false", "whether the quorum port listens on all interfaces, rather than only on the address in the server.N line",
@@ -25,7 +25,7 @@ func quorumKeys(c *Config) []Key {
 		supported("startAsFollower", "false", "whether this server, while it has no data, only joins an ensemble and never bootstraps one; like `start_as_follower` of ClickHouse Keeper",
 			boolean(&c.StartAsFollower)),
 		supported("trustEmptyServers", "false", "for one start: lets servers that have lost their data vote",
-			oneTimeOverride(&c.TrustEmpty, "a server that has lost its data votes as if it had never had any, and writes that only such servers acknowledged are lost")),
+			oneTimeOverride(&c.TrustEmpty, "a server that has lost its data may vote, so writes that only such servers had acknowledged are lost")),
 		supported(autoFinalizeKey, "true", "whether an upgrade is finalized as soon as all servers run the new release; with false it can be rolled back until `troupe ensemble finalize`", autoFinalize),
 		supported("sslQuorum", "false", "whether servers authenticate each other with certificates", func(p *parser, e entry) { p.sslQuorum, _ = p.boolean(e) }),
 		supported("quorumSecret", "", "the secret with which the servers of an ensemble authenticate each other",
@@ -42,10 +42,10 @@ func (p *parser) checkLimits() {
 		return
 	}
 	if _, ok := p.entries["initLimit"]; !ok && !c.Gather.Enabled() {
-		p.missing("initLimit", "not set; it is how many ticks a server may take to join its leader, usually 10")
+		p.missing("initLimit", "not set; want the number of ticks that a server may take to connect to the leader and synchronize, usually 10")
 	}
 	if _, ok := p.entries["syncLimit"]; !ok && !c.Gather.Enabled() {
-		p.missing("syncLimit", "not set; it is how many ticks a server may be behind its leader, usually 5")
+		p.missing("syncLimit", "not set; want the number of ticks that a follower may lag behind the leader, usually 5")
 	}
 	limit := c.TickTime * time.Duration(c.SyncLimit)
 	if limit == 0 || c.PeerTimeout <= limit {
@@ -53,7 +53,7 @@ func (p *parser) checkLimits() {
 	}
 	c.PeerTimeout = limit
 	if e, ok := p.entries["peerTimeout"]; ok && !p.rejected[e.name] {
-		p.warn(e, fmt.Sprintf("taken as %v: it cannot be above syncLimit ticks", limit))
+		p.warn(e, fmt.Sprintf("lowered to %v, because it cannot exceed syncLimit ticks", limit))
 	}
 }
 

@@ -33,11 +33,11 @@ func (c Config) acceptsJoiners() bool { return c.Reconfig && c.NeverAlone && len
 // serverKeys returns the keys that define the servers.
 func serverKeys() []Key {
 	return []Key{
-		supported("server.*", "", "a server's number, and after the = its address, ports and role", (*parser).server),
-		supported("dynamicConfigFile", "", "another file that has the server lines. After each `reconfig`, it has the new list, unless this server has left the ensemble or may not write the file. The list is also written next to the `zoo.cfg`, as `zoo.cfg.dynamic.` and its version", func(p *parser, e entry) { p.path(e) }),
+		supported("server.*", "", "a member of the ensemble: N is its server id, and the value has its address, ports and role", (*parser).server),
+		supported("dynamicConfigFile", "", "a separate file with the server lines. Each `reconfig` rewrites it, unless this server has left the ensemble or cannot write the file. The membership is also written next to the `zoo.cfg`, as `zoo.cfg.dynamic.VERSION`", func(p *parser, e entry) { p.path(e) }),
 		supported("peerType", "participant", "the role in the server's own server line: participant or observer", peerType),
 		supported("standaloneEnabled", "true", "false prevents the start of a server that is not a member; with reconfigEnabled=true, it also lets others join a single server", standaloneEnabled),
-		supported("electionAlg", "3", "the election algorithm; there is one", electionAlg),
+		supported("electionAlg", "3", "the election algorithm; only 3 is supported", electionAlg),
 	}
 }
 

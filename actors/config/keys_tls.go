@@ -33,11 +33,11 @@ func storeKeys(in *storePair, whom string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
 		supported("keyStore.location", "", "the file that has this server's key and certificates: JKS, PKCS12 or PEM", location(key)),
-		supported("keyStore.type", "", "JKS, PKCS12 or PEM; the file's content decides", storeType),
+		supported("keyStore.type", "", "JKS, PKCS12 or PEM; the format is detected from the content", storeType),
 		supported("keyStore.password", "", "the password of the key store", password(key)),
 		supported("keyStore.passwordPath", "", "a file with the password, which takes precedence over keyStore.password", passwordPath(key)),
 		supported("trustStore.location", "", "the file with the certificates of the CAs that sign for "+whom+": JKS, PKCS12 or PEM", location(trust)),
-		supported("trustStore.type", "", "JKS, PKCS12 or PEM; the file's content decides", storeType),
+		supported("trustStore.type", "", "JKS, PKCS12 or PEM; the format is detected from the content", storeType),
 		supported("trustStore.password", "", "the password of the trust store", password(trust)),
 		supported("trustStore.passwordPath", "", "a file with the password, which takes precedence over trustStore.password", passwordPath(trust)),
 	}
@@ -69,8 +69,8 @@ func storeType(p *parser, e entry) {
 	switch strings.ToUpper(e.value) {
 	case "", "JKS", "PKCS12", "PEM":
 	case "BCFKS":
-		p.bad(e, "that format of Bouncy Castle can't be read; "+
-			"'keytool -importkeystore -srckeystore FILE -destkeystore store.p12 -deststoretype PKCS12' makes a readable one")
+		p.bad(e, "Troupe cannot read this Bouncy Castle format; "+
+			"'keytool -importkeystore -srckeystore FILE -destkeystore store.p12 -deststoretype PKCS12' converts it")
 	default:
 		p.bad(e, "want JKS, PKCS12 or PEM")
 	}
@@ -79,11 +79,11 @@ func storeType(p *parser, e entry) {
 // revocationKeys returns the keys about revoked certificates.
 func revocationKeys(in *storePair, whom string) []Key {
 	return []Key{
-		supported("crl", "false", "whether the certificates of "+whom+" are looked up in the lists of revoked ones (CRL) that they name; a certificate that names no list is refused",
+		supported("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
 			boolean(&in.trust.Revocation.CRL)),
 		supported("ocsp", "false", "whether revocation is checked with the OCSP responder that a certificate names; without an answer, the CRL decides",
 			boolean(&in.trust.Revocation.OCSP)),
-		refused("context.supplier.class", "classes of Java", "it might refuse clients that the trust store accepts"),
+		refused("context.supplier.class", "classes of Java", "ignoring it could admit clients that it is meant to reject"),
 	}
 }
 

@@ -26,11 +26,11 @@ const (
 func altNameKeys(name *tlsserver.AltName) []Key {
 	return []Key{
 		supported(altTypeKey, "SDN", "which name in a client's certificate identifies it in ACLs: SDN, its subject, or SAN, an alternative name", altType),
-		supported(altKindKey, "", "the kind of that alternative name: 1 e-mail address, 2 DNS name, 4 directory name, 6 URI, 7 IP address, 8 object identifier",
+		supported(altKindKey, "", "the type of that alternative name: 1 e-mail address, 2 DNS name, 4 directory name, 6 URI, 7 IP address, 8 object identifier",
 			func(p *parser, e entry) {
-				v, ok := p.number(e, 0, 8, "the number of a kind of names")
+				v, ok := p.number(e, 0, 8, "the number of a SAN type")
 				if _, known := altKinds[v]; ok && !known {
-					p.bad(e, "names of this kind have no text; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
+					p.bad(e, "this SAN type has no text form; want 1 (e-mail address), 2 (DNS name), 4 (directory name), 6 (URI), 7 (IP address) or 8 (object identifier)")
 				}
 				name.Kind = v
 			}).requires(needAltName),
@@ -39,7 +39,7 @@ func altNameKeys(name *tlsserver.AltName) []Key {
 		supported(altExtractKey, ".*", "a regular expression that extracts the identity from that name",
 			func(p *parser, e entry) { name.Extract = p.javaPattern(e) }).requires(needAltName),
 		supported(altGroupKey, "0", "the capture group of that expression that is the identity; 0 is the whole match",
-			func(p *parser, e entry) { name.Group, _ = p.number(e, 0, 100, "the number of a group") }).requires(needAltName),
+			func(p *parser, e entry) { name.Group, _ = p.number(e, 0, 100, "the number of a capture group") }).requires(needAltName),
 	}
 }
 
@@ -60,7 +60,7 @@ func (p *parser) checkAltName() {
 		return
 	}
 	if _, ok := p.entries[clientPrefix+altKindKey]; !ok {
-		p.bad(p.entries[clientPrefix+altTypeKey], clientPrefix+altKindKey+" is not set; it says which kind of alternative name counts, such as 6 for a URI")
+		p.bad(p.entries[clientPrefix+altTypeKey], clientPrefix+altKindKey+" is not set; it selects the type of alternative name, such as 6 for a URI")
 		return
 	}
 	for _, x := range []**regexp.Regexp{&a.Match, &a.Extract} {
@@ -93,7 +93,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 	for i := 0; i < len(text); i++ {
 		rest := text[i:]
 		if found := otherInJava.FindString(rest); found != "" && (inClass || found != "&&") {
-			return nil, fmt.Errorf("%s is not supported in regular expressions here", found)
+			return nil, fmt.Errorf("%s is not supported in Troupe's regular expressions", found)
 		}
 		switch {
 		case strings.HasPrefix(rest, `\Q`) && strings.Contains(rest, `\E`):
@@ -101,7 +101,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 		case rest[0] == '\\':
 			i++
 		case rest[0] == '[' && inClass:
-			return nil, errors.New("[ within [ ] is not supported in regular expressions here")
+			return nil, errors.New("[ within [ ] is not supported in Troupe's regular expressions")
 		case rest[0] == '[':
 			inClass = true
 			if strings.HasPrefix(rest, "[^") {

@@ -48,7 +48,7 @@ func secureKeys(t *tlsParts) []Key {
 	list = append(list,
 		supported("clientAuth", "need", "whether clients must present a certificate: need, want or none", clientAuth),
 		supported("enabledProtocols", "TLSv1.2,TLSv1.3", "the TLS versions that are accepted", enabledProtocols),
-		ignored("protocol", "enabledProtocols decides, as in Apache ZooKeeper", "tlsv1.3", "tls"),
+		ignored("protocol", "enabledProtocols selects the TLS versions, as in Apache ZooKeeper", "tlsv1.3", "tls"),
 		supported("ciphersuites", "", "the cipher suites that may be used, under their Java names", cipherSuites),
 		supported("hostnameVerification", "true", "a client's setting; on a server, false also means clientHostnameVerification=false",
 			func(p *parser, e entry) { p.tls.anyClient = isFalse(p, e) }),
@@ -58,8 +58,8 @@ func secureKeys(t *tlsParts) []Key {
 			boolean(&s.ReverseLookup)),
 		supported("handshakeDetectionTimeoutMillis", "5000", "how long a client may take to begin the TLS handshake, in milliseconds",
 			millis(&s.DetectTimeout, 1, math.MaxInt32, "a time")),
-		ignored("sslProvider", "there is one implementation of TLS", "jdk", "openssl", "openssl_refcnt"),
-		refused("authProvider", "classes of Java", "it might refuse clients that the trust store accepts").unless("x509"),
+		ignored("sslProvider", "there is only one TLS implementation", "jdk", "openssl", "openssl_refcnt"),
+		refused("authProvider", "classes of Java", "ignoring it could admit clients that it is meant to reject").unless("x509"),
 	)
 	list = withPrefix(clientPrefix, needClientTLS, list)
 	return append(list,
@@ -115,16 +115,16 @@ func enabledProtocols(p *parser, e entry) {
 		v, known := versions[strings.ToLower(trim(name))]
 		switch {
 		case !known:
-			p.bad(e, fmt.Sprintf("%s is no version of TLS; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.Printable(trim(name))))
+			p.bad(e, fmt.Sprintf("%s is not a TLS version; want TLSv1.2, TLSv1.3 or both, separated by a comma", properties.Printable(trim(name))))
 			return
 		case v != 0:
 			spoken = append(spoken, v)
 		default:
-			p.warn(e, trim(name)+" is not accepted: it is broken, and switched off in Java, too")
+			p.warn(e, trim(name)+" is not accepted: it is insecure, and disabled in Java too")
 		}
 	}
 	if len(spoken) == 0 {
-		p.bad(e, "none of them is safe; want TLSv1.2, TLSv1.3 or both, separated by a comma")
+		p.bad(e, "none of these TLS versions is secure; want TLSv1.2, TLSv1.3 or both, separated by a comma")
 		return
 	}
 	p.tls.secure.Protocols = [2]uint16{slices.Min(spoken), slices.Max(spoken)}
@@ -173,7 +173,7 @@ func (p *parser) checkProtocols() {
 	}
 	if s.Protocols[0] > s.Protocols[1] {
 		p.bad(e, "no accepted TLS version can use these cipher suites; "+
-			"TLSv1.3 wants TLS_AES_128_GCM_SHA256 in the list, TLSv1.2 one like TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
+			"TLSv1.3 needs TLS_AES_128_GCM_SHA256 in the list, and TLSv1.2 a suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
 	}
 }
 
@@ -212,7 +212,7 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 		p.bad(address, "secureClientPortAddress is set but secureClientPort is not")
 	}
 	if s.Port != 0 && s.Port == p.cfg.ClientPort && (serverlist.SameHost(s.Address, p.cfg.ClientAddress) || serverlist.IsWildcard(s.Address) || serverlist.IsWildcard(p.cfg.ClientAddress)) {
-		p.bad(port, "clientPort is the same; want another one, or client.portUnification=true in its place")
+		p.bad(port, "clientPort is the same port; choose another one, or use client.portUnification=true instead")
 	}
 }
 
@@ -226,8 +226,8 @@ func (p *parser) checkClientStores() {
 	if _, ok := p.entries[trustStore]; !ok {
 		switch s.ClientAuth {
 		case tls.RequireAndVerifyClientCert:
-			p.missing(trustStore, "not set, so no client could prove who it is; it must name a file with the certificates "+
-				"of the authorities that sign for clients, unless ssl.clientAuth=none lets everybody in")
+			p.missing(trustStore, "not set, so no client certificate could be verified; it must name a file with the certificates "+
+				"of the CAs that sign for clients, unless ssl.clientAuth=none")
 		case tls.VerifyClientCertIfGiven:
 			s.ClientAuth = tls.NoClientCert // no certificate could be trusted
 		}

@@ -7,22 +7,22 @@ const quorumPrefix = "ssl.quorum."
 func quorumTLSKeys(t *tlsParts) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,
-		supported("hostnameVerification", "true", "whether a certificate has to be for the host in the server line, or its address", hostnameVerification),
+		supported("hostnameVerification", "true", "whether a peer's certificate must be valid for the host in its server line, or for its IP address", hostnameVerification),
 		ignored("clientHostnameVerification", "hostnameVerification covers both sides", "true"),
 		supported("allowReverseDnsLookup", "true", "whether a certificate may instead match the reverse DNS name of the address",
 			func(p *parser, e entry) { p.tls.noReverse = isFalse(p, e) }),
-		ignored("clientAuth", "every server has to show a certificate", "need"),
+		ignored("clientAuth", "every server must present a certificate", "need"),
 		ignored("protocol", onlyTLS13, "tlsv1.3"),
 		ignored("enabledProtocols", onlyTLS13, "tlsv1.3"),
 		ignored("ciphersuites", onlyTLS13),
-		ignored("handshakeDetectionTimeoutMillis", "a server that does not speak TLS is turned away"),
+		ignored("handshakeDetectionTimeoutMillis", "a peer that does not use TLS is always rejected"),
 	)
 	return append(withPrefix(quorumPrefix, needQuorumTLS, list),
 		supported("sslQuorumReloadCertFiles", "false", "whether the quorum key and trust stores are reloaded when their files change",
 			boolean(&t.reload)))
 }
 
-const onlyTLS13 = "servers speak TLS 1.3, with the cipher suites that it has"
+const onlyTLS13 = "quorum connections always use TLS 1.3 and its cipher suites"
 
 func hostnameVerification(p *parser, e entry) { p.tls.anyName = isFalse(p, e) }
 

@@ -25,7 +25,7 @@ func traceEndpoint(p *parser, e entry) {
 		return
 	}
 	if u.User != nil { // it would be shown with the configuration, and not be sent
-		p.refuse(e, "the URL has a user or a password; the collector gets them by the environment variable OTEL_EXPORTER_OTLP_HEADERS")
+		p.refuse(e, "the URL must not contain credentials; pass them in the environment variable OTEL_EXPORTER_OTLP_HEADERS")
 		return
 	}
 	p.cfg.Traces.Endpoint = e.value

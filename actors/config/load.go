@@ -45,7 +45,7 @@ func Load(path string) (Config, []Warning, error) {
 	}
 	for _, relative := range paths {
 		if *relative, err = filepath.Abs(*relative); err != nil {
-			return Config{}, warnings, fmt.Errorf("make a path of %s absolute: %w", path, err)
+			return Config{}, warnings, fmt.Errorf("resolve the absolute path of %s: %w", path, err)
 		}
 	}
 	return c, warnings, nil
@@ -65,7 +65,7 @@ func LoadPartial(path string) (Config, error) {
 		return Config{}, p.problems
 	}
 	if c.DataDir, err = filepath.Abs(c.DataDir); err != nil {
-		return Config{}, fmt.Errorf("make a path of %s absolute: %w", path, err)
+		return Config{}, fmt.Errorf("resolve the absolute path of %s: %w", path, err)
 	}
 	return c, nil
 }
@@ -139,7 +139,7 @@ func (p *parser) readDynamic(text *properties.Text) {
 	}
 	for name := range p.entries {
 		if isMembership(name) {
-			p.bad(e, "server, group and weight lines belong either into this file or into the one it names, not into both")
+			p.bad(e, "server, group and weight lines belong either in this file or in the dynamic configuration file, not in both")
 			return
 		}
 	}
@@ -164,7 +164,7 @@ func (p *parser) dynamicRule(name string) rule {
 		return func(*parser, entry) {}
 	}
 	return func(p *parser, e entry) {
-		p.refuse(e, "only server, group and weight lines belong into a dynamic configuration file")
+		p.refuse(e, "a dynamic configuration file may contain only server, group and weight lines")
 	}
 }
 
@@ -184,7 +184,7 @@ func (p *parser) readMyID() {
 	}
 	p.rejected["myid"] = errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) // it is unknown whether the file exists
 	if errors.Is(err, syscall.ENOTDIR) {
-		p.bad(p.entries["dataDir"], "want a directory; this is a file, or lies below one")
+		p.bad(p.entries["dataDir"], "want a directory, but this path or one of its parents is a file")
 		return
 	}
 	if errors.Is(err, fs.ErrPermission) {
@@ -202,7 +202,7 @@ func (p *parser) readMyID() {
 	value, _, _ := strings.Cut(trim(t.Normalized().Content), "\n")
 	value = trim(value)
 	if value == "" || strings.Trim(strings.TrimPrefix(value, "-"), "0123456789") != "" {
-		err = errors.New("want this server's number, and nothing else")
+		err = errors.New("want this server's id, and nothing else")
 	} else if p.cfg.MyID, err = serverlist.ParseID(value); err == nil {
 		return
 	}

@@ -56,11 +56,11 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 		{name: "myid beyond a long", cfg: base, myid: "9223372036854775808",
 			err: "@/data/myid:1: myid=9223372036854775808: want a number up to 9223372036854775807"},
 		{name: "myid of nobody", cfg: base, myid: "-1",
-			err: "@/data/myid:1: myid=-1: want another number: -1 stands for a server without one"},
+			err: "@/data/myid:1: myid=-1: want another server id: -1 is reserved"},
 		{name: "myid is a name", cfg: base, myid: "zoo one",
-			err: "@/data/myid:1: myid=\"zoo one\": want this server's number, and nothing else"},
+			err: "@/data/myid:1: myid=\"zoo one\": want this server's id, and nothing else"},
 		{name: "myid is empty", cfg: base, myid: "\n",
-			err: "@/data/myid:1: myid=\"\": want this server's number, and nothing else"},
+			err: "@/data/myid:1: myid=\"\": want this server's id, and nothing else"},
 		{name: "port from own line", cfg: "dataDir=@/data\n" + members, myid: "5", want: "ClientPort: 2182\nMyID: 5\n" +
 			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\n"},
 		{name: "another's line", cfg: base + members, myid: "7", want: "MyID: 7\n" +
@@ -69,12 +69,12 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 		{name: "dynamic", cfg: dynamic, myid: "5", other: members + "version=100000000\n", want: "ClientPort: 2182\nMyID: 5\n" +
 			"Servers: [{ID:5 Host:localhost QuorumPort:2888 ElectionPort:3888 Role:participant ClientAddress: ClientPort:2182}]\nVersionedList: @/zoo.cfg.dynamic\nDynamicFile: @/zoo.dynamic\n"},
 		{name: "dynamic and static", cfg: dynamic + members, other: members,
-			err: "@/zoo.cfg:2: dynamicConfigFile=@/zoo.dynamic: server, group and weight lines belong either into this file or into the one it names, not into both"},
+			err: "@/zoo.cfg:2: dynamicConfigFile=@/zoo.dynamic: server, group and weight lines belong either in this file or in the dynamic configuration file, not in both"},
 		{name: "dynamic with more than members", cfg: base + dynamic[len("dataDir=@/data\n"):], other: "tickTime=1\nweight.1=2\n",
-			err: "@/zoo.dynamic:1: tickTime: only server, group and weight lines belong into a dynamic configuration file\n" +
+			err: "@/zoo.dynamic:1: tickTime: a dynamic configuration file may contain only server, group and weight lines\n" +
 				"@/zoo.dynamic:2: weight.1=2: there are no server.N lines"},
 		{name: "several problems", cfg: "tickTime=x\n", err: "@/zoo.cfg:1: tickTime=x: want the length of a tick in milliseconds, from 1 to 107374182\n" +
-			"@/zoo.cfg: dataDir: not set; it must name the directory that keeps the data\n" +
+			"@/zoo.cfg: dataDir: not set; it must name the data directory\n" +
 			"@/zoo.cfg: clientPort: not set, so no client could connect; want a port, usually 2181"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

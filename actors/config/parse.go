@@ -26,7 +26,7 @@ func Parse(r io.Reader, file string) (Config, []Warning, error) {
 	p.read(t, file, p.ruleFor)
 	for _, key := range []string{"dynamicConfigFile", "quorumSecretFile"} {
 		if e, ok := p.entries[key]; ok && !p.rejected[key] {
-			p.refuse(e, "the file it names can only be read beside a configuration file on disk")
+			p.refuse(e, "this key names a file, which requires a configuration that is read from disk")
 		}
 	}
 	return p.finish()

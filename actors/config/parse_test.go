@@ -123,9 +123,9 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"clientPortAddress=[fe80::1]", "ClientAddress: fe80::1\n"},
 		{"clientPortAddress=::1", "ClientAddress: ::1\n"},
 		{"clientPortListenBacklog=1024", "ClientPortListenBacklog: 1024\nwarning: zoo.cfg:3: clientPortListenBacklog: ignored: " +
-			"the system's own limit holds (net.core.somaxconn)\n"},
+			"the operating system's limit applies (net.core.somaxconn)\n"},
 		{"zookeeper.skipACL=yes", "SkipACL: true\nwarning: zoo.cfg:3: zookeeper.skipACL: taken as skipACL; " +
-			"Apache ZooKeeper knows only that in a file and would have ignored this\n"},
+			"Apache ZooKeeper reads only that key from a file, and would have ignored this one\n"},
 		{"clientTcpKeepAlive=true", "TCPKeepAlive: true\n"},
 		{"datadir.autocreate=false", "DataDirAutocreate: false\n"},
 		{"tickTime=500", "TickTime: 500ms\nMinSessionTimeout: 1s\nMaxSessionTimeout: 10s\n"},
@@ -170,7 +170,7 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 		{"ssl.quorum.keyStore.location=/x", "warning: zoo.cfg:3: ssl.quorum.keyStore.location: ignored: it takes effect in an ensemble with sslQuorum=true only\n"},
 		{"ssl.quorum.crl=true", "warning: zoo.cfg:3: ssl.quorum.crl: ignored: it takes effect in an ensemble with sslQuorum=true only\n"},
 		{"ssl.quorum.nonsense=1", "warning: zoo.cfg:3: ssl.quorum.nonsense: unknown key, ignored\n"},
-		{"leaderServes=no", "warning: zoo.cfg:3: leaderServes: ignored: the leader serves clients, too\n"},
+		{"leaderServes=no", "warning: zoo.cfg:3: leaderServes: ignored: the leader always serves clients\n"},
 		{"reconfigEnabled=false", ""},
 		{"server.7=h:1:2", "Servers: [{ID:7 Host:h QuorumPort:1 ElectionPort:2 Role:participant ClientAddress: ClientPort:0}]\n"},
 		{"server.7=h:1:2;", "Servers: [{ID:7 Host:h QuorumPort:1 ElectionPort:2 Role:participant ClientAddress: ClientPort:0}]\n"},

@@ -18,9 +18,9 @@ var (
 		met: func(p *parser) bool { return p.tls.byAltName }}
 	needJAAS = &prerequisite{warning: "ignored: " + jaasKey + " names no JAAS file", usual: serverSection,
 		met: func(p *parser) bool { _, set := p.entries[jaasKey]; return set }}
-	needEnforce = &prerequisite{warning: "ignored: it has an effect only beside " + enforceKey + "=true",
+	needEnforce = &prerequisite{warning: "ignored: it takes effect only together with " + enforceKey + "=true",
 		met: func(p *parser) bool { _, on := p.isOn(enforceKey); return on }}
-	needDigest = &prerequisite{warning: "ignored: DigestAuthenticationProvider.enabled=false switches the scheme digest off",
+	needDigest = &prerequisite{warning: "ignored: DigestAuthenticationProvider.enabled=false disables the digest scheme",
 		met: func(p *parser) bool { return !p.cfg.Secure.Login.NoDigest }}
 	needDiscovery = &prerequisite{warning: "without effect: there is no " + discoveryKey,
 		met: func(p *parser) bool { _, set := p.entries[discoveryKey]; return set }}

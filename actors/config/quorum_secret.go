@@ -48,7 +48,7 @@ func (p *parser) readSecrets() {
 // warnIfWorldReadable warns if every user of the machine can read a file with a secret.
 func (p *parser) warnIfWorldReadable(e entry, path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o004 != 0 {
-		p.warn(e, fmt.Sprintf("everybody on this machine can read the secret: chmod o= %s", path))
+		p.warn(e, fmt.Sprintf("the secret is world-readable: run chmod o= %s", path))
 	}
 }
 
@@ -63,9 +63,9 @@ func (p *parser) checkSecrets() {
 			p.refuse(s.entry, fmt.Sprintf("the secret has %d bytes; want %d or more, such as 'openssl rand -hex 32' gives",
 				len(s.value), minSecret))
 		case p.sslQuorum:
-			p.refuse(s.entry, "sslQuorum=true is set, too: servers authenticate each other with certificates or with a secret; keep one")
+			p.refuse(s.entry, "sslQuorum=true is also set: servers authenticate each other with either certificates or a secret; keep one")
 		case s.value != first.value:
-			p.refuse(s.entry, fmt.Sprintf("not the same secret as in %s; keep one", first.key))
+			p.refuse(s.entry, fmt.Sprintf("differs from the secret in %s; keep one", first.key))
 		case i == 0:
 			p.cfg.QuorumSecret = Secret(s.value)
 		}

@@ -9,7 +9,7 @@ import (
 
 // TestLoad_WarnsOfWorldReadableSecret: there is a warning if all users of the machine can read the file with the secret.
 func TestLoad_WarnsOfWorldReadableSecret(t *testing.T) {
-	const warning = "everybody on this machine can read the secret: chmod o= @/"
+	const warning = "the secret is world-readable: run chmod o= @/"
 	for _, c := range []struct {
 		line, file string
 		mode       os.FileMode

@@ -155,14 +155,14 @@ func DiffShared(mine, theirs []peermsg.Setting) (all []string) {
 		}
 		here, there := shownValue(s), shownValue(theirs[i])
 		if s.Key == skipACLKey {
-			there += " there, and yes counts once all servers have it"
+			there += " on the peer, and yes takes effect only when all servers have it"
 			all = append(all, fmt.Sprintf("%s is %s here and %s", s.Key, here, there))
 			continue
 		}
 		if here == there {
-			all = append(all, s.Key+" has another value there")
+			all = append(all, s.Key+" has a different value on the peer")
 		} else {
-			all = append(all, fmt.Sprintf("%s is %s here and %s there", s.Key, here, there))
+			all = append(all, fmt.Sprintf("%s is %s here and %s on the peer", s.Key, here, there))
 		}
 	}
 	return all

@@ -30,7 +30,7 @@ func (p *parser) check() {
 
 func (p *parser) checkDirectories() {
 	if _, ok := p.entries["dataDir"]; !ok {
-		p.missing("dataDir", "not set; it must name the directory that keeps the data")
+		p.missing("dataDir", "not set; it must name the data directory")
 	}
 	if _, ok := p.entries["dataLogDir"]; !ok {
 		p.cfg.DataLogDir = p.cfg.DataDir
@@ -98,7 +98,7 @@ func (p *parser) checkClientPort() {
 // checkServers checks the server lines against each other.
 func (p *parser) checkServers() {
 	if len(p.cfg.Servers) > 0 && len(p.cfg.List().Voters()) == 0 {
-		p.bad(p.members[p.cfg.Servers[0].ID], "no server has a vote: all are observers")
+		p.bad(p.members[p.cfg.Servers[0].ID], "the ensemble has no voter: all servers are observers")
 	}
 	for i, s := range p.cfg.Servers {
 		if len(s.More) > 0 && !p.cfg.MultiAddress && !p.rejected["multiAddress.enabled"] {
@@ -161,7 +161,7 @@ func (p *parser) checkPeerType() {
 	s, listed := p.self()
 	switch {
 	case !p.cfg.Ensemble() && p.peerType == serverlist.Observer:
-		p.bad(e, "an observer needs servers to follow, and there is none")
+		p.bad(e, "an observer needs at least one voter to follow, and none is listed")
 	case listed && s.Role != p.peerType:
 		p.warn(e, fmt.Sprintf("ignored: the line server.%d says %v, and all other servers use that line", s.ID, s.Role))
 	}

@@ -85,7 +85,7 @@ func (p *parser) path(e entry) (string, bool) {
 		return "", false
 	}
 	if reason := suspiciousPath(e); reason != "" {
-		p.warn(e, reason+", so this reads as "+properties.Printable(e.value))
+		p.warn(e, reason+", so the value is read as "+properties.Printable(e.value))
 	}
 	return e.value, true
 }
@@ -96,7 +96,7 @@ func suspiciousPath(e entry) string {
 	case e.lossy:
 		return `a backslash is an escape in this file (write / or \\)`
 	case e.odd == properties.Latin1:
-		return "the file is not UTF-8, but ISO 8859-1 as Java takes it"
+		return "the file is not UTF-8, so it is read as ISO 8859-1, as Java does"
 	case commentBehind.MatchString(e.value):
 		return "a comment needs its own line"
 	case strings.ContainsAny(e.value[:1], `"'`):
@@ -179,6 +179,6 @@ func (p *parser) boolean(e entry) (value, ok bool) {
 	case "false", "no":
 		return false, true
 	}
-	p.bad(e, "want true or false (yes and no do too)")
+	p.bad(e, "want true or false, or yes or no")
 	return false, false
 }

@@ -50,7 +50,7 @@ func New() *cobra.Command {
 	list, network, targets, rounds := false, automatic, []string{o.Target}, 1
 	cmd := &cobra.Command{
 		Use:          "chaos",
-		Short:        "Inject faults into an ensemble and check what its clients have seen",
+		Short:        "Inject faults into an ensemble and check the clients' histories",
 		Long:         long,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
@@ -74,21 +74,21 @@ func New() *cobra.Command {
 	fs := cmd.Flags()
 	fs.SortFlags = false
 	fs.StringSliceVar(&targets, "target", targets, "troupe, apache, or both, one after the other")
-	fs.IntVar(&rounds, "rounds", rounds, "runs of each target; each has the next higher seed")
-	fs.IntVar(&o.Servers, "servers", o.Servers, "servers, all of which vote")
-	fs.IntVar(&o.Observers, "observers", 0, "further servers, which don't vote")
+	fs.IntVar(&rounds, "rounds", rounds, "runs of each target, with consecutive seeds")
+	fs.IntVar(&o.Servers, "servers", o.Servers, "number of voters")
+	fs.IntVar(&o.Observers, "observers", 0, "number of observers")
 	fs.BoolVar(&o.TLS, "tls", false, "the servers authenticate each other with certificates")
 	fs.BoolVar(&o.LinearizableReads, "linearizable-reads", false, "set linearizableReads=true, and check reads without a sync before them")
-	fs.DurationVar(&o.Duration, "for", o.Duration, "for how long new faults begin")
-	fs.StringSliceVar(&faults, "faults", faults, "faults to inject; all for all that --list names, as far as they are possible")
-	fs.StringVar(&network, "network", network, "network between the servers: lan (their own, in network namespaces), proxies, loopback, or auto")
+	fs.DurationVar(&o.Duration, "for", o.Duration, "how long to inject faults")
+	fs.StringSliceVar(&faults, "faults", faults, "faults to inject, or all for every fault of --list that this machine supports")
+	fs.StringVar(&network, "network", network, "network between the servers: lan (a private one, in network namespaces), proxies, loopback, or auto")
 	fs.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the plan")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
-	fs.DurationVar(&o.Pace, "pace", o.Pace, "shortest time between two operations of a session, so that fast and slow systems get the same load")
-	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "longest wait until all servers serve again after a fault")
-	fs.StringSliceVar(&o.Config, "config", nil, "further lines of every zoo.cfg, key=value")
+	fs.DurationVar(&o.Pace, "pace", o.Pace, "minimum time between two operations of a session, so that fast and slow systems get the same load")
+	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault")
+	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
-	fs.StringVar(&o.Binary, "binary", "", "the servers' troupe program; this one if empty. Some faults need one that is built with -tags faults")
+	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
 	fs.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the system's temporary directory if empty")
 	fs.BoolVar(&list, "list", false, "list all faults and checks")
 	return cmd
@@ -118,7 +118,7 @@ func selectNetwork(cmd *cobra.Command, o *Options, n Network) error {
 		return err
 	}
 	o.Network = Proxies
-	_, err = fmt.Fprintf(cmd.ErrOrStderr(), "the servers are connected by proxies, since they cannot have a network of their own: %v\n", err)
+	_, err = fmt.Fprintf(cmd.ErrOrStderr(), "the servers are connected through proxies, because a private network is not available: %v\n", err)
 	return err
 }
 
@@ -188,7 +188,7 @@ func binaryPath(binary string) (string, error) {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find this program, to start it as a server: %w", err)
+		return "", fmt.Errorf("find the troupe binary: %w", err)
 	}
 	return self, nil
 }

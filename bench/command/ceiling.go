@@ -21,8 +21,8 @@ func newCeiling() *cobra.Command {
 	var peers []string
 	cmd := &cobra.Command{
 		Use:          load.CeilingCommand,
-		Short:        "Answer with the least work that any server has to do",
-		Long:         "Serve on a free port of 127.0.0.1, which the first line names, until the process ends.",
+		Short:        "Run the no-op baseline server",
+		Long:         "Serve on a free port of 127.0.0.1 until the process is killed. The first line of the output is the address.",
 		Args:         cobra.NoArgs,
 		Hidden:       true,
 		SilenceUsage: true,
@@ -46,8 +46,8 @@ func newCeiling() *cobra.Command {
 			return errors.Join(tellAddress(), s.Serve(l))
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "where the journal goes")
-	cmd.Flags().Int64Var(&journal, "journal", ceiling.JournalSize, "bytes of the journal, which is written from the front again when it is full")
+	cmd.Flags().StringVar(&dir, "dir", ".", "the directory of the journal")
+	cmd.Flags().Int64Var(&journal, "journal", ceiling.JournalSize, "size of the journal in bytes; it is a ring buffer")
 	cmd.Flags().IntVar(&value, "value", load.Defaults().Value, "bytes of data that a read returns")
 	cmd.Flags().BoolVar(&peer, "peer", false, "keep a copy of another server's journal")
 	cmd.Flags().StringSliceVar(&peers, "peers", nil, "addresses of the servers that keep a copy of this one's journal")

@@ -27,7 +27,7 @@ func newClickHouse() *cobra.Command {
 	workloads, shape := f.workloads, f.shapes[0]
 	cmd := &cobra.Command{
 		Use:          "clickhouse",
-		Short:        "Measure the loads of ClickHouse's stress test and of a cluster in production",
+		Short:        "Measure the workloads of ClickHouse's stress test and of a production cluster",
 		Long:         clickHouseLong,
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
@@ -49,8 +49,8 @@ func newClickHouse() *cobra.Command {
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
 	fs.IntVar(&o.Servers, "servers", o.Servers, "servers of each target")
 	fs.StringSliceVar(&workloads, "workloads", workloads, "workloads to measure")
-	fs.StringVar(&shape, "shape", shape, "of the stress test: sessions x outstanding requests")
-	fs.Float64Var(&o.Scale, "scale", o.Scale, "znodes, sessions and rate of the workload production, as a share of the original's")
+	fs.StringVar(&shape, "shape", shape, "concurrency of the stress test: sessions x outstanding requests")
+	fs.Float64Var(&o.Scale, "scale", o.Scale, "the size of the production workload, relative to the original: znodes, sessions and rate")
 	f.bindTimes(cmd, &o)
 	f.bindEnd(cmd, &o)
 	return cmd

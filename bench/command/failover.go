@@ -8,7 +8,7 @@ import (
 	"troupe/bench/failover"
 )
 
-const failoverLong = `Measure for how long ensembles take no writes when a server fails.
+const failoverLong = `Measure the write outage when a server of an ensemble fails.
 
   troupe bench failover                       troupe and Apache ZooKeeper, all faults
   troupe bench failover --target troupe --faults kill-leader --rounds 5
@@ -16,13 +16,13 @@ const failoverLong = `Measure for how long ensembles take no writes when a serve
 
 The command starts the servers, each as a process, with their data in a new
 directory below --dir, which is removed at the end. Sessions on all servers write
-all the time; the main figure is the longest time between two successful writes of
+all the time; the main result is the longest time between two successful writes of
 any sessions after the fault. Faults:
 
   kill-leader     SIGKILL
   stop-leader     SIGTERM
   pause-leader    SIGSTOP: its connections stay open, and it answers nothing
-  isolate-leader  no data gets through between it and the other servers
+  isolate-leader  it is partitioned from the other servers
   kill-follower   SIGKILL
   restart         a killed follower starts again and has to catch up`
 
@@ -57,7 +57,7 @@ func newFailover() *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "ensembles to start")
 	fs.IntVar(&o.Servers, "servers", o.Servers, "servers of each ensemble")
-	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "how often each fault is done to each ensemble")
+	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "how often each fault is injected into each ensemble")
 	fs.StringSliceVar(&faults, "faults", faults, "faults to measure")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "znodes in the tree")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that write, one request at a time each")
@@ -65,7 +65,7 @@ func newFailover() *cobra.Command {
 	fs.Float64Var(&lead, "lead", o.Warmup.Seconds(), "seconds of load before a fault")
 	fs.Float64Var(&after, "after", o.After.Seconds(), "seconds of load after it, at least")
 	fs.Float64Var(&away, "away", o.Downtime.Seconds(), "restart: seconds between the kill of the follower and its start")
-	fs.StringSliceVar(&o.Config, "config", nil, "further lines of every zoo.cfg, key=value")
+	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
 	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.BoolVar(&keep, "keep", false, "do not remove the servers' directory, which has their logs")

@@ -21,8 +21,7 @@ The command starts the ensembles, those of one size at a time, each server as a
 process, with its data in a new directory below --dir, which is removed at the end.
 Sessions are spread over all servers. Each operation is a get or a set, as the share
 of reads demands. The targets take turns, A B B A. Seven servers of Apache ZooKeeper
-may need seven times --heap of memory. The processor time of an ensemble that runs
-already (--connect) is not measured.`
+may need seven times --heap of memory. CPU time is not measured with --connect.`
 
 // newSweep is the command "troupe bench sweep".
 func newSweep(credentials Credentials) *cobra.Command {
@@ -47,7 +46,7 @@ func newSweep(credentials Credentials) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	fs.SortFlags = false
-	fs.IntSliceVar(&o.Servers, "servers", o.Servers, "ensemble sizes; 1 is a server alone")
+	fs.IntSliceVar(&o.Servers, "servers", o.Servers, "ensemble sizes; 1 is standalone")
 	fs.IntSliceVar(&o.Reads, "reads", o.Reads, "shares of reads, in percent")
 	fs.StringSliceVar(&o.Load.Targets, "target", o.Load.Targets, fmt.Sprintf("servers to start, of %v", load.Targets))
 	fs.StringVar(&o.Load.Connect, "connect", "", "load a running ensemble instead, at host:port,host:port")

@@ -22,13 +22,13 @@ func cpuTime(pid int) (time.Duration, error) {
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	const user, system = 14 - 3, 15 - 3 // as proc(5) counts, from the third
 	if len(fields) <= system {
-		return 0, fmt.Errorf("processor time of process %d: %q", pid, stat)
+		return 0, fmt.Errorf("CPU time of process %d: %q", pid, stat)
 	}
 	var ticks int64
 	for _, field := range [][]byte{fields[user], fields[system]} {
 		n, err := strconv.ParseInt(string(field), 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("processor time of process %d: %w", pid, err)
+			return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 		}
 		ticks += n
 	}
@@ -39,7 +39,7 @@ func cpuTime(pid int) (time.Duration, error) {
 func ownCPUTime() (time.Duration, error) {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0, fmt.Errorf("own processor time: %w", err)
+		return 0, fmt.Errorf("own CPU time: %w", err)
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano()), nil
 }

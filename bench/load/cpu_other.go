@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-var errNoProc = errors.New("processor times are read from /proc, which only Linux has")
+var errNoProc = errors.New("CPU times are read from /proc, which requires Linux")
 
 func cpuTime(int) (time.Duration, error) { return 0, errNoProc }
 

@@ -80,7 +80,7 @@ func ration(processors float64) (enter, undo func() error, err error) {
 	}
 	group, err := os.MkdirTemp(own, "troupe-bench-")
 	if err != nil {
-		return nil, nil, fmt.Errorf("a quota of processors needs root: %w", err)
+		return nil, nil, fmt.Errorf("a CPU quota needs root: %w", err)
 	}
 	undo = func() error {
 		for range 1000 { // the thread that has started a process leaves the group soon after its end
@@ -111,7 +111,7 @@ func cpuGroup() (string, error) {
 			return filepath.Join("/sys/fs/cgroup/cpu", f[2]), nil
 		}
 	}
-	return "", errors.New("a quota of processors needs control groups of version 1 (cgroup)")
+	return "", errors.New("a CPU quota needs cgroup v1")
 }
 
 func write(group, file string, value int) error {

@@ -54,7 +54,7 @@ func (s *Settings) loop() string {
 func (s *Settings) cores() string {
 	text := ""
 	if s.Processors > 0 {
-		text = fmt.Sprintf(" The servers of a target share %v of the processors.", s.Processors)
+		text = fmt.Sprintf(" The servers of a target share %v CPUs.", s.Processors)
 	}
 	if s.Procs > 0 {
 		text += fmt.Sprintf(" Troupe's servers use %d cores (GOMAXPROCS).", s.Procs)
@@ -66,7 +66,7 @@ func (s *Settings) security() string {
 	if !s.TLS {
 		return ""
 	}
-	return " Clients speak TLS 1.3 and show a certificate; keys are of RSA with 2048 bits."
+	return " Clients use TLS 1.3 with a client certificate; keys are 2048-bit RSA."
 }
 
 // summary is a table with a line for each row, which compares the targets.

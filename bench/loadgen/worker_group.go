@@ -13,7 +13,7 @@ type WorkerGroup struct {
 	works sync.WaitGroup
 }
 
-var errOver = errors.New("the shift is over")
+var errOver = errors.New("the worker group was stopped")
 
 // StartWorkers starts n goroutines. Worker i calls work repeatedly until the group is stopped.
 func StartWorkers(ctx context.Context, n int, work func(ctx context.Context, i int) error) *WorkerGroup {

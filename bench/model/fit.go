@@ -49,7 +49,7 @@ func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
 			continue
 		}
 		if m.LeaderCPU == 0 {
-			return c, fmt.Errorf("%s, %d servers: the sweep has no processor time of the leader", target, size.Servers)
+			return c, fmt.Errorf("%s, %d servers: the sweep lacks the leader's CPU time", target, size.Servers)
 		}
 		leaders.add(others, of(m.LeaderCPU, c.Read/servers))
 		follows.add(1/servers, of((m.ServerCPU-m.LeaderCPU)/others, c.Read/servers))

@@ -75,14 +75,14 @@ func (m *Machine) describe(began time.Time, heap string) string {
 	}
 	versions := ""
 	for _, name := range slices.Sorted(maps.Keys(m.Servers)) {
-		versions += fmt.Sprintf(" %s says it is %s.", name, m.Servers[name])
+		versions += fmt.Sprintf(" %s version: %s.", name, m.Servers[name])
 	}
 	return fmt.Sprintf("%s, %d cores (%s), Linux %s, data on %s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
 		began.Format("2006-01-02 15:04"), m.Cores, m.Processor, cmp.Or(m.Kernel, "?"), cmp.Or(m.FileSystem, "?"), m.Go, java,
 		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadBefore, "?"), cmp.Or(m.LoadAfter, "?"))
 }
 
-// Note records a target's version from its reply to the four-letter word srvr.
+// Note records a target's version from a line such as the first of its reply to the four-letter word srvr.
 func (m *Machine) Note(target, answer string) {
 	_, version, _ := strings.Cut(answer, ": ") // Zookeeper version: 3.8.0-commit, built on date
 	version, _, _ = strings.Cut(version, ",")

@@ -99,7 +99,7 @@ func ParseConfig(list string) (c Config, err error) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if IsGroupKey(key) {
 			if err := c.Groups.Set(key, value); err != nil {
-				return c, fmt.Errorf("%q in the list of servers: %w", line, err)
+				return c, fmt.Errorf("%q in the membership: %w", line, err)
 			}
 		}
 		number, isServer := strings.CutPrefix(key, "server.")
@@ -108,7 +108,7 @@ func ParseConfig(list string) (c Config, err error) {
 		}
 		id, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
-			return c, fmt.Errorf("%q in the list of servers: %w", line, err)
+			return c, fmt.Errorf("%q in the membership: %w", line, err)
 		}
 		address, _, _ := strings.Cut(value, ";")
 		if strings.HasSuffix(address, ":observer") {

@@ -197,7 +197,7 @@ func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 // The server serves clients, and 'troupe start' warns that another process has the admin port.
 func TestStart_WarnsIfAdminPortIsInUse(t *testing.T) {
 	t.Parallel()
-	const warning = "warning: the admin server does not run"
+	const warning = "warning: the admin server is not running"
 	port := adminPort(t)
 	cfg, _ := backgroundConfig(t, "admin.serverAddress=127.0.0.1", port)
 	if status, out, errs := command(t, "start", cfg); status != 0 || strings.Contains(errs, warning) {

@@ -80,7 +80,7 @@ func newBackup() *cobra.Command {
 	set := cmd.Flags()
 	set.StringVar(&f.options.To, "to", "", "a directory or s3://BUCKET/PREFIX: a new one, or one that has a backup")
 	set.BoolVar(&f.options.ForceSnapshot, "whole", false, "copy a new snapshot, which makes a restore faster")
-	set.StringVar(&f.keep, "keep", "", "keep every state of this time, as in 30d, and remove files that only older ones need")
+	set.StringVar(&f.keep, "keep", "", "the retention period, as in 30d; files that only older states need are removed")
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
 	set.StringVar(&f.metrics, "metrics-address", "", "with --every: serve /metrics and /healthz at this address, as in :9142")
 	set.BoolVar(&f.asJSON, "json", false, "print one JSON object")
@@ -207,9 +207,9 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 
 func printTaken(out io.Writer, to string, t *backup.Result) {
 	if t.GapReason != "" {
-		fmt.Fprintf(out, "All data were copied again: %s.\n", t.GapReason)
+		fmt.Fprintf(out, "A new snapshot was copied: %s.\n", t.GapReason)
 	} else if t.FailedSources != "" {
-		fmt.Fprintf(out, "This comes from %s. Before it were asked: %s.\n", t.From, t.FailedSources)
+		fmt.Fprintf(out, "Copied from %s, after these servers failed: %s.\n", t.From, t.FailedSources)
 	}
 	switch {
 	case t.CopiedSnapshot:
@@ -220,6 +220,6 @@ func printTaken(out io.Writer, to string, t *backup.Result) {
 		fmt.Fprintf(out, "%s has all data at zxid %s: %d transactions were added, %d bytes.\n", to, t.Zxid, t.Records, t.Bytes)
 	}
 	if t.Pruned > 0 {
-		fmt.Fprintf(out, "%d older files were not needed any more and are removed.\n", t.Pruned)
+		fmt.Fprintf(out, "Removed %d older files that are no longer needed.\n", t.Pruned)
 	}
 }

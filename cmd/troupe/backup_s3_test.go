@@ -233,7 +233,7 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	proxy.IgnoreConditions.Store(true)
 	expectS3(t, proxy.URL, 1, "ignores conditional writes", "backup", configOf(s), "--to", location)
 	expectS3(t, store.URL, 1, "is not overwritten", "backup", configOf(s), "--to", "s3://"+s3test.Bucket)
-	expectS3(t, store.URL, 1, "is no backup", "backup", "list", location)
+	expectS3(t, store.URL, 1, "is not a backup", "backup", "list", location)
 	expectS3(t, store.URL, 0, `"snapshot"`, "backup", configOf(s), "--to", location, "--json")
 	if err := c.Delete(within(t), "/n3", -1); err != nil {
 		t.Fatal(err)

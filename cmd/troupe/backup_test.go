@@ -71,7 +71,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		switch {
 		case status == 0 && strings.Contains(out, "has all data at zxid") && errs == "":
 			taken++
-		case !strings.Contains(errs, "is the admin server of another server"):
+		case !strings.Contains(errs, "is the admin server of a different server"):
 			t.Errorf("status %d, %s%s", status, out, errs)
 		}
 	}
@@ -169,8 +169,8 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 		}
 	}
 	expect(t, 1, "the admin server does not answer", "backup", configOf(s), "--to", to+"2")
-	expect(t, 1, "is of another ensemble", "restore", configOf(other), "--from", to, "--replace")
-	expect(t, 1, "is no backup", "restore", configOf(s), "--from", t.TempDir(), "--replace")
+	expect(t, 1, "belongs to a different ensemble", "restore", configOf(other), "--from", to, "--replace")
+	expect(t, 1, "is not a backup", "restore", configOf(s), "--from", t.TempDir(), "--replace")
 	expect(t, 1, "the backup is older", "restore", configOf(s), "--from", to) // although the two have no znode in common
 	found, err := filepath.Glob(filepath.Join(to, "version-2", "snapshot.*"))
 	if err != nil || len(found) != 1 {
@@ -181,7 +181,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, content := range map[string][]byte{
-		" bytes, and had ":            whole[:len(whole)-1],
+		" bytes, want ":               whole[:len(whole)-1],
 		"does not match its checksum": append([]byte("x"), whole[1:]...),
 	} {
 		if err := os.WriteFile(found[0], content, 0o600); err != nil {
@@ -248,11 +248,11 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, 1, "was gone before it was copied", "restore", configOf(s), "--from", to, "--zxid", missing.String(), "--replace")
+	expect(t, 1, "was purged before it was copied", "restore", configOf(s), "--from", to, "--zxid", missing.String(), "--replace")
 	expect(t, 0, "has the backup", "restore", configOf(s), "--from", to, "--zxid", fmt.Sprint(uint64(first)+1), "--replace")
 	restart(t, s)
 	add(s, "/e")
-	expect(t, 0, "All data were copied again", "backup", configOf(s), "--to", to)
+	expect(t, 0, "A new snapshot was copied", "backup", configOf(s), "--to", to)
 	for ctx := within(t); ; { // a session that ends is a transaction, too
 		_, out, errs := command(t, "backup", configOf(s), "--to", to)
 		if strings.Contains(out, "nothing was written since") {
@@ -292,7 +292,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(t, e)
-	expectBackup(t, "This comes from server 2. Before it were asked: server 1: ", configOf(e.Servers[0]), "--to", to)
+	expectBackup(t, "Copied from server 2, after these servers failed: server 1: ", configOf(e.Servers[0]), "--to", to)
 	add("/b")
 	if err := e.Servers[1].Kill(); err != nil {
 		t.Fatal(err)
@@ -323,7 +323,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	settled(t, e)
 	to := filepath.Join(t.TempDir(), "backup")
 	first, second, third := configOf(e.Servers[0]), configOf(e.Servers[1]), configOf(e.Servers[2])
-	expect(t, 1, "is not that of another server", "backup", first, first, "--to", to)
+	expect(t, 1, "does not belong to another server", "backup", first, first, "--to", to)
 	expect(t, 0, "This comes from server 2. Before it were asked: server 1: ", "backup", first, second, third, "--to", to)
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }

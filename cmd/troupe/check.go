@@ -138,7 +138,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		return err
 	}
 	if err := replica.CheckSoleVoter(cfg); err != nil {
-		fmt.Fprintf(r.errs, "warning: unless reconfig has changed its list, this server would serve no clients: %v\n", err)
+		fmt.Fprintf(r.errs, "warning: unless a reconfig has changed the membership, this server would be unavailable: %v\n", err)
 	}
 	compareLists(cfg, r.errs)
 	checkDescriptors(cfg, gateway.MaxClientSockets(), r.errs)
@@ -146,7 +146,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	serverlog.PrintWarnings(r.errs, advice)
 	connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs)
 	if cfg.Admin.Enabled && !cfg.Keeper.File && !cfg.AllowsAnonymousReset() && !isNew(cfg) && !slices.ContainsFunc(advice, func(w config.Warning) bool { return w.Key == "4lw.commands.whitelist" }) {
-		fmt.Fprintln(r.out, "Its admin server resets counters only for users who log in there: 4lw.commands.whitelist lacks srst, crst and stmk.")
+		fmt.Fprintln(r.out, "The admin server resets counters only for authenticated users: 4lw.commands.whitelist lacks srst, crst and stmk.")
 	}
 	return nil
 }
@@ -228,9 +228,9 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	}
 	tree, err := takeover.Check(cfg, persistence.Options{}, problemLog(errs))
 	if tree != nil {
-		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
+		fmt.Fprintf(out, "It would import the data of Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			tree.Counts().Nodes, tree.Counts().Sessions, tree.Applied())
-		fmt.Fprintf(errs, "warning: after the takeover %s\n", takeover.StaleFilesWarning)
+		fmt.Fprintf(errs, "warning: after the import, %s\n", takeover.StaleFilesWarning)
 	}
 	return err
 }

@@ -34,15 +34,15 @@ func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
 		{"fine", []string{"dataDir=" + dir + "/new/data", "clientPort=2181"}, 0, ""},
 		{"fine, with data", []string{"dataDir=" + used, "clientPort=2181"}, 0, ""},
 		{"warnings", []string{"dataDir=" + dir + "/new/data", "clientPort=2181", "preAllocSize=1"}, 0,
-			"warning: @:3: preAllocSize: ignored: it tunes a file format that is not used here\n"},
+			"warning: @:3: preAllocSize: ignored: it tunes a file format that Troupe does not use\n"},
 		{"a warning and an error", []string{"dataDir=" + dir, "clientPort=x", "preAllocSize=1"}, 1,
-			"warning: @:3: preAllocSize: ignored: it tunes a file format that is not used here\n" +
+			"warning: @:3: preAllocSize: ignored: it tunes a file format that Troupe does not use\n" +
 				"troupe: @:2: clientPort=x: want a port, from 0 to 65535\n"},
 		{"a dataDir below a file", []string{"dataDir=" + plain + "/data", "clientPort=2181"}, 1,
-			"troupe: @:1: dataDir=" + plain + "/data: want a directory; this is a file, or lies below one\n"},
+			"troupe: @:1: dataDir=" + plain + "/data: want a directory, but this path or one of its parents is a file\n"},
 		{"a dataLogDir that is a file", []string{"dataDir=" + dir, "dataLogDir=" + plain, "clientPort=2181"}, 1,
 			"troupe: dataLogDir=" + plain + ": open " + plain + ": not a directory\n"},
-		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, "clientPort=2181"}, 1, "troupe: " + foreign + "/version-2/log.1: there is no snapshot, and no whole transaction"},
+		{"damaged data of an Apache ZooKeeper", []string{"dataDir=" + foreign, "clientPort=2181"}, 1, "troupe: " + foreign + "/version-2/log.1: there is no snapshot, and no complete transaction"},
 		{"a dataDir that is not mounted", []string{"dataDir=" + dir + "/mount", "clientPort=2181", "datadir.autocreate=false"}, 1, "troupe: datadir.autocreate=false"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

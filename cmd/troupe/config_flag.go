@@ -22,7 +22,7 @@ const defaultPort = 2181
 
 // bindPort adds --port, the client port of a server without a zoo.cfg.
 func (c *configFlag) bindPort(cmd *cobra.Command) {
-	c.port = cmd.Flags().Int("port", defaultPort, "the client port of a server without a zoo.cfg")
+	c.port = cmd.Flags().Int("port", defaultPort, "the client port, if no zoo.cfg is given")
 }
 
 // checkPort checks the port on the command line.

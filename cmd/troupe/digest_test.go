@@ -38,7 +38,7 @@ func TestDigest_ReadsAuthFileInAnyEncoding(t *testing.T) {
 	for text, refusal := range map[string]string{
 		login + "\r\n": "", "\ufeff" + login: "", "\n  " + login + "\n \t\n": "",
 		"\xff\xfe" + strings.Join(strings.Split(login+"\r\n", ""), "\x00") + "\x00": "",
-		"": "has no login", " \n": "has no login", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
+		"": "has no credentials", " \n": "has no credentials", "hunter2\n": "want a scheme", "digest:super:\n": "the password is empty",
 	} {
 		path := filepath.Join(t.TempDir(), "login")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -66,9 +66,9 @@ func newEnsemble() *cobra.Command {
 	cmd.Flags().IntVar(&plan.BasePort, "base-port", 2181, "the client port of the first server")
 	l.bind(cmd)
 	cmd.AddCommand(newHealth(), newMembers(), newTransferLeadership(), newFinalize(), newAdd(), newRemove(), newReplace(),
-		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveLong, "the ensemble goes on without this server; stop it now"),
-		newMembershipCommand(peermsg.RequestHold, "Pause automatic membership changes", holdLong, "the list of servers changes only by command now"),
-		newMembershipCommand(peermsg.RequestResume, "Resume automatic membership changes", holdLong, "the ensemble changes its list of servers by itself again"))
+		newMembershipCommand(peermsg.RequestLeave, "Remove a server from its self-managed ensemble permanently", leaveLong, "this server has left the ensemble; stop it now"),
+		newMembershipCommand(peermsg.RequestHold, "Pause automatic membership changes", holdLong, "automatic membership changes are paused"),
+		newMembershipCommand(peermsg.RequestResume, "Resume automatic membership changes", holdLong, "automatic membership changes are resumed"))
 	return cmd
 }
 

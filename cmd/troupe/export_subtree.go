@@ -48,7 +48,7 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 		fmt.Fprintf(out, "%s has %d znodes of %s.\n", file, count, subtree.Printable(root))
 	}
 	if changed > 0 {
-		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, which is therefore not the state of one moment\n", changed)
+		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
 	}
 	if !conn.ShowsKinds() {
 		fmt.Fprintln(errs, "warning: this server does not show which znodes are containers or have a TTL; they are exported as persistent")

@@ -33,7 +33,7 @@ func closingPort(t *testing.T, answer string) string {
 
 // TestHints_DistinguishTLSPortFromLeaderlessServer: each command that connects as a client tells a port that wants TLS from a server without a leader.
 func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
-	const wantsTLS, noLeader = "want TLS?", "runs, but serves no clients: 'troupe status' there says why"
+	const wantsTLS, noLeader = "require TLS?", "runs, but serves no clients: run 'troupe status' on that server for the reason"
 	secure, serving := closingPort(t, ""), closingPort(t, "Mode: follower\n")
 	waiting := closingPort(t, "This ZooKeeper instance is not currently serving requests\n")
 	for _, c := range []struct {
@@ -59,7 +59,7 @@ func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
 func TestHints_RestoreSaysToStopTheServer(t *testing.T) {
 	cfg := configOf(foreground(t))
 	status, _, errs := do("restore", cfg, "--from", t.TempDir(), "--replace")
-	if status != 1 || !strings.Contains(errs, "'troupe stop "+cfg+"'") || strings.Contains(errs, "dataDir of its own") {
+	if status != 1 || !strings.Contains(errs, "'troupe stop "+cfg+"'") || strings.Contains(errs, "its own dataDir") {
 		t.Errorf("status %d, %s", status, errs)
 	}
 }

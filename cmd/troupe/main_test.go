@@ -132,7 +132,7 @@ func TestServer_MemberNeedsMyid(t *testing.T) {
 	myid := filepath.Join(dir, "myid")
 	for content, want := range map[string]string{
 		"":      myid + ": myid: there is no such file; write this server's id, the N of its server.N line, into it, one of 1, 2",
-		"one\n": myid + ":1: myid=one: want this server's number",
+		"one\n": myid + ":1: myid=one: want this server's id",
 		"3\n":   myid + ":1: myid=3: there is no line server.3; write",
 	} {
 		if content != "" {

@@ -127,7 +127,7 @@ type listedMember struct {
 }
 
 // stateTexts maps JSON states to their wording in the text table, where that differs.
-var stateTexts = map[string]string{"unknown": "not known: name its address by --server, too", "unreachable": "cannot be reached", "not_serving": "does not serve"}
+var stateTexts = map[string]string{"unknown": "unknown: add its client address to --server", "unreachable": "cannot be reached", "not_serving": "does not serve"}
 
 func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 	states := e.States(ctx)
@@ -166,7 +166,7 @@ func (l memberList) print(out io.Writer) error {
 			cmp.Or(stateTexts[m.State], m.State), cmp.Or(m.Zxid, "-"), versionOf(health.Member{Release: m.Release}))
 	}
 	if l.AutopilotHeld {
-		fmt.Fprintln(w, "held: the list changes only by command, until 'troupe ensemble resume'")
+		fmt.Fprintln(w, "held: automatic membership changes are paused until 'troupe ensemble resume'")
 	}
 	if l.LastChange != "" {
 		fmt.Fprintln(w, "last change:", l.LastChange)
@@ -198,7 +198,7 @@ then adds it.
 				s, err := e.Add(ctx, args[0])
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
-					fmt.Fprintf(cmd.OutOrStdout(), "Put this line into the zoo.cfg of every server, for a start without data:\n%s", serverlist.Text([]serverlist.Server{s}))
+					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server, which needs it to start with an empty disk:\n%s", serverlist.Text([]serverlist.Server{s}))
 				}
 				return err
 			})
@@ -232,7 +232,7 @@ running. Stop the removed servers after this command has succeeded.`,
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Remove(ctx, ids)
 				if err == nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; what was removed may be stopped now\n", strings.Join(args, ", "))
+					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; you can stop the removed servers now\n", strings.Join(args, ", "))
 				}
 				return err
 			})
@@ -245,10 +245,9 @@ func newReplace() *cobra.Command {
 	return r.bind(&cobra.Command{
 		Use:   "replace N[=HOST:PORT:PORT;CLIENTPORT]",
 		Short: "Replace a failed server with a new one",
-		Long: `Start the new server first, with an empty disk. If it has the address of the old
-one, its id is enough here; otherwise give its whole line. The command
-returns when the new server has caught up with the others. Until then it does
-not vote.
+		Long: `Start the new server first, with an empty disk. If it has the old server's
+address, give only its id; otherwise give its whole server line. The command
+returns when the new server has caught up. Until then, that server does not vote.
 
 ` + serverArgument,
 		Example: `  troupe ensemble replace 2 --server zoo1.example:2181
@@ -258,7 +257,7 @@ not vote.
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Replace(ctx, args[0])
 				if err == nil {
-					fmt.Fprintln(cmd.OutOrStdout(), "the new server serves")
+					fmt.Fprintln(cmd.OutOrStdout(), "the new server is serving")
 				}
 				return err
 			})

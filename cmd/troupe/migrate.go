@@ -65,7 +65,7 @@ func newMigrate() *cobra.Command {
 	fs.StringSliceVar(&m.from, "from", nil, "Keeper's servers, as HOST:PORT with commas between them")
 	fs.StringSliceVar(&m.to, "to", nil, "Troupe's servers, likewise")
 	fs.BoolVar(&m.DryRun, "dry-run", false, "read Keeper and check the target, but write nothing")
-	fs.BoolVar(&m.SkipEphemeral, "skip-ephemeral", false, "go on although Keeper has ephemeral znodes, which means that it has clients")
+	fs.BoolVar(&m.SkipEphemeral, "skip-ephemeral", false, "continue even if Keeper has ephemeral znodes, which means that clients are still connected")
 	fs.StringArrayVar(&m.counters, "counter", nil, "PATH=NUMBER: the next sequence number of a znode whose cversion is too high; may be repeated")
 	fs.BoolVar(&m.asJSON, "json", false, "print one JSON object")
 	m.login.Bind(cmd)
@@ -117,7 +117,7 @@ func (m *migration) print(out io.Writer, r migrate.Result) error {
 	}
 	fmt.Fprintf(out, "Keeper has %d znodes with %d bytes of data; %d ephemeral znodes are left out.\n", r.Znodes, r.Bytes, r.Ephemeral)
 	if m.DryRun {
-		fmt.Fprintln(out, "The target can take them. Nothing was written.")
+		fmt.Fprintln(out, "The target is empty and can accept them. Nothing was written.")
 		return nil
 	}
 	fmt.Fprintf(out, "Created %d znodes.\nVerified: data, ACLs and versions are equal, no sequence counter went back, and Keeper did not change meanwhile.\n", r.Created)

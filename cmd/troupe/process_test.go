@@ -127,7 +127,7 @@ func TestServer_ListensOnPortFlag(t *testing.T) {
 		said[fmt.Sprint(line["message"])] = line
 	}
 	shell, _ := said["serving clients"]["shell"].(string)
-	console, _ := said["the admin server listens"]["console"].(string)
+	console, _ := said["the admin server is listening"]["console"].(string)
 	if out, err := exec.Command("sh", "-c", shell+" create /typed").CombinedOutput(); err != nil || string(out) != "Created /typed\n" {
 		t.Errorf("%s: got %q, %v, want the znode created", shell, out, err)
 	}

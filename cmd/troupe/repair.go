@@ -53,7 +53,7 @@ func newRepair() *cobra.Command {
 		},
 	}
 	c.bind(cmd)
-	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptFlag, "--"), false, "give up the acknowledged writes that cannot be read")
+	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptFlag, "--"), false, "discard the acknowledged writes that cannot be read")
 	return cmd
 }
 
@@ -90,7 +90,7 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.End)
 	case accept:
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Given up: %s.", s.End, lostWrites(s))
+		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.End, lostWrites(s))
 	default:
 		return fmt.Errorf("the data can be rebuilt only up to zxid %v, without %s. Nothing was changed. To accept that, run '%s'; or restore a backup",
 			s.End, lostWrites(s), repair.Command(cfg, repair.AcceptFlag))

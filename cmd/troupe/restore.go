@@ -78,7 +78,7 @@ func newRestore() *cobra.Command {
 			case dryRun && partial.apply:
 				err = &usageError{errors.New("want --dry-run or --apply, and not both")}
 			default:
-				err = refuseFlags(cmd, "replaces all data of a server, and does not go with --path; see --overwrite", "replace")
+				err = refuseFlags(cmd, "replaces all data of a server, and cannot be combined with --path; see --overwrite", "replace")
 			}
 			if err != nil {
 				return err
@@ -139,7 +139,7 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 }
 
 func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
-	if fmt.Fprintf(out, "They are as they were at %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
+	if fmt.Fprintf(out, "The restored state is as of %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
 		fmt.Fprint(out, " The backup has nothing later.")
 	}
 	if fmt.Fprintln(out); done.Verified {
@@ -165,7 +165,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 	}
 	warnOfRestored(errs, done)
 	if done.Undone {
-		fmt.Fprintf(out, "%s has its data from before the restore again, at zxid %s: %d znodes. Start the server.\n", cfg.DataDir, done.Zxid, done.Nodes)
+		fmt.Fprintf(out, "%s is back to its data from before the restore, at zxid %s: %d znodes. Start the server.\n", cfg.DataDir, done.Zxid, done.Nodes)
 		printAside(out, done.MovedAside)
 		return nil
 	}
@@ -177,7 +177,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 		if cfg.Ensemble() {
 			again, each = "stop all restored servers, run this", " on each, with the directory that it has named here, and start them"
 		}
-		fmt.Fprintf(out, "To go back to it, %s%s:\n  troupe restore%s --from %s --replace\n", again, each, configArgument(path), shellQuote(done.UndoDir))
+		fmt.Fprintf(out, "To undo the restore, %s%s:\n  troupe restore%s --from %s --replace\n", again, each, configArgument(path), shellQuote(done.UndoDir))
 	}
 	printServers(out, &done.Membership)
 	switch {
@@ -194,7 +194,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 
 func printAside(out io.Writer, dirs []string) {
 	for _, dir := range dirs {
-		fmt.Fprintf(out, "What was there is in %s; remove it when you don't need it any more.\n", dir)
+		fmt.Fprintf(out, "The previous data are in %s; remove that directory when you no longer need it.\n", dir)
 	}
 }
 
@@ -219,11 +219,11 @@ func printServers(out io.Writer, s *backup.MembershipDiff) {
 	if len(s.Missing) == 0 && len(s.Others) == 0 {
 		return
 	}
-	whose, missing, others := "that of the ensemble, from the last reconfig", "Add to zoo.cfg", "Without effect in zoo.cfg"
+	whose, missing, others := "the one from the ensemble's last reconfig", "Add to zoo.cfg", "Ignored in zoo.cfg"
 	if !s.Kept {
 		whose, missing, others = "that of zoo.cfg", "Only the ensemble of the backup had", "Only zoo.cfg has"
 	}
-	fmt.Fprintf(out, "The list of servers is %s.\n", whose)
+	fmt.Fprintf(out, "The membership is %s.\n", whose)
 	for _, part := range []struct {
 		title   string
 		servers []serverlist.Server

@@ -94,7 +94,7 @@ func TestRestoreSubtree_UndoesTheDeletionThatTheLogNames(t *testing.T) {
 	expect(t, 0, "Applied: 6 created", "restore", cfg, "--from", dir, "--path", "/app", "--as", "/old/app", "--apply", super)
 	expect(t, 0, "margin of 1,000,000", "restore", "--server", s.Addr, "--from", dir, "--path", "/app", super)
 	expect(t, 1, "did not exist at zxid", "restore", cfg, "--from", dir, "--path", "/never")
-	expect(t, 2, "belongs to the server", "restore", cfg, "--from", dir, "--path", "/zookeeper/quota")
+	expect(t, 2, "is reserved for the server", "restore", cfg, "--from", dir, "--path", "/zookeeper/quota")
 	expect(t, 2, "--apply needs --path", "restore", cfg, "--from", dir, "--apply")
 	expect(t, 2, "--path is", "restore", cfg, "--from", dir, "--path", "")
 	expect(t, 0, "They match the digest", "restore", cfg, "--from", dir, "--dry-run")

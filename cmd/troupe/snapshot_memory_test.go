@@ -73,5 +73,5 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("GOMEMLIMIT", "100MiB")
-	expect(t, 1, "no room for this data", "check", write(t, "dataDir="+dir, "clientPort=2181"))
+	expect(t, 1, "does not fit in memory", "check", write(t, "dataDir="+dir, "clientPort=2181"))
 }

@@ -130,7 +130,7 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	fmt.Fprintf(out, "STARTED\nProcess %d %s, its log is %s\n", s.Pid, does, logPath)
 	s.Warn(errs)
 	if !noted && takeover.HasReadme(cfg) {
-		fmt.Fprintf(out, "The data of an Apache ZooKeeper were taken over: %s.\n", takeover.StaleFilesWarning)
+		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleFilesWarning)
 	}
 	return nil
 }

@@ -85,7 +85,7 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 	case cfg.Secure.Only:
 		own, err := daemon.TLS(cfg)
 		if err != nil {
-			return o, nil, fmt.Errorf("%w; name a certificate of your own with --tls-cert and --tls-ca", err)
+			return o, nil, fmt.Errorf("%w; give a client certificate with --tls-cert and --tls-ca", err)
 		}
 		settings = func(host string) *tls.Config {
 			if other, err := tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host); err == nil && host != ownHost {
@@ -94,7 +94,7 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 			return own
 		}
 	case given != nil:
-		return o, nil, &usageError{errors.New("TLS is asked for, but the zoo.cfg has no secureClientPort; name the TLS port with --server")}
+		return o, nil, &usageError{errors.New("TLS was requested, but the zoo.cfg has no secureClientPort; give the TLS port with --server")}
 	}
 	f.id.TLS = settings // so that Client knows whether a password is sent in clear text
 	o, auth = f.id.Client()
@@ -120,7 +120,7 @@ func znodeFlag(name, value string) (string, error) {
 	case !wire.ValidKeeperPath(value):
 		return "", &usageError{fmt.Errorf("--%s is %q; want the path of a znode, as in /app", name, value)}
 	case subtree.Reserved(value):
-		return "", &usageError{fmt.Errorf("--%s: %s belongs to the server", name, subtree.Printable(value))}
+		return "", &usageError{fmt.Errorf("--%s: %s is reserved for the server", name, subtree.Printable(value))}
 	}
 	return value, nil
 }

@@ -100,7 +100,7 @@ func newTakeover() *cobra.Command {
 	}
 	c.bind(cmd)
 	cmd.Flags().StringSliceVar(&o.closed, "closed", nil, "the client addresses of all old servers, TLS ports included; none of them may accept clients any more")
-	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "make the old ensemble stop by a reconfiguration")
+	cmd.Flags().BoolVar(&o.reconfigure, "reconfigure", false, "remove the old servers from the ensemble with a reconfiguration")
 	cmd.Flags().BoolVar(&o.result, "result", false, "report the outcome of the last takeover requested from this server")
 	return cmd
 }
@@ -119,13 +119,13 @@ func handedOver(cfg *config.Config) (wire.Zxid, error) {
 func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err error, out io.Writer) error {
 	switch {
 	case errors.Is(err, apache.ErrInProgress):
-		return fmt.Errorf("%w; ask again by 'troupe takeover --result'", err)
+		return fmt.Errorf("%w; check again with 'troupe takeover --result'", err)
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	if _, running, err := daemon.LiveHolder(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
 		return fmt.Errorf("%w: the old ensemble has handed over, and the new one has no leader yet; 'troupe status' says why. "+
-			"Leave the old servers running, since another new server may still need their last writes, and ask again by 'troupe takeover --result'", apache.ErrInProgress)
+			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrInProgress)
 	}
 	defer warnStaleFiles(out)
 	if last == 0 { // unknown to a server that was down during the handover
@@ -138,7 +138,7 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 
 // warnStaleFiles reminds the operator that the old servers' files no longer change.
 func warnStaleFiles(out io.Writer) {
-	fmt.Fprintln(out, "Jobs that copy the old servers' version-2 copy old data from now on: use 'troupe backup' in their place.")
+	fmt.Fprintln(out, "Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.")
 }
 
 // awaitLeader waits for a limited time, or until Ctrl-C, and reports whether the new ensemble has elected a leader.
@@ -204,7 +204,7 @@ func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) 
 	for _, s := range cfg.Others() {
 		port := cfg.ClientPortOf(s)
 		if port == 0 {
-			return fmt.Errorf("server.%d can't be asked whether it follows the old ensemble: "+
+			return fmt.Errorf("cannot check whether server.%d follows the old ensemble: "+
 				"add its client port to its line, as in server.%[1]d=HOST:2888:3888;2181, on all new servers", s.ID)
 		}
 		other := *cfg

@@ -50,7 +50,7 @@ type target struct {
 func (t *target) bind(cmd *cobra.Command) {
 	t.file.bind(cmd)
 	cmd.Flags().StringVar(&t.server, "server", "", "client addresses of servers, as in host1:2181,host2:2181")
-	cmd.Flags().StringVar(&t.http, "admin", "", "the admin server of a server, as in https://host1:8080")
+	cmd.Flags().StringVar(&t.http, "admin", "", "the address of a server's admin server, as in https://host1:8080")
 	t.login.Bind(cmd)
 }
 
@@ -105,7 +105,7 @@ func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
 func (t *target) adminOf(m health.Member) (*remote.Admin, error) {
 	u, err := url.Parse(m.AdminURL)
 	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !(isLoopback(m.Host) && t.isLocal()) {
-		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is off, or listens only on its own machine: run the command there, with its zoo.cfg", m.ID)
+		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on that machine, with its zoo.cfg", m.ID)
 	}
 	if u.Hostname() == "" {
 		u.Host = net.JoinHostPort(m.Host, u.Port())
@@ -204,7 +204,7 @@ func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
 func fetchHealth(ctx context.Context, admin *remote.Admin) (r health.Report, err error) {
 	status, body, err := admin.Public(ctx, "/health")
 	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
-		err = fmt.Errorf("/health is answered with status %d and no report: the server may run an earlier release", status)
+		err = fmt.Errorf("/health returned status %d and no report: the server may run an earlier release", status)
 	}
 	return r, err
 }

@@ -100,7 +100,7 @@ func newTop() *cobra.Command {
 	t.bind(cmd)
 	cmd.Flags().StringVar(&t.sort, "sort", "cost", "what to rank by: "+keys)
 	cmd.Flags().IntVar(&t.limit, "limit", 15, "the number of clients, and of paths")
-	cmd.Flags().DurationVar(&t.interval, "interval", 2*time.Second, "the time between two views on a terminal")
+	cmd.Flags().DurationVar(&t.interval, "interval", 2*time.Second, "the refresh interval on a terminal")
 	cmd.Flags().BoolVar(&t.once, "once", false, "print one view, also on a terminal")
 	cmd.Flags().BoolVar(&t.asJSON, "json", false, "print one view as JSON")
 	return cmd
@@ -246,7 +246,7 @@ func clientNotes(u admission.ClientUsage) string {
 		notes = append(notes, fmt.Sprint("abandoned sessions: ", u.DetachedSessions))
 	}
 	if u.Refused {
-		notes = append(notes, "REFUSED: memory is short")
+		notes = append(notes, "REFUSED: memory is low")
 	}
 	return strings.Join(notes, ", ")
 }

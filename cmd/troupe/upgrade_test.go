@@ -83,7 +83,7 @@ func (u *upgrade) empty(server int) {
 }
 
 // finalizedLog is what every server logs when the new cluster version becomes active.
-const finalizedLog = "so its new features are used from now on"
+const finalizedLog = "the cluster version is raised"
 
 // has reports whether a server's log has a text.
 func (u *upgrade) has(server int, text string) bool {

@@ -122,7 +122,7 @@ func (s *script) start(b *startOptions) int {
 	fmt.Fprintln(s.out, "STARTED")
 	started.Warn(s.errs)
 	if !noted && takeover.HasReadme(cfg) {
-		fmt.Fprintln(s.errs, "The data of an Apache ZooKeeper were taken over:", takeover.StaleFilesWarning)
+		fmt.Fprintln(s.errs, "Imported the data of Apache ZooKeeper:", takeover.StaleFilesWarning)
 	}
 	return 0
 }

@@ -11,7 +11,7 @@ import (
 
 // ErrUnusable is wrapped by every error about Apache ZooKeeper's data. Nothing was imported, and the files are
 // unchanged.
-var ErrUnusable = errors.New("data of an Apache ZooKeeper cannot be taken over")
+var ErrUnusable = errors.New("the data of Apache ZooKeeper cannot be imported")
 
 // FileError is an error in one of Apache ZooKeeper's files, with its location and remedy.
 type FileError struct {
@@ -31,7 +31,7 @@ func (t *FileError) Error() string {
 }
 
 // ErrOutOfMemory means that a snapshot's data do not fit into the memory limit.
-var ErrOutOfMemory = errors.New("the memory has no room for this data")
+var ErrOutOfMemory = errors.New("the data does not fit in memory")
 
 // Unwrap returns ErrUnusable, and the cause if there is one.
 func (t *FileError) Unwrap() []error {
@@ -43,10 +43,10 @@ func (t *FileError) Unwrap() []error {
 
 // otherCopies tells an operator how to replace a damaged file by another copy of the data.
 const otherCopies = "restore the file from a backup; or, in an ensemble, move version-2 of this server away, " +
-	"so that it copies everything from the others"
+	"so that it copies the data from its peers"
 
 func errDamage(file string, offset int64, what string, last wire.Zxid) error {
-	return &FileError{File: file, Offset: offset, Problem: what, Remedy: otherCopies + "; or, to give up all transactions after " +
+	return &FileError{File: file, Offset: offset, Problem: what, Remedy: otherCopies + "; or, to discard all transactions after " +
 		last.String() + ", make a copy of version-2, cut the file there (truncate -s " + fmt.Sprint(offset) +
 		") and remove the logs that begin later"}
 }
@@ -65,7 +65,7 @@ func errGap(before, file string, last, next wire.Zxid) error {
 
 func errChanged(file string) error {
 	return &FileError{File: file, Offset: -1, Problem: "it changed while it was being read",
-		Remedy: "an Apache ZooKeeper still runs on this data: stop it, and start this server again"}
+		Remedy: "Apache ZooKeeper is still running on this data: stop it, and start this server again"}
 }
 
 // reading returns the error for a file or directory that cannot be read.
@@ -73,7 +73,7 @@ func reading(file string, err error) error {
 	remedy := "check the disk"
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		remedy = "run this server as the user that the old one ran as, or give its user the right to read it"
+		remedy = "run this server as the user that ZooKeeper ran as, or give its user read permission"
 	case errors.Is(err, ErrOutOfMemory):
 		remedy = "give the process or the container more memory"
 	case errors.Is(err, syscall.ENOTDIR):

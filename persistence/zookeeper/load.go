@@ -53,10 +53,10 @@ func (f *Files) Load(begin func() Tree, progress func(Progress)) (*Loaded, error
 		return nil, err
 	}
 	if l.found.Snapshot == "" && l.misfit != "" {
-		return nil, errBeginning(f.logs[0].path, fmt.Sprintf("a transaction does not fit what the logs say of %q", l.misfit))
+		return nil, errBeginning(f.logs[0].path, fmt.Sprintf("a transaction is inconsistent with the state of %q", l.misfit))
 	}
 	if l.found.Snapshot == "" && l.found.Transactions == 0 {
-		return nil, &FileError{File: f.logs[0].path, Offset: -1, Problem: "there is no snapshot, and no whole transaction in the log",
+		return nil, &FileError{File: f.logs[0].path, Offset: -1, Problem: "there is no snapshot, and no complete transaction in the log",
 			Remedy: "if the old server never had any data, move version-2 away; else restore its files from a backup"}
 	}
 	l.endExpired()
@@ -149,7 +149,7 @@ func (l *loading) read(s file) (snapshot, error) {
 }
 
 func errSnapshot(path string, offset int64, err error) error {
-	return &FileError{File: path, Offset: offset, Problem: "the snapshot is not whole: " + err.Error(), Remedy: "restore it from a backup, or an " +
+	return &FileError{File: path, Offset: offset, Problem: "the snapshot is incomplete: " + err.Error(), Remedy: "restore it from a backup, or an " +
 		"older one with all logs since; or, in an ensemble, move version-2 of this server away, so that it copies everything from the others"}
 }
 

@@ -221,7 +221,7 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 	}
 	a.must(os.Remove(a.files("snapshot")[0]))
 	a.must(os.WriteFile(newest, nil, 0o600))
-	a.refused(newest, "not whole", "backup")
+	a.refused(newest, "snapshot is incomplete", "backup")
 }
 
 // TestLoad_ReadsCompressedSnapshots reads snapshots in both forms that snapshot.compression.method can choose.
@@ -317,7 +317,7 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 		f, err := Find(filepath.Dir(a.dir), "")
 		a.must(err)
 		_, err = f.Load(func() Tree { change(a); return newPlainTree() }, func(Progress) {})
-		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "still runs") {
+		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "is still running") {
 			t.Errorf("got %v; want ErrUnusable, an error that mentions 'still runs'", err)
 		}
 	}

@@ -28,7 +28,7 @@ func newSnappyReader(r io.Reader) (*snappyReader, error) {
 	u := &snappyReader{r: r}
 	head := make([]byte, len(snappyMagic))
 	if _, err := io.ReadFull(r, head); err != nil || string(head) != snappyMagic {
-		return nil, errors.Join(errors.New("it does not begin like a stream of snappy-java"), err)
+		return nil, errors.Join(errors.New("it does not have the header of a snappy-java stream"), err)
 	}
 	return u, u.versions()
 }

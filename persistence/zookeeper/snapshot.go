@@ -38,7 +38,7 @@ var errChecksum = errors.New("its checksum does not match")
 func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (snapshot, int64, error) {
 	s, found := newStream(in), snapshot{}
 	if magic := s.take(4); s.err == nil && string(magic) != snapshotMagic {
-		s.err = errors.New("it does not begin like a snapshot")
+		s.err = errors.New("it does not have the header of a snapshot")
 	}
 	if v := s.int32(); s.err == nil && v != formatVersion {
 		s.err = fmt.Errorf("it has format version %d, and this server reads %d only", v, formatVersion)

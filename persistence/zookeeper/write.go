@@ -161,7 +161,7 @@ func WriteFiles(dataDir string, accepted, current wire.Epoch, c *Content) (path 
 	}
 	dir := filepath.Join(dataDir, versionDir)
 	if there != nil {
-		return "", fmt.Errorf("%s holds the data of an Apache ZooKeeper already: name another directory", dir)
+		return "", fmt.Errorf("%s already contains data of Apache ZooKeeper: use another directory", dir)
 	}
 	if err := durable.MkdirAll(dir, 0o750); err != nil {
 		return "", err

@@ -77,11 +77,11 @@ func (r Rules) Deny(c Caller, right Right) (why string) {
 	case c.Authenticated:
 		return ""
 	case right == Reset:
-		return "Not authorized: log in, or add the four-letter word that resets the same to 4lw.commands.whitelist"
+		return "Not authorized: authenticate, or add the equivalent four-letter word to 4lw.commands.whitelist"
 	case r.Enforced != "":
-		return "Not authorized: " + r.Enforced + " has clients prove who they are, so log in here, too"
+		return "Not authorized: " + r.Enforced + " requires clients to authenticate, so this command requires authentication too"
 	case r.Hidden && !r.SkipACL && right.bypassesACLs():
-		return "Not authorized: ACLs hide a part of the data, so log in as a user whom an ACL names, or as a super user"
+		return "Not authorized: ACLs hide part of the data, so authenticate as a super user, or as a user that an ACL names"
 	}
 	return ""
 }

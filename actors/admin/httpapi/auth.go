@@ -64,7 +64,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 		if all, err := s.o.CanReadAll(q.caller.IDs, treeTimeout); err != nil {
 			return http.StatusServiceUnavailable, err.Error()
 		} else if !all {
-			return http.StatusForbidden, "Not authorized: ACLs hide a part of the data from this user, so log in as a super user, or as one to whom the ACL of / gives all permissions by name"
+			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, or as a user with all permissions in the ACL of /"
 		}
 	}
 	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.right.Public() {
@@ -218,7 +218,7 @@ func (s *authService) throttle(q *query, user, id string, right bool) (status in
 	case wait > 0:
 		seconds := strconv.Itoa(int(wait.Seconds()) + 1)
 		q.out.Header().Set("Retry-After", seconds)
-		return http.StatusTooManyRequests, "a login from this address has failed: try again in " + seconds + " s"
+		return http.StatusTooManyRequests, "too many failed authentications from this address: try again in " + seconds + " s"
 	case right:
 		s.logins.trust(q.out, q.Request, user)
 	default:

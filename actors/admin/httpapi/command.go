@@ -168,7 +168,7 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 		o.put("error", "Unknown command: "+name)
 		s.front.Send(r, func() { replyJSON(w, http.StatusOK, o) })
 	case c.right == access.Reset && (crossSite(r) || s.origins.maybeRebound(r)): // CSRF by a link on another site
-		http.Error(w, "a page of another site may not change anything here", http.StatusForbidden)
+		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.bulky():
 		s.front.RunUnevictable(r, func() { s.command(w, r, c) })
 	default:
@@ -244,9 +244,9 @@ func (s *backend) disabledBy(right access.Right) (why string) {
 	a := &s.o.Info.Config.Admin
 	switch {
 	case (right == access.ReadAll || right == access.ReadZnode) && !a.Snapshot:
-		return "admin.snapshot.enabled=false: this server gives out no data by HTTP"
+		return "admin.snapshot.enabled=false: this server does not export data over HTTP"
 	case right == access.Restore && !a.Restore:
-		return "admin.restore.enabled=false: this server takes no data by HTTP"
+		return "admin.restore.enabled=false: this server does not accept restores over HTTP"
 	}
 	return ""
 }

@@ -128,7 +128,7 @@ func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	if wait := s.auth.logins.attempt(from); wait > 0 {
 		seconds := int(wait.Seconds()) + 1
 		w.Header().Set("Retry-After", strconv.Itoa(seconds))
-		refuse(w, http.StatusTooManyRequests, "wait", "a login from this address has failed: try again in "+strconv.Itoa(seconds)+" s")
+		refuse(w, http.StatusTooManyRequests, "wait", "too many failed authentications from this address: try again in "+strconv.Itoa(seconds)+" s")
 		return
 	}
 	ids, known := s.auth.saslUser(ask.User, ask.Password)
@@ -205,7 +205,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 		return
 	}
 	if !wire.ValidPath(e.Path) || e.Path == "/" && e.Do != "set" && e.Do != "acl" {
-		refuse(w, http.StatusBadRequest, "path", "the path names no znode")
+		refuse(w, http.StatusBadRequest, "path", "the znode does not exist")
 		return
 	}
 	const besides = 20 // minimum size of a request apart from path and data
@@ -229,7 +229,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 	case errors.As(err, &code):
 		refuse(w, http.StatusConflict, strconv.Itoa(int(code)), code.Error())
 	case client.OutcomeUnknown(err):
-		refuse(w, http.StatusServiceUnavailable, "outcome", "it is not known whether the change was made: "+err.Error())
+		refuse(w, http.StatusServiceUnavailable, "outcome", "the outcome of the change is unknown: "+err.Error())
 	default:
 		refuse(w, http.StatusServiceUnavailable, "away", err.Error())
 	}

@@ -46,7 +46,7 @@ func (s *commandService) handover(q *query, o *object) {
 	f := s.o.Info
 	switch {
 	case f.Mode() != monitor.Leader:
-		q.fail(o, http.StatusConflict, "this server does not lead")
+		q.fail(o, http.StatusConflict, "this server is not the leader")
 	case f.Metrics.Ensemble.SyncedFollowers.Load() == 0:
 		q.fail(o, http.StatusConflict, "no other server is up to date")
 	default:
@@ -83,7 +83,7 @@ func (s *commandService) reload(q *query, o *object) {
 	}
 	changed, needRestart, err := s.o.Reload()
 	if s.audit(q.Request, q.caller, "reload", err != nil); err != nil {
-		q.fail(o, http.StatusConflict, "reload refused, and the earlier configuration stays in use: "+err.Error())
+		q.fail(o, http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 		return
 	}
 	o.put("changed", changed)

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	fromElsewhere = "requests from pages of other sites are refused. If that page is this server's at a proxy, set admin.hostNames in the zoo.cfg"
+	fromElsewhere = "cross-origin requests are refused. If the page is this server's console behind a proxy, set admin.hostNames in the zoo.cfg"
 	// notByName is the error for a browser request with an unknown Host header, which may be DNS rebinding.
-	notByName = "this server does not know the host name in the browser's address, which a page of another site may use, too: " +
-		"take the server's IP address or its host name, log in, or set admin.hostNames in the zoo.cfg"
+	notByName = "the host name in the browser's address is unknown to this server, and is refused to prevent DNS rebinding: " +
+		"use the server's IP address or its host name, authenticate, or set admin.hostNames in the zoo.cfg"
 )
 
 // originPolicy protects against requests that a browser sends on behalf of another site: CSRF and DNS rebinding.

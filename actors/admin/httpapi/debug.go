@@ -159,7 +159,7 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 	case wrong != nil || duration < 0:
 		q.fail(o, http.StatusBadRequest, "for: want a duration such as 10m")
 	case s.o.Logs == nil:
-		q.fail(o, http.StatusConflict, "this server is embedded in a program that owns its log")
+		q.fail(o, http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:
 		s.o.Logs.SetLevel(level, duration)
 		s.audit(q.Request, q.caller, "setLogLevel", false)

@@ -37,7 +37,7 @@ func (s *Server) ListenHTTPS() (net.Addr, error) {
 		return nil, err
 	}
 	if s.auth.operators != nil {
-		return nil, errors.New("the admin server already speaks HTTPS at its first port")
+		return nil, errors.New("the admin server already serves HTTPS on its main port")
 	}
 	s.auth.operators = operators
 	return s.front.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, Only: true}, s.route)
@@ -89,7 +89,7 @@ func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request)
 		key = keeperWords + "/" + name
 	}
 	if changes && (crossSite(r) || s.origins.maybeRebound(r)) {
-		http.Error(w, "a page of another site may not change anything here", http.StatusForbidden)
+		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 		return
 	}
 	s.serve(w, r, s.queries, key, func(w http.ResponseWriter, r *http.Request) {

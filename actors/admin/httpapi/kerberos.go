@@ -75,5 +75,5 @@ func (s *consoleService) logInByTicket(w http.ResponseWriter, r *http.Request) {
 		s.o.Info.Metrics.AuthFailed.Add(1)
 	}
 	s.auth.challenge(w)
-	refuse(w, http.StatusUnauthorized, "login", "this needs a Kerberos ticket")
+	refuse(w, http.StatusUnauthorized, "login", "a Kerberos ticket is required")
 }

@@ -27,7 +27,7 @@ func (s *commandService) transactions(q *query, o *object) {
 		return
 	}
 	if !s.tailing.TryLock() {
-		q.fail(o, http.StatusTooManyRequests, "another backup copies the log: try again")
+		q.fail(o, http.StatusTooManyRequests, "another backup is copying the transaction log: try again")
 		return
 	}
 	defer s.tailing.Unlock()

@@ -16,7 +16,7 @@ func (s *commandService) znode(q *query, o *object) { s.show(q, o) }
 func (s *backend) show(q *query, o *object) (may wire.Perm) {
 	path := q.URL.Query().Get("path")
 	if !wire.ValidKeeperPath(path) {
-		q.fail(o, http.StatusBadRequest, "not the path of a znode, which begins with a slash and does not end with one")
+		q.fail(o, http.StatusBadRequest, "invalid znode path: it must begin with a slash, and must not end with one")
 		return 0
 	}
 	found, err := s.o.InspectZnode(path, q.caller.IDs, treeTimeout)

@@ -69,7 +69,7 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 		all = append(all, e.String())
 	}
 	if c.Refused != nil { // the reason may quote a line of a file, so it is only in the log
-		all = append(all, "the last reload of the configuration or of a certificate store was refused, and the earlier one stays in use: see the log")
+		all = append(all, "the last reload of the configuration or of a certificate store was refused, and the previous one stays in use: see the log")
 	}
 	return all
 }

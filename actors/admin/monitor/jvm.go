@@ -19,16 +19,16 @@ func jvmDesc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	memoryUsed  = jvmDesc("memory_bytes_used", "bytes in use, for Go's heap and for its runtime", "area")
-	memoryHeld  = jvmDesc("memory_bytes_committed", "bytes that Go's runtime has from the system", "area")
-	memoryMost  = jvmDesc("memory_bytes_max", "how much memory Go may use: GOMEMLIMIT, or some 90 % of what the container, ulimit or the machine allows", "area")
-	poolUsed    = jvmDesc("memory_pool_bytes_used", "bytes in use, by what they are for", "pool")
-	poolHeld    = jvmDesc("memory_pool_bytes_committed", "bytes that Go's runtime has from the system, by what they are for", "pool")
-	allocated   = jvmDesc("memory_pool_allocated_bytes_total", "bytes that have been allocated since the start", "pool")
+	memoryUsed  = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
+	memoryHeld  = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
+	memoryMost  = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
+	poolUsed    = jvmDesc("memory_pool_bytes_used", "bytes in use, by memory pool", "pool")
+	poolHeld    = jvmDesc("memory_pool_bytes_committed", "bytes obtained from the operating system, by memory pool", "pool")
+	allocated   = jvmDesc("memory_pool_allocated_bytes_total", "bytes allocated since startup", "pool")
 	threads     = jvmDesc("threads_current", "goroutines")
-	started     = jvmDesc("threads_started_total", "goroutines that have been started")
-	states      = jvmDesc("threads_state", "goroutines, by what they do", "state")
-	collections = jvmDesc("gc_collection_seconds", "how long Go's garbage collector has stopped the program, in seconds", "gc")
+	started     = jvmDesc("threads_started_total", "goroutines started since startup")
+	states      = jvmDesc("threads_state", "goroutines, by state", "state")
+	collections = jvmDesc("gc_collection_seconds", "total duration of garbage collector pauses, in seconds", "gc")
 	about       = jvmDesc("info", "the version of Go", "version", "vendor", "runtime")
 )
 

@@ -10,7 +10,7 @@ import (
 // actorMetrics has a value for each kind of actor that there is at the moment.
 var actorMetrics = []Metric{
 	ofActors("actors", "actors of each kind", func(m metrics.Mailboxes) int { return m.Actors }),
-	ofActors("mailbox_messages", "messages that wait for the actors of each kind", func(m metrics.Mailboxes) int { return m.Waiting }),
+	ofActors("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.Waiting }),
 	ofActors("mailbox_messages_max", "messages in the fullest mailbox of each kind of actor", func(m metrics.Mailboxes) int { return m.Fullest }),
 }
 

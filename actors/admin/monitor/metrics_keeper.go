@@ -21,7 +21,7 @@ var keeperMetrics = func() []Metric {
 	return []Metric{
 		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return number(s.Mode == Leader || s.Mode == Standalone) }),
 		is("IsFollower", Follower), is("IsObserver", Observer), is("IsStandalone", Standalone),
-		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server counts as full (memory.fullAt), otherwise 0", func(s *Sample) any {
+		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
 			return number(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryNeeded) >= s.Config.MemoryFullAt || soft > 0 && memory.Needed() >= soft))
 		}),
@@ -32,7 +32,7 @@ var keeperMetrics = func() []Metric {
 		ofTree(async+"Zxid", "the last zxid applied", applied),
 		ofTree(async+"LastCommittedLogIdx", "the last zxid applied", applied),
 		gauge(async+"LastLogIdx", "the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged()) }),
-		gauge(async+"LastLogTerm", "the epoch of that zxid", func(s *Sample) any { return uint64(s.lastLogged().Epoch()) }),
+		gauge(async+"LastLogTerm", "the epoch of the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged().Epoch()) }),
 		counter(events+"SnapshotCreations", "checkpoints written", func(r *metrics.Registry) int64 { return r.Disk.Snapshot.Totals().Count }),
 		counter(events+"SnapshotCreationsFailed", "checkpoints that could not be written", func(r *metrics.Registry) int64 { return r.Checkpoint.Failed.Load() }),
 		counter(events+"Commits", "writes applied", func(r *metrics.Registry) int64 { return r.Applied.Load() }),

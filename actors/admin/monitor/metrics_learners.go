@@ -9,9 +9,9 @@ import (
 
 // learnerMetrics report each follower's and observer's lag, on the leader.
 var learnerMetrics = []Metric{
-	learnerGauge("learner_missing_records", "on the leader: committed writes that a server has not stored yet, -1 if some of them are from an earlier leader",
+	learnerGauge("learner_missing_records", "on the leader: a learner's replication lag in transactions, -1 if it spans several epochs",
 		func(s peermsg.LearnerProgress) any { return s.Missing }),
-	learnerGauge("learner_behind_ms", "on the leader: how long a server has been missing a committed write, in milliseconds",
+	learnerGauge("learner_behind_ms", "on the leader: a learner's replication lag in milliseconds",
 		func(s peermsg.LearnerProgress) any { return time.Duration(s.Behind).Milliseconds() }),
 	learnerGauge("learner_serving", "on the leader: 1 for a server that may serve clients, otherwise 0", func(s peermsg.LearnerProgress) any { return number(s.Serving) }),
 }

@@ -6,25 +6,25 @@ import (
 )
 
 var processMetrics = []Metric{
-	gauge("uptime", "how long the server has been running, in milliseconds", func(s *Sample) any { return s.Uptime().Milliseconds() }),
-	gauge("open_file_descriptor_count", "open files and sockets", func(s *Sample) any { return s.Host.OpenFiles }),
-	gauge("max_file_descriptor_count", "largest number of open files and sockets that the process may have", func(s *Sample) any { return s.Host.MaxFiles }),
+	gauge("uptime", "uptime of the server, in milliseconds", func(s *Sample) any { return s.Uptime().Milliseconds() }),
+	gauge("open_file_descriptor_count", "open file descriptors", func(s *Sample) any { return s.Host.OpenFiles }),
+	gauge("max_file_descriptor_count", "the maximum number of open file descriptors", func(s *Sample) any { return s.Host.MaxFiles }),
 	one(QuantileSummary, "jvm_pause_time_ms", "garbage collector pauses, in milliseconds", func(s *Sample) any { return s.Host.Pauses }),
-	counter("unrecoverable_error_count", "how often the data had to be read again after a failure", func(r *metrics.Registry) int64 { return max(r.Incarnations.Load()-1, 0) }),
+	counter("unrecoverable_error_count", "reloads of the data from disk after an internal failure", func(r *metrics.Registry) int64 { return max(r.Incarnations.Load()-1, 0) }),
 }
 
 // ownMetrics are metrics that Apache ZooKeeper does not have.
 var ownMetrics = []Metric{
-	gauge("connections_closed_unread", "connections closed because their clients did not read", func(s *Sample) any { return s.Metrics.SlowReadersClosed.Load() }),
+	gauge("connections_closed_unread", "connections closed because the client did not read its replies", func(s *Sample) any { return s.Metrics.SlowReadersClosed.Load() }),
 	gauge("connections_closed_bad_frame", "connections closed because of malformed requests", func(s *Sample) any { return s.Metrics.BadFrames.Load() }),
-	gauge("large_replies", "answers longer than jute.maxbuffer", func(s *Sample) any { return s.Metrics.LargeReplies.Load() }),
-	gauge("records_applied", "writes applied since the start", func(s *Sample) any { return s.Metrics.Applied.Load() }),
-	gauge("replica_incarnations", "how often the server has read its data: once, unless something has failed", func(s *Sample) any { return s.Metrics.Incarnations.Load() }),
-	gauge("memory_needed_percent", "how much of its memory the server needs, for its data and its work. From 80 on it warns; from memory.fullAt on it counts as full", func(s *Sample) any { return s.Host.MemoryNeeded }),
+	gauge("large_replies", "replies larger than jute.maxbuffer", func(s *Sample) any { return s.Metrics.LargeReplies.Load() }),
+	gauge("records_applied", "transactions applied since startup", func(s *Sample) any { return s.Metrics.Applied.Load() }),
+	gauge("replica_incarnations", "loads of the data from disk; 1 unless there was an internal failure", func(s *Sample) any { return s.Metrics.Incarnations.Load() }),
+	gauge("memory_needed_percent", "memory use as a percentage of the limit. The server warns from 80, and is full from memory.fullAt", func(s *Sample) any { return s.Host.MemoryNeeded }),
 	gauge("goroutines", "goroutines", func(s *Sample) any { return s.Host.Goroutines }),
 	gauge("data_dir_size", "bytes in dataDir", func(s *Sample) any { return s.Host.DataDirSize }),
 	gauge("log_dir_size", "bytes in dataLogDir", func(s *Sample) any { return s.Host.LogDirSize }),
-	{Name: "certificate_expiry_seconds", Kind: Gauge, Help: "when the first of the server's own and trusted certificates expires, in seconds since 1970", read: func(s *Sample, give func(string, any)) {
+	{Name: "certificate_expiry_seconds", Kind: Gauge, Help: "the earliest expiry among the server's own and trusted certificates, as Unix time", read: func(s *Sample, give func(string, any)) {
 		if at := s.Host.CertificateExpiry; at > 0 {
 			give("", at)
 		}

@@ -15,10 +15,10 @@ var treeMetrics = []Metric{
 	ofTree("ephemerals_count", "ephemeral znodes", func(d *responder.TreeStats) any { return d.Ephemerals }),
 	ofTree("approximate_data_size", "bytes of all paths and data", func(d *responder.TreeStats) any { return d.DataSize }),
 	ofTree("watch_count", "watches of this server's clients", func(d *responder.TreeStats) any { return d.AllWatches }),
-	timed(Summary, "commit_process_time", "how long the tree works on a batch of writes, in milliseconds", evaluation),
-	timed(QuantileSummary, "write_final_proc_time_ms", "how long the tree works on a batch of writes, in milliseconds", evaluation),
+	timed(Summary, "commit_process_time", "time to apply a batch of transactions, in milliseconds", evaluation),
+	timed(QuantileSummary, "write_final_proc_time_ms", "time to apply a batch of transactions, in milliseconds", evaluation),
 	fired("node_created_watch_count", "watches fired by the creation of a znode", wire.EventNodeCreated),
-	fired("node_deleted_watch_count", "watches fired by the removal of a znode", wire.EventNodeDeleted),
+	fired("node_deleted_watch_count", "watches fired by the deletion of a znode", wire.EventNodeDeleted),
 	fired("node_changed_watch_count", "watches fired by a change of data", wire.EventNodeDataChanged),
 	fired("node_children_watch_count", "watches fired by a change of children", wire.EventNodeChildrenChanged),
 	{Name: "watch_bytes", Kind: Counter, Help: "bytes of watch events", read: func(s *Sample, give func(string, any)) {
@@ -26,11 +26,11 @@ var treeMetrics = []Metric{
 			give("", s.Tree.WatchBytes)
 		}
 	}},
-	ofQuota("quota_count_limit_per_namespace", "znodes that quotas allow in a namespace, -1 for any number", func(q znode.Quota) int64 { return q.CountLimit }),
-	ofQuota("quota_bytes_limit_per_namespace", "bytes that quotas allow in a namespace, -1 for any number", func(q znode.Quota) int64 { return q.BytesLimit }),
-	ofQuota("quota_count_usage_per_namespace", "znodes that quotas count in a namespace", func(q znode.Quota) int64 { return q.Count }),
-	ofQuota("quota_bytes_usage_per_namespace", "bytes that quotas count in a namespace", func(q znode.Quota) int64 { return q.Bytes }),
-	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes by clients of this server that a quota has refused, for each namespace that has any", func(d *responder.TreeStats, give func(string, any)) {
+	ofQuota("quota_count_limit_per_namespace", "the znode count quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.CountLimit }),
+	ofQuota("quota_bytes_limit_per_namespace", "the byte quota of a namespace, -1 for no limit", func(q znode.Quota) int64 { return q.BytesLimit }),
+	ofQuota("quota_count_usage_per_namespace", "znodes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Count }),
+	ofQuota("quota_bytes_usage_per_namespace", "bytes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Bytes }),
+	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes on this server that exceeded a quota, by namespace", func(d *responder.TreeStats, give func(string, any)) {
 		for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
 			if refused := d.Quotas[namespace].Refused; refused > 0 {
 				give(namespace, refused)

@@ -39,10 +39,10 @@ var absentMetrics = absent([]lack{
 		"response_packet_cache_hits", "response_packet_cache_misses", "response_packet_get_children_cache_hits",
 		"response_packet_get_children_cache_misses",
 	}},
-	{"observers learn from the leader only", QuantileSummary, []string{
+	{"observers replicate only from the leader", QuantileSummary, []string{
 		"om_commit_process_time_ms", "om_proposal_process_time_ms",
 	}},
-	{"it belongs to Java's network library", Summary, []string{
+	{"it is specific to Netty", Summary, []string{
 		"netty_queued_buffer_capacity", "socket_closing_time",
 	}},
 	{"clients without TLS are not counted separately", Gauge, []string{"non_mtls_local_conn_count", "non_mtls_remote_conn_count"}},

@@ -94,7 +94,7 @@ func (m *Metric) exported(d *prometheus.Desc, value any, labels []string) promet
 	case uint64:
 		return prometheus.MustNewConstMetric(d, m.Kind.exported(), float64(v), labels...)
 	}
-	panic("a value that is no number: " + m.Name)
+	panic("not a number: " + m.Name)
 }
 
 func (k Kind) exported() prometheus.ValueType {

@@ -215,7 +215,7 @@ func TestLog_DropsAndCountsEventsWhenTheFileHangs(t *testing.T) {
 	if written < 2 || gaps != 2 || written+missing != all {
 		t.Errorf("%d events written, %d missing at %d places, of %d", written, missing, gaps, all)
 	}
-	for _, want := range []string{"can't be written fast enough", "no space left", "can be written again", `"events":3`} {
+	for _, want := range []string{"cannot be written fast enough", "no space left", "can be written again", `"events":3`} {
 		if !strings.Contains(said.String(), want) {
 			t.Errorf("the server's log does not say %q:\n%s", want, said.String())
 		}

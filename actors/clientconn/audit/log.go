@@ -103,7 +103,7 @@ func (l *Log) add(list ...event) {
 	if full() {
 		if now := time.Now(); now.Sub(l.warnedAt) > time.Minute {
 			l.warnedAt = now
-			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.Complete).Msg("the audit log can't be written fast enough")
+			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.Complete).Msg("the audit log cannot be written fast enough")
 		}
 		if !l.o.Complete {
 			l.missing += max(len(list), len(list[0].deleted))
@@ -120,7 +120,7 @@ func (l *Log) add(list ...event) {
 // put appends events to the queue. The caller holds the lock.
 func (l *Log) put(list ...event) {
 	if l.missing > 0 {
-		l.o.Log.Error().Str("code", "audit_events_dropped").Int("events", l.missing).Msg("events are missing in the audit log: its buffer was full")
+		l.o.Log.Error().Str("code", "audit_events_dropped").Int("events", l.missing).Msg("events are missing from the audit log: its buffer was full")
 		l.waiting = append(l.waiting, gap(l.missing))
 		l.missing = 0
 	}
@@ -173,7 +173,7 @@ func (l *Log) append(line []byte) {
 		}
 		if !l.failing {
 			l.failing = true
-			l.o.Log.Error().Str("code", "audit_log_write_failed").Err(err).Bool("server_waits", l.o.Complete).Msg("the audit log can't be written")
+			l.o.Log.Error().Str("code", "audit_log_write_failed").Err(err).Bool("server_waits", l.o.Complete).Msg("the audit log cannot be written")
 		}
 		if l.o.Complete {
 			select {
@@ -210,7 +210,7 @@ func (l *Log) try(line []byte) error {
 // report logs how many events could not be written.
 func (l *Log) report() {
 	if l.failed > 0 {
-		l.o.Log.Error().Str("code", "audit_events_lost").Int("events", l.failed).Msg("events are missing in the audit log: they could not be written")
+		l.o.Log.Error().Str("code", "audit_events_lost").Int("events", l.failed).Msg("events are missing from the audit log: they could not be written")
 		l.failed = 0
 	}
 }

@@ -30,12 +30,12 @@ const perSession = 512
 // Reasons why the gateway refuses or disconnects clients.
 const (
 	tooManyOfAddress disconnects.Reason = "connection refused: too many connections from this address (maxClientCnxns)"
-	tooManyInAll     disconnects.Reason = "connection refused: too many connections in all (maxCnxns)"
-	silentEvicted    disconnects.Reason = "connection closed: it was silent, and another client wants to connect (maxClientCnxns, maxCnxns)"
-	noDescriptors    disconnects.Reason = "connection refused: file descriptors are short, and this address has the most connections (ulimit -n)"
-	evicted          disconnects.Reason = "connection closed: file descriptors are short, and this address has the most connections (ulimit -n)"
+	tooManyInAll     disconnects.Reason = "connection refused: too many connections in total (maxCnxns)"
+	silentEvicted    disconnects.Reason = "connection closed: it was idle without a session, and another client needs its slot (maxClientCnxns, maxCnxns)"
+	noDescriptors    disconnects.Reason = "connection refused: file descriptors are running out, and this address has the most connections (ulimit -n)"
+	evicted          disconnects.Reason = "connection closed: file descriptors are running out, and this address has the most connections (ulimit -n)"
 	cannotAccept     disconnects.Reason = "no client connections can be accepted at the moment"
-	rebuilding       disconnects.Reason = "connection closed: this server is reading its data again"
+	rebuilding       disconnects.Reason = "connection closed: this server is reloading its data from disk"
 	failed           disconnects.Reason = "connection closed: the server failed while it processed this client's request"
 )
 

@@ -10,9 +10,9 @@ import (
 
 // Reasons why an authenticating client is disconnected or delayed.
 const (
-	authFailed    connection.Reason  = "connection closed: failed login"
-	noSASL        connection.Reason  = "connection closed: the client asks for a SASL login, which is not configured on this server"
-	wrongEnsemble connection.Reason  = "connection closed: the client asks for an ensemble of another name"
+	authFailed    connection.Reason  = "connection closed: authentication failed"
+	noSASL        connection.Reason  = "connection closed: the client requests SASL authentication, which is not configured on this server"
+	wrongEnsemble connection.Reason  = "connection closed: the client expects an ensemble with a different name (ensembleAuthName)"
 	wrongSuper    disconnects.Reason = "wrong password for the super user (DigestAuthenticationProvider.superDigest)"
 )
 

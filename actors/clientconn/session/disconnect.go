@@ -15,7 +15,7 @@ import (
 
 // Reasons why clients are refused or disconnected. Package connection has more.
 const (
-	noHello       disconnects.Reason = "connection closed: no connect request came in time"
+	noHello       disconnects.Reason = "connection closed: timed out waiting for the connect request"
 	badHello      disconnects.Reason = "connection closed: malformed connect request"
 	tlsHello      disconnects.Reason = "connection closed: the client speaks TLS, and this port does not"
 	httpHello     disconnects.Reason = "connection closed: the client speaks HTTP, and this port does not"
@@ -25,7 +25,7 @@ const (
 	badRequest    disconnects.Reason = disconnects.Reason(connection.BadRequest)
 	tooSlow       disconnects.Reason = "connection closed: a large request arrived too slowly while others waited for its memory"
 	unread        disconnects.Reason = "connection closed: the client does not read its replies"
-	largeReply    disconnects.Reason = "large reply: clients refuse replies over their own jute.maxbuffer" // a warning; the client stays
+	largeReply    disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // a warning; the client stays
 )
 
 // errClosed is the reason for the end of a connection that its client has closed.

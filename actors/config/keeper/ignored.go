@@ -18,18 +18,18 @@ const yes, no = "true 1 yes on", "false 0 no off"
 // unreadKeys lists the Keeper keys that are not translated. A key is refused if ignoring it would admit a client that
 // Keeper rejects, or weaken the protection of the data. The first matching row applies.
 var unreadKeys = []unreadRow{
-	{Refusal, "a password in the handshake is not supported here, so every client would be admitted: use ACLs, or require client certificates with verificationMode strict",
+	{Refusal, "Troupe does not support a password in the handshake, so every client would be admitted: use ACLs, or require client certificates with verificationMode strict",
 		"client_password* keeper_server.client_password*", ""},
 	{Refusal, "a delete checks only the parent's ACL, as in ZooKeeper, so deletes that this key forbids would succeed", coordination + "check_node_acl_on_remove", no},
-	{Refusal, "a lost quorum is not recovered by a setting here: remove it, and see 'troupe help recovery'", keeperServer + "force_recovery", no},
+	{Refusal, "Troupe does not recover a lost quorum through a setting: remove this key, and see 'troupe help recovery'", keeperServer + "force_recovery", no},
 	{Refusal, "snapshots are not uploaded, so there would be no backups: remove it, and schedule 'troupe backup', which writes to S3", keeperServer + "s3_snapshot", ""},
-	{Refusal, "the length of certificate chains cannot be limited here, so longer ones would be accepted: remove it", openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
+	{Refusal, "Troupe cannot limit the length of certificate chains, so longer ones would be accepted: remove this key", openSSL + "verificationDepth " + openSSLClient + "verificationDepth", "9"},
 
-	{Warning, "the log goes to the standard error, or where --log-file says; --log-level sets its level", "logger " + coordination + "raft_logs_level", ""},
-	{Warning, "log_storage_path and snapshot_storage_path decide", "path keeper_server.storage_path", ""},
+	{Warning, "Troupe logs to standard error or to --log-file, at the level of --log-level", "logger " + coordination + "raft_logs_level", ""},
+	{Warning, "Troupe uses log_storage_path and snapshot_storage_path instead", "path keeper_server.storage_path", ""},
 	{Warning, "all data are in the directories for logs and snapshots", "storage_configuration keeper_server.state_storage_disk keeper_server.log_storage_disk " +
 		"keeper_server.snapshot_storage_disk keeper_server.latest_* keeper_server.old_* keeper_server.rocksdb*", ""},
-	{Warning, "there is only one snapshot, which is updated in place, and old log is always removed", coordination + "snapshots_to_keep " + coordination + "reserved_log_items " +
+	{Warning, "Troupe keeps a single snapshot, which it updates in place, and always purges old logs", coordination + "snapshots_to_keep " + coordination + "reserved_log_items " +
 		coordination + "rotate_log_storage_interval " + coordination + "compress_* keeper_server.create_snapshot_on_exit", ""},
 	{Warning, "failure detection uses troupe.peerTimeout, in milliseconds", coordination + "heart_beat_interval_ms " + coordination + "election_timeout_* " +
 		coordination + "leadership_expiry_ms", ""},
@@ -37,17 +37,17 @@ var unreadKeys = []unreadRow{
 	{Warning, "each client negotiates 32-bit or 64-bit xids", coordination + "use_xid_64 keeper_server.use_xid_64", yes},
 	{Warning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
 	{Warning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
-	{Warning, "every server with a vote may lead; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
-	{Warning, "the digest of the tree is always kept", keeperServer + "digest_enabled", yes},
+	{Warning, "every voter may become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
+	{Warning, "the digest of the tree is always computed", keeperServer + "digest_enabled", yes},
 	{Warning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
 	{Warning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", no},
-	{Warning, "Prometheus gets all metrics", "prometheus.*", yes},
-	{Warning, "there is no such feature here", keeperServer + "feature_flags.*", no},
+	{Warning, "all metrics are always exported to Prometheus", "prometheus.*", yes},
+	{Warning, "Troupe does not have this feature", keeperServer + "feature_flags.*", no},
 	{Warning, "only the CAs in caConfig are trusted", openSSL + "loadDefaultCAFile " + openSSLClient + "loadDefaultCAFile", no},
 	{Warning, "TLS 1.2 and 1.3 are accepted, and nothing earlier", openSSL + "requireTLSv1*", yes},
-	{Warning, "servers use TLS 1.3, show each other the certificate of openSSL.server, and always verify it", openSSLClient + "*", ""},
-	{Warning, "it tunes OpenSSL, which is not used here", openSSL + "*", ""},
-	{Warning, "it has no meaning here", "*", ""},
+	{Warning, "quorum connections always use TLS 1.3, and both sides verify the certificate of openSSL.server", openSSLClient + "*", ""},
+	{Warning, "it tunes OpenSSL, which Troupe does not use", openSSL + "*", ""},
+	{Warning, "it does not apply to Troupe", "*", ""},
 }
 
 // reportUnread reports a setting that the translation did not read. again means that an earlier sibling has the same
@@ -65,7 +65,7 @@ func (t *translator) reportUnread(s setting, again bool) {
 	case row.severity == Refusal:
 		t.refuse(t.entry(s), row.why)
 	case again:
-		t.warn(t.entry(s), "ignored: of several elements with this name, the first counts")
+		t.warn(t.entry(s), "ignored: only the first element with this name is used")
 	default:
 		t.warn(t.entry(s), "ignored: "+row.why)
 	}

@@ -25,7 +25,7 @@ func (t *translator) directories() {
 		case s.path == own && s.exists():
 			t.copy(d.key, s)
 		case strings.HasSuffix(s.path, "_disk"):
-			t.refuse(t.entry(s), "disks are not supported here: name a directory by "+own)
+			t.refuse(t.entry(s), "Troupe does not support disks: name a directory with "+own)
 			t.put(d.key, d.folder, s)
 		default:
 			t.put(d.key, filepath.Join(s.or("/var/lib/clickhouse-keeper"), d.folder), s)
@@ -186,7 +186,7 @@ func (t *translator) features() {
 		case !t.on(t.use(s), true):
 			t.Hidden |= feature & wire.AllFeatures
 		case feature&wire.AllFeatures == 0:
-			t.warn(t.entry(s), "ignored: this feature is not supported here, and ClickHouse does without it")
+			t.warn(t.entry(s), "ignored: Troupe does not support this feature, and ClickHouse works without it")
 		}
 	}
 }

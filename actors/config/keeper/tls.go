@@ -28,7 +28,7 @@ func (t *translator) certificates() {
 		applies bool
 	}{{openSSL + "cipherList", clients || https}, {openSSL + "cipherSuites", true}, {openSSLClient + "cipherSuites", servers}} {
 		if list.applies && t.root.Find(list.path) != nil {
-			t.refuse(t.entry(t.get(list.path)), "OpenSSL's lists are not supported here, and other ciphers would be accepted: remove it, and name them by troupe.ssl.ciphersuites")
+			t.refuse(t.entry(t.get(list.path)), "Troupe does not support OpenSSL cipher lists, so other ciphers would be accepted: remove this key, and use troupe.ssl.ciphersuites")
 		}
 	}
 	if https {
@@ -75,7 +75,7 @@ func (t *translator) raftAuthorities() setting {
 	if ca.exists() || !unverified {
 		return ca
 	}
-	t.warn(t.entry(t.get(openSSLClient+"verificationMode")), "servers always verify each other here. Without a caConfig, only this server's own certificateFile is trusted: "+
+	t.warn(t.entry(t.get(openSSLClient+"verificationMode")), "Troupe's servers always verify each other's certificates. Without a caConfig, only this server's own certificateFile is trusted: "+
 		"all servers need the same one")
 	return t.first(CertificateFile, openSSL+"privateKeyFile")
 }
@@ -100,7 +100,7 @@ func (t *translator) httpsControl() {
 	if mode := t.get(openSSL + "verificationMode"); strings.EqualFold(mode.or(""), "strict") {
 		h.NeedCert, h.TrustStore.Path = true, t.get(openSSL+"caConfig").or("")
 		if h.TrustStore.Path == "" {
-			t.bad(t.entry(mode), "callers of http_control.secure_port have to show a certificate, so "+openSSL+"caConfig must name the CAs")
+			t.bad(t.entry(mode), "clients of http_control.secure_port must present a certificate, so "+openSSL+"caConfig must name the CAs")
 		}
 	}
 	t.Settings.HTTPS = h
@@ -117,7 +117,7 @@ func (t *translator) stores(prefix string, authorities setting, proves bool) {
 		t.lacks(own.path, prefix+"keyStore.location", "not set; for TLS it must name a file with this server's certificates")
 	}
 	if !authorities.exists() && proves {
-		t.lacks(authorities.path, prefix+"trustStore.location", "not set; other servers, and with verificationMode strict clients too, have to show a certificate, "+
+		t.lacks(authorities.path, prefix+"trustStore.location", "not set; other servers, and with verificationMode strict also clients, must present a certificate, "+
 			"so it must name a file with the CA certificates; the system's CAs are not trusted")
 	}
 }
@@ -150,7 +150,7 @@ func (t *translator) protocols() {
 		allowed = append(allowed, "TLSv1.3")
 	}
 	if len(allowed) == 0 {
-		t.bad(t.entry(disabled), "no safe version of TLS is left")
+		t.bad(t.entry(disabled), "all secure TLS versions are disabled")
 		return
 	}
 	t.put("ssl.enabledProtocols", strings.Join(allowed, ","), disabled)

@@ -164,7 +164,7 @@ func (t *translator) on(s setting, usual bool) bool {
 	case "false", "no", "off":
 		return false
 	}
-	t.bad(t.entry(s), "want true or false (1 and 0 do too)")
+	t.bad(t.entry(s), "want true or false, or 1 or 0")
 	return usual
 }
 
@@ -175,7 +175,7 @@ func (t *translator) troupeKeys(s setting) {
 	}
 	if name, is := strings.CutPrefix(s.path, "troupe."); is && len(s.Children) == 0 {
 		if name == "dynamicConfigFile" || name == "ensemble.servers" {
-			t.refuse(t.entry(s), "this needs a zoo.cfg; here raft_configuration lists the servers")
+			t.refuse(t.entry(s), "this setting needs a zoo.cfg; in a Keeper configuration, raft_configuration lists the servers")
 			return
 		}
 		name = strings.TrimPrefix(name, "zookeeper.")

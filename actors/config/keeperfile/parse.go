@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-var errTooLarge = errors.New("too many elements, or too deep, for a configuration")
+var errTooLarge = errors.New("the configuration has too many elements, or is nested too deeply")
 
 // parse returns the root element of one file.
 func parse(file, text string) (root *Element, err error) {
@@ -65,7 +65,7 @@ func parseXML(file, text string) (*Element, error) {
 		}
 	}
 	if len(document.Children) != 1 {
-		return nil, errors.New("want one element <clickhouse> around all others")
+		return nil, errors.New("want a single root element, <clickhouse>")
 	}
 	return document.Children[0], nil
 }
@@ -79,7 +79,7 @@ func parseYAML(file, text string) (*Element, error) {
 	}
 	var second yaml.Node
 	if err := d.Decode(&second); err != io.EOF && (err != nil || second.Content[0].Tag != "!!null") {
-		return nil, errors.New("want one document of YAML, without --- in its middle")
+		return nil, errors.New("want a single YAML document, without a --- separator")
 	}
 	root, y := &Element{Name: rootName, File: file, Line: 1}, yamlFile{name: file}
 	for _, n := range document.Content {

@@ -145,10 +145,10 @@ func (s *substitution) apply(e *Element, depth int) {
 		s.include(e, name)
 	}
 	if e.has("from_zk") {
-		e.Unresolved = "from_zk is not supported here: write the value into the file"
+		e.Unresolved = "Troupe does not support from_zk: write the value into the file"
 	}
 	if e.has("encrypted_by") {
-		e.Unresolved = "encrypted_by is not supported here: take the value from_env"
+		e.Unresolved = "Troupe does not support encrypted_by: use from_env instead"
 	}
 	var children []*Element
 	for _, c := range e.Children {

@@ -43,9 +43,9 @@ func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next strin
 	case q.ConfigID != -1:
 		return "", wire.BadVersion.Because("want version -1")
 	case l.Groups.Any():
-		return "", errors.New("an ensemble with groups or weights takes only a whole new list")
+		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 	case len(parts(q.Joining, ","))+len(parts(q.Leaving, ",")) == 0:
-		return "", errors.New("no server joins or leaves")
+		return "", errors.New("the request adds and removes no server")
 	}
 	members := slices.Clone(l.Servers)
 	for _, line := range parts(q.Joining, ",") {

@@ -63,7 +63,7 @@ func ParseID(s string) (wire.ServerID, error) {
 	case err != nil:
 		return wire.Nobody, wire.MarshallingError.Because("want a whole number after the dot, as in server.1")
 	case wire.ServerID(n) == wire.Nobody:
-		return wire.Nobody, errors.New("want another number: -1 stands for a server without one")
+		return wire.Nobody, errors.New("want another server id: -1 is reserved")
 	}
 	return wire.ServerID(n), nil
 }
@@ -113,7 +113,7 @@ func HostAndFields(s string) ([]string, error) {
 	if strings.HasPrefix(s, "[") {
 		inside, after, ok := strings.Cut(s, "]")
 		if !ok || after != "" && after[0] != ':' {
-			return nil, errors.New("an IPv6 address stands in brackets with a colon after them; " + serverForm)
+			return nil, errors.New("an IPv6 address must be in brackets, followed by a colon; " + serverForm)
 		}
 		name, rest = inside+"]", strings.TrimPrefix(after, ":")
 	}

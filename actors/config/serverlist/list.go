@@ -140,7 +140,7 @@ func (l *List) inherit(was List, asked string) {
 func ParseServers(list string) ([]Server, error) {
 	l, err := Parse(list)
 	if err == nil && l.Groups.Any() {
-		err = errors.New("groups and weights belong only into a whole new list")
+		err = errors.New("groups and weights are allowed only in a complete new membership")
 	}
 	return l.Servers, err
 }

@@ -19,7 +19,7 @@ func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err e
 		l, err = parseNewMembers(q.NewMembers)
 	} else if l, err = Parse(list); err == nil {
 		if l.Groups.Any() {
-			return "", errors.New("an ensemble with groups or weights takes only a whole new list")
+			return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 		}
 		l.Servers, err = applyIncremental(l.Servers, q)
 	}
@@ -45,12 +45,12 @@ func validate(list string, l List, q *wire.Reconfig, rules Rules) (next string, 
 	}
 	voters := l.Voters()
 	if len(voters) == 0 || len(voters) == 1 && rules.StandaloneEnabled {
-		const few = "the new list has too few voters"
+		const few = "the new membership has too few voters"
 		if q.NewMembers != "" && len(voters) < len(l.Servers) {
 			return "", wire.MarshallingError.Because(few + " for its observers")
 		}
 		if len(voters) == 1 {
-			return "", errors.New(few + ": for a single one, set standaloneEnabled=false on all servers first")
+			return "", errors.New(few + ": for a single voter, set standaloneEnabled=false on all servers first")
 		}
 		return "", errors.New(few)
 	}
@@ -78,7 +78,7 @@ func parseNewMembers(members string) (l List, err error) {
 			continue
 		}
 		if _, err := strconv.ParseInt(value, 16, 64); err != nil && key == "version" {
-			return List{}, wire.MarshallingError.Because("the version is no hexadecimal number")
+			return List{}, wire.MarshallingError.Because("the version is not a hexadecimal number")
 		}
 		if err := l.set(key, value); err != nil {
 			return List{}, err
@@ -95,7 +95,7 @@ func applyIncremental(servers []Server, q *wire.Reconfig) ([]Server, error) {
 	for _, number := range parts(q.Leaving, ",") {
 		id, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
-			return nil, wire.MarshallingError.Because(properties.Printable(number) + " is no server's number")
+			return nil, wire.MarshallingError.Because(properties.Printable(number) + " is not a server id")
 		}
 		without(wire.ServerID(id))
 	}

@@ -78,7 +78,7 @@ func (g *Gauge) step(percent int) (changed bool) {
 
 func (g *Gauge) logLevel(percent int) {
 	if g.level == fine {
-		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("there is enough memory again")
+		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("memory use is back below the threshold")
 		return
 	}
 	log := g.Log.With().Int("percent", percent).Int64("limit", GoLimit()).Int("memory.fullAt", g.FullAt).Logger()
@@ -87,5 +87,5 @@ func (g *Gauge) logLevel(percent int) {
 			"give the servers more memory, or delete znodes; memory.fullAt sets this threshold, and 0 disables it")
 		return
 	}
-	log.Warn().Str("code", "memory_high").Msg("this server's memory will soon be full: give it more, or delete znodes")
+	log.Warn().Str("code", "memory_high").Msg("this server's memory is nearly full: raise its memory limit, or delete znodes")
 }

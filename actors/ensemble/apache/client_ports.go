@@ -41,8 +41,8 @@ func (s *clientActivity) openPortReason(epoch wire.Epoch) string {
 	if s.Zxid == 0 || s.Zxid.Epoch() != epoch || time.Since(s.at) > recentWriteWindow {
 		return ""
 	}
-	return fmt.Sprintf("clients still write to the old servers: %v; close the client port that is left, and try again "+
-		"(if it is closed by now, in a minute)", s.ForeignWrite)
+	return fmt.Sprintf("clients still write to the old servers: %v; close the remaining client port, and try again "+
+		"(if it is already closed, wait a minute)", s.ForeignWrite)
 }
 
 // verifyOldClientPortsClosed returns an error unless closed, the operator's list of client addresses, can cover all old
@@ -56,13 +56,13 @@ func verifyOldClientPortsClosed(ctx context.Context, list string, closed []strin
 		for _, port := range []int{s.ClientPort, s.SecurePort} {
 			address := net.JoinHostPort(s.Host, strconv.Itoa(port))
 			if port != 0 && acceptsClients(ctx, address) {
-				return fmt.Errorf("%s still accepts clients, by the old ensemble's list the port of its server %d: restart that server without it", address, s.ID)
+				return fmt.Errorf("%s still accepts clients; it is the client port of server %d in the old ensemble's configuration: restart that server without it", address, s.ID)
 			}
 		}
 	}
 	if closed = slices.Compact(slices.Sorted(slices.Values(closed))); len(closed) < len(old.Servers) {
 		return fmt.Errorf("the old ensemble has %d servers, and --closed has %d different addresses: name the client address of each server, "+
-			"also of observers; a server that is gone for good has to leave the old ensemble's list", len(old.Servers), len(closed))
+			"including observers; remove any permanently lost server from the old ensemble's configuration", len(old.Servers), len(closed))
 	}
 	return nil
 }

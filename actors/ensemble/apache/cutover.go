@@ -58,7 +58,7 @@ func (f *Follower) onHandOver(c actor.Context, m *HandOver) {
 		return
 	}
 	f.o.Ensemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.Applied()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
-		Msg("asked to take over; checking that this server is up to date with the old ensemble")
+		Msg("takeover requested; checking that this server is up to date with the old ensemble")
 	f.ended, f.cutover.reconfigure, f.until, f.sent = m.Ended, m.Reconfigure, m.Until, false
 	f.step(c, apache.Sync{Waiting: &caughtUp{time.Now()}})
 }
@@ -160,9 +160,9 @@ func (f *Follower) onDenied(c actor.Context, x apache.Denied) {
 	case x.Err == wire.NewConfigNoQuorum:
 		f.refuse("too few servers of this ensemble follow the old one")
 	case x.Err == wire.ReconfigDisabled:
-		f.refuse("the old ensemble can't be reconfigured: set reconfigEnabled=true there and restart its servers one by one, or use 'troupe takeover --closed'")
+		f.refuse("the old ensemble cannot be reconfigured: set reconfigEnabled=true on its servers with a rolling restart, or use 'troupe takeover --closed'")
 	case x.Err == wire.BadArguments:
-		f.refuse("the old ensemble refuses this server's list of members; a single server can take over so only where standaloneEnabled=false")
+		f.refuse("the old ensemble rejects the new membership; a takeover by a single server requires standaloneEnabled=false on the old servers")
 	default:
 		f.refuse(fmt.Sprintf("the old ensemble refuses to be reconfigured: %v", x.Err))
 	}

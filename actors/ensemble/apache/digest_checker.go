@@ -36,8 +36,8 @@ func (l *digestChecker) compare(at wire.Zxid, digest uint64) {
 		return
 	}
 	l.differs = at
-	l.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).Msg("after this transaction the tree differs from the old leader's, so this server can't take over: " +
-		"stop it, move its data away and start it again, and please report this as a bug")
+	l.log.Error().Str("code", "takeover_digest_mismatch").Stringer("zxid", at).Msg("digest mismatch with the old leader after this transaction, so this server cannot take over: " +
+		"stop it, empty its data directory and start it again, and please report this as a bug")
 }
 
 // result returns the number of transactions that were compared, and the first one with a digest mismatch.

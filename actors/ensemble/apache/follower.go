@@ -260,7 +260,7 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	f.resolveOutcome(c)
 	f.o.Role("observer")
 	f.o.Ensemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
-		Msg("following the old ensemble; clients are served, and its leader orders their writes")
+		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
 	c.Send(c.Parent(), &peer.Serving{Role: c.Self()})
 }
 

@@ -114,7 +114,7 @@ func (e *Ensemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid,
 		}
 		if id := sessions.stillUsed(time.Since(began)); id != 0 {
 			e.log.Warn().Str("code", "takeover_stale_client").Stringer("session", id).Uint64("began_at", uint64(id)>>56).
-				Msg("a client is still connected to an old server, and reads data that are out of date there; stop the old servers")
+				Msg("a client is still connected to an old server, and reads stale data; stop the old servers")
 			clear(sessions)
 		}
 		if ended {

@@ -101,11 +101,11 @@ func (f *Follower) onForked(c actor.Context, m zab.LogDiverged) {
 func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
 	switch dir, err := in.Keep(); {
 	case err == nil:
-		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's own data, which the ensemble may lack, are moved to this directory; remove it when you don't need it any more")
+		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's own data, which the ensemble may lack, are moved to this directory; remove it when you no longer need it")
 	case insist:
 		return err
 	default:
-		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).Msg("this server's own data are replaced without a copy")
+		f.o.Logger.Warn().Str("code", "quarantine_failed").Err(err).Msg("this server's own data are replaced, and no copy is kept")
 	}
 	return nil
 }

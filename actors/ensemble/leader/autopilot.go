@@ -48,11 +48,11 @@ func (l *Leader) autopilotView() autopilot.View {
 	_, earlier, _ := l.zab.ProposalClusterVersion()
 	switch {
 	case !l.zab.Serving():
-		v.Busy = "the leader does not serve yet"
+		v.Busy = "the leader is not serving yet"
 	case len(earlier) > 0:
-		v.Busy = fmt.Sprintf("an upgrade is under way: server %s runs an earlier version", strings.Trim(fmt.Sprint(role.IDs(earlier)), "[]"))
+		v.Busy = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version", strings.Trim(fmt.Sprint(role.IDs(earlier)), "[]"))
 	case list.Groups.Any():
-		v.Busy = "the list has groups or weights, and so changes only by reconfig"
+		v.Busy = "the membership has groups or weights, so only reconfig can change it"
 	}
 	if l.o.Autopilot.AmendView != nil {
 		l.o.Autopilot.AmendView(&v)
@@ -100,7 +100,7 @@ func (l *Leader) receiveList(c actor.Context) {
 // onMembershipRequest answers a server that asks to join, to leave, or to pause or resume automatic changes.
 func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	if l.pilot == nil {
-		c.Respond(&MembershipReply{Why: "the list of this ensemble changes only by reconfig"})
+		c.Respond(&MembershipReply{Why: "this ensemble is not self-managed, so only reconfig can change its membership"})
 		return
 	}
 	v := l.autopilotView()
@@ -110,7 +110,7 @@ func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 			return
 		}
 		l.change(c, &autopilot.Change{Members: v.Members, Last: v.Last, Paused: holds, Why: "an operator wants to " + string(m.Kind) + " the changes of the list"})
-		c.Respond(&MembershipReply{Why: "the list is about to change"})
+		c.Respond(&MembershipReply{Why: "a membership change is in progress"})
 		return
 	}
 	number, why := l.pilot.HandleRequest(m.Request, v)

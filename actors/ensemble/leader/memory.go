@@ -16,9 +16,9 @@ func (l *Leader) watchMemory(c actor.Context) {
 	}
 	l.refuses = refuses
 	if refuses {
-		l.o.Logger.Error().Str("code", "writes_refused_memory_full").Ints64("full", role.IDs(full)).Msg("too few servers have memory for more data: whatever adds data is refused with SystemError; " +
-			"reads, deletes and smaller values go on. Give the servers named here more memory, or delete znodes; the key memory.fullAt moves the mark")
+		l.o.Logger.Error().Str("code", "writes_refused_memory_full").Ints64("full", role.IDs(full)).Msg("no quorum of servers has free memory: writes that add data are refused with SystemError; " +
+			"reads, deletes and writes that shrink data still work. Give the listed servers more memory, or delete znodes; memory.fullAt sets the threshold")
 		return
 	}
-	l.o.Logger.Info().Str("code", "writes_accepted_again").Msg("enough servers have memory again: new data are accepted")
+	l.o.Logger.Info().Str("code", "writes_accepted_again").Msg("a quorum of servers has free memory again: writes that add data are accepted")
 }

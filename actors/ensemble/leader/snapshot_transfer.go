@@ -83,7 +83,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 			return nil, nil
 		case <-t.credits:
 		case <-time.After(ackTimeout):
-			return nil, fmt.Errorf("server %d has acknowledged none of it for %v", f.Peer, ackTimeout)
+			return nil, fmt.Errorf("server %d has not acknowledged any snapshot chunk for %v", f.Peer, ackTimeout)
 		}
 		chunk, done, err := e.Next(chunkBytes)
 		if err != nil {

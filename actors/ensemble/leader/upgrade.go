@@ -41,5 +41,5 @@ func (l *Leader) watchUpgrade() {
 	u.logged = true
 	l.o.Logger.Info().Str("code", "upgrade_waiting").Ints64("earlier_version", role.IDs(earlier)).Ints64("absent", role.IDs(absent)).
 		Uint8("evaluation_version", eval).Uint8("later", schema.MaxClusterVersion).
-		Msg("the new features of this version are used once every member runs it and serves")
+		Msg("the cluster version is raised once every member runs this release and is serving")
 }

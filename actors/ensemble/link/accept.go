@@ -89,7 +89,7 @@ func (n *Network) admit(a *inboundConn) error {
 		return net.ErrClosed
 	}
 	if n.connLimiter.waiting[a.quota] >= limit {
-		return errors.New("too many connections that have not been authenticated")
+		return errors.New("too many unauthenticated connections")
 	}
 	n.connLimiter.waiting[a.quota]++
 	n.connLimiter.open[a] = true
@@ -116,7 +116,7 @@ func (a *inboundConn) expire() {
 		return
 	}
 	a.n.counters.HelloTimeouts.Add(1)
-	why := fmt.Errorf("it has not been authenticated as a server within %v", a.n.o.helloTimeout)
+	why := fmt.Errorf("the peer did not authenticate within %v", a.n.o.helloTimeout)
 	if p := a.claims.Load(); p != nil {
 		why = p.unconfirmed()
 	}
@@ -156,7 +156,7 @@ func (a *inboundConn) drop() {
 // Close implements net.Conn.
 func (a *inboundConn) Close() error { a.drop(); return nil }
 
-var errTooManyBytes = errors.New("too many bytes before it was authenticated as a server")
+var errTooManyBytes = errors.New("the peer sent too many bytes before it authenticated")
 
 // Read implements net.Conn.
 func (a *inboundConn) Read(b []byte) (int, error) {
@@ -231,16 +231,16 @@ func (t transport) accept(a *inboundConn) (net.Conn, error) {
 func (a *inboundConn) peek() error {
 	first := make([]byte, 1)
 	if _, err := a.Conn.Read(first); err != nil {
-		return fmt.Errorf("it does not answer: %w", err)
+		return fmt.Errorf("the peer does not answer: %w", err)
 	}
 	switch first[0] {
 	case 'P', '{': // HTTP/2's preface, or a JSON NodeInfo
 		a.peeked = first
 		return nil
 	case 0x16:
-		return errors.New("it speaks TLS: it has a secret or certificates for the quorum port, and this server has neither")
+		return errors.New("the peer uses TLS: it has a quorum secret or quorum TLS, and this server has neither")
 	}
-	return errors.New("it does not answer as a server would")
+	return errors.New("the peer does not speak Troupe's quorum protocol")
 }
 
 // explainTLSError adds advice for the operator to a TLS error.
@@ -248,12 +248,12 @@ func explainTLSError(err error) error {
 	var plain tls.RecordHeaderError
 	switch {
 	case errors.As(err, &plain):
-		return fmt.Errorf("it does not speak TLS: does it have the secret or certificates that this server has? %w", err)
+		return fmt.Errorf("the peer does not use TLS: check that it has the same quorum secret or quorum TLS settings as this server: %w", err)
 	case strings.Contains(err.Error(), "remote error: tls"):
-		return fmt.Errorf("it refuses this server's key or certificate: "+
-			"compare the ensemble's secrets, or the certificates' authorities and hosts, of the two servers: %w", err)
+		return fmt.Errorf("the peer rejects this server's credentials: "+
+			"compare the quorum secrets of the two servers, or the CAs and host names of their certificates: %w", err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return fmt.Errorf("it closes the connection instead of speaking TLS: does it have the secret or certificates that this server has? %w", err)
+		return fmt.Errorf("the peer closed the connection during the TLS handshake: check that it has the same quorum secret or quorum TLS settings as this server: %w", err)
 	}
 	return err
 }
@@ -268,8 +268,8 @@ func (t transport) ClientHandshake(ctx context.Context, name string, raw net.Con
 		return nil, nil, err
 	}
 	if !t.n.o.Security.authenticates() {
-		return &outboundConn{Conn: raw, p: p, hint: "it closes the connection or is silent: is this server's address in its list, " +
-			"and does it have a secret or certificates for the quorum port?"}, plainInfo{}, nil
+		return &outboundConn{Conn: raw, p: p, hint: "the peer closed the connection or did not answer: check that its membership lists this server's address, " +
+			"and whether it requires a quorum secret or quorum TLS"}, plainInfo{}, nil
 	}
 	c := tls.Client(raw, t.n.o.Security.config(true, p.hosts()))
 	if err := c.HandshakeContext(ctx); err != nil {
@@ -277,8 +277,8 @@ func (t transport) ClientHandshake(ctx context.Context, name string, raw net.Con
 		p.dialFailed(err)
 		return nil, nil, err
 	}
-	return &outboundConn{Conn: c, p: p, hint: "it refuses this server's key or certificate: " +
-		"compare the ensemble's secrets, or the certificates' authorities and hosts, of the two servers"}, plainInfo{}, nil
+	return &outboundConn{Conn: c, p: p, hint: "the peer rejects this server's credentials: " +
+		"compare the quorum secrets of the two servers, or the CAs and host names of their certificates"}, plainInfo{}, nil
 }
 
 // plainInfo is the empty gRPC AuthInfo of outbound connections.

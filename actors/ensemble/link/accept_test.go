@@ -71,7 +71,7 @@ func TestAdmit_ClosesStalledConnections(t *testing.T) {
 	for _, c := range silent {
 		awaitEnd(t, c)
 	}
-	a.log.has(t, "it has not been authenticated as a server within")
+	a.log.has(t, "the peer did not authenticate within")
 	exchange(t, a, b)
 	if len(a.links[2].downs) > 0 {
 		t.Error("a link was cut")
@@ -92,7 +92,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 		all = append(all, raw(t, a))
 	}
 	eventually(t, "the connections over the limit are refused", func() bool { return a.net.Counters().RejectedConns.Load() == 50 })
-	a.log.has(t, "too many connections", "connection refused")
+	a.log.has(t, "too many unauthenticated connections", "connection refused")
 	if waiting := a.net.connLimiter.count(0); waiting != maxUnknownHosts {
 		t.Errorf("%d connections of strangers", waiting)
 	}

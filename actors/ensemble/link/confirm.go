@@ -44,8 +44,8 @@ func (p *peerConn) isEcho(echo uint64) bool {
 
 // unconfirmed returns the error for a stream that claimed to be this peer's and was not confirmed in time.
 func (p *peerConn) unconfirmed() error {
-	return fmt.Errorf("it claims to be server %d, from an address that is not in the list, "+
-		"and server %d did not confirm it at %s", p.peer, p.peer, p.n.address(p.peer))
+	return fmt.Errorf("the peer claims to be server %d, but connects from an address that is not in the membership, "+
+		"and server %d did not confirm the connection when it was called back at %s", p.peer, p.peer, p.n.address(p.peer))
 }
 
 // onClaimed answers a Hello from an unlisted address, unless the link has an inbound stream already.

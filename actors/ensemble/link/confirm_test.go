@@ -71,7 +71,7 @@ func claim(id, echo uint64) []byte {
 	return packHello(&h)
 }
 
-// TestConfirm_ClosesImpostorStreams: a stream from an unlisted address times out if it claims to be server 2 and echoes nonces
+// TestConfirm_ClosesImpostorStreams: a stream from an unlisted address times out if the peer claims to be server 2 and echoes nonces
 // that were not sent to it, whether server 2 runs or not. It causes no dial.
 func TestConfirm_ClosesImpostorStreams(t *testing.T) {
 	t.Parallel()
@@ -104,7 +104,7 @@ func TestConfirm_ClosesImpostorStreams(t *testing.T) {
 			if st := unlistedStream(t, a).refused(sent...); !strings.Contains(st.String(), "Unavailable") {
 				t.Errorf("got %v, want a text with \"Unavailable\"", st)
 			}
-			a.log.has(t, "connection cut", "it claims to be server 2", "did not confirm it at 127.0.0.1:", `"from":"127.0.0.9:`)
+			a.log.has(t, "connection cut", "the peer claims to be server 2", "did not confirm the connection when it was called back at 127.0.0.1:", `"from":"127.0.0.9:`)
 			if len(a.links[2].downs) > 0 || !runs && len(a.links[2].ups) > 0 {
 				t.Error("the link has gone up or down")
 			}

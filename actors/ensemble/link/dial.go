@@ -158,7 +158,7 @@ func (s *outStream) RecvMsg(m any) error {
 	err := s.failed
 	if err == nil {
 		if err = s.ClientStream.RecvMsg(m); err == nil {
-			err = errors.New("it sends on a connection on which it should only receive")
+			err = errors.New("the peer sent data on a receive-only connection")
 		}
 	}
 	s.cancel()
@@ -185,7 +185,7 @@ func (s *outStream) answer(m *remote.RemoteMessage) {
 		return
 	}
 	if s.failed == nil {
-		s.failed = errors.New("it does not answer as a server would")
+		s.failed = errors.New("the peer does not speak Troupe's quorum protocol")
 	}
 	m.MessageType = &remote.RemoteMessage_ConnectResponse{ConnectResponse: &remote.ConnectResponse{}}
 }

@@ -46,7 +46,7 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	defer cancel()
 	info, err := peermsg.ReadNodeInfo(c)
 	if err != nil {
-		return fmt.Errorf("its card can't be read: %w", err)
+		return fmt.Errorf("the peer's node info cannot be decoded: %w", err)
 	}
 	var answer peermsg.NodeInfo
 	switch q := (Caller{info, a.RemoteAddr(), n.o.Security.authenticates()}); {
@@ -84,7 +84,7 @@ func (n *Network) ExchangeNodeInfo(ctx context.Context, address string, info pee
 		answer, err = peermsg.ReadNodeInfo(c)
 	}
 	if err != nil {
-		return answer, fmt.Errorf("it does not answer as a server would: %w", err)
+		return answer, fmt.Errorf("the peer does not speak Troupe's quorum protocol: %w", err)
 	}
 	return answer, nil
 }

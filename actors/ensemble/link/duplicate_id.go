@@ -38,10 +38,10 @@ func (l *Link) resolveDuplicate(c actor.Context) {
 	case l.acked >= d.probe:
 		l.duplicate = nil
 		l.refuse(d.g, fmt.Errorf("id %d is in use by another live server, at %s: %s", l.o.Peer, l.in.conn.RemoteAddr(),
-			l.o.Network.myidHint("is myid the same twice?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
+			l.o.Network.myidHint("do two servers have the same myid?", "was its disk cloned? Stop the copy, and empty its dataDir and dataLogDir")))
 	case l.clock.now-max(d.since, l.heard) >= min(l.o.PeerTimeout, defaultHelloTimeout)/2:
 		l.duplicate = nil
-		l.fail(c, errors.New("it has been restarted, and its former process does not answer"))
+		l.fail(c, errors.New("the peer has restarted, and its previous process does not answer"))
 		l.onGotHello(c, d.g)
 	}
 }

@@ -93,7 +93,7 @@ func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 		l.challenge(g)
 		return
 	case another:
-		l.fail(c, errors.New("it has begun a new handshake"))
+		l.fail(c, errors.New("the peer has started a new handshake"))
 	case l.up:
 		g.decide(nil)
 		return
@@ -130,7 +130,7 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	voters, differences := CompareMemberships(mine.Members, h.Members)
 	inLog := mine.ConfigVersion != 0 || h.ConfigVersion != 0 // reconfiguration through the log guarantees overlapping quorums
 	if voters > 1 && !inLog {
-		return fmt.Errorf("server %d and server %d have lists of servers that differ too much: voters %s and %s (%s)",
+		return fmt.Errorf("server %d and server %d have incompatible memberships: voters %s and %s (%s)",
 			mine.Server, h.Server, voterIDs(mine.Members), voterIDs(h.Members), differences)
 	}
 	if differences != "" && !inLog && l.differences.isNew(differences) {
@@ -216,7 +216,7 @@ func (l *Link) onDisconnected(c actor.Context, why error) {
 	var refusal *Refusal
 	refused := errors.As(why, &refusal)
 	if l.up {
-		l.fail(c, fmt.Errorf("the stream to it has ended: %w", why))
+		l.fail(c, fmt.Errorf("the outbound stream has ended: %w", why))
 	} else if !refused && l.connected {
 		l.adjustBackoff()
 	}
@@ -256,7 +256,7 @@ func (l *Link) onClosed(c actor.Context, m *closed) {
 	switch {
 	case m.in != l.in:
 	case l.up:
-		l.fail(c, fmt.Errorf("the stream from it has ended: %w", m.why))
+		l.fail(c, fmt.Errorf("the inbound stream has ended: %w", m.why))
 	default:
 		l.in, l.theirs = nil, peermsg.Hello{}
 	}

@@ -48,9 +48,9 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	case l.up:
 		l.heartbeat(false)
 	case l.connected && !l.leaving && now-l.since > max(2*limit, time.Second):
-		why := errors.New("it does not connect back, or is not ready")
+		why := errors.New("the peer does not connect back, or is not ready")
 		if l.refusals.isNew(why.Error()) {
-			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a server can be reached, but the handshake does not complete")
+			l.log.Info().Str("code", "peer_handshake_stalled").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("a peer is reachable, but the handshake does not complete")
 		}
 		l.fail(c, why)
 	}
@@ -94,7 +94,7 @@ func (l *Link) onHeartbeat(payload []byte) error {
 	case h.received > l.acked || l.ackedAt == 0:
 		l.acked, l.ackedAt = h.received, max(h.at, 1)
 	case h.at > l.ackedAt && h.at-l.ackedAt > uint64(l.o.PeerTimeout.Milliseconds()):
-		return fmt.Errorf("it has received nothing for %d ms", h.at-l.ackedAt)
+		return fmt.Errorf("the peer has received nothing for %d ms", h.at-l.ackedAt)
 	}
 	if h.answer {
 		l.heartbeat(false)

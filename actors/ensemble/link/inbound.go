@@ -93,7 +93,7 @@ func (g *guarded) RecvMsg(message any) error {
 			return nil
 		}
 		if in.n.o.Unassigned {
-			return status.Error(codes.Unavailable, "it has not got its number yet")
+			return status.Error(codes.Unavailable, "the peer has no server id yet")
 		}
 		if err := in.check(m.GetMessageBatch()); err != nil {
 			in.malformed(err)
@@ -144,7 +144,7 @@ var frameTypes = []string{"google.protobuf.BytesValue"}
 // check returns an error unless b is a batch of frames for this server's actor quorum.
 func (in *inbound) check(b *remote.MessageBatch) error {
 	if b == nil {
-		return errors.New("neither a batch nor the one request for a connection")
+		return errors.New("want a message batch or a single connect request")
 	}
 	if len(b.GetSenders()) > 0 {
 		return errors.New("a sender")
@@ -155,12 +155,12 @@ func (in *inbound) check(b *remote.MessageBatch) error {
 			b.TypeNames[e.TypeId] != frameTypes[0]:
 			return errors.New("not a frame")
 		case e.Sender != 0 || e.SenderRequestId != 0 || e.TargetRequestId != 0 || e.MessageHeader != nil:
-			return errors.New("a sender, a request or a header")
+			return errors.New("unexpected sender, request id or header")
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != quorumID:
 			return errors.New("another target")
 		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
 			return fmt.Errorf("this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
-				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers has to name the current ones"))
+				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHello+16:
 			return errors.New("too long for a hello")
 		case !isBytesValue(e.MessageData):
@@ -202,7 +202,7 @@ func (in *inbound) onHello(b []byte) {
 		return
 	}
 	if in.peerConn = in.n.peers.get(h.Server); in.peerConn == nil {
-		in.refuse(fmt.Errorf("server %d has just been removed from the list", h.Server))
+		in.refuse(fmt.Errorf("server %d has just been removed from the membership", h.Server))
 		return
 	}
 	if in.conn.unlisted && !in.accepted && !in.confirmed(&h) {
@@ -230,7 +230,7 @@ func (in *inbound) onHello(b []byte) {
 // checkIdentity verifies that the caller may use the server id in its Hello.
 func (in *inbound) checkIdentity(h *peermsg.Hello) error {
 	if h.Server == in.n.o.Self {
-		return fmt.Errorf("it has the id of this server, %d: %s", h.Server,
+		return fmt.Errorf("the peer has the same id as this server, %d: %s", h.Server,
 			in.n.myidHint("compare their myid files, which may be the same or swapped", "addresses have changed, or a disk was cloned"))
 	}
 	p := in.n.peers.get(h.Server)
@@ -243,7 +243,7 @@ func (in *inbound) checkIdentity(h *peermsg.Hello) error {
 	switch {
 	case p == nil: // removed again: see onHello
 	case in.peerConn != nil && in.peerConn != p:
-		return fmt.Errorf("it was server %d before, and is server %d now", in.peerConn.peer, h.Server)
+		return fmt.Errorf("the peer has changed its id from %d to %d", in.peerConn.peer, h.Server)
 	case in.conn.leaf != nil:
 		return in.n.o.Security.verifyHostname(in.conn.leaf, p.hosts())
 	}
@@ -282,7 +282,7 @@ func (in *inbound) refuse(err error) {
 func (in *inbound) malformed(err error) {
 	in.n.counters.BadFrames.Add(1)
 	in.refuse(err)
-	in.n.logRefusal(in.conn, "stream refused: malformed or out of place", err)
+	in.n.logRefusal(in.conn, "stream refused: malformed or unexpected message", err)
 }
 
 // failed closes the stream because its input has caused a panic.

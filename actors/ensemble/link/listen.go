@@ -41,7 +41,7 @@ func (n *Network) listen() (l net.Listener, others []string, err error) {
 		case n.o.SelfManaged && errors.Is(err, syscall.EADDRNOTAVAIL):
 			err = fmt.Errorf("%w: this machine does not have that address; correct ensemble.address", err)
 		case errors.Is(err, syscall.EADDRNOTAVAIL):
-			err = fmt.Errorf("%w: this machine does not have the address of server.%d, and myid says that it is that server; compare the two, and whether "+
+			err = fmt.Errorf("%w: this machine does not have the address of server.%d, although myid names that server; check myid, and whether "+
 				"the myid files of two servers are swapped", err, n.o.Self)
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {

@@ -68,7 +68,7 @@ func FromSecret(secret []byte, accepted ...[]byte) (Security, error) {
 		template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1<<33, 0)}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 		if err != nil {
-			return Security{}, fmt.Errorf("certificate of the ensemble's secret: %w", err)
+			return Security{}, fmt.Errorf("create the certificate for the quorum secret: %w", err)
 		}
 		keys.certificate = tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}
 	}
@@ -83,14 +83,14 @@ func RotatingSecurity(current func() Security) Security {
 
 func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 	if len(secret) == 0 {
-		return nil, errors.New("the ensemble's secret is empty")
+		return nil, errors.New("the quorum secret is empty")
 	}
 	sum := sha256.Sum256(secret)
 	key, known := derivedKeys.Load(sum)
 	if !known {
 		seed, err := pbkdf2.Key(sha256.New, string(secret), []byte(secretSalt), secretRounds, ed25519.SeedSize)
 		if err != nil {
-			return nil, fmt.Errorf("deriving a key from the ensemble's secret: %w", err)
+			return nil, fmt.Errorf("derive a key from the quorum secret: %w", err)
 		}
 		key, _ = derivedKeys.LoadOrStore(sum, ed25519.NewKeyFromSeed(seed))
 	}
@@ -130,7 +130,7 @@ func (s Security) String() string {
 // revocationTimeout limits how long it may take to find out whether a server's certificate was revoked.
 const revocationTimeout = 5 * time.Second
 
-var errOtherSecret = errors.New("it has another key: compare the ensemble's secrets of the two servers")
+var errOtherSecret = errors.New("quorum secret mismatch: compare the quorum secrets of the two servers")
 
 // config returns the TLS configuration for either side. crypto/tls can check neither a pinned key nor a client's host
 // name, so verify and verifyHostname do all checks. hosts are those of the dialed peer; the accepting side learns the
@@ -162,7 +162,7 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 // certificate's key.
 func (s Security) verify(cs tls.ConnectionState) error {
 	if len(cs.PeerCertificates) == 0 {
-		return errors.New("it shows no certificate")
+		return errors.New("the peer presents no certificate")
 	}
 	if s.secrets != nil {
 		if !slices.ContainsFunc(s.secrets().accepted, func(key ed25519.PublicKey) bool { return key.Equal(cs.PeerCertificates[0].PublicKey) }) {
@@ -172,7 +172,7 @@ func (s Security) verify(cs tls.ConnectionState) error {
 	}
 	chains, err := s.stores.Current().Trust.Chains(cs.PeerCertificates, x509.ExtKeyUsageAny)
 	if err != nil {
-		return fmt.Errorf("its certificate is not trusted here: %w", err)
+		return fmt.Errorf("the peer's certificate is not trusted: %w", err)
 	}
 	late, cancel := context.WithTimeout(context.Background(), revocationTimeout)
 	defer cancel()
@@ -191,5 +191,5 @@ func (s Security) verifyHostname(leaf *x509.Certificate, hosts []string) (err er
 			return nil
 		}
 	}
-	return fmt.Errorf("its certificate is not for the host of its address (ssl.quorum.hostnameVerification=false accepts any): %w", err)
+	return fmt.Errorf("the peer's certificate is not valid for its host (ssl.quorum.hostnameVerification=false disables this check): %w", err)
 }

@@ -131,12 +131,12 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 		inA, inB []string // words that the logs must have
 	}{
 		"two secrets": {secret(t, aSecret), secret(t, anotherSecret), []string{"secrets"}, []string{"secrets"}},
-		"secret and none": {secret(t, aSecret), AddressesOnly(), []string{"does not speak TLS"},
-			[]string{"speaks TLS", "this server has neither"}},
-		"PEM and none":        {ca.server("one", "127.0.0.1"), AddressesOnly(), []string{"does not speak TLS"}, []string{"speaks TLS"}},
-		"PEM and secret":      {ca.server("two", "127.0.0.1"), secret(t, aSecret), []string{"authorities"}, []string{"secrets"}},
-		"two authorities":     {ca.server("three", "127.0.0.1"), other.server("three", "127.0.0.1"), []string{"authorities"}, []string{"authorities"}},
-		"another host's name": {ca.server("four", "127.0.0.1"), ca.server("five", "10.0.0.7"), []string{"not for the host"}, []string{"hosts", "compare"}},
+		"secret and none": {secret(t, aSecret), AddressesOnly(), []string{"does not use TLS"},
+			[]string{"peer uses TLS", "this server has neither"}},
+		"PEM and none":        {ca.server("one", "127.0.0.1"), AddressesOnly(), []string{"does not use TLS"}, []string{"peer uses TLS"}},
+		"PEM and secret":      {ca.server("two", "127.0.0.1"), secret(t, aSecret), []string{"the CAs"}, []string{"secrets"}},
+		"two authorities":     {ca.server("three", "127.0.0.1"), other.server("three", "127.0.0.1"), []string{"the CAs"}, []string{"the CAs"}},
+		"another host's name": {ca.server("four", "127.0.0.1"), ca.server("five", "10.0.0.7"), []string{"not valid for its host"}, []string{"host names", "compare"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

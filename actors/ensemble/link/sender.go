@@ -167,7 +167,7 @@ func (in *inbound) onFrame(b []byte) {
 	switch {
 	case err != nil:
 	case link != in.link:
-		err = errors.New("a frame of another link")
+		err = errors.New("a frame of a different connection")
 	case seq != in.received.Load()+1:
 		err = fmt.Errorf("frame %d came after %d", seq, in.received.Load())
 	default:

@@ -38,7 +38,7 @@ func (p *Peer) onRaised(c actor.Context, m *role.ClusterVersionChanged) {
 	}
 	if m.From > 0 {
 		p.o.Logger.Info().Str("code", "cluster_version_raised").Uint8("evaluation_version", m.To).Uint8("before", m.From).
-			Msg("all servers of the list run this version, so its new features are used from now on; servers of earlier versions are refused")
+			Msg("the cluster version is raised: all members run this release, and servers of earlier releases can no longer join")
 	}
 }
 

@@ -22,7 +22,7 @@ func (p *Peer) receiveLead(c actor.Context) {
 		}
 	case *leader.MembershipRequest:
 		if !p.leads() {
-			c.Respond(&leader.MembershipReply{Why: "this server does not lead"})
+			c.Respond(&leader.MembershipReply{Why: "this server is not the leader"})
 			return
 		}
 		c.Forward(p.role)

@@ -29,7 +29,7 @@ func (p *Peer) read(c actor.Context) {
 	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, Local: p.o.Local, ClusterVersion: uint8(p.eval.Load()), WallMillis: inject.Clock(c).UnixMilli()}
 	p.readOnly = p.spawn(c, "reader", func() actor.Actor { return readonly.New(o) })
 	p.o.ReadOnlyOptions.StartRole()
-	p.o.Logger.Warn().Str("code", "read_only").Dur("for_ms", time.Since(p.since)).Msg("this server has no leader, and serves only clients that accept a read-only server")
+	p.o.Logger.Warn().Str("code", "read_only").Dur("for_ms", time.Since(p.since)).Msg("this server has no leader, and has entered read-only mode")
 	c.Send(c.Parent(), &ServingReadOnly{Role: p.readOnly})
 }
 

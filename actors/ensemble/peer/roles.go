@@ -90,7 +90,7 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 	p.o.Role(mode)
 	if f.First {
 		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.has.Current)).
-			Dur("took_ms", time.Since(p.since)).Msg("the ensemble has a leader, clients are served")
+			Dur("took_ms", time.Since(p.since)).Msg("the ensemble has a leader; serving clients")
 	}
 	p.since = time.Time{}
 	c.Send(p.elector, &elector.PositionChanged{LogPosition: p.has})

@@ -28,6 +28,6 @@ func CheckExported(cfg *config.Config, o persistence.Options) error {
 	if cfg.LogDir() != standaloneHistory {
 		standaloneHistory += " and " + cfg.LogDir()
 	}
-	return fmt.Errorf("%s has writes after %v, at which this server's data was exported: an Apache ZooKeeper has been used since, and this server lacks these writes; "+
-		"to go on with the data of Apache ZooKeeper, move %s away; to go on without these writes, move that log away", later, since, standaloneHistory)
+	return fmt.Errorf("%s has writes after %v, the zxid of this server's export: Apache ZooKeeper has run since then, and this server lacks those writes; "+
+		"to keep ZooKeeper's data, move %s away; to discard those writes, move that log away", later, since, standaloneHistory)
 }

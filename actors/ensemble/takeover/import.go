@@ -80,8 +80,8 @@ func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.C
 	if err != nil || later == "" {
 		return err
 	}
-	return fmt.Errorf("%s has writes after %v, at which this server took over the old server's data: the old server has been used again, and each has writes that the other lacks; "+
-		"to go on with the old server's data, move %s away (and %s); to go on with this server's, move that log away", later, adopted, cfg.StateDir(), cfg.LogDir())
+	return fmt.Errorf("%s has writes after %v, the zxid of this server's import: ZooKeeper has run since then, and each side has writes that the other lacks; "+
+		"to keep ZooKeeper's data, move %s away (and %s); to keep this server's data, move that log away", later, adopted, cfg.StateDir(), cfg.LogDir())
 }
 
 // takeover is an import in progress.
@@ -123,7 +123,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	read := time.Since(t.began)
 	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, Accepted: accepted, Current: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.Compared == 0 || found.FirstMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
-		return nil, fmt.Errorf("the data of an Apache ZooKeeper was read and could not be stored; the old files are as they were: %w", err)
+		return nil, fmt.Errorf("Apache ZooKeeper's data was read but could not be stored; its files are unchanged: %w", err)
 	}
 	counts := tree.Counts()
 	if nodes, schemes := tree.UnknownSchemes(); nodes > 0 {
@@ -183,7 +183,7 @@ func (t *takeover) logFindings(f *zookeeper.Loaded) {
 		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.Skipped...)).Str("used", f.Snapshot).Msg("newer snapshots are incomplete; used an older one and the transaction logs after it")
 	}
 	if f.Torn != "" {
-		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.Torn).Int64("offset", f.TornAt).Msg("the last transaction is incomplete, since the old server was killed while it wrote it; no client was told that it was done")
+		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.Torn).Int64("offset", f.TornAt).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
 		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("there is a snapshot but no transaction log; if the old server had its logs in another directory, stop this server, move its data away and set dataLogDir to that directory")
@@ -192,10 +192,10 @@ func (t *takeover) logFindings(f *zookeeper.Loaded) {
 		t.log.Info().Str("code", "import_ephemerals_removed").Int("znodes", f.RemovedEphemerals).Msg("removed the ephemeral znodes of ended sessions, as Apache ZooKeeper does at startup")
 	}
 	if f.FirstMismatch != 0 {
-		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstMismatch).Msg("after this transaction the tree differs from the old leader's: compare the two before you remove the old data")
+		t.log.Warn().Str("code", "import_digest_mismatch").Stringer("zxid", f.FirstMismatch).Msg("digest mismatch with ZooKeeper's log after this transaction: compare the two trees before you remove the old data")
 	}
 	if len(f.WithoutACL) > 0 {
-		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.WithoutACL)).Str("first", f.WithoutACL[0]).Msg("the files lack the ACLs of these znodes; only super may use them")
+		t.log.Warn().Str("code", "import_acls_missing").Int("znodes", len(f.WithoutACL)).Str("first", f.WithoutACL[0]).Msg("the ACLs of these znodes are missing from ZooKeeper's files; only a super user can access them")
 	}
 }
 

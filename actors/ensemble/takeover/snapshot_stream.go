@@ -94,4 +94,4 @@ func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode
 }
 
 // errStopIteration ends a scan early. It is not a failure.
-var errStopIteration = fmt.Errorf("nothing more is wanted")
+var errStopIteration = fmt.Errorf("the reader has stopped")

@@ -14,7 +14,7 @@ import (
 
 // StaleFilesWarning tells operators after an import that backup jobs which copy version-2 keep succeeding, but copy
 // stale data.
-const StaleFilesWarning = "nothing changes in version-2: jobs that copy it for backups copy old data; use 'troupe backup' in its place"
+const StaleFilesWarning = "version-2 is no longer updated, so backup jobs that copy it get stale data; use 'troupe backup' instead"
 
 // readmeName is the name of the warning file next to ZooKeeper's version-2 directory.
 const readmeName = "version-2.is-old.txt"

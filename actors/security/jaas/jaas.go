@@ -124,7 +124,7 @@ func (p *parser) module() Module {
 			return m
 		}
 		if p.kind == ',' {
-			p.fail("options are separated by blanks, not commas")
+			p.fail("options are separated by spaces, not commas")
 		}
 		name := p.word("the name of an option, or ;")
 		p.want('=', "after the name of an option")

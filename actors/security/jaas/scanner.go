@@ -72,7 +72,7 @@ func (s *scanner) next() {
 		s.kind, s.rest = quoted, s.rest[size:]
 		s.quote(byte(r))
 	case strings.ContainsRune(smartQuotes, r):
-		s.fail(`%c is not a quotation mark of this file's format; want "`, r)
+		s.fail(`%c is not a valid quotation mark in a JAAS file; want "`, r)
 	default:
 		s.kind = word
 		n := s.wordLength()

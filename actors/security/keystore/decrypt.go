@@ -68,7 +68,7 @@ func decrypt(by pkix.AlgorithmIdentifier, data []byte, password string) ([]byte,
 		return nil, err
 	}
 	if len(data) == 0 || len(data)%block.BlockSize() != 0 || len(start) != block.BlockSize() {
-		return nil, errors.New("encrypted data of a wrong length")
+		return nil, errors.New("the encrypted data has an invalid length")
 	}
 	plain := make([]byte, len(data))
 	cipher.NewCBCDecrypter(block, start).CryptBlocks(plain, data)

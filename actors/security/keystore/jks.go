@@ -29,7 +29,7 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 		}
 		entry, err := store.GetPrivateKeyEntry(alias, []byte(password))
 		if err != nil {
-			return nil, fmt.Errorf("the key %q does not open with the store's password: give it the same one (keytool -keypasswd)", alias)
+			return nil, fmt.Errorf("the key %q cannot be decrypted with the store's password: give the key the same password (keytool -keypasswd)", alias)
 		}
 		key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 		if err != nil {

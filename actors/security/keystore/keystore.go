@@ -27,7 +27,7 @@ func Keys(data []byte, password string) ([]tls.Certificate, error) {
 		return nil, errUnknown
 	}
 	if err == nil && len(keys) == 0 {
-		err = errors.New("there is no private key in it")
+		err = errors.New("it contains no private key")
 	}
 	return keys, err
 }
@@ -47,7 +47,7 @@ func Authorities(data []byte, password string) ([]*x509.Certificate, error) {
 		return nil, errUnknown
 	}
 	if err == nil && len(list) == 0 {
-		err = errors.New("there is no trusted certificate in it")
+		err = errors.New("it contains no trusted certificate")
 	}
 	return list, err
 }
@@ -80,11 +80,11 @@ func kind(data []byte) format {
 func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a key of type %T can't sign", key)
+		return tls.Certificate{}, fmt.Errorf("a key of type %T cannot sign", key)
 	}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a key of type %T can't be compared", key)
+		return tls.Certificate{}, fmt.Errorf("a key of type %T cannot be compared", key)
 	}
 	for _, leaf := range list {
 		if !public.Equal(leaf.PublicKey) {

@@ -59,7 +59,7 @@ func parseKey(block *pem.Block, password string) (any, error) {
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("its private key can't be read: %w", err)
+		return nil, fmt.Errorf("its private key cannot be read: %w", err)
 	}
 	return key, nil
 }
@@ -77,7 +77,7 @@ func pemCertificates(data []byte) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("certificate %d in it can't be read: %w", len(list)+1, err)
+			return nil, fmt.Errorf("certificate %d in it cannot be read: %w", len(list)+1, err)
 		}
 		list = append(list, c)
 	}

@@ -46,8 +46,8 @@ func pkcs12Authorities(data []byte, password string) ([]*x509.Certificate, error
 		list = append(list, c.Leaf)
 	}
 	if len(list) == 0 {
-		return nil, errors.New("none of its certificates is marked as trusted, as keytool does: " +
-			"'keytool -importcert -keystore trust.p12 -file ca.crt' makes a trust store")
+		return nil, errors.New("none of its certificates has Java's trust attribute: " +
+			"'keytool -importcert -keystore trust.p12 -file ca.crt' creates a trust store")
 	}
 	return list, nil
 }
@@ -191,7 +191,7 @@ func (s *safe) add(b *bag, password string) error {
 		}
 		plain, err := decrypt(e.Algorithm, e.Data, password)
 		if err != nil {
-			return fmt.Errorf("a key does not open with the store's password: give it the same one (keytool -keypasswd): %w", err)
+			return fmt.Errorf("a key cannot be decrypted with the store's password: give the key the same password (keytool -keypasswd): %w", err)
 		}
 		return s.addKey(plain)
 	case b.ID.Equal(oidCertificate):

@@ -24,7 +24,7 @@ type answer struct {
 }
 
 // errStale means that the responder is unreachable, but its last response is still valid and says good.
-var errStale = errors.New("the OCSP responder does not answer any more")
+var errStale = errors.New("the OCSP responder no longer answers")
 
 // checkOCSP queries a certificate's OCSP responders. The status "unknown" is a response too, and replaces a cached one.
 func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate) error {

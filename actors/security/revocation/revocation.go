@@ -97,7 +97,7 @@ func (c *Checker) one(ctx context.Context, cert, issuer *x509.Certificate) error
 	if err == nil || errors.Is(err, ErrRevoked) {
 		return err
 	}
-	return fmt.Errorf("it could not be found out whether it has been revoked: %w", errors.Join(append(unknown, err)...))
+	return fmt.Errorf("its revocation status cannot be determined: %w", errors.Join(append(unknown, err)...))
 }
 
 // number returns a serial number as openssl and keytool print it.

@@ -114,16 +114,16 @@ func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 	}{
 		"an old list":              {r.ca.CRL(t, time.Now().Add(-time.Hour)), "has expired"},
 		"a list of another signer": {certtest.NewCA(t, "ca").CRL(t, r.until), "not signed by"},
-		"half a list":              {r.revocationList[:len(r.revocationList)/2], "could not be found out"},
-		"a page":                   {[]byte("<html>"), "could not be found out"},
+		"half a list":              {r.revocationList[:len(r.revocationList)/2], "cannot be determined"},
+		"a page":                   {[]byte("<html>"), "cannot be determined"},
 		"too much":                 {make([]byte, maxCRL+1), "more than"},
-		"nothing":                  {nil, "could not be found out"},
+		"nothing":                  {nil, "cannot be determined"},
 	} {
 		r.revocationList = c.revocationList
 		expect(t, what, r.check(both, good), c.want)
 	}
 	r.Close()
-	expect(t, "no server", r.check(both, good), "could not be found out")
+	expect(t, "no server", r.check(both, good), "cannot be determined")
 	if n := r.asked.Load(); n > 0 {
 		t.Errorf("%d questions by OCSP, which is off", n)
 	}
@@ -196,7 +196,7 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	late.Add(int64(fresh))
 	expect(t, "the server does not answer", c.CheckAny(t.Context(), chains), "revoked")
 	late.Add(int64(2 * time.Hour))
-	expect(t, "the last list is out of date", c.CheckAny(t.Context(), chains), "could not be found out")
+	expect(t, "the last list is out of date", c.CheckAny(t.Context(), chains), "cannot be determined")
 }
 
 // While the OCSP responder is down, its last response is used until it expires, unless the CRL lists the certificate.
@@ -221,7 +221,7 @@ func TestCheck_UsesStaleResponseWhileResponderIsDown(t *testing.T) {
 	expect(t, "neither server answers", check(good), "")
 	expect(t, "the last list has it", check(bad), "revoked")
 	late += 2 * time.Hour
-	expect(t, "the last answer is out of date", check(good), "could not be found out")
+	expect(t, "the last answer is out of date", check(good), "cannot be determined")
 }
 
 // TestCheck_UnknownStatusFallsBackToCRL: the OCSP status "unknown" replaces an earlier "good". As in Java, the CRL then

@@ -49,7 +49,7 @@ type digestServer struct {
 func (s *digestServer) Step(token []byte) (Answer, error) {
 	if s.nonce == "" {
 		if len(token) > 0 {
-			return Answer{}, fmt.Errorf("%w: DIGEST-MD5 begins with an empty one; the client may want Kerberos", ErrMalformed)
+			return Answer{}, fmt.Errorf("%w: DIGEST-MD5 starts with an empty token; the client may be using Kerberos", ErrMalformed)
 		}
 		s.nonce = newNonce()
 		return Answer{Token: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, s.nonce)}, nil
@@ -179,11 +179,11 @@ func parseDirectives(token []byte) (directives, error) {
 		}
 		name, after, ok := strings.Cut(rest, "=")
 		if !ok {
-			return nil, fmt.Errorf("%w: a name without a value", ErrMalformed)
+			return nil, fmt.Errorf("%w: a directive has no value", ErrMalformed)
 		}
 		name = strings.ToLower(strings.TrimSpace(name))
 		if _, twice := d[name]; twice {
-			return nil, fmt.Errorf("%w: a name twice", ErrMalformed)
+			return nil, fmt.Errorf("%w: a directive is repeated", ErrMalformed)
 		}
 		if d[name], rest, ok = parseValue(strings.TrimLeft(after, " \t\r\n")); !ok {
 			return nil, fmt.Errorf("%w: a quote is not closed", ErrMalformed)

@@ -63,7 +63,7 @@ func altText(n asn1.RawValue) (string, error) {
 		_, err := asn1.UnmarshalWithParams(n.FullBytes, &id, "tag:"+strconv.Itoa(altObject))
 		return id.String(), err
 	}
-	return "", fmt.Errorf("alternative names of kind %d have no text", n.Tag)
+	return "", fmt.Errorf("alternative names of type %d have no text form", n.Tag)
 }
 
 // byAltName returns the identity that a certificate has by its alternative names.
@@ -79,11 +79,11 @@ func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 		}
 	}
 	if len(fitting) != 1 {
-		return "", fmt.Errorf("%d of its %d alternative names of kind %d fit, and one has to", len(fitting), len(names), rule.Kind)
+		return "", fmt.Errorf("%d of its %d alternative names of type %d match, want exactly one", len(fitting), len(names), rule.Kind)
 	}
 	found := rule.Extract.FindStringSubmatch(fitting[0])
 	if found == nil || found[rule.Group] == "" {
-		return "", fmt.Errorf("nothing is to be extracted from its alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
+		return "", fmt.Errorf("the extraction pattern does not match its alternative name %s", strings.ToValidUTF8(fitting[0], "?"))
 	}
 	return found[rule.Group], nil
 }

@@ -47,7 +47,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 	if clients == nil || clients.TrustStore.Path == "" {
 		return o, nil
 	}
-	if o.clients, err = Open(*clients, "certificates for clients at the admin server", log); err != nil {
+	if o.clients, err = Open(*clients, "client certificates for the admin server", log); err != nil {
 		return nil, fmt.Errorf("TLS for clients: %w", err)
 	}
 	if forClient := o.TLS.GetConfigForClient; !h.NeedCert {
@@ -86,7 +86,7 @@ func LocalClientConfig(h *HTTPS) (*tls.Config, error) {
 	}
 	return &tls.Config{Certificates: trust.SortKeysByPreference(keys, x509.ExtKeyUsageClientAuth), InsecureSkipVerify: true, VerifyConnection: func(cs tls.ConnectionState) error {
 		if !slices.ContainsFunc(keys, func(k tls.Certificate) bool { return bytes.Equal(k.Certificate[0], cs.PeerCertificates[0].Raw) }) {
-			return errors.New("the admin server has another certificate than this zoo.cfg's server")
+			return errors.New("the admin server's certificate differs from the one in this zoo.cfg")
 		}
 		return nil
 	}}, nil

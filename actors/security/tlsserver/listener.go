@@ -17,9 +17,9 @@ import (
 // Reasons for refusing clients, or for a warning about them.
 const (
 	failedHandshake disconnects.Reason = "connection refused: the TLS handshake failed"
-	tooMany         disconnects.Reason = "connection refused: too many TLS handshakes under way (netty.server.outstandingHandshake.limit)"
+	tooMany         disconnects.Reason = "connection refused: too many TLS handshakes in progress (netty.server.outstandingHandshake.limit)"
 	silent          disconnects.Reason = "connection closed: the client sent nothing in time (ssl.handshakeDetectionTimeoutMillis)"
-	noAltName       disconnects.Reason = "the client is identified by its certificate's subject, since no alternative name fits (ssl.x509.clientCertIdType)"
+	noAltName       disconnects.Reason = "the client is identified by its certificate's subject, because no alternative name matches (ssl.x509.clientCertIdType)"
 	noTLS           disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
 )
 

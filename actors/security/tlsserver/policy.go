@@ -44,7 +44,7 @@ func Open(s Settings, what string, log zerolog.Logger) (*Policy, error) {
 func LogReload(log zerolog.Logger, what string) func(error) {
 	return func(err error) {
 		if err != nil {
-			log.Error().Str("code", "reload_refused").Err(err).Msg(what + " could not be read again; the old ones stay in use")
+			log.Error().Str("code", "reload_refused").Err(err).Msg(what + " could not be reloaded; the previous ones stay in use")
 			return
 		}
 		log.Info().Str("code", "certificates_reloaded").Msg(what + " were read again")
@@ -106,7 +106,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 	leaf := cs.PeerCertificates[0]
 	chains, err := own.Trust.Chains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
 	if err != nil {
-		return fmt.Errorf("the client's certificate is not trusted here: %w", err)
+		return fmt.Errorf("the client's certificate is not trusted: %w", err)
 	}
 	// These checks may contact OCSP, CRL and DNS servers. They time out before the handshake does, so that the log
 	// names the one that hung.

@@ -40,7 +40,7 @@ func (a *Anchors) Pool() *x509.CertPool {
 // names: see VerifyHost.
 func (a *Anchors) Chains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(shown) == 0 {
-		return nil, errors.New("it shows no certificate")
+		return nil, errors.New("it presents no certificate")
 	}
 	if a == nil {
 		return nil, errors.New("there is no trust store")
@@ -89,9 +89,9 @@ func (a *Anchors) explainUnknown(err error, shown []*x509.Certificate) error {
 			case insecure:
 				return fmt.Errorf("%w: the certificate of %q is signed by %v", err, c.Subject, c.SignatureAlgorithm)
 			case failed != nil, bytes.Equal(c.RawIssuer, c.RawSubject) && !isAuthority(named):
-				return fmt.Errorf("%w: the trust store has another certificate of %q: if that was made anew, import the new one", err, named.Subject)
+				return fmt.Errorf("%w: the trust store has a different certificate of %q: if that certificate was reissued, import the new one", err, named.Subject)
 			case !isAuthority(named):
-				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as an authority (keytool -ext bc:c)", err, named.Subject)
+				return fmt.Errorf("%w: the certificate of %q in the trust store is not marked as a CA (keytool -ext bc:c)", err, named.Subject)
 			}
 			return err // the issuer is trusted; err names the constraint that the chain violates
 		}

@@ -137,7 +137,7 @@ func TestRunbook_LargeReplyIsReportedOnlyForZooKeeperClients(t *testing.T) {
 		_, _, err := c.Children(wait.Context(t), "/", false)
 		require.NoError(t, errors.Join(err, k.child.Signal(syscall.SIGTERM)))
 		<-k.child.Exited()
-		if logged := strings.Contains(k.log.String(), "clients refuse"); logged == clickHouse {
+		if logged := strings.Contains(k.log.String(), "clients reject"); logged == clickHouse {
 			t.Errorf("ClickHouse %v: warning logged = %v, want %v", clickHouse, logged, !clickHouse)
 		}
 	}

@@ -52,7 +52,7 @@ func TestFull_RefusesNewDataAndRecovers(t *testing.T) {
 	}
 	goOn(ctx, t, e, value)
 	stock(t, e)
-	said(t, e, "this server's memory will soon be full", "too few servers have memory for more data")
+	said(t, e, "this server's memory is nearly full", "no quorum of servers has free memory")
 
 	for range 2 {
 		writing, answered := make(chan struct{}), new(atomic.Int64)

@@ -48,7 +48,7 @@ func TestSize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(string(log), "memory will soon be full") {
+	if strings.Contains(string(log), "memory is nearly full") {
 		t.Error("the server has warned")
 	}
 }

@@ -43,7 +43,7 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	if _, err := c.SetACL(t.Context(), "/", own, -1); err != nil {
 		t.Fatal(err)
 	}
-	said(t, s, "the admin server listens", 1, func() {})
+	said(t, s, "the admin server is listening", 1, func() {})
 	url, jar := fmt.Sprintf("http://localhost:%d/", ports[0]), filepath.Join(t.TempDir(), "cookies")
 	login := []string{"-c", jar, "-H", "Content-Type: application/json", "-d", `{"ticket":true}`, url + "console/login"}
 	for _, one := range []struct {
@@ -55,7 +55,7 @@ func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 		{"eve", []string{url + "commands/snapshot"}, "Not authorized"},
 		{"alice", []string{"-o", os.DevNull, "-w", "%{http_code}", url + "commands/snapshot"}, "200"},
 		{"alice", []string{url + "commands/stat_reset"}, `"error" : null`},
-		{"", login, "needs a Kerberos ticket"},
+		{"", login, "Kerberos ticket is required"},
 		{"alice", login, `"user" : "alice@EXAMPLE.COM"`},
 		{"", []string{"-b", jar, url + "console/znode?path=/"}, `"may" : [ "write", "create", "admin" ]`},
 	} {

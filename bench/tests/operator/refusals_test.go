@@ -46,7 +46,7 @@ func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 		{"POST", shed, "ip", `{`, 400, "Invalid JSON"},
 		{"GET", znode + "/", "", "", 401, "Auth info is missing for the command"},
 		{"GET", znode + "/", "ip", "", 200, `"children" : [ "secret", "zookeeper" ]`},
-		{"GET", znode + "/a/", "ip", "", 400, "not the path of a znode"},
+		{"GET", znode + "/a/", "ip", "", 400, "invalid znode path"},
 		{"GET", znode + "/nosuch", "ip", "", 404, "there is no znode /nosuch"},
 		{"GET", znode + "/secret", "ip", "", 403, "Not authorized to read /secret"}, // by its own ACL
 		{"GET", znode + "/secret", "digest super:test", "", 200, `"data" : "eA=="`},

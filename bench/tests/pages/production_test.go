@@ -86,7 +86,7 @@ curl -sf http://zk1:9142/metrics | grep '^troupe_backup_last_success'
 	says(t, out, "A server would start with it.", "healthy: 3 of 3 voters healthy", "Created /app", "'sasl,'app", "recorded digests match", "sasl: app",
 		"\nrefused without a certificate", "\nrefused without a password", "\nhas_quorum 1", "\ntroupe_backup_last_success",
 		"it is safe to stop server 2", "STOPPED", "healthy: 3 of 3 voters healthy", "reloaded")
-	if strings.Contains(out, "on this machine can read") {
+	if strings.Contains(out, "world-readable") {
 		t.Errorf("a secret is readable by other users:\n%s", out)
 	}
 }

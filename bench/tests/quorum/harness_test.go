@@ -239,7 +239,7 @@ func (e *ensemble) says(i int, pattern string) {
 
 // elections counts how often a server has started serving under a new leader.
 func (e *ensemble) elections(i int) int {
-	return strings.Count(e.log(i), "the ensemble has a leader, clients are served")
+	return strings.Count(e.log(i), "the ensemble has a leader; serving clients")
 }
 
 // rejoins waits until a server that was down serves again. elections is its count from before. It usually follows, but

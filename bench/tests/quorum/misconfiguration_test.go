@@ -120,8 +120,8 @@ func TestMembership_TwoExtraVotersAreRejected(t *testing.T) {
 	}}))
 	e.begin(2)
 	e.up(0, 1)
-	e.says(0, `differ too much: voters \[?1.2.3\]? and \[?1.2.3.4.5\]?`)
-	e.says(2, `differ too much`)
+	e.says(0, `incompatible memberships: voters \[?1.2.3\]? and \[?1.2.3.4.5\]?`)
+	e.says(2, `incompatible memberships`)
 	e.never("the odd one serves", time.Second, func() bool { return e.serves(2) })
 	e.writable(0)
 	if !e.Servers[2].Running() {

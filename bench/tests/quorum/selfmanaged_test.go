@@ -27,7 +27,7 @@ func TestSelfManaged_BootstrapsOnceAllAnswer(t *testing.T) {
 	list := g.list(0)
 	for i, address := range g.at {
 		if want := address; !strings.Contains(list, want) {
-			t.Errorf("server %d is not in the list:\n%s", i+1, list)
+			t.Errorf("server %d is not a member:\n%s", i+1, list)
 		}
 	}
 	g.agree()

@@ -36,7 +36,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 	growing := filepath.Join(t.TempDir(), "zoo.cfg")
 	e.must(os.WriteFile(growing, []byte("dataDir="+e.data(0)+"\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"+
 		"standaloneEnabled=false\nreconfigEnabled=true\nserver.1=127.0.0.1:2888:3888\n"), 0o600))
-	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would serve no clients") {
+	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would be unavailable") {
 		t.Errorf("troupe check with standaloneEnabled=false: %v, %s", err, out)
 	}
 	own := servers.Spec{Kind: servers.Troupe, Binary: spec.Binary, Dir: t.TempDir()}

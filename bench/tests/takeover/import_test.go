@@ -131,7 +131,7 @@ func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
 				}
 			}
 			log := s.log()
-			if len(told) < 100 || strings.Contains(log, "differs from the old leader's") || !strings.Contains(log, "digests_compared") {
+			if len(told) < 100 || strings.Contains(log, "digest mismatch") || !strings.Contains(log, "digests_compared") {
 				t.Errorf("%d writes; %s", len(told), log)
 			}
 		})

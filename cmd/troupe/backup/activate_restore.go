@@ -71,7 +71,7 @@ func FinishSwitch(cfg *config.Config) (aside []string, err error) {
 		err = endSwitch(cfg)
 	}
 	if err != nil {
-		return aside, fmt.Errorf("a restore is half done: %w. Remove the cause; the next start of the server finishes it", err)
+		return aside, fmt.Errorf("the restore is incomplete: %w. Fix the cause; the next start of the server finishes the restore", err)
 	}
 	return aside, nil
 }

@@ -307,7 +307,7 @@ func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
 		s.File = snapshotName(s.Zxid)
 		m.Snapshots = append(m.Snapshots, s)
 		err = (&run{Options: Options{To: dir}, dir: directory(dir), m: m}).sameEnsemble()
-		if same != (err == nil) || err != nil && !strings.Contains(err.Error(), "is of another ensemble") {
+		if same != (err == nil) || err != nil && !strings.Contains(err.Error(), "belongs to another ensemble") {
 			t.Errorf("created at %v: %v", next.Czxid, err)
 		}
 		_ = whole.Close()

@@ -137,7 +137,7 @@ func (b *bucket) checkFree() error {
 	if _, _, err := b.manifest(); err == nil {
 		return errConflict
 	}
-	return fmt.Errorf("%s has no %s, but other objects such as %q, and is not overwritten: name a new prefix", b, manifestFile, other)
+	return fmt.Errorf("%s has no %s, but contains other objects such as %q, so it is not overwritten: use a new prefix", b, manifestFile, other)
 }
 
 // update adds to the backup in a bucket, or begins one. If another writer is faster, it starts again from that writer's manifest.

@@ -82,7 +82,7 @@ func (c *Continuous) report(r *Result, took time.Duration) {
 		c.log.Warn().Str("code", "backup_gap").Str("reason", r.GapReason).Msg("the log could not be continued, so a new snapshot was copied")
 	}
 	if r.SyncErr != nil {
-		c.log.Warn().Str("code", "backup_stale_source").Err(r.SyncErr).Msg("the backup may lack the latest writes: the server could not be synced with its leader")
+		c.log.Warn().Str("code", "backup_stale_source").Err(r.SyncErr).Msg("the backup may lack the latest writes: the server could not sync with its leader")
 	}
 	if r.CleanupErr != nil {
 		c.log.Warn().Str("code", "backup_cleanup_failed").Err(r.CleanupErr).Msg("the backup is complete, but older files could not be merged or removed")

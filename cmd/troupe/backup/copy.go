@@ -152,7 +152,7 @@ func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 		if err := t.tryEachServer(ctx, t.copySnapshot); err != nil {
 			return err
 		}
-		t.done.GapReason = fmt.Sprintf("%v, so some earlier states can't be restored", torn)
+		t.done.GapReason = fmt.Sprintf("%v, so some earlier states cannot be restored", torn)
 		if mark == nil { // there is no transaction to continue from, and the snapshot includes the new ones
 			t.m.LastTxn = t.fresh
 			return nil
@@ -250,7 +250,7 @@ func (t *run) sameEnsemble() error {
 		}
 	})
 	if err == nil && some && !common && len(before) > 0 {
-		err = fmt.Errorf("the backup in %s is of another ensemble: the two have no znode in common. Name another location", t.To)
+		err = fmt.Errorf("the backup in %s belongs to another ensemble: the two have no znode in common. Use another location", t.To)
 	}
 	return err
 }

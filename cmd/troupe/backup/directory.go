@@ -89,7 +89,7 @@ func write(path string, from io.Reader) error {
 // flock.
 func lockDir(dir string) (release func(), err error) {
 	if err := unix.Access(dir, unix.W_OK); err != nil {
-		return nil, &fs.PathError{Op: "a backup can't be written to", Path: dir, Err: err}
+		return nil, &fs.PathError{Op: "the backup is read-only", Path: dir, Err: err}
 	}
 	d, err := os.Open(dir)
 	if err != nil {

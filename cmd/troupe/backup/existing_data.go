@@ -79,14 +79,14 @@ func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znod
 	if !p.begun {
 		return nil
 	}
-	what := fmt.Sprintf("%s has data that can't be read (%v)", p.cfg.DataDir, p.unread)
+	what := fmt.Sprintf("%s has data that cannot be read (%v)", p.cfg.DataDir, p.unread)
 	if p.unread == nil {
 		other, err := p.unrelated(tree)
 		if err != nil {
 			return err
 		}
 		if other {
-			return fmt.Errorf("the backup is of another ensemble than the data in %s: they have no znode in common. To restore it anyway, move those data away first", p.cfg.DataDir)
+			return fmt.Errorf("the backup belongs to a different ensemble than the data in %s: they have no znode in common. To restore it anyway, move those data away first", p.cfg.DataDir)
 		}
 		what = fmt.Sprintf("%s has data, at zxid %v", p.cfg.DataDir, p.at)
 		if zxid < p.at {

@@ -165,7 +165,7 @@ func read(dir storage) (*Manifest, error) {
 	}
 	m := &Manifest{version: version}
 	if err := json.Unmarshal(bytes.TrimPrefix(b, []byte("\ufeff")), m); err != nil { // an editor may have added a byte order mark
-		return nil, damaged(dir, "%s can't be read: %v", manifestFile, err)
+		return nil, damaged(dir, "%s cannot be read: %v", manifestFile, err)
 	}
 	if m.Format > format {
 		return nil, fmt.Errorf("backup %s was written by a newer version: restore it with that release or a later one", dir)
@@ -185,7 +185,7 @@ func (m *Manifest) superseded(dir storage) bool {
 	return err == nil && now.Generation != m.Generation
 }
 
-var errNoBackup = errors.New("is no backup")
+var errNoBackup = errors.New("is not a backup")
 
 // noBackup returns the error for a path that has no backup.
 func noBackup(path string) error {

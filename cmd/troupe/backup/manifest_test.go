@@ -14,7 +14,7 @@ func TestRead_ExplainsPathWithoutBackup(t *testing.T) {
 	for path, want := range map[string]string{
 		filepath.Join(dir, "nothing"):      "no such file",
 		filepath.Join(dir, manifestFile):   "is a file: name the directory",
-		filepath.Join(dir, logDir):         "is no backup: it has no manifest.json",
+		filepath.Join(dir, logDir):         "is not a backup: it has no manifest.json",
 		filepath.Dir(dir):                  "; " + dir + " is one",
 		filepath.Join(dir, logDir, "none"): "no such file",
 	} {

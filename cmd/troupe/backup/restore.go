@@ -139,7 +139,7 @@ func DryRun(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logg
 func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.Restored, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
-			return nil, fmt.Errorf("%s is no backup: it has one state, and --zxid and --time can choose no other", r.dir)
+			return nil, fmt.Errorf("%s is not a backup: it has a single state, so --zxid and --time do not apply", r.dir)
 		}
 		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
 			return nil, err
@@ -244,7 +244,7 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *Snapshot, r *znode.Restorer
 			continue
 		}
 		if found, bad := earlier.load(dir); bad == nil {
-			m.unread = fmt.Errorf("%s can't be read", s.File)
+			m.unread = fmt.Errorf("%s cannot be read", s.File)
 			return earlier, found, nil
 		}
 	}

@@ -43,7 +43,7 @@ func TestFinishSwitch_ResumesAfterDiskFailure(t *testing.T) {
 	if err := errors.Join(os.WriteFile(switchPath(cfg), []byte(".before-1"), 0o600), os.WriteFile(obstacle, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := FinishSwitch(cfg); err == nil || !strings.Contains(err.Error(), "half done") {
+	if _, err := FinishSwitch(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
 		t.Fatalf("with an obstacle: %v", err)
 	}
 	if err := errors.Join(RemoveStaging(cfg), os.Remove(obstacle)); err != nil {

@@ -126,8 +126,8 @@ func (s *source) verifyServer(ctx context.Context) error {
 	transport, err := local.Connect(ctx, s.cfg.DataDir, responseTimeout)
 	if err != nil {
 		if s.exposesPassword() {
-			return fmt.Errorf("the password is not sent, since any program could listen at %s. The server proves itself by admin.forceHttps=true or, "+
-				"if it runs on this machine and has been started with this version, by its dataDir: %w", s.url, err)
+			return fmt.Errorf("the password is not sent, because any process could be listening at %s. The server can authenticate itself with admin.forceHttps=true or, "+
+				"if it runs this release on this machine, through its dataDir: %w", s.url, err)
 		}
 		return nil // no password would be exposed
 	}
@@ -302,7 +302,7 @@ func (s *source) ask(ctx context.Context, command string, answer any) error {
 		err = errors.Join(json.Unmarshal(b, &failed), json.Unmarshal(b, answer))
 	}
 	if err == nil && failed.Error != "" { // a server that does not serve clients says so with status 200
-		err = fmt.Errorf("%s; 'troupe status' at that server says why", failed.Error)
+		err = fmt.Errorf("%s; run 'troupe status' on that server for the reason", failed.Error)
 	}
 	if err != nil {
 		return fmt.Errorf("%s/%s: %w", s.url, command, err)
@@ -322,7 +322,7 @@ func (s *source) check(ctx context.Context) error {
 	}
 	s.learnID(its.ID)
 	if its.Port != s.cfg.ClientPort || its.Port == 0 && !s.remote && its.Data != s.cfg.StateDir() || s.cfg.Ensemble() && its.ID != s.cfg.MyID {
-		return fmt.Errorf("%s is the admin server of another server, with clientPort=%d and its data in %s: give this one an admin.serverPort of its own", s.url, its.Port, its.Data)
+		return fmt.Errorf("%s is the admin server of a different server, with clientPort=%d and its data in %s: give each server its own admin.serverPort", s.url, its.Port, its.Data)
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 	if err != nil || len(all) != 2 {
 		t.Fatalf("got %v, %v, want two sources", all, err)
 	}
-	for i, want := range []string{"is the admin server of another server", ""} {
+	for i, want := range []string{"is the admin server of a different server", ""} {
 		all[i].url = fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":%d,"client_port":0,"data_dir":"/data/other","error":null}`, i+1)}).url
 		if err := all[i].check(t.Context()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("server %d: %v", i+1, err)

@@ -129,7 +129,7 @@ func (p *FileEntry) check(dir storage, in *checksumReader) error {
 	case err != nil:
 		return err
 	case in.bytes != p.Bytes:
-		return damaged(dir, "%s has %d bytes, and had %d", p.File, in.bytes, p.Bytes)
+		return damaged(dir, "%s has %d bytes, want %d", p.File, in.bytes, p.Bytes)
 	case hex.EncodeToString(in.hash.Sum(nil)) != p.SHA256:
 		return damaged(dir, "%s does not match its checksum", p.File)
 	}

@@ -129,7 +129,7 @@ func checkFree(dir string) error {
 	ours := slices.ContainsFunc(there, func(e fs.DirEntry) bool { return e.Name() == inProgressFile })
 	for _, e := range there {
 		if !ours && e.Name() != "lost+found" {
-			return fmt.Errorf("%s has other files than a backup, and is not overwritten: name a new directory", dir)
+			return fmt.Errorf("%s contains files that are not a backup, so it is not overwritten: use a new directory", dir)
 		}
 	}
 	return nil

@@ -44,21 +44,21 @@ $CLIENT_JVMFLAGS or $JVMFLAGS:
   -Dzookeeper.client.secure=true             connect with TLS
   -Dzookeeper.ssl.keyStore.location=FILE     the client's certificate
   -Dzookeeper.ssl.trustStore.location=FILE   the certificates to trust
-  -Djava.security.auth.login.config=FILE     a JAAS file, whose section Client logs in
+  -Djava.security.auth.login.config=FILE     a JAAS file, whose section Client authenticates
 
-In the shell and in scripts, single or double quotes keep blanks in a word. For
+In the shell and in scripts, single or double quotes keep spaces in an argument. For
 data that is not text, get -b prints base64 and get -x a hexadecimal dump, and
 set -b and create -b take base64.
 
 On a terminal there is line editing, a history that is kept in
 ~/.troupe_history and that Ctrl-R searches, and completion of commands and znode
 paths by Tab. Ctrl-C cancels a line, or stops waiting for a command. Ctrl-D ends
-the shell. Watch events are shown as they come.
+the shell. Watch events are shown as they arrive.
 
 'troupe cli help create' explains the command create and its flags.
 
 With a script or a single command, only results are printed, and errors on the
-standard error. A script goes on after a command that failed, but ends if no
+standard error. A script continues after a failed command, but exits if no
 server can be reached for 5 seconds. The exit status is 0 if all commands
 succeeded, 1 if any failed. When the shell ends it closes the session, which
 deletes the session's ephemeral znodes.

@@ -36,9 +36,9 @@ func WhyClosed(err error, o client.Options) string {
 	for _, server := range o.Servers {
 		switch result, silent := askSrvr(server, o.TLS); {
 		case silent && o.TLS == nil:
-			return "; does port " + server + " want TLS? Then pass --tls-ca, see 'troupe cli --help'"
+			return "; does port " + server + " require TLS? Then pass --tls-ca; see 'troupe cli --help'"
 		case strings.Contains(result, "not currently serving"):
-			return "; " + server + " " + servesNoClients + ": 'troupe status' there says why"
+			return "; " + server + " " + servesNoClients + ": run 'troupe status' on that server for the reason"
 		}
 	}
 	return ""

@@ -56,7 +56,7 @@ var zkCliMessages = map[wire.ErrorCode]string{
 // outcomeNote returns a note for the user if a request may have succeeded in spite of its error.
 func outcomeNote(err error) string {
 	if client.OutcomeUnknown(err) {
-		return "; it may have been carried out all the same"
+		return "; the request may still have been applied"
 	}
 	return ""
 }

@@ -4,35 +4,35 @@ import "strings"
 
 // helpTexts describes each command and its flags. The last line of each text is an example.
 var helpTexts = map[string]string{
-	"addWatch": `Report every change of a znode until the watch is removed.
-  -m <mode>   PERSISTENT: only this znode and the list of its children; PERSISTENT_RECURSIVE: all below it, too
+	"addWatch": `Add a persistent watch, which reports every change until it is removed.
+  -m <mode>   PERSISTENT: the znode and its list of children; PERSISTENT_RECURSIVE: the whole subtree
 addWatch -m PERSISTENT /config`,
-	"addauth": `Add an identity to this session, which ACLs may name.
+	"addauth": `Authenticate this session with an additional identity.
 addauth digest ann:secret`,
-	"close": `End the session, and stay in the shell.
+	"close": `Close the session without exiting the shell.
 close`,
-	"config": `Show the servers of the ensemble.
+	"config": `Show the membership of the ensemble.
   -c   only the version and the addresses for clients
   -w   watch for a change
-  -s   show the znode's stat, too
+  -s   also show the znode's stat
 config -c`,
-	"connect": `End the session, and begin one with another server.
+	"connect": `Close the session, and connect to another server.
 connect 127.0.0.1:2182`,
 	"create": `Create a znode. Without -p, its parent has to exist.
   -p         create missing parents, empty and open to everybody; without data, succeed if the znode exists
   -s         sequential: the server adds a number of ten digits to the name
   -e         ephemeral: the znode is deleted when this session ends
   -c         container: the server deletes the znode some time after its last child
-  -t <ms>    delete the znode if for so many milliseconds it has no child and is not changed
+  -t <ms>    TTL: delete the znode once it has no children and is unchanged for this long
   -b         the data are given in base64
-  data       in quotes if there are blanks in them
-  acl        who may do what, such as world:anyone:r or auth::cdrwa; without one, everybody may do all
+  data       in quotes if it contains spaces
+  acl        such as world:anyone:r or auth::cdrwa; the default is world:anyone:cdrwa
 create -e /lock "held by me"`,
 	"delete": `Delete a znode without children.
   -v <version>   only if the data have this version
 delete /lock`,
-	"deleteall": `Delete a znode and all below it.
-  -b <size>   how many znodes to delete in one transaction; 1000 without it
+	"deleteall": `Delete a znode and all its descendants.
+  -b <size>   how many znodes to delete in one transaction; the default is 1000
 deleteall /old`,
 	"delquota": `Delete the quota of a znode, or one limit of it.
   -n, -N   the soft or hard limit of the number of znodes
@@ -41,16 +41,16 @@ delquota -N /app`,
 	"du": `Show the bytes of data and the number of znodes in a subtree, and in that of each child, largest first.
   -s   only the total
 du /app`,
-	"exit": `End the shell and its session.
+	"exit": `Close the session and exit the shell.
 exit`,
 	"get": `Show the data of a znode.
-  -s   show its stat, too
-  -w   report the next change
+  -s   also show its stat
+  -w   set a watch
   -b   print base64
   -x   print a hexadecimal dump
 get -s /config`,
-	"getAcl": `Show who may do what with a znode.
-  -s   show its stat, too
+	"getAcl": `Show the ACL of a znode.
+  -s   also show its stat
 getAcl /config`,
 	"getAllChildrenNumber": `Count the znodes below a path.
 getAllChildrenNumber /app`,
@@ -58,52 +58,52 @@ getAllChildrenNumber /app`,
 getEphemerals /locks`,
 	"help": `List all commands, or explain one.
 help create`,
-	"history": `List the last lines with their numbers, which redo takes.
+	"history": `List the recent commands, with the numbers that redo takes.
 history`,
-	"listquota": `Show the quota of a znode, and what is used of it.
+	"listquota": `Show the quota of a znode and its usage.
 listquota /app`,
 	"ls": `List the children of a znode.
-  -s   show its stat, too
-  -w   report the next change of the list
-  -R   list all znodes below it
+  -s   also show its stat
+  -w   set a watch on the list of children
+  -R   list all descendants
   -?   show the flags
 ls -R /app`,
-	"printwatches": `Show watch events, or don't. Without an argument, tell which.
+	"printwatches": `Turn the printing of watch events on or off. Without an argument, show the setting.
 printwatches off`,
-	"quit": `End the shell and its session.
+	"quit": `Close the session and exit the shell.
 quit`,
-	"reconfig": `Change the servers of the ensemble while it runs.
-  -s                 show the stat of the list, too
-  -v <version>       only if the list has this version, in hexadecimal
+	"reconfig": `Change the membership of the running ensemble.
+  -s                 also show the stat of /zookeeper/config
+  -v <version>       only if the configuration has this version, in hexadecimal
   -add <servers>     add servers, or change them
-  -remove <numbers>  remove servers
-  -members <list>    the whole new list
-  -file <path>       a file with the whole new list
+  -remove <ids>      remove servers
+  -members <list>    the complete new membership
+  -file <path>       a file with the complete new membership
 reconfig -add 4=10.0.0.4:2888:3888;2181`,
-	"redo": `Carry out an earlier line once more.
+	"redo": `Repeat a command from the history.
 redo 3`,
 	"removewatches": `Remove the watches that this session has set on a znode.
   -c   only those for its children
   -d   only those for its data
   -a   all
-  -l   remove them here even if the server can't be reached
+  -l   remove them locally even if the server is unreachable
 removewatches /config -d`,
 	"set": `Change the data of a znode.
-  -s             show its stat, too
+  -s             also show its stat
   -v <version>   only if the data have this version
   -b             the data are given in base64
 set /config "a=1"`,
-	"setAcl": `Change who may do what with a znode: c creates children, d deletes them, r reads, w writes, a changes the ACL.
-  -s             show its stat, too
+	"setAcl": `Set the ACL of a znode. The permissions are c (create children), d (delete children), r (read), w (write) and a (admin).
+  -s             also show its stat
   -v <version>   only if the ACL has this version
-  -R             all znodes below it, too
+  -R             include all descendants
 setAcl /config world:anyone:r,auth::cdrwa`,
-	"setquota": `Limit a znode and all below it. A soft limit only causes a warning in the server's log.
+	"setquota": `Set a quota on a subtree. A soft limit only causes a warning in the server's log.
   -n, -N <number>   the soft or hard limit of the number of znodes
   -b, -B <bytes>    the soft or hard limit of the bytes
 setquota -N 1000 /app`,
 	"stat": `Show the stat of a znode: its versions, times and sizes.
-  -w   report the next change
+  -w   set a watch
 stat /config`,
 	"sync": `Wait until this server has every write that the leader has committed so far.
 sync /`,
@@ -111,8 +111,8 @@ sync /`,
 version`,
 	"watch": `Print an event for every change of a znode and of its list of children, until Ctrl-C or SIGTERM. It fails if the session is lost.
 Changes are not reported while the shell reconnects; it says when that happens.
-  -R           all znodes below it, too
-  -n <count>   end after so many events
+  -R           include all descendants
+  -n <count>   exit after this many events
 watch -R /config`,
 	"whoami": `Show the identities of this session.
 whoami`,

@@ -137,7 +137,7 @@ func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 			}
 		}()
 		_, errs := runWithoutServer(t, l.Addr().String(), "connect to "+l.Addr().String(), "", "ls", "/")
-		if strings.Contains(errs, "does port "+l.Addr().String()+" want TLS?") != asks {
+		if strings.Contains(errs, "does port "+l.Addr().String()+" require TLS?") != asks {
 			t.Errorf("a port that answers %q: printed %q", result, errs)
 		}
 	}
@@ -226,7 +226,7 @@ func TestExplain_UsesZkCliMessages(t *testing.T) {
 		wire.NoNode:              "Node does not exist: /x",
 		wire.NoAuth:              "Insufficient permission : /x",
 		wire.NoWatcher:           "KeeperErrorCode = No such watcher for /x",
-		client.ErrConnectionLost: "KeeperErrorCode = ConnectionLoss for /x (connection lost); it may have been carried out all the same",
+		client.ErrConnectionLost: "KeeperErrorCode = ConnectionLoss for /x (connection lost); the request may still have been applied",
 		client.ErrNotSent:        "KeeperErrorCode = ConnectionLoss for /x (not sent: no connection)",
 		client.ErrSessionExpired: "KeeperErrorCode = Session expired for /x",
 	} {

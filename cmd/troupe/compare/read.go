@@ -63,7 +63,7 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 			tree = s.Tree
 		}
 	} else if tree, err = takeover.Check(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
-		err = errors.New("there is no data of a server")
+		err = errors.New("the directory has no server data")
 	}
 	if err != nil {
 		return err

@@ -80,7 +80,7 @@ func checkPeerTLS(ctx context.Context, cfg *config.Config) []string {
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("other servers with the same stores would refuse this one (server.%d, %s): %v. ZooKeeper 3.9.0 to 3.9.5 checked no host names between servers",
+	return []string{fmt.Sprintf("peers with the same stores would reject this server (server.%d, %s): %v. ZooKeeper 3.9.0 to 3.9.5 did not verify host names between servers",
 		cfg.MyID, strings.Join(hosts, ", "), err)}
 }
 
@@ -89,7 +89,7 @@ func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	if cfg.Secure.TLSEnabled() {
 		for _, host := range append(hosts, "")[:max(len(hosts), 1)] { // without a server line, the host name is unknown
 			if err := tlsserver.CheckServer(ctx, cfg.Secure.Settings, host); err != nil {
-				all = append(all, fmt.Sprintf("clients with TLS that trust the same CAs and connect to %s would refuse this server: %v", cmp.Or(host, "any name"), err))
+				all = append(all, fmt.Sprintf("TLS clients that trust the same CAs and connect to %s would reject this server: %v", cmp.Or(host, "any name"), err))
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func checkCLITLS(ctx context.Context, path string, cfg *config.Config) []string 
 	if err == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("clients with TLS as CLIENT_JVMFLAGS sets it would be refused: %v", err)}
+	return []string{fmt.Sprintf("TLS clients with the settings in CLIENT_JVMFLAGS would be rejected: %v", err)}
 }
 
 // checkOwnAddress checks that this machine has the address of the server line that myid selects.
@@ -156,7 +156,7 @@ func checkOwnAddress(ctx context.Context, cfg *config.Config, lookup func(ctx co
 	if len(foreign) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("myid says that this is server %d, and this machine does not have the address of its line, %s: the server would not start here. "+
+	return []string{fmt.Sprintf("myid names server %d, but this machine does not have that server's address, %s, so the server would not start here. "+
 		"Are the myid files of two servers swapped?", cfg.MyID, strings.Join(foreign, ", "))}
 }
 
@@ -171,7 +171,7 @@ func checkNamesResolve(ctx context.Context, cfg *config.Config, lookup func(ctx 
 					continue
 				}
 				if _, err := lookup(ctx, host); err != nil {
-					found[i] = fmt.Sprintf("server.%d can't be reached by this server: %v", s.ID, err)
+					found[i] = fmt.Sprintf("server.%d is unreachable from this server: %v", s.ID, err)
 					if cfg.Gather.Enabled() {
 						found[i] = fmt.Sprintf("the last known name of server %d does not resolve: %v", s.ID, err)
 					}

@@ -60,8 +60,8 @@ func TestCheck_WarnsAboutRefusedPeersAndClients(t *testing.T) {
 		{"another host", "elsewhere", "localhost", "", "", "ssl.quorum.hostnameVerification=false accepts any|clients with TLS"},
 		{"any host", "elsewhere", "localhost", "ssl.quorum.hostnameVerification=false\n", "", "clients with TLS"},
 		{"a list by LDAP", "localhost", "localhost", "ssl.quorum.crl=true\n", "", "ssl.quorum.crl=true refuses certificates like this server's (CN=localhost)"},
-		{"an unknown name", "localhost", "gone", "", "", "server.2 can't be reached by this server: no such host: gone"},
-		{"the shell's certificate", "localhost", "localhost", "", "stranger", `clients with TLS as CLIENT_JVMFLAGS sets it would be refused: the client's certificate is not trusted here`},
+		{"an unknown name", "localhost", "gone", "", "", "server.2 is unreachable from this server: no such host: gone"},
+		{"the shell's certificate", "localhost", "localhost", "", "stranger", `TLS clients with the settings in CLIENT_JVMFLAGS would be rejected: the client's certificate is not trusted`},
 	} {
 		store, dir := selfSigned(t, c.host), t.TempDir()
 		text := "dataDir=" + dir + "\nclientPort=0\nsecureClientPort=2281\ninitLimit=10\nsyncLimit=5\nsslQuorum=true\nserver.1=localhost:2888:3888\nserver.2=" + c.second + ":2889:3889\n" + c.more
@@ -102,7 +102,7 @@ func TestCheck_WarnsAboutSwappedMyidFiles(t *testing.T) {
 		self int
 		all  bool // it listens on all addresses
 		want string
-	}{{1, false, ""}, {2, false, "myid says that this is server 2, and this machine does not have the address of its line, 192.0.2.1"}, {2, true, ""}} {
+	}{{1, false, ""}, {2, false, "myid names server 2, but this machine does not have that server's address, 192.0.2.1"}, {2, true, ""}} {
 		cfg := config.Default()
 		cfg.MyID, cfg.QuorumListenOnAllIPs = wire.ServerID(c.self), c.all
 		for i, host := range []string{"here", "there"} {

@@ -46,7 +46,7 @@ func (s *Setup) Prepare() error {
 func (s *Setup) write() error {
 	written, err := s.writeZooCfg()
 	if errors.Is(err, syscall.EROFS) {
-		err = fmt.Errorf("%w: mount a folder that can be written, or one that has a zoo.cfg", err)
+		err = fmt.Errorf("%w: mount a writable directory, or one that contains a zoo.cfg", err)
 	}
 	for name, content := range s.Files {
 		path := filepath.Join(s.ConfDir, name)

@@ -30,7 +30,7 @@ func (e *RunningError) Error() string {
 	if e.Pid == 0 {
 		who = "a process that is not visible from here (in another container?)"
 	}
-	return fmt.Sprintf("%v: %s, %s: stop that one, or give this server a dataDir of its own", ErrRunning, e.DataDir, who)
+	return fmt.Sprintf("%v: %s, %s: stop that server, or give this server its own dataDir", ErrRunning, e.DataDir, who)
 }
 
 // Unwrap makes it ErrRunning.

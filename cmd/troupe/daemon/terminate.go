@@ -28,7 +28,7 @@ func Terminate(ctx context.Context, dataDir string) (pid int, err error) {
 		}
 		select {
 		case <-ctx.Done():
-			return pid, fmt.Errorf("process %d has not ended yet; kill -9 loses nothing that was acknowledged", pid)
+			return pid, fmt.Errorf("process %d has not exited yet; kill -9 is safe, and loses no acknowledged write", pid)
 		case <-ticker.C:
 		}
 	}

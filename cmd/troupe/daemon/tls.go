@@ -55,7 +55,7 @@ func pinnedTLS(own []tls.Certificate) *tls.Config {
 					return nil
 				}
 			}
-			return errors.New("the certificate is not that of the zoo.cfg: another server answers, or it has not read a new certificate yet")
+			return errors.New("the server's certificate differs from the one in the zoo.cfg: either another server answers, or the new certificate has not been reloaded yet")
 		},
 	}
 }

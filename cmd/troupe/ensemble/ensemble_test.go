@@ -218,7 +218,7 @@ func TestRun_ReportsServerExit(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	r.wait(t, `(?s)server\.2 has ended by itself, with status -1\. Its log .* ends with\n.*look here.*\nTo start it again: troupe start /.*/server\.2/zoo\.cfg\n`)
+	r.wait(t, `(?s)server\.2 exited unexpectedly with status -1\. Its log .* ends with\n.*look here.*\nTo start it again: troupe start /.*/server\.2/zoo\.cfg\n`)
 	r.stop(t)
 }
 
@@ -296,7 +296,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := prepare(list); err == nil || !strings.Contains(err.Error(), "is that of another ensemble") {
+		if err := prepare(list); err == nil || !strings.Contains(err.Error(), "belongs to a different ensemble") {
 			t.Errorf("other %s: %v", name, err)
 		}
 	}
@@ -319,8 +319,8 @@ func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "new")
 	for want, plan := range map[string]Plan{
-		"want one server or more":                                  {Dir: dir, Servers: 0, BasePort: 2181},
-		"want one server or more, and":                             {Dir: dir, Servers: 3, Observers: -1, BasePort: 2181},
+		"want at least one server":                                 {Dir: dir, Servers: 0, BasePort: 2181},
+		"want at least one server and":                             {Dir: dir, Servers: 3, Observers: -1, BasePort: 2181},
 		"101 servers are too many":                                 {Dir: dir, Servers: 100, Observers: 1, BasePort: 2181},
 		"want one from 1 to 65135":                                 {Dir: dir, Servers: 1, BasePort: 65236},
 		fmt.Sprintf("are taken: %d; with", first):                  {Dir: dir, Servers: 1, BasePort: first},

@@ -75,7 +75,7 @@ func (m member) checkExisting(all []member) error {
 		return int(s.ID) == other.id && s.Host == host && s.QuorumPort == other.quorum && (s.Role == serverlist.Observer) == other.observer
 	})
 	if !listed || cfg.ClientPort != m.client || cfg.MyID != wire.ServerID(m.id) || cfg.DataDir != m.dataDir() {
-		return fmt.Errorf("%s is that of another ensemble: it was made with other ports, servers or observers. "+
+		return fmt.Errorf("%s belongs to a different ensemble: it was created with other ports, servers or observers. "+
 			"Use the same flags again, or another directory", m.config())
 	}
 	return nil

@@ -37,7 +37,7 @@ func (p Plan) check() error {
 	n := p.Servers + p.Observers
 	switch {
 	case p.Servers < 1 || p.Observers < 0:
-		return fmt.Errorf("want one server or more, and no negative number of observers, not %d and %d", p.Servers, p.Observers)
+		return fmt.Errorf("want at least one server and zero or more observers, got %d and %d", p.Servers, p.Observers)
 	case n > portStep:
 		return fmt.Errorf("%d servers are too many for one machine; want %d at most", n, portStep)
 	case p.BasePort < 1 || p.BasePort+4*portStep > 65535:

@@ -133,7 +133,7 @@ func (e *ensemble) pause() error {
 	}
 	if !e.paused {
 		e.paused, e.complete = true, false
-		fmt.Fprintln(e.o.Out, "All servers are stopped. They belong to this ensemble again once 'troupe start' has started them; Ctrl-C ends it")
+		fmt.Fprintln(e.o.Out, "All servers are stopped. They rejoin this ensemble when you start them with 'troupe start'; press Ctrl-C to exit")
 	}
 	return nil
 }
@@ -189,13 +189,13 @@ func (e *ensemble) reportExit(c *child) {
 		fmt.Fprintf(e.o.Errs, "%s was stopped. To start it again: troupe start %s\n", c.name(), c.config())
 		return
 	}
-	fmt.Fprintf(e.o.Errs, "%s has ended by itself, with status %d. Its log %s ends with\n%s\nTo start it again: troupe start %s\n",
+	fmt.Fprintf(e.o.Errs, "%s exited unexpectedly with status %d. Its log %s ends with\n%s\nTo start it again: troupe start %s\n",
 		c.name(), c.process.ExitCode(), c.logFile(), tail(c.logFile()), c.config())
 }
 
 func describe(role string) string {
 	if role == "" {
-		return "serves no clients: it has no leader, or is starting"
+		return "is unavailable: it has no leader, or is starting"
 	}
 	return role
 }
@@ -242,7 +242,7 @@ func stopChildren(children []*child) error {
 			select {
 			case <-c.process.Exited():
 			case <-time.After(stopTimeout):
-				errs[i] = errors.Join(fmt.Errorf("%s did not end in %v and was killed; nothing acknowledged is lost", c.name(), stopTimeout),
+				errs[i] = errors.Join(fmt.Errorf("%s did not exit within %v and was killed; no acknowledged write is lost", c.name(), stopTimeout),
 					c.process.Kill())
 			}
 		})

@@ -59,7 +59,7 @@ func read(dataDir, dataLogDir string, q Query) (h *History, err error) {
 		return nil, err
 	}
 	if !standing.HasData {
-		return nil, fmt.Errorf("there is no data of a server in %s", dataDir)
+		return nil, fmt.Errorf("there is no server data in %s", dataDir)
 	}
 	state, log, _, err := persistence.Open(dataDir, dataLogDir, o)
 	if err != nil {

@@ -98,7 +98,7 @@ func (f *File) Append(line []byte) error {
 	if f.lost > 0 {
 		var b bytes.Buffer
 		log := zerolog.New(&b).With().Timestamp().Logger()
-		log.Warn().Str("code", "log_lines_lost").Int("lines", f.lost).Msg("lines of the log are missing here, since they could not be written")
+		log.Warn().Str("code", "log_lines_lost").Int("lines", f.lost).Msg("log lines are missing here, because they could not be written")
 		if err := f.append(b.Bytes()); err != nil {
 			return err
 		}

@@ -102,7 +102,7 @@ func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
 
 func (e *Ensemble) derive(ctx context.Context, states []State) health.Report {
-	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, Why: "no server that could be asked is the leader", Quorum: e.list.Quorum().Quorum(), Reported: true}
+	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, Why: "none of the reachable servers is the leader", Quorum: e.list.Quorum().Quorum(), Reported: true}
 	for _, s := range states {
 		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
 		if s.ClientPort != 0 {

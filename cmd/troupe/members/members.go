@@ -107,14 +107,14 @@ func (e *Ensemble) Close(ctx context.Context) error { return e.conn.Close(ctx) }
 func (e *Ensemble) read(ctx context.Context) error {
 	data, _, err := e.conn.Get(ctx, "/zookeeper/config", false)
 	if err != nil {
-		return fmt.Errorf("the list of servers: %w", err)
+		return fmt.Errorf("the membership: %w", err)
 	}
 	list, version, _ := strings.Cut(string(data), "version=")
 	if e.list, err = serverlist.Parse(list); err == nil && version != "" {
 		e.version, err = strconv.ParseInt(strings.TrimSpace(version), 16, 64)
 	}
 	if err != nil {
-		return fmt.Errorf("the list of servers: %w", err)
+		return fmt.Errorf("the membership: %w", err)
 	}
 	if len(e.list.Servers) == 0 {
 		return errors.New("this server is standalone: to add others, start it with standaloneEnabled=false, reconfigEnabled=true and a server.N line of its own")
@@ -146,7 +146,7 @@ func (e *Ensemble) ask(ctx context.Context, servers []serverlist.Server) []State
 const askTimeout = 3 * time.Second
 
 // ErrNoPort means that a server cannot be queried, because its client port is not known.
-var ErrNoPort = errors.New("its line has no client port to ask at: name its address by --server, too")
+var ErrNoPort = errors.New("its server line has no client port: add its client address to --server")
 
 func (e *Ensemble) askOne(ctx context.Context, s serverlist.Server) State {
 	st := State{Server: s}
@@ -237,8 +237,8 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.List, without w
 	case l.Quorum().Quorum().Won(serving):
 		return nil
 	case l.Groups.Any():
-		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is no quorum. Start or replace first: %s",
+		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these first: %s",
 			voters, len(serving), strings.Join(missing, ", "))
 	}
-	return fmt.Errorf("after this change there would be %d voters, of which %d are running: more than half have to. Start or replace first: %s", voters, len(serving), strings.Join(missing, ", "))
+	return fmt.Errorf("after this change there would be %d voters, of which %d are running, which is not a majority. Start or replace these first: %s", voters, len(serving), strings.Join(missing, ", "))
 }

@@ -21,10 +21,10 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 		return s, err
 	}
 	if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
-		return s, fmt.Errorf("server %d is in the list already: to give it another address or disk, use 'troupe ensemble replace'", s.ID)
+		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
 	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.Any() && !listed && s.Role == serverlist.Participant {
-		return s, fmt.Errorf("the ensemble has groups, and server %d is in none: set a whole new list by 'reconfig -members' in 'troupe cli'", s.ID)
+		return s, fmt.Errorf("the ensemble has groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
 		return s, err
@@ -42,7 +42,7 @@ func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
 	for _, id := range ids {
 		before := len(rest)
 		if rest = slices.DeleteFunc(rest, func(s serverlist.Server) bool { return s.ID == id }); len(rest) == before {
-			return fmt.Errorf("server %d is not in the list", id)
+			return fmt.Errorf("server %d is not a member", id)
 		}
 		leaving += fmt.Sprintf("%d,", id)
 	}
@@ -59,7 +59,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) error {
 	s, err := parse(line)
 	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return fmt.Sprint(o.ID) == line || err == nil && o.ID == s.ID })
 	if i < 0 {
-		return errors.Join(fmt.Errorf("no server of the list matches %q", line), err)
+		return errors.Join(fmt.Errorf("no member matches %q", line), err)
 	}
 	old := e.list.Servers[i]
 	if err != nil { // line is only the id
@@ -179,10 +179,10 @@ func (e *Ensemble) reconfig(ctx context.Context, next serverlist.List, q *wire.R
 
 // advice explains the error codes of a reconfig.
 var advice = map[wire.ErrorCode]string{
-	wire.ReconfigDisabled:   "set reconfigEnabled=true on all servers; all of them have to run this version of Troupe",
-	wire.NoAuth:             "this needs write permission on /zookeeper/config: log in as the super user, by --auth-file or --auth digest:super",
-	wire.BadVersion:         "someone else has just changed the list: see 'troupe ensemble members', and try again",
-	wire.NewConfigNoQuorum:  "more than half of the new list's voters have to be running",
-	wire.ReconfigInProgress: "another change is under way",
-	wire.BadArguments:       "the leader refuses the new list, and its log says why",
+	wire.ReconfigDisabled:   "set reconfigEnabled=true on all servers; all of them must run this version of Troupe",
+	wire.NoAuth:             "this needs write permission on /zookeeper/config: authenticate as the super user, with --auth-file or --auth digest:super",
+	wire.BadVersion:         "the membership was changed concurrently: see 'troupe ensemble members', and try again",
+	wire.NewConfigNoQuorum:  "a majority of the new voters must be running",
+	wire.ReconfigInProgress: "another membership change is in progress",
+	wire.BadArguments:       "the leader rejected the new membership; see its log for the reason",
 }

@@ -119,7 +119,7 @@ func (a *Admin) Command(ctx context.Context, method, command string, answer any)
 	case strings.HasPrefix(why, "Unknown command"):
 		return Errorf(Refused, "%s: the server runs an earlier release", why)
 	case strings.Contains(why, "not currently serving"):
-		return Errorf(Unavailable, "the server does not serve clients: 'troupe status' on its machine says why")
+		return Errorf(Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
 	case why != "":
 		return fmt.Errorf("%s", why)
 	}

@@ -49,7 +49,7 @@ func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
 			return nil, Errorf(Usage, "--auth-file: %w", err)
 		}
 		if info, err := os.Stat(a.file); err == nil && info.Mode().Perm()&0o004 != 0 {
-			fmt.Fprintf(errs, "warning: everybody on this machine can read the password: chmod o= %s\n", a.file)
+			fmt.Fprintf(errs, "warning: the password file is world-readable: run chmod o= %s\n", a.file)
 		}
 		all = append(all, more...)
 	}
@@ -78,7 +78,7 @@ func readCredentials(path string) ([]string, error) {
 		return nil, err
 	}
 	if strings.TrimSpace(text.Content) == "" {
-		return nil, fmt.Errorf("%s has no login: want a line such as digest:super:PASSWORD", path)
+		return nil, fmt.Errorf("%s has no credentials: want a line such as digest:super:PASSWORD", path)
 	}
 	return parseCredentials(text.Content)
 }

@@ -167,7 +167,7 @@ func hasPassword(auth string) bool {
 }
 
 // CleartextWarning is printed once before a password is sent without TLS.
-const CleartextWarning = "warning: the password is sent in clear text, to a server that has not proved its identity; use TLS (--tls-ca)"
+const CleartextWarning = "warning: the password is sent in clear text, to an unauthenticated server; use TLS (--tls-ca)"
 
 func (id *Identity) warnCleartext() {
 	id.warned.Do(func() { fmt.Fprintln(id.errs, CleartextWarning) })

@@ -48,14 +48,14 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	}
 	if f.Config.Admin.Enabled {
 		if addr, err := a.Listen(); err != nil {
-			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server does not run: set another port with admin.serverPort, or admin.enableServer=false")
-			warn(fmt.Errorf("the admin server does not run, so send no password to its port: %w; set another one by admin.serverPort, or admin.enableServer=false", err))
+			log.Warn().Str("code", "admin_port_unavailable").Err(err).Msg("the admin server is not running: set another port with admin.serverPort, or set admin.enableServer=false")
+			warn(fmt.Errorf("the admin server is not running, so do not send passwords to its port: %w; set another port with admin.serverPort, or set admin.enableServer=false", err))
 		} else {
 			scheme := "http://"
 			if h := f.Config.Admin.HTTPS; h != nil && h.Only {
 				scheme = "https://"
 			}
-			log.Info().Str("code", "admin_listening").Stringer("address", addr).Str("url", f.Config.Admin.CommandURL).Str("console", scheme+localAddress(addr)+console.Path+"/").Msg("the admin server listens")
+			log.Info().Str("code", "admin_listening").Stringer("address", addr).Str("url", f.Config.Admin.CommandURL).Str("console", scheme+localAddress(addr)+console.Path+"/").Msg("the admin server is listening")
 			go func() {
 				select {
 				case <-s.Serving():
@@ -85,7 +85,7 @@ func openKeeperHTTPS(a *httpapi.Server, log zerolog.Logger) {
 		log.Warn().Str("code", "https_port_unavailable").Err(err).Msg("cannot listen on keeper_server.http_control.secure_port")
 		return
 	}
-	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server listens for HTTPS")
+	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server is listening for HTTPS")
 }
 
 // openExporter opens a Prometheus metrics port. key names its setting in the warning about a failure.

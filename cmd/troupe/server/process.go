@@ -66,7 +66,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	switch { // log first: a user who sees the error may check the log at once
 	case p.LogPath == "":
 	case errors.Is(err, daemon.ErrRunning): // the log file may belong to the running server
-		p.log.Warn().Str("code", "already_running").Err(err).Msg("a second server was not started")
+		p.log.Warn().Str("code", "already_running").Err(err).Msg("not starting: another server is using this data directory")
 	default:
 		p.log.Error().Str("code", "server_failed").Err(err).Msg("the server has exited with an error")
 	}

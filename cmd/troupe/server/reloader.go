@@ -77,14 +77,14 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 func (r *reloader) load(cause string) (next config.Config, changed []string, ok bool) {
 	next, warnings, err := config.Load(r.path)
 	if err == nil && r.active.Secure.Login.SASL() && !next.Secure.Login.SASL() {
-		err = errors.New("the JAAS file or its section for the server is gone, and SASL cannot be switched off without a restart")
+		err = errors.New("the JAAS file or its server section is missing, and SASL cannot be disabled without a restart")
 	}
 	if err == nil {
 		changed, err = r.server.ReloadCredentials(&next)
 	}
 	if r.refused = err; err != nil {
 		r.loaded = r.fileStates()
-		r.log.Error().Str("code", "reload_refused").Err(err).Msg(cause + ": the configuration has errors; the server keeps the earlier one")
+		r.log.Error().Str("code", "reload_refused").Err(err).Msg(cause + ": the configuration has errors; the server keeps the previous configuration")
 		return next, nil, false
 	}
 	r.files = next.CredentialFiles
@@ -124,9 +124,9 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	r.active.FourLetterWords, r.active.Admin.Slow = next.FourLetterWords, next.Admin.Slow
 	r.active.Fairness, r.active.MaxClientCnxns, r.active.MaxCnxns = next.Fairness, next.MaxClientCnxns, next.MaxCnxns
 	if waiting = needRestart(r.active, next, r.atStart, valuesIn(r.path)); len(waiting) > 0 {
-		r.log.Warn().Str("code", "restart_required").Strs("after_a_restart", waiting).Msg(cause + ": the configuration was read again; some changes need a restart")
+		r.log.Warn().Str("code", "restart_required").Strs("after_a_restart", waiting).Msg(cause + ": configuration reloaded; some changes need a restart")
 	} else {
-		r.log.Info().Str("code", "config_reloaded").Msg(cause + ": the configuration was read again")
+		r.log.Info().Str("code", "config_reloaded").Msg(cause + ": configuration reloaded")
 	}
 	return changed, waiting, f.Credentials.Load().Refused // a certificate store may have been refused
 }

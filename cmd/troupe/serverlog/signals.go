@@ -38,7 +38,7 @@ func (j *Log) HandleSignals() (end func()) {
 // reopen opens a new log file, after logrotate has renamed the old one.
 func (j *Log) reopen() {
 	if j.file == nil {
-		j.Info().Str("code", "log_not_reopened").Msg("SIGHUP: there is no log file to reopen, since the log goes to the standard error")
+		j.Info().Str("code", "log_not_reopened").Msg("SIGHUP: there is no log file to reopen, because the server logs to standard error")
 		return
 	}
 	if err := j.file.Reopen(); err != nil {

@@ -114,7 +114,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 		case !p.conn.validPath(n.Path):
 			return nil, fmt.Errorf("%q is not a valid path", n.Path)
 		case p.conn.reserved(n.Path):
-			return nil, fmt.Errorf("%s belongs to the server and cannot be written", Printable(n.Path))
+			return nil, fmt.Errorf("%s is reserved for the server and cannot be written", Printable(n.Path))
 		case n.Path == last:
 			return nil, fmt.Errorf("%s is listed twice", Printable(n.Path))
 		}

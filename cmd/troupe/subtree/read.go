@@ -145,7 +145,7 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
 		return r.errorf(key, "%q is not a valid path: want an absolute one without a slash at the end, and its fields indented below it", n.Path)
 	case Reserved(n.Path):
-		return r.errorf(key, "%s belongs to the server and cannot be imported", Printable(n.Path))
+		return r.errorf(key, "%s is reserved for the server and cannot be imported", Printable(n.Path))
 	case first != 0:
 		return r.errorf(key, "%s is already defined in line %d", Printable(n.Path), first)
 	case fields.Kind != yaml.MappingNode && !isNull(fields):

@@ -24,7 +24,7 @@ type entry struct {
 // snapshot: it may contain writes that are made meanwhile.
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
 	if c.reserved(root) {
-		return fmt.Errorf("%s belongs to the server and cannot be copied", Printable(root))
+		return fmt.Errorf("%s is reserved for the server and cannot be copied", Printable(root))
 	}
 	for stack := []*entry{{Node: Node{Path: root}}}; len(stack) > 0; {
 		e := stack[len(stack)-1]

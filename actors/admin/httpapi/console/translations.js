@@ -193,12 +193,12 @@ export const words = {
       '{}: input/output error': '디스크 입출력 오류입니다({0})',
       'there is no znode {}': 'znode {0}이(가) 없습니다',
       'Not authorized to read {}': '{0}을(를) 읽을 권한이 없습니다',
-      'admin.snapshot.enabled=false: this server gives out no data by HTTP': 'admin.snapshot.enabled=false 설정에 따라 이 서버는 HTTP로 데이터를 제공하지 않습니다',
+      'admin.snapshot.enabled=false: this server does not export data over HTTP': 'admin.snapshot.enabled=false 설정에 따라 이 서버는 HTTP로 데이터를 제공하지 않습니다',
       'Not authorized': '권한이 없습니다',
-      'not the path of a znode, which begins with a slash and does not end with one': '올바른 경로가 아닙니다. /로 시작하고 /로 끝나지 않아야 합니다',
-      'too many requests are being answered; try again': '처리 중인 요청이 너무 많습니다. 잠시 뒤 다시 시도하세요',
-      'a login from this address has failed: try again in {} s': '이 주소에서 로그인에 실패했습니다. {0}초 뒤에 다시 시도하세요',
-      'this server does not know the host name in the browser\'s address, which a page of another site may use, too: take the server\'s IP address or its host name, log in, or set admin.hostNames in the zoo.cfg':
+      'invalid znode path: it must begin with a slash, and must not end with one': '올바른 경로가 아닙니다. /로 시작하고 /로 끝나지 않아야 합니다',
+      'too many concurrent requests; try again': '처리 중인 요청이 너무 많습니다. 잠시 뒤 다시 시도하세요',
+      'too many failed authentications from this address: try again in {} s': '이 주소에서 로그인에 실패했습니다. {0}초 뒤에 다시 시도하세요',
+      'the host name in the browser\'s address is unknown to this server, and is refused to prevent DNS rebinding: use the server\'s IP address or its host name, authenticate, or set admin.hostNames in the zoo.cfg':
         '주소창의 호스트 이름을 서버가 알지 못합니다. IP 주소나 서버의 호스트 이름으로 접속하거나, 로그인하거나, zoo.cfg에 admin.hostNames를 설정하세요',
     },
   },

@@ -23,7 +23,7 @@ const (
 
 // tooMany is the response to a client that is rejected or evicted before its request was read.
 const tooMany = "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n" +
-	"there are too many requests, or this one came too slowly; try again\n"
+	"too many requests, or the request arrived too slowly; try again\n"
 
 // acceptQueue is a listener that queues connections in FIFO order until connLimiter has a slot. Health checks go first,
 // in LIFO order, since earlier probes may have timed out. A full queue rejects its oldest connection.

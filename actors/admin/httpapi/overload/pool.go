@@ -107,6 +107,6 @@ func (a *Pool) release(began time.Time) {
 func busy() *answer {
 	a := &answer{header: http.Header{}}
 	a.header.Set("Retry-After", "1")
-	http.Error(a, "too many requests are being answered; try again", http.StatusServiceUnavailable)
+	http.Error(a, "too many concurrent requests; try again", http.StatusServiceUnavailable)
 	return a
 }

@@ -186,7 +186,7 @@ func TestConn_NegotiatesTheTimeout(t *testing.T) {
 	}
 	r := newRig(t)
 	r.do = r.Connect(&wire.ConnectRequest{}, ServeNothing, r.now, nil)
-	r.expect("stop: this server does not serve at the moment")
+	r.expect("stop: this server is not serving clients")
 
 	r = newRig(t) // ClickHouse is told that it should try another server
 	do := r.Connect(&wire.ConnectRequest{Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true}, ReadOnly: true}, ServeReadOnly, r.now, nil)
@@ -242,7 +242,7 @@ func TestConn_DropsRequestsBehindAFatalOne(t *testing.T) {
 		{Frame{Op: wire.OpDeleteContainer}, false, []string{"order 1", "stop: unknown operation"}},
 		{auth("wrong"), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "Dropped 2", "finish: wrong password"}},
 		{auth("stranger"), false, []string{"order 1", "stop: stranger"}},
-		{auth(strings.Repeat("a", maxIdentities)), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "Dropped 2", "finish: the client's identities are too long"}},
+		{auth(strings.Repeat("a", maxIdentities)), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "Dropped 2", "finish: the client's authenticated identities exceed the size limit"}},
 		{Frame{Op: wire.OpAuth, Err: wire.ErrNullACL}, false, []string{"order 1", "stop: malformed request"}},
 	} {
 		r := serving(t)
@@ -292,7 +292,7 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderWaitElapsed(0, r.do)
 	r.expect(lost...)
 	r.do = r.LeaderWaitElapsed(1, r.do)
-	r.expect("stop: no leader was found in time")
+	r.expect("stop: no leader was elected in time")
 
 	r = serving(t)
 	r.do = r.LeaderLost(r.do)

@@ -59,20 +59,20 @@ type Reason string
 
 // Reasons why a connection is refused or closed.
 const (
-	NotServing            Reason = "connection refused: this server does not serve at the moment"
+	NotServing            Reason = "connection refused: this server is not serving clients"
 	ReadOnlyNotAccepted   Reason = "connection refused: this server has no leader and serves only reads, and the client does not accept a read-only server"
-	GlobalSessionReadOnly Reason = "connection refused: this server has no leader and serves only reads, and the session belongs to the ensemble"
-	ReadOnlyModeEnded     Reason = "connection closed: this server has a leader again, and read-only connections end"
+	GlobalSessionReadOnly Reason = "connection refused: this server has no leader and is read-only, so it cannot resume a global session"
+	ReadOnlyModeEnded     Reason = "connection closed: this server has left read-only mode"
 	LaterZxidSeen         Reason = "connection refused: the client has seen a later zxid than this server"
 	WrongPassword         Reason = "connection refused: wrong password for the session"
 	SessionExpired        Reason = "connection refused: the session has expired"
 	BadRequest            Reason = "connection closed: malformed request"
 	UnknownOperation      Reason = "connection closed: unknown operation"
-	AuthRequired          Reason = "connection closed: the client has not logged in, and this server requires it"
-	TooManyIdentities     Reason = "connection closed: the client's identities are too long"
+	AuthRequired          Reason = "connection closed: the client has not authenticated, and this server requires authentication"
+	TooManyIdentities     Reason = "connection closed: the client's authenticated identities exceed the size limit"
 	LostLeader            Reason = "connection closed: this server has lost its leader"
 	OutcomeUnknown        Reason = "connection closed: the leader was lost during a write, whose outcome is unknown"
-	NoLeader              Reason = "connection closed: no leader was found in time"
+	NoLeader              Reason = "connection closed: no leader was elected in time"
 )
 
 func because(r Reason, fields ...any) *End { return &End{r, fields} }

@@ -27,8 +27,8 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 		{"a new client that has seen a later zxid", 0, responder.ClientAhead, []string{"stop: the client has seen a later zxid than this server"}},
 		{"a session that the tree does not know", 7, responder.NoSession, []string{"admit 7"}},
 		{"the same, and the client has seen a later zxid", 7, responder.ClientAheadNoSession, []string{"stop: the client has seen a later zxid than this server"}},
-		{"a session of the ensemble", 7, responder.Accepted, []string{"stop: this server has no leader and serves only reads, and the session belongs to the ensemble"}},
-		{"the same with a wrong password", 7, responder.WrongPassword, []string{"stop: this server has no leader and serves only reads, and the session belongs to the ensemble"}},
+		{"a session of the ensemble", 7, responder.Accepted, []string{"stop: this server has no leader and is read-only, so it cannot resume a global session"}},
+		{"the same with a wrong password", 7, responder.WrongPassword, []string{"stop: this server has no leader and is read-only, so it cannot resume a global session"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := reading(t, c.session)
@@ -73,17 +73,17 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 		r.do = r.Verified(&responder.Verified{Verdict: responder.NoSession}, r.do)
 		r.do = r.Redirected(r.do)
 		r.do = r.Redirected(r.do) // the connection has ended
-		r.expect("admit 7", "stop: this server has no leader and serves only reads, and the session belongs to the ensemble")
+		r.expect("admit 7", "stop: this server has no leader and is read-only, so it cannot resume a global session")
 	})
 	t.Run("a leader is found", func(t *testing.T) {
 		r := welcomed(t)
 		r.do = r.LeaderFound(r.do)
-		r.expect("finish: this server has a leader again, and read-only connections end")
+		r.expect("finish: this server has left read-only mode")
 	})
 	t.Run("a leader is found before the client has its session", func(t *testing.T) {
 		r := reading(t, 0)
 		r.do = r.LeaderFound(r.do)
 		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, Local: true}, r.do)
-		r.expect("finish: this server has a leader again, and read-only connections end")
+		r.expect("finish: this server has left read-only mode")
 	})
 }

@@ -55,7 +55,7 @@ func (c *context) unwrap(token []byte) ([]byte, error) {
 	header, rest := bytes.Clone(token[:headerSize]), token[headerSize:]
 	size, turned := int(binary.BigEndian.Uint16(header[4:])), int(binary.BigEndian.Uint16(header[6:]))
 	if header[2]&sealed != 0 || size > len(rest) || (header[2]&fromAcceptor != 0) == c.acceptor {
-		return nil, fmt.Errorf("%w: the message is encrypted, too short, or has the direction of the other side's", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: the message is encrypted, too short, or has the wrong direction flag", sasl.ErrMalformed)
 	}
 	if len(rest) > 0 {
 		turned %= len(rest)
@@ -111,7 +111,7 @@ func frame(message, kind []byte) []byte {
 	return append(out, body...)
 }
 
-var errNoTicket = errors.New("it has no Kerberos ticket; the client may want DIGEST-MD5")
+var errNoTicket = errors.New("it contains no Kerberos ticket; the client may be using DIGEST-MD5")
 
 // unframe returns the message in a frame, and an error unless the message is of a kind.
 func unframe(token, kind []byte) ([]byte, error) {

@@ -169,10 +169,10 @@ func TestSelfTest_ReportsUnusableKeys(t *testing.T) {
 
 func TestOpen_RejectsUnusableKeytab(t *testing.T) {
 	path, _ := keyFile(t, "other/localhost")
-	if _, err := Open(path, service+"@"+realm, sasl.Names{}); err == nil || !strings.Contains(err.Error(), "but for other/localhost@EXAMPLE.COM") {
+	if _, err := Open(path, service+"@"+realm, sasl.Names{}); err == nil || !strings.Contains(err.Error(), "only for other/localhost@EXAMPLE.COM") {
 		t.Error(err)
 	}
-	if err := os.WriteFile(path, []byte("no keytab"), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte("not a keytab"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(path, service+"@"+realm, sasl.Names{}); err == nil {
@@ -276,7 +276,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		token []byte
 		want  string // of the error; "" if alice gets in
 	}{
-		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "sent before"}, {"overheard at the clients' port", overheard, "sent before"},
+		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "a replay"}, {"overheard at the clients' port", overheard, "a replay"},
 		{"another service of the keytab", ticket("other/localhost"), "this server is zookeeper/localhost"}, {"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},
 	} {
 		user, _, err := s.Negotiate(c.token)

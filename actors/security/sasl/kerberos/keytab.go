@@ -23,7 +23,7 @@ func readKeyTab(path string) (*keytab.Keytab, error) {
 	}
 	keys := keytab.New()
 	if keys.Unmarshal(data) != nil { // the library's error quotes the file, keys included, so it must not reach a log
-		return nil, fmt.Errorf("%s (%d bytes) is no keytab, or only a part of one: copy it again, as a binary file", path, len(data))
+		return nil, fmt.Errorf("%s (%d bytes) is not a keytab, or is truncated: copy it again, as a binary file", path, len(data))
 	}
 	return keys, nil
 }

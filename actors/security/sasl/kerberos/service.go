@@ -48,7 +48,7 @@ func Open(path, principal string, names sasl.Names) (*Service, error) {
 	}
 	if !slices.Contains(found, principal) {
 		slices.Sort(found)
-		return nil, fmt.Errorf("the keytab %s has no key for %s, but for %s", path, principal, strings.Join(slices.Compact(found), ", "))
+		return nil, fmt.Errorf("the keytab %s has no key for %s, only for %s", path, principal, strings.Join(slices.Compact(found), ", "))
 	}
 	return s, nil
 }
@@ -100,10 +100,10 @@ func (s *Service) verify(req *messages.APReq, web bool) (string, error) {
 		return "", fmt.Errorf("%w: %v", errTicket, err)
 	}
 	if a := &req.Authenticator; a.CRealm != req.Ticket.DecryptedEncPart.CRealm {
-		return "", fmt.Errorf("%w: it is for another realm than the client's", errTicket)
+		return "", fmt.Errorf("%w: its realm differs from the client's", errTicket)
 	}
 	if seen.has(req.EncryptedAuthenticator.Cipher, time.Now()) {
-		return "", fmt.Errorf("%w: it was sent before", errTicket)
+		return "", fmt.Errorf("%w: it is a replay", errTicket)
 	}
 	return name(req.Authenticator.CName, req.Authenticator.CRealm), nil
 }
@@ -122,7 +122,7 @@ func (s *Service) decryptionKey(t *messages.Ticket, web bool) (*keytab.Keytab, e
 			continue
 		}
 		if err := t.Decrypt(e.Key); err != nil {
-			why = fmt.Errorf("no key in the keytab opens it; was the keytab made before the last change of the key or password? %v", err)
+			why = fmt.Errorf("no key in the keytab decrypts it; the keytab may predate the last change of the key or password: %v", err)
 			continue
 		}
 		e.Principal.Realm, e.Principal.Components = t.Realm, t.SName.NameString
