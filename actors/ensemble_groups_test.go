@@ -68,7 +68,7 @@ func TestEnsemble_NewGroupsApplyOnlyAfterTheOldQuorumHasThem(t *testing.T) {
 	write(0, "/first") // a server that stops without any record may count as one that has lost its data
 	renew(0)
 	until(t, "the first server says what it lacks", func() bool {
-		return strings.Contains(e.roles[0].UnavailableReason(), "the reachable voters are not a quorum of the previous configuration")
+		return strings.Contains(e.roles[0].UnavailableReason().Text, "the reachable voters are not a quorum of the previous configuration")
 	})
 	until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	write(1, "/by-the-others")

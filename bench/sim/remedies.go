@@ -60,7 +60,7 @@ func (n *node) followAdvice() bool {
 		return w.startOthers() || n.needsExport() || n.resolveRefusal()
 	case lifecycle.QuorumDataLost:
 		return w.startOthers() || w.trustEmpty(n, d)
-	case lifecycle.FormerQuorumLost, lifecycle.FormerVotersNeeded:
+	case lifecycle.FormerQuorumLost:
 		w.stop(n)
 		w.configure(n)
 		n.boot()

@@ -21,7 +21,6 @@ const (
 	NotMember                       // the same, and this server is not in the configuration
 	QuorumDataLost                  // too few of the reachable voters have their data
 	FormerQuorumLost                // they are a quorum by the new configuration file only
-	FormerVotersNeeded              // the new file leaves out too many of the former voters
 	LeaderUnreachable               // the others have a leader, to which this server has no link
 	Removed                         // their leader is not in this server's configuration, and does not dial it
 	LogsDiverged                    // there is no quorum without one of two servers that have committed different writes
@@ -41,6 +40,7 @@ type Diagnosis struct {
 	Cause                      Cause
 	Unreachable, Empty, Intact []wire.ServerID // the voters, by whether they are reachable and have their data
 	Needed                     int             // size of a quorum; 0 if that differs by groups, weights or former configurations
+	Missing                    []wire.ServerID // with FormerQuorumLost: the voters that the previous configuration needs
 	Leader                     wire.ServerID
 	Peer                       wire.ServerID // with StandaloneDiffers and StandaloneRejected
 	Address                    string        // with StaleConfig
@@ -73,10 +73,10 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	case m.halted:
 		d.Cause = TreesDiffer
 	case d.Cause == StandaloneDiffers && !m.hasRole():
-	case servers.Former != nil && !quorum.Won(whole) && settled.Won(whole):
-		d.Cause = FormerQuorumLost
 	case servers.Former != nil && !quorum.Won(reached) && settled.Won(reached):
-		d.Cause = FormerVotersNeeded
+		d.Cause, d.Missing = FormerQuorumLost, d.Unreachable
+	case servers.Former != nil && !quorum.Won(whole) && settled.Won(whole):
+		d.Cause, d.Missing = FormerQuorumLost, slices.Concat(d.Unreachable, d.Empty)
 	case !quorum.Won(reached) && !slices.Contains(servers.All(), m.o.Self):
 		d.Cause = NotMember
 	case !quorum.Won(reached):

@@ -233,7 +233,7 @@ func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {
 	until(t, func() error { // the status is a little behind /readyz
 		_, _, errs := command(t, "status", cfg)
 		_, why, _ := strings.Cut(strings.TrimSpace(errs), "runs, but does not serve clients: ")
-		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: nobody listens at 127.0.0.1:%d; ", base+101)) || !strings.Contains(why, "(unreachable: 2; ") {
+		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: connection refused at 127.0.0.1:%d; ", base+101)) || !strings.Contains(why, "(unreachable: 2; ") {
 			return fmt.Errorf("the status of a member that waits is %q", errs)
 		}
 		if ready := readiness(t, admin); !strings.Contains(ready, why) {

@@ -158,7 +158,7 @@ func TestRestore_UnrestoredServerStaysOut(t *testing.T) {
 		killAtEnd(t, filepath.Join(s.Dir, "data"))
 		expect(t, 0, "STARTED", "start", configOf(s))
 		if i == 0 {
-			says(s, false, "nobody listens at")
+			says(s, false, "connection refused at")
 		}
 	}
 	t.Logf("started in the order %v", order)

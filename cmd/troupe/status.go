@@ -74,7 +74,8 @@ type serverStatus struct {
 	ClientPort    int            `json:"client_port,omitempty"`
 	TLS           bool           `json:"tls"`
 	Warnings      []string       `json:"warnings"`
-	Ensemble      *health.Report `json:"ensemble,omitempty"` // nil if the server does not report it
+	ReasonCode    string         `json:"reason_code,omitempty"` // why the server is unavailable, or its first warning
+	Ensemble      *health.Report `json:"ensemble,omitempty"`    // nil if the server does not report it
 }
 
 func status(ctx context.Context, cfg *config.Config, out io.Writer) error {
@@ -114,9 +115,10 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	if r, err := (&target{cfg: cfg, id: new(remote.Identity)}).ownHealth(ctx); err == nil { // earlier releases do not report it
 		s.Ensemble = &r
 	}
-	if why := daemon.UnavailableReason(cfg.DataDir); err != nil && why != "" {
-		fmt.Fprintf(out, "Code: %s\n", reason.CodeOf(why))
-		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %s", what, why)
+	why := daemon.Status(cfg.DataDir)
+	if s.ReasonCode = why.Code; err != nil && why.Text != "" {
+		fmt.Fprintf(out, "Code: %s\n", cmp.Or(why.Code, reason.Unknown))
+		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %s", what, why.Text)
 	}
 	if err != nil {
 		return remote.Errorf(remote.Unavailable, "%s does not serve clients: %w", what, err)
@@ -130,7 +132,9 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		fmt.Fprintf(out, "Servers: %d. Voters: %d. If all voters run, %d may fail.\n", len(cfg.Servers), voters, (voters-1)/2)
 	}
 	s.Running, s.Serving, s.Mode = true, true, mode
-	s.printHealth(out, daemon.UnavailableReason(cfg.DataDir))
+	if s.printHealth(out, why.Text); why.Code != "" {
+		fmt.Fprintf(out, "Code: %s\n", why.Code)
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 	"troupe/actors/data/memory"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
@@ -44,19 +46,16 @@ func newProbeService(b *backend) *probeService {
 // check is one condition of a health check.
 type check struct {
 	what string
-	err  error  // nil if the condition is met
-	warn string // a warning that does not fail the check; "" for none
+	err  error         // nil if the condition is met
+	warn health.Reason // a warning that does not fail the check; zero for none
 }
 
 // code returns the stable code of a check that fails or warns, and "" for one that passes.
 func (c check) code() string {
-	switch {
-	case c.err != nil:
-		return reason.CodeOf(c.err.Error())
-	case c.warn != "":
-		return reason.CodeOf(c.warn)
+	if c.err != nil {
+		return reason.Of(c.err).Code
 	}
-	return ""
+	return c.warn.Code
 }
 
 // serveLiveness serves /livez: whether the actors respond. A server without a leader is still live.
@@ -79,23 +78,20 @@ func (s *probeService) readiness() []check {
 	f := s.o.Info
 	leader, current := check{what: "leader"}, check{what: "up to date"}
 	if !f.HasQuorum() {
-		leader.err = errors.New(reason.Starting.Format())
-		if why := f.Metrics.StatusText(); why != "" {
-			leader.err = errors.New(why)
-		}
+		leader.err = cmp.Or(f.Metrics.Status(), reason.Starting.New())
 	}
 	applied := wire.Zxid(f.Metrics.AppliedZxid.Load())
 	if at, ok := f.Metrics.Stages.At(metrics.Logged, applied+1); ok && time.Since(at) > maxApplyLag {
-		current.err = errors.New(reason.ApplyLag.Format(applied, time.Since(at).Round(time.Second)))
+		current.err = reason.ApplyLag.New(applied, time.Since(at).Round(time.Second))
 	}
 	checks := []check{leader, current, {what: "dataDir", err: s.disks[0].writes()}}
 	if len(s.disks) > 1 {
 		checks = append(checks, check{what: "dataLogDir", err: s.disks[1].writes()})
 	}
 	if full := memory.UsedPercent(); full >= memory.WarnAt { // only a warning: clients must still be able to read and delete
-		checks = append(checks, check{what: "memory", warn: reason.MemoryPressure.Format(full)})
+		checks = append(checks, check{what: "memory", warn: reason.MemoryPressure.New(full)})
 	}
-	if notice := f.Metrics.Notices.String(); notice != "" {
+	if notice := f.Metrics.Notices.Summary(); notice.Text != "" {
 		checks = append(checks, check{what: "other servers", warn: notice})
 	}
 	return checks
@@ -104,8 +100,8 @@ func (s *probeService) readiness() []check {
 func report(w http.ResponseWriter, what string, checks ...check) {
 	status, b := http.StatusOK, strings.Builder{}
 	for _, c := range checks {
-		if c.err == nil && c.warn != "" {
-			fmt.Fprintf(&b, "[!] %s: %s\n", c.what, c.warn)
+		if c.err == nil && c.warn.Text != "" {
+			fmt.Fprintf(&b, "[!] %s: %s\n", c.what, c.warn.Text)
 		} else if c.err == nil {
 			fmt.Fprintf(&b, "[+] %s: ok\n", c.what)
 		} else {
@@ -158,7 +154,7 @@ func (d *diskProbe) writes() error {
 		defer d.mu.Unlock()
 		return d.err
 	case <-time.After(time.Until(began.Add(diskTime))):
-		return errors.New(reason.DiskStalled.Format(d.dir, time.Since(began).Round(time.Second)))
+		return reason.DiskStalled.New(d.dir, time.Since(began).Round(time.Second))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 )
 
@@ -90,7 +91,7 @@ func autopilotGauge(name, help string, read func(membership.Health) int) Metric 
 	}}
 }
 
-func isSplitBrain(text string) bool { return reason.CodeOf(text) == reason.SplitBrain.Code() }
+func isSplitBrain(r health.Reason) bool { return r.Code == reason.SplitBrain.Code() }
 
 func number(is bool) int {
 	if is {

@@ -11,6 +11,7 @@ import (
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/supervise"
 	"troupe/cluster/apache"
+	"troupe/cluster/health"
 	"troupe/cluster/sessions"
 	"troupe/wire/peermsg"
 )
@@ -21,7 +22,7 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 	root := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop()))).Root
 	told := make(chan any, 10)
 	role := "observer"
-	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(string) {}), Role: func(mode string) { role = mode }})
+	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), Role: func(mode string) { role = mode }})
 	f.quiet, f.serving = true, true
 	f.held = []any{"a request"}
 	child := actor.PropsFromFunc(func(c actor.Context) {
@@ -61,7 +62,7 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 
 // rejoining returns a server that has left the old leader to join it again as a follower. Its mode goes to role.
 func rejoining(role *string) *Follower {
-	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(string) {}), Role: func(mode string) { *role = mode }})
+	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), Role: func(mode string) { *role = mode }})
 	f.quiet, f.votes = true, true
 	return f
 }

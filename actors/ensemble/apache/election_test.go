@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
@@ -74,7 +75,7 @@ func TestEnsemble_VotesLikeOldServers(t *testing.T) {
 	} {
 		address, votes := fakeVoter(t, list)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		p := NewEnsemble(nil, &cfg, zerolog.Nop(), func(string) {}).vote(ctx, []string{address})
+		p := NewEnsemble(nil, &cfg, zerolog.Nop(), func(health.Reason) {}).vote(ctx, []string{address})
 		for i, want := range []int64{0, 3} {
 			select {
 			case got := <-votes:

@@ -17,6 +17,7 @@ import (
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/apache"
+	"troupe/cluster/health"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -28,7 +29,7 @@ type Ensemble struct {
 	servers []string       // quorum addresses
 	config  *config.Config // of this server
 	log     zerolog.Logger
-	waiting func(why string)
+	waiting func(why health.Reason)
 	// ElectionAddresses are those of the old servers, once this server votes in their elections.
 	ElectionAddresses []string
 	// Voting persists that the old ensemble may need this server's vote from now on.
@@ -49,8 +50,8 @@ func (t *atomicString) Load() string {
 }
 
 // NewEnsemble returns the old ensemble, whose servers have these quorum addresses. The configuration is this server's.
-// waiting is called with the reason while there is no leader, and with "" once there is one.
-func NewEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why string)) *Ensemble {
+// waiting is called with the reason while there is no leader, and with the zero Reason once there is one.
+func NewEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why health.Reason)) *Ensemble {
 	return &Ensemble{servers: servers, config: c, log: log, waiting: waiting, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
 }
 
@@ -99,7 +100,7 @@ func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake
 				return nil, ErrTakenOver
 			}
 			if err == nil {
-				e.waiting("")
+				e.waiting(health.Reason{})
 				e.log.Info().Str("code", "takeover_leader_found").Str("leader", address).Uint32("epoch", uint32(j.learner.Epoch())).Dur("took_ms", time.Since(began)).
 					Msg("found the leader of the old ensemble")
 				return j, nil
@@ -119,7 +120,7 @@ func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake
 			reported = time.Now()
 			lost := e.noLeaderReason(why)
 			e.waiting(lost)
-			e.log.Warn().Str("code", "takeover_no_leader").Dur("for_ms", time.Since(began)).Str("why", lost).
+			e.log.Warn().Str("code", "takeover_no_leader").Dur("for_ms", time.Since(began)).Str("why", lost.Text).
 				Msg("still looking for the leader of the old ensemble")
 		}
 		select {
@@ -130,11 +131,11 @@ func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake
 }
 
 // noLeaderReason returns why this server is unavailable after it has tried all old servers.
-func (e *Ensemble) noLeaderReason(tried []error) string {
+func (e *Ensemble) noLeaderReason(tried []error) health.Reason {
 	if len(e.servers) == 0 {
-		return reason.TakeoverIncomplete.Format()
+		return reason.TakeoverIncomplete.New()
 	}
-	return reason.TakeoverSourceUnreachable.Format(join(tried))
+	return reason.TakeoverSourceUnreachable.New(join(tried))
 }
 
 func join(errs []error) string {

@@ -12,6 +12,7 @@ import (
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/cluster/apache"
+	"troupe/cluster/health"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -85,7 +86,7 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 		}
 	}()
 	cfg := config.Default()
-	e := NewEnsemble([]string{gone.Addr().String(), fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(string) {})
+	e := NewEnsemble([]string{gone.Addr().String(), fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	j, err := e.Join(ctx, apache.Options{})
@@ -120,7 +121,7 @@ func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
 	cfg := config.Default()
 	cfg.MyID = 1
 	cfg.Servers = []serverlist.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1", ClientPort: other.Addr().(*net.TCPAddr).Port}}
-	e := NewEnsemble([]string{fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(string) {})
+	e := NewEnsemble([]string{fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := e.Join(ctx, apache.Options{}); err != ErrTakenOver {
@@ -132,7 +133,7 @@ func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
 func TestEnsemble_Join_Canceled(t *testing.T) {
 	cfg := config.Default()
 	ctx, cancel := context.WithCancel(t.Context())
-	e := NewEnsemble([]string{fakeLeader(t, func(*wire.Encoder) { cancel() })}, &cfg, zerolog.Nop(), func(string) {})
+	e := NewEnsemble([]string{fakeLeader(t, func(*wire.Encoder) { cancel() })}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	if _, err := e.Join(ctx, apache.Options{}); err != context.Canceled {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"troupe/actors/config"
 	"troupe/cluster/apache"
+	"troupe/cluster/health"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -41,7 +42,7 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 	cfg := config.Default()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	seen := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(string) {}).Watch(ctx, cut, Sessions{7: 4000})
+	seen := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {}).Watch(ctx, cut, Sessions{7: 4000})
 	if !strings.Contains(seen, "server 2, began") || !strings.Contains(seen, address) {
 		t.Errorf("got %q, want a text with \"server 2, began\" and strings.Contains(seen, address)", seen)
 	}
@@ -71,7 +72,7 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 4 << 32, Data: fmt.Appendf(nil, "server.%d=127.0.0.1:2888:3888:participant", id)})
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketSnap}) // out of turn, which ends the connection
 		})
-		e := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(string) {})
+		e := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {})
 		o := e.options()
 		o.Self, o.Last, o.Committed = watcherID, cut, cut
 		j, err := e.tryJoin(t.Context(), address, o)

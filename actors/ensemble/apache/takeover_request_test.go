@@ -15,6 +15,7 @@ import (
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/actors/supervise"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
@@ -39,7 +40,7 @@ func (o *watchedDir) open() (end func()) {
 			o.told <- m
 		}
 	}))
-	e := NewEnsemble(nil, &config.Config{DataDir: o.dir}, zerolog.Nop(), func(string) {})
+	e := NewEnsemble(nil, &config.Config{DataDir: o.dir}, zerolog.Nop(), func(health.Reason) {})
 	ctx, done := context.WithCancel(o.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); e.watchRequests(ctx, root, to) }()

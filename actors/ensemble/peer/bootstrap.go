@@ -10,17 +10,18 @@ import (
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/election"
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	elsewhere map[wire.ServerID]reason.Kind // unlinked servers that have or may have data, with the reason to report
-	asking    map[wire.ServerID]bool        // servers with a client port probe in flight
+	elsewhere map[wire.ServerID]bool // unlinked servers that have or may have data
+	asking    map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
 func newBootstrapState() bootstrapState {
-	return bootstrapState{elsewhere: make(map[wire.ServerID]reason.Kind), asking: make(map[wire.ServerID]bool)}
+	return bootstrapState{elsewhere: make(map[wire.ServerID]bool), asking: make(map[wire.ServerID]bool)}
 }
 
 // onMet learns from a Hello whether the other server has data, also if the link to it is refused.
@@ -36,14 +37,14 @@ func (p *Peer) onMet(c actor.Context, m *met) {
 // learn records that another server has data with the given cluster id.
 func (p *Peer) learn(c actor.Context, id wire.ServerID, ensemble string) {
 	older, effects := p.node.PeerHasData(ensemble)
-	p.await(c, id, older, reason.PeerHasData)
+	p.await(c, id, older)
 	p.perform(c, effects)
 }
 
 // await makes the elector delay the bootstrap for an unreachable server that has, or may have, data.
-func (p *Peer) await(c actor.Context, id wire.ServerID, older bool, why reason.Kind) {
+func (p *Peer) await(c actor.Context, id wire.ServerID, older bool) {
 	if !p.reachable[id] {
-		p.elsewhere[id] = why
+		p.elsewhere[id] = true
 		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, Older: older}})
 	}
 }
@@ -79,32 +80,32 @@ func (p *Peer) onAsked(c actor.Context, m *asked) {
 	case m.alone:
 		p.learn(c, m.peer, "")
 	default: // the data may belong to this ensemble: its Hello will show that
-		p.await(c, m.peer, false, reason.PeerHasData)
+		p.await(c, m.peer, false)
 	}
 }
 
-// missing returns why the bootstrap is blocked, or "" if this server is not waiting to bootstrap.
-func (p *Peer) missing(unreachable []wire.ServerID) string {
+// missing returns why the bootstrap is blocked, or zero if this server is not waiting to bootstrap.
+func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
 	if p.hasOnlyCopy() {
-		return reason.OnlyObserverHasData.Format(p.o.Self)
+		return reason.OnlyObserverHasData.New(p.o.Self)
 	}
 	if !p.node.MayBootstrap() {
-		return ""
+		return health.Reason{}
 	}
 	for _, id := range p.servers().Observers {
-		if _, gone := p.elsewhere[id]; gone || p.node.Notification(id) != nil && p.node.Notification(id).Last != 0 {
-			return reason.OnlyObserverHasData.Format(id)
+		if p.elsewhere[id] || p.node.Notification(id) != nil && p.node.Notification(id).Last != 0 {
+			return reason.OnlyObserverHasData.New(id)
 		}
 	}
 	for _, id := range unreachable {
-		if why, waits := p.elsewhere[id]; waits {
-			return why.Format(id)
+		if p.elsewhere[id] {
+			return reason.PeerHasData.New(id)
 		}
 	}
 	if len(unreachable) == 0 {
-		return ""
+		return health.Reason{}
 	}
-	return reason.AwaitingVoter.Format(numbers(unreachable))
+	return reason.AwaitingVoter.New(numbers(unreachable))
 }
 
 // hasOnlyCopy reports whether this server is an observer with data, and all voters have said that they have none.

@@ -53,7 +53,7 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(*down); ok {
 				p.onDown(c, m)
-				c.Send(c.Parent(), p.missing([]wire.ServerID{3}))
+				c.Send(c.Parent(), p.missing([]wire.ServerID{3}).Text)
 			}
 		})
 	})

@@ -11,6 +11,8 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
+	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -117,29 +119,29 @@ func (h host) Leave() {
 // NeedsOperator implements node.Host.
 func (h host) NeedsOperator(why string) {
 	h.o.Logger.Error().Str("code", reason.DigestMismatch.Code()).Str("why", why).Msg(reason.DigestMismatch.Format())
-	h.c.Send(h.c.Parent(), &Waiting{Why: reason.DigestMismatch.Format()})
+	h.c.Send(h.c.Parent(), &Waiting{Why: reason.DigestMismatch.New()})
 }
 
 // Halt implements node.Host.
 func (h host) Halt(f node.Halt) {
-	why := f.Why
+	why := health.Reason{Code: reason.Fenced.Code(), Text: f.Why}
 	if f.Winner != nil {
-		why = reason.Fenced.Format(describe(*f.Winner), describeData(f.Self))
+		why = reason.Fenced.New(describe(*f.Winner), describeData(f.Self))
 	}
-	h.o.Logger.Error().Str("code", reason.Fenced.Code()).Str("why", why).Msg("split brain: this server has stopped serving")
+	h.o.Logger.Error().Str("code", reason.Fenced.Code()).Str("why", why.Text).Msg("split brain: this server has stopped serving")
 	h.c.Send(h.c.Parent(), &Waiting{Why: why})
 }
 
 // Conflict implements node.Host.
 func (h host) Conflict(f node.Conflict) {
 	if f.Peer == nil {
-		h.o.Ensemble.SetPeerWarning(wire.Nobody, "")
+		h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, health.Reason{})
 		h.o.Logger.Info().Str("code", "split_brain_ended").Msg("the other ensemble of the split brain no longer answers")
 		return
 	}
-	what := reason.SplitBrain.Format(describe(*f.Peer))
-	h.o.Ensemble.SetPeerWarning(wire.Nobody, what)
-	h.o.Logger.Error().Str("code", reason.SplitBrain.Code()).Str("address", f.Peer.Address).Msg(what)
+	what := reason.SplitBrain.New(describe(*f.Peer))
+	h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, what)
+	h.o.Logger.Error().Str("code", reason.SplitBrain.Code()).Str("address", f.Peer.Address).Msg(what.Text)
 }
 
 // BootstrappedWithout implements node.Host.

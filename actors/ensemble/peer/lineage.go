@@ -10,6 +10,7 @@ import (
 
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -76,39 +77,41 @@ func describeData(l peermsg.Lineage) string {
 }
 
 // explain returns the reason for a diagnosis.
-func (p *Peer) explain(d node.Diagnosis) string {
+func (p *Peer) explain(d node.Diagnosis) health.Reason {
+	var diverged health.Reason
+	if p.forked != "" {
+		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.forked}
+	}
 	switch d.Cause {
 	case node.FormerQuorumLost:
-		return reason.FormerQuorumLost.Format()
-	case node.FormerVotersNeeded:
-		return reason.FormerVotersNeeded.Format(numbers(except(d.Unreachable, p.servers().WithoutFormer().IsVoter)))
+		return reason.FormerQuorumLost.New(numbers(d.Missing))
 	case node.NotMember:
-		return reason.NotAMember.Because(p.troubles(d.Unreachable...))
+		return p.because(reason.NotAMember, d.Unreachable...)
 	case node.Removed:
-		return reason.NotAMember.Format()
+		return reason.NotAMember.New()
 	case node.NoQuorum:
-		return reason.NoQuorum.Because(p.troubles(d.Unreachable...))
+		return p.because(reason.NoQuorum, d.Unreachable...)
 	case node.QuorumDataLost:
 		if imported := except(d.Empty, func(id wire.ServerID) bool { return !p.isImported(id) }); len(imported) > 0 {
-			return reason.PartialRestore.Format(numbers(imported), numbers(d.Intact))
+			return reason.PartialRestore.New(numbers(imported), numbers(d.Intact))
 		}
-		return reason.QuorumDataLost.Format()
+		return reason.QuorumDataLost.New()
 	case node.StandaloneDiffers:
-		return reason.StandaloneMismatch.Format(d.Peer)
+		return reason.StandaloneMismatch.New(d.Peer)
 	case node.StandaloneRejected:
-		return reason.HasOwnData.Format(fmt.Sprint("server ", d.Peer))
+		return reason.HasOwnData.New(fmt.Sprint("server ", d.Peer))
 	case node.LogsDiverged:
-		return cmp.Or(p.forked, reason.DivergedWithoutQuorum.Format())
+		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
 	case node.Syncing:
-		return cmp.Or(p.forked, reason.Syncing.Format())
+		return cmp.Or(diverged, reason.Syncing.New())
 	case node.LeaderUnreachable:
-		return cmp.Or(p.forked, reason.LeaderUnreachable.Because(p.troubles(d.Leader)))
+		return cmp.Or(diverged, p.because(reason.LeaderUnreachable, d.Leader))
 	case node.StaleConfig:
-		return cmp.Or(p.forked, reason.Superseded.Format(fmt.Sprintf("%.255q", d.Address)))
+		return cmp.Or(diverged, reason.Superseded.New(fmt.Sprintf("%.255q", d.Address)))
 	case node.Listening:
-		return reason.Probing.Format()
+		return reason.Probing.New()
 	case node.JoinOnly:
-		return reason.JoinOnly.Format()
+		return reason.JoinOnly.New()
 	}
-	return cmp.Or(p.forked, p.missing(d.Unreachable), reason.NoLeaderElected.Format())
+	return cmp.Or(diverged, p.missing(d.Unreachable), reason.NoLeaderElected.New())
 }

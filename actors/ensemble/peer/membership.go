@@ -10,6 +10,7 @@ import (
 	"troupe/actors/ensemble/elector"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/role"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/wire"
@@ -42,8 +43,11 @@ type Ensemble interface {
 	// BootstrappedWithout records that the ensemble bootstrapped empty while these voters were unreachable. The warning
 	// about each persists, across restarts, until it connects.
 	BootstrappedWithout([]wire.ServerID)
-	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. "" clears it.
-	SetPeerWarning(about wire.ServerID, what string)
+	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
+	// clears it.
+	SetPeerWarning(about wire.ServerID, what health.Reason)
+	// DataConflict returns the reason if this server and another reject each other because of their data, or else zero.
+	DataConflict(wire.ServerID) health.Reason
 	// Facts describes this server's disk and configuration. Any goroutine may call it.
 	Facts() node.Facts
 	// Probe sends this server's lineage to an address, and returns that of the member there, or nil.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -118,7 +119,7 @@ type (
 // Messages to the replica.
 type (
 	// Waiting says why this server is unavailable. It is repeated until the server serves.
-	Waiting struct{ Why string }
+	Waiting struct{ Why health.Reason }
 	// Serving says that Role is ready to serve clients.
 	Serving struct{ Role *actor.PID }
 	// Suspended says that there is no leader. Clients stay connected and wait for the next one.

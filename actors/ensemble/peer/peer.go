@@ -15,10 +15,10 @@ import (
 	"troupe/actors/ensemble/follower"
 	"troupe/actors/ensemble/leader"
 	"troupe/actors/ensemble/link"
-	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/supervise"
 	"troupe/cluster/election"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -93,7 +93,7 @@ func (p *Peer) Receive(c actor.Context) {
 	case *met:
 		p.onMet(c, m)
 	case *unlisted:
-		p.await(c, m.peer, false, reason.PeerDoesNotListUs)
+		p.await(c, m.peer, false)
 	case *asked:
 		p.onAsked(c, m)
 	case *checkStandalone:
@@ -270,14 +270,14 @@ func (p *Peer) onUp(c actor.Context, m *up) {
 	p.perform(c, nil)
 	delete(p.elsewhere, m.peer)
 	delete(p.standaloneMembers, m.peer)
-	p.o.Ensemble.SetPeerWarning(m.peer, "")
+	p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
 	p.onSettings(c, m)
 	c.Send(p.elector, &elector.PeerConnected{Peer: m.peer})
 }
 
 func (p *Peer) onDown(c actor.Context, m *down) {
 	if n := p.node.Notification(m.peer); n != nil && n.Last != 0 {
-		p.elsewhere[m.peer] = reason.PeerHasData
+		p.elsewhere[m.peer] = true
 	}
 	delete(p.reachable, m.peer)
 	delete(p.evals, m.peer)

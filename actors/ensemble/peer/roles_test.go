@@ -92,7 +92,7 @@ func TestPeer_HaltsIfNoQuorumAgreesOnATree(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	s.Tell(&role.Ended{Role: next[*Serving](t, s).Role, Halt: true, Why: "for the test"})
 	next[*Suspended](t, s)
-	if got := actortest.Next[*Waiting](s.Parent).Why; !strings.Contains(got, "whose tree is right") {
+	if got := actortest.Next[*Waiting](s.Parent).Why; !strings.Contains(got.Text, "digest mismatch") {
 		t.Errorf("the reason is %q", got)
 	}
 	s.Tell(&Shutdown{})

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 )
 
 // A member that has lost both its disk and its membership configuration restarts as an empty standalone server. It
@@ -52,11 +53,11 @@ func (p *Peer) onAnswered(m *answered) {
 	case p.reachable[m.peer]:
 	case !m.alone && known:
 		delete(p.standaloneMembers, m.peer)
-		p.o.Ensemble.SetPeerWarning(m.peer, "")
+		p.o.Ensemble.SetPeerWarning(m.peer, health.Reason{})
 	case m.alone && time.Since(logged) >= standaloneLogInterval:
 		p.standaloneMembers[m.peer] = time.Now()
-		what := reason.StandaloneMember.Format(m.peer)
+		what := reason.StandaloneMember.New(m.peer)
 		p.o.Ensemble.SetPeerWarning(m.peer, what)
-		p.o.Logger.Warn().Str("code", reason.StandaloneMember.Code()).Int64("peer", int64(m.peer)).Msg(what)
+		p.o.Logger.Warn().Str("code", reason.StandaloneMember.Code()).Int64("peer", int64(m.peer)).Msg(what.Text)
 	}
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/ensemble/role"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
 )
@@ -37,10 +39,10 @@ func (p *Peer) onRemind(c actor.Context, m *remind) {
 	p.read(c)
 	p.probeClientPorts(c)
 	o, waited, logAfter := p.unavailability(), time.Since(p.since), m.logAfter
-	c.Send(c.Parent(), &Waiting{o.String()})
+	c.Send(c.Parent(), &Waiting{health.Reason{Code: o.why.Code, Text: o.String()}})
 	if waited >= logAfter {
 		logAfter = waited + laterLogged
-		e := p.o.Logger.Warn().Str("code", reason.CodeOf(o.why)).Dur("for_ms", waited).Ints64("unreachable", role.IDs(o.Unreachable)).Ints64("empty", role.IDs(o.Empty))
+		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).Ints64("unreachable", role.IDs(o.Unreachable)).Ints64("empty", role.IDs(o.Empty))
 		if o.Needed > 0 {
 			e.Int("needed", o.Needed)
 		}
@@ -51,7 +53,7 @@ func (p *Peer) onRemind(c actor.Context, m *remind) {
 		if p.readOnly != nil {
 			served = "only reads are served: "
 		}
-		e.Msg(served + o.why)
+		e.Msg(served + o.why.Text)
 	}
 	p.remind(c, nextReminder, logAfter)
 }
@@ -59,7 +61,7 @@ func (p *Peer) onRemind(c actor.Context, m *remind) {
 // unavailability describes why a server is unavailable.
 type unavailability struct {
 	node.Diagnosis
-	why string
+	why health.Reason
 }
 
 func (p *Peer) unavailability() *unavailability {
@@ -82,9 +84,9 @@ func (o *unavailability) String() string {
 		details = append(details, fmt.Sprint("voters needed: ", o.Needed))
 	}
 	if len(details) == 0 {
-		return o.why
+		return o.why.Text
 	}
-	return fmt.Sprintf("%s (%s)", o.why, strings.Join(details, "; "))
+	return fmt.Sprintf("%s (%s)", o.why.Text, strings.Join(details, "; "))
 }
 
 // isImported reports whether a server holds only restored or imported data.
@@ -103,14 +105,24 @@ func except(ids []wire.ServerID, drop func(wire.ServerID) bool) []wire.ServerID 
 	return slices.DeleteFunc(slices.Clone(ids), drop)
 }
 
-// troubles returns the known reasons why the given servers are unreachable.
-func (p *Peer) troubles(servers ...wire.ServerID) (all []string) {
-	for _, id := range servers {
-		if p.o.Ensemble != nil {
-			if why := p.o.Ensemble.UnreachableReason(id); why != "" {
-				all = append(all, why)
-			}
+// because returns a reason that lists why each of the given servers is unreachable. If one of them has conflicting data,
+// the conflict takes the place of that reason, because starting servers would not help.
+func (p *Peer) because(symptom reason.Kind, unreachable ...wire.ServerID) health.Reason {
+	if p.o.Ensemble == nil {
+		return symptom.New()
+	}
+	var conflict health.Reason
+	var details []string
+	for _, id := range unreachable {
+		if c := p.o.Ensemble.DataConflict(id); c.Text != "" {
+			conflict = cmp.Or(conflict, c)
+		} else if why := p.o.Ensemble.UnreachableReason(id); why != "" {
+			details = append(details, why)
 		}
 	}
-	return all
+	if conflict.Text == "" {
+		return symptom.Because(details)
+	}
+	conflict.Text = strings.Join(append([]string{conflict.Text}, details...), "; ")
+	return conflict
 }

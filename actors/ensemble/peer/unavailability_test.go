@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/cluster/quorum"
 	"troupe/cluster/zab"
 	"troupe/wire"
@@ -32,7 +33,13 @@ func TestPeer_ReasonRespectsWeights(t *testing.T) {
 }
 
 // troubled can't reach any server, and says why.
-type troubled struct{ Ensemble }
+type troubled struct {
+	Ensemble
+	conflicts map[wire.ServerID]health.Reason
+}
+
+// DataConflict implements Ensemble.
+func (e troubled) DataConflict(id wire.ServerID) health.Reason { return e.conflicts[id] }
 
 // UnreachableReason implements Ensemble.
 func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerDown.Format(id, "a:1") }
@@ -54,7 +61,7 @@ func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
 		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 		p.imported[2+id] = true
 	}
-	if got := p.unavailability().why; got != reason.PartialRestore.Format("2 3", "1") {
+	if got := p.unavailability().why; got != reason.PartialRestore.New("2 3", "1") {
 		t.Error(got)
 	}
 }
@@ -86,7 +93,7 @@ func TestPeer_ReasonNamesFormerVoters(t *testing.T) {
 	for id := range wire.ServerID(2) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
-	if got := p.unavailability().why; got != reason.FormerVotersNeeded.Format("2 3") {
+	if got := p.unavailability().why; got != reason.FormerQuorumLost.New("2 3") {
 		t.Error(got)
 	}
 }
@@ -99,12 +106,22 @@ func TestPeer_ReasonNamesObserverWithOnlyCopy(t *testing.T) {
 	}
 	p := New(Options{Self: 3, CarryOver: zab.CarryOver{Config: c}})
 	p.position.Last = 7
-	for last, want := range map[wire.Zxid]string{0: reason.OnlyObserverHasData.Format(3), 7: reason.NoLeaderElected.Format()} {
+	for last, want := range map[wire.Zxid]health.Reason{0: reason.OnlyObserverHasData.New(3), 7: reason.NoLeaderElected.New()} {
 		for id := range wire.ServerID(2) {
 			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{Last: last, LostLog: last == 0}})
 		}
 		if got := p.unavailability().why; got != want {
 			t.Errorf("the voters are at %v: %s", last, got)
 		}
+	}
+}
+
+func TestPeer_ReasonIsTheDataConflictThatPreventsAQuorum(t *testing.T) {
+	conflict := reason.RestoreConflict.New("server 2 has live data")
+	p := New(Options{Self: 1, Ensemble: troubled{conflicts: map[wire.ServerID]health.Reason{2: conflict}},
+		CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
+	want := health.Reason{Code: "restore_conflict", Text: conflict.Text + "; " + reason.PeerDown.Format(3, "a:1")}
+	if got := p.unavailability().why; got != want {
+		t.Errorf("reason = %#v, want %#v", got, want)
 	}
 }

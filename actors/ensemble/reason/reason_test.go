@@ -1,22 +1,20 @@
 package reason
 
 import (
+	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// TestTable_EveryReasonIsOneUniqueLine: each kind has a sentence of one line.
-func TestTable_EveryReasonIsOneUniqueLine(t *testing.T) {
-	seen := make(map[string]bool)
-	for i, s := range All() {
-		if s == "" || strings.ContainsAny(s, "\n%") || seen[s] {
-			t.Errorf("reason %d says %q", i, s)
+func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
+	snakeCase, seen := regexp.MustCompile(`^[a-z]+(_[a-z]+)*$`), make(map[string]bool)
+	for i, r := range All() {
+		if r.Text == "" || strings.ContainsAny(r.Text, "\n%") || seen[r.Text] || !snakeCase.MatchString(r.Code) {
+			t.Errorf("reason %d = %#v, want a unique line and a code in snake case", i, r)
 		}
-		seen[s] = true
-	}
-	if got := ApplyLag.Format(7, "2s"); got != "the tree is at 7, and later records have waited in the log for 2s" {
-		t.Error(got)
+		seen[r.Text] = true
 	}
 }
 
@@ -29,15 +27,12 @@ func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 	}
 }
 
-func TestCodeOf_RecognizesEveryReason(t *testing.T) {
-	snakeCase := regexp.MustCompile(`^[a-z]+(_[a-z]+)*$`)
-	for k, sentence := range All() {
-		text := strings.ReplaceAll(sentence, "{}", "zk-1:2888, 7") + " (unreachable: 2). " + ClusterIDMismatch.Format(1, "a", 2, "b")
-		if got, want := CodeOf(text), Kind(k).Code(); got != want || !snakeCase.MatchString(want) {
-			t.Errorf("CodeOf(%q) = %q, want %q in snake case", text, got, want)
-		}
+func TestOf_KeepsTheCodeOfAWrappedReason(t *testing.T) {
+	want := ApplyLag.New(7, "2s")
+	if got := Of(fmt.Errorf("not ready: %w", want)); got != want {
+		t.Errorf("Of(wrapped reason) = %#v, want %#v", got, want)
 	}
-	if got := CodeOf("something else"); got != Unknown {
-		t.Errorf("code of an unknown sentence = %q, want %q", got, Unknown)
+	if got := Of(errors.New(want.Text)); got.Code != Unknown {
+		t.Errorf("code of a plain error with a reason's text = %q, want %q", got.Code, Unknown)
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
 	rules "troupe/cluster/repair"
 	"troupe/persistence"
 	"troupe/persistence/wal"
@@ -85,9 +86,9 @@ func (r *Repairer) LoadHistory() {
 func (r *Repairer) Repair(ctx context.Context, damage error) error {
 	cfg, finding := r.Config, Finding(damage)
 	r.Metrics.Disk.Damaged.Store(true)
-	r.Metrics.Notices.Set(wire.Nobody, "")
+	r.Metrics.Notices.Set(wire.Nobody, health.Reason{})
 	r.Metrics.SetRole("")
-	r.Metrics.SetUnavailableReason(reason.DiskDamaged.Format(finding, "it is asking its peers"))
+	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "it is asking its peers"))
 	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).Msg("data files are damaged; this server does not vote or serve until it has repaired them")
 	pair, q := persistence.GenerationToken(cfg.DataDir), r.newQuestioner()
 	if c, ok := errors.AsType[*confirmedDamage](damage); ok {
@@ -103,11 +104,11 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 			}
 			why = "another process is using the files"
 		}
-		text := reason.DiskDamaged.Format(finding, why)
-		r.Metrics.SetUnavailableReason(text)
+		status := reason.DiskDamaged.New(finding, why)
+		r.Metrics.SetUnavailableReason(status)
 		if why != said || time.Since(saidAt) > logInterval {
 			said, saidAt = why, time.Now()
-			r.Log.Warn().Str("code", "disk_repair_waiting").Str("reason", text).Msg("this server is unavailable until a healthy quorum confirms its repair")
+			r.Log.Warn().Str("code", "disk_repair_waiting").Str("reason", status.Text).Msg("this server is unavailable until a healthy quorum confirms its repair")
 		}
 		if err := sleep(ctx, askInterval); err != nil {
 			return err

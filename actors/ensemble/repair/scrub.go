@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/persistence"
 	"troupe/persistence/snapshot"
 	"troupe/persistence/wal"
@@ -81,9 +82,9 @@ func (r *Repairer) finishPass(damage error) {
 // report shows latent damage, or its absence, to operators and to damaged peers.
 func (r *Repairer) report(damage error) {
 	r.Metrics.Disk.Damaged.Store(damage != nil)
-	notice := ""
+	var notice health.Reason
 	if damage != nil {
-		notice = reason.LatentDamage.Format(Finding(damage))
+		notice = reason.LatentDamage.New(Finding(damage))
 	}
 	r.Metrics.Notices.Set(wire.Nobody, notice)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 )
@@ -20,10 +21,10 @@ func (e *ensemble) recall() error {
 
 func (e *ensemble) note(unreachableAtBootstrap []wire.ServerID) {
 	for _, id := range unreachableAtBootstrap {
-		what := reason.BootstrappedWithout.Format(id)
+		what := reason.BootstrappedWithout.New(id)
 		e.unreachableAtBootstrap.Store(id, true)
 		e.r.o.Metrics.Notices.Set(id, what)
-		e.r.o.Log.Warn().Str("code", reason.BootstrappedWithout.Code()).Int64("peer", int64(id)).Msg(what)
+		e.r.o.Log.Warn().Str("code", reason.BootstrappedWithout.Code()).Int64("peer", int64(id)).Msg(what.Text)
 	}
 }
 
@@ -36,12 +37,20 @@ func (e *ensemble) BootstrappedWithout(unreachableAtBootstrap []wire.ServerID) {
 }
 
 // SetPeerWarning implements peer.Ensemble.
-func (e *ensemble) SetPeerWarning(about wire.ServerID, what string) {
+func (e *ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
 	e.r.o.Metrics.Notices.Set(about, what)
-	if _, was := e.unreachableAtBootstrap.Load(about); was && what == "" {
+	if _, was := e.unreachableAtBootstrap.Load(about); was && what.Text == "" {
 		e.unreachableAtBootstrap.Delete(about)
 		e.r.busy.Go(e.storeUnreachable)
 	}
+}
+
+// DataConflict implements peer.Ensemble.
+func (e *ensemble) DataConflict(id wire.ServerID) health.Reason {
+	if w := e.r.o.Metrics.Notices.Get(id); w.Code == reason.RestoreConflict.Code() || w.Code == reason.ClusterIDMismatch.Code() {
+		return w
+	}
+	return health.Reason{}
 }
 
 func (e *ensemble) storeUnreachable() {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/reason"
 	"troupe/cluster/bootstrap"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/persistence/metadata"
 	"troupe/wire/peermsg"
@@ -151,31 +153,51 @@ func (g *bootstrapRun) question(ctx context.Context, address string, info peerms
 
 // say reports why this server is waiting, and logs the reason when it changes.
 func (g *bootstrapRun) say(w bootstrap.Wait) {
-	who := strings.Join(w.Who, ", ")
-	why := map[bootstrap.Cause]func() string{
-		bootstrap.DiscoveryFailed:      func() string { return reason.DiscoveryFailed.Format(w.What) },
-		bootstrap.OwnAddressUnknown:    func() string { return reason.OwnAddressUnknown.Format() },
-		bootstrap.PeersUnreachable:     func() string { return reason.BootstrapWaiting.Format(w.Among, who, w.What) },
-		bootstrap.WrongServerCount:     func() string { return reason.WrongServerCount.Format(g.o.Config.Gather.Size, w.Among) },
-		bootstrap.SizeMismatch:         func() string { return reason.SizeMismatch.Format(g.o.Config.Gather.Size, w.Among, who) },
-		bootstrap.AwaitingAgreement:    func() string { return reason.Bootstrapping.Format() },
-		bootstrap.Listening:            func() string { return reason.Probing.Format() },
-		bootstrap.PeerHasData:          func() string { return reason.StandalonePeerHasData.Format(who) },
-		bootstrap.MembersUnreachable:   func() string { return reason.MembersUnreachable.Format(cmp.Or(who, "the others")) },
-		bootstrap.Leaderless:           func() string { return reason.Leaderless.Format(who) },
-		bootstrap.JoinPending:          func() string { return reason.JoinPending.Format(who, cmp.Or(w.What, "it has just been asked")) },
-		bootstrap.HasOwnData:           func() string { return reason.HasOwnData.Format(who) },
-		bootstrap.OnlyObserverHasData:  func() string { return reason.SoleVoterDataLost.Format(who) },
-		bootstrap.RestoreConflict:      func() string { return reason.RestoreConflict.Format(w.What) },
-		bootstrap.PromisedPeersMissing: func() string { return reason.BootstrapInterrupted.Format() },
-	}[w.For]()
+	why := explainWait(w, g.o.Config.Gather.Size)
 	g.o.Metrics.SetUnavailableReason(why)
-	if why != g.said {
-		g.said = why
+	if why.Text != g.said {
+		g.said = why.Text
 		level := zerolog.WarnLevel
 		if w.For == bootstrap.Listening || w.For == bootstrap.AwaitingAgreement { // part of every first start
 			level = zerolog.InfoLevel
 		}
-		g.o.Log.WithLevel(level).Str("code", reason.CodeOf(why)).Msg("no clients are served: " + why)
+		g.o.Log.WithLevel(level).Str("code", why.Code).Msg("no clients are served: " + why.Text)
 	}
+}
+
+// explainWait returns the reason for a Wait. size is this server's ensemble.size.
+func explainWait(w bootstrap.Wait, size int) health.Reason {
+	switch who := strings.Join(w.Who, ", "); w.For {
+	case bootstrap.DiscoveryFailed:
+		return reason.DiscoveryFailed.New(w.What)
+	case bootstrap.OwnAddressUnknown:
+		return reason.OwnAddressUnknown.New()
+	case bootstrap.PeersUnreachable:
+		return reason.BootstrapWaiting.New(w.Among, who, w.What)
+	case bootstrap.WrongServerCount:
+		return reason.WrongServerCount.New(size, fmt.Sprint("discovery finds ", w.Among))
+	case bootstrap.SizeMismatch:
+		return reason.WrongServerCount.New(size, fmt.Sprintf("%s has ensemble.size=%d", who, w.Among))
+	case bootstrap.AwaitingAgreement:
+		return reason.Bootstrapping.New()
+	case bootstrap.Listening:
+		return reason.Probing.New()
+	case bootstrap.PeerHasData:
+		return reason.StandalonePeerHasData.New(who)
+	case bootstrap.MembersUnreachable:
+		return reason.MembersUnreachable.New(cmp.Or(who, "discovery finds none"))
+	case bootstrap.Leaderless:
+		return reason.Leaderless.New(who)
+	case bootstrap.JoinPending:
+		return reason.JoinPending.New(who, cmp.Or(w.What, "the request has just been sent"))
+	case bootstrap.HasOwnData:
+		return reason.HasOwnData.New(who)
+	case bootstrap.OnlyObserverHasData:
+		return reason.OnlyObserverHasData.New(who)
+	case bootstrap.RestoreConflict:
+		return reason.RestoreConflict.New(w.What)
+	case bootstrap.PromisedPeersMissing:
+		return reason.BootstrapInterrupted.New()
+	}
+	return reason.Starting.New()
 }

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -41,7 +40,7 @@ func (e *ensemble) CheckUnrelatedData(h peermsg.Hello) error {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first
 	}
-	return errors.New(reason.ClusterIDMismatch.Format(first.Server, described(first), second.Server, described(second)))
+	return reason.ClusterIDMismatch.New(first.Server, described(first), second.Server, described(second))
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
 	"troupe/persistence"
 	"troupe/wire"
@@ -42,7 +43,7 @@ func TestEnsemble_TrimmedLogStillIncludesItsStandaloneOrigin(t *testing.T) {
 // TestEnsemble_DropsNoticeOfRemovedServer: operators hear no more of a server that has left the list.
 func TestEnsemble_DropsNoticeOfRemovedServer(t *testing.T) {
 	e := &ensemble{r: New(Options{Network: &link.Network{}, Metrics: new(metrics.Registry)})}
-	if e.SetPeerWarning(3, "start it"); e.r.o.Metrics.StatusText() == "" {
+	if e.SetPeerWarning(3, reason.BootstrappedWithout.New(3)); e.r.o.Metrics.StatusText() == "" {
 		t.Error("there is no notice")
 	}
 	if e.ForgetAddress(3); e.r.o.Metrics.StatusText() != "" {

@@ -14,6 +14,7 @@ import (
 	"troupe/actors/config/serverlist"
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
+	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/health"
 	"troupe/persistence/metadata"
@@ -163,7 +164,7 @@ func (e *ensemble) UnreachableReason(id wire.ServerID) string { return e.r.o.Net
 // ForgetAddress implements peer.Ensemble.
 func (e *ensemble) ForgetAddress(id wire.ServerID) {
 	e.r.o.Network.RemoveServer(id)
-	e.SetPeerWarning(id, "") // warnings about a removed server are obsolete
+	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
 }
 
 // Link implements peer.Ensemble.
@@ -187,7 +188,7 @@ func (e *ensemble) check(h peermsg.Hello) error {
 		return err
 	}
 	if err := e.CheckUnrelatedData(h); err != nil && h.Stored.Last != 0 {
-		e.SetPeerWarning(h.Server, err.Error())
+		e.SetPeerWarning(h.Server, reason.Of(err))
 		return err
 	}
 	if err := sameEnsemble(e.id(), h); err != nil {

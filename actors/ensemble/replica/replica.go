@@ -408,7 +408,7 @@ func (r *Replica) onClosed(c actor.Context, m *closed) {
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
 		r.o.Metrics.SetRole("")
-		r.o.Metrics.SetUnavailableReason(reason.Restarting.Format(r.failure))
+		r.o.Metrics.SetUnavailableReason(reason.Restarting.New(r.failure))
 		r.o.Log.Warn().Str("code", "replica_restarting").AnErr("cause", r.failure).AnErr("closing_files", m.err).Int("incarnation", len(r.starts)+1).Dur("pause_ms", pause).
 			Msg("the replica failed and is rebuilt from disk; clients reconnect to their sessions")
 		self, root := c.Self(), c.ActorSystem().Root

@@ -30,7 +30,7 @@ func (e *ensemble) checkRestored(h peermsg.Hello) error {
 	own.Stored.Ensemble = e.m.log.EnsembleID()
 	err := restore.Check(own, h, e.restored.replaced)
 	if err != nil {
-		e.SetPeerWarning(h.Server, reason.RestoreConflict.Format(err))
+		e.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
 	}
 	return err
 }

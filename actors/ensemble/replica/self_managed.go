@@ -20,6 +20,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 	"troupe/cluster/autopilot"
 	"troupe/cluster/bootstrap"
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/persistence/metadata"
 	"troupe/wire"
@@ -300,10 +301,10 @@ func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, ser
 		case e.version.Load() != uint64(version): // a later membership is about to be stored
 		case e.listed(list):
 			p.Listed(list.String(), leaving, e.stayed.Load())
-			e.r.o.Metrics.Notices.Set(cfg.MyID, "")
+			e.r.o.Metrics.Notices.Set(cfg.MyID, health.Reason{})
 		default:
 			rejoin = serves && membership.ConfigIsFinal(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load())) && p.Unlisted(leaving)
-			e.r.o.Metrics.Notices.Set(cfg.MyID, reason.RemovedFromEnsemble.Format())
+			e.r.o.Metrics.Notices.Set(cfg.MyID, reason.NotAMember.New())
 		}
 	})
 	if err != nil {

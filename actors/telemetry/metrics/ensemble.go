@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"troupe/cluster/health"
 	"troupe/cluster/membership"
 	"troupe/wire"
 )
@@ -93,7 +94,7 @@ func (c *Checkpoint) Last() (z wire.Zxid, at time.Time, ok bool) {
 type roleState struct {
 	role  string
 	since time.Time
-	why   string // why the server is unavailable or read-only
+	why   health.Reason // why the server is unavailable or read-only
 }
 
 // SetRole sets the server's role: standalone, leader, follower, observer, or "" while it is unavailable.
@@ -121,19 +122,19 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 }
 
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
-func (r *Registry) SetUnavailableReason(why string) {
+func (r *Registry) SetUnavailableReason(why health.Reason) {
 	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == ReadOnly {
 		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), why: why}) // it may have a role by now
 	}
 }
 
-// UnavailableReason returns why the server is unavailable or read-only; "" if it is neither, or the reason is not known
+// UnavailableReason returns why the server is unavailable or read-only; zero if it is neither, or the reason is not known
 // yet.
-func (r *Registry) UnavailableReason() string {
+func (r *Registry) UnavailableReason() health.Reason {
 	if p := r.roleState.Load(); p != nil {
 		return p.why
 	}
-	return ""
+	return health.Reason{}
 }
 
 // Role returns the server's role, "" while it is unavailable.

@@ -1,58 +1,82 @@
 package metrics
 
 import (
+	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
 
+	"troupe/cluster/health"
 	"troupe/wire"
 )
 
-// Notices are warnings about peers, shown even while this server serves clients.
+// OtherEnsemble is the key of the warning about a split brain. It sorts first, so its code outranks all others.
+const OtherEnsemble wire.ServerID = math.MinInt64
+
+// Notices are warnings that are shown even while this server serves clients. The key is the id of the server that a
+// warning is about, OtherEnsemble, or wire.Nobody for this server's disk.
 type Notices struct {
 	mu sync.Mutex
-	of map[wire.ServerID]string
+	of map[wire.ServerID]health.Reason
 }
 
-// Set replaces the warning about a peer; "" clears it.
-func (n *Notices) Set(about wire.ServerID, what string) {
+// Set replaces a warning; the zero Reason clears it.
+func (n *Notices) Set(about wire.ServerID, what health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.of == nil {
-		n.of = make(map[wire.ServerID]string)
+		n.of = make(map[wire.ServerID]health.Reason)
 	}
-	if n.of[about] = what; what == "" {
+	if n.of[about] = what; what.Text == "" {
 		delete(n.of, about)
 	}
 }
 
-// String returns all notices in one line, "" if there are none.
-func (n *Notices) String() string { return n.beside("") }
-
-// All returns the notices.
-func (n *Notices) All() []string {
+// Get returns a warning, or the zero Reason.
+func (n *Notices) Get(about wire.ServerID) health.Reason {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Collect(maps.Values(n.of))
+	return n.of[about]
 }
 
-// beside returns the warnings that a text does not already contain.
-func (n *Notices) beside(said string) string {
+// All returns the warnings, in the order of their keys.
+func (n *Notices) All() (all []health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	var all []string
 	for _, id := range slices.Sorted(maps.Keys(n.of)) {
-		if !strings.Contains(said, n.of[id]) {
-			all = append(all, n.of[id])
+		all = append(all, n.of[id])
+	}
+	return all
+}
+
+// Summary returns all warnings in one line, with the code of the first.
+func (n *Notices) Summary() health.Reason { return n.appendTo(health.Reason{}) }
+
+// String returns the text of Summary.
+func (n *Notices) String() string { return n.Summary().Text }
+
+// appendTo appends the warnings that a reason does not already contain.
+func (n *Notices) appendTo(r health.Reason) health.Reason {
+	for _, w := range n.All() {
+		switch r.Code = cmp.Or(r.Code, w.Code); {
+		case r.Text == "":
+			r.Text = w.Text
+		case !strings.Contains(r.Text, w.Text):
+			r.Text += ". " + w.Text
 		}
 	}
-	return strings.Join(slices.Compact(all), ". ")
+	return r
 }
 
-// StatusText returns why this server is unavailable or read-only, followed by the warnings about peers.
-func (r *Registry) StatusText() string {
-	waiting := r.UnavailableReason()
-	all := []string{waiting, r.Notices.beside(waiting)}
-	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), ". ")
+// Status returns why this server is unavailable or read-only, followed by the warnings. During a split brain the code
+// is that of the split brain, since a missing quorum is then only a symptom.
+func (r *Registry) Status() health.Reason {
+	status := r.Notices.appendTo(r.UnavailableReason())
+	status.Code = cmp.Or(r.Notices.Get(OtherEnsemble).Code, status.Code)
+	return status
 }
+
+// StatusText returns the text of Status.
+func (r *Registry) StatusText() string { return r.Status().Text }

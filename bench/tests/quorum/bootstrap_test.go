@@ -59,7 +59,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 		clear(trusting)
 		e.inAnyOrder(0, 1, 2)
 		e.never("a server serves although most data is lost", time.Second, func() bool { return e.serves(0) || e.serves(1) || e.serves(2) })
-		e.says(full, "too few of the voters that can be reached have their data")
+		e.says(full, "too few of the reachable voters have their data")
 		e.kill(empty...)
 		trusting[empty[0]], trusting[empty[1]] = true, true
 		if rand.Intn(2) == 0 {
@@ -112,7 +112,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	e.put(0, mark)
 	e.begin(1, 2)
 	e.never("empty servers serve while the one with the data runs alone", beyond, func() bool { return e.serves(1) || e.serves(2) })
-	e.says(1, "server 1 has data, but runs alone")
+	e.says(1, "server 1 may have data, but runs standalone")
 
 	// It is down for so long that the others bootstrap without it.
 	e.must(alone.Stop(e.within(waitTimeout)))
@@ -141,13 +141,13 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	alone, err = servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	e.must(err)
 	for _, i := range e.others(0) {
-		e.says(i, "server 1 runs alone at its client port")
+		e.says(i, "server 1 runs standalone")
 	}
 	e.must(alone.Kill())
 }
 
 // clusterIDMismatch matches the message about two ensembles that both have data.
-const clusterIDMismatch = `two ensembles have data: server \d \(serving with a quorum, \d+ znodes, zxid .*, last write .*\), and server \d \(not serving, \d+ znodes`
+const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quorum, \d+ znodes, zxid .*, last write .*\), and server \d \(not serving, \d+ znodes`
 
 // TestBootstrap_LateServerKeepsItsData: two of three servers have lost their disks. The third is unreachable for initLimit, so they
 // bootstrap again, and a client writes. When the third comes back, both sides keep their data and give advice.
@@ -167,11 +167,11 @@ func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
 	if took := time.Since(began); took < 2*time.Second {
 		t.Errorf("they have waited only %v for the third", took)
 	}
-	e.says(0, "began without server 3")
+	e.says(0, "bootstrapped empty while server 3")
 	e.put(0, "/new")
 	e.stop(0, 1)
 	e.up(0, 1)
-	e.until("server 1 repeats it after a restart", waitTimeout, func() bool { return strings.Count(e.log(0), "began without server 3") >= 2 })
+	e.until("server 1 repeats it after a restart", waitTimeout, func() bool { return strings.Count(e.log(0), "bootstrapped empty while server 3") >= 2 })
 	e.begin(2)
 	for i := range 3 {
 		e.says(i, clusterIDMismatch)
@@ -219,7 +219,7 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, Each: func(int) []string { return lines(c.size) }})
 			e.begin(c.grow...)
 			e.never("a second ensemble serves", beyond, func() bool { return slices.ContainsFunc(c.grow, e.serves) })
-			e.says(c.grow[len(c.grow)-1], "runs with a list of servers that lacks this one")
+			e.says(c.grow[len(c.grow)-1], "may have data, but runs standalone or with a different membership")
 		})
 	}
 }

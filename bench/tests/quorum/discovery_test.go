@@ -143,7 +143,7 @@ func TestDiscovery_StoresNamesAndRestartsWithoutDNS(t *testing.T) {
 	m.up(0, 1, 2)
 	m.put(0, mark)
 	m.begin(3)
-	m.says(3, "none of the addresses of ensemble.servers is this server's")
+	m.says(3, "ensemble.servers has no address of this server")
 	m.host("127.0.0.1", "zk4.test.")
 	m.up(3)
 	m.lists(0, names...)

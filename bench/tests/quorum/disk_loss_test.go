@@ -52,7 +52,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	e.begin(1, 2)
 	refuse := func() bool { return e.serves(1) || e.serves(2) }
 	e.never("a wiped server and one that was away serve", 2*time.Second, refuse)
-	e.says(2, "too few of the voters that can be reached have their data")
+	e.says(2, "too few of the reachable voters have their data")
 	e.up(0)
 	e.up()
 	if tree := e.agree(); tree[mark].Data != mark {
@@ -76,7 +76,7 @@ func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
 	e.never("servers serve that may have forgotten what was acknowledged", 2*time.Second, func() bool {
 		return e.serves(0) || e.serves(1) || e.serves(3) || e.serves(4)
 	})
-	e.says(3, "too few of the voters that can be reached have their data")
+	e.says(3, "too few of the reachable voters have their data")
 	e.up()
 	if tree := e.agree(); tree[mark].Data != mark {
 		t.Errorf("%s was acknowledged, and is %+v", mark, tree[mark])

@@ -61,7 +61,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 	e.must(os.RemoveAll(old))
 	e.must(os.Rename(filepath.Join(own.Dir, "data", "troupe"), old))
 	e.begin(0)
-	e.says(0, "two ensembles have data")
+	e.says(0, "cluster id mismatch")
 	e.stop(0)
 	e.must(os.Rename(old, filepath.Join(own.Dir, "safe")))
 	e.up(0)

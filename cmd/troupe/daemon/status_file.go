@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"troupe/cluster/health"
 )
 
 // statusFileName holds the reason why the server is unavailable, while it is. The client port cannot report the reason,
@@ -22,6 +24,17 @@ func SetUnavailableReason(dataDir, why string) error {
 		return err
 	}
 	return nil
+}
+
+// codePrefix starts the last line of the status file, which has the reason's code. Release a337e7b8 writes no such line.
+const codePrefix = "\ncode: "
+
+// SetStatus records why the server of dataDir is unavailable, or its warnings; the zero Reason means that all is well.
+func SetStatus(dataDir string, r health.Reason) error {
+	if r.Text == "" {
+		return SetUnavailableReason(dataDir, "")
+	}
+	return SetUnavailableReason(dataDir, r.Text+codePrefix+r.Code)
 }
 
 // exitPrefix marks an exit reason in the status file, as opposed to an unavailability reason left by a killed server.
@@ -47,10 +60,17 @@ func ExitReasonLost(dataDir string) bool {
 }
 
 // UnavailableReason returns why the server of dataDir is unavailable, or "".
-func UnavailableReason(dataDir string) string {
+func UnavailableReason(dataDir string) string { return Status(dataDir).Text }
+
+// Status returns what SetStatus has recorded.
+func Status(dataDir string) health.Reason {
 	b, err := os.ReadFile(filepath.Join(dataDir, statusFileName))
 	if err != nil {
-		return "" // there is no file, or this user may not read it
+		return health.Reason{} // there is no file, or this user may not read it
 	}
-	return strings.TrimSpace(string(b))
+	text := strings.TrimSpace(string(b))
+	if i := strings.LastIndex(text, codePrefix); i >= 0 {
+		return health.Reason{Code: text[i+len(codePrefix):], Text: text[:i]}
+	}
+	return health.Reason{Text: text}
 }

@@ -19,8 +19,8 @@ import (
 // The test also fails for a log event at level info or above that has no code.
 func TestCodes_ListEveryReasonAndLogEvent(t *testing.T) {
 	var reasons []string
-	for _, text := range reason.All() {
-		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", reason.CodeOf(text), Cell(strings.ReplaceAll(text, "{}", "…"))))
+	for _, r := range reason.All() {
+		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, Cell(strings.ReplaceAll(r.Text, "{}", "…"))))
 	}
 	page := pageNamed(t, "codes")
 	text := withTable(t, page.Text(), "reasons", "| code | cause and remedy |\n|---|---|\n", reasons)

@@ -20,7 +20,8 @@ type statusReporter struct {
 
 // report reports the state, if it has changed.
 func (s *statusReporter) report() {
-	role, told := s.metrics.Role(), s.metrics.StatusText()
+	role, status := s.metrics.Role(), s.metrics.Status()
+	told := status.Text
 	now := "serves clients as " + role
 	if told != "" {
 		now += ", but " + told
@@ -36,7 +37,7 @@ func (s *statusReporter) report() {
 	}
 	s.last = now
 	s.notices.Status(now)
-	_ = daemon.SetUnavailableReason(s.dataDir, told) // fails only if the disk does, which the server logs
+	_ = daemon.SetStatus(s.dataDir, status) // fails only if the disk does, which the server logs
 }
 
 // clear removes the status file, which would otherwise outlive the server.

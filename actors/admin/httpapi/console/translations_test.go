@@ -42,7 +42,11 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	}
 	_, said, _ := strings.Cut(string(words), "said: {")
 	said = strings.ReplaceAll(said, `\'`, "’")
-	servers := strings.ReplaceAll(source(t, "..", "../overload", "../../monitor")+strings.Join(reason.All(), "\n"), "'", "’")
+	servers := source(t, "..", "../overload", "../../monitor")
+	for _, r := range reason.All() {
+		servers += "\n" + r.Text
+	}
+	servers = strings.ReplaceAll(servers, "'", "’")
 	known := regexp.MustCompile(`(?m)^ +'([^']+)':`).FindAllStringSubmatch(said, -1)
 	if len(known) < 15 {
 		t.Fatalf("only %d translations", len(known))
@@ -56,8 +60,8 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 		}
 	}
 	for _, r := range reason.All() {
-		if !strings.Contains(said, "'"+strings.ReplaceAll(r, "'", "’")+"'") {
-			t.Errorf("not translated: %q", r)
+		if !strings.Contains(said, "'"+strings.ReplaceAll(r.Text, "'", "’")+"'") {
+			t.Errorf("not translated: %q", r.Text)
 		}
 	}
 }
