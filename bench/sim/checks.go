@@ -54,7 +54,7 @@ var Holds = []struct {
 	{PrefixConsistency, "the logs of two servers are equal up to the last record that both have delivered"},
 
 	{OneLeader, "an epoch has one leader, and the epochs on a disk never go back"},
-	{Durability, "what a server has acknowledged or delivered is on its disk, and stays there"},
+	{Durability, "what a server has acknowledged is on its disk, what it has delivered is on a quorum's, and both stay there"},
 	{Synchronization, "a server that joins a leader has that leader's history, and no other"},
 	{EqualTrees, "servers that have delivered the same records have equal trees"},
 	{Linearizability, "writes, and reads behind a sync, have an order that explains all answers"},

@@ -98,9 +98,10 @@ type state struct {
 // disk is a server's disk. Operations are done in order. When the server crashes, a random number of the first ones is
 // still done, and the others are lost.
 type disk struct {
-	w    *world
-	n    *node
-	slow time.Duration // how much longer each sync may take
+	w       *world
+	n       *node
+	slow    time.Duration // how much longer each sync may take
+	latency time.Duration // how much longer each sync takes at least
 
 	log               journal
 	committed         wire.Zxid // the last zxid known to be committed, as of the last append
@@ -171,7 +172,7 @@ func (d *disk) work() {
 		k++
 	}
 	d.busy = true
-	d.n.after(d.w.between(d.w.params.disk/2, d.w.params.disk*3/2)+d.w.upTo(d.slow), func() {
+	d.n.after(d.w.between(d.w.params.disk/2, d.w.params.disk*3/2)+d.latency+d.w.upTo(d.slow), func() {
 		d.busy = false
 		done := d.queue[:k]
 		d.queue = d.queue[k:]
@@ -196,6 +197,9 @@ func (d *disk) do(o *operation) {
 	case appending:
 		d.log.entries = append(d.log.entries, o.entries...)
 		d.committed = max(d.committed, o.zxid)
+		for i := range o.entries {
+			d.w.chain.noteDurable(d.n, &o.entries[i])
+		}
 	case truncating:
 		if i := d.log.behind(o.zxid); d.w.o.Mutation.truncates(d) {
 			d.log.entries = d.log.entries[:i:i]
@@ -258,16 +262,21 @@ func (d *disk) crash() {
 		d.do(&d.queue[i])
 	}
 	d.queue, d.drained, d.busy = nil, nil, false
+	d.w.checkStored(d)
 	d.image = journal{entries: d.log.entries[:len(d.log.entries):len(d.log.entries)], low: d.log.low, lowSum: d.log.lowSum}
 }
 
 // wipe replaces the disk by an empty one.
 func (d *disk) wipe() { *d = *newDisk(d.w, d.n) }
 
-// checkpoint stores the present tree, and trims a random part of the log before it.
+// checkpoint stores the present tree, and trims a random part of the log before it. It does nothing unless the log has
+// all that the tree has.
 func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
 	z := t.Applied()
 	_, ok := d.log.sumAt(z)
+	if !ok && d.w.o.Mutation == CheckpointAhead {
+		d.state = &state{tree: clone(t), zxid: z, index: index, last: last}
+	}
 	if end, _ := d.log.last(); !ok || z > end || len(d.queue) > 0 {
 		return
 	}

@@ -16,6 +16,7 @@
 //	            servers with earlier programs                    upgrade.go
 //	            disks that come back as they were            stale_disk.go
 //	            damaged disks, and their repair              damage.go
+//	            slow disks                                   slow_disks.go
 //	            a server that is started alone by mistake    lone_config.go
 //	            a takeover from an Apache ZooKeeper          takeover.go, apache_ensemble.go
 //	            changes of the membership                   reconfig.go, weights.go

@@ -24,6 +24,7 @@ type chain struct {
 	terms      map[wire.Epoch]string
 	origins    map[wire.Epoch]link       // the history that each begins with
 	states     map[peermsg.JoinID]*state // in progress
+	synced     map[uint64]uint64         // by an entry's sum: a bit for each server that has ever synced the entry
 	registers  []*register
 	subtree    []subtreeAt // see clickhouse.go
 }
@@ -51,7 +52,7 @@ type register struct {
 
 func (w *world) newChain(registers int) chain {
 	c := chain{broadcast: make(map[uint64]origin), sessions: make(map[wire.SessionID]*sessionState), discovered: make(map[wire.Epoch]string), terms: make(map[wire.Epoch]string), origins: make(map[wire.Epoch]link),
-		states: make(map[peermsg.JoinID]*state)}
+		states: make(map[peermsg.JoinID]*state), synced: make(map[uint64]uint64)}
 	for i := range registers {
 		c.registers = append(c.registers, &register{path: fmt.Sprintf("/r%d", i), values: make(map[int32]string), done: -1})
 	}
@@ -73,8 +74,8 @@ func (c *chain) has(z wire.Zxid, sum uint64) bool {
 
 // checkApply is called before a server applies a committed record.
 func (w *world) checkApply(n *node, r *schema.Record) {
-	if last, _ := n.disk.log.last(); r.Zxid > last {
-		w.fail(Durability, "%v applies %v, its log ends at %v", n, r.Zxid, last)
+	if last, _ := n.disk.log.last(); r.Zxid > last && w.operating == nil {
+		w.checkAhead(n, r)
 	}
 }
 

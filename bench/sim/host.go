@@ -28,6 +28,10 @@ func (n *node) After(d time.Duration, event func() []lifecycle.Effect) {
 
 // AwaitLog implements lifecycle.Host.
 func (n *node) AwaitLog() {
+	if !n.w.o.Mutation.flushesFirst(n) {
+		n.after(0, func() { n.drive(n.machine.Flushed(n.stored())) })
+		return
+	}
 	n.disk.whenDrained(func() { n.drive(n.machine.Flushed(n.stored())) })
 }
 

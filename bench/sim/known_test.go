@@ -35,7 +35,7 @@ var knownBugs = []known{
 	{"ZOOKEEPER-4646, ZOOKEEPER-3911", "a server acknowledged the history of a new leader before it was on disk",
 		"the answer waits until the epoch is on disk, which is written behind all records", AckHistoryEarly, BrokenJoins},
 	{"ZOOKEEPER-4394", "a server that joined did not tell committed records from others",
-		"a server applies only what is both committed and on its disk", ApplyWhileJoining, HalfStarts},
+		"a server applies only what its leader has declared committed", ApplyWhileJoining, HalfStarts},
 	{"ZOOKEEPER-4643", "a server crashed when the new epoch was on disk, and the leader's history was not",
 		"the epoch is written behind the history", EnterEarly, BrokenJoins},
 	{"ZOOKEEPER-4925", "a leader's list of recent records had a gap, and servers that joined got it",

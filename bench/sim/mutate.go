@@ -88,6 +88,9 @@ const (
 	DialListedOnly
 	RestoreDropsID
 	BlameWinner
+	ApplyEarlyCommit
+	CheckpointAhead
+	ElectUnflushed
 	Mutations // how many there are
 )
 
@@ -108,6 +111,11 @@ var bugs = [Mutations]string{
 	AckBeforeSync: "a server acknowledges records before they are safely on its disk",
 	CommitByCount: "a new leader commits records of earlier epochs as soon as a majority has them, before its own epoch has begun",
 	CommitAlone:   "a leader tells a follower that records are committed when it sends them, before any server has acknowledged them",
+
+	// Slow disks.
+	ApplyEarlyCommit: "a follower applies records ahead of its log although the quorum for them needs its own copy",
+	CheckpointAhead:  "a server stores a checkpoint with records that its log has not synced",
+	ElectUnflushed:   "a server that has applied records ahead of its log joins an election before the log has them",
 
 	// Quorums by groups and weights, and cluster versions.
 	IgnoreGroups:      "a majority of the servers is a quorum, whatever their groups and weights",

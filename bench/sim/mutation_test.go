@@ -41,6 +41,9 @@ var shownBy = map[Mutation]Options{
 	TrustSilence:        {Seed: 3, Scenario: SelfManagedScaling},
 	KeepNumber:          {Seed: 1, Scenario: SelfManagedScaling},
 	ForgetLeaving:       {Seed: 6, Scenario: SelfManagedScaling},
+	ApplyEarlyCommit:    {Scenario: SlowDisks},
+	CheckpointAhead:     {Scenario: SlowDisks},
+	ElectUnflushed:      {Scenario: SlowDisks},
 	LeaveEarly:          {Seed: 313, Scenario: SelfManagedScaling},
 
 	NeverFence:           mistake(Grown, Mistake{WipeDisk, 0, true}),
@@ -91,6 +94,9 @@ var scenarioFor = map[Mutation]Scenario{
 	KeepNumber:          SelfManagedScaling,
 	LeaveEarly:          SelfManagedScaling,
 	ForgetLeaving:       SelfManagedScaling,
+	ApplyEarlyCommit:    SlowDisks,
+	CheckpointAhead:     SlowDisks,
+	ElectUnflushed:      SlowDisks,
 }
 
 // TestMutation_IsFound puts bugs in, one at a time. Each has to fail the run that is known to find it, which

@@ -82,7 +82,7 @@ func (n *node) step(e zab.Event) {
 		effects = n.leader.Step(e, nil)
 		n.w.o.Mutation.leading(n, e)
 	case n.follower != nil:
-		effects = n.follower.Step(e, nil)
+		effects = n.follower.Step(n.w.o.Mutation.heard(e), nil)
 	}
 	for _, f := range effects {
 		if n.term == term {

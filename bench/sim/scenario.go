@@ -45,6 +45,8 @@ const (
 	TakingOver                    // the servers take over from an Apache ZooKeeper ensemble
 	Operating                     // an operator makes mistakes, and then does what the servers say
 	Damaged                       // the disks of a minority are damaged
+	SlowDisks                     // syncs take up to a second, and the power fails meanwhile
+	SlowLeader                    // the leader's disk, or every disk, is slow for a long time
 )
 
 // shape sets the parameters that the scenario needs.
@@ -96,6 +98,11 @@ func (s Scenario) shape(w *world, voters, observers *int) {
 		*voters, *observers = pick(w, []int{1, 2, 3, 3, 3, 4}), 1+w.rnd.IntN(2)
 		w.params.faultsFrom, w.params.faultsUntil = 0, 20*time.Second
 		w.params.think, w.params.clients = 100*time.Millisecond, 4
+	case SlowDisks:
+		w.params.trims = true
+	case SlowLeader:
+		w.params.faultsFrom, w.params.faultsUntil = slowLeaderUntil, slowLeaderUntil+time.Second
+		w.params.lag, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
 	case Operating:
 		w.shapeOperating(voters, observers)
 	case Reconfiguring:
@@ -124,6 +131,10 @@ func (s Scenario) prepare(w *world) {
 			w.trimming(n)
 		}
 	}
+	s.planAccident(w)
+}
+
+func (s Scenario) planAccident(w *world) {
 	switch s {
 	case WipedOne:
 		w.at(w.between(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:3])) })
@@ -146,6 +157,10 @@ func (s Scenario) prepare(w *world) {
 		w.harass(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
 	case LeadershipTransfers:
 		w.harass(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).step(zab.RequestLeadership{}) }})
+	case SlowDisks:
+		w.planSlowDisks()
+	case SlowLeader:
+		w.planSlowLeader()
 	case Damaged:
 		w.planDamage()
 	case StaleDisk:

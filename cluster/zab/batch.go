@@ -163,6 +163,28 @@ func (q *queue) take(z wire.Zxid) (taken []*Batch) {
 	return taken
 }
 
+// applicable returns the zxid up to which committed records may be applied, if the log is durable up to durable. A
+// reconfiguration has to wait for the log, because applying it stores the membership in files of its own, which a
+// restart must not find ahead of the log.
+func (q queue) applicable(committed, durable wire.Zxid) wire.Zxid {
+	if committed <= durable {
+		return committed
+	}
+	upTo := durable
+	for _, b := range q {
+		for i := range b.Records {
+			switch r := &b.Records[i]; {
+			case r.Zxid <= durable:
+			case r.Zxid > committed || r.Op == wire.OpChangeServers:
+				return upTo
+			default:
+				upTo = r.Zxid
+			}
+		}
+	}
+	return upTo
+}
+
 // drop removes all records after a zxid.
 func (q *queue) drop(after wire.Zxid) {
 	kept := (*q)[:0]
@@ -203,11 +225,11 @@ func (w *window) add(b *Batch) {
 	w.bytes += s.size
 }
 
-// shrink drops the oldest batches until the rest fits in limit bytes. It keeps batches that are not
-// applied, since these cannot be read from the log yet.
-func (w *window) shrink(limit int, applied wire.Zxid) {
+// shrink drops the oldest batches until the rest fits in limit bytes. It keeps the batches after logged, which
+// cannot be read from the log yet.
+func (w *window) shrink(limit int, logged wire.Zxid) {
 	n := 0
-	for w.bytes > limit && n < len(w.batches) && w.batches[n].last() <= applied {
+	for w.bytes > limit && n < len(w.batches) && w.batches[n].last() <= logged {
 		w.low = w.batches[n].last()
 		w.bytes -= w.batches[n].size
 		w.batches[n] = nil

@@ -75,6 +75,7 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 	for _, id := range l.order {
 		out = l.feed(l.learners[id], out)
 	}
+	out = l.watchDisk(out)
 	if l.learnerLost { // report at once, or a follower might still tell operators that it is safe to stop
 		out = l.sendProgressReport(out)
 	}
@@ -98,10 +99,11 @@ func (l *Leader) followed() bool {
 	return true
 }
 
-// applyBacklogFull reports whether the pending batch should wait because too many unapplied records are held in memory.
-// This backpressure is needed when followers with faster disks commit without the leader.
+// applyBacklogFull reports whether the pending batch should wait because too many records are held in memory that are
+// not both applied and durable. This bounds how far the leader's log lags when followers with faster disks commit
+// without it.
 func (l *Leader) applyBacklogFull() bool {
-	l.window.shrink(l.o.KeepBytes, l.applied)
+	l.window.shrink(l.o.KeepBytes, min(l.applied, l.own))
 	return l.window.bytes > l.o.KeepBytes+l.o.WindowBytes
 }
 
@@ -118,7 +120,7 @@ func (l *Leader) waitForGroupCommit(out *[]Effect) bool {
 	d := l.delay.wait(n, l.now)
 	if d > 0 && n > 0 && !l.delay.told {
 		l.delay.told = true
-		*out = append(*out, FlushWithin{d})
+		*out = append(*out, FlushWithin{Delay: d, Timer: CommitDelayTimer})
 	}
 	return d > 0
 }
@@ -169,7 +171,7 @@ func (l *Leader) pack(b *Batch, size int, out []Effect) []Effect {
 		l.window = window{low: l.proposed}
 	} else {
 		l.window.add(b)
-		l.window.shrink(l.o.KeepBytes, l.applied)
+		l.window.shrink(l.o.KeepBytes, min(l.applied, l.own))
 	}
 	return append(out, Append{b})
 }
@@ -183,8 +185,7 @@ func (l *Leader) onAck(n *learner, z wire.Zxid, out []Effect) []Effect {
 	return l.advance(out)
 }
 
-// advance moves the commit point to the last zxid that a quorum has acknowledged, and applies the committed records
-// that are durable locally.
+// advance moves the commit point to the last zxid that a quorum has acknowledged, and applies the committed records.
 func (l *Leader) advance(out []Effect) []Effect {
 	if l.phase < broadcasting {
 		return out
@@ -209,7 +210,7 @@ func (l *Leader) acks() map[wire.ServerID]wire.Zxid {
 }
 
 // decided returns the zxid up to which everything is committed as soon as this learner has it. A
-// learner applies only what is durable in its own log, so it can be told in advance. In an ensemble
+// Commit applies only to what is durable in the learner's log, so it can be sent in advance. In an ensemble
 // of three, a follower then needs only the leader's log and its own, and does not wait for its ack
 // to reach the leader and for a commit to come back.
 func (l *Leader) decided(n *learner) wire.Zxid {
@@ -222,7 +223,7 @@ func (l *Leader) decided(n *learner) wire.Zxid {
 }
 
 func (l *Leader) apply(out []Effect) []Effect {
-	upTo := min(l.committed, l.own)
+	upTo := l.tail.applicable(l.committed, l.own)
 	if upTo <= l.applied {
 		return out
 	}

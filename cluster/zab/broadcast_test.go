@@ -49,14 +49,14 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	r.follow(3, p).step(submit(1)).step(Flush{})
 	z := wire.MakeZxid(2, 1)
 	r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z})
-	if said[Commit](r.out) != nil || r.l.Committed() != z {
-		t.Fatalf("committed %v, %v", r.l.Committed(), r.out)
+	if said[Commit](r.out) == nil || r.l.Committed() != z {
+		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.Committed(), r.out, z)
 	}
 	if r.step(Flush{}); func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
 		t.Fatalf("the others are not told: %v", r.out)
 	}
-	if r.step(Logged{z}); said[Commit](r.out) == nil {
-		t.Fatalf("not applied: %v", r.out)
+	if r.step(Logged{z}); said[Commit](r.out) != nil {
+		t.Fatalf("applied twice: %v", r.out)
 	}
 }
 

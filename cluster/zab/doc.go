@@ -20,6 +20,7 @@
 //	Propose             leader -> learner                   new records
 //	Ack, ObserverAck    learner -> leader                   the records are durable
 //	Commit              leader -> learner                   apply the records once they are durable locally
+//	QuorumCommit        leader -> learner                   apply the records at once: the learner's disk is slow
 //	VerifyLeader(Ack)   both ways                           confirm leadership before answering a sync
 //	(Ack)EpochRollover  both ways                           accept the next epoch before the counter overflows
 //	Digest*             both ways                           compare the digests of the trees
@@ -37,10 +38,10 @@
 // the next batch, so that many clients share messages and fsyncs. If many synchronous clients write in lockstep, the
 // leader delays a batch by up to two milliseconds, as long as that improves batching (commitDelay).
 //
-// A learner applies a record only when it is both committed and durable locally. The leader can therefore send Commit
-// early, as soon as that learner's own copy would complete the quorum. In an ensemble of three, a follower thus waits
-// for the leader's fsync, but not for the round trip of its own Ack. The leader itself commits only on a quorum of
-// acknowledgements.
+// Commit applies only to records that are durable in the learner's log. The leader can therefore send it early, as soon
+// as that learner's own copy would complete the quorum. In an ensemble of three, a follower thus waits for the leader's
+// fsync, but not for the round trip of its own Ack. The leader itself commits only on a quorum of acknowledgements. No
+// server waits for its own disk once a quorum of the others has a record: see slow_disk.go.
 //
 // A server's log is intact if it holds every record that the server ever acknowledged. The server persists this flag,
 // with the cluster id, once it has been part of an established quorum; a wiped disk lacks the flag. No client request

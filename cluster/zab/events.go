@@ -96,7 +96,8 @@ type (
 		Ensemble  string
 		LogIntact bool
 	}
-	// Commit applies records in order. They are durable in this server's log.
+	// Commit applies records in order. They are durable on a quorum, and have been passed to Append here, but may not
+	// be durable here yet.
 	Commit struct{ Records []schema.Record }
 	// ClusterVersionChanged says that the next Commit has the first record of a later cluster version. From is the
 	// version before it, 0 if there was no record.
@@ -123,8 +124,11 @@ type (
 		Ticket any
 		Zxid   wire.Zxid
 	}
-	// FlushWithin asks for a Flush after Delay at the latest.
-	FlushWithin struct{ Delay time.Duration }
+	// FlushWithin asks for a Flush after Delay at the latest. It replaces an earlier request with the same Timer.
+	FlushWithin struct {
+		Delay time.Duration
+		Timer Timer
+	}
 	// ReadLog asks for the records after a zxid from this server's log; answered by LogRead.
 	ReadLog struct {
 		Peer  wire.ServerID
@@ -143,6 +147,15 @@ type (
 		Join     peermsg.JoinID
 		Attached []peermsg.Attachment
 	}
+)
+
+// Timer names one of a leader's independent timers.
+type Timer int
+
+// The timers.
+const (
+	CommitDelayTimer Timer = iota
+	SlowAckTimer
 )
 
 // Effects of a follower.

@@ -38,10 +38,11 @@ type Follower struct {
 	asked     time.Duration // when FollowerInfo was last sent
 	ended     bool
 
-	// Invariant: applied <= min(committed, logged), and logged <= last. A record is acknowledged only once it is durable.
+	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is durable.
 	last      wire.Zxid // last record appended
 	logged    wire.Zxid // last record that is durable
-	committed wire.Zxid
+	committed wire.Zxid // the records up to here are committed once they are durable here
+	onQuorum  wire.Zxid // the records up to here are committed, whether or not they are durable here
 	applied   wire.Zxid
 	state     state     // as of the last record applied
 	told      wire.Zxid // last zxid acknowledged to the leader
@@ -147,6 +148,9 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return f.onPropose(m, out)
 	case *peermsg.Commit:
 		return f.commit(m.Zxid, out)
+	case *peermsg.QuorumCommit:
+		f.onQuorum = max(f.onQuorum, min(m.Zxid, f.last))
+		return f.apply(out)
 	case *peermsg.VerifyLeader:
 		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinID: f.m.Join, Round: m.Round}})
 	case *peermsg.NewEpoch:
@@ -198,6 +202,8 @@ func leadersJoin(m peermsg.PeerMessage) peermsg.JoinID {
 	case *peermsg.Propose:
 		return m.JoinID
 	case *peermsg.Commit:
+		return m.JoinID
+	case *peermsg.QuorumCommit:
 		return m.JoinID
 	case *peermsg.VerifyLeader:
 		return m.JoinID
@@ -312,7 +318,7 @@ func (f *Follower) commit(z wire.Zxid, out []Effect) []Effect {
 }
 
 func (f *Follower) apply(out []Effect) []Effect {
-	upTo := min(f.committed, f.logged)
+	upTo := max(min(f.committed, f.logged), f.tail.applicable(f.onQuorum, f.logged))
 	if upTo <= f.applied {
 		return out
 	}

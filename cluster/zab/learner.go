@@ -60,6 +60,7 @@ type learner struct {
 	knowsHistory bool       // has been sent the leader's current tenure history
 	excess       bool       // its log has records that the leader's does not have, and has to be truncated
 	told         wire.Zxid  // the highest commit zxid sent to it
+	toldQuorum   wire.Zxid  // the zxid of the last QuorumCommit sent to it
 	source       source
 	flight       []flight      // proposals sent and not acknowledged
 	bytes        int           // bytes in flight
@@ -77,6 +78,7 @@ type learner struct {
 type flight struct {
 	last  wire.Zxid
 	bytes int
+	sent  time.Duration
 }
 
 // acknowledge records a cumulative acknowledgement up to z, and removes the proposals that it covers from flight.
@@ -143,6 +145,7 @@ func (l *Leader) feed(n *learner, out []Effect) []Effect {
 		out = l.truncate(n, out)
 		out = append(out, Send{n.id, &peermsg.NewLeader{JoinID: n.join, Epoch: n.enters, Ensemble: l.pos.Ensemble}})
 	}
+	out = l.commitAhead(n, out)
 	if z := l.decided(n); n.stage == serving && n.told < z && n.cursor >= z {
 		n.told = z
 		out = append(out, Send{n.id, &peermsg.Commit{JoinID: n.join, Zxid: z}})
@@ -189,7 +192,7 @@ func (l *Leader) sendPropose(n *learner, m *peermsg.Propose, size int, out []Eff
 	out = l.truncate(n, out)
 	n.cursor = m.Entries[len(m.Entries)-1].Zxid
 	n.told = max(n.told, min(m.Committed, n.cursor))
-	n.flight = append(n.flight, flight{n.cursor, size})
+	n.flight = append(n.flight, flight{n.cursor, size, l.now})
 	n.bytes += size
 	return append(out, Send{n.id, m})
 }

@@ -15,6 +15,7 @@ type learnerSet struct {
 
 	learnerLost bool          // a learner has disconnected since the last ProgressReport
 	told        time.Duration // when the last ProgressReport was sent
+	ackTimer    time.Duration // when SlowAckTimer expires, or has expired
 }
 
 func newLearnerSet() learnerSet {

@@ -11,10 +11,11 @@ import (
 
 // pipeline holds a leader's records on their way from proposal to commit, and the recent ones that learners may still need.
 type pipeline struct {
-	// Invariant: applied <= committed <= proposed, and applied <= own. A record is committed once a quorum has it durably.
+	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so own may be
+	// behind applied.
 	proposed     wire.Zxid
 	committed    wire.Zxid
-	applied      wire.Zxid     // last record handed out in a Commit: it is committed, and in this server's log
+	applied      wire.Zxid     // last record handed out in a Commit
 	own          wire.Zxid     // last record that is durable in this server's log
 	logged       time.Duration // when the local log last completed a write, or was last seen caught up with committed
 	tail         queue         // records appended but not yet applied
@@ -24,6 +25,7 @@ type pipeline struct {
 	pendingBatch *Batch      // records that have a zxid, and have not been sent or logged yet
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
+	disk         diskMonitor
 	packer       *schema.Packer
 	acked        map[wire.ServerID]wire.Zxid // the map that acks returns, reused
 }

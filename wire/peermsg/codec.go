@@ -192,6 +192,7 @@ func (m *Propose) code(c *coder) {
 func (m *Ack) code(c *coder)              { number(c, &m.JoinID); number(c, &m.Zxid) }
 func (m *ObserverAck) code(c *coder)      { number(c, &m.JoinID); number(c, &m.Zxid) }
 func (m *Commit) code(c *coder)           { number(c, &m.JoinID); number(c, &m.Zxid) }
+func (m *QuorumCommit) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Zxid) }
 func (m *VerifyLeader) code(c *coder)     { number(c, &m.JoinID); number(c, &m.Round) }
 func (m *VerifyLeaderAck) code(c *coder)  { number(c, &m.JoinID); number(c, &m.Round) }
 func (m *EpochRollover) code(c *coder)    { number(c, &m.JoinID); number(c, &m.Epoch) }

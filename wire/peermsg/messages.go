@@ -182,6 +182,12 @@ type (
 		JoinID JoinID
 		Zxid   wire.Zxid
 	}
+	// QuorumCommit reports that a quorum has all records up to Zxid, so that the learner may apply them before they are in
+	// its own log.
+	QuorumCommit struct {
+		JoinID JoinID
+		Zxid   wire.Zxid
+	}
 	// VerifyLeader asks a learner whether it still follows this leader, before a sync is answered (Raft's ReadIndex).
 	VerifyLeader struct {
 		JoinID JoinID
@@ -358,6 +364,7 @@ func (*MemoryReport) kind() uint8       { return 32 }
 func (*TenureHistory) kind() uint8      { return 33 }
 func (*LogDiverged) kind() uint8        { return 34 }
 func (*TransferLeadership) kind() uint8 { return 35 }
+func (*QuorumCommit) kind() uint8       { return 36 }
 
 // newMessages has a function for each kind that returns an empty message.
 var newMessages = func() map[uint64]func() PeerMessage {
@@ -369,6 +376,7 @@ var newMessages = func() map[uint64]func() PeerMessage {
 		newMessage[SubmitRequest], newMessage[OpenSessionRequest], newMessage[OpenSessionReply], newMessage[SyncRequest], newMessage[SyncReply],
 		newMessage[TouchRequest], newMessage[SessionMovedNotice], newMessage[TransferBegin], newMessage[TransferChunk], newMessage[TransferCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],
+		newMessage[QuorumCommit],
 	} {
 		all[uint64(f().kind())] = f
 	}

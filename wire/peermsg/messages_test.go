@@ -85,7 +85,7 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 		}
 	}
-	if kinds != 35 {
+	if kinds != 36 {
 		t.Errorf("%d kinds", kinds)
 	}
 }

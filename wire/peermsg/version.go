@@ -9,6 +9,7 @@ var since = map[uint8]uint8{
 	(*TenureHistory)(nil).kind():      schema.ClusterVersionHistory,
 	(*LogDiverged)(nil).kind():        schema.ClusterVersionHistory,
 	(*TransferLeadership)(nil).kind(): schema.ClusterVersionTransfer,
+	(*QuorumCommit)(nil).kind():       7,
 }
 
 // MinClusterVersion returns the cluster version that must be active before a message is sent. An existing kind never gains a field,

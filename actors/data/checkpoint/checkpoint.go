@@ -3,7 +3,7 @@
 // actor waits for it.
 //
 // \ttree --Save--> checkpoint --Saved--> tree
-// \tcheckpoint --Trim--> txlog
+// \tcheckpoint --Barrier, Trim--> txlog
 package checkpoint
 
 import (
@@ -35,6 +35,9 @@ type (
 	Saved struct{ Zxid wire.Zxid }
 )
 
+// logged says that the log has every record of a Save durably.
+type logged struct{ *Save }
+
 // Disk is the part of snapshot.Snapshot that the actor uses.
 type Disk interface {
 	Commit(*snapshot.Checkpoint) error
@@ -57,8 +60,11 @@ func New(disk Disk, log *actor.PID, last wire.Zxid, busy *sync.WaitGroup) *Write
 
 // Receive implements actor.Actor.
 func (w *Writer) Receive(c actor.Context) {
-	if m, ok := c.Message().(*Save); ok {
-		w.onSave(c, m)
+	switch m := c.Message().(type) {
+	case *Save: // the tree may be ahead of the log, and a checkpoint must never be
+		c.Send(w.log, &txlog.Barrier{To: c.Self(), Message: logged{m}})
+	case logged:
+		w.onSave(c, m.Save)
 	}
 }
 

@@ -38,6 +38,8 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 		switch m := c.Message().(type) {
 		case *Saved, *txlog.Trim, *supervise.Failed:
 			told <- m
+		case *txlog.Barrier:
+			c.Send(m.To, m.Message)
 		}
 	}
 	log, tree := sys.Root.Spawn(actor.PropsFromFunc(record)), sys.Root.Spawn(actor.PropsFromFunc(record))

@@ -5,7 +5,7 @@
 // that something is written.
 //
 //	leader --Append--> txlog --Durable--> leader
-//	checkpointer --Trim--> txlog
+//	checkpointer --Barrier, Trim--> txlog
 //
 // After a failed write nothing more is written: the actor panics, and its parent rebuilds
 // everything from what is on disk. A failed read is only reported to the actor that asked. Old

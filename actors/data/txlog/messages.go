@@ -40,6 +40,12 @@ type (
 	// Flush requests the log's position once all earlier messages are executed. Sent by the peer; answered to the
 	// sender by Flushed.
 	Flush struct{}
+	// Barrier has Message sent to To once all earlier messages are executed, and never if one of them fails. Roles send
+	// Append before they have a record applied, so everything that was applied before the Barrier is durable by then.
+	Barrier struct {
+		To      *actor.PID
+		Message any
+	}
 	// Read asks for the entries after a zxid, which a learner lacks. Sent by
 	// the leader; answered to the sender by Entries.
 	Read struct {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -43,6 +44,13 @@ const readBytes = 512 << 10
 // this size are reused.
 const maxGroupBytes = 512 << 10
 
+// After a write that took slowWrite or longer, the cap is maxSlowGroupBytes. Otherwise a disk with a high sync latency
+// would fall ever further behind at a load that its bandwidth allows.
+const (
+	slowWrite         = 50 * time.Millisecond
+	maxSlowGroupBytes = 8 << 20
+)
+
 // keptQueue is the largest queue capacity that is reused between writes.
 const keptQueue = 1 << 12
 
@@ -52,7 +60,8 @@ type Log struct {
 	busy      *sync.WaitGroup // counts the goroutines that use the disk
 	tell      *actor.PID
 	queue     []schema.Entry
-	bytes     int // bytes of data in queue
+	bytes     int  // bytes of data in queue
+	slow      bool // the last write took slowWrite or longer
 	committed wire.Zxid
 	turn      supervise.Turn
 	trimming  bool
@@ -89,6 +98,9 @@ func (l *Log) Receive(c actor.Context) {
 	case *Flush:
 		l.write(c)
 		c.Respond(l.position())
+	case *Barrier:
+		l.write(c)
+		c.Send(m.To, m.Message)
 	case *Read:
 		l.onRead(c, m)
 	case *Trim:
@@ -109,7 +121,7 @@ func (l *Log) onAppend(c actor.Context, m *Append) {
 	for i := range m.Entries {
 		l.bytes += len(m.Entries[i].Data)
 	}
-	if l.bytes >= maxGroupBytes {
+	if l.bytes >= maxSlowGroupBytes || l.bytes >= maxGroupBytes && !l.slow {
 		l.write(c)
 	} else {
 		l.turn.Await(c)
@@ -121,7 +133,9 @@ func (l *Log) write(c actor.Context) {
 	if len(l.queue) == 0 {
 		return
 	}
+	began := time.Now()
 	must(l.disk.Append(l.queue, l.committed))
+	l.slow = time.Since(began) >= slowWrite
 	last := l.queue[len(l.queue)-1].Zxid
 	clear(l.queue)
 	l.bytes = 0

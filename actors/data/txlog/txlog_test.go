@@ -96,7 +96,7 @@ func newBench(t *testing.T) *bench {
 	spawned := make(chan *actor.PID, 1)
 	record := func(c actor.Context) {
 		switch m := c.Message().(type) {
-		case *Durable, *AcceptedEpochSet, *CurrentEpochSet, *Flushed, *Entries, *supervise.Failed:
+		case string, *Durable, *AcceptedEpochSet, *CurrentEpochSet, *Flushed, *Entries, *supervise.Failed:
 			b.told <- m
 		}
 	}
@@ -413,5 +413,16 @@ func TestLog_ReportsEpochEndsWithoutGap(t *testing.T) {
 		if end.Epoch() != 100-wire.Epoch(i) {
 			t.Fatalf("got %v; want end.Epoch() = 100-wire.Epoch(i)", ends)
 		}
+	}
+}
+
+func TestLog_BarrierWaitsForEarlierAppends(t *testing.T) {
+	b := newBench(t)
+	b.append(0, 1)
+	b.root.Send(b.log, &Barrier{To: b.leader, Message: "passed"})
+	wait.For(t, b.disk.writes).done <- nil
+	b.durable(1)
+	if got := wait.For(t, b.told); got != "passed" {
+		t.Errorf("got %v, want the barrier's message", got)
 	}
 }

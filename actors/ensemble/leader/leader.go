@@ -103,7 +103,7 @@ func (l *Leader) Receive(c actor.Context) {
 		l.onApplied(c, m)
 	case supervise.EndOfTurn:
 		l.onEndOfTurn(c)
-	case commitDelay:
+	case flushTimer:
 		l.step(c, zab.Flush{Now: l.now()})
 	case *role.Received:
 		l.onReceived(c, m)
@@ -239,7 +239,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.Configured:
 		c.Send(c.Parent(), &role.Configured{Configured: f})
 	case zab.FlushWithin:
-		l.after(c, f.Delay, commitDelay{})
+		l.after(c, f.Delay, flushTimer{f.Timer})
 	case zab.SyncPoint:
 		l.onSyncPoint(c, f)
 	case zab.SetAcceptedEpoch:
@@ -256,6 +256,9 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.unpin(f.Peer)
 		l.performSessions(c, l.sessions.Joined(f, l.now(), nil))
 		l.o.OnStats(l.zab.Stats())
+	case zab.SlowDisk:
+		l.o.Logger.Warn().Str("code", "leader_disk_slow").Int64("server", int64(f.To)).Dur("write_ms", f.Latency).Dur("quorum_ms", f.QuorumLatency).
+			Msg("the leader's disk is much slower than the quorum's: transferring leadership")
 	case zab.StepDown:
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:

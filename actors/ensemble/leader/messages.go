@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"troupe/cluster/membership"
+	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -54,8 +55,8 @@ type (
 
 // To itself.
 type (
-	tick        struct{}
-	sweepTime   struct{}
-	probeTime   struct{}
-	commitDelay struct{} // the commit delay is over: the writes gathered meanwhile are proposed
+	tick       struct{}
+	sweepTime  struct{}
+	probeTime  struct{}
+	flushTimer struct{ zab.Timer } // a zab.FlushWithin has expired
 )

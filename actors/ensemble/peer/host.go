@@ -113,7 +113,8 @@ func (h host) Leave() {
 	for _, l := range h.links {
 		h.c.Send(l, &link.Goodbye{})
 	}
-	h.c.Send(h.c.Parent(), &Stopped{})
+	// A clean shutdown leaves everything in the log that this server has applied.
+	h.c.Send(h.o.Log, &txlog.Barrier{To: h.c.Parent(), Message: &Stopped{}})
 }
 
 // NeedsOperator implements node.Host.

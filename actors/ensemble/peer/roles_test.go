@@ -37,6 +37,8 @@ func answeringLog(s *actortest.Harness) *actortest.Recorder {
 		switch m := c.Message().(type) {
 		case *txlog.Flush:
 			c.Respond(&txlog.Flushed{LogIntact: true})
+		case *txlog.Barrier:
+			c.Send(m.To, m.Message)
 		case *txlog.SetAcceptedEpoch:
 			c.Send(m.ReplyTo, &txlog.AcceptedEpochSet{Epoch: m.Epoch})
 		case *txlog.SetCurrentEpoch:
@@ -130,6 +132,8 @@ func TestPeer_OnlyTheLastElectionStartsARole(t *testing.T) {
 		case *txlog.Flush:
 			c.Respond(&txlog.Flushed{})
 			c.Respond(&txlog.Flushed{})
+		case *txlog.Barrier:
+			c.Send(m.To, m.Message)
 		case *txlog.SetCurrentEpoch:
 			roles[m.ReplyTo.Id] = true
 			c.Send(m.ReplyTo, &txlog.CurrentEpochSet{Epoch: m.Epoch})

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -28,6 +29,8 @@ type fileSystem struct {
 	steps    []*Step
 	listings map[uint64][]fuse.DirEntry // of the open directories, by their handles
 	handles  uint64
+	stalled  string        // see Disk.StallSyncs
+	released chan struct{} // closed when that stall ends; nil if there was none
 }
 
 func newFileSystem() *fileSystem {
@@ -157,8 +160,24 @@ func (f *fileSystem) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (ui
 }
 
 func (f *fileSystem) Fsync(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	if released := f.stall(inode(in.NodeId)); released != nil {
+		<-released
+	}
 	defer f.lock()()
 	return f.do(&Step{op: opSync, file: inode(in.NodeId)})
+}
+
+// stall returns the channel that a sync of a file has to wait for, or nil.
+func (f *fileSystem) stall(n inode) <-chan struct{} {
+	defer f.lock()()
+	name := ""
+	for ; n != root; n = f.slots[n].dir {
+		name = path.Join(f.slots[n].name, name)
+	}
+	if !strings.HasPrefix(name, f.stalled) {
+		return nil
+	}
+	return f.released
 }
 
 func (f *fileSystem) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"sync"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
@@ -103,6 +104,15 @@ func (d *Disk) Enter() error {
 		return os.NewSyscallError("unshare", err)
 	}
 	return os.NewSyscallError("setns", unix.Setns(int(d.namespace.Fd()), unix.CLONE_NEWNS))
+}
+
+// StallSyncs blocks the syncs of all files whose path on the disk has a prefix, until release is called. A process that
+// waits for such a sync cannot be killed.
+func (d *Disk) StallSyncs(prefix string) (release func()) {
+	defer d.system.lock()()
+	released := make(chan struct{})
+	d.system.stalled, d.system.released = prefix, released
+	return sync.OnceFunc(func() { close(released) })
 }
 
 // Steps returns the steps so far.

@@ -16,3 +16,6 @@ func (*Disk) Steps() []*Step { return nil }
 
 // Unmount returns ErrUnavailable.
 func (*Disk) Unmount() (*Recording, error) { return nil, ErrUnavailable }
+
+// StallSyncs does nothing.
+func (*Disk) StallSyncs(string) (release func()) { return func() {} }

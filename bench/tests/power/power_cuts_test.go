@@ -41,6 +41,7 @@ type trial struct {
 	from   int      // earlier steps are setup, and get no cuts
 	few    int      // number of random cuts in the short form; thorough tests try three times as many
 	always string   // a regular expression: the steps after which there is a cut in all forms
+	after  []int    // numbers of steps after which there is a cut that loses everything unsynced
 	spared []string // directories on the disk that lose nothing
 	// judge starts servers on the surviving files, and returns any violation.
 	judge func(cut) error
@@ -103,6 +104,9 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 		if t.always != "" && regexp.MustCompile(t.always).MatchString(step.String()) {
 			chosen = append(chosen, cutAfter(r, n+1, disk.LoseNothing))
 		}
+	}
+	for _, steps := range t.after {
+		chosen = append(chosen, cutAfter(r, steps, disk.LoseAll))
 	}
 	slices.SortFunc(chosen, func(a, b cut) int { return cmp.Compare(a.steps, b.steps) })
 	return append(chosen, cutAfter(r, len(r.Steps), disk.LoseAll))

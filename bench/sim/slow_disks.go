@@ -1,0 +1,109 @@
+package sim
+
+import (
+	"time"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// planSlowDisks makes disks so slow that their servers apply many records ahead of their logs. Half of the time, the
+// slow server or all servers lose power meanwhile.
+func (w *world) planSlowDisks() {
+	for range 4 {
+		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() {
+			w.hit(fault{"very slow disk", 7 * time.Second, 2 * time.Second, verySlowDisk}, pick(w, w.nodes))
+		})
+	}
+}
+
+func verySlowDisk(w *world, n *node, d time.Duration) {
+	n.disk.latency = w.between(100*time.Millisecond, 1200*time.Millisecond)
+	w.after(d, func() { n.disk.latency = 0 })
+	if w.odds(2) {
+		w.after(w.upTo(d), func() {
+			pick(w, []func(*world, *node, time.Duration){powerCut, powerCutOfAll})(w, n, w.upTo(time.Second))
+		})
+	}
+}
+
+// The scenario SlowLeader has no other faults until slowLeaderUntil.
+const slowLeaderFrom, slowLeaderUntil = 3 * time.Second, 14 * time.Second
+
+// planSlowLeader slows down the leader's disk, and then leadership has to move. Or it slows down all disks, and then
+// leadership has to stay.
+func (w *world) planSlowLeader() {
+	w.at(slowLeaderFrom, func() {
+		all, latency := w.odds(2), w.between(400*time.Millisecond, 700*time.Millisecond)
+		var leader *node
+		for _, n := range w.nodes {
+			if n.leader != nil {
+				leader = n
+			}
+			if all || n.leader != nil {
+				n.disk.latency, n.disk.slow = latency, w.upTo(latency)
+			}
+		}
+		term := leader.term
+		w.at(slowLeaderUntil, func() {
+			if stayed := leader.leader != nil; all && leader.term != term || !all && stayed {
+				w.fail(Progress, "%v led when disks became slow (all disks: %v), and leads now: %v", leader, all, stayed)
+			}
+			for _, n := range w.nodes {
+				n.disk.latency, n.disk.slow = 0, 0
+			}
+		})
+	})
+}
+
+// noteDurable records that a server has synced an entry.
+func (c *chain) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.at }
+
+// checkAhead is called before a server applies a record that is not durable in its own log.
+func (w *world) checkAhead(n *node, r *schema.Record) {
+	e := n.disk.image.at(r.Zxid)
+	if e == nil || r.Op == wire.OpChangeServers {
+		w.fail(Durability, "%v applies %v %v, which is not in its log", n, r.Op, r.Zxid)
+		return
+	}
+	has := make(map[wire.ServerID]bool)
+	for _, o := range w.nodes {
+		has[o.id] = has[o.id] || w.chain.synced[e.sum]&(1<<o.at) != 0
+	}
+	counter := n // servers may have different files, and the leader's decides
+	for _, o := range w.nodes {
+		if o.id == n.leaderID && o.tree != nil && w.o.Scenario == ChangedWeights {
+			counter = o
+		}
+	}
+	if !counter.servers().WithoutFormer().Quorum().Won(has) {
+		w.fail(Durability, "%v applies %v, which neither it nor a quorum has synced: %v", n, r.Zxid, has)
+	}
+}
+
+// checkStored is called with what a crash has left on a disk.
+func (w *world) checkStored(d *disk) {
+	if last, _ := d.log.last(); d.damage == nil && max(d.state.zxid, d.committed) > last {
+		w.fail(Durability, "%v has a checkpoint at %v and a commit point of %v, but its log ends at %v", d.n, d.state.zxid, d.committed, last)
+	}
+}
+
+// heard changes an event for a leader or follower.
+func (m Mutation) heard(e zab.Event) zab.Event {
+	if r, ok := e.(zab.Received); ok && m == ApplyEarlyCommit {
+		if c, ok := r.Message.(*peermsg.Commit); ok {
+			r.Message = &peermsg.QuorumCommit{JoinID: c.JoinID, Zxid: c.Zxid}
+			return r
+		}
+	}
+	return e
+}
+
+// flushesFirst reports whether a server waits for its log before an election. With ElectUnflushed, one that has applied
+// records ahead of its log does not.
+func (m Mutation) flushesFirst(n *node) bool {
+	last, _ := n.disk.log.last()
+	return m != ElectUnflushed || n.tree.Applied() <= last
+}

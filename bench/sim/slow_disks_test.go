@@ -1,0 +1,23 @@
+package sim
+
+import (
+	"testing"
+
+	"troupe/bench/servers/servertest"
+)
+
+// TestSim_SlowDisks: servers that apply records ahead of their logs keep every invariant, and leadership leaves a slow
+// disk only for a faster one.
+func TestSim_SlowDisks(t *testing.T) {
+	seeds := 10
+	if servertest.Thorough() {
+		seeds = 30
+	}
+	for _, s := range []Scenario{SlowDisks, SlowLeader} {
+		for seed := range number(t, "TROUPE_SIM_SEEDS", seeds) {
+			if _, err := Run(Options{Seed: uint64(seed), Scenario: s}); err != nil {
+				t.Errorf("scenario %d, seed %d: %v", s, seed, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package power
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// slowDiskConfig makes checkpoints due while a WAL is stalled. No timeout ends the stall, and no automatic repair hides
+// a checkpoint that is ahead of its log.
+var slowDiskConfig = []string{"snapCount=10", "syncLimit=60", "autoRepair.enabled=false"}
+
+// TestSlowDisk_FollowerServesAheadOfItsLog: a follower whose WAL completes no sync answers its clients' writes. After a
+// power loss, that follower and any one other server have them all.
+func TestSlowDisk_FollowerServesAheadOfItsLog(t *testing.T) {
+	s, leader := startForSlowDisk(t)
+	slow := (leader + 1) % 3
+	s.write(slow)
+	from, release := s.steps(), s.stallLog(slow)
+	s.more(20)
+	stalled := s.steps()
+	release()
+	s.more(2)
+	s.try(trial{from: from, few: 1, after: []int{stalled}, judge: s.recoversWith(slow)})
+}
+
+// TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown: a leader whose WAL completes no sync answers its clients, and then
+// transfers leadership.
+func TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown(t *testing.T) {
+	s, slow := startForSlowDisk(t)
+	conn, err := client.Dial(s.within(), client.Options{Servers: []string{s.addr(slow)}, SessionTimeout: waitTimeout})
+	s.must(err)
+	defer conn.Abandon()
+	from, release := s.steps(), s.stallLog(slow)
+	_, err = conn.Create(s.within(), "/ahead", nil, wire.OpenACL, wire.ModePersistent)
+	s.must(err)
+	s.write((slow+1)%3, (slow+2)%3)
+	s.more(20)
+	s.must(s.load.Stop())
+	leading := s.steps()
+	s.must(s.until(func(context.Context) error {
+		if leader, err := s.leader(); err != nil || leader == slow {
+			return fmt.Errorf("leader = server.%d (%v), want another", leader+1, err)
+		}
+		return nil
+	}))
+	if log, _ := os.ReadFile(filepath.Join(s.home(slow), "server.log")); !strings.Contains(string(log), "leader_disk_slow") {
+		t.Error("the former leader's log lacks the code leader_disk_slow")
+	}
+	release()
+	s.must(s.running[slow].WaitServing(s.within()))
+	s.must(s.have(s.load.RequestLogs(), s.all()...))
+	s.try(trial{from: from, after: []int{leading}, judge: s.recoversWith(slow)})
+}
+
+// startForSlowDisk starts three servers, and returns their leader.
+func startForSlowDisk(t *testing.T) (s *site, leader int) {
+	s = newSite(t, 3, slowDiskConfig...)
+	s.mount()
+	s.must(s.start(0, 1, 2))
+	leader, err := s.leader()
+	s.must(err)
+	return s, leader
+}
+
+// stallLog blocks the syncs of a server's WAL until release is called. Its checkpoints stay fast, as on another disk.
+func (s *site) stallLog(i int) (release func()) {
+	release = s.disk.StallSyncs(fmt.Sprint(i+1, "/data/troupe/log"))
+	s.Cleanup(release)
+	return release
+}
+
+// recoversWith returns a check that a server and one other have every acknowledged write, without the third.
+func (s *site) recoversWith(i int) func(cut) error {
+	return func(c cut) error {
+		pair := []int{i, (i + 1 + c.steps%2) % 3}
+		if err := s.start(pair...); err != nil {
+			return err
+		}
+		return s.have(s.told(c.at), pair...)
+	}
+}

@@ -1,0 +1,118 @@
+package zab
+
+import (
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A server applies a record as soon as a quorum has it durably, even if its own log does not have it yet. One slow disk
+// therefore delays no client. What the server applies ahead of its log is already queued for that log, and its driver
+// must keep two rules:
+//
+//   - The log is flushed between roles. Elections and synchronization thus never see a tree that is ahead of the log.
+//   - A checkpoint is stored only after the log has its last record.
+//
+// Acknowledgements and commit decisions use only the durable zxid, so a crash of a server that was ahead of its log
+// leaves an ordinary lagging server. A reconfiguration is never applied ahead of the log: see queue.applicable.
+//
+// The lag is bounded in bytes by flow control (Options.WindowBytes for a learner, applyBacklogFull for the leader), and
+// in time by Options.SyncTimeout.
+
+const (
+	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit. A healthy
+	// learner is faster, and costs no extra message.
+	slowAck = 5 * time.Millisecond
+
+	// A write to the leader's log is slow if it takes longer than slowWrite, and slowFactor times as long as the quorum
+	// took to commit it. With equally slow disks the factor is at most 2: the write in progress, then this one. So
+	// leadership moves only towards faster disks, and cannot flap.
+	slowWrite  = 250 * time.Millisecond
+	slowFactor = 4
+	// slowDiskTimeout is how long all writes must have been slow before the leader transfers leadership.
+	slowDiskTimeout = 5 * time.Second
+)
+
+// SlowDisk reports that the leader transfers leadership because its disk is slow. Its log has been writing a batch for
+// Latency, which a quorum of the others committed in QuorumLatency.
+type SlowDisk struct {
+	To                     wire.ServerID
+	Latency, QuorumLatency time.Duration
+}
+
+func (SlowDisk) effect() {}
+
+// diskMonitor compares the latency of the leader's log with that of the quorum, by timing one batch at a time.
+type diskMonitor struct {
+	seen      wire.Zxid     // last record appended, as of the last call of observe
+	batch     wire.Zxid     // last record of the batch that is being timed; 0 if there is none
+	appended  time.Duration // when that batch went to the log
+	committed bool
+	quorum    time.Duration // how long it took to commit
+	slow      bool          // every batch since slowSince was slow
+	slowSince time.Duration
+}
+
+// observe takes the pipeline's zxids, and reports whether the disk has been slow for slowDiskTimeout and still is.
+func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.Duration) bool {
+	fresh := appended > m.seen // only a batch that starts on all disks at once is a fair comparison
+	m.seen = appended
+	if m.batch != 0 && !m.committed && committed >= m.batch {
+		m.committed, m.quorum = true, now-m.appended
+	}
+	slow := m.committed && now-m.appended > max(slowWrite, slowFactor*m.quorum)
+	if slow && !m.slow {
+		m.slow, m.slowSince = true, m.appended
+	}
+	if durable < m.batch {
+		return slow && now-m.slowSince >= slowDiskTimeout
+	}
+	if m.batch != 0 {
+		m.batch, m.committed, m.slow = 0, false, slow
+	}
+	if fresh && appended > durable {
+		m.batch, m.appended = appended, now
+	}
+	return false
+}
+
+// watchDisk transfers leadership to the most up-to-date voter if this server's disk stays slow. Otherwise the disk would
+// limit the whole ensemble's throughput, through applyBacklogFull.
+func (l *Leader) watchDisk(out []Effect) []Effect {
+	if !l.disk.observe(l.sealed(), l.own, l.committed, l.now) || l.phase != broadcasting || l.change != nil {
+		return out
+	}
+	var best *learner
+	for _, id := range l.order {
+		if n := l.learners[id]; n.stage == serving && l.config.MayLead(id) && (best == nil || n.acked > best.acked) {
+			best = n
+		}
+	}
+	if best == nil {
+		return out
+	}
+	out = append(out, SlowDisk{best.id, l.now - l.disk.appended, l.disk.quorum})
+	l.disk.slowSince = l.now
+	return l.transferTo(best.id, out)
+}
+
+// commitAhead sends a QuorumCommit to a learner that is slow to acknowledge committed records. If the learner is not
+// overdue yet, it asks for a Flush at that time.
+func (l *Leader) commitAhead(n *learner, out []Effect) []Effect {
+	z := min(l.committed, n.cursor)
+	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.toldQuorum) {
+		return out
+	}
+	m := &peermsg.QuorumCommit{JoinID: n.join, Zxid: z}
+	switch due := n.flight[0].sent + slowAck; {
+	case l.eval < peermsg.MinClusterVersion(m):
+	case due <= l.now:
+		n.toldQuorum, n.told = z, max(n.told, z)
+		return append(out, Send{n.id, m})
+	case l.ackTimer <= l.now: // one timer serves all learners, and is not moved for each write
+		l.ackTimer = due
+		return append(out, FlushWithin{Delay: due - l.now, Timer: SlowAckTimer})
+	}
+	return out
+}

@@ -1,0 +1,151 @@
+package zab
+
+import (
+	"testing"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// servingThree returns the leader of voters 1 to 3 and observer 4, whose learners support the given cluster version.
+func servingThree(t *testing.T, version uint8) *term {
+	p := history(5, 5)
+	p.Config.Observers = []wire.ServerID{4}
+	r := lead(t, 3, p)
+	r.l.o.SyncTimeout = time.Minute
+	for id := range wire.ServerID(3) {
+		m := info(id+2, p)
+		m.ClusterVersion = version
+		r.joins(m, p)
+	}
+	return r.step(Flush{})
+}
+
+func TestLeader_SendsQuorumCommitOnlyToOverdueLearners(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{})
+	timer := said[FlushWithin](r.out)
+	if _, sent := told[*peermsg.QuorumCommit](r.out, 3); sent || timer == nil || *timer != (FlushWithin{slowAck, SlowAckTimer}) {
+		t.Fatalf("effects = %v, want a timer and no QuorumCommit yet", r.out)
+	}
+	r.step(Flush{Now: slowAck})
+	for id, want := range map[wire.ServerID]bool{2: false, 3: true, 4: true} {
+		if m, sent := told[*peermsg.QuorumCommit](r.out, id); sent != want || sent && m.Zxid != z {
+			t.Errorf("QuorumCommit to server %d = %v, want one: %v", id, m, want)
+		}
+	}
+	r.step(submit(1)).step(Flush{Now: slowAck}).step(Logged{z + 1}).step(Flush{Now: slowAck})
+	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
+		t.Errorf("got %+v for a record that only the leader has", m)
+	}
+	if _, sent := told[*peermsg.QuorumCommit](r.acks(z+1, 2).step(Flush{Now: slowAck}).out, 3); !sent {
+		t.Errorf("effects = %v, want a QuorumCommit at once for a learner that is still overdue", r.out)
+	}
+}
+
+func TestLeader_SendsNoQuorumCommitAtThePreviousClusterVersion(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	r := servingThree(t, schema.ClusterVersionPrevious).step(submit(1)).step(Flush{}).step(Logged{z}).acks(z, 2).step(Flush{Now: time.Second})
+	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
+		t.Errorf("got %+v, which the previous release cannot read", m)
+	}
+}
+
+func TestLeader_BoundsTheLagOfALearnersLog(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	r.l.o.WindowBytes = 1000
+	var ahead wire.Zxid
+	for range 100 {
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.proposed}).acks(r.l.proposed, 2).step(Flush{Now: r.l.now + slowAck})
+		if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
+			ahead = m.Zxid
+		}
+	}
+	if got, most := int(ahead.Counter()), 1000/recordOverhead; got == 0 || got > most {
+		t.Errorf("a learner that acknowledges nothing may apply %d records, want 1 to %d", got, most)
+	}
+}
+
+func TestFollower_AppliesAheadOfItsLogButDoesNotAck(t *testing.T) {
+	f, step := learn(history(5, 5), true)
+	z := wire.MakeZxid(1, 7)
+	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(z-1, 3).Entries}))
+	out := step(fromLeader(&peermsg.QuorumCommit{JoinID: 9, Zxid: z}))
+	if f.Applied() != z || said[Send](out) != nil {
+		t.Fatalf("applied %v with effects %v, want %v and no message", f.Applied(), out, z)
+	}
+	out = step(Logged{z - 1})
+	if ack, _ := told[*peermsg.Ack](out, 1); ack == nil || ack.Zxid != z-1 || said[Commit](out) != nil {
+		t.Errorf("effects = %v, want only an Ack of %v", out, z-1)
+	}
+}
+
+func TestQueue_ReconfigurationIsNotApplicableAheadOfTheLog(t *testing.T) {
+	old, next := wire.MakeZxid(1, 6), wire.MakeZxid(2, 1)
+	q := queue{records(old, 2), records(next, 3)}
+	q[1].Records[0].Op = wire.OpChangeServers
+	for _, c := range []struct{ committed, durable, want wire.Zxid }{
+		{old, old - 1, old}, {next + 2, old - 1, old + 1}, {next + 1, next, next + 1}, {old, next, old},
+	} {
+		if got := q.applicable(c.committed, c.durable); got != c.want {
+			t.Errorf("applicable(%v, %v) = %v, want %v", c.committed, c.durable, got, c.want)
+		}
+	}
+}
+
+// TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower runs a lone writer for 30 s. Each disk syncs all waiting records
+// at once.
+func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		latency  [3]time.Duration // of servers 1 to 3
+		until    time.Duration    // when the leader's disk recovers
+		transfer bool
+	}{
+		"the leader's disk":           {[3]time.Duration{4000 * ms, 20 * ms, 10 * ms}, time.Hour, true},
+		"moderately":                  {[3]time.Duration{300 * ms, 20 * ms, 10 * ms}, time.Hour, true},
+		"too little to matter":        {[3]time.Duration{100 * ms, 10 * ms, 10 * ms}, time.Hour, false},
+		"for three seconds":           {[3]time.Duration{1000 * ms, 10 * ms, 10 * ms}, 3 * time.Second, false},
+		"all disks":                   {[3]time.Duration{1000 * ms, 1000 * ms, 1000 * ms}, time.Hour, false},
+		"all disks, out of step":      {[3]time.Duration{1020 * ms, 1000 * ms, 990 * ms}, time.Hour, false},
+		"a disk that quorums need":    {[3]time.Duration{1000 * ms, 1000 * ms, 10 * ms}, time.Hour, false},
+		"only the disk of a follower": {[3]time.Duration{10 * ms, 4000 * ms, 10 * ms}, time.Hour, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := servingThree(t, schema.MaxClusterVersion)
+			var writing [3]wire.Zxid
+			var done [3]time.Duration
+			for now := time.Duration(0); now < 30*time.Second; now += 10 * ms {
+				if now >= c.until {
+					c.latency[0] = 10 * ms
+				}
+				for i, z := range writing {
+					if z != 0 && done[i] <= now && i == 0 {
+						r.step(Logged{z})
+					} else if z != 0 && done[i] <= now {
+						r.acks(z, wire.ServerID(i+1))
+					}
+				}
+				if r.l.committed == r.l.proposed {
+					r.step(submit(1))
+				}
+				if down := said[StepDown](r.step(Flush{Now: now}).out); down != nil {
+					if !c.transfer || now < slowDiskTimeout || now > 2*slowDiskTimeout || down.To == 4 || said[SlowDisk](r.out) == nil {
+						t.Errorf("effects after %v = %v; want a transfer to a voter: %v", now, r.out, c.transfer)
+					}
+					return
+				}
+				for i := range writing {
+					if done[i] <= now && writing[i] < r.l.sealed() {
+						writing[i], done[i] = r.l.sealed(), now+c.latency[i]
+					}
+				}
+			}
+			if c.transfer {
+				t.Error("leadership has stayed, want a transfer")
+			}
+		})
+	}
+}
