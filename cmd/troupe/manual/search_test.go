@@ -27,6 +27,11 @@ func TestSearch_RanksTheRightSectionInTheTopThree(t *testing.T) {
 		"too many connections":   "Clients are disconnected",
 		"rate limiting":          "Set a weight or a rate limit",
 		"point-in-time recovery": "Restore",
+		"CVE":                    "Vulnerability scanning and security updates",
+		"mirroring":              "Replicate to another site",
+		"block ip":               "One client overloads the ensemble",
+		"client retry":           "Reconnects and retries",
+		"etcdctl":                "Equivalents of etcd commands",
 		"kerb":                   "Kerberos (GSSAPI)",
 		"ssl.crl":                "Certificate revocation",
 	} {

@@ -18,7 +18,8 @@ var stopWords = setOf("a an and are as at be by can do does for from how i in in
 var synonyms = map[string]string{
 	"cluster": "ensemble", "clusters": "ensemble", "node": "server", "nodes": "server", "ssl": "tls", "cert": "certificate",
 	"certs": "certificate", "config": "configuration", "k8s": "kubernetes", "auth": "authentication", "ram": "memory",
-	"zk": "zookeeper", "perf": "performance", "folder": "directory",
+	"zk": "zookeeper", "perf": "performance", "folder": "directory", "tenant": "tenancy",
+	"licence": "license", "datacentre": "datacenter",
 }
 
 func setOf(words string) map[string]bool {
