@@ -14,9 +14,9 @@ func TestReconfig_MultiAddressNeedsItsClusterVersion(t *testing.T) {
 	for _, lists := range []schema.ChangeServers{{From: oldList, To: two}, {From: two, To: newList}} {
 		for _, eval := range []uint8{schema.ClusterVersionMultiAddress - 1, schema.ClusterVersionMultiAddress} {
 			r := changing(t)
-			r.l.change.eval = eval
+			r.l.reconfig.change.eval = eval
 			r.step(ServersChecked{ChangeServers: lists})
-			if refused := r.l.change == nil; refused != (eval < schema.ClusterVersionMultiAddress) {
+			if refused := r.l.reconfig.change == nil; refused != (eval < schema.ClusterVersionMultiAddress) {
 				t.Errorf("from %q to %q with version %d: refused: %v", lists.From, lists.To, eval, refused)
 			}
 		}

@@ -35,11 +35,11 @@ func TestLeader_Submit_KeepsTheOrder(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-4)
 	r := lead(t, 1, Position{Current: 1, Last: last, Committed: last, LogIntact: true})
 	r.step(submit(1)).step(submit(9)).step(submit(1))
-	if r.l.proposed != last+1 {
-		t.Fatalf("%v is proposed before the nine requests that came earlier", r.l.proposed)
+	if r.l.pipeline.proposed != last+1 {
+		t.Fatalf("%v is proposed before the nine requests that came earlier", r.l.pipeline.proposed)
 	}
-	if r.step(AcceptedEpochStored{2}); r.l.proposed != wire.MakeZxid(2, 10) {
-		t.Errorf("proposed up to %v in the next epoch", r.l.proposed)
+	if r.step(AcceptedEpochStored{2}); r.l.pipeline.proposed != wire.MakeZxid(2, 10) {
+		t.Errorf("proposed up to %v in the next epoch", r.l.pipeline.proposed)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestLeader_Sync_AsksALearnerThatJoinsAgain(t *testing.T) {
 		t.Fatal("answered without a round")
 	}
 	p.Accepted, p.Current = 2, 2
-	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: r.l.proposed})
+	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	c, ok := told[*peermsg.VerifyLeader](r.out, 2)
 	if !ok {
 		t.Fatalf("not asked again: %v", r.out)

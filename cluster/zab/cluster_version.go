@@ -2,7 +2,6 @@ package zab
 
 import (
 	"fmt"
-	"slices"
 
 	"troupe/cluster/quorum"
 	"troupe/wire"
@@ -15,54 +14,47 @@ import (
 //
 // Invariant: while a member holds the cluster version, only a FinalizeRequest raises it above heldAt.
 
-// raiseClusterVersion raises the cluster version to the highest one that all members support, unless it is held.
-func (l *Leader) raiseClusterVersion() {
-	if l.eval < l.o.ClusterVersion {
-		l.eval = max(l.eval, min(l.supportedByAll(), l.ceiling()))
+// versionGate decides the cluster version of new records.
+type versionGate struct {
+	*tenure
+
+	active uint8
+}
+
+// raise raises the cluster version to the highest one that all members support, unless it is held.
+func (v *versionGate) raise() {
+	if v.active < v.o.ClusterVersion {
+		v.active = max(v.active, min(v.supportedByAll(), v.ceiling()))
 	}
 }
 
 // supportedByAll returns the latest cluster version that all members support, observers too. It is 0 while a
 // member does not serve.
-func (l *Leader) supportedByAll() uint8 {
-	to := l.o.ClusterVersion
-	for _, id := range l.config.All() {
-		if id != l.o.Self {
-			to = min(to, l.reads(id))
+func (v *versionGate) supportedByAll() uint8 {
+	to := v.o.ClusterVersion
+	for _, id := range v.config.All() {
+		if id != v.o.Self {
+			to = min(to, v.supportedVersion(id))
 		}
 	}
 	return to
 }
 
-// ClusterVersionHeld reports whether this server or a connected member holds the cluster version. One server is enough, so that
-// forgetting the setting on another server does not finalize the upgrade.
-func (l *Leader) ClusterVersionHeld() bool {
-	if l.o.Hold {
-		return true
-	}
-	for id, n := range l.learners {
-		if n.info.Hold && slices.Contains(l.config.All(), id) {
-			return true
-		}
-	}
-	return false
-}
-
 // ceiling returns the latest cluster version that may become active without a FinalizeRequest.
-func (l *Leader) ceiling() uint8 {
-	if l.ClusterVersionHeld() {
-		return min(l.heldAt(), l.o.ClusterVersion)
+func (v *versionGate) ceiling() uint8 {
+	if v.ClusterVersionHeld() {
+		return min(v.heldAt(), v.o.ClusterVersion)
 	}
-	return l.o.ClusterVersion
+	return v.o.ClusterVersion
 }
 
 // heldAt returns the version at which a hold pins the ensemble: the version of its data. Empty or freshly imported data
 // has none, and starts at the previous release's version.
-func (l *Leader) heldAt() uint8 {
-	if l.pos.Last == 0 || l.pos.Imported && l.pos.eval() == schema.ClusterVersionFirst {
+func (v *versionGate) heldAt() uint8 {
+	if v.pos.Last == 0 || v.pos.Imported && v.pos.eval() == schema.ClusterVersionFirst {
 		return schema.ClusterVersionPrevious
 	}
-	return l.pos.eval()
+	return v.pos.eval()
 }
 
 // finalizeXid marks a FinalizeRequest. No client can send one, since the record has no session.
@@ -79,23 +71,23 @@ func isFinalizeRequest(r *schema.Record) bool {
 	return r.Op == wire.OpError && r.Session == 0 && r.Cxid == finalizeXid
 }
 
-func (l *Leader) finalize() {
-	if l.supportedByAll() == l.o.ClusterVersion {
-		l.eval = max(l.eval, l.o.ClusterVersion)
+func (v *versionGate) finalize() {
+	if v.supportedByAll() == v.o.ClusterVersion {
+		v.active = max(v.active, v.o.ClusterVersion)
 	}
 }
 
-// evalWithoutAbsent returns the highest cluster version that all connected members support, serving or not, and that no
+// supportedByConnected returns the highest cluster version that all connected members support, serving or not, and that no
 // hold prevents. A reconfiguration that needs this version activates it once the request has been authorized. From then
 // on, members that were down and return with an older release are rejected.
-func (l *Leader) evalWithoutAbsent() uint8 {
-	to := l.ceiling()
-	for _, id := range l.config.All() {
-		if n := l.learners[id]; n != nil {
+func (v *versionGate) supportedByConnected() uint8 {
+	to := v.ceiling()
+	for _, id := range v.config.All() {
+		if n := v.learners[id]; n != nil {
 			to = min(to, max(n.info.ClusterVersion, schema.ClusterVersionFirst))
 		}
 	}
-	return max(l.eval, to)
+	return max(v.active, to)
 }
 
 // state is the cluster version and membership as of the last record applied.
@@ -121,23 +113,14 @@ func (s *state) commit(b *Batch, out []Effect) []Effect {
 	return out
 }
 
-// reads returns the latest cluster version that a server supports, and 0 if it does not serve:
-// it may come back with an earlier binary.
-func (l *Leader) reads(id wire.ServerID) uint8 {
-	if n := l.learners[id]; n != nil && n.stage == serving {
-		return max(n.info.ClusterVersion, schema.ClusterVersionFirst)
-	}
-	return 0
-}
-
 // ProposalClusterVersion returns the cluster version of new records. If that is lower than this server supports, earlier lists the
 // members that run an older binary, and absent those that are not serving.
 func (l *Leader) ProposalClusterVersion() (eval uint8, earlier, absent []wire.ServerID) {
-	if l.eval >= l.o.ClusterVersion {
-		return l.eval, nil, nil
+	if l.version.active >= l.o.ClusterVersion {
+		return l.version.active, nil, nil
 	}
 	for _, id := range l.config.All() {
-		switch v := l.reads(id); {
+		switch v := l.supportedVersion(id); {
 		case id == l.o.Self || v >= l.o.ClusterVersion:
 		case v == 0:
 			absent = append(absent, id)
@@ -145,7 +128,7 @@ func (l *Leader) ProposalClusterVersion() (eval uint8, earlier, absent []wire.Se
 			earlier = append(earlier, id)
 		}
 	}
-	return l.eval, earlier, absent
+	return l.version.active, earlier, absent
 }
 
 // Outdated returns the reason for rejecting a server that supports cluster versions up to reads, when the ensemble is
@@ -159,7 +142,7 @@ func Outdated(id wire.ServerID, reads, eval uint8) string {
 }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.
-func (l *Leader) AppliedClusterVersion() uint8 { return l.state.eval }
+func (l *Leader) AppliedClusterVersion() uint8 { return l.pipeline.state.eval }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.
 func (f *Follower) AppliedClusterVersion() uint8 { return f.state.eval }

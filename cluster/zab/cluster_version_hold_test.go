@@ -40,7 +40,7 @@ func TestHold_AnyMemberKeepsTheClusterVersionUntilFinalize(t *testing.T) {
 			if got := r.proposes(); got != from {
 				t.Errorf("held by the %s: cluster version = %d, want %d", holder, got, from)
 			}
-			if got := r.l.evalWithoutAbsent(); got != from {
+			if got := r.l.version.supportedByConnected(); got != from {
 				t.Errorf("held by the %s: cluster version for a reconfig = %d, want %d", holder, got, from)
 			}
 			r.logged()
@@ -71,8 +71,8 @@ func TestHold_FinalizeHasNoEffectUnlessAllMembersAreUpgraded(t *testing.T) {
 
 func TestHold_NewEnsembleStartsAtThePreviousReleasesVersion(t *testing.T) {
 	l := NewLeader(Options{Self: 1, Hold: true}, Position{Config: lead(t, 1, history(5, 5)).l.config})
-	if l.raiseClusterVersion(); l.eval != schema.ClusterVersionPrevious {
-		t.Errorf("cluster version = %d, want %d", l.eval, schema.ClusterVersionPrevious)
+	if l.version.raise(); l.version.active != schema.ClusterVersionPrevious {
+		t.Errorf("cluster version = %d, want %d", l.version.active, schema.ClusterVersionPrevious)
 	}
 }
 

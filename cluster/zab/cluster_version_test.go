@@ -30,9 +30,9 @@ func (r *term) proposes() uint8 {
 // logged has all servers acknowledge all records.
 func (r *term) logged() {
 	for id := range r.l.learners {
-		r.heard(id, &peermsg.Ack{JoinID: r.l.learners[id].join, Zxid: r.l.proposed})
+		r.heard(id, &peermsg.Ack{JoinID: r.l.learners[id].join, Zxid: r.l.pipeline.proposed})
 	}
-	r.step(Logged{r.l.proposed})
+	r.step(Logged{r.l.pipeline.proposed})
 }
 
 // TestVersion_IsRaisedWhenAllMembersSupportIt: the leader uses a later version once all servers in the membership serve and can read it.
@@ -125,7 +125,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Why, "earlier version") {
 		t.Errorf("it is not told to leave: %v", r.out)
 	}
-	r.step(Logged{r.l.proposed}).acks(r.l.proposed, 2, 3).step(Flush{})
+	r.step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{})
 	if m, got := told[*peermsg.Propose](r.out, 4); got {
 		t.Errorf("it gets %v", m)
 	}
@@ -137,7 +137,7 @@ func TestVersion_IsRaisedOnStandaloneServer(t *testing.T) {
 	if got := r.proposes(); got != schema.MaxClusterVersion {
 		t.Errorf("records are of version %d", got)
 	}
-	r.step(Logged{r.l.proposed})
+	r.step(Logged{r.l.pipeline.proposed})
 	if m := said[ClusterVersionChanged](r.out); m == nil || m.To != schema.MaxClusterVersion || r.l.CarryOver().ClusterVersion != schema.MaxClusterVersion {
 		t.Errorf("%v, leaves %+v", r.out, r.l.CarryOver())
 	}

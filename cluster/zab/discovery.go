@@ -6,57 +6,58 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
-// epochState is a leader's epoch, and how much of it is durable on the leader's own disk.
-type epochState struct {
-	// Invariant: a new epoch is higher than every epoch known to the servers that had joined, and discovery ends only
-	// after a quorum has durably accepted it for the first time. So, unless disks lose data, no two leaders establish
-	// the same epoch.
-	epoch        wire.Epoch
-	begins       wire.Zxid // zxid of the record that began this epoch after a rollover
-	promised     bool      // the accepted epoch is durable on this server
-	entered      bool      // the current epoch is durable on this server
-	logIntact    bool      // this server has durably marked its log as intact
-	initializing bool      // requests are queued until a quorum has marked its logs as intact
+// discovery is Zab's discovery phase. It admits learners that join, and has a quorum accept a new epoch.
+//
+// Invariant: a new epoch is higher than every epoch known to the servers that had joined, and discovery ends only after
+// a quorum has durably accepted it for the first time. So, unless disks lose data, no two leaders establish the same
+// epoch.
+type discovery struct {
+	*tenure
+	sync     *synchronizer
+	pipeline *pipeline
+	rollover *rollover
+	version  *versionGate
+
+	acceptedStored bool // the accepted epoch is durable on this server
 }
 
 // onFollowerInfo adds a learner. A learner that rejoins starts over.
-func (l *Leader) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, out []Effect) []Effect {
-	if l.phase == retiring {
-		return l.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: "the leader is stopping"}}))
+func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, out []Effect) []Effect {
+	if d.phase == retiring {
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: "the leader is stopping"}}))
 	}
-	if why := Outdated(from, m.ClusterVersion, l.eval); why != "" {
-		return l.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: why}}))
+	if why := Outdated(from, m.ClusterVersion, d.version.active); why != "" {
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: why}}))
 	}
-	if l.isForeign(m) {
-		return l.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: fmt.Sprintf("server %d has data of its own, from when it was standalone, and this ensemble has others; "+
+	if d.isForeign(m) {
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: fmt.Sprintf("server %d has data of its own, from when it was standalone, and this ensemble has others; "+
 			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
-	if l.learners[from] == nil {
-		l.order = append(l.order, from)
+	if d.learners[from] == nil {
+		d.order = append(d.order, from)
 	}
-	voter := l.isVoter(from)
-	n := &learner{id: from, join: m.JoinID, voter: voter, lostLog: m.LostLog, info: m, heard: l.now, answered: l.now}
-	l.learners[from] = n
-	l.progress = l.now
+	voter := d.isVoter(from)
+	n := &learner{id: from, join: m.JoinID, voter: voter, lostLog: m.LostLog, info: m, heard: d.now, answered: d.now}
+	d.learners[from] = n
+	d.lastProgress = d.now
 	switch {
-	case n.voter && l.proposed == 0 && (m.Last != 0 && l.phase >= broadcasting || hasServed(m)):
-		return l.over(RoleEnded{Why: fmt.Sprintf("server %d has data, and nobody here has any", from)}, out)
-	case n.voter && l.pos.LostLog && !n.lostLog && l.phase < broadcasting && (m.Last != 0 || !l.firstStart()):
-		return l.over(RoleEnded{Why: fmt.Sprintf("server %d has data, this one has none", from)}, out)
-	case l.phase == awaitingQuorum:
-		return l.proposeIfQuorum(out)
-	case l.phase == discovering && n.voter && m.Accepted >= l.epoch:
-		return l.propose(m.Accepted+1, out) // it can no longer give a fresh promise for l.epoch, so restart discovery
-	case l.phase < broadcasting && !l.supported(true, everyone):
-		return l.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
-	case m.Accepted > l.epoch && (n.voter || m.Accepted > l.rolloverEpoch || m.Current > l.epoch):
+	case n.voter && d.pipeline.proposed == 0 && (m.Last != 0 && d.phase >= broadcasting || hasServed(m)):
+		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has data, and nobody here has any", from)}, out)
+	case n.voter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.Last != 0 || !d.mayBootstrap()):
+		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has data, this one has none", from)}, out)
+	case d.phase == awaitingQuorum:
+		return d.proposeEpochIfQuorum(out)
+	case d.phase == discovering && n.voter && m.Accepted >= d.epoch:
+		return d.proposeEpoch(m.Accepted+1, out) // it can no longer give a fresh promise for d.epoch, so restart discovery
+	case d.phase < broadcasting && !d.hasQuorum(true, everyone):
+		return d.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
+	case m.Accepted > d.epoch && (n.voter || m.Accepted > d.rollover.nextEpoch || m.Current > d.epoch):
 		// A voter's promise of the rollover epoch also ends the tenure: it may have been made to another leader.
-		return l.over(RoleEnded{Why: fmt.Sprintf("server %d has promised epoch %d, this term is of %d", from, m.Accepted, l.epoch)}, out)
+		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has promised epoch %d, this term is of %d", from, m.Accepted, d.epoch)}, out)
 	}
-	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: l.highest()}})
+	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
 }
 
 // hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader
@@ -69,91 +70,91 @@ func hasServed(m *peermsg.FollowerInfo) bool {
 // isForeign reports whether a server wrote data in standalone mode that this ensemble lacks. Its zxids would be
 // mistaken for a prefix of the leader's history. A standalone server is recognized by having accepted no epoch. Its
 // data is not foreign if the ensemble was bootstrapped from a copy of it.
-func (l *Leader) isForeign(m *peermsg.FollowerInfo) bool {
-	if m.Accepted != 0 || m.Last == 0 || !m.LogIntact || m.Ensemble != "" || l.pos.Ensemble == "" || l.proposed == 0 {
+func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
+	if m.Accepted != 0 || m.Last == 0 || !m.LogIntact || m.Ensemble != "" || d.pos.Ensemble == "" || d.pipeline.proposed == 0 {
 		return false
 	}
-	i := slices.IndexFunc(l.ends, func(end wire.Zxid) bool { return end.Epoch() == m.Last.Epoch() })
-	return i < 0 || l.ends[i] < m.Last
+	i := slices.IndexFunc(d.pipeline.ends, func(end wire.Zxid) bool { return end.Epoch() == m.Last.Epoch() })
+	return i < 0 || d.pipeline.ends[i] < m.Last
 }
 
-// highest returns the epoch that a joining learner must accept: the next epoch during a rollover, else the current one.
-func (l *Leader) highest() wire.Epoch { return max(l.epoch, l.rolloverEpoch) }
+// epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the current one.
+func (d *discovery) epochToAccept() wire.Epoch { return max(d.epoch, d.rollover.nextEpoch) }
 
-// proposeIfQuorum proposes an epoch once a quorum has joined.
-func (l *Leader) proposeIfQuorum(out []Effect) []Effect {
-	if !l.supported(true, everyone) {
+// proposeEpochIfQuorum proposes an epoch once a quorum has joined.
+func (d *discovery) proposeEpochIfQuorum(out []Effect) []Effect {
+	if !d.hasQuorum(true, everyone) {
 		return out
 	}
-	highest := max(l.pos.Accepted, l.pos.Current, l.pos.Last.Epoch())
-	for _, n := range l.learners {
+	highest := max(d.pos.Accepted, d.pos.Current, d.pos.Last.Epoch())
+	for _, n := range d.learners {
 		highest = max(highest, n.info.Accepted, n.info.Current, n.info.Last.Epoch())
 	}
-	return l.propose(highest+1, out)
+	return d.proposeEpoch(highest+1, out)
 }
 
-// propose starts discovery for epoch e: it persists e as the accepted epoch and sends NewEpoch to all learners.
-func (l *Leader) propose(e wire.Epoch, out []Effect) []Effect {
-	l.phase, l.epoch, l.promised, l.entered = discovering, e, false, false
+// proposeEpoch starts discovery for epoch e: it persists e as the accepted epoch and sends NewEpoch to all learners.
+func (d *discovery) proposeEpoch(e wire.Epoch, out []Effect) []Effect {
+	d.phase, d.epoch, d.acceptedStored, d.sync.currentStored = discovering, e, false, false
 	out = append(out, SetAcceptedEpoch{e})
-	for _, id := range l.order {
-		n := l.learners[id]
+	for _, id := range d.order {
+		n := d.learners[id]
 		n.stage, n.promise = joined, unpromised
 		out = append(out, Send{id, &peermsg.NewEpoch{JoinID: n.join, Epoch: e}})
 	}
 	return out
 }
 
-func (l *Leader) onPromised(e wire.Epoch, out []Effect) []Effect {
-	if l.rolloverEpoch != 0 && e == l.rolloverEpoch {
-		l.stepped = true
-		return l.rollOverEpoch(out)
+func (d *discovery) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
+	if d.rollover.nextEpoch != 0 && e == d.rollover.nextEpoch {
+		d.rollover.acceptedStored = true
+		return d.rollover.finishIfQuorum(out)
 	}
-	if e != l.epoch {
+	if e != d.epoch {
 		return out
 	}
-	l.promised = true
-	return l.discovered(out)
+	d.acceptedStored = true
+	return d.finishIfQuorum(out)
 }
 
 // onAckEpoch counts a learner's promise, unless the learner's history is more recent than the leader's. If no quorum is
 // possible without such a learner, the leader steps down. If one is, the learner's extra records cannot have been
 // committed.
-func (l *Leader) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []Effect {
-	if l.phase == awaitingQuorum {
+func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []Effect {
+	if d.phase == awaitingQuorum {
 		return out // no NewEpoch has been sent yet
 	}
 	switch {
 	case n.stage != joined:
 		return out
-	case m.Epoch != l.highest():
-		if l.phase >= synchronizing { // a rollover happened since NewEpoch was sent
-			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinID: n.join, Epoch: l.highest()}})
+	case m.Epoch != d.epochToAccept():
+		if d.phase >= synchronizing { // a rollover happened since NewEpoch was sent
+			out = append(out, Send{n.id, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
 		}
 		return out
 	}
 	n.stage, n.promise = promised, repeated
-	n.diverged = l.phase == discovering && l.hasDiverged(n)
+	n.diverged = d.phase == discovering && d.pipeline.hasDiverged(n)
 	switch {
 	case n.diverged:
-		if !l.supported(true, notAhead) {
-			return l.stepDownDiverged(n, out)
+		if !d.hasQuorum(true, notAhead) {
+			return d.stepDownDiverged(n, out)
 		}
-	case l.phase == discovering && n.voter && l.counts(n) && longer(m.LogPosition, l.pos.LogPosition()):
+	case d.phase == discovering && n.voter && d.counts(n) && longer(m.LogPosition, d.pos.LogPosition()):
 		n.promise = ahead
-		if !l.supported(true, notAhead) {
-			return l.over(RoleEnded{Why: fmt.Sprintf("server %d has a longer log, so it has to lead", n.id)}, out)
+		if !d.hasQuorum(true, notAhead) {
+			return d.end(RoleEnded{Why: fmt.Sprintf("server %d has a longer log, so it has to lead", n.id)}, out)
 		}
 	case m.Fresh:
 		n.promise = fresh
 	}
-	if l.phase == discovering {
-		return l.discovered(out)
+	if d.phase == discovering {
+		return d.finishIfQuorum(out)
 	}
-	out = l.synchronize(n, out)
-	if m.Fresh && l.rolloverEpoch != 0 && m.Epoch == l.rolloverEpoch && n.voter {
-		n.stepped = true
-		out = l.rollOverEpoch(out)
+	out = d.sync.start(n, out)
+	if m.Fresh && d.rollover.nextEpoch != 0 && m.Epoch == d.rollover.nextEpoch && n.voter {
+		n.acceptedNext = true
+		out = d.rollover.finishIfQuorum(out)
 	}
 	return out
 }
@@ -163,18 +164,18 @@ func (l *Leader) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []Eff
 // only voter: no other server could lead instead.
 func longer(a, b peermsg.LogPosition) bool { return less(b, a) && a.Last != b.Last }
 
-// discovered begins to synchronize once a quorum has accepted the epoch.
-func (l *Leader) discovered(out []Effect) []Effect {
-	if l.phase != discovering || !l.supported(l.promised, func(n *learner) bool { return n.promise == fresh }) {
+// finishIfQuorum begins to synchronize once a quorum has accepted the epoch.
+func (d *discovery) finishIfQuorum(out []Effect) []Effect {
+	if d.phase != discovering || !d.hasQuorum(d.acceptedStored, func(n *learner) bool { return n.promise == fresh }) {
 		return out
 	}
-	l.phase = synchronizing
-	l.chooseClusterID()
-	l.history = l.history.After(l.pos.Last, peermsg.Tenure{First: l.epoch, Number: l.o.TenureID})
-	out = append(out, SetEpochHistory{l.history}, SetCurrentEpoch{l.epoch, l.pos.Ensemble, l.pos.LogIntact})
-	for _, id := range slices.Clone(l.order) {
-		if n := l.learners[id]; n != nil && n.stage == promised && l.phase != ended {
-			out = l.synchronize(n, out)
+	d.phase = synchronizing
+	d.chooseClusterID()
+	d.pipeline.history = d.pipeline.history.After(d.pos.Last, peermsg.Tenure{First: d.epoch, Number: d.o.TenureID})
+	out = append(out, SetEpochHistory{d.pipeline.history}, SetCurrentEpoch{d.epoch, d.pos.Ensemble, d.pos.LogIntact})
+	for _, id := range slices.Clone(d.order) {
+		if n := d.learners[id]; n != nil && n.stage == promised && d.phase != ended {
+			out = d.sync.start(n, out)
 		}
 	}
 	return out
@@ -187,167 +188,38 @@ func (l *Leader) discovered(out []Effect) []Effect {
 // After an interrupted bootstrap, a single server may have stored an id. If the others bootstrap without it, it adopts
 // their id when it joins. A server that has just installed a snapshot may have an intact log but no id. The id of a
 // diverged server is ignored, because it predates the others' restore from a backup.
-func (l *Leader) chooseClusterID() {
-	newest := l.pos.LogPosition()
-	if !l.pos.LogIntact || l.pos.Ensemble == "" {
-		newest, l.pos.Ensemble = peermsg.LogPosition{}, ""
+func (d *discovery) chooseClusterID() {
+	newest := d.pos.LogPosition()
+	if !d.pos.LogIntact || d.pos.Ensemble == "" {
+		newest, d.pos.Ensemble = peermsg.LogPosition{}, ""
 	}
-	for _, id := range l.order {
-		n := l.learners[id]
-		decides := n.voter && n.info.LogIntact && n.info.Ensemble != "" && (n.info.Last != 0 || l.pos.Last == 0) && !l.hasDiverged(n)
+	for _, id := range d.order {
+		n := d.learners[id]
+		decides := n.voter && n.info.LogIntact && n.info.Ensemble != "" && (n.info.Last != 0 || d.pos.Last == 0) && !d.pipeline.hasDiverged(n)
 		if decides && (!newest.LogIntact || n.info.Current > newest.Current) {
-			newest, l.pos.Ensemble = n.info.LogPosition, n.info.Ensemble
+			newest, d.pos.Ensemble = n.info.LogPosition, n.info.Ensemble
 		}
 	}
-	if l.pos.Ensemble == "" {
-		l.pos.Ensemble = l.o.Ensemble
+	if d.pos.Ensemble == "" {
+		d.pos.Ensemble = d.o.Ensemble
 	}
 }
 
-// synchronize starts a learner's synchronization phase: it finds the last common record, fixes the sync point, and
-// starts sending. It saves the epoch for NewLeader, because a rollover may happen meanwhile. An observer is sent
-// nothing until the leader is established, since it may only receive committed records.
-func (l *Leader) synchronize(n *learner, out []Effect) []Effect {
-	if n.diverged = l.hasDiverged(n); n.diverged {
-		if l.phase < broadcasting {
-			return l.keepQuorum(out)
-		}
-		return l.replace(n, out)
-	}
-	n.cursor = l.shared(n)
-	n.excess = n.cursor < n.info.Last
-	stuck := n.excess && n.info.NeedSnapshot && n.info.Committed == 0 // its imported tree reflects records that the leader lacks, which truncation cannot undo
-	if (stuck || !n.voter) && l.phase < broadcasting {
-		return out
-	}
-	n.differs = n.info.NeedSnapshot
-	out = l.seal(out) // the pending batch may contain what this learner has to acknowledge
-	n.stage, n.syncPoint, n.enters, n.answered = syncing, l.proposed, l.epoch, l.now
-	if !n.voter {
-		n.syncPoint = max(l.committed, l.begins)
-	}
-	n.told = n.info.Committed
-	if stuck {
-		return l.transfer(n, out)
-	}
-	if n.lostLog && l.phase >= broadcasting {
-		l.waiting = append(l.waiting, ask{ticket: n})
-		out = l.confirm(out)
-	}
-	return l.feed(n, out)
-}
-
-func (l *Leader) transfer(n *learner, out []Effect) []Effect {
-	if n.source == fromState {
-		return out
-	}
-	n.source = fromState
-	return append(out, SendSnapshot{n.id, n.join})
-}
-
-func (l *Leader) onAckNewLeader(n *learner, m *peermsg.AckNewLeader, out []Effect) []Effect {
-	if m.LogIntact {
-		n.logIntact = true
-		out = l.onLogIntact(out)
-	}
-	if n.stage != entering || m.Zxid < n.syncPoint {
-		return out
-	}
-	n.stage = synced
-	n.acknowledge(m.Zxid, l.now)
-	if l.phase == synchronizing {
-		return l.establish(out)
-	}
-	return l.advance(l.admit(n, out))
-}
-
-// establish enters the broadcast phase once a quorum has acknowledged NewLeader. That commits the leader's whole log.
-func (l *Leader) establish(out []Effect) []Effect {
-	if l.phase != synchronizing || !l.supported(l.entered, func(n *learner) bool { return n.stage == synced }) {
-		return out
-	}
-	for _, n := range l.learners {
-		if n.stage == synced && l.counts(n) {
-			n.lostLog = false // it counted towards the quorum, which is only possible at bootstrap
-		}
-	}
-	l.phase, l.committed = broadcasting, l.pos.Last
-	l.state.config = l.state.config.WithoutFormer()
-	l.configure(l.config.WithoutFormer())
-	l.logIntact = l.pos.LogIntact
-	l.initializing = !l.quorumLogsIntact()
-	if !l.pos.LogIntact {
-		l.pos.LogIntact, l.pos.LostLog = true, false
-		out = append(out, SetCurrentEpoch{l.epoch, l.pos.Ensemble, true})
-	}
-	out = l.apply(out)
-	for _, id := range slices.Clone(l.order) {
-		n := l.learners[id]
-		switch {
-		case n == nil:
-		case n.lostLog && n.stage >= syncing:
-			l.waiting = append(l.waiting, ask{ticket: n})
-		case n.stage == synced:
-			out = l.admit(n, out)
-		case n.stage == promised:
-			out = l.synchronize(n, out)
-		}
-	}
-	out = l.confirm(append(out, Serve{l.epoch}))
-	if l.config.Next != nil { // the log ends with a reconfiguration, which is now committed
-		l.configure(*l.config.Next)
-		out = l.Step(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.Reconfigured{}.Encode()}}}, out)
-		out = l.keepQuorum(out)
-	}
-	return l.leave(out)
-}
-
-// onEntered handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the log as
-// intact.
-func (l *Leader) onEntered(out []Effect) []Effect {
-	if l.phase < broadcasting {
-		l.entered = true
-		return l.establish(out)
-	}
-	l.logIntact = true
-	return l.onLogIntact(out)
-}
-
-// quorumLogsIntact reports whether a quorum has durably marked its logs as intact.
-func (l *Leader) quorumLogsIntact() bool {
-	logIntact := map[wire.ServerID]bool{l.o.Self: l.logIntact}
-	for id, n := range l.learners {
-		logIntact[id] = n.logIntact
-	}
-	return l.quorum.Won(logIntact)
-}
-
-// onLogIntact releases the queued requests once a quorum has marked its logs as intact. If a write were acknowledged
-// earlier, the servers that have it might not count towards a quorum after a crash.
-func (l *Leader) onLogIntact(out []Effect) []Effect {
-	if !l.initializing || !l.quorumLogsIntact() {
-		return out
-	}
-	l.initializing = false
-	return l.release(out)
-}
-
-// admit sends UpToDate to a synchronized learner. A learner whose tree may be wrong gets a snapshot instead. The
-// snapshot is deferred until now because the learner's log may be needed to establish the quorum.
-func (l *Leader) admit(n *learner, out []Effect) []Effect {
+// onStart starts discovery at once if this server is a quorum by itself, which weights allow even with other voters;
+// otherwise it waits for learners. A server that never had and cannot get peers keeps its epoch: there is no other
+// leader and no stale message to fence off.
+func (d *discovery) onStart(out []Effect) []Effect {
 	switch {
-	case n.lostLog:
-		return out // until a quorum has verified this leader: see onLeadershipConfirmed
-	case n.differs:
-		return l.transfer(n, out)
+	case !d.quorum.Won(map[wire.ServerID]bool{d.o.Self: true}):
+		return out
+	case len(d.config.All()) > 1 || d.o.Reconfig || d.o.Changed:
+		return d.proposeEpochIfQuorum(out)
 	}
-	n.stage, n.told = serving, l.committed
-	out = append(out, Joined{n.id, n.join, n.info.Attached}, Send{n.id, &peermsg.UpToDate{JoinID: n.join, Committed: l.committed}})
-	if l.asking && n.voter {
-		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinID: n.join, Round: l.round}})
+	d.epoch, d.sync.currentStored, d.acceptedStored = max(d.pos.Last.Epoch(), d.pos.Current), d.pos.LogIntact, true
+	d.phase = synchronizing
+	if !d.pos.LogIntact { // mark the log as intact
+		d.pos.LogIntact, d.pos.LostLog = true, false
+		return append(out, SetCurrentEpoch{d.epoch, d.pos.Ensemble, true})
 	}
-	if l.rolloverEpoch != 0 && !n.stepped {
-		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinID: n.join, Epoch: l.rolloverEpoch}})
-	}
-	return out
+	return d.sync.establish(out)
 }

@@ -38,37 +38,37 @@ func (p *Position) WasStandalone() bool {
 
 // stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
 // agree with either history, so this server yields and lets another one try to lead.
-func (l *Leader) stepDownDiverged(n *learner, out []Effect) []Effect {
-	return l.over(RoleEnded{Yield: true, Why: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it", n.id, l.o.Self, n.info.Committed)}, out)
+func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
+	return d.end(RoleEnded{Yield: true, Why: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it", n.id, d.o.Self, n.info.Committed)}, out)
 }
 
-// replace sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its data.
-func (l *Leader) replace(n *learner, out []Effect) []Effect {
-	if l.proposed == 0 {
+// replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its data.
+func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
+	if s.pipeline.proposed == 0 {
 		why := fmt.Sprintf("it has committed %v, and nobody here has any data", n.info.Committed)
-		return l.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: why}}))
+		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: why}}))
 	}
-	n.stage, n.answered = syncing, l.now
-	if m := (&peermsg.LogDiverged{JoinID: n.join, Own: n.info.Committed, Last: l.proposed}); min(l.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+	n.stage, n.answered = syncing, s.now
+	if m := (&peermsg.LogDiverged{JoinID: n.join, Own: n.info.Committed, Last: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{n.id, m})
 	}
-	return l.transfer(n, out)
+	return s.sendSnapshot(n, out)
 }
 
-// recordRollover adds the new epoch to the tenure history. Each learner is sent the history again before its first
+// extendHistory adds the new epoch to the tenure history. Each learner is sent the history again before its first
 // record of that epoch.
-func (l *Leader) recordRollover(out []Effect) []Effect {
-	l.history = l.history.With(peermsg.Tenure{First: l.epoch, Number: l.o.TenureID})
-	for _, n := range l.learners {
+func (r *rollover) extendHistory(out []Effect) []Effect {
+	r.pipeline.history = r.pipeline.history.With(peermsg.Tenure{First: r.epoch, Number: r.o.TenureID})
+	for _, n := range r.learners {
 		n.knowsHistory = false
 	}
-	return append(out, SetEpochHistory{l.history})
+	return append(out, SetEpochHistory{r.pipeline.history})
 }
 
 // sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
-func (l *Leader) sendHistory(n *learner, out []Effect) []Effect {
-	m := &peermsg.TenureHistory{JoinID: n.join, History: l.history}
-	if n.knowsHistory || min(l.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
+func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
+	m := &peermsg.TenureHistory{JoinID: n.join, History: r.pipeline.history}
+	if n.knowsHistory || min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
 		return out
 	}
 	n.knowsHistory = true

@@ -40,7 +40,7 @@ func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
 	last := wire.MakeZxid(2, 1000)
 	for applied, forked := range map[uint32]bool{3: false, 5: false, 6: true} {
 		p := history(5, 5)
-		p.Accepted, p.Current, p.Last, p.Committed, p.EpochEnds, p.History = 2, 2, last, last, []wire.Zxid{last}, second.l.history
+		p.Accepted, p.Current, p.Last, p.Committed, p.EpochEnds, p.History = 2, 2, last, last, []wire.Zxid{last}, second.l.pipeline.history
 		r := lead(t, 3, p).follow(2, p)
 		own := history(applied, applied)
 		m := info(3, own)

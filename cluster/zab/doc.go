@@ -1,7 +1,7 @@
 // Package zab implements the Zab protocol (Junqueira, Reed, Serafini, DSN'11; Zab 1.0 for the order in which epochs and
 // histories are persisted): discovery, synchronization and broadcast. Leader and Follower are its two state machines.
 // An observer is a Follower without a vote, and a learner is either of the two. Package node drives a server between
-// roles.
+// roles. Leader consists of parts with one job each: start reading at leader.go.
 //
 // A tenure is the period in which one server leads. Unlike a Raft term it can span several epochs, because the leader
 // rolls the epoch over without an election. The messages are defined in package peermsg:

@@ -90,9 +90,9 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 		f.now, f.progress = e.Now, e.Now
 		return f.join(out)
 	case AcceptedEpochStored:
-		return f.onPromised(e.Epoch, out)
+		return f.onAcceptedEpochStored(e.Epoch, out)
 	case CurrentEpochStored:
-		return f.onEntered(e.Epoch, out)
+		return f.onCurrentEpochStored(e.Epoch, out)
 	case PeerDisconnected:
 		if e.Peer == f.m.Leader {
 			return f.over("the leader cannot be reached", out)
@@ -167,7 +167,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		}
 		return append(f.commit(m.Committed, out), Serve{f.newLeader.Epoch})
 	case *peermsg.EpochRollover:
-		return f.onStepEpoch(m, out)
+		return f.onEpochRollover(m, out)
 	case *peermsg.DigestRequest:
 		return append(out, SendDigest{m.Zxid})
 	case *peermsg.ProgressReport:
@@ -245,7 +245,7 @@ func (f *Follower) onNewEpoch(m *peermsg.NewEpoch, out []Effect) []Effect {
 	return append(out, SetAcceptedEpoch{m.Epoch})
 }
 
-func (f *Follower) onPromised(e wire.Epoch, out []Effect) []Effect {
+func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 	f.accepted = max(f.accepted, e)
 	switch {
 	case f.serving:
@@ -263,7 +263,7 @@ func (f *Follower) ackEpoch(out []Effect) []Effect {
 	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinID: f.m.Join, Epoch: f.epoch, Fresh: f.fresh, LogPosition: f.pos.LogPosition()}})
 }
 
-func (f *Follower) onStepEpoch(m *peermsg.EpochRollover, out []Effect) []Effect {
+func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Effect {
 	if m.Epoch <= f.accepted {
 		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.Join, Epoch: m.Epoch}})
 	}
@@ -294,7 +294,7 @@ func (f *Follower) onPropose(m *peermsg.Propose, out []Effect) []Effect {
 		if err != nil || r.Zxid != e.Zxid || !follows(last, e.Zxid) {
 			return f.leave(fmt.Sprintf("record %v does not follow %v: %v", e.Zxid, last, err), out)
 		}
-		if r.ClusterVersion > schema.MaxClusterVersion { // a correct leader never sends this: see Leader.raiseClusterVersion
+		if r.ClusterVersion > schema.MaxClusterVersion { // a correct leader never sends this: see versionGate.raise
 			return f.leave(fmt.Sprintf("record %v is of evaluation version %d, server %d reads up to %d: install a later version there",
 				e.Zxid, r.ClusterVersion, f.m.Self, schema.MaxClusterVersion), out)
 		}
@@ -341,9 +341,9 @@ func (f *Follower) ack(out []Effect) []Effect {
 	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinID: f.m.Join, Zxid: f.logged}})
 }
 
-// onEntered handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable, and again
+// onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable, and again
 // if UpToDate made this server mark its log as intact. Records that arrived after NewLeader may not be durable yet.
-func (f *Follower) onEntered(e wire.Epoch, out []Effect) []Effect {
+func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 	if f.newLeader == nil || e != f.newLeader.Epoch {
 		return out
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"troupe/cluster/quorum"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 	"troupe/wire/schema"
@@ -52,39 +51,23 @@ type Options struct {
 // lastCounter is the default of Options.LastCounter. It leaves 2^20 zxids for requests that arrive during the rollover.
 const lastCounter = 1<<32 - 1<<20
 
-// phase is the leader's Zab phase.
-type phase int
-
-const (
-	awaitingQuorum phase = iota // until a quorum has joined
-	discovering                 // until a quorum has accepted the epoch
-	synchronizing               // until a quorum has the leader's history
-	broadcasting
-	retiring // stepping down: accepts no new requests, but commits those already proposed
-	ended
-)
-
-// Leader is the Zab state machine of the leading server, from its election until it steps down.
-// Its methods coordinate the parts below, each of which owns the state of one job.
+// Leader is the Zab state machine of the leading server, from its election until it steps down. It routes events to
+// its parts, and enforces the timeouts. Each part has one job, shares the tenure, and lists the parts that it uses in
+// its first fields.
 type Leader struct {
-	o        Options
-	pos      Position
-	phase    phase
-	now      time.Duration
-	progress time.Duration // time of Start, or of the last message from a learner
-	retired  time.Duration // when phase became retiring
-	stalled  []Event       // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
-	eval     uint8         // cluster version of new records: see raiseClusterVersion
-	state    state         // as of the last record applied
-	probe    *probe
-
-	epochState
-	learnerSet
-	pipeline
-	rollover
-	readIndex
-	reconfigState
-	memoryPressure
+	*tenure
+	discovery  *discovery
+	sync       *synchronizer
+	pipeline   *pipeline
+	replicator *replicator
+	reconfig   *reconfigurer
+	readIndex  *readIndex
+	rollover   *rollover
+	version    *versionGate
+	digests    *digestChecker
+	memory     *memoryPressure
+	reporter   *progressReporter
+	disk       diskMonitor
 }
 
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
@@ -93,17 +76,31 @@ func NewLeader(o Options, pos Position) *Leader {
 		o.LastCounter = lastCounter
 	}
 	o.ClusterVersion = cmp.Or(o.ClusterVersion, schema.MaxClusterVersion)
-	l := &Leader{o: o, eval: pos.eval(), state: state{pos.ClusterVersion, pos.Config}, pos: pos, learnerSet: newLearnerSet(), pipeline: newPipeline(pos)}
-	l.configure(pos.Servers())
-	l.delay.fewest = cmp.Or(o.CommitDelayMinWriters, fewWriters)
+	t := &tenure{o: o, pos: pos, learnerSet: newLearnerSet()}
+	t.configure(pos.Servers())
+	l := &Leader{tenure: t, pipeline: newPipeline(t), discovery: new(discovery), sync: new(synchronizer), replicator: new(replicator),
+		reconfig: new(reconfigurer), readIndex: new(readIndex), rollover: new(rollover), digests: new(digestChecker),
+		memory: new(memoryPressure), version: new(versionGate), reporter: new(progressReporter)}
+	*l.discovery = discovery{tenure: t, sync: l.sync, pipeline: l.pipeline, rollover: l.rollover, version: l.version}
+	*l.sync = synchronizer{tenure: t, replicator: l.replicator, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover}
+	*l.replicator = replicator{tenure: t, sync: l.sync, pipeline: l.pipeline, version: l.version}
+	*l.reconfig = reconfigurer{tenure: t, sync: l.sync, pipeline: l.pipeline, readIndex: l.readIndex, rollover: l.rollover, version: l.version}
+	*l.readIndex = readIndex{tenure: t, sync: l.sync, pipeline: l.pipeline, reconfig: l.reconfig, rollover: l.rollover}
+	*l.rollover = rollover{tenure: t, pipeline: l.pipeline}
+	*l.digests = digestChecker{tenure: t}
+	*l.memory = memoryPressure{tenure: t, version: l.version}
+	*l.version = versionGate{tenure: t, active: pos.eval()}
+	*l.reporter = progressReporter{tenure: t, pipeline: l.pipeline}
+	p := l.pipeline
+	p.sync, p.reconfig, p.readIndex, p.rollover, p.memory, p.version = l.sync, l.reconfig, l.readIndex, l.rollover, l.memory, l.version
 	return l
 }
 
 // Proposed returns the last zxid that was assigned.
-func (l *Leader) Proposed() wire.Zxid { return l.proposed }
+func (l *Leader) Proposed() wire.Zxid { return l.pipeline.proposed }
 
 // Committed returns the last committed zxid.
-func (l *Leader) Committed() wire.Zxid { return l.committed }
+func (l *Leader) Committed() wire.Zxid { return l.pipeline.committed }
 
 // Epoch returns the epoch, or 0 if it is not known yet.
 func (l *Leader) Epoch() wire.Epoch { return l.epoch }
@@ -113,7 +110,7 @@ func (l *Leader) Serving() bool { return l.phase == broadcasting }
 
 // CarryOver returns the in-memory state that this server's next role starts from.
 func (l *Leader) CarryOver() CarryOver {
-	return CarryOver{slices.Clone(l.tail), l.applied, l.state.eval, l.state.config}
+	return CarryOver{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.eval, l.pipeline.state.config}
 }
 
 // LeaderStats describes a leader's learners and pending syncs.
@@ -127,14 +124,14 @@ type LeaderStats struct {
 // Stats counts the learners and the waiting syncs.
 func (l *Leader) Stats() LeaderStats {
 	c := LeaderStats{Attached: len(l.learners)}
-	for _, all := range [][]ask{l.asked, l.waiting} {
+	for _, all := range [][]ask{l.readIndex.current, l.readIndex.waiting} {
 		for _, a := range all {
 			if _, learner := a.ticket.(*learner); !learner {
 				c.Syncs++
 			}
 		}
 	}
-	c.Progress = l.progressReport()
+	c.Progress = l.reporter.all()
 	for _, id := range l.order {
 		switch n := l.learners[id]; {
 		case n.stage != serving:
@@ -154,39 +151,39 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	}
 	switch e := e.(type) {
 	case Submit:
-		return l.onSubmit(e, out)
+		return l.pipeline.onSubmit(e, out)
 	case Flush:
 		l.now = max(l.now, e.Now)
 		return l.onFlush(out)
 	case Logged:
-		l.own, l.logged = max(l.own, e.Zxid), l.now
-		return l.advance(out)
+		l.pipeline.durable, l.pipeline.durableAt = max(l.pipeline.durable, e.Zxid), l.now
+		return l.pipeline.advance(out)
 	case Received:
 		return l.onReceived(e, out)
 	case Sync:
-		return l.onSync(e, out)
+		return l.readIndex.onSync(e, out)
 	case LogRead:
-		return l.onLogRead(e, out)
+		return l.replicator.onLogRead(e, out)
 	case Start:
-		l.now, l.progress = e.Now, e.Now
-		return l.onStart(out)
+		l.now, l.lastProgress = e.Now, e.Now
+		return l.discovery.onStart(out)
 	case PeerDisconnected:
 		delete(l.joins, e.Peer)
 		return l.onDisconnected(e.Peer, out)
 	case AcceptedEpochStored:
-		return l.onPromised(e.Epoch, out)
+		return l.discovery.onAcceptedEpochStored(e.Epoch, out)
 	case CurrentEpochStored:
-		return l.onEntered(out)
+		return l.sync.onCurrentEpochStored(out)
 	case Tick:
 		return l.onTick(e.Now, out)
 	case MemoryUsage:
-		l.filled = e
-		l.noteFull()
+		l.memory.usage = e
+		l.memory.update()
 		return out
 	case OwnDigest:
-		return l.onOwnDigest(e, out)
+		return l.digests.onOwnDigest(e, out)
 	case ServersChecked:
-		return l.onJudged(e, out)
+		return l.reconfig.onServersChecked(e, out)
 	case Settings:
 		l.o.Flags = e.Flags
 	case RequestLeadership: // it leads already
@@ -199,25 +196,6 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	panic("zab: unknown event")
 }
 
-// onStart starts discovery at once if this server is a quorum by itself, which weights allow even with other voters;
-// otherwise it waits for learners. A server that never had and cannot get peers keeps its epoch: there is no other
-// leader and no stale message to fence off.
-func (l *Leader) onStart(out []Effect) []Effect {
-	switch {
-	case !l.quorum.Won(map[wire.ServerID]bool{l.o.Self: true}):
-		return out
-	case len(l.config.All()) > 1 || l.o.Reconfig || l.o.Changed:
-		return l.proposeIfQuorum(out)
-	}
-	l.epoch, l.entered, l.promised = max(l.pos.Last.Epoch(), l.pos.Current), l.pos.LogIntact, true
-	l.phase = synchronizing
-	if !l.pos.LogIntact { // mark the log as intact
-		l.pos.LogIntact, l.pos.LostLog = true, false
-		return append(out, SetCurrentEpoch{l.epoch, l.pos.Ensemble, true})
-	}
-	return l.establish(out)
-}
-
 func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	l.now = max(l.now, e.Now)
 	switch m := e.Message.(type) {
@@ -226,7 +204,7 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 			return out // stale attempt: messages queued before this tenure can arrive after newer ones
 		}
 		l.joins[e.From] = m.JoinID
-		return l.onFollowerInfo(e.From, m, out)
+		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
 		if m.JoinID.Is(e.From, l.o.Self) { // otherwise it ends this server's own attempt to join the sender
 			l.joins[e.From] = max(l.joins[e.From], m.JoinID)
@@ -236,24 +214,24 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	if n == nil || n.join != joinOf(e.Message) {
 		return out // from an earlier attempt to join
 	}
-	l.progress, n.heard = l.now, l.now
+	l.lastProgress, n.heard = l.now, l.now
 	switch m := e.Message.(type) {
 	case *peermsg.TenureHistory:
 		n.history = m.History
 	case *peermsg.AckEpoch:
-		return l.onAckEpoch(n, m, out)
+		return l.discovery.onAckEpoch(n, m, out)
 	case *peermsg.AckNewLeader:
-		return l.onAckNewLeader(n, m, out)
+		return l.sync.onAckNewLeader(n, m, out)
 	case *peermsg.Ack:
-		return l.onAck(n, m.Zxid, out)
+		return l.pipeline.onAck(n, m.Zxid, out)
 	case *peermsg.ObserverAck: // a learner that was just promoted to voter may not know it yet
-		return l.onAck(n, m.Zxid, out)
+		return l.pipeline.onAck(n, m.Zxid, out)
 	case *peermsg.VerifyLeaderAck:
-		return l.onConfirmed(n, m, out)
+		return l.readIndex.onVerifyLeaderAck(n, m, out)
 	case *peermsg.AckEpochRollover:
-		return l.onAckStep(n, m, out)
+		return l.rollover.onAck(n, m, out)
 	case *peermsg.Digest:
-		return l.onDigest(n, m, out)
+		return l.digests.onDigest(n, m, out)
 	case *peermsg.MemoryReport:
 		n.filled = MemoryUsage{Percent: int(min(m.Percent, math.MaxInt32)), Full: m.Full}
 	case *peermsg.TransferLeadership:
@@ -295,92 +273,17 @@ func joinOf(m peermsg.PeerMessage) peermsg.JoinID {
 	return 0
 }
 
-// over ends the tenure and sends Leave to every learner.
-func (l *Leader) over(o RoleEnded, out []Effect) []Effect {
-	l.phase = ended
-	for _, id := range l.order {
-		out = append(out, Send{id, &peermsg.Leave{JoinID: l.learners[id].join, Why: o.Why}})
-	}
-	return append(out, o)
-}
-
-// supported reports whether the eligible voters (see counts) that satisfy test form a quorum. The leader is included if
-// self is true, unless it may have lost its log.
-func (l *Leader) supported(self bool, test func(*learner) bool) bool {
-	votes := map[wire.ServerID]bool{l.o.Self: self && (!l.pos.LostLog || l.phase >= broadcasting || l.firstStart())}
-	for id, n := range l.learners {
-		if n.voter && l.counts(n) && test(n) {
-			votes[id] = true
-		}
-	}
-	return l.quorum.Won(votes)
-}
-
-// QuorumServes reports whether a quorum of voters is serving. It can be false for a live leader, which keeps its role while
-// it sends a snapshot to a learner that is needed for the quorum.
-func (l *Leader) QuorumServes() bool { return l.backed(nil) }
-
-// backed is like Backed, but ignores the given learner.
-func (l *Leader) backed(without *learner) bool {
-	return l.phase >= broadcasting && l.supported(true, func(n *learner) bool { return n.stage == serving && n != without })
-}
-
-// counts reports whether a voter may count towards a quorum. A diverged voter may not. Nor may one that has possibly
-// lost acknowledged records, until a quorum without it has verified the leader; bootstrap is the exception.
-func (l *Leader) counts(n *learner) bool {
-	return !n.diverged && (!n.lostLog || l.phase < broadcasting && l.firstStart())
-}
-
-// firstStart reports whether the ensemble may be bootstrapping, judging by the voters that have joined.
-func (l *Leader) firstStart() bool {
-	servers := []peermsg.LogPosition{l.pos.LogPosition()}
-	for _, n := range l.learners {
-		if n.voter {
-			servers = append(servers, n.info.LogPosition)
-		}
-	}
-	return quorum.MayBootstrap(len(servers) == len(l.config.AllVoters()), servers...)
-}
-
-// onDisconnected removes a learner. The leader steps down if that costs it the quorum.
-func (l *Leader) onDisconnected(id wire.ServerID, out []Effect) []Effect {
-	if id == l.o.Self && l.phase == awaitingQuorum {
-		return l.over(RoleEnded{Why: "a quorum follows another server"}, out)
-	}
-	if l.learners[id] == nil {
-		return out
-	}
-	delete(l.learners, id)
-	l.order = slices.DeleteFunc(l.order, func(x wire.ServerID) bool { return x == id })
-	l.learnerLost = true
-	return l.keepQuorum(out)
-}
-
-func everyone(*learner) bool   { return true }
-func notAhead(n *learner) bool { return n.promise != ahead }
-
-func (l *Leader) keepQuorum(out []Effect) []Effect {
-	counts := everyone
-	if l.phase == discovering {
-		counts = notAhead
-	}
-	if l.phase != awaitingQuorum && !l.supported(true, counts) {
-		return l.over(RoleEnded{Why: "a quorum cannot be reached"}, out)
-	}
-	return out
-}
-
 func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 	l.now = max(l.now, now)
 	switch {
-	case l.phase == awaitingQuorum && l.now-l.progress > l.o.QuorumTimeout:
-		return l.over(RoleEnded{Why: "no quorum gathered"}, out)
-	case (l.phase == discovering || l.phase == synchronizing) && l.now-l.progress > l.o.InitTimeout:
-		return l.over(RoleEnded{Why: fmt.Sprintf("the leader could not begin epoch %d in time", l.epoch)}, out)
-	case l.committed <= l.own:
-		l.logged = l.now
-	case l.now-l.logged > l.o.SyncTimeout: // committed records waiting for the local disk would pile up in memory
-		return l.over(RoleEnded{Why: "the disk did not write in time what the others have written (syncLimit)"}, out)
+	case l.phase == awaitingQuorum && l.now-l.lastProgress > l.o.QuorumTimeout:
+		return l.end(RoleEnded{Why: "no quorum gathered"}, out)
+	case (l.phase == discovering || l.phase == synchronizing) && l.now-l.lastProgress > l.o.InitTimeout:
+		return l.end(RoleEnded{Why: fmt.Sprintf("the leader could not begin epoch %d in time", l.epoch)}, out)
+	case l.pipeline.committed <= l.pipeline.durable:
+		l.pipeline.durableAt = l.now
+	case l.now-l.pipeline.durableAt > l.o.SyncTimeout: // committed records waiting for the local disk would pile up in memory
+		return l.end(RoleEnded{Why: "the disk did not write in time what the others have written (syncLimit)"}, out)
 	}
 	for _, id := range slices.Clone(l.order) {
 		why := ""
@@ -388,7 +291,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		case n == nil:
 		case n.silent(l.now, l.o.SyncTimeout):
 			why = "it did not answer in time (syncLimit)"
-		case n.late(l.committed, l.now, l.o.SyncTimeout) && l.backed(n):
+		case n.late(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
 			why = "it is too far behind (syncLimit)"
 		}
 		if why == "" {
@@ -399,5 +302,37 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 			return out
 		}
 	}
-	return l.onFlush(l.changeServers(l.sendProgressReport(out)))
+	return l.onFlush(l.reconfig.proposeChange(l.reporter.send(out)))
+}
+
+// onFlush sends what was proposed since the last Flush to this server's log and to the learners,
+// and tells the learners what is committed.
+func (l *Leader) onFlush(out []Effect) []Effect {
+	l.version.raise() // do not wait for a request: by then, a member that is serving now may be down again
+	if !l.pipeline.full() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
+		out = l.pipeline.seal(out)
+	}
+	for _, id := range l.order {
+		out = l.replicator.replicate(l.learners[id], out)
+	}
+	out = l.watchDisk(out)
+	if l.learnerLost { // report at once, or a follower might still tell operators that it is safe to stop
+		out = l.reporter.send(out)
+	}
+	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed && (l.learnersCaughtUp(l.pipeline.committed) || l.now-l.retiredAt > drainTimeout) {
+		return l.end(RoleEnded{Why: "handed over"}, out)
+	}
+	return out
+}
+
+// drainTimeout is how long a leader that shuts down waits for learners to receive its last records, so that their clients
+// get their replies.
+const drainTimeout = 500 * time.Millisecond
+
+func (l *Leader) onRetire(out []Effect) []Effect {
+	if l.phase != broadcasting {
+		return l.end(RoleEnded{Why: "stopped"}, out)
+	}
+	l.phase, l.retiredAt = retiring, l.now
+	return l.onFlush(out)
 }

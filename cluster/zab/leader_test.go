@@ -114,15 +114,15 @@ func (r *term) joins(m *peermsg.FollowerInfo, p Position) *term {
 	id := wire.ServerID(m.JoinID)
 	r.heard(id, m)
 	r.step(AcceptedEpochStored{r.l.Epoch()})
-	r.heard(id, &peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: r.l.highest(), Fresh: true, LogPosition: p.LogPosition()})
+	r.heard(id, &peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: r.l.discovery.epochToAccept(), Fresh: true, LogPosition: p.LogPosition()})
 	r.step(CurrentEpochStored{r.l.Epoch()})
-	return r.heard(id, &peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: r.l.proposed, LogIntact: p.LogIntact})
+	return r.heard(id, &peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: r.l.pipeline.proposed, LogIntact: p.LogIntact})
 }
 
 // confirm makes a server acknowledge every VerifyLeader that it is sent.
 func (r *term) confirm(id wire.ServerID) *term {
-	for r.l.asking {
-		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.round})
+	for r.l.readIndex.inProgress {
+		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.readIndex.round})
 	}
 	return r
 }
@@ -179,14 +179,14 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 		t.Fatalf("the counter is nearly spent, and nothing is promised: %v", r.out)
 	}
 	r.step(submit(9)) // epoch 1 has too few zxids left for these
-	if r.l.proposed != last+1 {
-		t.Fatalf("proposed %v", r.l.proposed)
+	if r.l.pipeline.proposed != last+1 {
+		t.Fatalf("proposed %v", r.l.pipeline.proposed)
 	}
 	r.step(AcceptedEpochStored{2})
-	if want := wire.MakeZxid(2, 9); r.l.proposed != want || said[Serve](r.out) == nil {
-		t.Fatalf("proposed %v, want %v: %v", r.l.proposed, want, r.out)
+	if want := wire.MakeZxid(2, 9); r.l.pipeline.proposed != want || said[Serve](r.out) == nil {
+		t.Fatalf("proposed %v, want %v: %v", r.l.pipeline.proposed, want, r.out)
 	}
-	if r.step(Logged{last + 1}).step(Flush{}); r.l.pendingBatch != nil || said[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
+	if r.step(Logged{last + 1}).step(Flush{}); r.l.pipeline.pendingBatch != nil || said[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
 		t.Fatalf("the epoch does not begin with its record: %v", r.out)
 	}
 }
@@ -271,23 +271,23 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 	r.l.o.KeepBytes, r.l.o.WindowBytes = 2000, 2000
 	own, most := wire.MakeZxid(2, 0), 0
 	for range 500 {
-		if r.l.proposed == r.l.committed { // clients of the others have their answers, and go on
+		if r.l.pipeline.proposed == r.l.pipeline.committed { // clients of the others have their answers, and go on
 			r.step(submit(5)).step(Flush{})
 		}
-		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.sealed()}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.sealed()})
+		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.pipeline.sealed()})
 		own++
 		r.step(Logged{own}).step(Flush{})
-		most = max(most, r.l.window.bytes)
+		most = max(most, r.l.pipeline.window.bytes)
 	}
 	if most > 6000 {
 		t.Errorf("%d bytes wait for the own disk", most)
 	}
-	for r.l.applied < r.l.proposed {
-		before := r.l.applied
-		r.step(Logged{r.l.sealed()}).step(Flush{})
-		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.sealed()}).step(Flush{})
-		if r.l.applied == before {
-			t.Fatalf("nothing is applied after %v, and %v was proposed", before, r.l.proposed)
+	for r.l.pipeline.applied < r.l.pipeline.proposed {
+		before := r.l.pipeline.applied
+		r.step(Logged{r.l.pipeline.sealed()}).step(Flush{})
+		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).step(Flush{})
+		if r.l.pipeline.applied == before {
+			t.Fatalf("nothing is applied after %v, and %v was proposed", before, r.l.pipeline.proposed)
 		}
 	}
 }
@@ -305,7 +305,7 @@ func TestLeader_HandlesLearnerWithLaterAcceptedEpoch(t *testing.T) {
 	observer := info(9, p)
 	observer.Voter = false
 	if r.heard(9, observer); said[RoleEnded](r.out) != nil {
-		t.Fatalf("observer 9 has promised the epoch that is stepped to: %v", r.out)
+		t.Fatalf("observer 9 has promised the epoch of the rollover: %v", r.out)
 	}
 	if r.heard(4, info(4, p)); said[RoleEnded](r.out) == nil {
 		t.Fatalf("server 4 may have promised epoch 3 to another: %v", r.out)
@@ -350,7 +350,7 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 		t.Error("a server that may have lost records counts for the quorum")
 	}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.proposed}); r.l.learners[3].stage != serving {
+	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != serving {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
 	if r := lead(t, 3, Position{Accepted: 1, Current: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
@@ -390,7 +390,7 @@ func TestLeader_LostLog_ServesOnceConfirmed(t *testing.T) {
 			t.Errorf("%s: the term goes on with such a server", name)
 		}
 		r = joined()
-		r.confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.proposed})
+		r.confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed})
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); !serves {
 			t.Errorf("%s: it does not serve: %v", name, r.out)
 		}
@@ -409,7 +409,7 @@ func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 	if r.l.Epoch() != 2 {
 		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
 	}
-	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.round}); r.l.Epoch() != 3 || said[RoleEnded](r.out) != nil {
+	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || said[RoleEnded](r.out) != nil {
 		t.Errorf("epoch %d: %v", r.l.Epoch(), r.out)
 	}
 }
@@ -479,7 +479,7 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 	if r.l.Committed() != wire.MakeZxid(1, 1) {
 		t.Errorf("committed up to %v", r.l.Committed())
 	}
-	r.step(Sync{Ticket: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.round})
+	r.step(Sync{Ticket: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round})
 	if said[SyncPoint](r.out) == nil {
 		t.Errorf("no quorum for a sync: %v", r.out)
 	}

@@ -35,15 +35,15 @@ func (f *Follower) requestTransfer(to wire.ServerID, out []Effect) []Effect {
 }
 
 // transferTo transfers leadership to a learner, if it is a serving voter.
-func (l *Leader) transferTo(to wire.ServerID, out []Effect) []Effect {
-	n := l.learners[to]
-	if l.phase != broadcasting || n == nil || n.stage != serving || !n.voter {
+func (t *tenure) transferTo(to wire.ServerID, out []Effect) []Effect {
+	n := t.learners[to]
+	if t.phase != broadcasting || n == nil || n.stage != serving || !n.voter {
 		return out
 	}
-	for _, id := range l.order {
-		other := l.learners[id]
+	for _, id := range t.order {
+		other := t.learners[id]
 		m := &peermsg.TransferLeadership{JoinID: other.join, Server: n.id}
-		if other != n && other.voter && min(l.o.ClusterVersion, other.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+		if other != n && other.voter && min(t.o.ClusterVersion, other.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
 			out = append(out, Send{id, m})
 		}
 	}

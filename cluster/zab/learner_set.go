@@ -1,8 +1,6 @@
 package zab
 
 import (
-	"time"
-
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -13,9 +11,7 @@ type learnerSet struct {
 	learners map[wire.ServerID]*learner
 	order    []wire.ServerID // learners in join order; iterating over it keeps simulations deterministic
 
-	learnerLost bool          // a learner has disconnected since the last ProgressReport
-	told        time.Duration // when the last ProgressReport was sent
-	ackTimer    time.Duration // when SlowAckTimer expires, or has expired
+	learnerLost bool // a learner has disconnected since the last ProgressReport
 }
 
 func newLearnerSet() learnerSet {

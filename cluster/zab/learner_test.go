@@ -18,7 +18,7 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 		r.step(Logged{r.l.Proposed()}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.Proposed()})
 	}
 	r.heard(3, info(3, p))
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.highest(), Fresh: true, LogPosition: p.LogPosition()})
+	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.discovery.epochToAccept(), Fresh: true, LogPosition: p.LogPosition()})
 	var sent []*peermsg.Propose
 	for _, f := range r.out {
 		if m, ok := f.(Send); ok && m.To == 3 {
@@ -103,7 +103,7 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: c.history})
 		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)
-		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.Own != own.Committed || f.Last != r.l.proposed) {
+		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.Own != own.Committed || f.Last != r.l.pipeline.proposed) {
 			t.Errorf("%s: %v", name, r.out)
 		}
 	}
@@ -168,8 +168,8 @@ func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 	for i := range uint32(40) {
 		now := time.Duration(i) * 100 * time.Millisecond
 		r.step(submit(2)).step(Flush{Now: now})
-		r.step(Logged{r.l.proposed})
-		r.step(Received{From: 2, Message: &peermsg.Ack{JoinID: 2, Zxid: r.l.proposed}, Now: now})
+		r.step(Logged{r.l.pipeline.proposed})
+		r.step(Received{From: 2, Message: &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed}, Now: now})
 		r.step(Received{From: 3, Message: &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now})
 		r.step(Tick{Now: now})
 		if _, leaves := told[*peermsg.Leave](r.out, 2); leaves {
@@ -190,7 +190,7 @@ func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
 	for range 9 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.proposed})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	}
 	r.step(Tick{}).step(PeerDisconnected{Peer: 2})
 	for i := range uint32(9) {
@@ -210,7 +210,7 @@ func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 	r.l.o.WindowBytes, r.l.o.KeepBytes = 1, 1
 	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, Fresh: true, LogPosition: old.LogPosition()})
 	for range 9 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.proposed})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	}
 	r.step(LogRead{Peer: 3, Join: 3, Entries: records(wire.MakeZxid(1, 4), 2).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); ok {

@@ -8,35 +8,38 @@ import (
 
 // memoryPressure is what a leader has concluded from the servers' memory usage.
 type memoryPressure struct {
-	filled  MemoryUsage // this server's memory usage
-	refuses bool        // new records get schema.FlagMemoryFull: see noteFull
-	tight   bool        // new records get schema.FlagMemoryLow: see tightFrom
+	*tenure
+	version *versionGate
+
+	usage   MemoryUsage // this server's memory usage
+	refuses bool        // new records get schema.FlagMemoryFull: see update
+	low     bool        // new records get schema.FlagMemoryLow: see lowFromPercent
 }
 
 // All servers hold the same tree, so they would all run out of memory together and be unable to restart. To prevent
 // that, the leader sets schema.FlagMemoryFull on its records, and every server rejects the flagged writes that would
 // add data, like etcd's NOSPACE alarm.
 
-// tightFrom is the memory usage, in percent on any server, from which records get schema.FlagMemoryLow. A recursive
+// lowFromPercent is the memory usage, in percent on any server, from which records get schema.FlagMemoryLow. A recursive
 // delete needs up to four times the memory of the subtree, and a server that was OOM-killed by one would be killed
 // again each time it replayed the record.
-const tightFrom = 20
+const lowFromPercent = 20
 
-// noteFull recomputes the memory flags. Writes that add data are refused while some voter is full and the serving
+// update recomputes the memory flags. Writes that add data are refused while some voter is full and the serving
 // voters with free memory are not a quorum. It runs only on a MemoryUsage event, so that the driver can log the change
 // before any record is flagged.
-func (l *Leader) noteFull() {
-	full, most := l.filled.Full, l.filled.Percent
-	for _, n := range l.learners {
+func (m *memoryPressure) update() {
+	full, most := m.usage.Full, m.usage.Percent
+	for _, n := range m.learners {
 		full, most = full || n.voter && n.filled.Full, max(most, n.filled.Percent)
 	}
-	l.refuses = full && !l.supported(!l.filled.Full, func(n *learner) bool { return n.stage == serving && !n.filled.Full })
-	l.tight = most >= tightFrom
+	m.refuses = full && !m.hasQuorum(!m.usage.Full, func(n *learner) bool { return n.stage == serving && !n.filled.Full })
+	m.low = most >= lowFromPercent
 }
 
 // Refuses reports whether new records may not add data, and lists the voters that are full.
 func (l *Leader) Refuses() (refuses bool, full []wire.ServerID) {
-	if l.filled.Full {
+	if l.memory.usage.Full {
 		full = append(full, l.o.Self)
 	}
 	for _, id := range l.order {
@@ -44,16 +47,16 @@ func (l *Leader) Refuses() (refuses bool, full []wire.ServerID) {
 			full = append(full, id)
 		}
 	}
-	return l.refuses && l.eval >= schema.ClusterVersionMemory, full
+	return l.memory.refuses && l.version.active >= schema.ClusterVersionMemory, full
 }
 
 // flags returns the flags of a new record.
-func (l *Leader) flags() schema.RecordFlags {
-	flags := l.o.Flags
-	if l.refuses && l.eval >= schema.ClusterVersionMemory {
+func (m *memoryPressure) flags() schema.RecordFlags {
+	flags := m.o.Flags
+	if m.refuses && m.version.active >= schema.ClusterVersionMemory {
 		flags |= schema.FlagMemoryFull
 	}
-	if l.tight && l.eval >= schema.ClusterVersionMemory {
+	if m.low && m.version.active >= schema.ClusterVersionMemory {
 		flags |= schema.FlagMemoryLow
 	}
 	return flags

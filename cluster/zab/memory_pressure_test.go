@@ -63,7 +63,7 @@ func TestLeader_RefusesNoGrowth_DuringAnUpgrade(t *testing.T) {
 // TestLeader_FlagsRecordsWhenMemoryIsLow: one server that is low on memory is enough, since every server applies every
 // record.
 func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
-	for percent, want := range map[uint64]bool{tightFrom - 1: false, tightFrom: true} {
+	for percent, want := range map[uint64]bool{lowFromPercent - 1: false, lowFromPercent: true} {
 		p := history(5, 5)
 		r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 		r.heard(3, &peermsg.MemoryReport{JoinID: 3, Percent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})

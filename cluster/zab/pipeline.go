@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,13 +12,21 @@ import (
 
 // pipeline holds a leader's records on their way from proposal to commit, and the recent ones that learners may still need.
 type pipeline struct {
-	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so own may be
+	*tenure
+	sync      *synchronizer
+	reconfig  *reconfigurer
+	readIndex *readIndex
+	rollover  *rollover
+	memory    *memoryPressure
+	version   *versionGate
+
+	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so durable may be
 	// behind applied.
 	proposed     wire.Zxid
 	committed    wire.Zxid
 	applied      wire.Zxid     // last record handed out in a Commit
-	own          wire.Zxid     // last record that is durable in this server's log
-	logged       time.Duration // when the local log last completed a write, or was last seen caught up with committed
+	durable      wire.Zxid     // last record that is durable in this server's log
+	durableAt    time.Duration // when the local log last completed a write, or was last seen caught up with committed
 	tail         queue         // records appended but not yet applied
 	window       window
 	ends         []wire.Zxid // last record proposed in each epoch, newest first
@@ -25,15 +34,18 @@ type pipeline struct {
 	pendingBatch *Batch      // records that have a zxid, and have not been sent or logged yet
 	inFlight     []wire.Zxid // last zxid of each batch in flight
 	delay        commitDelay
-	disk         diskMonitor
+	stalled      []Event // requests and syncs queued during an epoch rollover or a reconfiguration, or until a quorum has an intact log
+	state        state   // as of the last record applied
 	packer       *schema.Packer
 	acked        map[wire.ServerID]wire.Zxid // the map that acks returns, reused
 }
 
-// newPipeline returns the pipeline of a leader whose log is at a position.
-func newPipeline(pos Position) pipeline {
-	p := pipeline{proposed: pos.Last, committed: pos.Committed, applied: pos.Committed, own: pos.Last, tail: slices.Clone(pos.Tail),
+// newPipeline returns the pipeline of a leader that has just been elected.
+func newPipeline(t *tenure) *pipeline {
+	pos := t.pos
+	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.Last, committed: pos.Committed, applied: pos.Committed, durable: pos.Last, tail: slices.Clone(pos.Tail),
 		window: window{low: pos.Committed}, ends: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), acked: make(map[wire.ServerID]wire.Zxid)}
+	p.delay.fewest = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
 	p.noteEnd(pos.Last)
 	for _, b := range pos.Tail {
 		p.window.add(b)
@@ -49,17 +61,17 @@ func (p *pipeline) noteEnd(z wire.Zxid) {
 	p.ends[0] = z
 }
 
-// begin opens a pending batch if there is none.
-func (p *pipeline) begin() {
+// openBatch opens a pending batch if there is none.
+func (p *pipeline) openBatch() {
 	if p.pendingBatch == nil {
 		p.pendingBatch = &Batch{}
 	}
 }
 
-// pipelineFull reports whether the pending batch should wait because enough batches are in flight. A log writes batches
+// full reports whether the pending batch should wait because enough batches are in flight. A log writes batches
 // serially, and each batch costs every server several messages. So a request at an idle leader is sent at once, and
 // requests that arrive meanwhile share the next batch. A large pending batch is sent early to keep the disks busy.
-func (p *pipeline) pipelineFull() bool {
+func (p *pipeline) full() bool {
 	if p.pendingBatch == nil {
 		return false
 	}
@@ -98,9 +110,9 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 	return p.ends[i] < applied
 }
 
-// shared returns the last zxid that the leader shares with a learner that has not diverged. Any later records of the
+// lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of the
 // learner are uncommitted.
-func (p *pipeline) shared(n *learner) wire.Zxid {
+func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	ends := slices.DeleteFunc(slices.Clone(n.info.Ends), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
 	return common(p.ends, ends, n.info.Committed)
 }

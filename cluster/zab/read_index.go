@@ -7,10 +7,16 @@ import (
 
 // readIndex holds the requests that wait until a quorum has verified this server's leadership, like ReadIndex in Raft.
 type readIndex struct {
-	round  uint64 // number of the latest VerifyLeader round
-	asking bool   // a round is in progress
+	*tenure
+	sync     *synchronizer
+	pipeline *pipeline
+	reconfig *reconfigurer
+	rollover *rollover
+
+	round      uint64 // number of the latest VerifyLeader round
+	inProgress bool   // a round is in progress
 	// Invariant: a round answers only requests that arrived before it started.
-	asked   []ask // answered by the current round
+	current []ask // answered by the current round
 	waiting []ask // answered by the next round
 }
 
@@ -24,64 +30,65 @@ type ask struct {
 // onSync records the last proposed zxid as the sync point and starts a round. A sync queues behind stalled requests,
 // whose writes it must observe. A leader that is stepping down drops requests, so it also leaves later syncs to the
 // next leader.
-func (l *Leader) onSync(e Sync, out []Effect) []Effect {
+func (r *readIndex) onSync(e Sync, out []Effect) []Effect {
 	switch {
-	case len(l.stalled) > 0:
-		l.stalled = append(l.stalled, e)
+	case len(r.pipeline.stalled) > 0:
+		r.pipeline.stalled = append(r.pipeline.stalled, e)
 		return out
-	case l.phase == retiring:
+	case r.phase == retiring:
 		return out
 	}
-	l.waiting = append(l.waiting, ask{e.Ticket, l.proposed})
-	return l.confirm(out)
+	r.waiting = append(r.waiting, ask{e.Ticket, r.pipeline.proposed})
+	return r.startRound(out)
 }
 
-// confirm starts a VerifyLeader round if requests are waiting and no round is in progress.
-func (l *Leader) confirm(out []Effect) []Effect {
-	if l.asking || len(l.waiting) == 0 || l.phase != broadcasting && l.phase != retiring {
+// startRound starts a VerifyLeader round if requests are waiting and no round is in progress.
+func (r *readIndex) startRound(out []Effect) []Effect {
+	if r.inProgress || len(r.waiting) == 0 || r.phase != broadcasting && r.phase != retiring {
 		return out
 	}
-	l.asking, l.asked, l.waiting = true, l.waiting, nil
-	l.round++
-	for _, id := range l.order {
-		if n := l.learners[id]; n.voter && n.stage == serving {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: l.round}})
+	r.inProgress, r.current, r.waiting = true, r.waiting, nil
+	r.round++
+	for _, id := range r.order {
+		if n := r.learners[id]; n.voter && n.stage == serving {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.round}})
 		}
 	}
-	return l.confirmed(out)
+	return r.finishRoundIfQuorum(out)
 }
 
-func (l *Leader) onConfirmed(n *learner, m *peermsg.VerifyLeaderAck, out []Effect) []Effect {
+func (r *readIndex) onVerifyLeaderAck(n *learner, m *peermsg.VerifyLeaderAck, out []Effect) []Effect {
 	n.confirmed = max(n.confirmed, m.Round)
-	return l.changeServers(l.confirmed(out))
+	return r.reconfig.proposeChange(r.finishRoundIfQuorum(out))
 }
 
-// confirmed completes the current round once a quorum has acknowledged it, and starts the next one.
-func (l *Leader) confirmed(out []Effect) []Effect {
-	if !l.asking || !l.supported(true, func(n *learner) bool { return n.stage == serving && n.confirmed == l.round }) {
+// finishRoundIfQuorum completes the current round once a quorum has acknowledged it, and starts the next one.
+func (r *readIndex) finishRoundIfQuorum(out []Effect) []Effect {
+	if !r.inProgress || !r.hasQuorum(true, func(n *learner) bool { return n.stage == serving && n.confirmed == r.round }) {
 		return out
 	}
-	asked := l.asked
-	l.asking, l.asked = false, nil
+	asked := r.current
+	r.inProgress, r.current = false, nil
 	for _, a := range asked {
 		if n, is := a.ticket.(*learner); is {
-			out = l.onLeadershipConfirmed(n, out)
+			out = r.sync.onLeadershipConfirmed(n, out)
 		} else {
 			out = append(out, SyncPoint{a.ticket, a.zxid})
 		}
 	}
-	return l.confirm(l.rollOverEpoch(l.advance(out)))
+	return r.startRound(r.rollover.finishIfQuorum(r.pipeline.advance(out)))
 }
 
-// onLeadershipConfirmed is called when a quorum has verified this server's leadership on behalf of a learner that may have lost its
-// log.
-func (l *Leader) onLeadershipConfirmed(n *learner, out []Effect) []Effect {
-	if l.learners[n.id] != n {
+// continueRound continues a VerifyLeader round after the configuration has changed. It asks the voters that have not
+// answered, including new ones, and checks whether the round already has a quorum.
+func (r *readIndex) continueRound(out []Effect) []Effect {
+	if !r.inProgress {
 		return out
 	}
-	n.lostLog = false
-	if n.stage == synced {
-		return l.admit(n, out)
+	for _, id := range r.order {
+		if n := r.learners[id]; n.voter && n.stage == serving && n.confirmed < r.round {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.round}})
+		}
 	}
-	return l.feed(n, out)
+	return r.finishRoundIfQuorum(out)
 }

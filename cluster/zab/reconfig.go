@@ -50,6 +50,19 @@ func (Configured) effect()    {}
 // meanwhile.
 const reconfigTimeout = time.Second
 
+// reconfigurer carries out one reconfiguration at a time.
+type reconfigurer struct {
+	*tenure
+	sync      *synchronizer
+	pipeline  *pipeline
+	readIndex *readIndex
+	rollover  *rollover
+	version   *versionGate
+
+	change    *change   // the reconfig request in progress, or nil
+	jointZxid wire.Zxid // zxid of the record that config.Next comes from
+}
+
 // change is a reconfig request in progress. Other requests are queued until it is answered.
 type change struct {
 	request schema.Record
@@ -99,16 +112,16 @@ func changedTo(r *schema.Record) (c quorum.Config, list string) {
 	return from, lists.To
 }
 
-// reconfigures reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
+// accepts reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
 // not to support it, the request is proposed as an ordinary record and fails when it is applied.
-func (l *Leader) reconfigures(r *schema.Record) bool {
-	if r.Op != wire.OpReconfig || !l.o.Reconfig {
+func (r *reconfigurer) accepts(record *schema.Record) bool {
+	if record.Op != wire.OpReconfig || !r.o.Reconfig {
 		return false
 	}
 	unable := func(id wire.ServerID) bool {
-		return id != l.o.Self && l.reads(id) > 0 && l.reads(id) < schema.ClusterVersionReconfig
+		return id != r.o.Self && r.supportedVersion(id) > 0 && r.supportedVersion(id) < schema.ClusterVersionReconfig
 	}
-	return l.eval >= schema.ClusterVersionReconfig || !slices.ContainsFunc(l.config.All(), unable)
+	return r.version.active >= schema.ClusterVersionReconfig || !slices.ContainsFunc(r.config.All(), unable)
 }
 
 // refused turns a request into a record that only returns an error to the client.
@@ -117,174 +130,124 @@ func refused(r schema.Record, code wire.ErrorCode) schema.Record {
 	return r
 }
 
-// requestVerdict emits CheckServers for the pending change once all earlier records are applied.
+// requestCheck emits CheckServers for the pending change once all earlier records are applied.
 //
 // If the cluster version is too low for reconfiguration and a member is down, that member's supported version is
 // unknown. It gets reconfigTimeout to join; after that, the connected members alone decide the version. If it returns
 // with an older binary, it is rejected until it is upgraded.
-func (l *Leader) requestVerdict(out []Effect) []Effect {
-	if l.change == nil || l.change.asked || l.phase != broadcasting {
+func (r *reconfigurer) requestCheck(out []Effect) []Effect {
+	if r.change == nil || r.change.asked || r.phase != broadcasting {
 		return out
 	}
-	l.raiseClusterVersion()
-	if l.change.eval = l.eval; l.eval < schema.ClusterVersionReconfig {
-		if l.now-l.change.since <= reconfigTimeout {
+	r.version.raise()
+	if r.change.eval = r.version.active; r.version.active < schema.ClusterVersionReconfig {
+		if r.now-r.change.since <= reconfigTimeout {
 			return out
 		}
-		l.change.eval = l.evalWithoutAbsent()
+		r.change.eval = r.version.supportedByConnected()
 	}
-	if l.change.eval < schema.ClusterVersionReconfig {
-		r := l.change.request
-		l.change = nil
-		l.begin()
-		l.assign(r) // it is refused when it is applied
-		return l.release(out)
+	if r.change.eval < schema.ClusterVersionReconfig {
+		record := r.change.request
+		r.change = nil
+		r.pipeline.openBatch()
+		r.pipeline.assign(record) // it is refused when it is applied
+		return r.pipeline.release(out)
 	}
-	if l.applied != l.proposed {
+	if r.pipeline.applied != r.pipeline.proposed {
 		return out
 	}
-	l.change.asked = true
-	return append(out, CheckServers{l.change.request})
+	r.change.asked = true
+	return append(out, CheckServers{r.change.request})
 }
 
-// onJudged handles ServersChecked: it rejects the change, or starts a round to probe the new membership.
-func (l *Leader) onJudged(e ServersChecked, out []Effect) []Effect {
-	if l.change == nil || !l.change.asked || l.config.Next != nil || l.phase != broadcasting {
+// onServersChecked handles ServersChecked: it rejects the change, or starts a round to probe the new membership.
+func (r *reconfigurer) onServersChecked(e ServersChecked, out []Effect) []Effect {
+	if r.change == nil || !r.change.asked || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
 	to, err := quorum.ParseConfig(e.To)
-	l.change.lists, l.change.to, l.change.since, l.change.round = e.ChangeServers, to, l.now, 0
+	r.change.lists, r.change.to, r.change.since, r.change.round = e.ChangeServers, to, r.now, 0
 	switch {
 	case e.Err != wire.OK:
-	case err != nil || len(to.Voters) == 0 || l.change.eval < schema.ClusterVersionGroups && (to.Groups.Any() || l.config.Groups.Any()),
-		l.change.eval < schema.ClusterVersionMultiAddress && strings.Contains(e.From+e.To, "|"),
-		l.change.eval < schema.ClusterVersionSelfManaged && strings.Contains(e.To, "\nlast="):
+	case err != nil || len(to.Voters) == 0 || r.change.eval < schema.ClusterVersionGroups && (to.Groups.Any() || r.config.Groups.Any()),
+		r.change.eval < schema.ClusterVersionMultiAddress && strings.Contains(e.From+e.To, "|"),
+		r.change.eval < schema.ClusterVersionSelfManaged && strings.Contains(e.To, "\nlast="):
 		e.Err = wire.BadArguments
-	case !to.Quorum().Won(l.present()):
+	case !to.Quorum().Won(r.present()):
 		e.Err = wire.NewConfigNoQuorum
 	case e.Denied:
 		e.Err = wire.NoAuth
 	}
 	if e.Err != wire.OK {
-		return l.answer(e.Err, out)
+		return r.answer(e.Err, out)
 	}
 	// Probe first, since a server may have just failed. Once the change is logged, the ensemble is unavailable without
 	// a quorum of the new membership.
-	l.round++
-	l.change.round = l.round
-	for _, id := range l.order {
-		if n := l.learners[id]; n.stage == serving {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: l.round}})
+	r.readIndex.round++
+	r.change.round = r.readIndex.round
+	for _, id := range r.order {
+		if n := r.learners[id]; n.stage == serving {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: r.readIndex.round}})
 		}
 	}
-	return l.changeServers(out)
+	return r.proposeChange(out)
 }
 
-// present returns this server and the serving learners. It includes those that have not yet marked their log as intact,
-// which a new server does just after it starts serving.
-func (l *Leader) present() map[wire.ServerID]bool {
-	all := map[wire.ServerID]bool{l.o.Self: true}
-	l.Each(func(id wire.ServerID, _ peermsg.JoinID) { all[id] = true })
-	return all
-}
-
-// ready reports whether a quorum of the new membership serves, has intact logs and has confirmed that it
+// newQuorumReady reports whether a quorum of the new membership serves, has intact logs and has confirmed that it
 // can be reached.
-func (l *Leader) ready() bool {
-	ready := map[wire.ServerID]bool{l.o.Self: l.logIntact}
-	for id, n := range l.learners {
-		ready[id] = n.stage == serving && n.logIntact && n.confirmed >= l.change.round
+func (r *reconfigurer) newQuorumReady() bool {
+	ready := map[wire.ServerID]bool{r.o.Self: r.sync.logIntact}
+	for id, n := range r.learners {
+		ready[id] = n.stage == serving && n.logIntact && n.confirmed >= r.change.round
 	}
-	return l.change.to.Quorum().Won(ready)
+	return r.change.to.Quorum().Won(ready)
 }
 
-// changeServers proposes the change once a quorum of the new membership can be reached.
-func (l *Leader) changeServers(out []Effect) []Effect {
-	if l.change != nil && !l.change.asked {
-		return l.requestVerdict(out)
+// proposeChange proposes the change once a quorum of the new membership can be reached.
+func (r *reconfigurer) proposeChange(out []Effect) []Effect {
+	if r.change != nil && !r.change.asked {
+		return r.requestCheck(out)
 	}
-	if l.change == nil || l.change.round == 0 || l.config.Next != nil || l.phase != broadcasting {
+	if r.change == nil || r.change.round == 0 || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
-	if !l.ready() {
-		if l.now-l.change.since > reconfigTimeout {
-			return l.answer(wire.NewConfigNoQuorum, out)
+	if !r.newQuorumReady() {
+		if r.now-r.change.since > reconfigTimeout {
+			return r.answer(wire.NewConfigNoQuorum, out)
 		}
 		return out
 	}
-	l.eval = max(l.eval, l.change.eval)
-	l.begin()
-	l.assign(schema.Record{Op: wire.OpChangeServers, Time: l.change.request.Time, Body: l.change.lists.Encode()})
-	l.changed = l.proposed
-	l.configure(changed(&l.pendingBatch.Records[len(l.pendingBatch.Records)-1]))
-	return l.advance(l.reconfirm(l.seal(out)))
+	r.version.active = max(r.version.active, r.change.eval)
+	r.pipeline.openBatch()
+	r.pipeline.assign(schema.Record{Op: wire.OpChangeServers, Time: r.change.request.Time, Body: r.change.lists.Encode()})
+	r.jointZxid = r.pipeline.proposed
+	r.configure(changed(&r.pipeline.pendingBatch.Records[len(r.pipeline.pendingBatch.Records)-1]))
+	return r.pipeline.advance(r.readIndex.continueRound(r.pipeline.seal(out)))
 }
 
-// configure activates a configuration, which may be joint, and updates which learners are voters.
-func (l *Leader) configure(c quorum.Config) {
-	l.config, l.quorum = c, c.Quorum()
-	for id, n := range l.learners {
-		n.voter = c.IsVoter(id)
+// leaveJointIfCommitted leaves the joint configuration once the change is committed.
+func (r *reconfigurer) leaveJointIfCommitted(out []Effect) []Effect {
+	if r.config.Next == nil || r.pipeline.committed < r.jointZxid {
+		return r.requestCheck(out)
 	}
-}
-
-// reconfigure leaves the joint configuration once the change is committed.
-func (l *Leader) reconfigure(out []Effect) []Effect {
-	if l.config.Next == nil || l.committed < l.changed {
-		return l.requestVerdict(out)
-	}
-	l.configure(*l.config.Next)
-	out = l.keepQuorum(l.leave(l.rollOverEpoch(l.answer(wire.OK, out))))
-	if l.phase == ended {
+	r.configure(*r.config.Next)
+	out = r.keepQuorum(r.retireIfRemoved(r.rollover.finishIfQuorum(r.answer(wire.OK, out))))
+	if r.phase == ended {
 		return out
 	}
-	return l.advance(l.reconfirm(out))
-}
-
-// reconfirm continues a VerifyLeader round after the configuration has changed. It asks the voters that have not
-// answered, including new ones, and checks whether the round already has a quorum.
-func (l *Leader) reconfirm(out []Effect) []Effect {
-	if !l.asking {
-		return out
-	}
-	for _, id := range l.order {
-		if n := l.learners[id]; n.voter && n.stage == serving && n.confirmed < l.round {
-			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: n.join, Round: l.round}})
-		}
-	}
-	return l.confirmed(out)
-}
-
-// leave starts stepping down if the configuration no longer allows this server to lead. The role ends once everything
-// proposed is committed.
-func (l *Leader) leave(out []Effect) []Effect {
-	if l.phase == broadcasting && !l.config.MayLead(l.o.Self) {
-		l.phase, l.retired = retiring, l.now
-	}
-	return out
+	return r.pipeline.advance(r.readIndex.continueRound(out))
 }
 
 // answer proposes the OpReconfigured record that answers the client, and releases the queued requests. For a change
 // inherited from an earlier leader there is no client, and the record only proves that the change is committed.
-func (l *Leader) answer(err wire.ErrorCode, out []Effect) []Effect {
-	r := schema.Record{}
-	if l.change != nil {
-		r = l.change.request
+func (r *reconfigurer) answer(err wire.ErrorCode, out []Effect) []Effect {
+	record := schema.Record{}
+	if r.change != nil {
+		record = r.change.request
 	}
-	r.Op, r.Body, r.Request = wire.OpReconfigured, schema.Reconfigured{Err: err}.Encode(), nil
-	l.change = nil
-	l.begin()
-	l.assign(r)
-	return l.release(out)
+	record.Op, record.Body, record.Request = wire.OpReconfigured, schema.Reconfigured{Err: err}.Encode(), nil
+	r.change = nil
+	r.pipeline.openBatch()
+	r.pipeline.assign(record)
+	return r.pipeline.release(out)
 }
-
-// reconfigState is a leader's configuration, and the change of it that is in progress.
-type reconfigState struct {
-	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
-	config  quorum.Config // the membership according to this server's log, including uncommitted records
-	quorum  quorum.Quorum // the quorums of config
-	change  *change       // the reconfig request in progress, or nil
-	changed wire.Zxid     // zxid of the record that config.Next comes from
-}
-
-func (r *reconfigState) isVoter(id wire.ServerID) bool { return r.config.IsVoter(id) }

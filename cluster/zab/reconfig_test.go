@@ -36,7 +36,7 @@ func changing(t *testing.T) *term {
 // answers has servers confirm that they can be reached.
 func (r *term) answers(ids ...wire.ServerID) *term {
 	for _, id := range ids {
-		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.round})
+		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.readIndex.round})
 	}
 	return r
 }
@@ -56,27 +56,27 @@ func TestReconfig_TakesBothMajorities(t *testing.T) {
 		t.Fatal("proposed before the new servers have answered")
 	}
 	r.answers(4)
-	z := r.l.proposed
+	z := r.l.pipeline.proposed
 	if r.l.config.Next == nil {
 		t.Fatal("not proposed although a quorum of the new list can be reached")
 	}
 	r.step(submit(1))
-	if r.l.proposed != z {
+	if r.l.pipeline.proposed != z {
 		t.Fatal("a request goes on before the change is committed")
 	}
 	r.step(Logged{z}).acks(z, 2)
-	if r.l.committed == z {
+	if r.l.pipeline.committed == z {
 		t.Fatal("committed by the old list alone")
 	}
 	r.acks(z, 4)
-	if r.l.committed != z || r.l.config.Next != nil || r.l.isVoter(2) || !r.l.isVoter(5) || r.l.proposed != z+2 {
-		t.Fatalf("committed %v of %v, proposed %v, %+v", r.l.committed, z, r.l.proposed, r.l.config)
+	if r.l.pipeline.committed != z || r.l.config.Next != nil || r.l.isVoter(2) || !r.l.isVoter(5) || r.l.pipeline.proposed != z+2 {
+		t.Fatalf("committed %v of %v, proposed %v, %+v", r.l.pipeline.committed, z, r.l.pipeline.proposed, r.l.config)
 	}
 	r.step(Flush{}).step(Logged{z + 2}).acks(z+2, 2, 3)
-	if r.l.committed != z {
+	if r.l.pipeline.committed != z {
 		t.Fatal("servers that have left still count")
 	}
-	if r.acks(z+2, 5); r.l.committed != z+2 {
+	if r.acks(z+2, 5); r.l.pipeline.committed != z+2 {
 		t.Fatal("the new list does not count")
 	}
 }
@@ -86,7 +86,7 @@ func TestReconfig_WaitsUntilNewLogsAreIntact(t *testing.T) {
 	r := changing(t)
 	r.l.learners[4].logIntact, r.l.learners[5].logIntact = false, false
 	r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}}).answers(4, 5)
-	if r.l.change == nil || r.l.config.Next != nil {
+	if r.l.reconfig.change == nil || r.l.config.Next != nil {
 		t.Fatalf("refused, or proposed too early: %+v", r.l.config)
 	}
 	r.heard(4, &peermsg.AckNewLeader{JoinID: 4, LogIntact: true})
@@ -116,7 +116,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 			return m
 		}
 		r.joins(able(2), p)
-		if r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}}); r.l.change == nil || r.l.change.asked {
+		if r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}}); r.l.reconfig.change == nil || r.l.reconfig.change.asked {
 			t.Fatalf("%s: the request does not wait: %v", name, r.out)
 		}
 		r.step(submit(1))
@@ -129,19 +129,19 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 			r.heard(3, info(3, p))
 		}
 		r.step(Tick{r.l.now + wait})
-		if judged := r.l.change != nil && r.l.change.asked; judged != c.judge {
+		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.asked; judged != c.judge {
 			t.Errorf("%s: judged: %v", name, judged)
 		}
 		if last := said[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
 			t.Errorf("%s: the request is not refused: %+v", name, r.out)
 		}
-		before := r.l.eval
+		before := r.l.version.active
 		if !c.judge || c.joins {
 			continue
 		}
 		r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: oldList}, Denied: true})
-		if r.l.change != nil || r.l.eval != before || before >= schema.ClusterVersionReconfig {
-			t.Errorf("%s: a client without rights puts version %d in force, and %d before", name, r.l.eval, before)
+		if r.l.reconfig.change != nil || r.l.version.active != before || before >= schema.ClusterVersionReconfig {
+			t.Errorf("%s: a client without rights puts version %d in force, and %d before", name, r.l.version.active, before)
 		}
 	}
 }
@@ -158,9 +158,9 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 		"an error": {ServersChecked{Err: wire.BadVersion}, wire.BadVersion},
 	} {
 		r := changing(t).step(c.verdict)
-		records := r.l.pendingBatch.Records
+		records := r.l.pipeline.pendingBatch.Records
 		answer, err := schema.DecodeReconfigured(records[len(records)-1].Body)
-		if err != nil || answer.Err != c.want || r.l.change != nil || r.l.config.Next != nil {
+		if err != nil || answer.Err != c.want || r.l.reconfig.change != nil || r.l.config.Next != nil {
 			t.Errorf("%s: %v, %v", name, answer.Err, err)
 		}
 	}
@@ -188,8 +188,8 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 		p.Config.Voters = []wire.ServerID{1}
 		r := &term{t: t, l: NewLeader(Options{Self: 1, Changed: changed}, p)}
 		r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
-		if next := r.l.proposed.Epoch() > p.Last.Epoch(); next != changed {
-			t.Errorf("changed %v: %v follows %v", changed, r.l.proposed, p.Last)
+		if next := r.l.pipeline.proposed.Epoch() > p.Last.Epoch(); next != changed {
+			t.Errorf("changed %v: %v follows %v", changed, r.l.pipeline.proposed, p.Last)
 		}
 	}
 }
@@ -203,8 +203,8 @@ func TestLeader_QuorumByOwnWeightStartsNewEpoch(t *testing.T) {
 	}
 	r := &term{t: t, l: NewLeader(Options{Self: 1}, p)}
 	r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
-	if r.l.proposed.Epoch() <= p.Last.Epoch() {
-		t.Errorf("%v follows %v", r.l.proposed, p.Last)
+	if r.l.pipeline.proposed.Epoch() <= p.Last.Epoch() {
+		t.Errorf("%v follows %v", r.l.pipeline.proposed, p.Last)
 	}
 }
 
@@ -212,12 +212,12 @@ func TestLeader_QuorumByOwnWeightStartsNewEpoch(t *testing.T) {
 // too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := changing(t)
-	r.l.asking, r.l.asked, r.l.waiting = true, []ask{{ticket: "first"}}, []ask{{ticket: "second"}}
+	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []ask{{ticket: "first"}}, []ask{{ticket: "second"}}
 	r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}})
-	round := r.l.round
+	round := r.l.readIndex.round
 	r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3
 	out := r.heard(4, &peermsg.VerifyLeaderAck{JoinID: 4, Round: round}).out
-	z, asked := r.l.proposed, map[wire.ServerID]bool{}
+	z, asked := r.l.pipeline.proposed, map[wire.ServerID]bool{}
 	for _, f := range append(out, r.step(Logged{z}).acks(z, 2, 4).out...) {
 		if s, ok := f.(Send); ok {
 			if _, ok := s.Message.(*peermsg.VerifyLeader); ok {
@@ -225,10 +225,10 @@ func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 			}
 		}
 	}
-	if r.l.config.Next != nil || r.l.round == round || !r.l.asking || !asked[4] || !asked[5] {
-		t.Fatalf("asked %v in round %d, which is under way: %v", asked, r.l.round, r.l.asking)
+	if r.l.config.Next != nil || r.l.readIndex.round == round || !r.l.readIndex.inProgress || !asked[4] || !asked[5] {
+		t.Fatalf("asked %v in round %d, which is under way: %v", asked, r.l.readIndex.round, r.l.readIndex.inProgress)
 	}
-	if r.answers(5); r.l.asking {
+	if r.answers(5); r.l.readIndex.inProgress {
 		t.Error("two of the three voters have confirmed the leader, and the sync still waits")
 	}
 }

@@ -8,49 +8,53 @@ import (
 	"troupe/wire/schema"
 )
 
-// rollover is the state of a move to the next epoch without an election, before the zxid counter overflows.
+// rollover moves the leader to the next epoch without an election, before the zxid counter overflows.
 type rollover struct {
-	rolloverEpoch wire.Epoch // the next epoch during a rollover, otherwise 0
-	stepped       bool       // this server has durably accepted the rollover epoch
+	*tenure
+	pipeline *pipeline
+
+	firstZxid      wire.Zxid  // of the record that began this epoch after a rollover
+	nextEpoch      wire.Epoch // the next epoch during a rollover, otherwise 0
+	acceptedStored bool       // this server has durably accepted the rollover epoch
 }
 
-// beginRollover asks the serving learners to accept the next epoch, before the zxid counter overflows.
-func (l *Leader) beginRollover(out []Effect) []Effect {
-	l.rolloverEpoch, l.stepped = l.epoch+1, false
-	out = append(out, SetAcceptedEpoch{l.rolloverEpoch})
-	for _, id := range l.order {
-		n := l.learners[id]
-		if n.stepped = false; n.stage == serving {
-			out = append(out, Send{id, &peermsg.EpochRollover{JoinID: n.join, Epoch: l.rolloverEpoch}})
+// start asks the serving learners to accept the next epoch, before the zxid counter overflows.
+func (r *rollover) start(out []Effect) []Effect {
+	r.nextEpoch, r.acceptedStored = r.epoch+1, false
+	out = append(out, SetAcceptedEpoch{r.nextEpoch})
+	for _, id := range r.order {
+		n := r.learners[id]
+		if n.acceptedNext = false; n.stage == serving {
+			out = append(out, Send{id, &peermsg.EpochRollover{JoinID: n.join, Epoch: r.nextEpoch}})
 		}
 	}
 	return out
 }
 
-func (l *Leader) onAckStep(n *learner, m *peermsg.AckEpochRollover, out []Effect) []Effect {
+func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) []Effect {
 	switch {
-	case l.rolloverEpoch == 0 || m.Epoch != l.rolloverEpoch || !m.OK && !n.voter:
+	case r.nextEpoch == 0 || m.Epoch != r.nextEpoch || !m.OK && !n.voter:
 		return out
 	case !m.OK:
-		return l.over(RoleEnded{Why: fmt.Sprintf("server %d does not promise epoch %d", n.id, l.rolloverEpoch)}, out)
+		return r.end(RoleEnded{Why: fmt.Sprintf("server %d does not promise epoch %d", n.id, r.nextEpoch)}, out)
 	}
 	if n.stage == serving {
-		n.stepped = true
+		n.acceptedNext = true
 	}
-	return l.rollOverEpoch(out)
+	return r.finishIfQuorum(out)
 }
 
-// rollOverEpoch begins the next epoch once a quorum has promised it. The epoch's first record only
+// finishIfQuorum begins the next epoch once a quorum has promised it. The epoch's first record only
 // marks its beginning; no client sees its zxid.
-func (l *Leader) rollOverEpoch(out []Effect) []Effect {
-	if l.phase != broadcasting || l.rolloverEpoch == 0 || l.config.Next != nil || !l.supported(l.stepped, func(n *learner) bool { return n.stepped }) {
+func (r *rollover) finishIfQuorum(out []Effect) []Effect {
+	if r.phase != broadcasting || r.nextEpoch == 0 || r.config.Next != nil || !r.hasQuorum(r.acceptedStored, func(n *learner) bool { return n.acceptedNext }) {
 		return out
 	}
-	out = l.seal(out)
-	l.epoch, l.rolloverEpoch = l.rolloverEpoch, 0
-	out = l.recordRollover(out)
-	l.pendingBatch = &Batch{}
-	l.begins = wire.MakeZxid(l.epoch, 0)
-	l.put(schema.Record{Op: wire.OpNewEpoch}, l.begins)
-	return append(l.release(out), Serve{l.epoch})
+	out = r.pipeline.seal(out)
+	r.epoch, r.nextEpoch = r.nextEpoch, 0
+	out = r.extendHistory(out)
+	r.pipeline.pendingBatch = &Batch{}
+	r.firstZxid = wire.MakeZxid(r.epoch, 0)
+	r.pipeline.add(schema.Record{Op: wire.OpNewEpoch}, r.firstZxid)
+	return append(r.pipeline.release(out), Serve{r.epoch})
 }

@@ -80,7 +80,7 @@ func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.D
 // watchDisk transfers leadership to the most up-to-date voter if this server's disk stays slow. Otherwise the disk would
 // limit the whole ensemble's throughput, through applyBacklogFull.
 func (l *Leader) watchDisk(out []Effect) []Effect {
-	if !l.disk.observe(l.sealed(), l.own, l.committed, l.now) || l.phase != broadcasting || l.change != nil {
+	if !l.disk.observe(l.pipeline.sealed(), l.pipeline.durable, l.pipeline.committed, l.now) || l.phase != broadcasting || l.reconfig.change != nil {
 		return out
 	}
 	var best *learner
@@ -99,20 +99,20 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 
 // commitAhead sends a QuorumCommit to a learner that is slow to acknowledge committed records. If the learner is not
 // overdue yet, it asks for a Flush at that time.
-func (l *Leader) commitAhead(n *learner, out []Effect) []Effect {
-	z := min(l.committed, n.cursor)
+func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
+	z := min(r.pipeline.committed, n.cursor)
 	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.toldQuorum) {
 		return out
 	}
 	m := &peermsg.QuorumCommit{JoinID: n.join, Zxid: z}
 	switch due := n.flight[0].sent + slowAck; {
-	case l.eval < peermsg.MinClusterVersion(m):
-	case due <= l.now:
+	case r.version.active < peermsg.MinClusterVersion(m):
+	case due <= r.now:
 		n.toldQuorum, n.told = z, max(n.told, z)
 		return append(out, Send{n.id, m})
-	case l.ackTimer <= l.now: // one timer serves all learners, and is not moved for each write
-		l.ackTimer = due
-		return append(out, FlushWithin{Delay: due - l.now, Timer: SlowAckTimer})
+	case r.ackTimer <= r.now: // one timer serves all learners, and is not moved for each write
+		r.ackTimer = due
+		return append(out, FlushWithin{Delay: due - r.now, Timer: SlowAckTimer})
 	}
 	return out
 }

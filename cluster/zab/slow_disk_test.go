@@ -58,7 +58,7 @@ func TestLeader_BoundsTheLagOfALearnersLog(t *testing.T) {
 	r.l.o.WindowBytes = 1000
 	var ahead wire.Zxid
 	for range 100 {
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.proposed}).acks(r.l.proposed, 2).step(Flush{Now: r.l.now + slowAck})
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2).step(Flush{Now: r.l.now + slowAck})
 		if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
 			ahead = m.Zxid
 		}
@@ -128,7 +128,7 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 						r.acks(z, wire.ServerID(i+1))
 					}
 				}
-				if r.l.committed == r.l.proposed {
+				if r.l.pipeline.committed == r.l.pipeline.proposed {
 					r.step(submit(1))
 				}
 				if down := said[StepDown](r.step(Flush{Now: now}).out); down != nil {
@@ -138,8 +138,8 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 					return
 				}
 				for i := range writing {
-					if done[i] <= now && writing[i] < r.l.sealed() {
-						writing[i], done[i] = r.l.sealed(), now+c.latency[i]
+					if done[i] <= now && writing[i] < r.l.pipeline.sealed() {
+						writing[i], done[i] = r.l.pipeline.sealed(), now+c.latency[i]
 					}
 				}
 			}

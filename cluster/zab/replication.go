@@ -1,0 +1,153 @@
+package zab
+
+import (
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// replicator sends each learner the records and commits that it lacks, with flow control, both while the learner
+// synchronizes and while it serves.
+type replicator struct {
+	*tenure
+	sync     *synchronizer
+	pipeline *pipeline
+	version  *versionGate
+
+	ackTimer time.Duration // when SlowAckTimer expires, or has expired
+}
+
+// catchUpChunkBytes is the target size of a Propose during synchronization. Small batches are merged because the cost
+// per message exceeds the cost of their records.
+const catchUpChunkBytes = 256 << 10
+
+// earlyCommit returns the zxid up to which everything is committed as soon as this learner has it. A
+// Commit applies only to what is durable in the learner's log, so it can be sent in advance. In an ensemble
+// of three, a follower then needs only the leader's log and its own, and does not wait for its ack
+// to reach the leader and for a commit to come back.
+func (r *replicator) earlyCommit(n *learner) wire.Zxid {
+	if !n.voter || n.stage != serving {
+		return r.pipeline.committed
+	}
+	acks := r.pipeline.acks()
+	acks[n.id] = ^wire.Zxid(0)
+	return max(r.pipeline.committed, min(r.quorum.Committed(acks), n.cursor))
+}
+
+// replicate sends a learner the records that it lacks, as far as flow control allows, followed by NewLeader or Commit when
+// one is due.
+func (r *replicator) replicate(n *learner, out []Effect) []Effect {
+	if n.stage < syncing || n.source == fromSnapshot {
+		return out
+	}
+	if why := Outdated(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
+		n.stage = joined
+		return append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: why}})
+	}
+	limit := r.pipeline.sealed()
+	if !n.voter {
+		limit = r.pipeline.committed // an observer gets only what is committed
+	}
+	for n.cursor < limit && n.bytes < r.o.WindowBytes {
+		s, i := r.pipeline.window.after(n.cursor)
+		if s == nil {
+			if n.source == fromMemory {
+				n.source = fromLog
+				out = append(out, ReadLog{n.id, n.join, n.cursor})
+			}
+			return out
+		}
+		if n.stage == syncing {
+			out = r.sendCatchUp(n, limit, out)
+		} else {
+			out = r.send(n, s, i, limit, out)
+		}
+	}
+	if n.stage == syncing && n.cursor >= n.syncPoint && r.counts(n) && r.withinWindow(n) {
+		n.stage = entering
+		out = r.truncate(n, out)
+		out = append(out, Send{n.id, &peermsg.NewLeader{JoinID: n.join, Epoch: n.enters, Ensemble: r.pos.Ensemble}})
+	}
+	out = r.commitAhead(n, out)
+	if z := r.earlyCommit(n); n.stage == serving && n.told < z && n.cursor >= z {
+		n.told = z
+		out = append(out, Send{n.id, &peermsg.Commit{JoinID: n.join, Zxid: z}})
+	}
+	return out
+}
+
+// withinWindow reports whether all records that a learner lacks are cached in memory. A learner starts serving only
+// then, so that it no longer depends on log records that the next checkpoint may purge.
+func (r *replicator) withinWindow(n *learner) bool {
+	return r.phase < broadcasting || n.cursor >= r.pipeline.window.low
+}
+
+// send proposes the records of batch s from index i up to zxid limit.
+func (r *replicator) send(n *learner, s *sealed, i int, limit wire.Zxid, out []Effect) []Effect {
+	end, size := i, 0
+	for ; end < len(s.entries) && s.entries[end].Zxid <= limit; end++ {
+		size += len(s.entries[end].Data) + recordOverhead
+	}
+	return r.sendPropose(n, &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n), Entries: s.entries[i:end]}, size, out)
+}
+
+// sendCatchUp proposes the records of several batches, up to limit.
+func (r *replicator) sendCatchUp(n *learner, limit wire.Zxid, out []Effect) []Effect {
+	m, size, at := &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n)}, 0, n.cursor
+	for s, i := r.pipeline.window.after(at); s != nil && at < limit && size < catchUpChunkBytes; s, i = r.pipeline.window.after(at) {
+		for ; i < len(s.entries) && s.entries[i].Zxid <= limit && size < catchUpChunkBytes; i++ {
+			m.Entries = append(m.Entries, s.entries[i])
+			size += len(s.entries[i].Data) + recordOverhead
+			at = s.entries[i].Zxid
+		}
+	}
+	return r.sendPropose(n, m, size, out)
+}
+
+func (r *replicator) sendPropose(n *learner, m *peermsg.Propose, size int, out []Effect) []Effect {
+	if len(n.flight) == 0 {
+		n.answered = r.now
+	}
+	out = r.truncate(n, out)
+	n.cursor = m.Entries[len(m.Entries)-1].Zxid
+	n.told = max(n.told, min(m.Committed, n.cursor))
+	n.flight = append(n.flight, flight{n.cursor, size, r.now})
+	n.bytes += size
+	return append(out, Send{n.id, m})
+}
+
+// truncate sends a pending Truncate, then the tenure history. It is called only just before Propose or NewLeader, so
+// that a learner that turns out to need a snapshot keeps its log until the snapshot arrives.
+func (r *replicator) truncate(n *learner, out []Effect) []Effect {
+	if n.excess {
+		n.excess = false
+		out = append(out, Send{n.id, &peermsg.Truncate{JoinID: n.join, After: n.cursor}})
+	}
+	return r.sendHistory(n, out)
+}
+
+// onLogRead sends a learner the records that were read from the log for it, and continues with
+// those in memory.
+func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
+	n := r.learners[e.Peer]
+	if n == nil || n.join != e.Join || n.source != fromLog {
+		return out
+	}
+	n.source = fromMemory
+	if e.Trimmed {
+		if n.stage == serving { // it has to join again
+			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: "it is too far behind"}})
+			return r.onDisconnected(n.id, out)
+		}
+		return r.sync.sendSnapshot(n, out)
+	}
+	size, k := 0, 0
+	for ; k < len(e.Entries) && (n.voter || e.Entries[k].Zxid <= r.pipeline.committed); k++ {
+		size += len(e.Entries[k].Data) + recordOverhead
+	}
+	if k > 0 {
+		out = r.sendPropose(n, &peermsg.Propose{JoinID: n.join, Committed: r.earlyCommit(n), Entries: e.Entries[:k]}, size, out)
+	}
+	return r.replicate(n, out)
+}

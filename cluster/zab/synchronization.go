@@ -1,0 +1,184 @@
+package zab
+
+import (
+	"slices"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// synchronizer is Zab's synchronization phase. It takes each learner from AckEpoch to UpToDate, and establishes the
+// leader once a quorum has its history.
+type synchronizer struct {
+	*tenure
+	replicator *replicator
+	pipeline   *pipeline
+	readIndex  *readIndex
+	rollover   *rollover
+
+	currentStored bool // the current epoch is durable on this server
+	logIntact     bool // this server has durably marked its log as intact
+	initializing  bool // requests are queued until a quorum has marked its logs as intact
+}
+
+// start starts a learner's synchronization phase: it finds the last common record, fixes the sync point, and
+// starts sending. It saves the epoch for NewLeader, because a rollover may happen meanwhile. An observer is sent
+// nothing until the leader is established, since it may only receive committed records.
+func (s *synchronizer) start(n *learner, out []Effect) []Effect {
+	if n.diverged = s.pipeline.hasDiverged(n); n.diverged {
+		if s.phase < broadcasting {
+			return s.keepQuorum(out)
+		}
+		return s.replaceDiverged(n, out)
+	}
+	n.cursor = s.pipeline.lastCommon(n)
+	n.excess = n.cursor < n.info.Last
+	stuck := n.excess && n.info.NeedSnapshot && n.info.Committed == 0 // its imported tree reflects records that the leader lacks, which truncation cannot undo
+	if (stuck || !n.voter) && s.phase < broadcasting {
+		return out
+	}
+	n.differs = n.info.NeedSnapshot
+	out = s.pipeline.seal(out) // the pending batch may contain what this learner has to acknowledge
+	n.stage, n.syncPoint, n.enters, n.answered = syncing, s.pipeline.proposed, s.epoch, s.now
+	if !n.voter {
+		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
+	}
+	n.told = n.info.Committed
+	if stuck {
+		return s.sendSnapshot(n, out)
+	}
+	if n.lostLog && s.phase >= broadcasting {
+		s.readIndex.waiting = append(s.readIndex.waiting, ask{ticket: n})
+		out = s.readIndex.startRound(out)
+	}
+	return s.replicator.replicate(n, out)
+}
+
+func (s *synchronizer) sendSnapshot(n *learner, out []Effect) []Effect {
+	if n.source == fromSnapshot {
+		return out
+	}
+	n.source = fromSnapshot
+	return append(out, SendSnapshot{n.id, n.join})
+}
+
+func (s *synchronizer) onAckNewLeader(n *learner, m *peermsg.AckNewLeader, out []Effect) []Effect {
+	if m.LogIntact {
+		n.logIntact = true
+		out = s.onLogIntact(out)
+	}
+	if n.stage != entering || m.Zxid < n.syncPoint {
+		return out
+	}
+	n.stage = synced
+	n.acknowledge(m.Zxid, s.now)
+	if s.phase == synchronizing {
+		return s.establish(out)
+	}
+	return s.pipeline.advance(s.admit(n, out))
+}
+
+// establish enters the broadcast phase once a quorum has acknowledged NewLeader. That commits the leader's whole log.
+func (s *synchronizer) establish(out []Effect) []Effect {
+	if s.phase != synchronizing || !s.hasQuorum(s.currentStored, func(n *learner) bool { return n.stage == synced }) {
+		return out
+	}
+	for _, n := range s.learners {
+		if n.stage == synced && s.counts(n) {
+			n.lostLog = false // it counted towards the quorum, which is only possible at bootstrap
+		}
+	}
+	s.phase, s.pipeline.committed = broadcasting, s.pos.Last
+	s.pipeline.state.config = s.pipeline.state.config.WithoutFormer()
+	s.configure(s.config.WithoutFormer())
+	s.logIntact = s.pos.LogIntact
+	s.initializing = !s.quorumLogsIntact()
+	if !s.pos.LogIntact {
+		s.pos.LogIntact, s.pos.LostLog = true, false
+		out = append(out, SetCurrentEpoch{s.epoch, s.pos.Ensemble, true})
+	}
+	out = s.pipeline.apply(out)
+	for _, id := range slices.Clone(s.order) {
+		n := s.learners[id]
+		switch {
+		case n == nil:
+		case n.lostLog && n.stage >= syncing:
+			s.readIndex.waiting = append(s.readIndex.waiting, ask{ticket: n})
+		case n.stage == synced:
+			out = s.admit(n, out)
+		case n.stage == promised:
+			out = s.start(n, out)
+		}
+	}
+	out = s.readIndex.startRound(append(out, Serve{s.epoch}))
+	if s.config.Next != nil { // the log ends with a reconfiguration, which is now committed
+		s.configure(*s.config.Next)
+		out = s.pipeline.onSubmit(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.Reconfigured{}.Encode()}}}, out)
+		out = s.keepQuorum(out)
+	}
+	return s.retireIfRemoved(out)
+}
+
+// onCurrentEpochStored handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the log as
+// intact.
+func (s *synchronizer) onCurrentEpochStored(out []Effect) []Effect {
+	if s.phase < broadcasting {
+		s.currentStored = true
+		return s.establish(out)
+	}
+	s.logIntact = true
+	return s.onLogIntact(out)
+}
+
+// quorumLogsIntact reports whether a quorum has durably marked its logs as intact.
+func (s *synchronizer) quorumLogsIntact() bool {
+	logIntact := map[wire.ServerID]bool{s.o.Self: s.logIntact}
+	for id, n := range s.learners {
+		logIntact[id] = n.logIntact
+	}
+	return s.quorum.Won(logIntact)
+}
+
+// onLogIntact releases the queued requests once a quorum has marked its logs as intact. If a write were acknowledged
+// earlier, the servers that have it might not count towards a quorum after a crash.
+func (s *synchronizer) onLogIntact(out []Effect) []Effect {
+	if !s.initializing || !s.quorumLogsIntact() {
+		return out
+	}
+	s.initializing = false
+	return s.pipeline.release(out)
+}
+
+// admit sends UpToDate to a synchronized learner. A learner whose tree may be wrong gets a snapshot instead. The
+// snapshot is deferred until now because the learner's log may be needed to establish the quorum.
+func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
+	switch {
+	case n.lostLog:
+		return out // until a quorum has verified this leader: see onLeadershipConfirmed
+	case n.differs:
+		return s.sendSnapshot(n, out)
+	}
+	n.stage, n.told = serving, s.pipeline.committed
+	out = append(out, Joined{n.id, n.join, n.info.Attached}, Send{n.id, &peermsg.UpToDate{JoinID: n.join, Committed: s.pipeline.committed}})
+	if s.readIndex.inProgress && n.voter {
+		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinID: n.join, Round: s.readIndex.round}})
+	}
+	if s.rollover.nextEpoch != 0 && !n.acceptedNext {
+		out = append(out, Send{n.id, &peermsg.EpochRollover{JoinID: n.join, Epoch: s.rollover.nextEpoch}})
+	}
+	return out
+}
+
+// onLeadershipConfirmed is called when a quorum has verified this server's leadership on behalf of a learner that may have lost its
+// log.
+func (s *synchronizer) onLeadershipConfirmed(n *learner, out []Effect) []Effect {
+	if s.learners[n.id] != n {
+		return out
+	}
+	n.lostLog = false
+	if n.stage == synced {
+		return s.admit(n, out)
+	}
+	return s.replicator.replicate(n, out)
+}
