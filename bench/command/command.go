@@ -99,7 +99,7 @@ func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 	fs.StringVar(&f.json, "json", "", "write all results to this file")
 }
 
-// New is the command "troupe bench".
+// New is the command "troupe bench". With nil credentials it has no flags for TLS and authentication.
 func New(credentials Credentials) *cobra.Command {
 	o := load.Defaults()
 	f := newFlags(&o)

@@ -22,6 +22,9 @@ type Credentials interface {
 // bindCredentials adds the flags to a command that has --connect, and applies them to o before the command runs. Without
 // --connect, --tls makes the benchmark create certificates for the servers that it starts.
 func bindCredentials(cmd *cobra.Command, credentials Credentials, o *load.Options) {
+	if credentials == nil {
+		return
+	}
 	var shared cobra.Command
 	credentials.Bind(&shared)
 	shared.Flags().Lookup("tls").Usage = "clients use TLS; the workload connect then includes a handshake"

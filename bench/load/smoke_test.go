@@ -24,7 +24,7 @@ import (
 // which is preallocated faster.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == "bench" {
-		cmd := command.New()
+		cmd := command.New(nil)
 		cmd.SetArgs(append(os.Args[2:], "--journal=1000000"))
 		if err := cmd.Execute(); err != nil {
 			os.Exit(1)
