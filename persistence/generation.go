@@ -69,7 +69,7 @@ func decodeCurrent(b []byte) (generation, error) {
 	if !ok || err != nil || version == 0 {
 		return 0, diskerr.BadBytes("file %s has an invalid header", currentFile)
 	}
-	if version > currentVersion && !metadata.DamagedVersion(b, currentHead) {
+	if version > currentVersion && metadata.IsLaterVersion(b, currentHead) {
 		return 0, fmt.Errorf("%w: file %s of version %d, this version reads %d",
 			diskerr.ErrNewerFormat, currentFile, version, currentVersion)
 	}

@@ -154,11 +154,18 @@ func TestWatermark_IsNoFalseAlarm(t *testing.T) {
 	}
 }
 
+// copyWithOlderJournal copies the files, with an earlier version of the journal that was last modified at a given time.
+func (m *marked) copyWithOlderJournal(modified time.Time) (dir string) {
+	dir = m.TempDir()
+	m.must(os.CopyFS(dir, os.DirFS(m.dir)))
+	journal := filepath.Join(dir, metadata.DirName, logName, filepath.Base(m.journal()))
+	m.must(errors.Join(os.WriteFile(journal, m.older, 0o640), os.Chtimes(journal, modified, modified)))
+	return dir
+}
+
 func TestWatermark_CopyOfARunningMemberOpensWithoutAVote(t *testing.T) {
 	m := newMarked(t, false)
-	to := t.TempDir()
-	m.must(os.CopyFS(to, os.DirFS(m.dir)))
-	m.must(os.WriteFile(filepath.Join(to, metadata.DirName, logName, filepath.Base(m.journal())), m.older, 0o640)) // it was copied earlier
+	to := m.copyWithOlderJournal(time.Now().Add(-time.Hour))
 	state, log, found, err := Open(to, "", m.o)
 	m.must(err)
 	defer state.Close()

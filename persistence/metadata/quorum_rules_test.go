@@ -44,3 +44,23 @@ func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 		}
 	}
 }
+
+func TestSideFile_NoCorruptionLooksLikeALaterVersion(t *testing.T) {
+	sample, err := os.ReadFile("testdata/voters.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for at := range sample {
+		corrupt := [][]byte{sample[:at], append(slices.Clone(sample[:at]), make([]byte, len(sample)-at)...)}
+		for bit := range 8 {
+			flipped := slices.Clone(sample)
+			flipped[at] ^= 1 << bit
+			corrupt = append(corrupt, flipped)
+		}
+		for _, b := range corrupt {
+			if IsLaterVersion(b, VotersFile.head()) {
+				t.Errorf("%q counts as a later version, want damage", b)
+			}
+		}
+	}
+}

@@ -7,6 +7,8 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path/filepath"
+	"strconv"
+	"strings"
 
 	"troupe/persistence/durable"
 	"troupe/persistence/internal/diskerr"
@@ -72,7 +74,7 @@ func (f File) Read(h Dir) (string, error) {
 	end := bytes.LastIndexByte(bytes.TrimSuffix(b, []byte("\n")), '\n') + 1
 	text, known := bytes.CutPrefix(b[:end], []byte(f.head()+"1\n"))
 	switch {
-	case !known && bytes.HasPrefix(b, []byte(f.head())) && !DamagedVersion(b, f.head()):
+	case IsLaterVersion(b, f.head()):
 		return "", diskerr.NewerFormat(h.data, fmt.Sprintf("file %s is of a later version", f.Name))
 	case !known || string(b[end:]) != textSum(b[:end]):
 		return "", diskerr.Damaged(h.data, diskerr.BadBytes("file %s does not match its checksum", f.Name))
@@ -80,16 +82,17 @@ func (f File) Read(h Dir) (string, error) {
 	return string(text), nil
 }
 
-// DamagedVersion reports whether only the version number in the first line is corrupt: the file matches its checksum
-// once the version is set back to 1. A file of a later version would not.
-func DamagedVersion(b []byte, head string) bool {
-	if len(b) < len(head)+2 {
-		return true
+// IsLaterVersion reports whether a file's first line is head and a version above 1, and corruption does not explain
+// that: a file that matches its checksum once the version is set back to 1 has a corrupt version number.
+func IsLaterVersion(b []byte, head string) bool {
+	line, rest, complete := bytes.Cut(b, []byte("\n"))
+	digits, ok := strings.CutPrefix(string(line), head)
+	if version, err := strconv.ParseUint(digits, 10, 32); !complete || !ok || err != nil || version <= 1 {
+		return false
 	}
-	b = bytes.Clone(b)
-	copy(b[len(head):], "1\n")
+	b = append([]byte(head+"1\n"), rest...)
 	end := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
-	return string(b[end:]) == textSum(b[:end])
+	return string(b[end:]) != textSum(b[:end])
 }
 
 func textSum(b []byte) string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/opt"
+	"github.com/syndtr/goleveldb/leveldb/storage"
 
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/ldb"
@@ -99,7 +100,7 @@ func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recove
 	lo := levelDBOptions(o, logBuffer)
 	lo.CompactionL0Trigger = logTables
 	base := o
-	base.OnLock = mark.begin
+	base.OnLock = func(s storage.Storage) error { return mark.begin(dir, s) }
 	db, err := ldb.Open(dir, ldb.KindLog, base, lo)
 	if err != nil {
 		return nil, Recovery{}, errors.Join(err, mark.close())

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/storage"
@@ -88,6 +89,7 @@ type Watermarker struct {
 	writable bool       // false in a read-only view, and with NoSync, where the log may fall behind any mark
 	remove   bool       // with NoSync
 	found    *Watermark // what the log must reach; nil if nothing is known
+	copied   bool       // the files are an unmodified copy of a running server's
 	now      Watermark
 	file     *os.File
 	buf      []byte
@@ -101,7 +103,7 @@ func NewWatermarker(path string, o ldb.Options, found *Watermark, next Watermark
 }
 
 // begin is called when the log is locked, and before LevelDB changes its files.
-func (m *Watermarker) begin(s storage.Storage) error {
+func (m *Watermarker) begin(dir string, s storage.Storage) error {
 	if m == nil || m.found == nil {
 		return nil
 	}
@@ -109,6 +111,7 @@ func (m *Watermarker) begin(s storage.Storage) error {
 		m.found = nil
 		return nil
 	}
+	m.copied = m.isUnmodifiedCopy(dir)
 	if !m.writable && !m.remove {
 		return nil
 	}
@@ -170,12 +173,27 @@ func (l *Log) verifyWatermark() error {
 // isLiveCopy reports whether the files were copied while the log was written, the watermark later than the log. Such a
 // log is an earlier version of the original, and ends with a whole write.
 func (l *Log) isLiveCopy() bool {
-	id, err := identify(l.mark.path)
-	if err != nil || l.mark.found.Clean || id == l.mark.found.File {
+	newest := l.segments.newest()
+	return l.mark.copied && (newest.journal != nil || newest.db.End.Tail == ldb.TailClean && newest.db.End.Size > 0)
+}
+
+// isUnmodifiedCopy reports whether the watermark is a copy of an open log's, and no journal in dir was modified after
+// that copy was made. Otherwise the order of copying cannot explain a log that ends below the watermark.
+func (m *Watermarker) isUnmodifiedCopy(dir string) bool {
+	id, err := identify(m.path)
+	if err != nil || m.found.Clean || id == m.found.File {
 		return false
 	}
-	newest := l.segments.newest()
-	return newest.journal != nil || newest.db.End.Tail == ldb.TailClean && newest.db.End.Size > 0
+	modified := false
+	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".log" {
+			return err
+		}
+		info, err := e.Info()
+		modified = modified || err == nil && id.Birth != 0 && info.ModTime().UnixNano() > id.Birth
+		return err
+	})
+	return err == nil && !modified
 }
 
 // startWatermark replaces the watermark once the log has been verified.

@@ -25,6 +25,9 @@ func Inspect(d *Disk) (JournalTail, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return JournalTail{}, clearManifests(d)
 	}
+	if diskerr.IsCorrupted(err) {
+		return JournalTail{}, errNoManifest
+	}
 	if err != nil {
 		return JournalTail{}, err
 	}
@@ -38,13 +41,19 @@ func Inspect(d *Disk) (JournalTail, error) {
 	return inspectJournals(d, m)
 }
 
+// errNoManifest replaces LevelDB's errors for this condition, which differ between its storage and a read-only view.
+var errNoManifest = diskerr.BadBytes("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
+
 // clearManifests removes the manifests of a database whose creation a crash interrupted before
 // CURRENT named one: LevelDB would refuse the directory forever. If there are journals or tables,
-// it leaves all files as they are, and LevelDB refuses the directory.
+// the database is damaged, and its files stay as they are.
 func clearManifests(s storage.Storage) error {
 	data, err := s.List(storage.TypeJournal | storage.TypeTable)
-	if err != nil || len(data) > 0 {
+	if err != nil {
 		return err
+	}
+	if len(data) > 0 {
+		return errNoManifest
 	}
 	manifests, err := s.List(storage.TypeManifest)
 	if err != nil {
