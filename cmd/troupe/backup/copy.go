@@ -235,24 +235,53 @@ func (m *Manifest) findTxnID(dir storage, known Zxid) (*TxnID, error) {
 	return mark, nil
 }
 
-// sameEnsemble returns an error if the new snapshot shares no znode with the newest readable earlier one, which means
-// that it is from another ensemble. Without a readable earlier snapshot, the new one is accepted.
+// sameEnsemble returns an error if the new snapshot is from another ensemble: it shares no znode with the newest readable
+// earlier one, and the backup's logs have not created its znodes either. Without a readable earlier snapshot, the new
+// one is accepted.
 func (t *run) sameEnsemble() error {
 	last := len(t.m.Snapshots) - 1
 	before, found, err := newestFingerprints(t.dir, t.m.Snapshots[:last])
 	if !found {
 		return err
 	}
+	var logEnd Zxid
+	if n := len(t.m.Logs); n > 0 {
+		logEnd = t.m.Logs[n-1].Last
+	}
+	var newest TxnID // the latest create of a znode that the logs may have
 	some, common := false, false
 	err = t.m.Snapshots[last].scan(t.dir, func(path string, z *schema.Znode) {
-		if isClientZnode(path, z) {
-			some, common = true, common || before.has(path, z)
+		if !isClientZnode(path, z) {
+			return
+		}
+		some, common = true, common || before.has(path, z)
+		if created := Zxid(z.Czxid); newest.Zxid < created && created <= logEnd {
+			newest = TxnID{created, z.Ctime}
 		}
 	})
-	if err == nil && some && !common && len(before) > 0 {
-		err = fmt.Errorf("the backup in %s belongs to another ensemble: the two have no znode in common. Use another location", t.To)
+	if err != nil || !some || common || len(before) == 0 {
+		return err
 	}
-	return err
+	if logged, err := t.m.hasTxn(t.dir, newest); logged || err != nil {
+		return err
+	}
+	return fmt.Errorf("the backup in %s belongs to another ensemble: the two have no znode in common. Use another location", t.To)
+}
+
+// hasTxn reports whether an intact log of the backup has a transaction.
+func (m *Manifest) hasTxn(dir storage, id TxnID) (found bool, err error) {
+	i := slices.IndexFunc(m.Logs, func(l Log) bool { return l.After < id.Zxid && id.Zxid <= l.Last })
+	if i < 0 {
+		return false, nil
+	}
+	err = m.Logs[i].each(dir, wire.Zxid(id.Zxid)-1, func(r *schema.Record) error {
+		found = id == TxnID{Zxid(r.Zxid), r.Time}
+		return errEnough
+	})
+	if errors.Is(err, errDamaged) {
+		return false, nil
+	}
+	return found, err
 }
 
 // newestFingerprints returns the fingerprints of the newest snapshot that can be read. found is false if there is none.

@@ -1,0 +1,28 @@
+package main
+
+import (
+	"path/filepath"
+	"testing"
+
+	"troupe/wire"
+)
+
+// The backup's log identifies the ensemble if clients have replaced every znode of its snapshot.
+func TestBackup_ContinuesAfterRestoreWithOnlyNewZnodes(t *testing.T) {
+	t.Parallel()
+	s, to := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t)), filepath.Join(t.TempDir(), "backup")
+	c := dial(t, optionsOf(s.Addr))
+	create(t, c, "/old", wire.ModePersistent)
+	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
+	if err := c.Delete(within(t), "/old", -1); err != nil {
+		t.Fatal(err)
+	}
+	create(t, c, "/new", wire.ModePersistent)
+	expect(t, 0, "transactions were added", "backup", configOf(s), "--to", to)
+	if err := s.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, 0, "has the backup", "restore", configOf(s), "--from", to, "--replace")
+	restart(t, s)
+	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
+}
