@@ -74,11 +74,11 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 		switch {
 		case problem == "":
 		case a.optional:
-			fmt.Fprintf(r.errs, "warning: %s; the server would start without %s\n", problem, a.name)
+			fmt.Fprintf(r.errs, "warning: %s\n", cfg.Reword(problem+"; the server would start without "+a.name))
 		case certain:
 			return errors.New(problem)
 		default:
-			fmt.Fprintf(r.errs, "warning: %s\n", problem)
+			fmt.Fprintf(r.errs, "warning: %s\n", cfg.Reword(problem))
 		}
 	}
 	return nil

@@ -4,5 +4,5 @@
 // TestMatrix runs a seeded sample of file × fault × victim × stop. All cells, or those of one kind:
 //
 //	go test ./bench/tests/damage -run Matrix -timeout 2h -args -cells 0
-//	go test ./bench/tests/damage -run 'Matrix/log_journal' -args -cells 0 -seed 7
+//	go test ./bench/tests/damage -run 'Matrix/standalone/log_journal' -args -cells 0 -seed 7
 package damage

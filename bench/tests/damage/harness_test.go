@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -73,8 +74,8 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) until(what string, done func() bool) {
 	c.Helper()
-	for !done() {
-		if servers.Pause(c.ctx, 20*time.Millisecond) != nil {
+	for pause := 20 * time.Millisecond; !done(); pause = min(2*pause, 500*time.Millisecond) {
+		if servers.Pause(c.ctx, pause) != nil {
 			c.Fatalf("timed out waiting until %s", what)
 		}
 	}
@@ -166,9 +167,14 @@ func (c *cluster) missing(s *servers.Server) (n int) {
 		if _, err := conn.Do(c.ctx, &wire.Sync{Path: "/"}); err != nil {
 			return err
 		}
+		values, errs := make([][]byte, c.acked), make([]error, c.acked)
+		var reads sync.WaitGroup
 		for i := range c.acked {
-			data, _, err := conn.Get(c.ctx, fmt.Sprint("/", i), false)
-			switch {
+			reads.Go(func() { values[i], _, errs[i] = conn.Get(c.ctx, fmt.Sprint("/", i), false) })
+		}
+		reads.Wait()
+		for i, data := range values {
+			switch err := errs[i]; {
 			case isCode(err, wire.NoNode):
 				n++
 			case err != nil:

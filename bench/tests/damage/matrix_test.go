@@ -3,10 +3,10 @@ package damage
 import (
 	"bytes"
 	"flag"
-	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -74,8 +74,14 @@ type cell struct {
 	kill   bool
 }
 
-func (c cell) String() string {
-	return fmt.Sprintf("%s/%s/%s/%s", c.file.name, c.fault.name, c.victim, map[bool]string{false: "clean stop", true: "kill -9"}[c.kill])
+func (c cell) history() history { return history{c.victim, c.kill, c.file.padding} }
+
+// regressions are cells that have found a bug. Every sample includes them.
+var regressions = []cell{
+	{files[0], faults[3], "one of two copies", false},
+	{files[0], faults[2], "standalone", true},
+	{files[3], faults[4], "standalone", true},
+	{files[6], faults[3], "standalone", true},
 }
 
 func matrix() (all []cell) {
@@ -97,13 +103,20 @@ func TestMatrix(t *testing.T) {
 	if n < 0 {
 		n = map[bool]int{false: 3, true: 30}[servertest.Thorough()]
 	}
-	if n > 0 { // the first cells have failed before
-		all = append([]cell{{files[0], faults[3], "one of two copies", false}, {files[0], faults[2], "standalone", true}, {files[6], faults[3], "standalone", true}}, all[:min(n, len(all))]...)
+	if n > 0 {
+		all = append(slices.Clone(regressions), all[:min(n, len(all))]...)
 	}
+	byHistory := make(map[history][]cell)
 	for _, c := range all {
-		t.Run(c.String(), func(t *testing.T) {
+		byHistory[c.history()] = append(byHistory[c.history()], c)
+	}
+	for h, cells := range byHistory {
+		t.Run(h.String(), func(t *testing.T) {
 			t.Parallel()
-			c.run(t)
+			f := newFixture(t, h)
+			for _, c := range cells {
+				t.Run(c.file.name+"/"+c.fault.name, func(t *testing.T) { c.run(f.reset(t), f) })
+			}
 		})
 	}
 }
@@ -139,49 +152,17 @@ func (c *cluster) damage(s *servers.Server, f file, fault fault, versions ...[]b
 	}
 }
 
-func (cell cell) run(t *testing.T) {
-	c := newCluster(t, map[bool]int{true: 1, false: 3}[cell.victim == "standalone"], "scrub.interval=100")
-	versions := make(map[*servers.Server][][]byte)
-	remember := func() {
-		c.wantAllWrites(c.servers...)
-		for _, s := range c.servers {
-			_, b := c.newest(s, cell.file)
-			versions[s] = append(versions[s], b)
-		}
-	}
-	c.write(c.servers[0], 50)
-	remember()
-	c.stop(false, c.servers...) // the next start makes tables of the journals
-	c.start(c.servers...)
-	if cell.file.padding > 0 {
-		c.pad(c.servers[0], cell.file.padding)
-	}
-	c.write(c.servers[0], 50)
-	remember()
-
-	order := slices.Clone(c.servers) // the leader first
-	if i := servers.InMode(c.ctx, order, "leader"); len(i) > 0 {
-		order[0], order[i[0]] = order[i[0]], order[0]
-	}
-	running := order
-	if cell.victim == "one of two copies" {
-		c.stop(false, order[2])
-		running = order[:2]
-	}
-	c.write(order[0], 50)
-	c.wantAllWrites(running...)
-	for _, s := range slices.Backward(running) {
-		c.stop(cell.kill, s)
-	}
+func (cell cell) run(c *cluster, f *fixture) {
+	order := c.servers
 	damaged := map[string][]*servers.Server{"follower": order[len(order)-1:], "two servers": order[:min(2, len(order))]}[cell.victim]
 	if damaged == nil {
 		damaged = order[:1]
 	}
 	predicted := make(map[*servers.Server]prediction)
 	for _, s := range damaged {
-		c.damage(s, cell.file, cell.fault, versions[s]...)
+		c.damage(s, cell.file, cell.fault, f.versions[version{s, cell.file.name}]...)
 		predicted[s] = c.check(s)
-		t.Logf("outcome %s: %s", predicted[s].Outcome, predicted[s].Damage)
+		c.Logf("outcome %s: %s", predicted[s].Outcome, predicted[s].Damage)
 	}
 	if cell.victim == "standalone" {
 		c.recoverStandalone(order[0], predicted[order[0]])
@@ -207,12 +188,12 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	if command == nil || !strings.Contains(c.logOf(s), p.Error) {
 		c.Fatalf("the start does not fail as check has said, with a command: %s", p.Error)
 	}
-	out, err := c.troupe(strings.Fields(command[1])...)
+	out, err := exec.CommandContext(c.ctx, "sh", "-c", `"$0" `+command[1], c.binary).CombinedOutput()
 	if err != nil {
 		c.Fatalf("%s: %v: %s", command[0], err, out)
 	}
 	c.start(s)
-	if n := c.missing(s); n > 0 && !strings.Contains(out, "Given up") {
+	if n := c.missing(s); n > 0 && !bytes.Contains(out, []byte("Given up")) {
 		c.Errorf("%d writes are lost, and the command has said: %s", n, out)
 	}
 }
