@@ -38,7 +38,7 @@ directory below --dir, which is removed at the end. The targets are:
   apache    Apache ZooKeeper, from Debian's package or from --classpath
   ceiling   a no-op baseline that only sends replies of realistic size, and syncs
             each write to a file on a majority of its servers
-  etcd      the etcd in PATH, for get, set and mixed; not started by default
+  etcd      the etcd in PATH, for get, set, create and mixed; not a default
 
 A row of the tables is a workload (get, set, create, delete, exists, getChildren,
 multi, connect, or mixed:R with R % of reads) and a shape: the number of sessions, x,
@@ -76,7 +76,7 @@ func (f *flags) bindTimes(cmd *cobra.Command, o *load.Options) {
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each row on each target")
 	fs.Float64Var(&f.seconds, "seconds", f.seconds, "length of a run")
 	fs.Float64Var(&f.lead, "lead", f.lead, "seconds of unmeasured load before each run")
-	fs.Float64Var(&f.warm, "warm", f.warm, "seconds of warm-up for each target")
+	fs.Float64Var(&f.warm, "warm", f.warm, "seconds of warm-up for the JVM; other targets get at most 2")
 }
 
 // bindRun adds the flags for a single run.

@@ -23,7 +23,7 @@ func startEtcd(ctx context.Context, dir string, o *Options) (*target, error) {
 func (o *Options) checkEtcd() error {
 	for _, w := range o.Workloads {
 		if _, ok := readShare(w); !ok {
-			return fmt.Errorf("target %s supports the workloads get, set and mixed, not %s", Etcd, w)
+			return fmt.Errorf("target %s supports the workloads get, set, create and mixed, not %s", Etcd, w)
 		}
 	}
 	if o.TLS || o.Rate > 0 || o.Burst > 0 {
@@ -32,12 +32,12 @@ func (o *Options) checkEtcd() error {
 	return nil
 }
 
-// readShare returns the percentage of reads in a workload that consists of gets and sets only.
+// readShare returns the percentage of reads in a workload that etcd can run.
 func readShare(w Workload) (percent int, ok bool) {
 	switch w {
 	case Get:
 		return 100, true
-	case Set:
+	case Set, Create:
 		return 0, true
 	}
 	return w.Reads()
@@ -62,7 +62,8 @@ func (t *target) fillEtcd(ctx context.Context) error {
 	})
 }
 
-// playEtcd performs one run. Each session is a gRPC connection, with one goroutine per outstanding request.
+// playEtcd performs one run. Each session is a gRPC connection, with one goroutine per outstanding request. A create
+// is a put of a new key. Those keys are not deleted, because etcd would keep their revisions anyway.
 func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error) {
 	reads, _ := readShare(r.Workload)
 	rngs := make([]*rand.Rand, r.Sessions*r.Outstanding)
@@ -73,6 +74,9 @@ func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error)
 		sample, err = t.playWorkers(ctx, r, len(rngs), func(ctx context.Context, i int) (time.Duration, error) {
 			c, rng, begun := clients[i%len(clients)], rngs[i], time.Now()
 			key := t.data.paths[t.data.keys.Draw(rng)]
+			if r.Workload == Create {
+				key = fmt.Sprintf("%s/%x", t.data.root, rand.Uint64())
+			}
 			var err error
 			if rng.IntN(100) < reads {
 				err = c.Get(ctx, key, t.data.values.Size)

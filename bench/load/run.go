@@ -115,6 +115,9 @@ func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 // warmShape is the concurrency of the warm-up load.
 var warmShape = Shape{10, 40}
 
+// maxNativeWarmup caps the warm-up of targets that have no JIT compiler.
+const maxNativeWarmup = 2 * time.Second
+
 // prepare creates a target's znodes and warms it up with every workload, since a JVM compiles
 // only code that is used.
 func (o *Options) prepare(ctx context.Context, t *target) error {
@@ -129,8 +132,12 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	if err := t.fill(ctx, o.Workloads); err != nil {
 		return err
 	}
+	warmup := o.Warm
+	if t.name != Apache && t.name != Connected {
+		warmup = min(warmup, maxNativeWarmup)
+	}
 	for _, w := range o.Workloads {
-		share := o.Warm / time.Duration(len(o.Workloads))
+		share := warmup / time.Duration(len(o.Workloads))
 		if share == 0 || w == Production { // its large tree would slow down all other rows
 			continue
 		}
