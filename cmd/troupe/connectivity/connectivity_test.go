@@ -57,8 +57,8 @@ func TestCheck_WarnsAboutRefusedPeersAndClients(t *testing.T) {
 	}
 	for _, c := range []struct{ name, host, second, more, shell, want string }{
 		{"all is well", "localhost", "localhost", "", "", ""},
-		{"another host", "elsewhere", "localhost", "", "", "ssl.quorum.hostnameVerification=false accepts any|clients with TLS"},
-		{"any host", "elsewhere", "localhost", "ssl.quorum.hostnameVerification=false\n", "", "clients with TLS"},
+		{"another host", "elsewhere", "localhost", "", "", "ssl.quorum.hostnameVerification=false disables this check|TLS clients"},
+		{"any host", "elsewhere", "localhost", "ssl.quorum.hostnameVerification=false\n", "", "TLS clients"},
 		{"a list by LDAP", "localhost", "localhost", "ssl.quorum.crl=true\n", "", "ssl.quorum.crl=true refuses certificates like this server's (CN=localhost)"},
 		{"an unknown name", "localhost", "gone", "", "", "server.2 is unreachable from this server: no such host: gone"},
 		{"the shell's certificate", "localhost", "localhost", "", "stranger", `TLS clients with the settings in CLIENT_JVMFLAGS would be rejected: the client's certificate is not trusted`},

@@ -122,7 +122,7 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || line != "listens\n" {
 		t.Fatal(line, err)
 	}
-	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "user 12345 listens there") {
+	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "belongs to user 12345") {
 		t.Errorf("it connects to another user: %v", err)
 	}
 }
