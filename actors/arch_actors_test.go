@@ -44,7 +44,7 @@ func TestArch_MessagesAreHandled(t *testing.T) {
 }
 
 // incoming matches the headings under which a package declares the messages that it receives.
-var incoming = regexp.MustCompile(`^(Accepts|To itself|From its own goroutines|Messages from|Messages that the \w+ sends to itself)`)
+var incoming = regexp.MustCompile(`^(Accepts|To itself|From its own goroutines|Messages from|Messages that the [\w ]+ (accepts|sends to itself))`)
 
 // catalogue returns the messages that a package declares as accepted, and those that its Receive and receiveXxx methods
 // handle. found reports whether the package has an actor.

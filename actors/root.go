@@ -17,7 +17,7 @@ import (
 	"troupe/cluster/sessions"
 )
 
-// Messages to the root actor, from Server's methods and from the gateway.
+// Messages that the root actor accepts, from Server's methods and from the gateway.
 type (
 	// stop requests a graceful shutdown.
 	stop struct{}
