@@ -1,4 +1,4 @@
-# Three servers on one machine, for Docker Compose. They know each other by a secret:
+# Three servers on one machine, for Docker Compose. They authenticate each other with a shared secret:
 #
 #   echo "TROUPE_QUORUM_SECRET=$(openssl rand -hex 20)" >.env
 #   docker compose up --wait
@@ -15,16 +15,16 @@ x-server: &server
   image: troupe:0.0.0
   restart: unless-stopped
   stop_grace_period: 1m
-  mem_limit: 1g # the tree has to fit in
+  mem_limit: 1g # the tree has to fit in memory
   healthcheck: {test: [CMD, zkServer.sh, status], interval: 5s, timeout: 10s, retries: 60}
 
 x-settings: &settings
-  TROUPE_QUORUM_SECRET: ${TROUPE_QUORUM_SECRET:?write it into the file .env}
+  TROUPE_QUORUM_SECRET: ${TROUPE_QUORUM_SECRET:?set it in the file .env}
   TROUPE_ENSEMBLE_SERVERS: zoo1,zoo2,zoo3
   TROUPE_ENSEMBLE_SIZE: "3"
   ZOO_DATA_LOG_DIR: /data
 
-x-later: &later # joins the others, and never begins an ensemble without them
+x-later: &later # these servers only join, and never bootstrap an ensemble
   <<: *settings
   TROUPE_ENSEMBLE_SIZE: "0"
 

@@ -72,7 +72,7 @@ func (s *script) prepare(command []string) error {
 		return err
 	}
 	if pod != nil {
-		if err := pod.start(set); err != nil {
+		if err := pod.restoreStaged(set); err != nil {
 			return err
 		}
 	}

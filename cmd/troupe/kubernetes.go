@@ -23,6 +23,7 @@ import (
 const (
 	statefulSetVariable     = "TROUPE_STATEFULSET"      // the name of the pod's StatefulSet
 	generatedSecretVariable = "TROUPE_GENERATED_SECRET" // the Secret in which the pods generate the quorum secret
+	sizeVariable            = "TROUPE_ENSEMBLE_SIZE"    // the number of replicas at the last Helm operation
 )
 
 const sizeCheckInterval = 10 * time.Second
@@ -31,32 +32,34 @@ const sizeCheckInterval = 10 * time.Second
 type chartPod struct {
 	*script
 	name   string // of the StatefulSet
-	api    *kube.Client
 	set    *kube.StatefulSet
 	apiErr error // why set is not known
-	size   string
 }
 
 // openChartPod overrides the variables that only the Kubernetes API knows. It returns nil outside the chart's pods.
 func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
-	p := &chartPod{script: s, name: os.Getenv(statefulSetVariable), size: os.Getenv("TROUPE_ENSEMBLE_SIZE")}
+	p := &chartPod{script: s, name: os.Getenv(statefulSetVariable)}
 	if p.name == "" {
 		return nil, nil
 	}
-	ctx := context.Background()
-	if p.api, p.apiErr = kube.InCluster(kube.ServiceAccountDir); p.apiErr == nil {
+	ctx, size := context.Background(), os.Getenv(sizeVariable)
+	var api *kube.Client
+	if api, p.apiErr = kube.InCluster(kube.ServiceAccountDir); p.apiErr == nil {
 		// With a stale size of 1, an empty server would bootstrap alone. On a node that has just booted, the API is reachable only later.
 		var timeout time.Duration
-		if _, err := os.Stat(filepath.Join(podDataDir(), "troupe")); err != nil && p.size == "1" {
+		if _, err := os.Stat(filepath.Join(podDataDir(), "troupe")); err != nil && size == "1" {
 			timeout = 2 * time.Minute
 		}
-		p.set, p.apiErr = p.api.AwaitStatefulSet(ctx, p.name, timeout)
+		p.set, p.apiErr = api.AwaitStatefulSet(ctx, p.name, timeout)
 	}
 	if p.apiErr != nil {
-		fmt.Fprintf(s.errs, "troupe: warning: cannot read the StatefulSet, so the expected ensemble size is the chart's %s: %v\n", p.size, p.apiErr)
+		fmt.Fprintf(s.errs, "troupe: warning: cannot read the StatefulSet, so the expected ensemble size is the chart's %s: %v\n", size, p.apiErr)
 	} else {
-		p.size = fmt.Sprint(p.set.Spec.Replicas)
-		env.Variables = append(env.Variables, "TROUPE_ENSEMBLE_SIZE="+p.size)
+		size = fmt.Sprint(p.set.Spec.Replicas)
+		env.Variables = append(env.Variables, sizeVariable+"="+size)
+		if err := os.Setenv(sizeVariable, size); err != nil { // for followStatefulSetSize
+			return nil, err
+		}
 	}
 	const fileVariable = "ZOO_CFG_quorumSecretFile"
 	secret := os.Getenv(generatedSecretVariable)
@@ -67,7 +70,7 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	var value []byte
 	err := p.apiErr
 	if err == nil {
-		value, err = p.api.QuorumSecret(ctx, secret, p.name)
+		value, err = api.QuorumSecret(ctx, secret, p.name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("generating the quorum secret: %w. If pods cannot use the Kubernetes API, set the chart value quorumSecret", err)
@@ -77,36 +80,37 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	return p, durable.WriteFile(path, value, 0o600)
 }
 
-// start does what is due between writing the zoo.cfg and starting the server.
-func (p *chartPod) start(setup *container.Setup) error {
-	if err := p.restoreStaged(setup); err != nil {
-		return err
+// followStatefulSetSize restarts the container of a chart's pod if the StatefulSet is scaled while the server still waits to bootstrap
+// or join. Otherwise the server would wait for pods that no longer exist. It returns once the server is a member, for which the size
+// has no meaning. It runs in the server's process, since the entrypoint's goroutines end with its exec.
+func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer) {
+	name, size := os.Getenv(statefulSetVariable), os.Getenv(sizeVariable)
+	if name == "" {
+		return
 	}
-	if p.api != nil {
-		go p.followSize()
+	api, err := kube.InCluster(kube.ServiceAccountDir)
+	if err != nil {
+		return // the entrypoint has logged a warning
 	}
-	return nil
-}
-
-// followSize restarts the container if the StatefulSet is scaled while the server still waits to bootstrap or join. Otherwise it
-// would wait for pods that no longer exist. It returns once the server is a member, for which the size has no meaning.
-func (p *chartPod) followSize() {
-	ctx := context.Background()
 	for changed := false; ; {
-		time.Sleep(sizeCheckInterval)
-		report, err := p.localHealth(ctx)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(sizeCheckInterval):
+		}
+		report, err := localHealth(ctx, configPath)
 		if err != nil {
 			continue // it is still loading its data
 		}
 		if _, member := report.Member(report.ReportedBy); member {
 			return
 		}
-		set, err := p.api.StatefulSet(ctx, p.name)
-		again := changed
-		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != p.size; changed && again {
-			fmt.Fprintf(p.errs, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", p.size, set.Spec.Replicas)
+		set, err := api.StatefulSet(ctx, name)
+		again := changed // a Helm rollback changes the size only for a moment
+		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != size; changed && again {
+			fmt.Fprintf(log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", size, set.Spec.Replicas)
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
-				complain(p.errs, err)
+				complain(log, err)
 			}
 			return
 		}
@@ -114,11 +118,11 @@ func (p *chartPod) followSize() {
 }
 
 // localHealth returns the ensemble's health as the container's server sees it.
-func (s *script) localHealth(ctx context.Context) (*health.Report, error) {
+func localHealth(ctx context.Context, configPath string) (*health.Report, error) {
 	const timeout = 15 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	cfg, err := (&configFlag{path: zooCfg(s.confDir(), "")}).loadPartial()
+	cfg, err := (&configFlag{path: configPath}).loadPartial()
 	if err != nil {
 		return nil, err
 	}
@@ -157,9 +161,11 @@ func (s *script) preStop([]string) int {
 		api, err = kube.InCluster(kube.ServiceAccountDir)
 	}
 	if err == nil {
-		err = api.PreStop(context.Background(), kube.Server{Hostname: hostname, Health: s.localHealth, Log: log, Leave: func(ctx context.Context) error {
+		configPath := zooCfg(s.confDir(), "")
+		report := func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) }
+		err = api.PreStop(context.Background(), kube.Server{Hostname: hostname, Health: report, Log: log, Leave: func(ctx context.Context) error {
 			deadline, _ := ctx.Deadline()
-			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), zooCfg(s.confDir(), "")}, log, log) != 0 {
+			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), configPath}, log, log) != 0 {
 				return errNotYet
 			}
 			return nil

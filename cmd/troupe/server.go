@@ -46,6 +46,7 @@ func newServer() *cobra.Command {
 				return err
 			}
 			p.ConfigPath, p.LoadConfig = file.path, file.load
+			go followStatefulSetSize(cmd.Context(), file.path, cmd.ErrOrStderr())
 			return p.Run(cmd.Context(), cmd.ErrOrStderr())
 		},
 	}

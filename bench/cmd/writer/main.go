@@ -1,7 +1,7 @@
 // Writer is the client of the Kubernetes end-to-end tests. It runs in a pod.
 //
 //	writer [flags] write SERVER       creates ten znodes a second, and appends the acknowledged ones to the journal
-//	writer [flags] check SERVER...    waits for a new write, then looks forevery acknowledged one on each server
+//	writer [flags] check SERVER...    waits for a new write, then looks for every acknowledged one on each server
 package main
 
 import (
@@ -142,11 +142,14 @@ func check(servers []string) error {
 			}
 		}
 	}
-	var pause int64
+	var pause, from int64
 	for i := 1; i < len(names); i++ {
-		pause = max(pause, millis(names[i])-millis(names[i-1]))
+		if gap := millis(names[i]) - millis(names[i-1]); gap > pause {
+			pause, from = gap, millis(names[i-1])
+		}
 	}
-	fmt.Printf("%d acknowledged writes on %d servers; longest pause %d ms\n", len(names), len(servers), pause)
+	fmt.Printf("%d acknowledged writes on %d servers; longest pause %d ms, from %s\n", len(names), len(servers), pause,
+		time.UnixMilli(from).UTC().Format(time.TimeOnly))
 	return nil
 }
 

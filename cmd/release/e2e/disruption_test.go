@@ -10,8 +10,10 @@ func TestPods_ComeBackAfterDeletion(t *testing.T) {
 	n.start(3)
 	n.step("commands in a pod need no path")
 	n.contains("troupe status", n.exec("zk-0", "troupe", "status"), "Mode")
-	if log := n.kubectl("logs", "zk-0"); strings.Contains(log, "autopurge") {
-		t.Errorf("the log warns about a key that the image has written:\n%s", log)
+	n.awaitOutput("healthy: 3 of 3 voters healthy, failure tolerance 1", "exec", "zk-0", "--", "troupe", "ensemble", "health")
+	n.exec("zk-1", "curl", "-fs", "localhost:7000/readyz?voting")
+	if log := n.kubectl("logs", "zk-0"); strings.Contains(log, "autopurge") || strings.Contains(log, "troupe: warning") || strings.Contains(log, `"code":"config_`) {
+		t.Errorf("the log warns about the configuration that the image has written:\n%s", log)
 	}
 	for _, pod := range podNames(3) {
 		if strings.Contains(n.exec(pod, "zkServer.sh", "status"), "leader") {
@@ -76,4 +78,13 @@ func TestDrain_KeepsTheQuorum(t *testing.T) {
 	n.checkWrites(running...)
 	n.kubectl("uncordon", node)
 	n.verify(3)
+}
+
+func TestPods_RunWithoutAPIAccess(t *testing.T) {
+	n := newNamespace(t)
+	n.start(3, "podSpec.automountServiceAccountToken=false")
+	n.contains("the log", n.kubectl("logs", "zk-0"), "cannot read the StatefulSet")
+	n.kubectl("delete", "pod", "zk-1")
+	n.verify(3)
+	n.awaitMembers(3, 3)
 }

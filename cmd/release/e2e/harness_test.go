@@ -25,6 +25,7 @@ var (
 	previousDir   = flag.String("previous", "", "the directory with the previous release")
 	previousImage = flag.String("previous-image", "", "REPOSITORY:TAG of the previous release's image")
 	bitnamiChart  = flag.String("bitnami", "", "Bitnami's ZooKeeper chart, with its dependencies")
+	composePath   = flag.String("compose", "", "the docker-compose binary, which needs no Docker engine here")
 	s3Endpoint    = flag.String("s3", "", "an S3 endpoint with the bucket backups, for the key test with the secret test-secret")
 	keep          = flag.Bool("keep", false, "keep the namespaces")
 )
@@ -36,7 +37,6 @@ const timeout = 6 * time.Minute
 type namespace struct {
 	*testing.T
 	name, home  string
-	began       time.Time
 	writerFlags []string
 	port        int
 }
@@ -54,8 +54,6 @@ func exclusiveNamespace(t *testing.T) *namespace {
 	t.Cleanup(func() {
 		if t.Failed() {
 			n.dump()
-		} else if log, err := n.try(nil, "kubectl", "logs", "writer", "--tail=20"); err == nil {
-			t.Logf("the writer's last errors:\n%s", log)
 		}
 		if !*keep {
 			n.kubectl("delete", "namespace", n.name, "--wait=false")
@@ -71,7 +69,7 @@ func tools(t *testing.T) *namespace {
 	if os.Getenv("TROUPE_KUBECONFIG") == "" {
 		t.Skip("TROUPE_KUBECONFIG names no cluster: cmd/release/e2e/run starts one")
 	}
-	return &namespace{T: t, name: "troupe-e2e-" + strings.ToLower(rand.Text()[:8]), home: t.TempDir(), began: time.Now(), port: 2181}
+	return &namespace{T: t, name: "troupe-e2e-" + strings.ToLower(rand.Text()[:8]), home: t.TempDir(), port: 2181}
 }
 
 func (n *namespace) dump() {
@@ -87,7 +85,7 @@ func (n *namespace) dump() {
 
 func (n *namespace) step(what string) {
 	n.Helper()
-	n.Logf("%3.0fs %s", time.Since(n.began).Seconds(), what)
+	n.Logf("%s %s: %s", time.Now().UTC().Format(time.TimeOnly), n.name, what)
 }
 
 // try runs kubectl or helm in the namespace, and returns its standard output. The user's own kubeconfig and Helm settings are not used.
@@ -357,6 +355,20 @@ func (n *namespace) awaitMembers(replicas, wantVoters int) {
 		}
 		return err
 	})
+}
+
+// awaitPodsGone waits until no server's pod exists.
+func (n *namespace) awaitPodsGone() {
+	n.Helper()
+	n.awaitOutput("[]", "get", "pods", "-l", "app.kubernetes.io/name=troupe", "-o", "jsonpath={.items}")
+}
+
+// uninstall removes the release, and keeps its volume claims.
+func (n *namespace) uninstall() {
+	n.Helper()
+	n.step("helm uninstall")
+	n.helm("uninstall", "zk")
+	n.awaitPodsGone()
 }
 
 // evict requests a pod's eviction, as a drain does.

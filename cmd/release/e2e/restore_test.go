@@ -125,6 +125,57 @@ func TestRestore_CanBeCancelledAndUsesThePodsTimeZone(t *testing.T) {
 	n.commit(n.stage(archive, "--time", tokyo))
 }
 
+func TestRestore_OfASubtreeAndIntoANewReleaseWithALogVolume(t *testing.T) {
+	n := newNamespace(t)
+	n.start(1, "backup.every=5s")
+	n.awaitBackup()
+	zxid := n.loseZnode()
+	archive := n.exportWith(zxid)
+	inBackup := func(command ...string) string {
+		return n.kubectl(append([]string{"exec", "zk-0", "-c", "backup", "--"}, command...)...)
+	}
+	n.contains("troupe backup list", inBackup("troupe", "backup", "list", "/backups/zk"), time.Now().UTC().Format("2006-"))
+	n.step("restore a subtree while the server runs")
+	inBackup("troupe", "restore", "--from", "/backups/zk", "--zxid", zxid, "--path", "/precious", "--apply")
+	n.contains("/precious", n.exec("zk-0", "zkCli.sh", "get", "/precious"), "value")
+
+	n.step("disabling backups keeps their volume")
+	n.upgrade("backup.every=")
+	n.verify(1)
+	if got := n.get("pod/zk-0", "{.spec.containers[*].name}"); got != "zookeeper" {
+		t.Errorf("containers = %q, want only zookeeper", got)
+	}
+	n.kubectl("get", "pvc/backups-zk-0")
+
+	n.kubectl("delete", "pod", "writer")
+	n.uninstall()
+	n.kubectl("delete", "pvc", "--all")
+	n.install("persistence.log.size=1Gi")
+	n.awaitRollout(3)
+	var id string
+	for _, pod := range podNames(3) {
+		id = strings.TrimSpace(n.must(n.try([]byte(archive), "kubectl", "exec", "-i", pod, "--", "restore.sh", "stage", "--zxid", zxid)))
+	}
+	n.commit(id)
+}
+
+func TestRestore_ThatFailsAtTheStartCanBeGivenUp(t *testing.T) {
+	n := newNamespace(t)
+	n.start(1, "backup.every=5s")
+	n.awaitBackup()
+	archive := n.must(n.restoreScript("zk-0", "", "export"))
+	_, err := n.restoreScript("zk-0", archive, "stage", "--time", "2001-01-01T00:00:00Z")
+	n.refused(err, "nothing is staged")
+	id := strings.TrimSpace(n.must(n.restoreScript("zk-0", archive, "stage", "--time", "2999-01-01T00:00:00Z")))
+	n.exec("zk-0", "rm", "-r", "/backups/staged/backup") // the source becomes unreadable after its validation
+	n.stopAll()
+	n.kubectl("annotate", "statefulset/zk", "troupe/restore="+id)
+	n.scale(1)
+	n.awaitOutput("To start with the existing data", "logs", "zk-0", "-c", "zookeeper")
+	n.kubectl("annotate", "statefulset/zk", "troupe/restore-")
+	n.verify(1)
+}
+
 func TestRestore_FromS3AfterAllVolumesAreLost(t *testing.T) {
 	if *s3Endpoint == "" {
 		t.Skip("-s3 names no endpoint")
@@ -144,7 +195,7 @@ func TestRestore_FromS3AfterAllVolumesAreLost(t *testing.T) {
 	n.contains("the backup's metrics", n.exec("zk-0", "curl", "-s", "localhost:9142/metrics"), "troupe_backup_last_success_timestamp_seconds")
 
 	n.kubectl("delete", "pod", "writer") // data that clients have written to a new ensemble is never replaced
-	n.helm("uninstall", "zk")
+	n.uninstall()
 	n.kubectl("delete", "pvc", "--all")
 	n.install("backup.secret=zk-s3")
 	n.awaitRollout(3)

@@ -102,8 +102,7 @@ func TestScale_DownBeforeTheBootstrap(t *testing.T) {
 func TestReinstall_WithFewerReplicasDemotesTheMissingVoters(t *testing.T) {
 	n := newNamespace(t)
 	n.start(5)
-	n.helm("uninstall", "zk")
-	n.kubectl("wait", "--for=delete", "pod", "-l", "app.kubernetes.io/name=troupe", "--timeout="+timeout.String())
+	n.uninstall()
 	n.install("replicas=3", `config.ensemble\.replaceAfter=30000`)
 	n.verify(3)
 	n.step("evict a voter that the five-voter quorum needs")
@@ -116,4 +115,18 @@ func TestReinstall_WithFewerReplicasDemotesTheMissingVoters(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestReinstall_WithOneReplicaWaitsForTheQuorum(t *testing.T) {
+	n := newNamespace(t)
+	n.start(3)
+	n.uninstall()
+	n.install("replicas=1")
+	n.awaitOutput(`"status":"unavailable"`, "exec", "zk-0", "--", "troupe", "ensemble", "health", "--json")
+	n.exec("zk-0", "bash", "-c", "for i in {1..15}; do ! curl -fs localhost:7000/readyz || exit; sleep 1; done")
+	n.scale(3)
+	n.verify(3)
+	n.scale(1)
+	n.verify(1)
+	n.awaitMembers(1, 1)
 }

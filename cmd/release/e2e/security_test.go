@@ -94,3 +94,23 @@ func TestLogins_ToolsKeepWorkingAfterAUserIsAdded(t *testing.T) {
 	n.exec("zk-1", "zkCli.sh", "create", "/after")
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")
 }
+
+func TestLogins_FromASecretAndTLSOnARunningRelease(t *testing.T) {
+	n := newNamespace(t)
+	users := func(names, passwords string) {
+		n.apply(fmt.Sprintf("{apiVersion: v1, kind: Secret, metadata: {name: own}, stringData: {users: %q, passwords: %q}}", names, passwords))
+	}
+	users("bob", "first")
+	newIssuer(n).issue(time.Now().AddDate(0, 2, 0))
+	n.writerFlags = []string{"-user=bob:first"}
+	n.start(1, "logins.secret=own")
+	n.awaitOutput("'sasl,'bob", "exec", "zk-0", "--", "zkCli.sh", "getAcl", "/")
+
+	users("bob,alice", "first,second")
+	n.upgrade("tls.secret=zk-tls")
+	n.verify(1)
+	n.exec("zk-0", "zkCli.sh", "setAcl", "/", "sasl:bob:cdrwa,sasl:alice:r")
+	n.step("the added user reads over TLS")
+	n.port, n.writerFlags = 2281, []string{"-user=alice:second", "-tls=/tls"}
+	n.checkWrites("zk-0")
+}
