@@ -199,6 +199,7 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 		r.claimPort(ctx, seeds)
 	} else if line, err := r.o.Config.ServerLine(own); err == nil && own != listed && len(r.o.Config.Self().More) == 0 {
 		moves = append(moves, membership.Move{ID: info.ID, From: listed, Server: line})
+		e.rejoinLegacyLeader(ctx, probes)
 	}
 	e.locator.mu.Lock()
 	defer e.locator.mu.Unlock()

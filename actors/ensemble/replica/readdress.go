@@ -1,0 +1,29 @@
+package replica
+
+import (
+	"context"
+
+	"troupe/cluster/discovery"
+	"troupe/wire/peermsg"
+)
+
+// rejoinLegacyLeader gets a member whose address has changed back in touch with a leader of release a337e7b8. Such a leader dials
+// only listed addresses, so a rolling upgrade would stop at the first server that restarts with a new IP address. It does accept a
+// member's request to join: it then lists the member at the new address as an observer, and promotes it once it has caught up.
+func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Probe) {
+	leader, found := discovery.LegacyLeader(e.nodeInfo(), probes)
+	if !found || e.r.o.Network.Linked(leader.Info.ID) != nil {
+		return
+	}
+	// The leader calls back, and expects the same request in the response.
+	join := peermsg.RequestJoin
+	if !e.pendingRequest.CompareAndSwap(nil, &join) {
+		return
+	}
+	defer e.pendingRequest.CompareAndSwap(&join, nil)
+	ctx, cancel := context.WithTimeout(ctx, 2*wantTime)
+	defer cancel()
+	answer, err := e.r.o.Network.ExchangeNodeInfo(ctx, leader.Address, e.nodeInfo())
+	e.r.o.Log.Info().Str("code", "address_change_requested").Int64("leader", int64(leader.Info.ID)).Str("why", answer.PendingReason).Err(err).
+		Msg("the leader runs an earlier release: asked it to list this server at its new address")
+}

@@ -1,0 +1,27 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"troupe/bench/servers/servertest"
+)
+
+// Release a337e7b8 lists some pods by IP address, and each pod of a rolling update gets a new one.
+func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
+	thoroughOnly(t)
+	t.Parallel()
+	m, released := manage(t, 3), servertest.Released(t, "a337e7b8")
+	m.must(inParallel(3, func(i int) error { return m.startWith(i, released) }))
+	m.put(0, mark)
+	for i := 2; i >= 0; i-- {
+		m.stop(i)
+		m.at[i] = fmt.Sprintf("127.0.0.%d", i+12)
+		m.show(m.at...)
+		m.up(i)
+		m.until("three servers vote", waitTimeout, func() bool { return strings.Count(m.list(i), ":participant") == 3 })
+	}
+	m.lists(0, m.at...)
+	m.holds(map[string]bool{mark: true})
+}
