@@ -78,7 +78,7 @@ func (c *Client) syncClaims(ctx context.Context, r Revision, log io.Writer) erro
 			return err
 		}
 		fmt.Fprintln(log, "recreating the StatefulSet with the new volume claim templates; the pods keep running")
-		if err := c.recreate(ctx, r); err != nil {
+		if err := c.recreate(ctx, r, want); err != nil {
 			return err
 		}
 	}
@@ -109,7 +109,7 @@ func (c *Client) expandClaims(ctx context.Context, set *StatefulSet, templates [
 }
 
 // recreate replaces the StatefulSet, whose claim templates are immutable, and leaves its pods running.
-func (c *Client) recreate(ctx context.Context, r Revision) error {
+func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 	resource := "statefulsets/" + r.Name
 	var set struct{ Metadata, Spec object }
 	if err := c.call(ctx, http.MethodGet, resource, nil, &set); err != nil {
@@ -120,6 +120,10 @@ func (c *Client) recreate(ctx context.Context, r Revision) error {
 		delete(set.Metadata, field)
 	}
 	set.Spec["volumeClaimTemplates"] = r.Claims
+	if _, kept := findClaim(want, optionalClaim); !kept && unmount(set.Spec, optionalClaim) {
+		// No pod is to restart for this interim template. Helm applies the final one next, with the usual strategy.
+		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
+	}
 	replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}
 	// The API server validates and admits the replacement before it finds that the name is taken.
 	if err := c.call(ctx, http.MethodPost, "statefulsets?dryRun=All", replacement, nil); err != nil && statusOf(err) != http.StatusConflict {
@@ -143,6 +147,28 @@ func (c *Client) recreate(ctx context.Context, r Revision) error {
 	}
 	// The fields belong to their earlier managers, or Helm's next apply would conflict.
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)
+}
+
+// unmount removes a volume's mounts from the pod template in a StatefulSet's spec, and reports whether there were any. The API server
+// refuses a mount whose claim template is gone.
+func unmount(spec object, volume string) (found bool) {
+	template, _ := spec["template"].(map[string]any)
+	pod, _ := template["spec"].(map[string]any)
+	for _, key := range []string{"initContainers", "containers"} {
+		containers, _ := pod[key].([]any)
+		for _, c := range containers {
+			container, _ := c.(map[string]any)
+			mounts, _ := container["volumeMounts"].([]any)
+			kept := slices.DeleteFunc(mounts, func(m any) bool {
+				mount, _ := m.(map[string]any)
+				return mount["name"] == volume
+			})
+			if len(kept) < len(mounts) {
+				container["volumeMounts"], found = kept, true
+			}
+		}
+	}
+	return found
 }
 
 // attachClaims replaces the pods that lack a volume of the StatefulSet, one at a time. The controller tries to add the volume in
