@@ -17,6 +17,7 @@ import (
 	"troupe/cmd/troupe/container"
 	"troupe/cmd/troupe/kube"
 	"troupe/persistence/durable"
+	"troupe/wire"
 )
 
 // The Helm chart sets these variables.
@@ -161,20 +162,31 @@ func (s *script) preStop([]string) int {
 		api, err = kube.InCluster(kube.ServiceAccountDir)
 	}
 	if err == nil {
-		configPath := zooCfg(s.confDir(), "")
-		report := func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) }
-		err = api.PreStop(context.Background(), kube.Server{Hostname: hostname, Health: report, Log: log, Leave: func(ctx context.Context) error {
-			deadline, _ := ctx.Deadline()
-			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), configPath}, log, log) != 0 {
-				return errNotYet
-			}
-			return nil
-		}})
+		err = api.PreStop(context.Background(), podServer(hostname, zooCfg(s.confDir(), ""), log))
 	}
 	if err != nil {
 		complain(log, fmt.Errorf("preStop: stopping: %w", err))
 	}
 	return 0
+}
+
+// podServer returns the operations on the container's server.
+func podServer(hostname, configPath string, log io.Writer) kube.Server {
+	return kube.Server{
+		Hostname: hostname,
+		Log:      log,
+		Health:   func(ctx context.Context) (*health.Report, error) { return localHealth(ctx, configPath) },
+		Leave: func(ctx context.Context) error {
+			deadline, _ := ctx.Deadline()
+			if run([]string{"ensemble", "leave", "--wait", time.Until(deadline).String(), configPath}, log, log) != 0 {
+				return errNotYet
+			}
+			return nil
+		},
+		Transfer: func(to wire.ServerID) {
+			run([]string{"ensemble", "transfer-leadership", "--to", fmt.Sprint(to), "--wait", "15s", configPath}, log, log)
+		},
+	}
 }
 
 // helmHook runs one of the chart's hooks. Its arguments are the event and the revision as JSON.

@@ -145,7 +145,12 @@ func TestRestore_OfASubtreeAndIntoANewReleaseWithALogVolume(t *testing.T) {
 	if got := n.get("pod/zk-0", "{.spec.containers[*].name}"); got != "zookeeper" {
 		t.Errorf("containers = %q, want only zookeeper", got)
 	}
-	n.kubectl("get", "pvc/backups-zk-0")
+	n.step("a rollback enables them again, on the same volume, and the next one disables them")
+	n.helm("rollback", "zk")
+	n.verify(1)
+	n.awaitBackup("--zxid", zxid)
+	n.helm("rollback", "zk")
+	n.verify(1)
 
 	n.kubectl("delete", "pod", "writer")
 	n.uninstall()

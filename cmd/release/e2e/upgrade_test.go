@@ -45,7 +45,7 @@ func TestUpgrade_FromThePreviousReleaseAndBack(t *testing.T) {
 		sets(imageValues(*previousImage), smallRequests, "backup.every=24h", "replicas=1"))...)
 	n.startWriter()
 	n.verify(1)
-	n.scale(3) // that release may register the new pods by IP address
+	n.scale(3) // with a stale DNS cache, that release registers the new pods by IP address
 	n.verify(3)
 	n.awaitOutput("3", "exec", "zk-0", "--", "bash", "-c", `n=0; for l in $(zkCli.sh get /zookeeper/config | grep participant); do ((++n)); done; echo $n`)
 	// That chart has no hooks, so a rollback to it needs a revision with the live number of replicas.

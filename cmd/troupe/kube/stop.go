@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"troupe/cluster/health"
+	"troupe/wire"
 )
 
 const (
@@ -24,9 +25,10 @@ const (
 type action string
 
 const (
-	stop  action = "stopping"
-	wait  action = "waiting"              // the quorum needs the server
-	leave action = "leaving the ensemble" // hand over the vote by a reconfiguration, then stop
+	stop     action = "stopping"
+	wait     action = "waiting"                 // the quorum needs the server
+	leave    action = "leaving the ensemble"    // hand over the vote by a reconfiguration, then stop
+	transfer action = "transferring leadership" // then decide again, as a follower
 )
 
 // termination is what a terminating server knows.
@@ -34,11 +36,12 @@ type termination struct {
 	self string
 	set  *StatefulSet
 	// pods has the StatefulSet's pods by name. A pod that does not exist is nil, and one that cannot be read has no entry.
-	pods       map[string]*pod
-	health     *health.Report // nil if the server does not answer
-	leaderless time.Duration  // since a leader was last seen
-	overdue    bool           // half of the grace period has passed
-	rollback   bool           // the pod is terminating because of a Helm rollback
+	pods        map[string]*pod
+	health      *health.Report // nil if the server does not answer
+	leaderless  time.Duration  // since a leader was last seen
+	overdue     bool           // half of the grace period has passed
+	rollback    bool           // the pod is terminating because of a Helm rollback
+	transferred bool           // a leadership transfer was attempted
 }
 
 // decide returns the next action and its reason.
@@ -71,14 +74,18 @@ func (t termination) decide() (action, string) {
 		return wait, "there is no leader"
 	case t.health.Status == health.Unavailable:
 		return stop, "the server is not part of a quorum"
-	case voters > t.health.Voters/2:
+	case len(voters) > t.health.Voters/2 && self.Leader && !t.transferred:
+		// The report shows only that the followers reach this server. They may not reach each other, for example while one node's DNS
+		// cache still has a restarted pod's old address. The report of the next leader shows it.
+		return transfer, "the server is the leader"
+	case len(voters) > t.health.Voters/2:
 		return stop, "the other voters are a quorum"
 	case t.health.Voters == 1 && standbys > 0:
 		return leave, "it is the only voter"
 	case t.overdue:
 		return leave, "the other voters are still not a quorum"
 	}
-	return wait, fmt.Sprintf("only %d of %d voters would remain", voters, t.health.Voters)
+	return wait, fmt.Sprintf("only %d of %d voters would remain", len(voters), t.health.Voters)
 }
 
 func (t termination) allTerminating() bool {
@@ -88,18 +95,28 @@ func (t termination) allTerminating() bool {
 	})
 }
 
-// staying counts the other members that serve now, and will not stop before this server has.
-func (t termination) staying() (voters, standbys int) {
+// staying returns the other voters that serve now and will not stop before this server has, and the number of such observers.
+func (t termination) staying() (voters []health.Member, standbys int) {
 	for _, m := range t.health.Members {
 		switch {
 		case m.ID == t.health.ReportedBy || m.State != health.Serving || !t.stays(m.Host):
 		case m.Voter:
-			voters++
+			voters = append(voters, m)
 		default:
 			standbys++
 		}
 	}
 	return voters, standbys
+}
+
+// successor returns the next leader: the staying voter with the highest ordinal, which a rolling update has replaced first.
+func (t termination) successor() wire.ServerID {
+	ordinal := func(m health.Member) int {
+		_, ordinal, _ := splitPodName(m.Host)
+		return ordinal
+	}
+	voters, _ := t.staying()
+	return slices.MaxFunc(voters, func(a, b health.Member) int { return ordinal(a) - ordinal(b) }).ID
 }
 
 // stays reports whether the pod of a host outlives this one. Terminating pods stop in the order of their deletion, and within one
@@ -131,6 +148,7 @@ type Server struct {
 	Hostname string
 	Health   func(context.Context) (*health.Report, error)
 	Leave    func(context.Context) error
+	Transfer func(to wire.ServerID) // logs a failure
 	Log      io.Writer
 }
 
@@ -179,6 +197,9 @@ func (c *Client) PreStop(ctx context.Context, s Server) error {
 			switch next {
 			case stop:
 				return nil
+			case transfer:
+				s.Transfer(t.successor())
+				t.transferred, sawLeader = true, time.Now()
 			case leave:
 				ctx, cancel := context.WithDeadline(ctx, began.Add(grace*9/10))
 				defer cancel()

@@ -40,6 +40,16 @@ func terminationOf(replicas int, members, pods string) termination {
 	return t
 }
 
+func leads(t *termination) { t.health.Members[1].Leader = true }
+
+func TestSuccessor_IsTheHighestOrdinalThatStays(t *testing.T) {
+	for pods, want := range map[string]wire.ServerID{"r1rrr": 5, "r1rr0": 4, "r1ruu": 3} {
+		if got := terminationOf(5, "vvvvv", pods).successor(); got != want {
+			t.Errorf("pods %s: successor = %d, want %d", pods, got, want)
+		}
+	}
+}
+
 func TestDecide_AVoterStopsOnlyIfAQuorumRemains(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -49,6 +59,10 @@ func TestDecide_AVoterStopsOnlyIfAQuorumRemains(t *testing.T) {
 		want          action
 	}{
 		{"healthy ensemble", 3, "vvv", "r1r", nil, stop},
+		{"leader", 3, "vvv", "r1r", leads, transfer},
+		{"leader whose transfer has failed", 3, "vvv", "r1r", func(t *termination) { leads(t); t.transferred = true }, stop},
+		{"leader that the quorum needs", 3, "Vvv", "u1r", leads, wait},
+		{"former leader, whose followers do not reach each other", 3, "Vvv", "r1r", func(t *termination) { t.transferred = true }, wait},
 		{"a voter is down", 3, "Vvv", "u1r", nil, wait},
 		{"a voter stays down", 3, "Vvv", "u1r", func(t *termination) { t.overdue = true }, leave},
 		{"a voter's pod is gone, and the report is stale", 3, "vvv", "m1r", nil, wait},
