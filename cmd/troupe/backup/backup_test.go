@@ -267,7 +267,7 @@ func TestSource_ReportsUnavailableServer(t *testing.T) {
 	}))
 	defer server.Close()
 	err := (&source{url: server.URL, cfg: &config.Config{ClientPort: 2181}}).check(t.Context())
-	if err == nil || !strings.Contains(err.Error(), "not currently serving requests; 'troupe status'") {
+	if err == nil || !strings.Contains(err.Error(), "not currently serving requests; run 'troupe status'") {
 		t.Error(err)
 	}
 }

@@ -31,7 +31,7 @@ func TestPrint_AlignsWideCharacters(t *testing.T) {
 
 // If nothing matches the queried time, the text does not claim that the log has nothing at all.
 func TestPrint_EmptyResultNamesTimeRange(t *testing.T) {
-	for want, asked := range map[string]Query{"is about /a.": {Path: "/a"}, "is about /a in that time.": {Path: "/a", Since: time.Unix(1, 0)}} {
+	for want, asked := range map[string]Query{"no request for /a.": {Path: "/a"}, "no request for /a in that time.": {Path: "/a", Since: time.Unix(1, 0)}} {
 		h := newScan(asked).h
 		var out strings.Builder
 		if err := h.Print(&out); err != nil || !strings.Contains(out.String(), want) {

@@ -71,7 +71,7 @@ func TestRead_NamesTheLineOfAMistake(t *testing.T) {
 		"just text":                               "line 1: want a path",
 		good + "b:\n":                             `line 3: "b" is not a valid path`,
 		good + good:                               "line 3: /a is already defined in line 1",
-		good + "/zookeeper/quota:\n":              "line 3: /zookeeper/quota belongs to the server",
+		good + "/zookeeper/quota:\n":              "line 3: /zookeeper/quota is reserved for the server",
 		good + "/b:\n  data: x\n":                 "line 3: /b has no acl",
 		good + "  date: x\n":                      `line 3: unknown field "date"`,
 		good + "  data: {\"a\": 1}\n":             "line 3: want text for data",
