@@ -79,6 +79,7 @@ type (
 
 // To itself.
 type (
-	slice  struct{} // captures the next chunk of a checkpoint
-	resume struct{} // resumes work that is done in chunks
+	slice   struct{} // captures the next chunk of a checkpoint
+	resume  struct{} // resumes work that is done in chunks
+	reclaim struct{} // frees some watches of connections that have ended
 )

@@ -55,6 +55,8 @@ type Tree struct {
 	queued   map[watch.Conn]int // number of deferred Requests, by connection
 	left     int                // work budget left in this chunk
 	largest  largest
+
+	reclaiming bool // a reclaim message is in the mailbox
 }
 
 // waiter is an actor that gets an answer when a zxid has been reached.
@@ -99,6 +101,9 @@ func (t *Tree) Receive(c actor.Context) {
 		t.takeSlice(c)
 	case *resume:
 		t.resume(c)
+	case *reclaim:
+		t.reclaiming = false
+		t.ReclaimWatches()
 	case *actor.Started:
 		t.onStarted(c)
 	case *actor.Stopping:
@@ -111,6 +116,10 @@ func (t *Tree) Receive(c actor.Context) {
 	}
 	if idle := len(t.deferred) == 0; t.insertReads() && idle {
 		c.Send(c.Self(), &resume{})
+	}
+	if !t.reclaiming && t.HasDroppedWatches() {
+		t.reclaiming = true
+		c.Send(c.Self(), &reclaim{})
 	}
 	t.flush(c)
 }

@@ -28,7 +28,7 @@
 // their numbers, because the hashes in the index contain them; the numbers of removed directories are
 // used again.
 //
-// Texts stores numbered strings in such pages, for other tables that may be large.
+// A StringTable stores numbered strings in such pages, for other tables that may be large.
 //
 // The nodes of one owner, such as the ephemerals of a session, form a linked list through their
 // records.

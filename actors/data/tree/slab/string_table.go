@@ -7,16 +7,19 @@ import "hash/maphash"
 type StringTable struct {
 	all    List[text] // by number
 	unused uint32     // the first free number
-	byHash map[uint64]uint32
+	// heads has the first string of each hash chain. Like a Store's index it uses linear hashing, so it grows without a
+	// pause, by four bytes per string.
+	heads  List[uint32]
 	pages  pages
 	seed   maphash.Seed
 	count  int
-	narrow uint64 // bits of the hashes to ignore, so that tests get collisions
+	narrow uint32 // bits of the hashes to ignore, so that tests get collisions
 }
 
 type text struct {
 	place
-	next  uint32 // the next text with the same hash, or the next free number
+	hash  uint32
+	next  uint32 // the next text in the same hash chain, or the next free number
 	value uint32
 }
 
@@ -33,14 +36,37 @@ func (t *StringTable) Find(s string) uint32 {
 	if t.count == 0 {
 		return 0
 	}
-	n := t.byHash[t.hash(s)]
-	for n != 0 && string(t.bytes(n)) != s {
+	hash := t.hash(s)
+	n := *t.head(hash)
+	for n != 0 && (t.all.At(n).hash != hash || string(t.bytes(n)) != s) {
 		n = t.all.At(n).next
 	}
 	return n
 }
 
-func (t *StringTable) hash(s string) uint64 { return maphash.String(t.seed, s) &^ t.narrow }
+func (t *StringTable) hash(s string) uint32 { return uint32(maphash.String(t.seed, s)) &^ t.narrow }
+
+func (t *StringTable) head(hash uint32) *uint32 { return t.heads.At(chainOf(hash, t.heads.n)) }
+
+// chain rehashes string n and the rest of its chain.
+func (t *StringTable) chain(n uint32) {
+	for n != 0 {
+		e := t.all.At(n)
+		next, head := e.next, t.head(e.hash)
+		e.next, *head = *head, n
+		n = next
+	}
+}
+
+// split adds a hash chain, and moves a part of another chain to it.
+func (t *StringTable) split() {
+	chains := t.heads.n
+	from := t.heads.At(chainOf(chains, chains))
+	moved := *from
+	*from = 0
+	t.heads.Add(0)
+	t.chain(moved)
+}
 
 func (t *StringTable) bytes(n uint32) []byte {
 	e := t.all.At(n)
@@ -57,8 +83,9 @@ func (t *StringTable) Value(n uint32) *uint32 { return &t.all.At(n).value }
 
 // Add gives a number to a string that has none.
 func (t *StringTable) Add(s string) (n uint32) {
-	if t.byHash == nil {
-		t.byHash, t.seed = make(map[uint64]uint32), maphash.MakeSeed()
+	if t.count == 0 {
+		t.seed = maphash.MakeSeed()
+		t.heads.Add(0)
 		t.all.Add(text{})
 		t.pages.all, t.pages.idle = append(t.pages.all, page{}), idleWaste
 	}
@@ -66,36 +93,30 @@ func (t *StringTable) Add(s string) (n uint32) {
 		t.unused = t.all.At(n).next
 	} else {
 		n = t.all.Add(text{})
+		t.split()
 	}
 	page, offset, r := t.pages.reserve(textHeader + len(s))
 	order.PutUint32(r[atNumber:], n)
 	order.PutUint32(r[atSize:], uint32(textHeader+len(s)))
 	copy(r[textHeader:], s)
-	hash := t.hash(s)
-	*t.all.At(n) = text{place: place{page: page, offset: offset}, next: t.byHash[hash]}
-	t.byHash[hash] = n
+	*t.all.At(n) = text{place: place{page: page, offset: offset}, hash: t.hash(s)}
+	t.chain(n)
 	t.count++
 	return n
 }
 
 // Remove deletes a string. Its number may be used again.
 func (t *StringTable) Remove(n uint32) {
-	if t.count == 1 { // a new map, since maps never shrink
+	if t.count == 1 { // frees the slots, too
 		*t = StringTable{narrow: t.narrow}
 		return
 	}
-	e, hash := t.all.At(n), t.hash(t.Text(n))
-	if first := t.byHash[hash]; first != n {
-		before := t.all.At(first)
-		for before.next != n {
-			before = t.all.At(before.next)
-		}
-		before.next = e.next
-	} else if e.next != 0 {
-		t.byHash[hash] = e.next
-	} else {
-		delete(t.byHash, hash)
+	e := t.all.At(n)
+	link := t.head(e.hash)
+	for *link != n {
+		link = &t.all.At(*link).next
 	}
+	*link = e.next
 	size := textHeader + len(t.bytes(n))
 	page := e.page
 	*e = text{place: place{page: nowhere}, next: t.unused}

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestStringTable_MatchesAMapDespiteCollisions: Texts behaves like a map from strings to numbers, also if many strings have the same hash.
+// TestStringTable_MatchesAMapDespiteCollisions: the table behaves like a map from strings to numbers, also if many strings have the same hash.
 func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
-	for _, narrow := range []uint64{0, ^uint64(3)} {
-		rnd, texts, want := rand.New(rand.NewPCG(2, narrow)), StringTable{narrow: narrow}, map[string]uint32{}
+	for _, narrow := range []uint32{0, ^uint32(3)} {
+		rnd, texts, want := rand.New(rand.NewPCG(2, uint64(narrow))), StringTable{narrow: narrow}, map[string]uint32{}
 		for step := range 20_000 {
 			s := strings.Repeat(string(rune('a'+rnd.IntN(26))), rnd.IntN(40)*rnd.IntN(20))
 			n := texts.Find(s)

@@ -141,6 +141,9 @@ func compare(t *Table, m model) string {
 	if w2, p2, n2 := m.counts(); w != w2 || p != p2 || n != n2 {
 		return fmt.Sprintf("%d watchers, %d paths, %d watches; the model has %d, %d, %d", w, p, n, w2, p2, n2)
 	}
+	if difference := compareAccounts(t, m); difference != "" {
+		return difference
+	}
 	each := map[key]int{}
 	t.Each(func(w Conn, path string) { each[key{path, w, 0}]++ })
 	for k := range m.onNodes() {
@@ -159,6 +162,31 @@ func compare(t *Table, m model) string {
 				}
 			}
 		}
+	}
+	return ""
+}
+
+// compareAccounts compares what each connection is charged for.
+func compareAccounts(t *Table, m model) string {
+	counts, bytes, onChildren := map[Conn]int{}, map[Conn]int64{}, map[key]bool{}
+	for k := range m {
+		bytes[k.w] += int64(watchBytes + len(k.path))
+		if k.k == Child || k.k == Persistent {
+			onChildren[key{k.path, k.w, 0}] = true
+		}
+	}
+	for _, pairs := range []map[key]bool{m.onNodes(), onChildren} {
+		for k := range pairs {
+			counts[k.w]++
+		}
+	}
+	for w := Conn(1); w <= 4; w++ {
+		if n, b := t.HeldBy(w); n != counts[w] || b != bytes[w] {
+			return fmt.Sprintf("HeldBy(%d) = %d, %d bytes; want %d, %d", w, n, b, counts[w], bytes[w])
+		}
+	}
+	if want := len(m.onNodes()) + len(onChildren); t.Total() != want {
+		return fmt.Sprintf("Total = %d, want %d", t.Total(), want)
 	}
 	return ""
 }
@@ -192,10 +220,10 @@ func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 // checkEmpty checks that a table whose watches were all removed keeps nothing of them.
 func checkEmpty(t *testing.T, table *Table) {
 	t.Helper()
-	for name, x := range map[string]*index{"data": &table.data, "child": &table.child} {
-		if x.paths.Len() != 0 || len(x.watchers) != 0 || x.recursive != 0 || x.total() != 0 {
-			t.Errorf("the %s index keeps %+v", name, x)
-		}
+	watchers, paths, _ := table.Counts()
+	if table.slots() != 0 || table.live != 0 || table.Total() != 0 || watchers != 0 || paths != 0 ||
+		len(table.byConn) != 0 || len(table.freeNumbers) != len(table.byNumber) {
+		t.Errorf("got %+v, want an empty table", table)
 	}
 }
 
@@ -279,7 +307,7 @@ func TestTable_DroppingALeakKeepsOtherWatchesAndTheirAccounts(t *testing.T) {
 	table := NewTable()
 	table.Add(1, "/kept", Recursive)
 	table.Add(1, "/fired", Data)
-	for i := range 2 * compactFrom {
+	for i := range 2 * minRebuild {
 		table.Add(2, fmt.Sprint("/leak/", i), Data)
 	}
 	sampled := 0
@@ -289,8 +317,8 @@ func TestTable_DroppingALeakKeepsOtherWatchesAndTheirAccounts(t *testing.T) {
 	}
 	table.Drop(2)
 	table.Fire(wire.EventNodeDeleted, "/fired", nil)
-	if n, bytes := table.HeldBy(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.data.slots > 2 {
-		t.Errorf("HeldBy = %d, %d bytes in %d slots, want 1 watch in at most 2", n, bytes, table.data.slots)
+	if n, bytes := table.HeldBy(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.slots() > 2 {
+		t.Errorf("HeldBy = %d, %d bytes in %d slots, want 1 watch in at most 2", n, bytes, table.slots())
 	}
 	if got := table.Fire(wire.EventNodeCreated, "/kept/a", nil); len(got) != 1 {
 		t.Errorf("the recursive watch fires for %v, want [1]", got)

@@ -1,0 +1,100 @@
+package watch
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"testing"
+
+	"troupe/wire"
+)
+
+func heapBytes() int64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return int64(m.HeapAlloc)
+}
+
+func pathOf(i int) string { return "/service/instance-" + strconv.Itoa(10_000_000+i) }
+
+// TestTable_ChargesAtLeastTheMemoryOfEachKind uses a path per watch, and just enough watches per connection for its map
+// to have doubled: that is the most memory per watch.
+func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
+	const conns, each = 50, 900
+	for _, k := range allKinds {
+		before, table, charged := heapBytes(), NewTable(), int64(0)
+		for i := range conns * each {
+			table.Add(Conn(1+i/each), pathOf(i), k)
+		}
+		used := heapBytes() - before
+		for c := range Conn(conns) {
+			_, bytes := table.HeldBy(1 + c)
+			charged += bytes
+		}
+		if used > charged || used < charged*3/4 {
+			t.Errorf("kind %d: the watches take %d bytes, want 75 to 100 %% of the %d that are charged", k, used, charged)
+		}
+	}
+}
+
+// TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection: otherwise each connection could keep the memory of its peak,
+// which nobody is charged for.
+func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
+	const conns, each = 20, 5000
+	before, table := heapBytes(), NewTable()
+	for c := range Conn(conns) {
+		for i := range each {
+			table.Add(1+c, pathOf(i), Data)
+		}
+		for i := 1; i < each; i++ {
+			table.Fire(wire.EventNodeCreated, pathOf(i), nil)
+		}
+	}
+	if used, want := heapBytes()-before, int64(each*(watchBytes+len(pathOf(0)))); used > want || table.Total() != conns {
+		t.Errorf("%d watches take %d bytes, want %d watches in at most %d", table.Total(), used, conns, want)
+	}
+}
+
+func TestTable_ManyDroppedWatchesEndAtOnceAndAreReclaimedInSteps(t *testing.T) {
+	const each = 3 * reclaimStep
+	table := NewTable()
+	for i := range each {
+		table.Add(1, pathOf(2*i), allKinds[i%len(allKinds)])
+		table.Add(2, pathOf(i), Data)
+	}
+	table.Drop(1)
+	table.Add(3, pathOf(0), Data)
+	if got := table.Fire(wire.EventNodeDeleted, pathOf(0), nil); !slices.Equal(got, []Conn{2, 3}) {
+		t.Errorf("the event goes to %v, want [2 3]", got)
+	}
+	sampled := 0
+	table.Sample(10*each, func(_ string, n int) { sampled += n })
+	if table.Total() != each-1 || sampled != each-1 {
+		t.Errorf("Total = %d, and the sample has %d; want %d", table.Total(), sampled, each-1)
+	}
+	steps := 0
+	for ; table.NeedsReclaim(); steps++ {
+		table.Reclaim()
+	}
+	if watchers, paths, watches := table.Counts(); steps != 3 || watchers != 1 || paths != each-1 || watches != each-1 {
+		t.Errorf("after %d steps: %d watchers, %d paths, %d watches; want 3 steps, 1, %d, %[5]d", steps, watchers, paths, watches, each-1)
+	}
+	table.Drop(3)
+	for table.Drop(2); table.NeedsReclaim(); {
+		table.Reclaim()
+	}
+	checkEmpty(t, table)
+}
+
+func BenchmarkTable_Add(b *testing.B) {
+	for _, sharers := range []int{1, 100} {
+		b.Run(fmt.Sprint(sharers, " watches per path"), func(b *testing.B) {
+			table, paths := NewTable(), max(b.N/sharers, 1)
+			for i := range b.N {
+				table.Add(Conn(1+i/300), pathOf(i%paths), Data)
+			}
+		})
+	}
+}

@@ -1,0 +1,48 @@
+package watch
+
+import "maps"
+
+// watcher holds the watches of one connection.
+type watcher struct {
+	conn    Conn
+	number  uint32
+	dropped bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
+	byKind  [kinds]watchSet
+	// nodes and children count the paths on which the connection gets events of the node, and of its children.
+	nodes, children int
+	bytes           int64
+}
+
+// watchSet is a connection's watches of one kind.
+type watchSet struct {
+	paths map[uint32]uint32 // from the number of a path to the number of the watch
+	peak  int               // the most entries that paths has had
+}
+
+// minShrink is the peak from which a watchSet is worth shrinking.
+const minShrink = 32
+
+func (s *watchSet) put(path, watch uint32) {
+	if s.paths == nil {
+		s.paths = make(map[uint32]uint32)
+	}
+	s.paths[path] = watch
+	s.peak = max(s.peak, len(s.paths))
+}
+
+// shrink copies a set that is mostly empty, since Go's maps keep their memory.
+func (s *watchSet) shrink() {
+	if s.peak >= minShrink && len(s.paths) <= s.peak/8 {
+		smaller := make(map[uint32]uint32, len(s.paths))
+		maps.Copy(smaller, s.paths)
+		*s = watchSet{smaller, len(smaller)}
+	}
+}
+
+// len returns the number of the connection's entries in all indexes.
+func (w *watcher) len() (n int) {
+	for k := range w.byKind {
+		n += len(w.byKind[k].paths)
+	}
+	return n
+}
