@@ -14,6 +14,7 @@ const scenarioLong = `Measure what a steady load does not show, on troupe and Ap
   troupe bench scenario                       all scenarios for one server
   troupe bench scenario --servers 3           all scenarios for an ensemble of three
   troupe bench scenario --scenarios fan-out,rejoin --servers 3 --rounds 3
+  troupe bench scenario --scenarios failover,storm,join --servers 3 --rounds 1 --target troupe
   troupe bench scenario --json scenarios.json
 
 Each run starts new servers, each as a process, with their data in a new directory
@@ -26,7 +27,7 @@ func newScenario() *cobra.Command {
 	var json string
 	cmd := &cobra.Command{
 		Use:          "scenario",
-		Short:        "Measure watchers, sessions, starts, checkpoints and overload",
+		Short:        "Measure watchers, sessions, starts, checkpoints, overload and size",
 		Long:         scenarioLong + scenario.List(),
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
@@ -39,7 +40,7 @@ func newScenario() *cobra.Command {
 	fs := cmd.Flags()
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
-	fs.StringSliceVar(&o.Scenarios, "scenarios", o.Scenarios, "scenarios to measure; all that suit --servers if empty")
+	fs.StringSliceVar(&o.Scenarios, "scenarios", o.Scenarios, "scenarios to measure; if empty, all that suit --servers, except the size scenarios")
 	fs.IntVar(&o.Ensemble, "servers", o.Ensemble, "servers of each target; 1 is a server alone")
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each scenario on each target")
 	fs.IntSliceVar(&o.Watchers, "watchers", o.Watchers, "fan-out: numbers of sessions that watch")
@@ -48,10 +49,20 @@ func newScenario() *cobra.Command {
 	fs.StringSliceVar(&o.Loads, "loads", o.Loads, "overload: some of "+strings.Join(scenario.LoadNames(), ", ")+"; all if empty")
 	fs.IntSliceVar(&o.Znodes, "znodes", o.Znodes, "trees, writes, checkpoints: sizes of the tree, in ascending order")
 	fs.Float64Var(&o.Rate, "rate", o.Rate, "checkpoints, rejoin: writes per second; 0 is half of Apache ZooKeeper's highest rate")
-	fs.DurationVar(&o.For, "for", o.For, "writes, checkpoints, locks: length of a measurement; overload: each load takes a quarter of it")
+	fs.DurationVar(&o.For, "for", o.For, "writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
+	fs.DurationVar(&o.Settle, "settle", o.Settle, "the longest wait for a server's memory to become stable")
+	fs.IntVar(&o.FailoverSessions, "failover-sessions", o.FailoverSessions, "failover: number of sessions")
+	fs.IntVar(&o.FailoverWatches, "failover-watches", o.FailoverWatches, "failover: watches of all sessions together")
+	fs.IntVar(&o.StormSessions, "storm-sessions", o.StormSessions, "storm: number of sessions")
+	fs.DurationVar(&o.SessionTimeout, "session-timeout", o.SessionTimeout, "failover, storm, watches: timeout of the sessions")
+	fs.IntSliceVar(&o.Watches, "watches", o.Watches, "watches: numbers of watches, in ascending order")
+	fs.IntSliceVar(&o.TreeZnodes, "tree-znodes", o.TreeZnodes, "large-tree: sizes of the tree, in ascending order; a fifth of the znodes have one parent")
+	fs.IntVar(&o.JoinZnodes, "join-znodes", o.JoinZnodes, "join: size of the tree")
+	fs.IntVar(&o.JoinRate, "join-rate", o.JoinRate, "join: requests per second, half of them writes")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
 	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.StringVar(&json, "json", "", "write all results to this file")
+	cmd.AddCommand(newSwarm())
 	return cmd
 }

@@ -5,7 +5,7 @@
 // each run.
 //
 // A scenario is a function that gets servers which have just started and returns results;
-// scenario.go lists them all. No test fails because of a timing. The table says which results
+// scenario.go and size.go list them. No test fails because of a timing. The table says which results
 // meet the project's targets (targets.go).
 //
 //	Options -> Run -> scenario(Env) -> Report -> WriteMarkdown, report.WriteJSON

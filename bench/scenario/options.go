@@ -17,8 +17,9 @@ var Targets = load.Targets
 // Options configure the scenarios.
 type Options struct {
 	runner.Options
+	Sizes
 
-	Scenarios []string // a subset of Names; empty for all
+	Scenarios []string // empty for those of Names
 	Ensemble  int      // servers per target; 1 is standalone
 
 	Watchers   []int         // fan-out: numbers of sessions that watch
@@ -34,7 +35,7 @@ type Options struct {
 
 // Defaults are the options that the published tables are measured with.
 func Defaults() Options {
-	return Options{Options: runner.Defaults(Targets, 5), Ensemble: 1,
+	return Options{Options: runner.Defaults(Targets, 5), Sizes: defaultSizes(), Ensemble: 1,
 		Watchers: []int{1000, 10000}, Sessions: 10000, Contenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, For: 20 * time.Second, Settle: 20 * time.Second}
 }
 
@@ -43,6 +44,7 @@ func (o *Options) check() error {
 	var wrong report.OptionErrors
 	wrong.Between("servers", o.Ensemble, 1, maxServers)
 	o.Check(&wrong, Targets)
+	o.Sizes.check(&wrong)
 	for _, n := range o.Watchers {
 		wrong.Between("watchers", n, 1, 100_000)
 	}
@@ -67,7 +69,7 @@ func (o *Options) check() error {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v", Targets))
 	}
 	report.CheckNames(&wrong, "load", o.Loads, LoadNames(), "")
-	report.CheckNames(&wrong, "scenario", o.Scenarios, Names(o.Ensemble), fmt.Sprintf(", for %d servers", o.Ensemble))
+	report.CheckNames(&wrong, "scenario", o.Scenarios, namesFor(o.Ensemble, slices.Concat(Scenarios, sizeScenarios)), fmt.Sprintf(", for %d servers", o.Ensemble))
 	return errors.Join(wrong...)
 }
 

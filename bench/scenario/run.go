@@ -63,7 +63,11 @@ func (o *Options) play(ctx context.Context, s Scenario, target string) (results 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, end(err == nil)) }()
-	if results, err = s.run(ctx, w); err != nil {
+	if results, err = s.run(ctx, w); err != nil && target == load.Apache && isSizeScenario(s.Name) && ctx.Err() == nil {
+		// Apache ZooKeeper is measured as far as it gets.
+		err = o.Progressf("%-16s %-9s did not finish: %v", s.Name, target, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	for _, f := range results {
@@ -105,6 +109,6 @@ func (w *Env) start(ctx context.Context) (end func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w.Servers, w.Addrs = e.Servers, strings.Split(e.Addrs(), ",")
+	w.ensemble, w.Servers, w.Addrs = e, e.Servers, strings.Split(e.Addrs(), ",")
 	return e.Kill, nil
 }

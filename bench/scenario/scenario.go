@@ -19,7 +19,7 @@ type Scenario struct {
 	run         func(context.Context, *Env) ([]Result, error)
 }
 
-// Scenarios are all scenarios, in the order in which they are measured.
+// Scenarios are the scenarios that run by default, in the order in which they are measured.
 var Scenarios = []Scenario{
 	{"fan-out", "how soon many watchers of a znode have the event of a change", 1, maxServers, true, false, fanOut},
 	{"sessions", "many sessions at once: the time to connect, their memory, and how many are lost while idle", 1, maxServers, false, false, sessions},
@@ -35,16 +35,19 @@ const maxServers = 9 // of an ensemble
 
 // find returns the scenario with a name; false if there is none.
 func find(name string) (Scenario, bool) {
-	i := slices.IndexFunc(Scenarios, func(s Scenario) bool { return s.Name == name })
+	all := slices.Concat(Scenarios, sizeScenarios)
+	i := slices.IndexFunc(all, func(s Scenario) bool { return s.Name == name })
 	if i < 0 {
 		return Scenario{}, false
 	}
-	return Scenarios[i], true
+	return all[i], true
 }
 
-// Names are the names of the scenarios for an ensemble of this size.
-func Names(servers int) (names []string) {
-	for _, s := range Scenarios {
+// Names are the names of the scenarios that run by default on an ensemble of this size.
+func Names(servers int) []string { return namesFor(servers, Scenarios) }
+
+func namesFor(servers int, scenarios []Scenario) (names []string) {
+	for _, s := range scenarios {
 		if s.least <= servers && servers <= s.most {
 			names = append(names, s.Name)
 		}
@@ -67,13 +70,18 @@ type Env struct {
 	Addrs   []string          // where clients connect
 	Servers []*servers.Server // none for the ceiling
 
-	collector bool // the servers log the work of their garbage collector
+	ensemble  *servers.Ensemble // of Servers
+	collector bool              // the servers log the work of their garbage collector
 }
 
 // List has a line for each scenario.
 func List() string {
 	var b strings.Builder
 	for _, s := range Scenarios {
+		fmt.Fprintf(&b, "\n  %-12s %s", s.Name, s.Description)
+	}
+	b.WriteString("\n\nThe size scenarios take minutes and gigabytes, and run only if --scenarios names them:\n")
+	for _, s := range sizeScenarios {
 		fmt.Fprintf(&b, "\n  %-12s %s", s.Name, s.Description)
 	}
 	return b.String()

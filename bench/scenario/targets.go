@@ -54,10 +54,12 @@ func (r *Row) wanted() string {
 	return fmt.Sprintf("<= %.2f: not met", aim)
 }
 
-// wantedAbsolutely is like wanted, for the aims of overload isolation, which do not refer to Apache.
+// wantedAbsolutely is like wanted, for the aims of overload isolation and of size, which do not refer to Apache.
 func (r *Row) wantedAbsolutely() (cell string, is bool) {
 	var least, most float64
-	switch {
+	switch limit, sized := r.sizeTarget(); {
+	case sized:
+		most, cell = limit, fmt.Sprintf("<= %g %s", limit, r.Unit)
 	case r.Scenario == "overload" && r.Unit == "ms":
 		most, cell = 25, "<= 25 ms"
 	case r.Scenario == "overload" && r.Unit == "%":
@@ -68,7 +70,7 @@ func (r *Row) wantedAbsolutely() (cell string, is bool) {
 	if len(r.Values[load.Troupe]) == 0 {
 		return cell, true
 	}
-	if v := report.Median(r.Values[load.Troupe]); v < least || v > most {
+	if v := report.Median(r.Values[load.Troupe]); v < least && least > 0 || v > most {
 		return cell + ": not met", true
 	}
 	return cell + ": met", true

@@ -1,0 +1,121 @@
+package loadgen
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"math/rand/v2"
+	"strconv"
+
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// WideParent is the parent of every fifth znode of a LargeTree. The others are in directories of perDirectory.
+const WideParent = "/large-wide"
+
+const (
+	directories  = "/large"
+	wideEvery    = 5
+	perDirectory = 1000
+)
+
+// LargeTree is a set of up to a billion znodes, numbered from 0. Unlike a Tree it is created in multis, which takes a
+// fraction of the time.
+type LargeTree struct {
+	Values
+	has int // znodes, without their parents
+}
+
+// NewLargeTree returns an empty tree, whose znodes will have value bytes of data each.
+func NewLargeTree(value int) *LargeTree { return &LargeTree{Values: NewValues(value)} }
+
+// Len returns the number of znodes.
+func (t *LargeTree) Len() int { return t.has }
+
+// Set returns a request that sets znode i.
+func (t *LargeTree) Set(i int, rng *rand.Rand) wire.Request {
+	return &wire.SetData{Path: largePath(i), Data: t.Draw(rng), Version: -1}
+}
+
+// GrowTo creates znodes until the tree has n.
+func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
+	from, rng := t.has, rand.New(rand.NewPCG(uint64(n), 1))
+	t.has = max(t.has, n)
+	return ExecuteInMultis(ctx, addr, func(yield func(wire.Request) bool) {
+		if from == 0 && !(yield(Create(directories, nil)) && yield(Create(WideParent, nil))) {
+			return
+		}
+		for _, wide := range []bool{false, true} {
+			for i := from; i < n; i++ {
+				if (i%wideEvery == 0) != wide {
+					continue
+				}
+				path := largePath(i)
+				if parent, _ := wire.SplitPath(path); !wide && narrowIndex(i)%perDirectory == 0 && !yield(Create(parent, nil)) {
+					return
+				}
+				if !yield(Create(path, t.Draw(rng))) {
+					return
+				}
+			}
+		}
+	})
+}
+
+// narrowIndex numbers the znodes that are not under WideParent.
+func narrowIndex(i int) int { return i - i/wideEvery - 1 }
+
+func largePath(i int) string {
+	if i%wideEvery == 0 {
+		return WideParent + "/" + strconv.Itoa(1e9+i)
+	}
+	return directories + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
+}
+
+// ExecuteInMultis sends writes in order, a thousand in each multi, and fails if one of them does.
+func ExecuteInMultis(ctx context.Context, addr string, writes iter.Seq[wire.Request]) error {
+	const perMulti, outstanding = 1000, 8
+	c, err := client.Dial(ctx, client.Options{Servers: []string{addr}, SessionTimeout: SessionTimeout})
+	if err != nil {
+		return err
+	}
+	defer c.Abandon() // has no effect after Close
+	replies, open := make(chan error, outstanding), 0
+	await := func(limit int) error {
+		for ; open > limit; open-- {
+			select {
+			case err := <-replies:
+				if err != nil {
+					return err
+				}
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}
+		return nil
+	}
+	var ops []wire.Request
+	send := func() error {
+		multi := &wire.Multi{Ops: ops}
+		ops, open = make([]wire.Request, 0, perMulti), open+1
+		return c.Go(multi, func(r client.Reply) { replies <- errors.Join(r.Err(), multiError(&r)) })
+	}
+	for q := range writes {
+		if ops = append(ops, q); len(ops) < perMulti {
+			continue
+		}
+		if err := errors.Join(send(), await(outstanding-1)); err != nil {
+			return err
+		}
+	}
+	if len(ops) > 0 {
+		if err := send(); err != nil {
+			return err
+		}
+	}
+	if err := await(0); err != nil {
+		return err
+	}
+	return c.Close(ctx)
+}

@@ -1,0 +1,168 @@
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"troupe/bench/loadgen"
+	"troupe/bench/scenario/swarm"
+	"troupe/bench/servers"
+	"troupe/wire"
+)
+
+const (
+	stormProbeRate  = 500 // requests per second of the established clients
+	sessionsInGroup = 100 // failover: sessions that watch the same znodes
+	electionTimeout = 2 * time.Minute
+)
+
+// storm connects many sessions at once. A session is served once its first read has been answered.
+func storm(ctx context.Context, w *Env) (results []Result, err error) {
+	n := w.StormSessions
+	empty, err := w.resident(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := swarm.Start(w.Self, swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, all.Stop()) }()
+	established, err := startProbe(ctx, w.Addrs, stormProbeRate)
+	if err != nil {
+		return nil, err
+	}
+	began, serverCPU, clientCPU := time.Now(), newCPUMeter(pids(w.Servers)...), newCPUMeter(all.Pids()...)
+	status, err := all.Await(ctx, func(s *swarm.Status) bool { return s.AllReady()+s.Expired == n })
+	ofServers, serverErr := serverCPU.spent()
+	ofClients, clientErr := clientCPU.spent()
+	if err := errors.Join(err, serverErr, clientErr, established.stop()); err != nil {
+		return nil, err
+	}
+	full, err := w.resident(ctx)
+	if err != nil {
+		return nil, err
+	}
+	reads, writes := established.p99(began, status.LastReady)
+	name := func(what string) string { return fmt.Sprintf("%d sessions: %s", n, what) }
+	return []Result{
+		{name(allServed), "s", status.LastReady.Sub(began).Seconds()},
+		{name(expired), "sessions", float64(status.Expired)},
+		{name("failed attempts"), "connections", float64(status.Failures)},
+		{name("reads, " + establishedAt), "ms", reads},
+		{name("writes, " + establishedAt), "ms", writes},
+		{name("CPU time of the servers for each"), "us", microsEach(ofServers, n)},
+		{name("CPU time of the clients for each"), "us", microsEach(ofClients, n)},
+		{name("memory of each"), "KiB", float64(full-empty) / float64(n) / 1024},
+	}, nil
+}
+
+// failover kills the leader under many sessions with data watches. The first znode of each group is set as soon as there
+// is a new leader, while sessions are still reconnecting, and all others once the sessions are back. Every watch must
+// fire exactly once.
+func failover(ctx context.Context, w *Env) (results []Result, err error) {
+	n := w.FailoverSessions
+	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, Watches: (w.FailoverWatches + n - 1) / n, Groups: max(n/sessionsInGroup, 1)}
+	if err := createWatched(ctx, &plan); err != nil {
+		return nil, err
+	}
+	all, err := swarm.Start(w.Self, plan)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, all.Stop()) }()
+	before, err := all.Await(ctx, func(s *swarm.Status) bool { return s.AllReady() == n })
+	if err != nil {
+		return nil, fmt.Errorf("before the failover: %w", err)
+	}
+	memory, err := w.resident(ctx)
+	if err != nil {
+		return nil, err
+	}
+	leader, err := w.ensemble.Leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rest := w.without(leader)
+	killed, cpu := time.Now(), newCPUMeter(pids(rest)...)
+	if err := errors.Join(w.Servers[leader].Kill(), setWatched(ctx, addrs(rest), &plan, 0, 1)); err != nil {
+		return nil, err
+	}
+	written := time.Since(killed)
+	back, err := all.Await(ctx, func(s *swarm.Status) bool { return s.Ready[leader] == 0 && s.AllReady()+s.Expired == n })
+	spent, cpuErr := cpu.spent()
+	if err := errors.Join(err, cpuErr); err != nil {
+		return nil, fmt.Errorf("after the failover: %w", err)
+	}
+	end, err := w.fireRest(ctx, all, addrs(rest), &plan)
+	if err != nil {
+		return nil, err
+	}
+	name := func(what string) string { return fmt.Sprintf("%d sessions, %d watches: %s", n, n*plan.Watches, what) }
+	return []Result{
+		{name("memory of all servers"), "MiB", float64(memory) / (1 << 20)},
+		{name("until a new client has written"), "s", written.Seconds()},
+		{name(allBack), "s", max(back.LastReady.Sub(killed), written).Seconds()},
+		{name("CPU time of the servers until then"), "s", spent.Seconds()},
+		{name("reconnects"), "sessions", float64(end.Reconnects - before.Reconnects)},
+		{name(expired), "sessions", float64(end.Expired)},
+		{name(eventsLost), "events", float64(n*plan.Watches - end.Events + end.Unexpected)},
+	}, nil
+}
+
+// fireRest sets all znodes but the first of each group, and returns the status once their events have arrived or have
+// stopped coming. It takes at least w.For, so that sessions which the new leader does not hear from have time to expire.
+func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
+	began := time.Now()
+	if err := setWatched(ctx, addrs, p, 1, p.Watches); err != nil {
+		return swarm.Status{}, err
+	}
+	_, err := all.Await(ctx, func(s *swarm.Status) bool { return s.Events >= (p.Sessions-s.Expired)*p.Watches })
+	if err != nil && !errors.Is(err, swarm.ErrStalled) {
+		return swarm.Status{}, err
+	}
+	if err := servers.Pause(ctx, w.For-time.Since(began)); err != nil {
+		return swarm.Status{}, err
+	}
+	return all.Status()
+}
+
+func createWatched(ctx context.Context, p *swarm.Plan) error {
+	create := func(yield func(wire.Request) bool) {
+		for g, more := 0, yield(loadgen.Create(swarm.Root, nil)); g < p.Groups && more; g++ {
+			more = yield(loadgen.Create(swarm.GroupPath(g), nil))
+			for i := 0; i < p.Watches && more; i++ {
+				more = yield(loadgen.Create(swarm.Path(g, i), nil))
+			}
+		}
+	}
+	if err := loadgen.ExecuteInMultis(ctx, p.Servers[0], create); err != nil {
+		return err
+	}
+	return syncAll(ctx, p.Servers)
+}
+
+// setWatched sets some znodes of each group. It tries again while the ensemble has no leader: setting a znode twice
+// fires no further watch.
+func setWatched(ctx context.Context, addrs []string, p *swarm.Plan, from, to int) error {
+	set := func(yield func(wire.Request) bool) {
+		for g := range p.Groups {
+			for i := from; i < to; i++ {
+				if !yield(&wire.SetData{Path: swarm.Path(g, i), Version: -1}) {
+					return
+				}
+			}
+		}
+	}
+	for attempt, began := 0, time.Now(); ; attempt++ {
+		err := loadgen.ExecuteInMultis(ctx, addrs[attempt%len(addrs)], set)
+		if err == nil || time.Since(began) > electionTimeout {
+			return err
+		}
+		if err := servers.Pause(ctx, 50*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/bench/servers/servertest"
+)
+
+// TestSizeScenarios_Smoke runs the size scenarios with real servers and tiny sizes. It checks counts, and no timings.
+func TestSizeScenarios_Smoke(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
+	binary := servertest.Program(t)
+	tiny := Defaults()
+	tiny.Targets, tiny.Rounds, tiny.Binary, tiny.Self = []string{"troupe"}, 1, binary, binary
+	tiny.For, tiny.Settle, tiny.Config = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
+	tiny.Sizes = Sizes{FailoverSessions: 300, FailoverWatches: 6000, StormSessions: 300, Watches: []int{1000, 600_000}, TreeZnodes: []int{12_000},
+		JoinZnodes: 2000, JoinRate: 200, SessionTimeout: 40 * time.Second}
+	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 7} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := tiny
+			s, _ := find(name)
+			o.Scenarios, o.Ensemble, o.Dir = []string{name}, s.least, t.TempDir()
+			r, err := Run(t.Context(), o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(r.Rows) != wantRows || !slices.ContainsFunc(r.Rows, func(row Row) bool { return row.wanted() != "-" }) {
+				t.Errorf("got the rows %+v; want %d, some with a target", r.Rows, wantRows)
+			}
+			for _, row := range r.Rows {
+				got := row.Values["troupe"][0]
+				if target, is := row.sizeTarget(); is && target == 0 && got != 0 {
+					t.Errorf("%s = %v, want 0", row.Name, got)
+				}
+				if strings.HasSuffix(row.Name, "reconnects") && got == 0 {
+					t.Errorf("%s = 0, want those of the killed leader", row.Name)
+				}
+			}
+		})
+	}
+}
+
+func TestSizeScenarios_RunOnlyIfNamed(t *testing.T) {
+	if got := slices.Concat(Names(1), Names(3)); slices.ContainsFunc(got, isSizeScenario) {
+		t.Errorf("the default scenarios are %v, want no size scenario", got)
+	}
+}
+
+func TestSizes_CheckNamesTheWrongFlag(t *testing.T) {
+	for flag, spoil := range map[string]func(*Sizes){
+		"failover-sessions": func(s *Sizes) { s.FailoverSessions = 0 },
+		"failover-watches":  func(s *Sizes) { s.FailoverSessions = 1 },
+		"watches":           func(s *Sizes) { s.Watches = []int{10, 10} },
+		"tree-znodes":       func(s *Sizes) { s.TreeZnodes = []int{smallTree} },
+		"session-timeout":   func(s *Sizes) { s.SessionTimeout = time.Hour },
+	} {
+		o := Defaults()
+		spoil(&o.Sizes)
+		if err := o.check(); err == nil || !strings.Contains(err.Error(), flag) {
+			t.Errorf("got %v, want an error about %s", err, flag)
+		}
+	}
+}

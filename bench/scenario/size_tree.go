@@ -1,0 +1,182 @@
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"troupe/bench/loadgen"
+	"troupe/bench/servers"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+const (
+	smallTree    = 10_000 // znodes of the tree that large ones are compared with
+	startTimeout = 15 * time.Minute
+)
+
+// largeTree grows a tree in steps. At each size it measures the memory, a restart, and the CPU time of writes.
+func largeTree(ctx context.Context, w *Env) (results []Result, err error) {
+	tree := loadgen.NewLargeTree(smallValue)
+	empty, err := w.resident(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := tree.GrowTo(ctx, w.Addrs[0], smallTree); err != nil {
+		return nil, err
+	}
+	if w.Target == string(servers.Apache) {
+		if _, err := w.writeCosts(ctx, tree); err != nil { // warms up the JVM
+			return nil, err
+		}
+	}
+	small, err := w.writeCosts(ctx, tree)
+	if err != nil {
+		return nil, err
+	}
+	for i, load := range treeWrites {
+		results = append(results, Result{fmt.Sprintf("%d znodes: CPU time of %s", smallTree, load.name), "us", small[i]})
+	}
+	for _, n := range w.TreeZnodes {
+		more, err := w.measureTree(ctx, tree, n, empty, small)
+		if results = append(results, more...); err != nil {
+			return results, fmt.Errorf("%d znodes: %w", n, err)
+		}
+	}
+	return results, nil
+}
+
+// measureTree grows the tree to n znodes and measures it. empty is the server's memory without znodes, and small has
+// the costs of treeWrites in a small tree.
+func (w *Env) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, empty int64, small []float64) (results []Result, err error) {
+	s, added := w.Servers[0], n-tree.Len()
+	add := func(what, unit string, value float64) {
+		results = append(results, Result{fmt.Sprintf("%d znodes: %s", n, what), unit, value})
+	}
+	cpu := newCPUMeter(s.Pid())
+	if err := tree.GrowTo(ctx, s.Addr, n); err != nil {
+		return nil, err
+	}
+	idleErr := w.awaitIdle(ctx, w.Servers)
+	spent, cpuErr := cpu.spent()
+	usage, usageErr := s.Usage(ctx)
+	if err := errors.Join(idleErr, cpuErr, usageErr); err != nil {
+		return nil, err
+	}
+	add("CPU time to create one", "us", microsEach(spent, added))
+	add("memory of each", "B", float64(usage.Memory-empty)/float64(n))
+	add("disk space of each", "B", float64(usage.Disk)/float64(n))
+	costs, err := w.writeCosts(ctx, tree)
+	if err != nil {
+		return results, err
+	}
+	for i, load := range treeWrites {
+		add("CPU time of "+load.name, "us", costs[i])
+		add(load.name+" "+ofSmallTree, "times", costs[i]/max(small[i], 1e-3))
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	took, err := w.restart(ctx, s)
+	if err == nil {
+		add(restarted, "s", took/1000)
+	}
+	return results, err
+}
+
+// treeWrites are the writes whose cost is compared. script returns the requests of one session.
+var treeWrites = []struct {
+	name   string
+	script func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script
+}{
+	{"a set of 1000 hot znodes", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script {
+		return func() wire.Request { return t.Set(rng.IntN(keys)*(t.Len()/keys), rng) }
+	}},
+	{"a set of any znode", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script {
+		return func() wire.Request { return t.Set(rng.IntN(t.Len()), rng) }
+	}},
+	{"a create or delete under the large parent", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script {
+		prefix, n := fmt.Sprintf("%s/%016x-", loadgen.WideParent, rng.Uint64()), 0
+		return func() wire.Request {
+			path := fmt.Sprint(prefix, n/2)
+			if n++; n%2 == 1 {
+				return loadgen.Create(path, t.Draw(rng))
+			}
+			return &wire.Delete{Path: path, Version: -1}
+		}
+	}},
+}
+
+// writeCosts returns the server's CPU time for each of treeWrites at full load, in microseconds.
+func (w *Env) writeCosts(ctx context.Context, tree *loadgen.LargeTree) (costs []float64, err error) {
+	const sessions = 10
+	run := loadgen.Run{Outstanding: 40, Warmup: w.For / 20, Duration: w.For / 4}
+	for _, load := range treeWrites {
+		var scripts []loadgen.Script
+		for range sessions {
+			scripts = append(scripts, load.script(tree, rand.New(rand.NewPCG(rand.Uint64(), 0))))
+		}
+		var marks []time.Duration
+		cpu := newCPUMeter(pids(w.Servers)...)
+		done, err := run.Measure(ctx, client.Options{SessionTimeout: loadgen.SessionTimeout}, w.Addrs, scripts, func() (time.Time, error) {
+			spent, err := cpu.spent()
+			marks = append(marks, spent)
+			return time.Now(), err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", load.name, err)
+		}
+		costs = append(costs, microsEach(marks[1]-marks[0], int(done.TotalCount())))
+	}
+	return costs, nil
+}
+
+// join replaces a follower by an empty server, while clients of the other servers read and write at a fixed rate.
+func join(ctx context.Context, w *Env) (results []Result, err error) {
+	leader, err := w.ensemble.Leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	i := (leader + 1) % len(w.Servers)
+	rest := w.without(i)
+	if err := errors.Join(w.Servers[i].Kill(), w.ensemble.Wipe(i)); err != nil {
+		return nil, err
+	}
+	if err := loadgen.NewLargeTree(smallValue).GrowTo(ctx, w.Addrs[leader], w.JoinZnodes); err != nil {
+		return nil, err
+	}
+	if err := w.awaitIdle(ctx, rest); err != nil {
+		return nil, err
+	}
+	clients, err := startProbe(ctx, addrs(rest), w.JoinRate)
+	if err != nil {
+		return nil, err
+	}
+	warm := time.Now().Add(w.For / 4)
+	err = servers.Pause(ctx, w.For)
+	began := time.Now()
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, startTimeout)
+		defer cancel()
+		err = w.Servers[i].Restart(ctx)
+	}
+	joined := time.Now()
+	if err := errors.Join(err, clients.stop()); err != nil {
+		return nil, err
+	}
+	name := func(what string) string {
+		return fmt.Sprintf("%d znodes, %d requests/s: %s", w.JoinZnodes, w.JoinRate, what)
+	}
+	results = []Result{{name("until the new server serves"), "s", joined.Sub(began).Seconds()}}
+	compare := func(op string, before, during float64) {
+		results = append(results, Result{name(op + ", p99 before"), "ms", before}, Result{name(op + ", p99 meanwhile"), "ms", during},
+			Result{name(op + ", " + ofBefore), "times", during / max(before, 1e-3)})
+	}
+	readsBefore, writesBefore := clients.p99(warm, began)
+	reads, writes := clients.p99(began, joined)
+	compare("reads", readsBefore, reads)
+	compare("writes", writesBefore, writes)
+	return results, nil
+}

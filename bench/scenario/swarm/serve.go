@@ -1,0 +1,53 @@
+package swarm
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"sync"
+)
+
+// Command is the hidden subcommand of "troupe bench scenario" that calls Serve.
+const Command = "swarm"
+
+// fleet is what the sessions of one process share.
+type fleet struct {
+	Plan
+	mu     sync.Mutex
+	status Status
+}
+
+func (f *fleet) update(change func(*Status)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change(&f.status)
+}
+
+// Serve is the child process. plan is a Plan in JSON. It writes a Status when it has started, and one for each line of
+// input. The sessions connect at the first line. They run until the process ends.
+func Serve(plan string, in io.Reader, out io.Writer) error {
+	f := new(fleet)
+	if err := json.Unmarshal([]byte(plan), &f.Plan); err != nil {
+		return fmt.Errorf("the plan: %w", err)
+	}
+	if len(f.Servers) == 0 || f.Timeout <= 0 {
+		return fmt.Errorf("the plan %s lacks servers or a timeout", plan)
+	}
+	f.status.Ready = make([]int, len(f.Servers))
+	start := sync.OnceFunc(func() {
+		for i := range f.Sessions {
+			go newSession(f, f.First+i).run()
+		}
+	})
+	for lines, statuses := bufio.NewScanner(in), json.NewEncoder(out); ; {
+		var err error
+		if f.update(func(s *Status) { err = statuses.Encode(s) }); err != nil {
+			return err
+		}
+		if !lines.Scan() {
+			return lines.Err()
+		}
+		go start()
+	}
+}
