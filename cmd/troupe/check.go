@@ -141,7 +141,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 		fmt.Fprintf(r.errs, "warning: unless a reconfig has changed the membership, this server would be unavailable: %v\n", err)
 	}
 	compareLists(cfg, r.errs)
-	checkDescriptors(cfg, gateway.MaxClientSockets(), r.errs)
+	checkDescriptors(cfg, gateway.MaxClientSockets(cfg), r.errs)
 	advice := config.CheckWarnings(c.path)
 	serverlog.PrintWarnings(r.errs, advice)
 	connectivity.Check(ctx, c.path, cfg, net.DefaultResolver.LookupHost, r.errs)

@@ -3,22 +3,26 @@ package gateway
 import (
 	"math"
 	"syscall"
+
+	"troupe/actors/config"
 )
 
 // MaxClientSockets returns how many client connections the process's file descriptor limit allows, after a reserve for
 // storage, peers and the admin server. It returns 0 if there is no limit.
-func MaxClientSockets() int {
+func MaxClientSockets(cfg *config.Config) int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || limit.Cur > math.MaxInt32 {
 		return 0
 	}
-	return clientSockets(int(limit.Cur))
+	return clientSockets(int(limit.Cur), cfg.Secure.Port != 0 || cfg.Secure.Unified)
 }
 
-func clientSockets(descriptors int) int {
-	const (
-		storage = 192  // LevelDB's table caches, WAL segments, snapshots in transit, logs, listeners and peers
-		maxRest = 2048 // the admin server's connections and TLS handshakes, which scale with the limit up to this
-	)
+func clientSockets(descriptors int, clientTLS bool) int {
+	const storage = 192 // LevelDB's table caches, WAL segments, snapshots in transit, logs, listeners and peers
+	// The admin server's connections and the clients' TLS handshakes scale with the limit, each up to about 1024.
+	maxRest := 1024
+	if clientTLS {
+		maxRest *= 2
+	}
 	return descriptors - min(descriptors/2, storage+min(descriptors/8, maxRest))
 }

@@ -136,7 +136,7 @@ func (s *client) leave() {
 
 // New returns the actor.
 func New(o Options) *Gateway {
-	g := &Gateway{o: o, limits: newLimits(o.Config.MaxClientCnxns, o.Config.MaxCnxns, MaxClientSockets()), silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client),
+	g := &Gateway{o: o, limits: newLimits(o.Config.MaxClientCnxns, o.Config.MaxCnxns, MaxClientSockets(o.Config)), silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client),
 		settings: &session.Settings{All: session.NewShared(o.Admission),
 			Outstanding: perSession, MaxFrame: o.Config.JuteMaxBuffer, HelloTimeout: o.Config.SessionlessTimeout,
 			Limits: connection.Limits{MaxWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxStagger: leaderWaitSpread(o.Config), MinTimeout: o.Config.MinSessionTimeout, MaxTimeout: o.Config.MaxSessionTimeout,

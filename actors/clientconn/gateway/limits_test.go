@@ -85,9 +85,12 @@ func TestLimits_LargestHolderGivesUpDescriptors(t *testing.T) {
 
 func TestClientSockets_LeaveAReserve(t *testing.T) {
 	for descriptors, want := range map[int]int{64: 32, 300: 150, 1024: 704, 65536: 63296} {
-		if got := clientSockets(descriptors); got != want {
+		if got := clientSockets(descriptors, true); got != want {
 			t.Errorf("clientSockets(%d) = %d, want %d", descriptors, got, want)
 		}
+	}
+	if got, want := clientSockets(20_000, false), 18_784; got != want {
+		t.Errorf("without client TLS, clientSockets(20000) = %d, want %d", got, want)
 	}
 }
 
