@@ -73,9 +73,9 @@ func largePath(i int) string {
 	return directories + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
 }
 
-// ExecuteInMultis sends writes in order, a thousand in each multi, and fails if one of them does.
+// ExecuteInMultis sends writes in order, many in each multi, and fails if one of them does.
 func ExecuteInMultis(ctx context.Context, addr string, writes iter.Seq[wire.Request]) error {
-	const perMulti, outstanding = 1000, 8
+	const perMulti, outstanding = 200, 24 // a server applies larger multis incrementally, at twice the cost
 	c, err := client.Dial(ctx, client.Options{Servers: []string{addr}, SessionTimeout: SessionTimeout})
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ type Export struct {
 	db      *ldb.DB
 	snap    *leveldb.Snapshot
 	release func() // releases snap
+	parked  *parkedIterators
 	zxid    wire.Zxid
 	digest  uint64
 	eval    uint8
@@ -39,7 +40,7 @@ func (s *Snapshot) Export() (*Export, error) {
 	if err != nil {
 		return nil, diskerr.WrapRead(s.db.Dir, err)
 	}
-	e := &Export{db: s.db, snap: snap, release: release, next: []byte{prefixNode}, eval: schema.ClusterVersionFirst, bytes: s.Size()}
+	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode}, eval: schema.ClusterVersionFirst, bytes: s.Size()}
 	if err := e.readApplied(); err != nil {
 		release()
 		return nil, err
@@ -90,7 +91,7 @@ func (e *Export) Next(maxBytes int) (chunk []byte, done bool, err error) {
 		return nil, false, err
 	}
 	defer e.db.Leave()
-	b, err := e.fill(appendChunkHead(nil, e.eval, e.number), maxBytes)
+	b, err := e.fill(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.eval, e.number), maxBytes)
 	if err != nil {
 		return nil, false, err
 	}
@@ -99,22 +100,27 @@ func (e *Export) Next(maxBytes int) (chunk []byte, done bool, err error) {
 	return b, e.done, nil
 }
 
-// fill appends entries to a chunk. Each chunk has an iterator of its own, since the database cannot
-// be closed while an iterator is open.
+// fill appends entries to a chunk.
 func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
-	it := e.snap.NewIterator(&util.Range{Start: e.next, Limit: []byte{prefixSession + 1}}, &opt.ReadOptions{DontFillCache: true})
-	defer it.Release()
-	for it.Next() {
+	it := e.parked.take(e)
+	if it == nil {
+		it = e.snap.NewIterator(&util.Range{Start: e.next, Limit: []byte{prefixSession + 1}}, &opt.ReadOptions{DontFillCache: true})
+		it.Next()
+	}
+	for ; it.Valid(); it.Next() {
 		key, value := it.Key(), it.Value()
 		if !stateKey(key) {
+			defer it.Release()
 			return nil, diskerr.Damaged(e.db.Dir, diskerr.BadBytes("state key %x", key))
 		}
 		if len(b) > chunkHead && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
 			e.next = append(e.next[:0], key...)
+			e.parked.put(e, it)
 			return b, nil
 		}
 		b = appendChunkEntry(b, key, value)
 	}
+	defer it.Release()
 	if err := it.Error(); err != nil {
 		return nil, diskerr.WrapRead(e.db.Dir, err)
 	}
@@ -123,7 +129,10 @@ func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
 }
 
 // Close releases the LevelDB snapshot.
-func (e *Export) Close() { e.release() }
+func (e *Export) Close() {
+	e.parked.release(e)
+	e.release()
+}
 
 // eachBytes is the chunk size in which Each reads.
 const eachBytes = 256 << 10
@@ -131,6 +140,7 @@ const eachBytes = 256 << 10
 // Each passes all znodes to node, by path in byte order, and then all sessions to session, as Snapshot.Load does. It
 // may be called again, but not between calls of Next.
 func (e *Export) Each(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
+	e.parked.release(e)
 	for e.next, e.number, e.done = []byte{prefixNode}, 0, false; !e.done; {
 		chunk, _, err := e.Next(eachBytes)
 		if err != nil {

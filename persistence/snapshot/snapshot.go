@@ -28,6 +28,7 @@ type Snapshot struct {
 	db      *ldb.DB
 	batch   *leveldb.Batch
 	garbage *garbageCollector
+	parked  parkedIterators
 	// maxManifestBytes is the size from which the manifest is replaced.
 	maxManifestBytes int64
 	zxid             wire.Zxid
@@ -280,4 +281,10 @@ func (s *Snapshot) Err() error { return s.db.Failure() }
 func (s *Snapshot) CancelWaits() { close(s.garbage.canceled) }
 
 // Close closes the snapshot. A Load in progress ends with ErrClosed; Close waits for that.
-func (s *Snapshot) Close() error { return s.db.Close() }
+func (s *Snapshot) Close() error {
+	if err := s.db.Shut(); err != nil {
+		return err
+	}
+	s.parked.releaseAll()
+	return s.db.Release()
+}

@@ -1,0 +1,64 @@
+package snapshot
+
+import (
+	"sync"
+	"time"
+
+	"github.com/syndtr/goleveldb/leveldb/iterator"
+)
+
+// maxParked is how long an Export's iterator is kept without use, so that a stalled reader holds no file descriptors.
+const maxParked = time.Second
+
+// parkedIterators keeps the iterator of each Export between two chunks. A new iterator opens every level-0 table, which
+// in a large snapshot costs many times as much as reading a chunk. The database must not be closed while one is parked.
+type parkedIterators struct {
+	mu  sync.Mutex
+	all map[*Export]parkedIterator
+}
+
+type parkedIterator struct {
+	iterator.Iterator
+	expiry *time.Timer
+}
+
+func (p *parkedIterators) put(e *Export, it iterator.Iterator) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.all == nil {
+		p.all = make(map[*Export]parkedIterator)
+	}
+	p.all[e] = parkedIterator{it, time.AfterFunc(maxParked, func() { p.release(e) })}
+}
+
+// take returns an Export's iterator, or nil if none is parked.
+func (p *parkedIterators) take(e *Export) iterator.Iterator {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.remove(e)
+}
+
+func (p *parkedIterators) remove(e *Export) iterator.Iterator {
+	parked, ok := p.all[e]
+	if ok {
+		parked.expiry.Stop()
+		delete(p.all, e)
+	}
+	return parked.Iterator
+}
+
+func (p *parkedIterators) release(e *Export) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if it := p.remove(e); it != nil {
+		it.Release()
+	}
+}
+
+func (p *parkedIterators) releaseAll() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for e := range p.all {
+		p.remove(e).Release()
+	}
+}
