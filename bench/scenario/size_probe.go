@@ -45,6 +45,7 @@ func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err er
 	if p.conns, err = loadgen.Connect(ctx, 2*len(addrs), addrs, client.Options{SessionTimeout: loadgen.SessionTimeout}); err != nil {
 		return nil, errors.Join(err, loadgen.CloseAll(ctx, p.conns))
 	}
+	context.AfterFunc(ctx, p.abandon) // ends the requests that stop would wait for
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.pending.Go(func() { p.send(ctx, rate) })
 	return p, nil
@@ -80,21 +81,27 @@ func (p *probe) record(s probeSample, err error) {
 	}
 }
 
-// stop waits for the replies, closes the sessions, and returns the first error of a request.
+// stop waits for the replies, disconnects, and returns the first error of a request.
 func (p *probe) stop() error {
 	p.cancel()
 	p.pending.Wait()
-	for _, c := range p.conns {
-		c.Abandon()
-	}
+	p.abandon()
 	return p.err
 }
 
+func (p *probe) abandon() {
+	for _, c := range p.conns {
+		c.Abandon()
+	}
+}
+
+type period struct{ from, to time.Time }
+
 // p99 returns the p99, in milliseconds, of the reads and of the writes that were sent in a period. Call it after stop.
-func (p *probe) p99(from, to time.Time) (reads, writes float64) {
+func (p *probe) p99(in period) (reads, writes float64) {
 	byWrite := map[bool]loadgen.Latencies{false: loadgen.NewLatencies(), true: loadgen.NewLatencies()}
 	for _, s := range p.samples {
-		if !s.sent.Before(from) && s.sent.Before(to) {
+		if !s.sent.Before(in.from) && s.sent.Before(in.to) {
 			byWrite[s.write].Record(s.took)
 		}
 	}

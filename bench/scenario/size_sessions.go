@@ -45,7 +45,7 @@ func storm(ctx context.Context, w *Env) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	reads, writes := established.p99(began, status.LastReady)
+	reads, writes := established.p99(period{began, status.LastReady})
 	name := func(what string) string { return fmt.Sprintf("%d sessions: %s", n, what) }
 	return []Result{
 		{name(allServed), "s", status.LastReady.Sub(began).Seconds()},

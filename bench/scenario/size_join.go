@@ -1,0 +1,84 @@
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"troupe/bench/loadgen"
+	"troupe/bench/servers"
+)
+
+// joinVariants are the ways in which the new server runs. With the lowest priority it takes almost no CPU time from the
+// others, as if it had a machine of its own. It still shares their disk.
+var joinVariants = []struct {
+	name string
+	nice int
+}{{"sharing the CPUs", 0}, {"at the lowest CPU priority", 19}}
+
+// join replaces a follower by an empty server, while clients of the other servers read and write at a fixed rate.
+func join(ctx context.Context, w *Env) (results []Result, err error) {
+	leader, err := w.ensemble.Leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	i := (leader + 1) % len(w.Servers)
+	rest := w.without(i)
+	if err := w.Servers[i].Kill(); err != nil {
+		return nil, err
+	}
+	if err := loadgen.NewLargeTree(smallValue).GrowTo(ctx, w.Addrs[leader], w.JoinZnodes); err != nil {
+		return nil, err
+	}
+	if err := w.awaitIdle(ctx, rest); err != nil {
+		return nil, err
+	}
+	clients, err := startProbe(ctx, addrs(rest), w.JoinRate)
+	if err != nil {
+		return nil, err
+	}
+	before := period{time.Now().Add(w.For / 4), time.Now().Add(w.For)}
+	err = servers.Pause(ctx, w.For)
+	joins := make([]period, len(joinVariants))
+	for v := 0; v < len(joins) && err == nil; v++ {
+		joins[v], err = w.joinEmpty(ctx, i, joinVariants[v].nice)
+	}
+	if err := errors.Join(err, clients.stop()); err != nil {
+		return nil, err
+	}
+	add := func(what, unit string, value float64) {
+		results = append(results, Result{fmt.Sprintf("%d znodes, %d requests/s: %s", w.JoinZnodes, w.JoinRate, what), unit, value})
+	}
+	readsBefore, writesBefore := clients.p99(before)
+	add("reads, p99 before", "ms", readsBefore)
+	add("writes, p99 before", "ms", writesBefore)
+	for v, during := range joins {
+		reads, writes := clients.p99(during)
+		variant := joinVariants[v].name
+		add(variant+", until the new server serves", "s", during.to.Sub(during.from).Seconds())
+		add(variant+", reads, "+ofBefore, "times", reads/max(readsBefore, 1e-3))
+		add(variant+", writes, "+ofBefore, "times", writes/max(writesBefore, 1e-3))
+	}
+	return results, nil
+}
+
+// joinEmpty restarts server i without its data, and returns the period from its start until it serves.
+func (w *Env) joinEmpty(ctx context.Context, i, nice int) (period, error) {
+	s := w.Servers[i]
+	if err := errors.Join(s.Kill(), w.ensemble.Wipe(i)); err != nil {
+		return period{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	began := time.Now()
+	err := s.Spawn()
+	if err == nil && nice != 0 {
+		err = syscall.Setpriority(syscall.PRIO_PGRP, s.Pid(), nice) // all threads: a server leads its own process group
+	}
+	if err == nil {
+		err = s.WaitServing(ctx)
+	}
+	return period{began, time.Now()}, err
+}
