@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -34,20 +35,27 @@ func openClientPorts(cfg *config.Config, log zerolog.Logger) (d clientPorts, err
 		}
 	}
 	if !s.Only {
-		if d.plain, cfg.ClientPort, err = listenAt(cfg.ClientBinding(), log); err != nil {
+		if d.plain, cfg.ClientPort, err = listenAt(cfg.ClientBinding(), cfg.TCPKeepAlive, log); err != nil {
 			return d, fmt.Errorf("client port: %w", err)
 		}
 	}
 	if s.Port != 0 {
-		if d.secure, s.Port, err = listenAt(cfg.SecureBinding(), log); err != nil {
+		if d.secure, s.Port, err = listenAt(cfg.SecureBinding(), cfg.TCPKeepAlive, log); err != nil {
 			return d, fmt.Errorf("secure client port: %w", err)
 		}
 	}
 	return d, nil
 }
 
-func listenAt(b config.Binding, log zerolog.Logger) (net.Listener, int, error) {
-	ln, err := listeners.Open(b, net.Listen, log)
+func listenAt(b config.Binding, keepAlive bool, log zerolog.Logger) (net.Listener, int, error) {
+	// Go's default would take four system calls per connection, for a keepalive that the gateway then turns off.
+	var lc net.ListenConfig
+	if !keepAlive {
+		lc.KeepAlive = -1
+	}
+	ln, err := listeners.Open(b, func(network, address string) (net.Listener, error) {
+		return lc.Listen(context.Background(), network, address)
+	}, log)
 	if err != nil {
 		return nil, 0, err
 	}

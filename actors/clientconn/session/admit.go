@@ -1,6 +1,7 @@
 package session
 
 import (
+	"io"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -111,6 +112,12 @@ func (r *reader) admitSession() (admission.Grant, error) {
 	a, ok := r.window.Admit(admission.Batch{Requests: 1, Writes: 1, Operations: 1, NewSession: true}, time.Now())
 	if !ok {
 		return a.Grant, net.ErrClosed
+	}
+	if a.Queued > 0 && hasHungUp(r.raw) {
+		// The client has timed out and is trying again. In a connection storm, creating the sessions of such clients
+		// would take the capacity that their next attempts need.
+		r.window.Release(a.Grant)
+		return admission.Grant{}, io.EOF
 	}
 	return a.Grant, nil
 }
