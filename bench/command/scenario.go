@@ -27,7 +27,7 @@ func newScenario() *cobra.Command {
 	var json string
 	cmd := &cobra.Command{
 		Use:          "scenario",
-		Short:        "Measure watchers, sessions, starts, checkpoints, overload and size",
+		Short:        "Measure watchers, sessions, starts, checkpoints and overload",
 		Long:         scenarioLong + scenario.List(),
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
