@@ -24,6 +24,8 @@ const (
 type Options struct {
 	// Servers are client addresses. The first writer begins at the first, and so on.
 	Servers []string
+	// Client has the writers' TLS settings and credentials.
+	Client client.Options
 	// Root is the path prefix of the writers' znodes, as in "/w". None of them may exist yet.
 	Root    string
 	Writers int
@@ -59,7 +61,7 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	for i := range o.Writers {
 		first := i % len(o.Servers)
 		c, err := Open(client.Options{Servers: slices.Concat(o.Servers[first:], o.Servers[:first]), SessionTimeout: sessionTimeout,
-			ConnectTimeout: connect, RetryPause: interval})
+			ConnectTimeout: connect, RetryPause: interval, TLS: o.Client.TLS, Login: o.Client.Login, Auth: o.Client.Auth})
 		if err == nil {
 			l.Writers = append(l.Writers, &Writer{Client: c, Root: fmt.Sprint(o.Root, i), o: o})
 			err = l.Writers[i].prepare(ctx)

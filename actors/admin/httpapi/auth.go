@@ -103,7 +103,7 @@ func (s *authService) identify(q *query) (status int, why string) {
 		return s.byTicket(q, credential)
 	case strings.EqualFold(scheme, "Basic"):
 		if text, err := base64.StdEncoding.DecodeString(credential); err == nil {
-			return s.bySASL(q, string(text))
+			return s.byBasic(q, string(text))
 		}
 	}
 	return s.unauthenticated()
@@ -173,6 +173,18 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 func (s *authService) needsAuthentication(q *query) bool {
 	r := s.rules(q.tree, q.resets)
 	return r.Enforced != "" || r.Hidden || q.right == access.Reset && !r.Reset
+}
+
+// byBasic authenticates a SASL user by HTTP Basic authentication, or the digest super user if no SASL user has that name.
+func (s *authService) byBasic(q *query, credential string) (status int, why string) {
+	c := s.o.Info.Config.Live()
+	if user, _, _ := strings.Cut(credential, ":"); strings.HasPrefix(c.SuperDigest, user+":") && len(c.Secure.Login.Passwords(user)) == 0 {
+		if status, why = s.byDigest(q, credential); why == "" && q.caller.UnverifiedDigest != "" {
+			return http.StatusUnauthorized, "Not authenticated"
+		}
+		return status, why
+	}
+	return s.bySASL(q, credential)
 }
 
 // bySASL authenticates a caller with the "user:password" of a SASL user in the JAAS file.

@@ -14,7 +14,13 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == loadCommand {
+		os.Exit(runLoad(os.Args[2:]))
+	}
+	servertest.Parallel(4) // the tests mostly wait for servers
+	os.Exit(servertest.Run(m))
+}
 
 // setup prepares the sandbox, then runs the file "commands". $1 is a directory with a copy of /etc, and with programs to overlay on
 // /usr/bin. The user troupe is an alias of root, because an unprivileged user namespace has only one user.
@@ -98,15 +104,38 @@ func commandsOf(t *testing.T, page string, headings ...string) string {
 	t.Helper()
 	var b strings.Builder
 	for _, heading := range headings {
-		blocks := shellBlock.FindAllStringSubmatch(below(t, page, heading), -1)
-		if blocks == nil {
+		commands := blocksIn(below(t, page, heading), shellBlock)
+		if commands == "" {
 			t.Fatalf("%s has no commands under %q", page, heading)
 		}
-		for _, block := range blocks {
-			for line := range strings.Lines(block[2]) {
-				b.WriteString(strings.TrimPrefix(line, block[1]))
-			}
+		b.WriteString(commands)
+	}
+	return b.String()
+}
+
+// blocksIn returns the content of a text's code blocks of one kind, without their indentation.
+func blocksIn(text string, kind *regexp.Regexp) string {
+	var b strings.Builder
+	for _, block := range kind.FindAllStringSubmatch(text, -1) {
+		for line := range strings.Lines(block[2]) {
+			b.WriteString(strings.TrimPrefix(line, block[1]))
 		}
 	}
 	return b.String()
+}
+
+var stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
+
+// stepsOf returns the commands of a procedure, by step number. It fails the test unless there are so many steps, so that
+// no new step goes untested.
+func stepsOf(t *testing.T, page, heading string, want int) []string {
+	t.Helper()
+	steps := stepNumber.Split(below(t, page, heading), -1)
+	if len(steps)-1 != want {
+		t.Fatalf("%s has %d steps under %q, want %d", page, len(steps)-1, heading, want)
+	}
+	for i, text := range steps {
+		steps[i] = blocksIn(text, shellBlock)
+	}
+	return steps
 }

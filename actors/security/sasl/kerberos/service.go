@@ -30,9 +30,9 @@ type Service struct {
 	principal string // NAME/HOST@REALM
 	names     sasl.Names
 
-	mu       sync.Mutex
-	keys     *keytab.Keytab
-	modified time.Time
+	mu   sync.Mutex
+	keys *keytab.Keytab
+	file fs.FileInfo // the keytab as it was just before keys were read
 }
 
 // Open reads a keytab, and checks that it has a key for the principal.
@@ -59,7 +59,7 @@ func (s *Service) load() (*keytab.Keytab, error) {
 	defer s.mu.Unlock()
 	info, err := os.Stat(s.path)
 	switch {
-	case err == nil && s.keys != nil && info.ModTime().Equal(s.modified):
+	case err == nil && s.keys != nil && unchanged(s.file, info):
 		return s.keys, nil
 	case errors.Is(err, fs.ErrNotExist) && s.keys != nil:
 		return s.keys, nil // the file is being replaced
@@ -73,8 +73,14 @@ func (s *Service) load() (*keytab.Keytab, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.keys, s.modified = keys, info.ModTime()
+	s.keys, s.file = keys, info
 	return keys, nil
+}
+
+// unchanged reports whether a file is the same as before. The time alone is too coarse: ktadd appends several keys
+// within one tick of the file system's clock.
+func unchanged(before, now fs.FileInfo) bool {
+	return os.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
 }
 
 // Login starts the server side of an authentication.

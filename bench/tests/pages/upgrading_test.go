@@ -1,0 +1,57 @@
+package pages
+
+import (
+	"slices"
+	"testing"
+
+	"troupe/bench/servers/servertest"
+)
+
+// previousRelease returns the program troupe-previous.
+func previousRelease(t *testing.T) map[string]string {
+	t.Helper()
+	servertest.Long(t)
+	return map[string]string{"troupe-previous": wrapper(servertest.Released(t, "a337e7b8"))}
+}
+
+// rolling returns a script that runs commands that restart a server on each machine in turn.
+func rolling(commands string) (script string) {
+	for _, host := range hosts {
+		script += on(commands, host) + "load check " + host + "\n"
+	}
+	return script
+}
+
+func TestUpgrading_UpgradeRollbackAndDowngradeRunAsPrintedUnderLoad(t *testing.T) {
+	t.Parallel()
+	programs := previousRelease(t)
+	upgrade, rollback := stepsOf(t, "upgrading", "## Rolling upgrade", 6), stepsOf(t, "upgrading", "## Roll back before finalization", 3)
+	downgrade := stepsOf(t, "upgrading", "## Downgrade after finalization", 6)
+	privateTmp := onAll("mount -t tmpfs none /var/tmp")
+	stopLeaderLast := "leader=$(ssh root@zk1 'cd /etc/troupe; " + downgrade[1] + "' | awk '$3 == \"leader\" { print $2 }')\n" +
+		"followers=$(printf 'zk1\\nzk2\\nzk3\\n' | grep -v $leader)\n" +
+		"for host in $followers $leader; do\n" + on(downgrade[2], "$host") + "done\nload stop\n"
+	copyExport := "for host in $followers; do ssh root@$leader tar -cC /var/tmp downgrade | ssh root@$host tar -xC /var/tmp; done\n"
+	undo := onAll("troupe stop zoo.cfg\ncd /var/lib/troupe\nrm -r troupe version-2\nmv finalized troupe") + onAll("troupe start zoo.cfg") + onAll(awaitHealthy)
+
+	out := carryOutOnEnsemble(t, configure("clientPort=2181")+privateTmp+startUnderLoad("troupe-previous", ":2181")+
+		onAll(upgrade[1])+rolling(upgrade[2]+upgrade[3])+
+		rolling(rollback[1]+rollback[2])+
+		rolling(upgrade[2]+upgrade[3])+on(upgrade[6], "zk2")+"load check\n"+
+		stopLeaderLast+on(downgrade[3], "$leader")+copyExport+onAll(downgrade[4])+onAll(downgrade[5])+on(downgrade[6], "zk1")+onAll(awaitHealthy)+"load verify\n"+
+		undo+"load verify\n", programs)
+	restarts := slices.Repeat([]string{"it is safe to stop server", "STOPPED", "STARTED", "healthy: 3 of 3"}, 3)
+	const held = "cluster version: 6 (held; 'troupe ensemble finalize' raises it to 7"
+	says(t, out, slices.Concat([]string{"A server would start with it."}, restarts, []string{held}, restarts, restarts,
+		[]string{held, "the upgrade is finalized: cluster version 7", "/var/tmp/downgrade/version-2/snapshot.", "Equal: ", "cluster version: 7"})...)
+}
+
+func TestUpgrading_StandaloneUpgradeRunsAsPrinted(t *testing.T) {
+	t.Parallel()
+	programs := previousRelease(t)
+	upgrade := stepsOf(t, "upgrading", "## Rolling upgrade", 6)
+	out := carryOut(t, plain+"troupe stop zoo.cfg\nrm -r /var/lib/troupe/*\ntroupe-previous start zoo.cfg\n"+
+		upgrade[1]+"troupe restart zoo.cfg\ntroupe cli create /new written\ntroupe-previous restart zoo.cfg\ntroupe cli get /new\n"+
+		"troupe restart zoo.cfg\n"+upgrade[6]+"troupe-previous restart zoo.cfg || echo refused\n", programs)
+	says(t, out, "\nwritten\n", "the upgrade is finalized: cluster version 7", "\nrefused\n")
+}
