@@ -47,6 +47,7 @@ type Conn struct {
 	created  bool    // this connection has created its session, and has not closed it
 	grants   []Grant // what it holds, summed by owner, lane and epoch
 	held     ResourceUsage
+	shared   int64 // the bytes of shared replies that are included in held
 	requests int64
 	rate     rate
 	shut     bool // nothing more is admitted

@@ -47,6 +47,8 @@ type memoryGuard struct {
 	collections int64
 	collected   int64 // total at the last garbage collection
 
+	shared map[any]*sharedReply // by the key that was passed to HoldShared
+
 	short       bool    // at the last check
 	culprit     *client // is being refused; nil if nobody is
 	loggedAt    time.Duration

@@ -103,4 +103,5 @@ func (n *Conn) Close() {
 	cl := n.client.Load()
 	n.closed, cl.conns, cl.seen = true, cl.conns-1, now
 	delete(c.conns, n)
+	n.releaseAllShared()
 }

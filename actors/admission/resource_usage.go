@@ -69,6 +69,7 @@ func (n *Conn) Report(watches, ephemerals, replies Amount) {
 		return
 	}
 	h := n.held
+	replies.Bytes += n.shared
 	h[Watches], h[Ephemerals], h[Replies] = watches, ephemerals, replies
 	n.setHoldings(h, time.Since(n.c.started))
 }

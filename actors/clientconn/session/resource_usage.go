@@ -23,12 +23,39 @@ type holdings struct {
 	changed    bool // since the last report
 }
 
-// footprint estimates the memory that a queued reply or event keeps in use.
+// longList returns the identity and the memory of a reply's list of children, or nil unless the reply is a long list.
+// Replies for the same children share that memory as long as the tree does not change.
+func longList(r *wire.Reply) (key any, bytes int) {
+	body, ok := r.Body.(wire.ChunkedBody)
+	if !ok {
+		return nil, 0
+	}
+	switch b := body.(type) {
+	case *wire.ChildrenReply:
+		if b.Weight() > sharedFrom {
+			key = b
+		}
+	case *wire.NamesStatReply:
+		if b.Weight() > sharedFrom {
+			key = &b.Names[0]
+		}
+	case *wire.NamesReply:
+		if b.Weight() > sharedFrom {
+			key = &b.Names[0]
+		}
+	}
+	if key == nil {
+		return nil, 0
+	}
+	return key, body.Weight()
+}
+
+// footprint estimates the memory that a queued reply or event keeps in use, apart from its longList.
 func footprint(r *wire.Reply) int {
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
 		return replyOverhead + len(b.Path)
-	case *wire.DataReply, *wire.NamesReply, *wire.NamesStatReply:
+	case *wire.DataReply, *wire.NamesReply, *wire.NamesStatReply, *wire.ChildrenReply:
 		return replyOverhead + min(b.(wire.ChunkedBody).Weight(), sharedFrom)
 	case wire.ChunkedBody:
 		return replyOverhead + b.Weight()
@@ -40,6 +67,9 @@ func footprint(r *wire.Reply) int {
 func (s *Session) dequeue() {
 	if h := &s.held; h.counted > 0 {
 		h.counted, h.queueBytes, h.changed = h.counted-1, h.queueBytes-footprint(&s.queue[0]), true
+		if key, _ := longList(&s.queue[0]); key != nil {
+			s.window.ReleaseShared(key)
+		}
 	}
 	s.queue[0] = wire.Reply{}
 	s.queue = s.queue[1:]
@@ -53,6 +83,9 @@ func (s *Session) report() {
 	}
 	for ; h.counted < len(s.queue); h.counted++ {
 		h.queueBytes += footprint(&s.queue[h.counted])
+		if key, bytes := longList(&s.queue[h.counted]); key != nil {
+			s.window.HoldShared(key, int64(bytes))
+		}
 	}
 	h.changed = s.out.draining // the outbox's buffers have to be reported again when they are gone
 	ephemerals := int64(h.tree.Ephemerals)

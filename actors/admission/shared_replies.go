@@ -1,0 +1,78 @@
+package admission
+
+import (
+	"slices"
+	"time"
+)
+
+// sharedReply is memory that the unread replies of several connections refer to, such as a long list of children. It is
+// charged once, to the first of its holders. Charging each of them would evict the replicas of an application that all
+// list the same znode, and charging none would hide lists that are never read.
+//
+// Invariant: holders is not empty, and has one entry per reply.
+type sharedReply struct {
+	bytes   int64
+	holders []*Conn
+}
+
+// HoldShared records that one more of the connection's unread replies refers to the memory that key identifies.
+func (n *Conn) HoldShared(key any, bytes int64) {
+	c := n.c
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n.closed {
+		return
+	}
+	if r := c.guard.shared[key]; r != nil {
+		r.holders = append(r.holders, n)
+		return
+	}
+	if c.guard.shared == nil {
+		c.guard.shared = make(map[any]*sharedReply)
+	}
+	c.guard.shared[key] = &sharedReply{bytes, []*Conn{n}}
+	n.chargeShared(bytes)
+}
+
+// ReleaseShared undoes one call of HoldShared.
+func (n *Conn) ReleaseShared(key any) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	if r := n.c.guard.shared[key]; r != nil {
+		if i := slices.Index(r.holders, n); i >= 0 {
+			n.c.changeHolders(key, func(holders []*Conn) []*Conn { return slices.Delete(holders, i, i+1) })
+		}
+	}
+}
+
+// releaseAllShared removes the connection from the holders of every shared reply.
+func (n *Conn) releaseAllShared() {
+	for key := range n.c.guard.shared {
+		n.c.changeHolders(key, func(holders []*Conn) []*Conn {
+			return slices.DeleteFunc(holders, func(h *Conn) bool { return h == n })
+		})
+	}
+}
+
+// changeHolders removes holders of a shared reply, and moves the charge to the first one that remains.
+func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
+	r := c.guard.shared[key]
+	charged := r.holders[0]
+	switch r.holders = remove(r.holders); {
+	case len(r.holders) == 0:
+		delete(c.guard.shared, key)
+		charged.chargeShared(-r.bytes)
+	case r.holders[0] != charged:
+		charged.chargeShared(-r.bytes)
+		r.holders[0].chargeShared(r.bytes)
+	}
+}
+
+func (n *Conn) chargeShared(bytes int64) {
+	if n.shared += bytes; n.closed || n.evicted {
+		return
+	}
+	h := n.held
+	h[Replies].Bytes += bytes
+	n.setHoldings(h, time.Since(n.c.started))
+}

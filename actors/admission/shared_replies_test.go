@@ -1,0 +1,54 @@
+package admission
+
+import (
+	"bytes"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSharedReply_IsChargedOnceToItsOldestHolder(t *testing.T) {
+	const size = 1000
+	c := pressured(30, new(bytes.Buffer))
+	a, b, last := open(c, "10.0.0.1"), open(c, "10.0.0.2"), open(c, "10.0.0.3")
+	check := func(when string, want [3]int64) {
+		t.Helper()
+		if got := [3]int64{a.held[Replies].Bytes, b.held[Replies].Bytes, last.held[Replies].Bytes}; got != want {
+			t.Errorf("%s: the connections are charged %v bytes, want %v", when, got, want)
+		}
+	}
+	for _, n := range []*Conn{a, a, b, b, last} {
+		n.HoldShared("list", size)
+	}
+	a.Report(Amount{}, Amount{}, Amount{2, 1})
+	check("all hold the list", [3]int64{size + 1, 0, 0})
+	a.ReleaseShared("list")
+	check("the first has read one of two replies", [3]int64{size + 1, 0, 0})
+	a.ReleaseShared("list")
+	check("the first has read both", [3]int64{1, size, 0})
+	b.Close()
+	check("the second is closed", [3]int64{1, 0, size})
+	last.ReleaseShared("list")
+	if check("all have read the list", [3]int64{1, 0, 0}); len(c.guard.shared) != 0 {
+		t.Errorf("%d shared replies are left, want none", len(c.guard.shared))
+	}
+}
+
+func TestSharedReply_OnlyDistinctListsLeadToAnEviction(t *testing.T) {
+	for _, distinct := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c, evicted := pressured(30, new(bytes.Buffer)), false
+			for i := range 40 {
+				n, key := open(c, "10.0.0.1"), 0
+				n.SetHooks(Hooks{Evict: func(error) { evicted = true }})
+				if time.Sleep(checkInterval); distinct {
+					key = i
+				}
+				n.HoldShared(key, 5e6)
+			}
+			if evicted != distinct {
+				t.Errorf("40 unread lists of 5 %% of the memory, distinct = %t: evicted = %t, want %t", distinct, evicted, distinct)
+			}
+		})
+	}
+}
