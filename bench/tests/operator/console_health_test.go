@@ -63,7 +63,7 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	b.await("document.getElementById('role').textContent === 'This server does not serve clients' && document.querySelectorAll('#servers li').length === 3")
 	b.await("document.getElementById('servers-note').textContent.startsWith('There is no leader. Last known state, as of ')")
 	b.picture("lost")
-	if led := b.run("[...document.querySelectorAll('#servers .notes')].filter((e) => e.textContent.includes('was the leader')).length"); led != "1" {
+	if led := b.run("[...document.querySelectorAll('#servers .lag')].filter((e) => e.textContent.includes('was the leader')).length"); led != "1" {
 		t.Errorf("%s servers have led", led)
 	}
 }

@@ -69,12 +69,14 @@ function drawServers(view, health) {
   const led = view.servers.some((server) => server.leads);
   const rows = view.servers.map((server) => {
     const behind = lag(server);
-    const notes = [server.leads && say('leads'), server.led && say('led'), server.this && say('here'), server.learner_type === 'observer' && say('observes')].filter(Boolean);
+    const notes = [server.this && say('here'), server.learner_type === 'observer' && say('observes')].filter(Boolean);
     const member = health.members.find((m) => m.id === server.id);
     if (member?.version) notes.push(member.version);
     const well = member ? member.state === 'serving' : behind === say('current');
+    const state = server.leads || server.led ? element('span', { class: `lag ${server.leads ? 'leader' : ''}` }, say(server.leads ? 'leads' : 'led'))
+      : element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind));
     if (server.console && !server.this) notes.push(element('a', { href: server.console }, say('itsConsole')));
-    return element('li', null, element('b', null, String(server.id)), element('span', { class: 'address' }, server.listed ? server.server_addresses.join(', ') : say('unlisted')), element('span', { class: `lag ${led && behind ? (well ? 'good' : 'bad') : ''}` }, led || !behind ? behind : say('then', behind)),
+    return element('li', null, element('b', null, String(server.id)), element('span', { class: 'address' }, server.listed ? server.server_addresses.join(', ') : say('unlisted')), state,
       ...(notes.length ? [element('span', { class: 'notes' }, ...notes.flatMap((note, i) => (i ? [' · ', note] : [note])))] : []));
   });
   setText(byID('servers-title'), say(led || !rows.length ? 'servers' : 'serversThen'));

@@ -31,9 +31,17 @@ function summary(h) {
   return `${say('healthyVoters', number(h.healthy_voters), number(h.voters))} ${h.failure_tolerance ? say('tolerates', number(h.failure_tolerance)) : say('toleratesNone')}`;
 }
 
+// reasonLines splits a reason into a line for each server. The summary in parentheses at its end goes to the first line.
+function reasonLines(reason) {
+  const [, text, summary] = reason.match(/^(.*?)( \([^()]*\))?$/s);
+  const lines = text.split(/; (?=server -?\d+: |-?\d+번)/);
+  lines[0] += summary ?? '';
+  return lines;
+}
+
 // problems returns a line for each member that is not healthy or, without a leader, this server's reason.
 function problems(h) {
-  if (h.leader_id < 0) return h.problems.flatMap((why) => translate(why).split(/; (?=server -?\d+: |-?\d+번)/)); // a line for each server
+  if (h.leader_id < 0) return h.problems.flatMap((why) => reasonLines(translate(why)));
   return h.members.filter((m) => m.state !== 'serving').map((m) => say(`member ${m.state}`, m.id, number(m.lag_ms / 1000)));
 }
 

@@ -106,14 +106,14 @@ function endButton(s) {
 
 function row(s, open) {
   const c = s.connection;
-  const counts = [c?.remote_socket_address, users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)),
-    s.ephemerals.length && say('ephemeralCount', number(s.ephemerals.length)), watchCount(s) && say('watchCount', number(watchCount(s)))];
+  const holds = [s.ephemerals.length && say('ephemeralCount', number(s.ephemerals.length)), watchCount(s) && say('watchCount', number(watchCount(s)))];
+  const columns = [c?.remote_socket_address ?? say('elsewhere'), users(s) && stored(users(s)), s.usage && say('perSecond', number(rate(s), 1)), holds.filter(Boolean).join(', ')];
   const facts = [[say('client'), ...(c ? [c.remote_socket_address] : [say('elsewhere'), ...others.map((server) => element('a', { href: `${server.console}#sessions/${sessionName(s.id)}` }, say('lookAt', server.id)))])]];
   if (c) facts.push([say('timeout'), say('ms', number(c.session_timeout))], [say('last'), `${c.last_operation}, ${moment(c.last_response_time)}`], [say('average'), say('ms', number(c.avg_latency))]);
   if (s.ephemerals.length) facts.push([say('ephemeralPaths'), ...links(s.ephemerals)]);
   if (s.watches.length) facts.push([say('watchPaths'), ...links(s.watches)]);
   const e = element('details', { 'data-session': s.id },
-    element('summary', null, element('b', null, sessionName(s.id)), ...counts.filter(Boolean).map((text) => element('span', null, text))), definitions(facts), endButton(s));
+    element('summary', null, element('b', null, sessionName(s.id)), ...columns.map((text) => element('span', { class: 'column' }, text || ''))), definitions(facts), endButton(s));
   e.open = open;
   return e;
 }
