@@ -31,7 +31,7 @@ func TestLoad_MemberNeedsListedMyID(t *testing.T) {
 	const want = "write this server's id, the N of its server.N line, into it, one of 1, 2, 3"
 	for myid, problem := range map[string]string{
 		"2\n": "",
-		"":    "@/data/myid: myid: there is no such file; " + want,
+		"":    "@/data/myid: myid: there is no such file; " + want + "; if dataDir had data before, check that its volume is mounted",
 		"two": "@/data/myid:1: myid=two: want this server's id, and nothing else; " + want,
 		" \n": `@/data/myid:1: myid="": want this server's id, and nothing else; ` + want,
 		"7":   "@/data/myid:1: myid=7: there is no line server.7; " + want,
@@ -58,7 +58,7 @@ func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 // standaloneEnabled=false, or without a port for its clients, it does not start.
 func TestLoad_UnlistedServerWithOneLineIsStandalone(t *testing.T) {
 	const (
-		absent   = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one"
+		absent   = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one; if dataDir had data before, check that its volume is mounted"
 		unlisted = "@/data/myid:1: myid=2: there is no line server.2; write 1 into it if this is that server, or add a server line for this one"
 		noPort   = "@/data/myid:1: myid=2: there is no line server.2, and the only client port is in the line of server.1; " +
 			"write 1 into it if this is that server, or add a server line for this one"

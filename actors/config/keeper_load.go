@@ -13,10 +13,7 @@ import (
 
 // readKeeperConfig applies the configuration of a ClickHouse Keeper.
 func (p *parser) readKeeperConfig() error {
-	t, err := keeper.Translate(p.file, func(path string) (string, error) {
-		text, err := readFile(path)
-		return text.Content, err
-	})
+	t, err := translateKeeper(p.file)
 	if err != nil {
 		return err
 	}
@@ -42,6 +39,13 @@ func (p *parser) readKeeperConfig() error {
 	p.applyKeeperStores(t)
 	p.refuseKeeperData()
 	return nil
+}
+
+func translateKeeper(path string) (*keeper.Translation, error) {
+	return keeper.Translate(path, func(path string) (string, error) {
+		text, err := readFile(path)
+		return text.Content, err
+	})
 }
 
 func entryOf(e keeper.Entry) entry {

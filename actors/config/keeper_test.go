@@ -178,7 +178,7 @@ keeper_server:
 		"a default":        {"k.xml", strings.Replace(plain, "<tcp_port>", `<tcp_port replace="1" from_env="TEST_NOT_SET">`, 1)},
 		"merged": {"k.xml", keeperXML("<listen_host>::</listen_host>", "", "<server><id>7</id></server>"),
 			"k.d/1.xml", `<yandex><listen_host remove="1"/><keeper_server><server_id>5</server_id><raft_configuration replace="1">` + threeKeepers + `</raft_configuration></keeper_server></yandex>`,
-			"k.d/2.yaml", `keeper_server: {server_id: {"@from_env": TEST_ID}}`, "k.d/3.xml.bak", "<", "conf.d/other.xml", "<other><path>/x</path></other>"},
+			"k.d/2.yaml", `keeper_server: {server_id: {"@from_env": TEST_ID}}`, "k.d/3.xml.bak", "<"},
 		"included": {"k.xml", `<clickhouse><include_from>$DIR/i.xml</include_from><path>/k</path><keeper_server incl="k"><tcp_port>9181</tcp_port><a incl="a" optional="1"/></keeper_server></clickhouse>`,
 			"i.xml", "<clickhouse><k><server_id>2</server_id><raft_configuration>" + threeKeepers + "</raft_configuration></k></clickhouse>"},
 	} {

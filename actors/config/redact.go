@@ -7,13 +7,18 @@ import (
 	"sync"
 	"unicode"
 
+	"troupe/actors/config/keeper"
 	"troupe/actors/properties"
 )
 
 // RedactedText returns the text of a zoo.cfg with its secrets hidden. It also hides comments that mention a secret,
-// since one that was commented out may still be in use elsewhere.
+// since one that was commented out may still be in use elsewhere. For a Keeper configuration it returns the merged
+// values, one per line.
 func RedactedText(path string) (string, error) {
 	t, err := readFile(path)
+	if err == nil && keeper.IsConfigFile(path, t) {
+		return redactedKeeperValues(path)
+	}
 	return properties.Redact(t, isSecret, isSecretComment), err
 }
 

@@ -129,7 +129,7 @@ func (p *parser) checkMyID() {
 	switch {
 	case listed && (p.cfg.MyID != wire.Nobody || !member) || p.myID == "":
 	case p.cfg.MyID == wire.Nobody:
-		p.badMyID(nil, "there is no such file; "+p.wantMyID())
+		p.badMyID(nil, "there is no such file; "+p.wantMyID()+"; if dataDir had data before, check that its volume is mounted")
 	case member:
 		p.badMyID(&id, fmt.Sprintf("there is no line server.%s; %s", id, p.wantMyID()))
 	case !hasPort && first.ClientPort != 0:

@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"troupe/actors/config"
+	"troupe/cmd/troupe/serverlog"
 )
 
 // configFlag is the path of the zoo.cfg on a command line.
 type configFlag struct {
-	path string
-	port *int // the client port of a server without a zoo.cfg; nil unless the command calls bindPort
+	path      string
+	isDefault bool // path is not from the command line
+	port      *int // the client port of a server without a zoo.cfg; nil unless the command calls bindPort
 }
 
 // defaultPort is the client port of a server without a zoo.cfg.
@@ -51,7 +53,7 @@ func (c *configFlag) bind(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&c.path, "config", "c", "", "the zoo.cfg, by default $TROUPE_CONFIG; without one: 127.0.0.1:2181, data in ./troupe-data")
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) {
 		if c.path == "" && !cmd.Flags().Changed("port") {
-			c.path = os.Getenv("TROUPE_CONFIG")
+			c.path, c.isDefault = os.Getenv("TROUPE_CONFIG"), true
 		}
 	}
 	cmd.Args = func(_ *cobra.Command, args []string) error {
@@ -65,6 +67,19 @@ func (c *configFlag) bind(cmd *cobra.Command) {
 		}
 		return nil
 	}
+}
+
+// withConfigKeyNames rewords a command's error with Keeper's key names, if the command was given a Keeper configuration.
+func withConfigKeyNames(cmd *cobra.Command, err error) error {
+	flag := cmd.Flags().Lookup("config")
+	if flag == nil || flag.Value.String() == "" {
+		return err
+	}
+	cfg, unreadable := config.LoadPartial(flag.Value.String())
+	if unreadable != nil {
+		return err
+	}
+	return serverlog.WithConfigKeyNames(&cfg, err)
 }
 
 // load reads the zoo.cfg. Without one it returns the defaults.

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/config"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/remote"
@@ -108,6 +110,9 @@ func mayPredate(r health.Report, moment time.Time) bool {
 
 func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResult) {
 	self, report, err := t.health(ctx)
+	if t.cfg != nil {
+		report.Problems, report.Warnings = reworded(t.cfg, report.Problems), reworded(t.cfg, report.Warnings)
+	}
 	r.Report, r.stopped = report, self
 	if id, notSelf := strconv.ParseInt(canStop, 10, 64); notSelf == nil {
 		r.stopped = wire.ServerID(id)
@@ -133,6 +138,15 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 		r.SafeToStop = new(r.OK)
 	}
 	return r
+}
+
+// reworded returns messages with the key names of a configuration file: see config.Config.Reword.
+func reworded(cfg *config.Config, messages []string) []string {
+	all := make([]string, len(messages))
+	for i, m := range messages {
+		all[i] = cfg.Reword(m)
+	}
+	return all
 }
 
 // exit returns the error that stands for the exit status.
@@ -226,6 +240,8 @@ func clusterVersionLine(r health.Report) string {
 		return line
 	case r.ClusterVersionHeld:
 		return fmt.Sprintf("%s (held; 'troupe ensemble finalize' raises it to %d, and ends the possibility of a rollback)", line, latest)
+	case !slices.ContainsFunc(r.Members, func(m health.Member) bool { return m.MaxClusterVersion < latest }):
+		return fmt.Sprintf("%s (not held; it becomes %d with the next write while all members are running)", line, latest)
 	}
 	return fmt.Sprintf("%s (not held; it becomes %d with the first write after all members run the new release)", line, latest)
 }

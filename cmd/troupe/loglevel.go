@@ -26,7 +26,8 @@ func newLogLevel() *cobra.Command {
 		Short:   "Print or change the log level of a running server",
 		Long:    logLevelLong,
 		Example: "  troupe log-level zoo.cfg\n  troupe log-level zoo.cfg --set debug --for 10m",
-		PreRunE: func(cmd *cobra.Command, _ []string) error {
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			cmd.PreRun(cmd, args) // cobra skips it if there is a PreRunE
 			if !cmd.Flags().Changed("set") && duration != 0 || duration < 0 {
 				return &usageError{errors.New("--for needs --set, and a positive duration")}
 			}

@@ -71,6 +71,9 @@ func run(args []string, out, errs io.Writer) int {
 		return 1
 	}
 	err = classify(config.ExplainPermission(err))
+	if remote.CodeOf(err) != remote.Usage { // usage texts call every configuration file zoo.cfg
+		err = withConfigKeyNames(cmd, err)
+	}
 	if wantsJSON(cmd, args) {
 		_ = cli.PrintJSON(out, remote.ResultOf(err)) // the same error goes to errs, too
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -14,9 +15,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/cluster/health"
 	"troupe/cmd/troupe/cli"
+	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/members"
 	"troupe/cmd/troupe/remote"
 	"troupe/wire"
@@ -44,6 +47,25 @@ func (r *ensembleFlags) addresses() ([]string, error) {
 		return nil, &usageError{err}
 	}
 	return servers, nil
+}
+
+// useConfig takes the server's address from the zoo.cfg in args, if there is one.
+func (r *ensembleFlags) useConfig(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) == 0:
+		return nil
+	case len(args) > 1 || cmd.Flags().Changed("server"):
+		return &usageError{errors.New("want only one zoo.cfg, or --server")}
+	}
+	if _, err := os.Stat(args[0]); err != nil {
+		return &usageError{fmt.Errorf("want a zoo.cfg, or an address after --server: %w", err)}
+	}
+	cfg, err := config.LoadPartial(args[0])
+	if err == nil {
+		host, port := daemon.Address(&cfg)
+		r.servers = net.JoinHostPort(host, strconv.Itoa(port))
+	}
+	return err
 }
 
 // do connects to the ensemble, calls f, and ends the session.
@@ -75,7 +97,7 @@ func newMembers() *cobra.Command {
 	var r ensembleFlags
 	var asJSON bool
 	cmd := r.bind(&cobra.Command{
-		Use:   "members",
+		Use:   "members [zoo.cfg]",
 		Short: "List the servers of a running ensemble",
 		Long: `List the servers of a running ensemble: id, role, host, quorum and election
 port, client port, state, last zxid and version. The version is the server's
@@ -84,9 +106,12 @@ below has the active cluster version.
 
 If the ensemble has changed its membership by itself, a line says why. The last
 line has the version of the membership, which 'reconfig -v' in 'troupe cli' takes.`,
-		Example: `  troupe ensemble members --server zoo1.example:2181`,
-		Args:    noArgument,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: `  troupe ensemble members zoo.cfg
+  troupe ensemble members --server zoo1.example:2181`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := r.useConfig(cmd, args); err != nil {
+				return err
+			}
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				if asJSON {
 					return cli.PrintJSON(cmd.OutOrStdout(), listMembers(ctx, e))

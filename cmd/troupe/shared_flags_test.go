@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,4 +50,16 @@ func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
 	expect(t, 1, "NoAuth", bench...)
 	expect(t, 0, "create", append(bench, "--auth", "digest:super:test")...)
 	expect(t, 0, "[zookeeper]", "cli", "--server", s.Addr, "ls", "/")
+}
+
+func TestConfigVariable_IsTheDefaultOfEveryOperatorCommand(t *testing.T) {
+	t.Parallel()
+	s := foreground(t, "admin.enableServer=false")
+	for _, args := range [][]string{{"log-level"}, {"reload"}, {"ensemble", "health"}, {"ensemble", "health", "--server", s.Addr}} {
+		cmd := exec.CommandContext(within(t), binary(t), args...)
+		cmd.Env = append(os.Environ(), "TROUPE_CONFIG="+configOf(s))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("troupe %q: %v, want success: %s", args, err, out)
+		}
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"troupe/cmd/troupe/cli"
 	"troupe/cmd/troupe/daemon"
 	"troupe/cmd/troupe/remote"
+	"troupe/cmd/troupe/serverlog"
 )
 
 const statusLong = `Print whether the server of a zoo.cfg runs and serves clients, and in which
@@ -50,7 +51,7 @@ func newStatus() *cobra.Command {
 			}
 			var s serverStatus
 			err = s.read(cmd.Context(), cfg, io.Discard)
-			s.Result = remote.ResultOf(err)
+			s.Result = remote.ResultOf(serverlog.WithConfigKeyNames(cfg, err))
 			if err != nil {
 				err = cli.ErrFailed
 			}
@@ -132,14 +133,14 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		fmt.Fprintf(out, "Servers: %d. Voters: %d. If all voters run, %d may fail.\n", len(cfg.Servers), voters, (voters-1)/2)
 	}
 	s.Running, s.Serving, s.Mode = true, true, mode
-	if s.printHealth(out, why.Text); why.Code != "" {
+	if s.printHealth(out, cfg, why.Text); why.Code != "" {
 		fmt.Fprintf(out, "Code: %s\n", why.Code)
 	}
 	return nil
 }
 
 // printHealth prints the ensemble's health and the warnings. notice is the content of the server's status file.
-func (s *serverStatus) printHealth(out io.Writer, notice string) {
+func (s *serverStatus) printHealth(out io.Writer, cfg *config.Config, notice string) {
 	if notice != "" {
 		s.Warnings = append(s.Warnings, notice)
 	}
@@ -153,6 +154,7 @@ func (s *serverStatus) printHealth(out io.Writer, notice string) {
 			}
 		}
 	}
+	s.Warnings = reworded(cfg, s.Warnings)
 	for _, w := range s.Warnings {
 		fmt.Fprintf(out, "Warning: %s\n", cli.EscapeForTerminal(w))
 	}

@@ -56,6 +56,9 @@ func (t *target) bind(cmd *cobra.Command) {
 
 // open checks the flags, and reads the files that they name.
 func (t *target) open(cmd *cobra.Command) (err error) {
+	if t.file.isDefault && (t.server != "" || t.http != "") {
+		t.file.path = ""
+	}
 	switch {
 	case t.server != "" && t.http != "", (t.server != "" || t.http != "") && t.file.path != "":
 		return &usageError{errors.New("want only one of a zoo.cfg, --server and --admin")}

@@ -110,7 +110,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 	case !is:
 		return http.StatusBadRequest, "Invalid four letter command."
 	case !allowed && right == access.ListPaths, // these four-letter words do not filter paths by ACL
-		s.o.Info.Config.KeeperDenies(name):
+		s.o.Info.KeeperDenies(name):
 		return http.StatusForbidden, "Command is disabled. Check server settings."
 	}
 	if r.Header.Get("Authorization") == "" { // Keeper requires no credentials

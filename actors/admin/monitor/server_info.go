@@ -37,8 +37,9 @@ type ServerInfo struct {
 	Now       func() time.Time
 	// Credentials is the state of certificates and reloads; nil if no reloader runs.
 	Credentials atomic.Pointer[Credentials]
-	server      atomic.Pointer[Server]          // nil until it has started
-	words       atomic.Pointer[map[string]bool] // the reloaded whitelist; nil until the first reload
+	server      atomic.Pointer[Server]                 // nil until it has started
+	denies      atomic.Pointer[func(word string) bool] // the reloaded four_letter_word_allow_list; nil until the first reload
+	words       atomic.Pointer[map[string]bool]        // the reloaded whitelist; nil until the first reload
 }
 
 // Server is what four-letter words need of an actors.Server. No method waits for anything.
@@ -102,6 +103,17 @@ func (f *ServerInfo) Members() *config.Config {
 
 // Allow replaces the whitelist of four-letter words.
 func (f *ServerInfo) Allow(words map[string]bool) { f.words.Store(&words) }
+
+// SetKeeperAllowList replaces the rule of KeeperDenies.
+func (f *ServerInfo) SetKeeperAllowList(denies func(word string) bool) { f.denies.Store(&denies) }
+
+// KeeperDenies is like config.Config.KeeperDenies, as of the last reload.
+func (f *ServerInfo) KeeperDenies(word string) bool {
+	if denies := f.denies.Load(); denies != nil {
+		return (*denies)(word)
+	}
+	return f.Config.KeeperDenies(word)
+}
 
 // Allowed reports whether a four-letter word is whitelisted.
 func (f *ServerInfo) Allowed(word string) bool {

@@ -37,7 +37,7 @@ var unreadKeys = []unreadRow{
 	{Warning, "each client negotiates 32-bit or 64-bit xids", coordination + "use_xid_64 keeper_server.use_xid_64", yes},
 	{Warning, "expired TTL nodes are removed together with containers, every container_gc_period_ms", coordination + "ttl_gc_*", ""},
 	{Warning, "it tunes Keeper's Raft or storage engine", coordination + "*", ""},
-	{Warning, "every voter may become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
+	{Warning, "every voter with a priority above 0 is as likely to become the leader; the four-letter word rqld transfers leadership", keeperServer + "raft_configuration.server.priority", "1"},
 	{Warning, "the digest of the tree is always computed", keeperServer + "digest_enabled", yes},
 	{Warning, "servers check each other's ids, so no server can vote twice under two names", keeperServer + "hostname_checks_enabled", no},
 	{Warning, "the zone is not detected automatically: set keeper_server.availability_zone.value", keeperServer + "availability_zone.* placement.*", no},

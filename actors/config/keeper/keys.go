@@ -5,6 +5,7 @@ import (
 	"math"
 	"net"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,6 +85,11 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 	if !s.exists() {
 		return -1, "", false
 	}
+	if slices.ContainsFunc([]string{"id", "hostname", "port"}, func(name string) bool { return len(s.All(name)) > 1 }) {
+		t.refuse(t.entry(s), "want one id, one hostname and one port; each server needs an element of its own")
+		s.Children = nil
+		return -1, "", false
+	}
 	number, name, port := t.below(s, "id"), t.below(s, "hostname"), t.below(s, "port")
 	if !number.exists() || !name.exists() || !port.exists() {
 		if s.Find("id") == nil || s.Find("hostname") == nil || s.Find("port") == nil {
@@ -104,6 +110,10 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 	role := serverlist.Participant
 	if !t.on(t.below(s, "can_become_leader"), true) {
 		role = serverlist.Observer
+	}
+	if priority := s.Find("priority"); priority != nil && priority.Text == "0" {
+		t.below(s, "priority")
+		t.Settings.NeverLeaders = append(t.Settings.NeverLeaders, wire.ServerID(id))
 	}
 	election := serverlist.KeeperServer(wire.ServerID(id), host, at, role).ElectionPort
 	t.put(fmt.Sprint("server.", id), fmt.Sprintf("%s:%d:%v", net.JoinHostPort(host, strconv.Itoa(at)), election, role), s)
@@ -136,13 +146,13 @@ func (t *translator) tuning() {
 	}
 	t.put("maxSessionTimeout", most, longest)
 	t.put("minSessionTimeout", least, shortest)
-	t.copy("snapCount", t.get(coordination+"snapshot_distance"))
+	t.copyQuantity("snapCount", t.get(coordination+"snapshot_distance"))
 	if s := t.get(coordination + "force_sync"); !t.on(s, true) {
 		t.put("forceSync", "no", s)
 	}
 	size := t.get(coordination + "max_request_size")
 	if t.put("jute.maxbuffer", strconv.Itoa(defaultMaxRequest), size); size.or("0") != "0" {
-		t.copy("jute.maxbuffer", size)
+		t.copyQuantity("jute.maxbuffer", size)
 	}
 	if s := t.get(keeperServer + "max_memory_usage_soft_limit_ratio"); s.exists() {
 		if ratio, err := strconv.ParseFloat(s.Text, 64); err == nil && ratio >= 0 && ratio <= 1 {
@@ -168,8 +178,39 @@ func (t *translator) tuning() {
 	t.copy("DigestAuthenticationProvider.superDigest", t.get(keeperServer+"superdigest"))
 	t.copy("keeper.availabilityZone", t.first(keeperServer+"availability_zone.value", "placement.availability_zone"))
 	list := t.first(keeperServer+"four_letter_word_allow_list", keeperServer+"four_letter_word_white_list")
-	t.put("4lw.commands.whitelist", list.or(defaultWords), list)
+	t.put("4lw.commands.whitelist", list.or(defaultWords+",hlth"), list) // 'troupe ensemble health' needs hlth, which reveals no more than mntr and conf
 	t.Settings.AllowList = list.or(defaultWords)
+}
+
+// quantity matches a number with a suffix, as coordination_settings allows it: 100K is 100,000 and 1Mi is 1,048,576.
+var quantity = regexp.MustCompile(`^(\d{1,9})([kKMG])(i?)$`)
+
+// copyQuantity is like copy, for a number that may have a suffix.
+func (t *translator) copyQuantity(name string, s setting) {
+	m := quantity.FindStringSubmatch(s.or(""))
+	if m == nil {
+		t.copy(name, s)
+		return
+	}
+	n, _ := strconv.ParseInt(m[1], 10, 64) // it has at most nine digits
+	for range 1 + strings.Index("KMG", strings.ToUpper(m[2])) {
+		n *= map[string]int64{"": 1000, "i": 1024}[m[3]]
+	}
+	t.put(name, strconv.FormatInt(n, 10), s)
+}
+
+// access translates the keys that decide who may read znodes and files.
+func (t *translator) access() {
+	if s := t.get(keeperServer + "cleanup_old_and_ignore_new_acl"); t.on(s, false) {
+		t.put("skipACL", "yes", s)
+		t.warn(t.entry(s), "ACLs are not checked, but unlike in Keeper they are still stored, and apply again without this key")
+	}
+	if s := t.get("umask"); s.exists() {
+		mask, err := strconv.ParseUint(s.Text, 8, 9)
+		if t.Settings.Umask = int(mask); err != nil {
+			t.bad(t.entry(s), "want an octal number, such as 077")
+		}
+	}
 }
 
 // features hides the feature flags that the file disables. All others are announced, even those that Keeper disables by

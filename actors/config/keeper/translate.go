@@ -55,7 +55,9 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	t.certificates()
 	t.keyFile()
 	t.httpControl()
+	t.access()
 	t.troupeKeys(setting{root.Find("troupe"), "troupe"})
+	t.listValues(setting{Element: root})
 	t.reportRest(setting{Element: root})
 	return &t.Translation, nil
 }
@@ -184,6 +186,17 @@ func (t *translator) troupeKeys(s setting) {
 	}
 	for _, c := range s.Children {
 		t.troupeKeys(s.child(c, c.Name))
+	}
+}
+
+// listValues fills in Translation.Values.
+func (t *translator) listValues(parent setting) {
+	for _, c := range parent.Children {
+		if s := parent.child(c, c.Name); len(c.Children) > 0 {
+			t.listValues(s)
+		} else {
+			t.Values = append(t.Values, Value{s.path, c.Text, t.read[c]})
+		}
 	}
 }
 

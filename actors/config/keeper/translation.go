@@ -24,6 +24,9 @@ type Translation struct {
 	Rejected map[string]bool
 	Absent   []Entry
 
+	// Values has all of the file's values, in order, after merging and substitution.
+	Values []Value
+
 	ID       wire.ServerID // wire.Nobody if it is not known
 	Hidden   wire.Features
 	Settings Settings
@@ -38,6 +41,12 @@ type Entry struct {
 	Key, Text   string // in Keeper's file
 	File        string
 	Line        int // 0 for a default
+}
+
+// Value is an element without children.
+type Value struct {
+	Path, Text string
+	Used       bool // it has an effect
 }
 
 // Diagnostic is a message about an element.
@@ -65,6 +74,9 @@ type Settings struct {
 	ListenTry   bool
 	RaftHosts   []string // where the quorum port listens; nil for the default
 	RaftIPv4    bool     // the quorum port accepts no IPv6
+
+	NeverLeaders []wire.ServerID // the servers with priority 0
+	Umask        int             // permission bits that the server's files must not have
 
 	AllowList              string // four_letter_word_allow_list, as written
 	ReadyPath, MetricsPath string // further paths of /ready and /metrics; "" for none

@@ -14,6 +14,14 @@ import (
 
 const rootName = "clickhouse"
 
+// defaultIncludeFrom is the file in which Keeper looks up the attribute incl if there is no include_from.
+const defaultIncludeFrom = "/etc/metrika.xml"
+
+// hasIncl reports whether e, or an element below it, has the attribute incl.
+func (e *Element) hasIncl() bool {
+	return e.has("incl") || slices.ContainsFunc(e.Children, (*Element).hasIncl)
+}
+
 func isRoot(e *Element) bool { return e.Name == rootName || e.Name == "yandex" }
 
 // IsKeeperFormat reports whether a file is in one of Keeper's formats, by its extension or its first characters.
@@ -43,12 +51,19 @@ func Read(path string, read func(path string) (string, error)) (*Element, error)
 		if err != nil {
 			return nil, err
 		}
-		if more.Name == root.Name || isRoot(more) && isRoot(root) {
+		switch {
+		case more.Name == root.Name || isRoot(more) && isRoot(root):
 			root.merge(more)
+		case isRoot(root): // Keeper refuses this, too
+			return nil, fmt.Errorf("read %s: the root element is <%s>, want <%s>", file, more.Name, root.Name)
 		}
 	}
 	var s substitution
-	if from := root.Find("include_from"); from != nil {
+	from := root.Find("include_from")
+	if from == nil && root.hasIncl() {
+		from = &Element{Text: defaultIncludeFrom}
+	}
+	if from != nil {
 		s.apply(from, 0)
 		if s.source, err = load(from.Text); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

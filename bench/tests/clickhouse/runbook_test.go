@@ -28,11 +28,18 @@ import (
 type keeper struct {
 	addr string
 	http int
+	file string
 	*program
 }
 
 // startKeeper starts server id. raft has the Raft ports of the servers in its file, from server 1 on; settings go into keeper_server.
 func startKeeper(t *testing.T, id int, raft []int, settings string) keeper {
+	t.Helper()
+	return startEditedKeeper(t, id, raft, settings, strings.NewReplacer())
+}
+
+// startEditedKeeper is like startKeeper, with an edit of the file.
+func startEditedKeeper(t *testing.T, id int, raft []int, settings string, edit *strings.Replacer) keeper {
 	t.Helper()
 	ports, err := servers.FreePorts(2)
 	require.NoError(t, err)
@@ -42,10 +49,10 @@ func startKeeper(t *testing.T, id int, raft []int, settings string) keeper {
 	}
 	dir := t.TempDir()
 	file := filepath.Join(dir, "keeper_config.xml")
-	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `<clickhouse><troupe><peerTimeout>10000</peerTimeout></troupe><keeper_server>%s<tcp_port>%d</tcp_port><server_id>%d</server_id>
+	require.NoError(t, os.WriteFile(file, []byte(edit.Replace(fmt.Sprintf(`<clickhouse><troupe><peerTimeout>10000</peerTimeout></troupe><keeper_server>%s<tcp_port>%d</tcp_port><server_id>%d</server_id>
 		<storage_path>%s</storage_path><http_control><port>%d</port><readiness><endpoint>/up</endpoint></readiness></http_control>
-		<raft_configuration>%s</raft_configuration></keeper_server></clickhouse>`, settings, ports[0], id, dir, ports[1], list), 0o644))
-	return keeper{fmt.Sprint("127.0.0.1:", ports[0]), ports[1], run(t, exec.Command(servertest.Program(t), "server", file))}
+		<raft_configuration>%s</raft_configuration></keeper_server></clickhouse>`, settings, ports[0], id, dir, ports[1], list))), 0o644))
+	return keeper{fmt.Sprint("127.0.0.1:", ports[0]), ports[1], file, run(t, exec.Command(servertest.Program(t), "server", file))}
 }
 
 // asClickHouse connects as ClickHouse and its keeper-client do.

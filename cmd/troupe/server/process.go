@@ -87,6 +87,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 		return err
 	}
 	p.log.UseKeyNamesOf(cfg)
+	restrictUmask(cfg.Keeper.Umask)
 	if err := datadir.Create(cfg); err != nil {
 		return err
 	}
@@ -171,6 +172,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	alive, dead := context.WithCancel(context.WithoutCancel(ctx)) // systemd's watchdog must also be fed during shutdown
 	defer dead()
 	go p.feedWatchdog(alive, s)
+	go avoidLeadership(ctx, facts, s, log)
 	if !p.watch(ctx, cfg, s, &status, started, &serves) {
 		return s.Err()
 	}

@@ -117,6 +117,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	}
 	next.Version, next.File = r.active.Version, r.active.File // neither is a setting
 	f.Allow(next.FourLetterWords)
+	f.SetKeeperAllowList(next.KeeperDenies)
 	f.Metrics.SlowRequests.After.Store(int64(next.Admin.Slow.Request))
 	f.Metrics.SlowRequests.PerMinute.Store(int64(next.Admin.Slow.PerMinute))
 	r.slowSync.Store(int64(next.Admin.Slow.Sync))
@@ -203,7 +204,7 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		was, had := before[key]
-		if is, has := after[key]; (is != was || has != had) && !isReloaded(key) {
+		if is, has := after[key]; is != was || has != had {
 			names = append(names, key)
 		}
 	}
@@ -218,23 +219,25 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 			names = append(names, name)
 		}
 	}
-	if len(names) == 0 {
+	if len(names) == 0 && !next.Keeper.File { // a Keeper configuration has all settings in its files
 		return []string{"a setting outside zoo.cfg, such as the JVM flags or the dynamicConfigFile"}
 	}
 	slices.Sort(names)
 	return names
 }
 
-// valuesIn returns the values in a zoo.cfg by their keys, without the "zookeeper." that a key may have in front. It returns none
-// if the file can't be read.
+// valuesIn returns the values in a configuration file that reload does not apply, by their keys. It returns none if the
+// file can't be read.
 func valuesIn(path string) map[string]string {
 	values := make(map[string]string)
-	all, err := config.Properties(path)
+	all, err := config.FileValues(path)
 	if err != nil {
 		return values
 	}
-	for _, p := range all {
-		values[strings.TrimPrefix(p.Key, "zookeeper.")] = p.Value
+	for _, v := range all {
+		if !isReloaded(v.Name) {
+			values[v.Key] = v.Text
+		}
 	}
 	return values
 }

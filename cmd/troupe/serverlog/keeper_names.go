@@ -63,5 +63,8 @@ func WithConfigKeyNames(cfg *config.Config, err error) error {
 	if _, ofFile := errors.AsType[config.Problems](err); ofFile || cfg == nil || !cfg.Keeper.File {
 		return err
 	}
+	if _, done := errors.AsType[rewordedError](err); done {
+		return err
+	}
 	return rewordedError{err, cfg.Reword(err.Error())}
 }

@@ -1,0 +1,103 @@
+package clickhouse
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
+	"troupe/wire"
+	"troupe/wire/probe"
+)
+
+// troupe runs a command with the server's configuration file, and returns all of its output.
+func (k keeper) troupe(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(servertest.Program(t), append(args, k.file)...).CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+		require.NoError(t, err)
+	}
+	return string(out)
+}
+
+// awaitOutput repeats a command until its output contains a text.
+func (k keeper) awaitOutput(t *testing.T, want string, args ...string) {
+	t.Helper()
+	wait.Succeeds(t, fmt.Sprint("the output of ", args), func() error {
+		if out := k.troupe(t, args...); !strings.Contains(out, want) {
+			time.Sleep(100 * time.Millisecond) // each attempt starts a process
+			return fmt.Errorf("got %q, want %q", out, want)
+		}
+		return nil
+	})
+}
+
+func TestReload_AppliesTheAllowListAndNamesKeepersKeys(t *testing.T) {
+	t.Parallel()
+	const before = "<four_letter_word_allow_list>ruok,conf</four_letter_word_allow_list>"
+	k := startKeeper(t, 1, []int{9234}, before)
+	wait.Succeeds(t, "HTTP is served", func() error { return has(k.http, "/api/v1/commands/conf", "server_id") })
+	text, err := os.ReadFile(k.file)
+	require.NoError(t, err)
+	after := strings.Replace(before, "conf", "mntr", 1) + "<coordination_settings><quorum_reads>1</quorum_reads><stale_log_gap>5</stale_log_gap></coordination_settings>"
+	require.NoError(t, os.WriteFile(k.file, bytes.Replace(text, []byte(before), []byte(after), 1), 0o644))
+	if got, want := k.troupe(t, "reload"), "reloaded, but these changes need a restart: keeper_server.coordination_settings.quorum_reads\n"; got != want {
+		t.Errorf("reload printed %q, want %q", got, want)
+	}
+	for word, want := range map[string]int{"conf": http.StatusForbidden, "mntr": http.StatusOK} {
+		r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/api/v1/commands/%s", k.http, word))
+		require.NoError(t, err)
+		if require.NoError(t, r.Body.Close()); r.StatusCode != want {
+			t.Errorf("%s after the reload: status %d, want %d", word, r.StatusCode, want)
+		}
+	}
+}
+
+func TestCommands_NameKeepersKeys(t *testing.T) {
+	t.Parallel()
+	raft, err := servers.FreePorts(3)
+	require.NoError(t, err)
+	keepWaiting := strings.NewReplacer("<troupe>", "<troupe><initLimit>1000</initLimit>") // for the third server
+	k := startEditedKeeper(t, 1, raft, "", keepWaiting)
+	startEditedKeeper(t, 2, raft, "", keepWaiting)
+	for _, command := range [][]string{{"status"}, {"status", "--json"}, {"ensemble", "health"}} {
+		k.awaitOutput(t, " troupe.initLimit", command...)
+	}
+	if out := k.troupe(t, "ensemble", "hold"); strings.Contains(out, "zoo.cfg") {
+		t.Errorf("ensemble hold printed %q, want no mention of a zoo.cfg", out)
+	}
+}
+
+func TestPriorityZero_LeaderTransfersLeadership(t *testing.T) {
+	t.Parallel()
+	raft, err := servers.FreePorts(2)
+	require.NoError(t, err)
+	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>") // of two empty servers, the higher id is elected
+	first, second := startEditedKeeper(t, 1, raft, "", edit), startEditedKeeper(t, 2, raft, "", edit)
+	first.awaitOutput(t, "Mode: leader", "status")
+	second.awaitOutput(t, "Mode: follower", "status")
+	second.awaitOutput(t, " leader ", "ensemble", "members")
+}
+
+func TestMetrics_CountFailedSnapshots(t *testing.T) {
+	t.Parallel()
+	k := startKeeper(t, 1, []int{9234}, "")
+	add(t, asClickHouse(t, k.addr), "/written", wire.ModePersistent)
+	const metric = "\nClickHouseProfileEvents_KeeperSnapshotCreationsFailed "
+	wait.Succeeds(t, "HTTP is served", func() error { return has(k.http, "/metrics", metric+"0") })
+	for number := range 20 { // directories take the names of LevelDB's next tables
+		require.NoError(t, os.Mkdir(filepath.Join(filepath.Dir(k.file), "snapshots", "troupe", "state", fmt.Sprintf("%06d.ldb", number)), 0o700))
+	}
+	_, _ = probe.Word(wait.Context(t), k.addr, "csnp") // the failure may close the connection
+	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
+}

@@ -1,0 +1,55 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"troupe/actors"
+	"troupe/actors/admin/monitor"
+)
+
+// restrictUmask adds the bits of a Keeper configuration's umask to those of the process.
+func restrictUmask(bits int) {
+	if bits != 0 {
+		syscall.Umask(bits | syscall.Umask(0o777))
+	}
+}
+
+const (
+	leadershipCheckInterval = time.Second
+	// transferBackoff limits the elections if a transfer fails, or if the servers' files disagree about the priorities.
+	transferBackoff = 10 * time.Second
+)
+
+// avoidLeadership implements priority 0 of a Keeper configuration: whenever this server leads, it transfers leadership
+// to a healthy voter with another priority. It still takes part in elections, because it may be the only server with
+// the latest writes.
+func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Server, log zerolog.Logger) {
+	never := f.Config.Keeper.NeverLeaders
+	if !slices.Contains(never, f.Config.MyID) {
+		return
+	}
+	for wait := leadershipCheckInterval; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		if wait = leadershipCheckInterval; f.Mode() != monitor.Leader {
+			continue
+		}
+		r := f.Health(nil)
+		for _, m := range r.Members {
+			if _, err := r.Successor(m.ID); err == nil && !slices.Contains(never, m.ID) {
+				log.Info().Str("code", "leadership_transfer_by_priority").Int64("to", int64(m.ID)).Msg("transferring leadership, because this server has priority 0")
+				s.TransferLeadership(m.ID)
+				wait = transferBackoff
+				break
+			}
+		}
+	}
+}
