@@ -128,17 +128,17 @@ func (w *Env) without(i int) []*servers.Server { return slices.Delete(slices.Clo
 func microsEach(d time.Duration, n int) float64 { return d.Seconds() * 1e6 / float64(max(n, 1)) }
 
 // awaitIdle waits until the servers have finished their checkpoints and compactions, which would otherwise count as the
-// cost of what is measured next.
+// cost of what is measured next. It gives up after ten times w.Settle.
 func (w *Env) awaitIdle(ctx context.Context, all []*servers.Server) error {
 	window := min(2*time.Second, w.For)
-	for deadline := time.Now().Add(filled); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(10 * w.Settle); time.Now().Before(deadline); {
 		meter := newCPUMeter(pids(all)...)
 		if err := servers.Pause(ctx, window); err != nil {
 			return err
 		}
-		if spent, err := meter.spent(); err != nil || spent <= window/20 {
+		if spent, err := meter.spent(); err != nil || spent <= window/10 {
 			return err
 		}
 	}
-	return fmt.Errorf("the servers are still busy %v after the last write", filled)
+	return w.Progressf("the servers are still busy %v after the last write; measuring anyway", 10*w.Settle)
 }

@@ -81,6 +81,7 @@ var Pages = []Page{
 	{Reference, "testservers", "in-memory servers for application tests", nil},
 	{Reference, "reliability", "guarantees and failure modes", nil},
 	{Reference, "performance", "benchmark results", []string{"measurements"}},
+	{Reference, "scale", "measurements with many sessions, watches and znodes", nil},
 	{Reference, "changelog", "user-visible changes and upgrade steps", []string{"changes"}},
 
 	{Contributing, "architecture", "packages, actors, the write path, design decisions", []string{"inside", "actors"}},
