@@ -39,7 +39,7 @@ type Sizes struct {
 // defaultSizes are those of the project's targets.
 func defaultSizes() Sizes {
 	return Sizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, StormSessions: 50_000, Watches: []int{5_000_000, 20_000_000, 50_000_000},
-		TreeZnodes: []int{5_000_000, 50_000_000}, JoinZnodes: 10_000_000, JoinRate: 2000, SessionTimeout: 20 * time.Second}
+		TreeZnodes: []int{5_000_000, 50_000_000}, JoinZnodes: 10_000_000, JoinRate: 2000, SessionTimeout: 30 * time.Second}
 }
 
 func (s *Sizes) check(wrong *report.OptionErrors) {

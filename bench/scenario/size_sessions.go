@@ -113,7 +113,8 @@ func failover(ctx context.Context, w *Env) (results []Result, err error) {
 }
 
 // fireRest sets all znodes but the first of each group, and returns the status once their events have arrived or have
-// stopped coming. It takes at least w.For, so that sessions which the new leader does not hear from have time to expire.
+// stopped coming. It takes at least 1.5 times w.For, by default a session timeout, so that sessions which the new leader
+// does not hear from have time to expire.
 func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
 	began := time.Now()
 	if err := setWatched(ctx, addrs, p, 1, p.Watches); err != nil {
@@ -123,7 +124,7 @@ func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p 
 	if err != nil && !errors.Is(err, swarm.ErrStalled) {
 		return swarm.Status{}, err
 	}
-	if err := servers.Pause(ctx, w.For-time.Since(began)); err != nil {
+	if err := servers.Pause(ctx, w.For*3/2-time.Since(began)); err != nil {
 		return swarm.Status{}, err
 	}
 	return all.Status()

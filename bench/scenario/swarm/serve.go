@@ -6,10 +6,15 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 )
 
 // Command is the hidden subcommand of "troupe bench scenario" that calls Serve.
 const Command = "swarm"
+
+// startBatch is how many sessions start before those that have connected get a turn. Otherwise all would dial before the
+// first sends its connect request, seconds later, which no fleet of separate clients does.
+const startBatch = 128
 
 // fleet is what the sessions of one process share.
 type fleet struct {
@@ -38,6 +43,9 @@ func Serve(plan string, in io.Reader, out io.Writer) error {
 	start := sync.OnceFunc(func() {
 		for i := range f.Sessions {
 			go newSession(f, f.First+i).run()
+			if i%startBatch == startBatch-1 {
+				time.Sleep(time.Microsecond)
+			}
 		}
 	})
 	for lines, statuses := bufio.NewScanner(in), json.NewEncoder(out); ; {
