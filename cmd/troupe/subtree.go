@@ -63,6 +63,9 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 	}
 	o.ConnectTimeout, o.SessionTimeout = 10*time.Second, 30*time.Second
 	conn, err := subtree.Dial(ctx, o, auth)
+	if errors.Is(err, wire.SessionClosedSasl) {
+		return nil, fmt.Errorf("%w; authenticate with --auth sasl:USER or --auth-file", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", err, cli.WhyClosed(err, o))
 	}

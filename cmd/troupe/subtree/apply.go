@@ -92,7 +92,7 @@ func (a *applier) batchLength(steps []*step) int {
 		return 1 // ZooKeeper has no setACL in a multi
 	}
 	n, size := 1, steps[0].size()
-	for n < len(steps) && n < maxBatchSteps && size+steps[n].size() <= maxBatchBytes {
+	for n < len(steps) && n < maxBatchSteps && !steps[0].oversized && !steps[n].oversized && size+steps[n].size() <= maxBatchBytes {
 		n, size = n+1, size+steps[n].size()
 	}
 	// The server deletes an empty container whose counter is above 0, so a container stays with its first child.
@@ -161,6 +161,8 @@ func explain(err error, failed *step, batch []*step) error {
 func withHint(err error, failed *step) error {
 	hint := ""
 	switch {
+	case errors.Is(err, wire.NoAuth) && failed.oversized:
+		hint = "; data of this size need the WRITE permission on the znode: authenticate with --auth as the super user, and add --overwrite"
 	case errors.Is(err, wire.NoAuth):
 		hint = "; authenticate with --auth as a user who may write there, for example the super user"
 	case errors.Is(err, wire.InvalidACL):
@@ -173,26 +175,46 @@ func withHint(err error, failed *step) error {
 	return fmt.Errorf("%w%s", err, hint)
 }
 
-// send sends a batch as one request. failed is the step that the server has refused, if it names one.
+// send sends a batch as one request, followed by the data of its oversized steps. failed is the step that the server has
+// refused, if it names one.
 func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err error) {
 	var ops []wire.Request
 	var of []*step
+	after := make(map[*step]*wire.SetData)
 	for _, s := range batch {
-		for _, op := range a.requests(s) {
+		own, data := a.requests(s)
+		for _, op := range own {
 			ops, of = append(ops, op), append(of, s)
 		}
-	}
-	if ops[0].Op() == wire.OpSetACL {
-		_, err := a.conn.conn.Do(ctx, ops[0])
-		return batch[0], err
-	}
-	results, err := a.conn.conn.Multi(ctx, ops...)
-	for i, r := range results[:min(len(results), len(of))] {
-		if r.Err != wire.OK && r.Err != wire.RuntimeInconsistency {
-			return of[i], r.Err
+		if data != nil {
+			after[s] = data
 		}
 	}
-	return nil, err
+	switch {
+	case len(ops) == 0:
+	case ops[0].Op() == wire.OpSetACL:
+		_, err := a.conn.conn.Do(ctx, ops[0])
+		return batch[0], err
+	default:
+		results, err := a.conn.conn.Multi(ctx, ops...)
+		for i, r := range results[:min(len(results), len(of))] {
+			if r.Err != wire.OK && r.Err != wire.RuntimeInconsistency {
+				return of[i], r.Err
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	for s, data := range after {
+		_, err := a.conn.conn.Do(ctx, data)
+		if isConflict(err) { // the multi is committed, so the batch must not be sent again
+			a.result.Conflicts = append(a.result.Conflicts, s.Path)
+		} else if err != nil {
+			return s, err
+		}
+	}
+	return nil, nil
 }
 
 // recheck reads the znodes of a batch again, and returns the steps that are still to be sent. It always settles failed.

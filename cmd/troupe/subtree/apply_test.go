@@ -7,6 +7,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -180,6 +181,31 @@ func TestNewPlan_RefusesReservedPaths(t *testing.T) {
 	for _, path := range []string{"/zookeeper", "/zookeeper/quota/a", "/keeper/api_version", "/a//b"} {
 		if _, err := NewPlan(t.Context(), c, []Node{open(path, "")}, Options{}); err == nil {
 			t.Errorf("%s: got a plan, want an error", path)
+		}
+	}
+}
+
+func TestApply_WritesTheLargestDataThatAServerAccepts(t *testing.T) {
+	for _, chroot := range []string{"", "/chroot"} { // below a chroot, the server's limit is not known
+		o := server(t)
+		apply(t, connect(t, o), []Node{open("/chroot", "")}, Options{})
+		o.Chroot = chroot
+		c := connect(t, o)
+		largest := func(fill string, version int32, excess int) []Node {
+			const path = "/box/large"
+			n := open(path, strings.Repeat(fill, defaultMaxRequest-setDataOverhead-len(chroot+path)+excess))
+			n.Version = version
+			return []Node{{Path: "/box", ACL: wire.OpenACL, Kind: wire.Container, Sequence: 5}, n, open("/box/small", "x")}
+		}
+		if _, err := NewPlan(t.Context(), c, largest("a", 0, 1), Options{}); err == nil || !strings.Contains(err.Error(), "jute.maxbuffer") {
+			t.Errorf("chroot %q: plan with one byte too many: got %v, want a refusal", chroot, err)
+		}
+		for _, want := range [][]Node{largest("a", 3, 0), largest("b", 9, 0)} {
+			result := apply(t, c, want, Options{Offline: true, Overwrite: true})
+			if got := walk(t, c, "/box"); !reflect.DeepEqual(got, want) || len(result.Conflicts) > 0 {
+				t.Errorf("chroot %q: result = %+v, with %d bytes at version %d; want %d bytes at version %d",
+					chroot, result, len(got[1].Data), got[1].Version, len(want[1].Data), want[1].Version)
+			}
 		}
 	}
 }

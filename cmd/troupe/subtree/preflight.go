@@ -1,6 +1,7 @@
 package subtree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,8 +21,7 @@ func (p *Plan) preflight(ctx context.Context) error {
 	if p.conn.keeper || p.Empty() {
 		return nil
 	}
-	maxRequest, err := p.conn.maxRequest(ctx)
-	if err != nil {
+	if err := p.checkSizes(ctx); err != nil {
 		return err
 	}
 	var probes []wire.Request
@@ -29,9 +29,6 @@ func (p *Plan) preflight(ctx context.Context) error {
 	seen := make(map[string]bool)
 	for _, steps := range [][]*step{p.writes, p.aclLast} {
 		for _, s := range steps {
-			if writesData := s.kind == createNode || s.kind == setData; writesData && maxRequest > 0 && len(s.Data)+len(s.Path) >= maxRequest {
-				return s.refused(fmt.Errorf("its %d bytes exceed the server's jute.maxbuffer of %d", len(s.Data), maxRequest))
-			}
 			if s.kind != createNode && s.kind != setACL || len(probes) == maxProbes {
 				continue
 			}
@@ -45,6 +42,44 @@ func (p *Plan) preflight(ctx context.Context) error {
 	for i, r := range replies {
 		if code := r.result(); err == nil && (code == wire.InvalidACL || code == wire.Unimplemented) {
 			return of[i].refused(withHint(code, of[i]))
+		}
+	}
+	return err
+}
+
+const (
+	// defaultMaxRequest is the default of jute.maxbuffer.
+	defaultMaxRequest = 1<<20 - 1
+	// setDataOverhead is the size of a setData request without its path and data.
+	setDataOverhead = 20
+	// multiMargin is room for the rest of a multi: a staging ACL, and the container whose first child the step creates.
+	multiMargin = 4 << 10
+)
+
+// checkSizes marks the oversized steps, and returns an error if the server would refuse the data of one in any request.
+func (p *Plan) checkSizes(ctx context.Context) error {
+	limit, err := p.conn.maxRequest(ctx)
+	if err != nil {
+		return err
+	}
+	var largest *step
+	for _, s := range p.writes {
+		s.oversized = s.writesData() && len(s.Data) > multiMargin && s.size()+multiMargin > cmp.Or(limit, defaultMaxRequest)
+		if s.writesData() && (largest == nil || len(s.Path)+len(s.Data) > len(largest.Path)+len(largest.Data)) {
+			largest = s
+		}
+	}
+	if largest == nil {
+		return nil
+	}
+	size := len(largest.Path) + len(largest.Data)
+	if limit > 0 && size+setDataOverhead > limit {
+		return largest.refused(fmt.Errorf("its %d bytes exceed the server's jute.maxbuffer of %d", len(largest.Data), limit))
+	}
+	if limit == 0 && largest.oversized { // a server closes the connection after a request that is too large
+		probe := &wire.SetData{Path: missingParent, Data: make([]byte, size-len(missingParent))}
+		if _, err = p.conn.read(ctx, []wire.Request{probe}); lost(err) {
+			return largest.refused(fmt.Errorf("its %d bytes exceed the server's jute.maxbuffer", len(largest.Data)))
 		}
 	}
 	return err

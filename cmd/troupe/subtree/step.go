@@ -3,6 +3,7 @@ package subtree
 import (
 	"bytes"
 
+	"troupe/actors/data/tree/znode"
 	"troupe/wire"
 )
 
@@ -22,16 +23,21 @@ type step struct {
 	kind     stepKind
 	seen     wire.Stat // of the existing znode, when it was planned
 	children int32     // that the plan creates
+	// oversized means that the data fit a plain setData, but perhaps not a create or a multi. They are written after the
+	// step's other operations.
+	oversized bool
 }
 
 func (s *step) staged() bool { return s.kind == createNode && s.children > 0 && needsStaging(s.ACL) }
+
+func (s *step) writesData() bool { return s.kind == createNode || s.kind == setData }
 
 func (s *step) writesACL() bool { return s.kind == setACL || s.kind == finishACL }
 
 // size estimates the bytes that the step adds to a multi.
 func (s *step) size() int {
 	n := 2*len(s.Path) + 128
-	if s.kind == createNode || s.kind == setData {
+	if s.writesData() && !s.oversized {
 		n += len(s.Data)
 	}
 	for _, a := range s.ACL {
@@ -40,26 +46,29 @@ func (s *step) size() int {
 	return n
 }
 
-// requests returns the operations of a step.
-func (a *applier) requests(s *step) []wire.Request {
+// requests returns the operations of a step for a multi and, if it is oversized, the write that has to follow the multi.
+func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	raise := wire.RaiseCounters{Path: s.Path}
 	sequence := s.Sequence
 	if a.opts.Offline && sequence > 0 {
 		sequence -= s.children
 	}
-	var ops []wire.Request
 	switch s.kind {
 	case createNode:
 		create := s.createRequest(s.Path)
 		if s.staged() {
 			create.ACL = staging(s.ACL, a.operator)
 		}
-		create.Data, ops = s.Data, append(ops, create)
+		if ops = append(ops, create); !s.oversized {
+			create.Data = s.Data
+		}
 		raise.Version, raise.Aversion, raise.Sequence = max(s.Version, 0), max(s.Aversion, 0), max(sequence, 0)
 	case raiseSequence:
 		raise.Sequence = max(sequence, 0)
 	case setData:
-		ops = append(a.guard(s, s.seen.Mzxid), &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version})
+		if ops = a.guard(s, s.seen.Mzxid); !s.oversized {
+			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version})
+		}
 		raise.Version = max(s.Version, 0)
 		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // which saves needing the ADMIN permission
 			raise.Version = 0
@@ -67,10 +76,16 @@ func (a *applier) requests(s *step) []wire.Request {
 	case setACL, finishACL:
 		ops = append(a.guard(s, anyZxid), &wire.SetACL{Path: s.Path, ACL: s.ACL, Version: s.seen.Aversion, InMulti: a.CanRaiseCounters})
 	}
+	if s.oversized {
+		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version}
+		if raise.Version = max(raise.Version-1, 0); a.CanRaiseCounters && raise.Version > 0 { // the write adds 1
+			after.Version = znode.LaterCounter(after.Version, raise.Version)
+		}
+	}
 	if a.CanRaiseCounters && (len(ops) == 0 || raise != wire.RaiseCounters{Path: s.Path}) {
 		ops = append(ops, &raise)
 	}
-	return ops
+	return ops, after
 }
 
 // createRequest returns a create with the znode's kind and ACL, and no data.
