@@ -91,7 +91,7 @@ func (h dataDirs) checkUnnamed() error {
 	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if kind == logName && begun && !found[firstGeneration] {
 			d := h.directories(firstGeneration)
-			return diskerr.Damaged(d.Snapshot, diskerr.BadBytes("its log, %s, is missing (is that disk mounted?)", d.Log))
+			return diskerr.Damaged(d.Log, diskerr.BadBytes("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
 		}
 		begun = found[firstGeneration]
 		first = first && found[firstGeneration]

@@ -349,9 +349,16 @@ func treeBytes(dir string) (bytes int64) {
 	return bytes
 }
 
-// GenerationToken returns a text that changes whenever the server's data are replaced.
+// GenerationToken returns a text that changes whenever the server's data are replaced. It includes the newest directory
+// with an operator's damaged files, because a repair that discards the server's id leaves no file "current".
 func GenerationToken(dataDir string) string {
 	b, _ := os.ReadFile(dataDirsOf(dataDir, "", nil).current()) // "" for the first generation, or while the file is unreadable
+	entries, _ := os.ReadDir(dataDir)                           // sorted by name, which is by time
+	for _, e := range slices.Backward(entries) {
+		if strings.HasPrefix(e.Name(), metadata.DirName+damagedPrefix) {
+			return string(b) + e.Name()
+		}
+	}
 	return string(b)
 }
 

@@ -27,7 +27,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 		}
 		r.Outcome, r.Damage = wouldRepair, repair.Finding(err)
 		fmt.Fprintf(r.errs, "warning: %s\n", r.Damage)
-		return nil
+		return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
 	}
 	r.NotVerified = append(r.NotVerified, v.Skipped...)
 	if v.Latent != nil {

@@ -235,7 +235,7 @@ var table = [kinds]entry{
 	JoinOnly: {"join_only", "this server is empty and starts as a follower, so it does not bootstrap an ensemble",
 		"add it to the running ensemble, or, for a new ensemble, remove startAsFollower (start_as_follower) on one server"},
 	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once a healthy quorum confirms that it does not need this server: %v",
-		"start the other servers; if they cannot form a quorum, see Repair without a quorum in 'troupe help reliability'"},
+		"see Automatic repair in 'troupe help reliability'"},
 	LatentDamage: {"latent_damage", "the scrub has found damaged files, and this server serves from memory: %v",
 		"do not restart it; see Background scrub in 'troupe help reliability'"},
 }

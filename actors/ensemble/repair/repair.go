@@ -215,7 +215,7 @@ func (q *questioner) seeds(ctx context.Context) []string {
 }
 
 func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
-	byHand := fmt.Sprintf("; to replace its data by theirs all the same, run '%s'", Command(q.Config))
+	byHand := fmt.Sprintf("; to discard its data and copy theirs anyway, run '%s'", Command(q.Config))
 	switch v {
 	case rules.Confirmed:
 		return ""
@@ -226,10 +226,11 @@ func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
 	case rules.PeersLackWrites:
 		return fmt.Sprintf("the quorum lacks the committed zxid %v, so this may be the last copy%s", q.local.Committed, byHand)
 	}
+	const startOthers = "; start the other servers or, if they cannot form a quorum, follow Repair without a quorum"
 	if len(healthy) == 0 {
-		return "no peer confirms that it is intact and serving"
+		return "no peer confirms that it is intact and serving" + startOthers
 	}
-	return "the intact peers that serve (" + numbers(healthy) + ") are no quorum"
+	return "the intact peers that serve (" + numbers(healthy) + ") are no quorum" + startOthers
 }
 
 func numbers(ids []wire.ServerID) string { return strings.Trim(fmt.Sprint(ids), "[]") }

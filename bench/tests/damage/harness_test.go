@@ -1,6 +1,7 @@
 package damage
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -145,12 +146,12 @@ func (c *cluster) write(s *servers.Server, n int) {
 	})
 }
 
-// pad grows the log without growing the tree.
+// pad grows the log without growing the tree. It writes no zeros, in which a zeroed block would be no damage.
 func (c *cluster) pad(s *servers.Server, mebibytes int) {
 	c.Helper()
 	c.with(s, func(conn *client.Conn) (err error) {
 		for ; err == nil && mebibytes > 0; mebibytes-- {
-			_, err = conn.Set(c.ctx, "/", make([]byte, 1_040_000), -1)
+			_, err = conn.Set(c.ctx, "/", bytes.Repeat([]byte("x"), 1_040_000), -1)
 		}
 		if err == nil {
 			_, err = conn.Set(c.ctx, "/", nil, -1)

@@ -3,6 +3,9 @@ package damage
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -57,4 +60,22 @@ func TestRepair_SelfManagedMemberRejoins(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRepair_WaitingMemberWithoutAnIDContinuesAfterManualRepair(t *testing.T) {
+	t.Parallel()
+	c := newSelfManaged(t)
+	s := c.servers[0]
+	c.write(s, 5)
+	c.stop(false, s)
+	c.must(filepath.WalkDir(dataOf(s), func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		return os.Truncate(path, 0)
+	}))
+	c.start(s)
+	c.awaitStatus(s, "which cluster")
+	c.repairByHand(s)
+	c.wantAllWrites(s)
 }
