@@ -193,7 +193,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 		c.Fatalf("%s: %v: %s", command[0], err, out)
 	}
 	c.start(s)
-	if n := c.missing(s); n > 0 && !bytes.Contains(out, []byte("Given up")) {
+	if n := c.missing(s); n > 0 && !bytes.Contains(out, []byte("Lost:")) {
 		c.Errorf("%d writes are lost, and the command has said: %s", n, out)
 	}
 }
