@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -48,6 +49,8 @@ func TestUpgrade_FromThePreviousReleaseAndBack(t *testing.T) {
 	n.scale(3) // with a stale DNS cache, that release registers the new pods by IP address
 	n.verify(3)
 	n.awaitOutput("3", "exec", "zk-0", "--", "bash", "-c", `n=0; for l in $(zkCli.sh get /zookeeper/config | grep participant); do ((++n)); done; echo $n`)
+	hosts, _, err := n.members()
+	n.step("members: " + n.must(strings.Join(hosts, " "), err))
 	// That chart has no hooks, so a rollback to it needs a revision with the live number of replicas.
 	n.helm("upgrade", "zk", n.releaseFile(*previousDir, "*-chart.tgz"), "--reuse-values")
 
