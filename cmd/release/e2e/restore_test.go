@@ -81,8 +81,8 @@ func TestRestore_FromOnePodsBackup(t *testing.T) {
 	n.step("a zxid after the backup's end, or a truncated archive, is refused while the servers run")
 	_, err := n.restoreScript("zk-1", archive, "stage", "--zxid", "0x900000000")
 	n.refused(err, "nothing is staged")
-	_, err = n.restoreScript("zk-1", archive[:700], "stage")
-	n.refused(err, "unexpected EOF")
+	_, err = n.restoreScript("zk-1", archive[:100], "stage")
+	n.refused(err, "not a complete tar archive")
 	n.checkWrites(podNames(3)...)
 
 	n.commit(n.stage(archive, "--zxid", zxid))
