@@ -2,6 +2,7 @@ package link
 
 import (
 	"bytes"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/grpc/encoding"
@@ -13,9 +14,21 @@ import (
 
 // codec is a faster equivalent of gRPC's protobuf codec, which copies every outgoing message once more and zeroes each
 // buffer.
-type codec struct{ encoding.CodecV2 }
+type codec struct {
+	encoding.CodecV2
+	last *atomic.Pointer[batchNames] // of the last batch decoded
+}
 
-func newCodec() codec { return codec{encoding.GetCodecV2(protocodec.Name)} }
+// batchNames is the part of a batch that lists its types, targets and senders. It is the same in all batches from peers,
+// so it is decoded once, and must not be modified.
+type batchNames struct {
+	encoded string
+	decoded remote.MessageBatch
+}
+
+func newCodec() codec {
+	return codec{encoding.GetCodecV2(protocodec.Name), new(atomic.Pointer[batchNames])}
+}
 
 // Protobuf field numbers in the messages of Proto.Actor's remote.
 const (
@@ -66,7 +79,7 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	}
 	whole := bytes.Join(parts, nil)
 	if content, rest := leadingField(fieldBatch, whole); content != nil && len(rest) == 0 {
-		if batch := readBatch(content); batch != nil {
+		if batch := c.readBatch(content); batch != nil {
 			m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: batch}
 			return nil
 		}
@@ -76,12 +89,17 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 
 // readBatch decodes a batch whose envelopes come last, as Marshal writes it. It returns nil for any
 // other encoding, and for data that is no batch.
-func readBatch(b []byte) *remote.MessageBatch {
-	names, envelopes := splitAtField(fieldEnvelope, b)
-	m := new(remote.MessageBatch)
-	if proto.Unmarshal(names, m) != nil {
-		return nil
+func (c codec) readBatch(b []byte) *remote.MessageBatch {
+	head, envelopes := splitAtField(fieldEnvelope, b)
+	names := c.last.Load()
+	if names == nil || names.encoded != string(head) {
+		names = &batchNames{encoded: string(head)}
+		if proto.Unmarshal(head, &names.decoded) != nil || len(names.decoded.ProtoReflect().GetUnknown()) > 0 {
+			return nil
+		}
+		c.last.Store(names)
 	}
+	m := &remote.MessageBatch{TypeNames: names.decoded.TypeNames, Targets: names.decoded.Targets, Senders: names.decoded.Senders}
 	for len(envelopes) > 0 {
 		var content []byte
 		if content, envelopes = leadingField(fieldEnvelope, envelopes); content == nil {
@@ -89,7 +107,7 @@ func readBatch(b []byte) *remote.MessageBatch {
 		}
 		e := new(remote.MessageEnvelope)
 		rest, data := splitAtField(fieldData, content)
-		if proto.Unmarshal(rest, e) != nil {
+		if len(rest) > 0 && proto.Unmarshal(rest, e) != nil {
 			return nil
 		}
 		if len(data) > 0 {
