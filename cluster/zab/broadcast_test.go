@@ -6,6 +6,7 @@ import (
 
 	"troupe/wire"
 	"troupe/wire/peermsg"
+	"troupe/wire/schema"
 )
 
 // TestLeader_Sync_WaitsForEarlierRequests: a sync waits even behind stalled requests. A leader that is stepping down
@@ -194,5 +195,13 @@ func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
 				t.Fatalf("%v", out)
 			}
 		})
+	}
+}
+
+func TestLeader_SettingsApplyToLaterRecords(t *testing.T) {
+	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5))
+	r.step(submit(1)).step(Settings{Flags: schema.FlagSkipACL}).step(submit(1)).step(Flush{})
+	if got := said[Append](r.out).Batch.Records; got[0].Flags != 0 || got[1].Flags != schema.FlagSkipACL {
+		t.Errorf("flags = %v and %v, want 0 and %v", got[0].Flags, got[1].Flags, schema.FlagSkipACL)
 	}
 }

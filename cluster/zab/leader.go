@@ -186,6 +186,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		return l.reconfig.onServersChecked(e, out)
 	case Settings:
 		l.o.Flags = e.Flags
+		return out
 	case RequestLeadership: // it leads already
 		return out
 	case TransferLeadership:
