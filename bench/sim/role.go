@@ -199,6 +199,9 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
 	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchRequest, *peermsg.SyncRequest:
 		n.asked(from, q)
+		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks { // it only saves waiting for a disk
+			n.step(zab.Forwarded{From: from})
+		}
 	case *peermsg.Ack:
 		n.w.checkAcked(n, from, q.JoinID, q.Zxid)
 		n.step(zab.Received{From: from, Message: m, Now: n.now()})

@@ -69,7 +69,7 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 // without it.
 func (p *pipeline) applyBacklogFull() bool {
 	p.window.shrink(p.o.KeepBytes, min(p.applied, p.durable))
-	return p.window.bytes > p.o.KeepBytes+p.o.WindowBytes
+	return p.window.bytes > p.o.KeepBytes+p.o.WindowBytes && p.phase != retiring // the last batch must not wait for a slow disk
 }
 
 // waitForGroupCommit reports whether the pending batch should wait for more requests even though no batch is in flight:

@@ -50,6 +50,8 @@ type (
 		Requests []schema.Record
 		Now      int64 // wall clock, milliseconds since 1970
 	}
+	// Forwarded says that a learner's clients wait for the requests just submitted. It only affects latency.
+	Forwarded struct{ From wire.ServerID }
 	// Flush sends what was submitted since the last Flush. The driver issues it whenever its event queue is empty,
 	// which batches requests under load without delaying a single one, and when a FlushWithin expires.
 	Flush struct{ Now time.Duration }
@@ -177,6 +179,7 @@ func (CurrentEpochStored) event()  {}
 func (Tick) event()                {}
 func (MemoryUsage) event()         {}
 func (Submit) event()              {}
+func (Forwarded) event()           {}
 func (Flush) event()               {}
 func (Sync) event()                {}
 func (LogRead) event()             {}

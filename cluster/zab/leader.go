@@ -152,6 +152,11 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	switch e := e.(type) {
 	case Submit:
 		return l.pipeline.onSubmit(e, out)
+	case Forwarded:
+		if n := l.learners[e.From]; n != nil {
+			n.awaited = l.pipeline.proposed
+		}
+		return out
 	case Flush:
 		l.now = max(l.now, e.Now)
 		return l.onFlush(out)

@@ -61,6 +61,7 @@ type learner struct {
 	excess       bool       // its log has records that the leader's does not have, and has to be truncated
 	told         wire.Zxid  // the highest commit zxid sent to it
 	toldQuorum   wire.Zxid  // the zxid of the last QuorumCommit sent to it
+	awaited      wire.Zxid  // the last record that one of its clients has asked for
 	source       source
 	flight       []flight      // proposals sent and not acknowledged
 	bytes        int           // bytes in flight

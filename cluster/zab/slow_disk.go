@@ -21,8 +21,8 @@ import (
 // in time by Options.SyncTimeout.
 
 const (
-	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit. A healthy
-	// learner is faster, and costs no extra message.
+	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit that no
+	// write waits for. A healthy learner is faster, and costs no extra message.
 	slowAck = 5 * time.Millisecond
 
 	// A write to the leader's log is slow if it takes longer than slowWrite, and slowFactor times as long as the quorum
@@ -97,8 +97,8 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 	return l.transferTo(best.id, out)
 }
 
-// commitAhead sends a QuorumCommit to a learner that is slow to acknowledge committed records. If the learner is not
-// overdue yet, it asks for a Flush at that time.
+// commitAhead sends a QuorumCommit to a learner that has not acknowledged committed records: at once if its clients wait
+// for them, and otherwise when its Ack is overdue, for which it asks for a Flush.
 func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
 	z := min(r.pipeline.committed, n.cursor)
 	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.toldQuorum) {
@@ -107,7 +107,7 @@ func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
 	m := &peermsg.QuorumCommit{JoinID: n.join, Zxid: z}
 	switch due := n.flight[0].sent + slowAck; {
 	case r.version.active < peermsg.MinClusterVersion(m):
-	case due <= r.now:
+	case due <= r.now || n.awaited > max(n.acked, n.toldQuorum):
 		n.toldQuorum, n.told = z, max(n.told, z)
 		return append(out, Send{n.id, m})
 	case r.ackTimer <= r.now: // one timer serves all learners, and is not moved for each write

@@ -149,3 +149,27 @@ func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 		})
 	}
 }
+
+func TestLeader_SendsQuorumCommitAtOnceToTheWritersServer(t *testing.T) {
+	z := wire.MakeZxid(2, 1)
+	r := servingThree(t, schema.MaxClusterVersion).step(submit(1)).step(Forwarded{3}).step(Flush{}).step(Logged{z}).step(Flush{})
+	if m, sent := told[*peermsg.QuorumCommit](r.out, 3); sent {
+		t.Fatalf("got %+v for a record that only the leader has", m)
+	}
+	if m, sent := told[*peermsg.QuorumCommit](r.acks(z, 2).step(Flush{}).out, 3); !sent || m.Zxid != z {
+		t.Errorf("effects = %v, want a QuorumCommit of %v", r.out, z)
+	}
+}
+
+func TestLeader_StepsDownWithoutWaitingForItsFullBacklog(t *testing.T) {
+	r := servingThree(t, schema.MaxClusterVersion)
+	r.l.o.KeepBytes, r.l.o.WindowBytes = 0, 1000
+	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)
+	if r.step(submit(1)).step(Flush{}); said[Append](r.out) != nil {
+		t.Fatalf("effects = %v, want no Append while the log lags by more than the bound", r.out)
+	}
+	r.step(Shutdown{}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{Now: 2 * drainTimeout})
+	if said[RoleEnded](r.out) == nil {
+		t.Errorf("effects = %v, want RoleEnded", r.out)
+	}
+}

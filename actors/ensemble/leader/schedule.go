@@ -80,6 +80,7 @@ func (l *Leader) proceed(c actor.Context, r request) {
 	}
 	if last := l.zab.Proposed(); last != before {
 		l.writes.Proposed(last)
+		l.step(c, zab.Forwarded{From: r.from})
 	} else {
 		l.writes.Proposed(0)
 	}
