@@ -30,11 +30,8 @@ type placed struct {
 
 // list returns the membership as this one knows it: from its tree, or else from its disk.
 func (n *node) list() (serverlist.List, wire.Zxid) {
-	text, version := n.tree.Membership()
-	if text == "" {
-		text = n.disk.place.Servers
-	}
-	return n.w.parse(text), version
+	c, version := n.config()
+	return c.list, version
 }
 
 // runsAutopilot reports whether the server leads, and has an autopilot.
@@ -66,10 +63,10 @@ func (n *node) runAutopilot() {
 
 // view returns the servers as a leader sees them.
 func (n *node) view() autopilot.View {
-	list, version := n.list()
-	v, progress := autopilot.View{Now: n.now(), Last: list.LastID, Fresh: !n.w.o.Mutation.final(version, n.leader.Committed())}, n.leader.Stats().Progress
-	for _, s := range list.Servers {
-		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, Server: s.Endpoints()}.WithProgress(n.id, progress))
+	c, version := n.config()
+	v, progress := autopilot.View{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), Last: c.list.LastID, Fresh: !n.w.o.Mutation.final(version, n.leader.Committed())}, n.leader.Stats().Progress
+	for i, s := range c.list.Servers {
+		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, Server: c.endpoints[i]}.WithProgress(n.id, progress))
 		v.Last = max(v.Last, s.ID)
 	}
 	v.Moves, v.Unrecorded = n.moves, n.disk.restore.ID != "" && version == 0

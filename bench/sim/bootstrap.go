@@ -33,7 +33,15 @@ type bootstrapState struct {
 	listenUntil time.Duration
 }
 
-func addressOf(host int) string { return fmt.Sprintf("h%d:2888", host) }
+func addressOf(host int) string { return hostAddresses[host] }
+
+// hostAddresses has the quorum address of every simulated machine, formatted once.
+var hostAddresses = func() (all [256]string) {
+	for host := range all {
+		all[host] = fmt.Sprintf("h%d:2888", host)
+	}
+	return all
+}()
 
 func (n *node) address() string { return addressOf(n.host) }
 
@@ -78,14 +86,6 @@ func (n *node) readPlace() {
 }
 
 func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.at) }
-
-func (w *world) parse(list string) serverlist.List {
-	l, err := serverlist.Parse(list)
-	if err != nil {
-		w.fail(Soundness, "the list of servers %q: %v", list, err)
-	}
-	return l
-}
 
 // round looks the name up, and asks all servers that it stands for.
 func (n *node) round() {

@@ -228,8 +228,6 @@ func (w *world) intact() bool {
 		return slices.ContainsFunc(w.plan.Mistakes, func(m Mistake) bool { return slices.Contains(kinds, m.Kind) })
 	}
 	switch {
-	case made(RestoreAll, RestoreOnEmpty) && len(w.plan.Mistakes) > 1: // a restore is not complete until every server has served
-		return false
 	case w.plan.Setup == Grown && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAll, Clone):
 		return false // an ensemble of one among the seeds, at no member's address, looks like the one that the others were meant to join
 	}
@@ -245,6 +243,23 @@ func (w *world) lacksOriginal(leader *node) string {
 		}
 	}
 	return ""
+}
+
+// settleTime is how long one group must have served on all running servers before a run ends early. It covers a round of
+// discovery probes and the autopilot's timeouts, the last things that could still disturb it.
+const settleTime = 5 * time.Second
+
+// awaitHealing calls checkHealed at the deadline, or once the ensemble has been whole for settleTime.
+func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
+	const step = 500 * time.Millisecond
+	if w.now < w.healed || len(w.leaders(true)) != 1 || slices.ContainsFunc(w.nodes, func(n *node) bool { return n.alive && !n.serving }) {
+		wholeFor = -step
+	}
+	if w.now >= deadline || wholeFor >= settleTime {
+		w.checkHealed()
+		return
+	}
+	w.at(min(w.now+step, deadline), func() { w.awaitHealing(deadline, wholeFor+step) })
 }
 
 // checkHealed is called fenceTime after the last mistake and the last partition.

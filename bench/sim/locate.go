@@ -37,13 +37,13 @@ func (n *node) addressOf(id wire.ServerID, listed string) string {
 
 // peers returns the other members, and the server's own listed address.
 func (n *node) peers() (peers []discovery.Peer, listed string) {
-	list, _ := n.list()
-	for _, s := range list.Servers {
+	c, _ := n.config()
+	for i, s := range c.list.Servers {
 		if s.ID == n.id {
-			listed = s.FirstQuorumAddress()
+			listed = c.addresses[i]
 			continue
 		}
-		p := discovery.Peer{ID: s.ID, Listed: s.FirstQuorumAddress(), Dialed: n.addressOf(s.ID, s.FirstQuorumAddress())}
+		p := discovery.Peer{ID: s.ID, Listed: c.addresses[i], Dialed: n.addressOf(s.ID, c.addresses[i])}
 		if link := n.streams[s.ID]; link != nil {
 			p.Process = link.p.n[1-link.p.side(n)].process()
 		}
@@ -54,8 +54,8 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 
 // memberInfo returns what a member says of itself.
 func (n *node) memberInfo() peermsg.NodeInfo {
-	list, _ := n.list()
-	c := peermsg.NodeInfo{ProcessID: n.process(), Member: true, ID: n.id, Servers: list.String(), Bootstrap: n.disk.place.InitialCluster, Leader: n.leaderAddress(),
+	config, _ := n.config()
+	c := peermsg.NodeInfo{ProcessID: n.process(), Member: true, ID: n.id, Servers: config.text, Bootstrap: n.disk.place.InitialCluster, Leader: n.leaderAddress(),
 		Server: n.place(), Ensemble: n.disk.ensemble, Restore: n.disk.restore, Imported: n.onlyRestored()}
 	for _, id := range slices.Sorted(maps.Keys(n.located)) {
 		c.Peers = append(c.Peers, n.located[id].address)

@@ -90,6 +90,8 @@ type node struct {
 	joined    remembered        // ClaimHistory: what the leader had when this server began to join
 	deafSince int               // DeafToVotes: the incarnation that hears no votes
 
+	treeConfig treeConfig
+
 	machineConfig
 	forked    bool             // its leader has said that its log has diverged
 	refusedBy *node            // a server of another cluster at a member's address

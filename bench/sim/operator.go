@@ -127,7 +127,7 @@ func (w *world) awaitEnsemble() {
 		return
 	}
 	w.after(time.Second, w.snapshotAll)
-	w.after(time.Second, w.takeBackup)
+	w.after(time.Duration(1+w.o.Seed%2)*time.Second, w.takeBackup) // in half of the runs, no write follows the backup
 	w.after(2*time.Second, func() {
 		w.firstMistake = w.now
 		w.makeMistakes(w.plan.Mistakes)
@@ -145,7 +145,7 @@ func (w *world) snapshotAll() {
 // makeMistakes makes mistakes one after the other, and then lets the network heal.
 func (w *world) makeMistakes(rest []Mistake) {
 	if len(rest) == 0 {
-		w.at(max(w.now, w.healed)+fenceTime, w.checkHealed)
+		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
 		return
 	}
 	w.result.Faults++

@@ -49,26 +49,44 @@ func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
 	}
 }
 
-// TestOperator_EveryPairOfMistakesIsSurvived makes the first mistake on the first server, which differs from the others if the ensemble
-// has grown from it, or on the second one. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth.
+// distinct reports whether a mistake differs from every other one in a setup.
+func distinct(setup Setup, m Mistake) bool {
+	switch m.Kind {
+	case ScaleUp: // partitions the new server, not m.Server
+		return setup != Static && m.Server == 0
+	case StaleDNS, EditSize, ScaleDown: // without discovery: nothing, a restart like MoveServer, and ScaleDownAbrupt
+		return setup != Static
+	case MoveAll, RestoreAll, RestoreOnEmpty:
+		return m.Partitioned || m.Server == 0
+	}
+	return true
+}
+
+// TestOperator_EveryPairOfMistakesIsSurvived makes the mistakes on the first server, from which an ensemble grows, and
+// on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
-	every := 151
+	every := 23
 	if servertest.Thorough() {
-		every = 61
+		every = 1
 	}
 	every = number(t, "TROUPE_SIM_PAIRS", every)
-	var sum Result
-	seed := 0
+	all := mistakes(0, 2)
 	for setup := range FromStandalone {
-		for _, first := range mistakes(0, 1) {
-			for _, second := range mistakes(0, 1) {
-				if seed++; seed%every == 0 {
-					operate(t, &sum, seed, &Plan{setup, 3, []Mistake{first, second}})
+		t.Run(setup.String(), func(t *testing.T) {
+			t.Parallel()
+			var sum Result
+			seed, runs := int(setup)*len(all)*len(all), 0
+			for _, first := range all {
+				for _, second := range all {
+					if seed++; seed%every == 0 && distinct(setup, first) && distinct(setup, second) {
+						runs++
+						operate(t, &sum, seed, &Plan{setup, 3, []Mistake{first, second}})
+					}
 				}
 			}
-		}
+			t.Logf("%d runs: %+v", runs, sum)
+		})
 	}
-	t.Logf("%d runs: %+v", seed/every, sum)
 }
 
 func TestOperator_RandomSequencesAreSurvived(t *testing.T) {

@@ -41,7 +41,7 @@ func (n *node) Facts() lifecycle.Facts {
 	f := lifecycle.Facts{Applied: n.tree.Applied(), Current: d.current, History: d.history, Ensemble: d.ensemble, LogIntact: d.logIntact, Imported: d.isCopy || n.onlyRestored(),
 		Znodes: int64(n.tree.Counts().Nodes - systemZnodes), Config: n.servers(), Addresses: n.addresses()}
 	f.Last, _ = d.log.last()
-	_, f.Version = n.tree.Membership()
+	_, f.Version = n.treeMembership()
 	if k := len(d.log.entries); k > 0 && d.log.low == 0 && n.w.o.Scenario == Operating {
 		f.Standalone = peermsg.Fingerprint{Zxid: f.Last, First: d.log.entries[0].hash, Last: d.log.entries[k-1].hash}
 	}
@@ -52,9 +52,9 @@ func (n *node) Facts() lifecycle.Facts {
 func (n *node) addresses() map[wire.ServerID]string {
 	all := make(map[wire.ServerID]string)
 	if n.managed && !n.standalone {
-		list, _ := n.list()
-		for _, s := range list.Servers {
-			all[s.ID] = n.addressOf(s.ID, s.FirstQuorumAddress())
+		c, _ := n.config()
+		for i, s := range c.list.Servers {
+			all[s.ID] = n.addressOf(s.ID, c.addresses[i])
 		}
 	} else {
 		for _, id := range n.servers().All() {

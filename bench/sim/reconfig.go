@@ -14,15 +14,11 @@ import (
 
 // servers returns the ensemble's servers as this server knows them: from its tree, or else from its file.
 func (n *node) servers() quorum.Config {
-	list, _ := n.tree.Membership()
-	if list == "" {
+	text, _ := n.treeMembership()
+	if text == "" {
 		return n.counts
 	}
-	c, err := quorum.ParseConfig(list)
-	if err != nil {
-		n.w.fail(Soundness, "the list of servers in the tree: %v", err)
-	}
-	return c
+	return n.w.parseConfig(text).quorum
 }
 
 // list returns a membership as text.

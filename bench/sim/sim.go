@@ -71,6 +71,7 @@ type world struct {
 	pairs      []*pair
 	clients    []*client
 	conns      watch.Conn // number of the last connection
+	configs    map[string]*parsedConfig
 	chain      chain
 	locals     locals
 	readers    map[wire.SessionID]bool // sessions on servers without a leader: true for those that end with the reads, false for local ones
@@ -117,7 +118,7 @@ const deadline = 90 * time.Second
 
 // Run simulates one run. The error says which check has failed.
 func Run(o Options) (r Result, err error) {
-	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), packer: schema.NewPacker(), peerPacker: peermsg.NewPacker()}
+	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(), peerPacker: peermsg.NewPacker()}
 	defer func() {
 		if p := recover(); p != nil {
 			w.tell("panic: %v", p)

@@ -1,0 +1,64 @@
+package sim
+
+import (
+	"troupe/actors/config/serverlist"
+	"troupe/actors/data/tree/znode"
+	"troupe/cluster/quorum"
+	"troupe/wire"
+)
+
+// parsedConfig holds the forms of a membership configuration. It is shared, and must not be modified. Every tick and
+// probe needs one of them, and parsing each time would dominate the cost of a run.
+type parsedConfig struct {
+	list      serverlist.List
+	text      string // list.String()
+	quorum    quorum.Config
+	addresses []string // quorum addresses, in the order of list.Servers
+	endpoints []string // server.N lines without id and role, in the same order
+}
+
+// parseConfig parses a configuration in the format of /zookeeper/config.
+func (w *world) parseConfig(text string) *parsedConfig {
+	if c := w.configs[text]; c != nil {
+		return c
+	}
+	list, err := serverlist.Parse(text)
+	if err != nil {
+		w.fail(Soundness, "the configuration %q: %v", text, err)
+	}
+	c := &parsedConfig{list: list, text: list.String(), quorum: list.Quorum()}
+	for _, s := range list.Servers {
+		c.addresses, c.endpoints = append(c.addresses, s.FirstQuorumAddress()), append(c.endpoints, s.Endpoints())
+	}
+	w.configs[text] = c
+	return c
+}
+
+func (w *world) parse(text string) serverlist.List { return w.parseConfig(text).list }
+
+// treeConfig caches the membership in a tree, which can change only with the applied zxid.
+type treeConfig struct {
+	tree    *znode.Tree
+	applied wire.Zxid
+	text    string
+	version wire.Zxid
+}
+
+// treeMembership returns the membership in the server's tree, or "" if it has never been reconfigured.
+func (n *node) treeMembership() (text string, version wire.Zxid) {
+	c := &n.treeConfig
+	if c.tree != n.tree || c.applied != n.tree.Applied() {
+		c.tree, c.applied = n.tree, n.tree.Applied()
+		c.text, c.version = n.tree.Membership()
+	}
+	return c.text, c.version
+}
+
+// config returns a self-managed server's membership: that in its tree, or else that in its membership file.
+func (n *node) config() (*parsedConfig, wire.Zxid) {
+	text, version := n.treeMembership()
+	if text == "" {
+		text = n.disk.place.Servers
+	}
+	return n.w.parseConfig(text), version
+}
