@@ -24,7 +24,6 @@ type placed struct {
 	keptFor   int             // number of the term that the autopilot is for
 	wanted    serverlist.List // the last membership that the autopilot has asked for
 	leaving   bool            // the server wants to leave permanently
-	stayed    bool            // it has served for bootstrap.LeaveExpiry
 	locating
 }
 
@@ -91,42 +90,44 @@ func (n *node) judgeOwn(q *wire.Reconfig) zab.ServersChecked {
 	return v
 }
 
-// notePlace stores the list in effect beside the data, a moment later.
-func (n *node) notePlace(serves bool) {
+// notePlace updates the membership file after a disk write's delay.
+func (n *node) notePlace(serves bool, servedFor time.Duration) {
 	if !n.managed || n.standalone {
 		return
 	}
+	if n.w.o.Mutation == ForgetLeaving {
+		servedFor = bootstrap.LeaveExpiry
+	}
 	n.after(n.w.upTo(2*n.w.params.disk), func() {
-		list, version := n.list()
-		if p := &n.disk.place; slices.Contains(list.Quorum().All(), n.id) {
-			p.Listed(list.String(), n.leaving, n.stayed || n.w.o.Mutation == ForgetLeaving)
-		} else if serves && n.w.o.Mutation.final(version, n.tree.Applied()) && p.Unlisted(n.leaving) {
+		c, version := n.config()
+		if n.disk.place.Observe(bootstrap.Observation{Servers: c.text, Listed: slices.Contains(c.quorum.All(), n.id),
+			Final: serves && n.w.o.Mutation.final(version, n.tree.Applied()), ServedFor: servedFor, Leaving: n.leaving}) {
 			n.startAgain()
 		}
 	})
 }
 
-// stay is called when the server begins to serve.
+// stay is called when the server starts serving. It keeps the membership file current while a request to leave is open.
 func (n *node) stay() {
 	term, since := n.term, n.now()
 	var again func()
 	again = func() {
 		if n.term == term && n.disk.place.Leaving {
-			n.stayed = n.now()-since >= bootstrap.LeaveExpiry
-			n.notePlace(true)
+			n.notePlace(true, n.now()-since)
 			n.after(500*time.Millisecond, again)
 		}
 	}
-	n.notePlace(true)
+	n.notePlace(true, 0)
 	again()
 }
 
 // leave asks the leader to go on without this server, again and again, and calls left once it does.
 func (n *node) leave(left func()) {
-	n.leaving, n.disk.place.Leaving = true, true
+	n.leaving = true
+	n.disk.place.RequestLeave()
 	n.question(n.leaderAddress(), peermsg.NodeInfo{Request: peermsg.RequestLeave, ID: n.id}, func(c *peermsg.NodeInfo) {
 		if c != nil && c.AssignedID != 0 {
-			n.disk.place.Unlisted(true)
+			n.disk.place.ConfirmLeave()
 			left()
 			return
 		}

@@ -31,6 +31,10 @@ type ledger struct {
 // write has every leader that serves accept a write, again and again.
 func (w *world) write() {
 	for _, n := range w.leaders(true) {
+		if n.standalone && n.idle {
+			n.order([]schema.Record{sessions.NewRequest(wire.SessionID(1+w.writes), 0, &wire.CreateSession{Timeout: 60_000})})
+			continue
+		}
 		w.writes++
 		n.order([]schema.Record{sessions.NewRequest(0, 0, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprintf("/w%d", w.writes), ACL: wire.OpenACL})})
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"troupe/actors/clientconn/session/connection"
@@ -36,6 +37,7 @@ func (n *node) handOver() {
 		n.serving = true
 		if n.w.checkSameTree(n); n.w.operating != nil {
 			n.trusted = false // it was for one start
+			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
 		n.stay()
 		for _, c := range n.conns {

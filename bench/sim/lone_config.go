@@ -1,11 +1,12 @@
 package sim
 
 import (
-	"strings"
 	"time"
 
+	lifecycle "troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/wire"
+	"troupe/wire/schema"
 )
 
 // planAlone starts a member with a file that lists no other server, as an empty list in a template does. It must not serve: the others go
@@ -33,15 +34,39 @@ func (w *world) startWith(n *node, list quorum.Config) {
 // alone reports whether the server's file lists no other server.
 func (n *node) alone() bool { return n.w.o.Scenario == LeftAlone && len(n.file.All()) == 1 }
 
-// refusesAlone reports whether the server does not start alone, since others belong to its ensemble.
+// refusesAlone reports whether the server refuses to start standalone, because its data belong to an ensemble.
 func (n *node) refusesAlone() bool {
-	if d := n.disk; n.standalone {
-		list, _ := d.state.tree.Membership()
-		return d.ensemble != "" && (list != "" || strings.Count(d.place.Servers, "\n") != 1)
+	if !n.standalone && !n.alone() || n.w.o.Mutation == GoAlone {
+		return false
 	}
-	others, err := quorum.OtherVoters(n.id, n.disk.rules)
+	list, _ := n.disk.state.tree.Membership()
+	for _, e := range n.disk.log.entries {
+		if e.record.Op == wire.OpChangeServers {
+			change, _ := schema.DecodeChangeServers(e.record.Body) // the simulator's leader has encoded it
+			list = change.To
+		}
+	}
+	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.All(), Rules: n.disk.rules}
+	ok, _, err := stored.MayRunStandalone(n.id)
 	if err != nil {
 		n.w.fail(Soundness, "%v: the stored rules: %v", n, err)
 	}
-	return n.alone() && len(others) > 0 && n.w.o.Mutation != GoAlone
+	return !ok
+}
+
+// setAsideUnused empties the disk of a new member if no client wrote to it while it was standalone.
+func (n *node) setAsideUnused() {
+	d := n.disk
+	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, Rules: d.rules},
+		Accepted: d.accepted, Trimmed: d.log.low, LogIntact: d.logIntact, Imported: d.isCopy}
+	if n.w.operating == nil || n.standalone || d.place.Number != 0 || len(d.log.entries) == 0 || !stored.MayBeUnused() {
+		return
+	}
+	for _, e := range d.log.entries {
+		if lifecycle.IsClientWrite(e.record.Op) {
+			return
+		}
+	}
+	n.w.result.Unused++
+	d.wipe()
 }

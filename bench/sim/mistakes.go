@@ -61,6 +61,7 @@ const (
 // make makes a mistake.
 func (w *world) make(m Mistake) {
 	n := w.nodes[m.Server]
+	w.interruptRestore(m.Kind)
 	switch m.Kind {
 	case WipeDisk:
 		w.replaceDisk(n, newDisk(w, n).copied())
@@ -72,6 +73,7 @@ func (w *world) make(m Mistake) {
 		n = w.clone(n)
 	case RunStandalone:
 		w.replaceDisk(n, newDisk(w, n).copied())
+		n.idle = w.o.Seed%3 == 1
 		w.runStandalone(n)
 	case EditSize, EditSeeds:
 		w.edit(n, m.Kind)
@@ -94,10 +96,26 @@ func (w *world) make(m Mistake) {
 		w.damaged[n] = true
 	case RestoreAll, RestoreOnEmpty:
 		w.restoreBackup(w.servers(), m.Kind == RestoreOnEmpty)
+		w.restoring = w.servers()
+		if m.Kind == RestoreOnEmpty && n.managed && slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone || w.damaged[o] && !slices.Contains(w.named, o.address()) }) {
+			w.interruptRestore(ScaleDown) // the bootstrap needs every server, and no member of the replaced ensemble
+		}
 	}
 	if m.Partitioned && n != nil {
 		isolation(w, n, partitionTime)
 		w.healed, w.separated = max(w.healed, w.now+partitionTime), true
+	}
+}
+
+// interruptRestore applies a limit that the manual states: a restored server counts towards a majority only once it has
+// served. So a mistake that takes a server out or adds one before then also takes out those that have not served yet.
+func (w *world) interruptRestore(kind MistakeKind) {
+	switch kind {
+	case EditSize, StaleDNS, MoveServer, SwapAddresses, MoveAll, RestoreAll, RestoreOnEmpty:
+		return
+	}
+	for _, n := range w.restoring {
+		w.damaged[n] = true
 	}
 }
 

@@ -120,7 +120,7 @@ func (p *pair) connect() {
 	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].answers() || !p.n[1].answers() || !w.countAlike(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
 		return
 	}
-	if !handshake(p.n[0], p.n[1]) {
+	if !shakeHands(p.n[0], p.n[1]) {
 		w.after(time.Second, p.kick)
 		return
 	}

@@ -111,6 +111,7 @@ type machineConfig struct {
 	host       int           // its address
 	managed    bool          // it has ensemble.servers in place of server.N lines
 	standalone bool          // it has neither
+	idle       bool          // while it is standalone, only health checks connect
 	discarded  bool          // its own advice was to stop it
 	isClone    bool          // it was started from a snapshot of another machine
 	staleUntil time.Duration // until then, the name that stands for all has only its own address
@@ -181,6 +182,7 @@ func (n *node) boot() {
 	if n.alive || n.refusesAlone() || n.awaitsRepair() {
 		return
 	}
+	n.setAsideUnused()
 	w, d := n.w, n.disk
 	n.alive = true
 	if d.refuses(n.installed) {

@@ -44,8 +44,8 @@ func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
 			operate(t, &sum, seed, &Plan{setup, 3, []Mistake{m}})
 		}
 	}
-	if t.Logf("%d runs: %+v", seed, sum); sum.Fenced == 0 || sum.Remedies == 0 {
-		t.Errorf("%d servers were fenced, and %d remedies carried out; want some of each", sum.Fenced, sum.Remedies)
+	if t.Logf("%d runs: %+v", seed, sum); sum.Fenced == 0 || sum.Remedies == 0 || sum.Unused == 0 {
+		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.Fenced, sum.Remedies, sum.Unused)
 	}
 }
 
@@ -108,6 +108,9 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"the same after a restore":                         {118, nil},
 		"a leftover of the former ensemble has a known id": {257, nil},
 		"the first server returns at a new address":        {10381, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
+		"a snapshot of a member that was replaced": {9253, &Plan{Grown, 3, []Mistake{{WipeDisk, 0, false}, {OldestSnapshot, 0, false}}}},
+		"a server moves during a restore": {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAll, 0, false}, {MoveServer, 2, false}}}},
+		"a majority loses its disks and moves": {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAll, 0, false}}}},
 		"all servers return at new addresses":              {10389, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveAll, 0, false}}}},
 		"a rolled-back leader assigns an id again":         {9872, &Plan{Grown, 3, []Mistake{{AnySnapshot, 0, true}, {AnySnapshot, 1, true}}}},
 		"a third server relates two ensembles of one":      {11083, &Plan{Grown, 3, []Mistake{{EditSeeds, 1, false}, {RestoreOnEmpty, 1, false}}}},

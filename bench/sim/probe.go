@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"troupe/actors/data/tree/znode"
+	"troupe/cluster/handshake"
 	lifecycle "troupe/cluster/node"
-	"troupe/cluster/restore"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -100,8 +100,8 @@ func (n *node) Discover() {
 	n.after(n.w.params.lag, func() { n.drive(n.machine.Discovered(n.Facts(), n.discoveryAddresses())) })
 }
 
-// handshake exchanges the lineages of two servers that connect, and reports whether both accept the link.
-func handshake(a, b *node) bool {
+// shakeHands exchanges the lineages of two servers that connect, and reports whether both accept the link.
+func shakeHands(a, b *node) bool {
 	if !a.member() || !b.member() {
 		return true
 	}
@@ -116,21 +116,26 @@ func handshake(a, b *node) bool {
 	return !judge(ofA, ofB).Refuses() && !judge(ofB, ofA).Refuses()
 }
 
-// refuses reports whether a server refuses another one for its cluster id or its data.
+// hello returns the part of the server's Hello that describes its data.
+func (n *node) hello() peermsg.Hello {
+	d := n.disk
+	f := lifecycle.Facts{Current: d.current, Ensemble: d.ensemble, Imported: d.isCopy || n.onlyRestored()}
+	f.Last, _ = d.log.last()
+	h := peermsg.Hello{Server: n.id, Ensemble: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
+	if d.logIntact && f.Last != 0 {
+		h.Stored = peermsg.DataSummary{Ensemble: d.ensemble, Last: f.Last}
+	}
+	return h
+}
+
+// refuses reports whether a server rejects another one for its cluster id or its data.
 func (n *node) refuses(o *node) bool {
-	cluster, theirs := n.Facts().ClusterID(), o.Facts()
-	h := peermsg.Hello{Ensemble: theirs.ClusterID()}
-	if theirs.LogIntact {
-		h.Stored = peermsg.DataSummary{Ensemble: theirs.Ensemble, Last: theirs.Last}
-	}
-	own := peermsg.Hello{Ensemble: cluster, Stored: peermsg.DataSummary{Ensemble: n.disk.ensemble}, Leaderless: !n.serving, Restore: n.disk.restore}
-	if h.Leaderless, h.Restore = !o.serving, o.disk.restore; restore.Check(own, h, n.disk.replaced) != nil {
-		return true
-	}
-	includes := func(last wire.Zxid) bool {
+	own := handshake.Local{Hello: n.hello(), RetiredClusters: n.disk.replaced, MayInclude: func(last wire.Zxid) bool {
 		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.ends(), last)
-	}
-	return !lifecycle.SameCluster(cluster, h.Ensemble) || lifecycle.HaveUnrelatedData(cluster, h, includes)
+	}}
+	own.Hello.Stored.Ensemble = n.disk.ensemble
+	verdict, _ := handshake.CheckData(own, o.hello()) // the error only explains the verdict
+	return verdict != handshake.Accepted
 }
 
 // nodeAt returns the server at an address, or nil.

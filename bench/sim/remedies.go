@@ -71,8 +71,12 @@ func (n *node) followAdvice() bool {
 			}
 		}
 	case lifecycle.Removed:
-		w.stop(n)
-		n.discarded = true
+		if n.managed {
+			w.rejoin(n, false)
+		} else {
+			w.stop(n)
+			n.discarded = true
+		}
 	case lifecycle.StandaloneRejected:
 		w.rejoin(n, false)
 	case lifecycle.LogsDiverged, lifecycle.TreesDiffer:

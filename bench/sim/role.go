@@ -159,7 +159,7 @@ func (n *node) perform(f zab.Effect) {
 	case zab.Configured:
 		n.tracef("has the servers %+v", f.Config)
 		n.elect(election.Configured{Config: f.Config})
-		n.notePlace(false)
+		n.notePlace(false, 0)
 		n.w.interrupt(n, f.Config)
 	case zab.SendDigest:
 		n.tellDigest(f.Zxid)

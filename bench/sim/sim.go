@@ -44,6 +44,7 @@ type Result struct {
 	Forked                int           // servers with committed records that their leader lacked
 	Repairs               int           // damaged disks that were quarantined
 	Fenced                int           // servers that have lost a split brain
+	Unused                int           // standalone servers whose data were moved aside because no client had written
 	Remedies              int           // that the operator has carried out
 	Manual                int           // 1 if the run has ended at a remedy that the simulator cannot carry out
 	Readers               int           // sessions on servers that had no leader

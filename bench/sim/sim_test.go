@@ -99,6 +99,7 @@ func (r *Result) add(o Result) {
 	r.Expired += o.Expired
 	r.Moved += o.Moved
 	r.Halted += o.Halted
+	r.Unused += o.Unused
 	r.Notified += o.Notified
 	r.Changes += o.Changes
 	r.Local += o.Local

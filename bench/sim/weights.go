@@ -3,7 +3,9 @@ package sim
 import (
 	"time"
 
+	"troupe/cluster/handshake"
 	"troupe/cluster/quorum"
+	"troupe/wire/peermsg"
 )
 
 // planFiles restarts each server at some time with a new configuration file, which is the same for all. Until all have it, a
@@ -54,7 +56,16 @@ func (w *world) countAlike(a, b *node) bool {
 	if a.apart() || b.apart() {
 		return false
 	}
-	return w.o.Scenario != ChangedWeights || w.o.Mutation == LinkAnyway || quorum.Intersect(a.counts.WithoutFormer(), b.counts.WithoutFormer())
+	return w.o.Scenario != ChangedWeights || w.o.Mutation == LinkAnyway || handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil
+}
+
+// quorumHello returns the part of the server's Hello that describes its quorum rule.
+func (n *node) quorumHello() peermsg.Hello {
+	h := peermsg.Hello{Server: n.id, Groups: n.counts.Groups.String(n.counts.Voters)}
+	for _, id := range n.counts.Voters {
+		h.Members = append(h.Members, peermsg.Member{ID: id, Voter: true})
+	}
+	return h
 }
 
 // readRules reads the rules by which the server counts votes.
@@ -63,7 +74,7 @@ func (n *node) readRules() {
 		n.counts = aloneIn(n.id)
 		return
 	}
-	if n.managed && n.w.operating != nil { // it has no file whose rules could change
+	if list, _ := n.treeMembership(); n.w.operating != nil && (list != "" || n.bootstrapper != nil) { // no static rule applies
 		n.counts = n.file
 		return
 	}
@@ -75,7 +86,7 @@ func (n *node) readRules() {
 
 // settle drops the former rules, once the server serves.
 func (n *node) settle() {
-	if n.counts = n.counts.WithoutFormer(); n.w.o.Scenario != ChangedWeights && n.w.o.Scenario != LeftAlone && (n.w.operating == nil || n.managed || n.standalone) {
+	if n.counts = n.counts.WithoutFormer(); n.w.o.Scenario != ChangedWeights && n.w.o.Scenario != LeftAlone && (n.w.operating == nil || n.standalone) {
 		return
 	}
 	d, rule := n.disk, n.counts.Rule()

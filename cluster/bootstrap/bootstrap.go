@@ -112,7 +112,7 @@ const (
 func (f *Bootstrapper) Step(r Round) Step {
 	f.info.Server = r.Server
 	servers := f.others(r)
-	if step := f.follow(servers); step != nil {
+	if step := f.follow(servers, len(silent(r)) == 0); step != nil {
 		return step
 	}
 	switch missing := silent(r); {
@@ -161,7 +161,7 @@ func why(r Round) string {
 }
 
 // follow decides if there is an ensemble already. It returns nil if nobody is known to be in one.
-func (f *Bootstrapper) follow(servers []Answer) Step {
+func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 	leader, leaderless, cause := "", []string(nil), Leaderless
 	for _, s := range servers {
 		if !s.NodeInfo.Member {
@@ -202,11 +202,43 @@ func (f *Bootstrapper) follow(servers []Answer) Step {
 		f.met = true
 		return MarkEnsembleSeen{}
 	case leader == "":
+		if b, ok := f.replaceMovedVoter(servers); ok && allAnswered {
+			return b
+		}
 		return Wait{For: cause, Who: leaderless}
 	case f.info.Server == "":
 		return Wait{For: OwnAddressUnknown}
 	}
 	return RequestJoin{leader}
+}
+
+// replaceMovedVoter picks the id that a trusted empty server takes if the ensemble has no leader, and lists nobody at its
+// address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
+// addresses, so no two take the same one, provided that every address has answered.
+func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
+	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" {
+		return BecomeMember{}, false
+	}
+	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.Member })].NodeInfo.Servers
+	missing, rank := membership.Voters(config), 0
+	if len(missing) < 2 { // a sole voter would serve its empty tree
+		return BecomeMember{}, false
+	}
+	for _, s := range servers {
+		id, taken := s.NodeInfo.ID, s.NodeInfo.Member
+		if !taken {
+			id, taken = membership.IDAt(config, s.NodeInfo.Server)
+		}
+		if taken {
+			missing = slices.DeleteFunc(missing, func(voter wire.ServerID) bool { return voter == id })
+		} else if compareNames(s.NodeInfo.Server, f.info.Server) < 0 {
+			rank++
+		}
+	}
+	if rank >= len(missing) {
+		return BecomeMember{}, false
+	}
+	return BecomeMember{Number: missing[rank], Servers: config}, true
 }
 
 // memberWithID returns the answer of the member with an id, or nil.

@@ -309,3 +309,47 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 }
 
 func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181", n) }
+
+func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
+	const config = "server.1=old1:2888:3888:participant;2181\nserver.2=old2:2888:3888:participant;2181\nserver.3=old3:2888:3888:participant;2181\n"
+	empty := func(process uint64, host string) Answer {
+		return Answer{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, Server: host + ":2888:3888;2181"}}
+	}
+	a, b := empty(1, "a"), empty(2, "b")
+	survivor := Answer{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, Member: true, ID: 2, Servers: config, Server: "c:2888:3888;2181"}}
+	for name, c := range map[string]struct {
+		self, other Answer
+		trusted     bool
+		want        wire.ServerID // 0: it waits
+	}{
+		"first address":                     {a, b, true, 1},
+		"second address":                    {b, a, true, 3},
+		"not trusted":                       {a, b, false, 0},
+		"the other may have just taken one": {b, Answer{Address: a.Address}, true, 0},
+	} {
+		f := New(Options{NodeInfo: *c.self.NodeInfo, Met: true, TrustEmpty: c.trusted})
+		step := f.Step(Round{Server: c.self.NodeInfo.Server, Answers: []Answer{c.other, survivor}})
+		if got, _ := step.(BecomeMember); got.Number != c.want {
+			t.Errorf("%s: step = %+v, want id %d", name, step, c.want)
+		}
+	}
+}
+
+func TestMemberState_RemembersARequestToLeaveUntilItHasExpired(t *testing.T) {
+	for name, c := range map[string]struct {
+		seen   Observation
+		want   MemberState
+		rejoin bool
+	}{
+		"still listed":           {Observation{Listed: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
+		"request has expired":    {Observation{Listed: true, ServedFor: LeaveExpiry}, MemberState{}, false},
+		"removal is not final":   {Observation{}, MemberState{Leaving: true}, false},
+		"removed as requested":   {Observation{Final: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
+		"removed after restart":  {Observation{Final: true}, MemberState{Leaving: true, HasLeft: true}, true},
+	} {
+		got := MemberState{Leaving: true}
+		if rejoin := got.Observe(c.seen); got != c.want || rejoin != c.rejoin {
+			t.Errorf("%s: state = %+v, rejoin = %t; want %+v, %t", name, got, rejoin, c.want, c.rejoin)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package bootstrap
 
 import (
+	"time"
+
 	"troupe/cluster/membership"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -35,15 +37,35 @@ func (p *MemberState) RecordStep(s Step) {
 // LeaveExpiry is how long a server must serve before its earlier request to leave has expired on every leader.
 const LeaveExpiry = 2 * membership.RequestTTL
 
-// Listed notes a list that has this server. leaving says that its process wants to leave. If only an earlier process did, the leader may
-// still carry that out: the disk forgets it once the server has stayed.
-func (p *MemberState) Listed(list string, leaving, stayed bool) {
-	p.Servers, p.Leaving = list, leaving || p.Leaving && !stayed
+// Observation is what a member sees of its own place in the ensemble.
+type Observation struct {
+	Servers string // the active configuration
+	Listed  bool   // it has this server
+	// Final says that the server is serving, and that membership.ConfigIsFinal. A server that is catching up also sees
+	// outdated configurations.
+	Final     bool
+	ServedFor time.Duration // in the present term
+	Leaving   bool          // this process, not just an earlier one, has asked to leave
 }
 
-// Unlisted notes a list that lacks this server, once that is Final and the server is up to date. One that an operator has removed stays
-// out. Unlisted returns true if the server has to join again, since it was an earlier process that wanted to leave.
-func (p *MemberState) Unlisted(leaving bool) (rejoin bool) {
-	p.HasLeft = p.HasLeft || p.Leaving
-	return p.Leaving && !leaving
+// Observe updates the state after a configuration has become active, or while the server is serving. It reports whether
+// the server must restart and rejoin: only an earlier process wanted to leave. A server that an operator has removed
+// stays out.
+//
+// Invariant: Leaving stays set while any leader may still carry out a request to leave.
+func (p *MemberState) Observe(o Observation) (rejoin bool) {
+	switch {
+	case o.Listed:
+		p.Servers, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
+	case o.Final: // Servers remains the last configuration with this server
+		p.HasLeft = p.HasLeft || p.Leaving
+		return p.Leaving && !o.Leaving
+	}
+	return false
 }
+
+// RequestLeave must be persisted before the server asks the leader to remove it.
+func (p *MemberState) RequestLeave() { p.Leaving = true }
+
+// ConfirmLeave records the leader's answer that the removal is final.
+func (p *MemberState) ConfirmLeave() { p.HasLeft = p.HasLeft || p.Leaving }

@@ -136,3 +136,15 @@ func TestUsable_DropsOnlyTheUnreachableFamily(t *testing.T) {
 		}
 	}
 }
+
+// A restored server whose first leader failed keeps a cluster id that no other server has.
+func TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember(t *testing.T) {
+	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
+	own := peermsg.NodeInfo{ProcessID: 1, Member: true, ID: 1, Ensemble: "zookeeper-final", Servers: config}
+	for _, imported := range []bool{true, false} {
+		moved := peermsg.NodeInfo{ProcessID: 2, Member: true, ID: 2, Ensemble: "zookeeper-first", Servers: config, Server: "c:1:2;3", Imported: imported}
+		if got := Locate(own, []Peer{{ID: 2, Listed: "b:1", Dialed: "b:1"}}, []Probe{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
+			t.Errorf("Locate = %+v for a server with only restored data = %t, want it found only then", got, imported)
+		}
+	}
+}

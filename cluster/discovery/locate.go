@@ -68,8 +68,10 @@ func isFellow(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	switch {
 	case c == nil || !c.Member || c.ProcessID == own.ProcessID || c.ID == own.ID:
 		return false
-	case own.Ensemble != "" && c.Ensemble != "":
-		return own.Ensemble == c.Ensemble
+	case own.Ensemble != "" && own.Ensemble == c.Ensemble:
+		return true
+	case own.Ensemble != "" && c.Ensemble != "" && !own.Imported && !c.Imported: // the id is provisional until a write follows the import
+		return false
 	}
 	return slices.ContainsFunc([]wire.ServerID{own.ID, c.ID}, func(id wire.ServerID) bool {
 		listed := listedAt(own.Servers, id)

@@ -3,6 +3,7 @@ package membership
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,14 +16,20 @@ func Listed(list string, number wire.ServerID, server string) bool {
 	return ok && at == number
 }
 
-// SoleVoter reports whether a configuration has no voter other than the given server.
-func SoleVoter(list string, number wire.ServerID) bool {
+// Voters returns the ids of a configuration's voters, in the order of its lines.
+func Voters(list string) (ids []wire.ServerID) {
 	for line := range strings.Lines(list) {
-		if strings.Contains(line, ":participant") && !strings.HasPrefix(line, fmt.Sprintf("server.%d=", number)) {
-			return false
+		key, value, _ := strings.Cut(line, "=")
+		if id, err := strconv.ParseInt(strings.TrimPrefix(key, "server."), 10, 64); err == nil && strings.Contains(value, ":participant") {
+			ids = append(ids, wire.ServerID(id))
 		}
 	}
-	return true
+	return ids
+}
+
+// SoleVoter reports whether a configuration has no voter other than the given server.
+func SoleVoter(list string, id wire.ServerID) bool {
+	return !slices.ContainsFunc(Voters(list), func(voter wire.ServerID) bool { return voter != id })
 }
 
 // IDAt returns the id of the server that a configuration lists at an address.

@@ -22,7 +22,7 @@ const (
 	QuorumDataLost                  // too few of the reachable voters have their data
 	FormerQuorumLost                // they are a quorum by the new configuration file only
 	LeaderUnreachable               // the others have a leader, to which this server has no link
-	Removed                         // their leader is not in this server's configuration, and does not dial it
+	Removed                         // the serving ensemble does not have this server
 	LogsDiverged                    // there is no quorum without one of two servers that have committed different writes
 	TreesDiffer                     // no quorum agrees on a tree
 	StandaloneDiffers               // a voter brings other standalone data
@@ -79,6 +79,8 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 		d.Cause, d.Missing = FormerQuorumLost, slices.Concat(d.Unreachable, d.Empty)
 	case !quorum.Won(reached) && !slices.Contains(servers.All(), m.o.Self):
 		d.Cause = NotMember
+	case !quorum.Won(reached) && m.uptime < m.excludedUntil:
+		d.Cause = Removed
 	case !quorum.Won(reached):
 		d.Cause = NoQuorum
 	case len(whole) > 0 && !quorum.Won(whole):
@@ -112,6 +114,8 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.Cause = Removed
 	case d.Leader != wire.Nobody:
 		d.Cause = LeaderUnreachable
+	case m.superseded != nil && m.superseded.Serving && len(m.peers) == 0 && m.uptime >= m.supersededAt+discoverEvery:
+		d.Cause = Removed // its members would have linked by now
 	case m.superseded != nil:
 		d.Cause, d.Address = StaleConfig, m.superseded.Address
 	case m.listening:

@@ -39,7 +39,9 @@ type prober struct {
 
 	conflict      *peermsg.Lineage // as reported; nil if there is none
 	conflictUntil time.Duration
+	excludedUntil time.Duration          // until then, a serving ensemble is known that does not have this server
 	superseded    *peermsg.Lineage       // a server with a configuration that this one's log lacks
+	supersededAt time.Duration // when that was first observed
 	mismatched    map[wire.ServerID]bool // servers with other standalone data
 	identical     map[wire.ServerID]bool // servers with the same standalone data
 }
@@ -118,6 +120,10 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 			m.identical[peer.Server] = true
 		}
 	}
+	// A server with data of its own is told by the verdict. Others could wait forever for a group that is gone.
+	if trusted && peer.Serving && (f.Last == 0 || f.Imported) && !slices.Contains(peer.Members, self.Address) {
+		m.excludedUntil = m.uptime + conflictTimeout
+	}
 	if verdict >= SplitBrainWon && trusted { // the rest of its group may know nothing of this one
 		for _, address := range peer.Members {
 			if _, known := m.suspects[address]; known || len(m.suspects) < maxAddresses {
@@ -139,6 +145,9 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 // supersede keeps this server from leading. The elector has to resign before the link to the peer is up, or the peer could follow it.
 func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	known := m.superseded != nil
+	if !known {
+		m.supersededAt = m.uptime
+	}
 	switch m.superseded = &peer; {
 	case m.leader == m.o.Self:
 		return []Effect{ResignLeadership{}, StopRole{}}

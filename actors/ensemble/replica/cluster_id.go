@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
 	"troupe/cluster/node"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -34,9 +35,13 @@ func (e *ensemble) CheckUnrelatedData(h peermsg.Hello) error {
 	if !node.HaveUnrelatedData(e.id(), h, e.includes) {
 		return nil
 	}
-	// The message's first remedy keeps the first server's data, so put a serving server first, else the lower id. The
-	// time of the last write says nothing about which data the operator wants.
-	first, second := peermsg.Hello{Server: e.r.o.Config.MyID, Stored: e.holds(), Leaderless: e.r.o.Metrics.Role() == ""}, h
+	return clusterIDMismatch(e.identity(), h)
+}
+
+// clusterIDMismatch explains why two servers with unrelated data reject each other. The first remedy keeps the data of
+// the server that is named first, so that is a serving one, or else the lower id. The time of the last write says nothing
+// about which data the operator wants.
+func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first
 	}

@@ -16,7 +16,9 @@ import (
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
 	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/handshake"
 	"troupe/cluster/health"
+	"troupe/cluster/node"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -143,7 +145,7 @@ func (e *ensemble) Configured(list string, version wire.Zxid) {
 	e.set(servers, version)
 	e.r.busy.Go(func() {
 		e.storeList(servers, version)
-		e.storeMemberState(servers, version, false)
+		e.storeMemberState(servers, version, false, 0)
 	})
 }
 
@@ -173,29 +175,39 @@ func (e *ensemble) Link(id wire.ServerID) link.Options {
 	self := cfg.Self()
 	return link.Options{Network: e.r.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.r.o.Log,
 		Hello: func() peermsg.Hello {
-			return peermsg.Hello{Server: cfg.MyID, Incarnation: e.r.o.Incarnation, Ensemble: e.id(), Members: e.members(),
-				Address: self.FirstQuorumAddress(), ConfigVersion: e.version.Load(), Groups: e.groups(), Settings: append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.Release()), Imported: e.Imported(),
-				Record: peermsg.Versions{Low: 1, High: 1}, ClusterVersions: peermsg.Versions{Low: 1, High: schema.MaxClusterVersion},
-				Stored: e.holds(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point, Static: !cfg.Gather.Enabled(),
-				MaxMessage: link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer)} // a full batch, or the largest request
+			h := e.identity()
+			h.Incarnation, h.Address, h.Imported, h.Static = e.r.o.Incarnation, self.FirstQuorumAddress(), e.Imported(), !cfg.Gather.Enabled()
+			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.Release())
+			h.Record, h.ClusterVersions = peermsg.Versions{Low: 1, High: 1}, peermsg.Versions{Low: 1, High: schema.MaxClusterVersion}
+			h.MaxMessage = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer) // a full batch, or the largest request
+			return h
 		},
 		Check: e.check}
 }
 
+// identity returns the part of this server's Hello that describes its data and its membership.
+func (e *ensemble) identity() peermsg.Hello {
+	return peermsg.Hello{Server: e.r.o.Config.MyID, Ensemble: e.id(), Members: e.members(), ConfigVersion: e.version.Load(), Groups: e.groups(),
+		Stored: e.holds(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
+}
+
 // check refuses a known server whose data, cluster id or quorum rule is incompatible with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
-	if err := e.checkRestored(h); err != nil {
-		return err
+	own := handshake.Local{Hello: e.identity(), RetiredClusters: e.restored.replaced, MayInclude: e.includes}
+	own.Hello.Stored.Ensemble = e.m.log.EnsembleID()
+	verdict, err := handshake.CheckData(own, h)
+	switch verdict {
+	case handshake.Accepted:
+		e.compareSettings(h)
+		return handshake.CheckQuorumRule(own.Hello, h)
+	case handshake.RestoreConflict:
+		e.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
+	case handshake.UnrelatedData:
+		mismatch := clusterIDMismatch(own.Hello, h)
+		e.SetPeerWarning(h.Server, mismatch)
+		return mismatch
 	}
-	if err := e.CheckUnrelatedData(h); err != nil && h.Stored.Last != 0 {
-		e.SetPeerWarning(h.Server, reason.Of(err))
-		return err
-	}
-	if err := sameEnsemble(e.id(), h); err != nil {
-		return err
-	}
-	e.compareSettings(h)
-	return e.countsAlike(h)
+	return err
 }
 
 // compareSettings records another server's admin URL and release, and logs how its settings differ from this server's
@@ -211,23 +223,15 @@ func (e *ensemble) compareSettings(h peermsg.Hello) {
 	}
 }
 
-// id returns the cluster id to announce. It is "" while the stored id may be unknown to every other server, since they
-// would choose another one if the first leader failed. That is so while the log is empty, or has records of an epoch
-// that this server has not entered. A server that holds only imported data announces the placeholder adopted.
+// id returns the cluster id to announce: see node.Facts.ClusterID.
 func (e *ensemble) id() string {
 	log := e.m.log
-	if taken, _ := log.Imported(); taken {
-		return adopted
+	f := node.Facts{Last: end(log), Ensemble: log.EnsembleID()}
+	_, f.Current = log.Epochs()
+	if f.Imported, _ = log.Imported(); !f.Imported { // it may have received imported data in a snapshot
+		f.Imported = strings.HasPrefix(f.ClusterID(), adopted+"-") && uint64(f.Last) == e.origin.Load()
 	}
-	last, id := end(log), log.EnsembleID()
-	_, current := log.Epochs()
-	switch {
-	case last == 0 || last.Epoch() > current:
-		return ""
-	case strings.HasPrefix(id, adopted+"-") && uint64(last) == e.origin.Load():
-		return adopted
-	}
-	return id
+	return f.ClusterID()
 }
 
 // unlistedCheck returns the check for a non-member that asks for a link. If accepted, it can catch up before it is
@@ -237,7 +241,7 @@ func (e *ensemble) unlistedCheck(root *actor.RootContext, to *actor.PID) func(pe
 		if !e.r.o.Config.Reconfig {
 			return errors.New("servers cannot be added while the ensemble runs: set reconfigEnabled=true, or add it to the files of all servers")
 		}
-		if err := sameEnsemble(e.id(), h); err != nil {
+		if err := handshake.CheckClusterID(e.id(), h); err != nil {
 			return err
 		}
 		e.SetNonMemberAddress(h.Server, h.Address)

@@ -3,8 +3,6 @@ package replica
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -21,7 +19,6 @@ import (
 	"troupe/persistence"
 	"troupe/persistence/wal"
 	"troupe/wire"
-	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -96,30 +93,6 @@ func newID(takenOver bool) string {
 // adopted is the placeholder cluster id of a server that has imported data, from Apache ZooKeeper or a backup, and has
 // not served it yet. It is also the prefix of the id of every ensemble that started from such data.
 const adopted = node.ImportedID
-
-// sameEnsemble refuses a server with a different cluster id. A server with imported data is compatible with an ensemble
-// that started from imported data, or that has no data yet.
-func sameEnsemble(mine string, h peermsg.Hello) error {
-	theirs := h.Ensemble
-	switch {
-	case node.SameCluster(mine, theirs):
-		return nil
-	case mine == adopted, theirs == adopted:
-		imported, other := "this server", fmt.Sprintf("server %d", h.Server)
-		if theirs == adopted {
-			imported, other = other, imported
-		}
-		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, and %s belongs to an ensemble that was started without them and has data of its own; "+
-			"to have %[1]s join that ensemble, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again; to go on with the imported data, stop all servers, "+
-			"move the directory troupe away on those that were started without them, and start all", imported, other)
-	}
-	err := fmt.Errorf("server %d belongs to another ensemble: its id is %s, this one's %s", h.Server, theirs, mine)
-	if strings.HasPrefix(mine, adopted) && strings.HasPrefix(theirs, adopted) {
-		err = fmt.Errorf("%w. Both began with data from a backup or an import: if a restore has left out one of them, stop that, restore the same backup there, and start it again; "+
-			"to go on with the data of the one that was left out, stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, and start them with trustEmptyServers=true, once", err)
-	}
-	return err
-}
 
 // exporter returns the function by which the leader opens a snapshot for a learner. It exports the last checkpoint, and
 // pins the log after it.

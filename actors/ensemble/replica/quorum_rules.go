@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"troupe/cluster/handshake"
 	"troupe/cluster/quorum"
 	"troupe/persistence/metadata"
-	"troupe/wire/peermsg"
-	"troupe/wire/schema"
 )
 
 // count determines this server's quorum rule under a static membership: the voters, groups and weights in the
@@ -64,47 +63,9 @@ func (e *ensemble) groups() string {
 	return c.Groups.String(c.Voters)
 }
 
-// countsAlike refuses a server whose groups or weights allow a quorum that does not intersect this server's quorums.
-// After a dynamic reconfiguration no check is needed, because joint consensus ensures that they intersect.
-func (e *ensemble) countsAlike(h peermsg.Hello) error {
-	mine, theirs := e.list.Load().Quorum(), quorum.Config{}
-	switch {
-	case e.version.Load() != 0 || h.ConfigVersion != 0:
-		return nil
-	case h.Groups == peermsg.GroupsUnknown && h.ClusterVersions.High >= schema.ClusterVersionGroups:
-		return nil // that server may have groups, but does not send them
-	case h.Groups != peermsg.GroupsUnknown:
-		var err error
-		if theirs, err = quorum.ParseConfig(h.Groups); err != nil {
-			return fmt.Errorf("server %d sends groups that cannot be read: %w", h.Server, err)
-		}
-	}
-	for _, m := range h.Members {
-		if m.Voter {
-			theirs.Voters = append(theirs.Voters, m.ID)
-		}
-	}
-	slices.Sort(theirs.Voters)
-	theirs.Voters = slices.Compact(theirs.Voters)
-	if !mine.Groups.Any() && !theirs.Groups.Any() || quorum.Intersect(mine, theirs) {
-		return nil
-	}
-	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s; "+
-		"put the same group.N and weight.N lines into the files of all servers, and restart those that run with others",
-		e.r.o.Config.MyID, h.Server, weighed(mine), weighed(theirs))
-}
-
-// weighed returns the groups and weights of a list in one line.
-func weighed(c quorum.Config) string {
-	if !c.Groups.Any() {
-		return "no groups"
-	}
-	return strings.Join(strings.Fields(c.Groups.String(c.Voters)), " ")
-}
-
 // oneLine returns the voters, groups and weights of a list in one line.
 func oneLine(c quorum.Config) string {
-	return "voters " + strings.Trim(fmt.Sprint(c.Voters), "[]") + ", " + weighed(c)
+	return "voters " + strings.Trim(fmt.Sprint(c.Voters), "[]") + ", " + handshake.DescribeGroups(c)
 }
 
 func oneLines(all []quorum.Config) (lines []string) {

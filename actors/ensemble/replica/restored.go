@@ -2,8 +2,6 @@ package replica
 
 import (
 	"troupe/actors/data/tree/znode"
-	"troupe/actors/ensemble/reason"
-	"troupe/cluster/restore"
 	"troupe/persistence/metadata"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -22,17 +20,6 @@ func (r *Replica) readRestored() (restored, error) {
 	}
 	replaced, err := metadata.RetiredClusterIDs(r.o.Config.DataDir, r.o.Persistence.Files)
 	return restored{record.RestorePoint, replaced}, err
-}
-
-// checkRestored refuses a server whose data conflicts with this server's because of a restore, and warns the operator.
-func (e *ensemble) checkRestored(h peermsg.Hello) error {
-	own := peermsg.Hello{Server: e.r.o.Config.MyID, Ensemble: e.id(), Stored: e.holds(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
-	own.Stored.Ensemble = e.m.log.EnsembleID()
-	err := restore.Check(own, h, e.restored.replaced)
-	if err != nil {
-		e.SetPeerWarning(h.Server, reason.RestoreConflict.New(err))
-	}
-	return err
 }
 
 // copiedAt returns the last zxid of a tree that holds only imported data, as when it was received in a snapshot from

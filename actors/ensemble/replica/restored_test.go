@@ -10,6 +10,7 @@ import (
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree/znode"
 	"troupe/actors/ensemble/takeover"
+	"troupe/cluster/handshake"
 	"troupe/persistence"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
@@ -48,7 +49,7 @@ func TestClusterID_OfCopiedRestoreStaysCompatible(t *testing.T) {
 	}
 	e := &ensemble{m: r}
 	e.origin.Store(uint64(r.origin))
-	if got := sameEnsemble(e.id(), peermsg.Hello{Server: 2, Ensemble: adopted + "-second"}); got != nil {
+	if got := handshake.CheckClusterID(e.id(), peermsg.Hello{Server: 2, Ensemble: adopted + "-second"}); got != nil {
 		t.Error(got)
 	}
 	record := schema.Record{Zxid: wire.MakeZxid(7, 1), Op: wire.OpCloseSession}

@@ -46,7 +46,6 @@ type memberState struct {
 	place          metadata.Membership                       // as read from disk at startup
 	pendingRequest atomic.Pointer[peermsg.MembershipRequest] // this server's request to the leader, or nil
 	serves         atomic.Pointer[actor.PID]                 // the role that served most recently
-	stayed         atomic.Bool                               // a role has served for bootstrap.LeaveExpiry, and this server is still a member
 	request        func(any) (any, error)                    // sends a request to the peer and waits for the reply
 	locator        locator
 	end            func() // makes the process restart
@@ -190,7 +189,7 @@ func (e *ensemble) RequestMembershipChange(ctx context.Context, w peermsg.Member
 	}
 	e.pendingRequest.Store(&w)
 	if w == peermsg.RequestLeave {
-		if err := e.updateMemberState(func(p *bootstrap.MemberState) { p.Leaving = true }); err != nil {
+		if err := e.updateMemberState(func(p *bootstrap.MemberState) { p.RequestLeave() }); err != nil {
 			return "", err
 		}
 	}
@@ -217,7 +216,7 @@ func (r *Replica) updateMemberState(c actor.Context, role *actor.PID) {
 	if r.servers.serves.Store(role); r.servers.place.Leaving {
 		c.Send(c.Self(), &staying{role, time.Now()})
 	}
-	r.storeMemberState()
+	r.storeMemberState(0)
 }
 
 func (r *Replica) onStaying(c actor.Context, m *staying) {
@@ -225,8 +224,8 @@ func (r *Replica) onStaying(c actor.Context, m *staying) {
 	if e == nil || r.ending || !m.role.Equal(e.serves.Load()) || mode == "" || mode == metrics.ReadOnly {
 		return
 	}
-	e.stayed.Store(time.Since(m.since) >= bootstrap.LeaveExpiry && e.listed(*e.list.Load()))
-	if r.storeMemberState(); !e.stayed.Load() {
+	servedFor := time.Since(m.since)
+	if r.storeMemberState(servedFor); servedFor < bootstrap.LeaveExpiry || !e.listed(*e.list.Load()) {
 		self, root := c.Self(), c.ActorSystem().Root
 		time.AfterFunc(stayingEvery, func() { root.Send(self, m) })
 	}
@@ -236,9 +235,9 @@ func (e *ensemble) listed(l serverlist.List) bool {
 	return slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return s.ID == e.r.o.Config.MyID })
 }
 
-func (r *Replica) storeMemberState() {
+func (r *Replica) storeMemberState(servedFor time.Duration) {
 	e := r.servers
-	r.busy.Go(func() { e.storeMemberState(*e.list.Load(), wire.Zxid(e.version.Load()), true) })
+	r.busy.Go(func() { e.storeMemberState(*e.list.Load(), wire.Zxid(e.version.Load()), true, servedFor) })
 }
 
 // onWant sends a membership request to the leader in the background, and replies to the sender when it has an answer.
@@ -262,7 +261,7 @@ func (e *ensemble) wanted(w peermsg.MembershipRequest, number wire.ServerID, why
 	case number == 0:
 		return cmp.Or(why, "the leader has just been asked"), nil
 	case w == peermsg.RequestLeave:
-		return "", e.updateMemberState(func(p *bootstrap.MemberState) { p.Unlisted(true) })
+		return "", e.updateMemberState(func(p *bootstrap.MemberState) { p.ConfirmLeave() })
 	}
 	return "", nil
 }
@@ -282,10 +281,9 @@ func (e *ensemble) updateMemberState(change func(*bootstrap.MemberState)) error 
 	return metadata.SetMembership(e.r.o.Config.DataDir, e.r.o.Persistence.Files, metadata.Membership(p))
 }
 
-// storeMemberState persists the active membership, which startup needs before the data is recovered. A server that has
-// left records that, and keeps the last membership that included it. If it was restarted since asking to leave, it
-// rejoins instead. That is decided only while it serves, because it also sees outdated memberships while it catches up.
-func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, serves bool) {
+// storeMemberState persists the active membership, which startup needs before the data are recovered, and restarts the
+// server if it has to rejoin.
+func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, serves bool, servedFor time.Duration) {
 	cfg := e.r.o.Config
 	if !cfg.Gather.Enabled() {
 		if e.version.Load() == uint64(version) {
@@ -294,17 +292,16 @@ func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, ser
 		return
 	}
 	request := e.pendingRequest.Load()
-	leaving := request != nil && *request == peermsg.RequestLeave
-	rejoin := false
+	o := bootstrap.Observation{Servers: list.String(), Listed: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
+		Final: serves && membership.ConfigIsFinal(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()))}
+	rejoin, warning := false, health.Reason{}
+	if !o.Listed {
+		warning = reason.NotAMember.New()
+	}
 	err := e.updateMemberState(func(p *bootstrap.MemberState) {
-		switch {
-		case e.version.Load() != uint64(version): // a later membership is about to be stored
-		case e.listed(list):
-			p.Listed(list.String(), leaving, e.stayed.Load())
-			e.r.o.Metrics.Notices.Set(cfg.MyID, health.Reason{})
-		default:
-			rejoin = serves && membership.ConfigIsFinal(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load())) && p.Unlisted(leaving)
-			e.r.o.Metrics.Notices.Set(cfg.MyID, reason.NotAMember.New())
+		if e.version.Load() == uint64(version) { // otherwise a later membership is about to be stored
+			rejoin = p.Observe(o)
+			e.r.o.Metrics.Notices.Set(cfg.MyID, warning)
 		}
 	})
 	if err != nil {

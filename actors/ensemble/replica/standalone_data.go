@@ -5,6 +5,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"troupe/cluster/node"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/wal"
@@ -16,24 +17,25 @@ import (
 // starts the service. Such data has no cluster id, and its zxids collide with every other server's.
 
 // setAsideUnused moves a new member's data aside, so that it starts empty, if the data is from standalone mode and has
-// no client write. Sessions do not count as writes, because health checks open them.
+// no client write.
 func (r *Replica) setAsideUnused() error {
 	cfg, o := r.o.Config, r.o.Persistence
 	if !cfg.NeedsBootstrap() && (cfg.Gather.Enabled() || len(cfg.Others()) == 0 || len(cfg.Follow) > 0) {
 		return nil
 	}
 	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
-	if err != nil || !held.HasData || held.ImportedZxid != 0 {
+	if err != nil || !held.HasData {
 		return err
 	}
-	if rules, err := metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || len(rules) > 0 { // it has been a member
+	stored := node.StoredLog{Imported: held.ImportedZxid != 0, LogIntact: true}
+	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() { // spares opening the log
 		return err
 	}
 	log, err := persistence.OpenLogInUse(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
 		return err
 	}
-	unused, err := isUnused(log)
+	unused, err := isUnused(log, stored)
 	if err = errors.Join(err, log.Close()); err != nil || !unused {
 		return err
 	}
@@ -48,20 +50,17 @@ func (r *Replica) setAsideUnused() error {
 var errWritten = errors.New("a client's write")
 
 // isUnused reports whether a log was written in standalone mode, is complete, and has no client write.
-func isUnused(log *wal.Log) (bool, error) {
-	if accepted, _ := log.Epochs(); accepted != 0 || log.EnsembleID() != "" || log.TrimmedZxid() != 0 || !log.IsIntact() {
+func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
+	stored.ClusterID, stored.Trimmed, stored.LogIntact = log.EnsembleID(), log.TrimmedZxid(), log.IsIntact()
+	if stored.Accepted, _ = log.Epochs(); !stored.MayBeUnused() {
 		return false, nil
 	}
 	err := log.Scan(0, func(entry schema.Entry) error {
 		r, err := schema.UnpackRecord(entry.Data)
-		if err != nil {
-			return err
+		if err == nil && node.IsClientWrite(r.Op) {
+			return errWritten
 		}
-		switch r.Op {
-		case wire.OpCreateSession, wire.OpCloseSession, wire.OpNewEpoch, wire.OpError:
-			return nil
-		}
-		return errWritten
+		return err
 	})
 	if errors.Is(err, errWritten) {
 		return false, nil

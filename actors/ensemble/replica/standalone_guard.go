@@ -4,18 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"github.com/rs/zerolog"
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
+	"troupe/cluster/node"
 	"troupe/cluster/quorum"
 	"troupe/persistence"
 	"troupe/persistence/metadata"
 	"troupe/persistence/unlocked"
-	"troupe/wire"
 )
 
 // A server whose configuration file lists no other server runs standalone. If its data belongs to an ensemble, that is
@@ -38,33 +37,19 @@ func (r *recovered) alone(cfg *config.Config, o persistence.Options) error {
 	if len(next) > 0 {
 		last = next[len(next)-1]
 	}
-	if len(last.Servers) == 0 {
-		return aloneByFile(r.log.EnsembleID(), self, cfg, o)
-	}
-	if !slices.ContainsFunc(last.Servers, func(s serverlist.Server) bool { return s.ID != self }) {
-		return nil
-	}
-	return errNotAlone("whose servers are\n"+last.String(), "these lines")
-}
-
-// aloneByFile is like alone, for data from an ensemble with a static membership. It checks the persisted quorum rules;
-// data from builds that did not persist them is refused. A server that has always been standalone has no cluster id.
-func aloneByFile(ensemble string, self wire.ServerID, cfg *config.Config, o persistence.Options) error {
-	if ensemble == "" {
-		return nil
-	}
-	rules, err := metadata.QuorumRules(cfg.DataDir, o.Files)
-	if err != nil {
+	stored := node.StoredIdentity{ClusterID: r.log.EnsembleID(), Members: last.Quorum().All()}
+	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
 		return err
 	}
-	voters, err := quorum.OtherVoters(self, rules)
-	switch {
+	switch ok, voters, err := stored.MayRunStandalone(self); {
+	case ok:
+		return nil
 	case err != nil:
 		return fmt.Errorf("%w: the voters of this server's ensemble: %w", errDamaged, err)
+	case len(stored.Members) > 0:
+		return errNotAlone("whose servers are\n"+last.String(), "these lines")
 	case len(voters) > 0:
 		return errNotAlone("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
-	case len(rules) > 0:
-		return nil
 	}
 	return errNotAlone("of several servers, ", "the server.N lines of all of them")
 }

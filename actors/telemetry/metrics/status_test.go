@@ -1,0 +1,18 @@
+package metrics
+
+import (
+	"testing"
+
+	"troupe/cluster/health"
+	"troupe/wire"
+)
+
+func TestStatus_SplitBrainOutranksOtherReasonsAndSurvivesAScrub(t *testing.T) {
+	var r Registry
+	r.SetUnavailableReason(health.Reason{Code: "no_quorum", Text: "no quorum"})
+	r.Notices.Set(OtherEnsemble, health.Reason{Code: "split_brain", Text: "split brain"})
+	r.Notices.Set(wire.Nobody, health.Reason{}) // a scrub that finds nothing
+	if got, want := r.Status(), (health.Reason{Code: "split_brain", Text: "no quorum. split brain"}); got != want {
+		t.Errorf("Status() = %#v, want %#v", got, want)
+	}
+}

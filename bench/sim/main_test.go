@@ -1,0 +1,11 @@
+package sim
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // a run's live heap is tiny, so the default would collect all the time
+	m.Run()
+}

@@ -1,0 +1,122 @@
+// Package handshake decides whether two servers may link, given their Hello messages. Linked servers take part in one
+// election, so a wrong link could let one history replace another. node.CompareLineage is the other half of that
+// decision: it finds split brains. The package does no I/O.
+package handshake
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"troupe/cluster/node"
+	"troupe/cluster/quorum"
+	"troupe/cluster/restore"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// Local describes the server that checks a Hello.
+type Local struct {
+	// Hello is its own. Stored.Ensemble must be set even if its log is empty.
+	Hello peermsg.Hello
+	// RetiredClusters are the ids of the ensembles whose data a restore has replaced on it.
+	RetiredClusters []string
+	// MayInclude is node.MayIncludeStandaloneLog for its log.
+	MayInclude func(wire.Zxid) bool
+}
+
+// Verdict says whether a server's data fit this server's.
+type Verdict int
+
+// The verdicts.
+const (
+	Accepted        Verdict = iota
+	RestoreConflict         // a restored backup meets live data, or another backup
+	UnrelatedData           // both have data, and neither history includes the other
+	OtherCluster            // the cluster ids differ
+)
+
+// CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
+func CheckData(own Local, peer peermsg.Hello) (Verdict, error) {
+	if err := restore.Check(own.Hello, peer, own.RetiredClusters); err != nil {
+		return RestoreConflict, err
+	}
+	if peer.Stored.Last != 0 && node.HaveUnrelatedData(own.Hello.Ensemble, peer, own.MayInclude) {
+		return UnrelatedData, fmt.Errorf("server %d has data of another ensemble", peer.Server)
+	}
+	if err := CheckClusterID(own.Hello.Ensemble, peer); err != nil {
+		return OtherCluster, err
+	}
+	return Accepted, nil
+}
+
+// CheckClusterID rejects a server whose cluster id does not fit own. The error names the remedy.
+func CheckClusterID(own string, peer peermsg.Hello) error {
+	theirs := peer.Ensemble
+	switch {
+	case node.SameCluster(own, theirs):
+		return nil
+	case own == node.ImportedID, theirs == node.ImportedID:
+		imported, other := "this server", fmt.Sprintf("server %d", peer.Server)
+		if theirs == node.ImportedID {
+			imported, other = other, imported
+		}
+		return fmt.Errorf("%s has data from an Apache ZooKeeper or a backup, and %s belongs to an ensemble that was started without them and has data of its own; "+
+			"to have %[1]s join that ensemble, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again; to keep the imported data, stop all servers, "+
+			"move the directory troupe away on those that were started without them, and start all", imported, other)
+	}
+	err := fmt.Errorf("server %d belongs to another ensemble: its id is %s, this one's %s", peer.Server, theirs, own)
+	if strings.HasPrefix(own, node.ImportedID) && strings.HasPrefix(theirs, node.ImportedID) {
+		err = fmt.Errorf("%w. Both began with data from a backup or an import: if a restore has left out one of them, stop that server, restore the same backup there, and start it again; "+
+			"to keep the data of the one that was left out, stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, and set trustEmptyServers=true on them for one start", err)
+	}
+	return err
+}
+
+// CheckQuorumRule rejects a server whose voters, groups or weights allow a quorum that does not intersect this server's
+// quorums. After a dynamic reconfiguration no check is needed, because joint consensus ensures that they intersect.
+func CheckQuorumRule(own, peer peermsg.Hello) error {
+	if own.ConfigVersion != 0 || peer.ConfigVersion != 0 {
+		return nil
+	}
+	if peer.Groups == peermsg.GroupsUnknown && peer.ClusterVersions.High >= schema.ClusterVersionGroups {
+		return nil // that server may have groups, but does not send them
+	}
+	mine, err := quorumRule(own)
+	if err != nil {
+		return err
+	}
+	theirs, err := quorumRule(peer)
+	if err != nil || quorum.Intersect(mine, theirs) {
+		return err
+	}
+	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s; "+
+		"put the same group.N and weight.N lines into the files of all servers, and restart those that run with others",
+		own.Server, peer.Server, DescribeGroups(mine), DescribeGroups(theirs))
+}
+
+// quorumRule returns the voters, groups and weights that a Hello announces.
+func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
+	if h.Groups != peermsg.GroupsUnknown {
+		if c, err = quorum.ParseConfig(h.Groups); err != nil {
+			return c, fmt.Errorf("server %d sends groups that cannot be read: %w", h.Server, err)
+		}
+	}
+	for _, m := range h.Members {
+		if m.Voter {
+			c.Voters = append(c.Voters, m.ID)
+		}
+	}
+	slices.Sort(c.Voters)
+	c.Voters = slices.Compact(c.Voters)
+	return c, nil
+}
+
+// DescribeGroups returns the groups and weights of a configuration in one line.
+func DescribeGroups(c quorum.Config) string {
+	if !c.Groups.Any() {
+		return "no groups"
+	}
+	return strings.Join(strings.Fields(c.Groups.String(c.Voters)), " ")
+}

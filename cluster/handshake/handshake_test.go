@@ -1,0 +1,51 @@
+package handshake
+
+import (
+	"testing"
+
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+func TestCheckData_NamesWhatKeepsTwoServersApart(t *testing.T) {
+	live := func(cluster string) peermsg.Hello {
+		return peermsg.Hello{Ensemble: cluster, Leaderless: true, Stored: peermsg.DataSummary{Ensemble: cluster, Last: 7}}
+	}
+	own := Local{Hello: live("a"), MayInclude: func(wire.Zxid) bool { return false }}
+	for name, c := range map[string]struct {
+		peer peermsg.Hello
+		want Verdict
+	}{
+		"same cluster":            {live("a"), Accepted},
+		"empty":                   {peermsg.Hello{}, Accepted},
+		"other cluster":           {live("b"), UnrelatedData},
+		"standalone data":         {live(""), UnrelatedData},
+		"other cluster, lost log": {peermsg.Hello{Ensemble: "b"}, OtherCluster},
+		"restored":                {peermsg.Hello{Ensemble: node.ImportedID, Restore: peermsg.RestorePoint{ID: "x"}}, RestoreConflict},
+	} {
+		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
+			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
+func TestCheckQuorumRule_RejectsDisjointQuorums(t *testing.T) {
+	hello := func(groups string, version uint64) peermsg.Hello {
+		return peermsg.Hello{Groups: groups, ConfigVersion: version, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}}}
+	}
+	const heavy = "group.1=1:2:3\nweight.3=3\n"
+	for name, c := range map[string]struct {
+		peer     peermsg.Hello
+		rejected bool
+	}{
+		"same rule":                 {hello("", 0), false},
+		"one server is a quorum":    {hello(heavy, 0), true},
+		"after a reconfiguration":   {hello(heavy, 5), false},
+		"groups that do not decode": {hello("group.1=x", 0), true},
+	} {
+		if err := CheckQuorumRule(hello("", 0), c.peer); (err != nil) != c.rejected {
+			t.Errorf("%s: CheckQuorumRule = %v, want rejected = %t", name, err, c.rejected)
+		}
+	}
+}
