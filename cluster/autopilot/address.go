@@ -9,8 +9,8 @@ import (
 	"troupe/cluster/membership"
 )
 
-// relocate returns the change that gives members their current addresses. It changes no vote. A move waits until its member serves, and
-// until its address is no longer listed for another member.
+// relocate returns the change that updates the addresses of members that have moved. It changes no role. A move waits
+// until its member is serving, and until no other member is listed at the new address.
 func (a *Autopilot) relocate(v View) *Change {
 	moves := make(map[int]string) // by index in v.Members
 	for _, m := range v.Moves {
@@ -41,8 +41,9 @@ func (a *Autopilot) relocate(v View) *Change {
 	return nil
 }
 
-// displace adds to moves the unreachable members whose addresses others have taken, and returns them. Each gets an address that has been
-// vacated, since addresses must be unique. If it comes back, it is found by its id; if a new disk is there, that replaces it.
+// displace adds moves for unreachable members whose addresses other members have taken, and returns their indexes.
+// Addresses must be unique, so each gets a vacated one. If such a member returns, it is found by its id; if an empty
+// server appears at that address, it replaces the member.
 func (a *Autopilot) displace(v View, moves map[int]string) (displaced []int) {
 	var taken []int
 	movers := slices.Sorted(maps.Keys(moves))
@@ -59,13 +60,13 @@ func (a *Autopilot) displace(v View, moves map[int]string) (displaced []int) {
 	return displaced
 }
 
-// missing reports whether a member has been unreachable for longer than a restart of all servers explains.
+// missing reports whether a member has been unreachable for longer than a restart of all servers takes.
 func (a *Autopilot) missing(m membership.Member) bool {
 	return !m.Present && a.now-a.health[m.ID].away >= RetryTimeout
 }
 
-// record returns a change that only puts the membership into the log. After a restore it is in each server's own file, and a server whose
-// file is out of date cannot link until the log says otherwise.
+// record returns a change that only writes the current membership to the log. After a restore, the membership exists
+// only in each server's own file, and a server with an outdated file cannot link until the log overrides it.
 func (a *Autopilot) record(v View) *Change {
 	if !v.Unrecorded || !slices.ContainsFunc(v.Members, a.missing) {
 		return nil

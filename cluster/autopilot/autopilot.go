@@ -14,35 +14,35 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Autopilot decides, on the leader, how the membership changes by itself. Each change is an ordinary one: it takes a majority of the
-// old voters and one of the new ones, and so loses no acknowledged write. Nothing is removed but servers that ask for it, and those
-// whose disk is gone; a voter that is away becomes an observer, and votes again when its turn comes.
+// Autopilot decides, on the leader, which reconfigurations to propose. Each needs a majority of both the old and the
+// new voters, so none loses an acknowledged write. It removes only servers that ask to leave and servers whose disk has
+// been replaced. An unreachable voter is demoted to observer, and can be promoted again.
 type Autopilot struct {
 	o       Options
 	now     time.Duration
 	health  map[wire.ServerID]*health
 	asked   []request
-	since   time.Duration            // when the first request of asked came
-	given   map[joiner]wire.ServerID // the ids that new servers get
-	pending time.Duration            // when the last change was begun; 0 if none is in progress
-	version string                   // the list for which it was begun
-	why     string                   // why nothing changes although it should
+	since   time.Duration            // when the oldest request in asked arrived
+	given   map[joiner]wire.ServerID // ids assigned to joining servers
+	pending time.Duration            // when the last change was proposed; 0 if none is in flight
+	version string                   // the membership on which that change is based
+	why     string                   // why a request to leave cannot be granted yet
 }
 
 // Options are the settings of an Autopilot.
 type Options struct {
 	Self              wire.ServerID
-	StabilizationTime time.Duration // how long a server has to be up to date before it gets a vote
-	BatchWindow       time.Duration // how long requests wait for others, to become one change
-	ReplaceAfter      time.Duration // how long a voter has to be away before another one votes in its place; 0: forever
+	StabilizationTime time.Duration // how long an observer must be up to date before it is promoted
+	BatchWindow       time.Duration // how long requests are collected into one reconfiguration
+	ReplaceAfter      time.Duration // how long a voter must be unreachable before it is replaced; 0 means never
 }
 
-// RetryTimeout is how long a change may take before it is tried again.
+// RetryTimeout is how long a proposed change may stay uncommitted before the autopilot decides again.
 const RetryTimeout = 5 * time.Second
 
 type request struct {
 	membership.Request
-	at time.Duration // when it came last
+	at time.Duration // when it was last repeated
 }
 
 // joiner is a new server: its disk id, and the address under which it has asked.
@@ -50,14 +50,14 @@ type joiner struct{ disk, address string }
 
 func joinerOf(q membership.Request) joiner { return joiner{q.Disk, membership.QuorumAddress(q.Server)} }
 
-// View is what the leader sees.
+// View is the leader's current view of the ensemble.
 type View struct {
 	Now     time.Duration
-	Members []membership.Member // in the order of their numbers
-	Last    wire.ServerID       // the highest number that was ever given
-	Fresh   bool                // the list is not Final yet
-	Paused  bool                // an operator wants no changes
-	Busy    string              // why there can't be one now; "" if there can
+	Members []membership.Member // sorted by id
+	Last    wire.ServerID       // the highest id ever assigned
+	Fresh   bool                // the membership is not final yet: see membership.ConfigIsFinal
+	Paused  bool                // by 'troupe ensemble hold'
+	Busy    string              // why no reconfiguration is possible now; "" if one is
 	Moves   []membership.Move   // members that have been found at other addresses
 	// Unrecorded says that the data were restored, and that the log has no membership yet.
 	Unrecorded bool
@@ -68,10 +68,10 @@ type Change struct {
 	Members []membership.Member
 	Last    wire.ServerID
 	Paused  bool
-	Why     string // without commas, which end the lines of a list
+	Why     string // for operators; no commas, because those separate the lines of a reconfig request
 }
 
-// Request returns the request for the change. version is that of the list in effect.
+// Request returns the reconfig request for the change, conditional on the version of the active membership.
 func (c *Change) Request(version wire.Zxid) *wire.Reconfig {
 	var b strings.Builder
 	for _, m := range c.Members {
@@ -82,15 +82,16 @@ func (c *Change) Request(version wire.Zxid) *wire.Reconfig {
 }
 
 type health struct {
-	current, away time.Duration // since when; 0 if it is not
+	current, away time.Duration // since when the member has been up to date, or unreachable; 0 if it is not
 }
 
-// New returns an Autopilot for a term.
+// New returns an Autopilot for one leader's tenure.
 func New(o Options) *Autopilot {
 	return &Autopilot{o: o, health: make(map[wire.ServerID]*health), given: make(map[joiner]wire.ServerID)}
 }
 
-// HandleRequest notes what a server wants, and returns the number that it has in the membership, or why it has none yet. It may be called again and again.
+// HandleRequest queues a request to join or leave. It returns the server's id once the request is fulfilled, and
+// otherwise 0 and, if known, the cause of the delay. Servers repeat the call until then.
 func (a *Autopilot) HandleRequest(q membership.Request, v View) (number wire.ServerID, why string) {
 	if a.granted(v.Members, q) {
 		if q.Kind == peermsg.RequestLeave && v.Fresh {
@@ -122,15 +123,15 @@ func (a *Autopilot) HandleRequest(q membership.Request, v View) (number wire.Ser
 	return 0, ""
 }
 
-// granted reports whether a list is as a server wants it.
+// granted reports whether a membership fulfils a request.
 func (a *Autopilot) granted(members []membership.Member, q membership.Request) bool {
 	number := a.numberOf(q)
 	i := index(members, number)
 	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == at(members, q.Server))
 }
 
-// occupied returns the server that serves at the address of one that wants to join, 0 if none does.
-// A member that has been found elsewhere has not lost its disk: it keeps the address until its move is committed.
+// occupied returns the id of the live member that has a joining server's address, or 0. A member that was found at
+// another address has not lost its disk, so it keeps the address until its move is committed.
 func (a *Autopilot) occupied(members []membership.Member, moves []membership.Move, q membership.Request) wire.ServerID {
 	i := at(members, q.Server)
 	if i < 0 || members[i].ID == a.numberOf(q) {
@@ -159,7 +160,7 @@ func at(members []membership.Member, server string) int {
 	})
 }
 
-// Reconcile returns the change that is due, or nil.
+// Reconcile returns the next reconfiguration to propose, or nil.
 func (a *Autopilot) Reconcile(v View) *Change {
 	a.now = max(v.Now, 1)
 	a.watch(v)
@@ -194,7 +195,7 @@ func (a *Autopilot) Reconcile(v View) *Change {
 	return c
 }
 
-// roles returns what a change of the membership changes.
+// roles returns the ids, roles and addresses of the members as text, for detecting a change.
 func roles(members []membership.Member) string {
 	var b strings.Builder
 	for _, m := range members {
@@ -203,7 +204,7 @@ func roles(members []membership.Member) string {
 	return b.String()
 }
 
-// watch notes since when each server is up to date, or away.
+// watch records since when each member has been up to date, or unreachable.
 func (a *Autopilot) watch(v View) {
 	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *health) bool { return index(v.Members, id) < 0 })
 	for _, m := range v.Members {
@@ -225,24 +226,25 @@ func note(since *time.Duration, is bool, now time.Duration) {
 	}
 }
 
-// settled reports whether a server has been up to date for long enough to vote.
+// settled reports whether a member has been up to date for StabilizationTime.
 func (a *Autopilot) settled(m membership.Member) bool {
 	h := a.health[m.ID]
 	return m.Current && h != nil && h.current != 0 && a.now-h.current >= a.o.StabilizationTime
 }
 
-// expected reports whether a server may soon be able to vote. One that copies the data does not serve yet, and looks like one that is away.
+// expected reports whether a member may soon be eligible for promotion. One that is receiving a snapshot is not serving
+// yet, and cannot be told from an unreachable one.
 func (a *Autopilot) expected(m membership.Member) bool {
 	return !a.settled(m) && !a.gone(m)
 }
 
-// gone reports whether a server has been away for so long that it is not waited for.
+// gone reports whether a member has been unreachable for ReplaceAfter.
 func (a *Autopilot) gone(m membership.Member) bool {
 	return !m.Present && a.o.ReplaceAfter != 0 && a.now-a.health[m.ID].away >= a.o.ReplaceAfter
 }
 
-// applyRequests makes one change of all that servers have asked for. If those that want to leave can't yet, those that want to join don't
-// wait for them: they may be what is missing.
+// applyRequests combines all queued requests into one change. If the removals would lose the quorum, the additions go
+// ahead without them, since the new servers may make the removals possible.
 func (a *Autopilot) applyRequests(v View) *Change {
 	if len(a.asked) == 0 || a.now-a.since < a.o.BatchWindow {
 		return nil
@@ -269,7 +271,7 @@ func (a *Autopilot) applyRequests(v View) *Change {
 	return &c
 }
 
-// hasQuorum reports whether more than half of the voters serve.
+// hasQuorum reports whether a majority of the voters is serving.
 func hasQuorum(members []membership.Member) bool {
 	ahead := 0
 	for _, m := range members {
@@ -304,8 +306,9 @@ func (a *Autopilot) addObserver(c *Change, q membership.Request) (why string) {
 	return fmt.Sprintf("server %d joins at %s%s", m.ID, membership.QuorumAddress(q.Server), why)
 }
 
-// dropEarlier removes the observer that a new server has become under another address without learning of it: one disk joins once. The
-// id is not used again, because the earlier request may have come from a clone of the disk.
+// dropEarlier removes the observer entry that the same disk was given under another address, if the server never
+// learned of it: one disk joins once. The id is not reused, because the earlier request may have come from a clone of
+// the disk.
 func (a *Autopilot) dropEarlier(c *Change, j joiner) {
 	for earlier, id := range a.given {
 		if earlier.disk == j.disk && earlier != j {
@@ -314,8 +317,8 @@ func (a *Autopilot) dropEarlier(c *Change, j joiner) {
 	}
 }
 
-// shrink takes the votes of two voters that have been away for long, when no observer can replace them. The others then tolerate a
-// failure again. It leaves at least three healthy voters.
+// shrink demotes two dead voters that no observer can replace, which restores the failure tolerance of the rest. It
+// leaves at least three healthy voters.
 func (a *Autopilot) shrink(v View) *Change {
 	gone, healthy := []int(nil), 0
 	for i, m := range v.Members {
@@ -334,7 +337,7 @@ func (a *Autopilot) shrink(v View) *Change {
 	return &c
 }
 
-// replaceDeadVoter replaces a voter that has been away for long by an observer that is up to date. The two change their roles.
+// replaceDeadVoter swaps the roles of a dead voter and an up-to-date observer.
 func (a *Autopilot) replaceDeadVoter(v View) *Change {
 	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.settled(m) })
 	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.gone(m) })
@@ -347,7 +350,8 @@ func (a *Autopilot) replaceDeadVoter(v View) *Change {
 	return &c
 }
 
-// rebalanceVoters changes the number of voters while all of them are up to date. None loses its vote while a server catches up that could get one.
+// rebalanceVoters adjusts the number of voters while all of them are healthy. It demotes none while a server is
+// catching up that could be promoted instead.
 func (a *Autopilot) rebalanceVoters(v View) *Change {
 	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.settled(m) }) {
 		return nil
@@ -364,8 +368,8 @@ func (a *Autopilot) rebalanceVoters(v View) *Change {
 	return &c
 }
 
-// balance gives votes to servers that are up to date, and takes votes away, so that an odd number votes. It returns false if there would
-// be no voter.
+// balance promotes up-to-date observers, or demotes a voter, so that the number of voters is odd. It returns false if
+// no voter would remain.
 func (a *Autopilot) balance(members []membership.Member) bool {
 	voters, spares := []int(nil), []int(nil)
 	for i, m := range members {
@@ -390,7 +394,7 @@ func (a *Autopilot) balance(members []membership.Member) bool {
 	return true
 }
 
-// keepPriority is lower for a voter that loses its vote sooner: one that is away, or the last one in the membership. The leader keeps its vote.
+// keepPriority orders voters for demotion, lowest first: unreachable ones, then the highest id. The leader comes last.
 func (a *Autopilot) keepPriority(m membership.Member) int {
 	switch {
 	case m.ID == a.o.Self:
@@ -401,7 +405,7 @@ func (a *Autopilot) keepPriority(m membership.Member) int {
 	return -int(m.ID)
 }
 
-// votes describes a change of roles.
+// votes describes the promotions and demotions between two memberships.
 func votes(before, after []membership.Member) string {
 	var gets, loses []string
 	for i, m := range after {
@@ -422,7 +426,7 @@ func votes(before, after []membership.Member) string {
 	return strings.Join(all, "; ")
 }
 
-// Health returns how the list stands.
+// Health summarizes the membership for operators.
 func (a *Autopilot) Health(v View) membership.Health {
 	s := membership.Health{Paused: v.Paused}
 	for _, m := range v.Members {

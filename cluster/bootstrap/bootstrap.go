@@ -11,13 +11,14 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Bootstrapper decides how a server that is in no ensemble gets into one. Its driver asks all servers that the name stands for, again and
-// again, and tells it what came of that.
+// Bootstrapper is the state machine of a server that is not a member yet. Its driver probes all discovery addresses in
+// rounds, and passes it the answers.
 //
-// Servers without data bootstrap an ensemble together, in two steps. First each of them sees all others: as many as are expected, all
-// without data, and each sees the same ones. It then promises that ensemble on its disk. The second step is to see that all have
-// promised the same. So an ensemble is begun only while all its servers are connected, and whoever is interrupted finds the others
-// at the same point, or as members of it. Silence, also that of the name, proves nothing: servers wait without a limit.
+// Empty servers bootstrap in two phases. First, each must see the expected number of servers, all empty and all seeing
+// the same set; it then persists a promise to form that ensemble. Second, each must see that all have made the same
+// promise. So a bootstrap needs all servers to be connected, and an interrupted server finds the others either at the
+// same phase or already members. A missing answer, from a server or from DNS, proves nothing, so servers wait
+// indefinitely.
 type Bootstrapper struct {
 	info       peermsg.NodeInfo
 	promised   InitialCluster
@@ -25,12 +26,12 @@ type Bootstrapper struct {
 	trustEmpty bool
 }
 
-// Options are what a Bootstrapper begins with.
+// Options are the initial state of a Bootstrapper.
 type Options struct {
 	NodeInfo peermsg.NodeInfo // of this server
-	Promised InitialCluster   // as the disk has it
-	Met      bool             // likewise
-	// TrustEmpty has the server take the place of the one that had its address, without that one's data.
+	Promised InitialCluster   // from the membership file
+	Met      bool             // from the membership file: an ensemble is known to exist
+	// TrustEmpty lets an empty server take the id, and so the vote, of a member whose disk is lost.
 	TrustEmpty bool
 }
 
@@ -40,20 +41,20 @@ func New(o Options) *Bootstrapper {
 	return &Bootstrapper{info: o.NodeInfo, promised: o.Promised, met: o.Met, trustEmpty: o.TrustEmpty}
 }
 
-// NodeInfo returns what this server says to others.
+// NodeInfo returns this server's answer to discovery probes.
 func (f *Bootstrapper) NodeInfo() peermsg.NodeInfo { return f.info }
 
-// Answer is what came of asking one address.
+// Answer is the result of probing one address.
 type Answer struct {
 	Address  string
 	NodeInfo *peermsg.NodeInfo // nil: there was no answer
-	Why      string            // there was none
+	Why      string            // the error, if there was no answer
 }
 
-// Round is what came of asking all addresses once.
+// Round is the result of probing all addresses once.
 type Round struct {
-	DiscoveryError string // why the name could not be looked up; "" if it was
-	Server         string // this server's own line, once its address is known
+	DiscoveryError string // why ensemble.servers did not resolve; "" if it did
+	Server         string // this server's server.N line without id and role; "" while its address is unknown
 	Answers        []Answer
 	// Listening says that members which know this server's address may not have probed it yet: see node.ListenTime. Those that have are
 	// among the Answers, whether discovery names them or not.
@@ -65,24 +66,25 @@ type Step interface{ perform(*Bootstrapper, Host) }
 
 // The steps.
 type (
-	// Promise stores an ensemble, before anybody is told of it; asks again at once.
+	// Promise persists the initial cluster before it is announced. The next round starts at once.
 	Promise struct{ InitialCluster InitialCluster }
-	// MarkEnsembleSeen stores that there is an ensemble; asks again at once.
+	// MarkEnsembleSeen persists that an ensemble exists, so that this server never bootstraps one. The next round
+	// starts at once.
 	MarkEnsembleSeen struct{}
 	// BecomeMember makes this server a member.
 	BecomeMember struct {
 		Number         wire.ServerID
-		Servers        string // the ensemble's list, as in /zookeeper/config
+		Servers        string // the membership, in the format of /zookeeper/config
 		InitialCluster InitialCluster
 	}
-	// RequestJoin asks the leader at an address to take this server in; the answer goes to Asked.
+	// RequestJoin asks the leader at an address to add this server. The answer goes to JoinAnswered.
 	RequestJoin struct{ Leader string }
-	// Wait asks again after a while.
+	// Wait reports why the server is waiting. The next round starts after RoundInterval.
 	Wait struct {
 		For   Cause
-		Who   []string // addresses
-		What  string   // more about it
-		Among int      // how many servers there should be
+		Who   []string // addresses of the servers concerned
+		What  string   // details, such as an error
+		Among int      // a server count: expected, found, or a peer's ensemble.size, depending on For
 	}
 )
 
@@ -91,17 +93,17 @@ type Cause int
 
 // The causes.
 const (
-	DiscoveryFailed      Cause = iota // the name can't be looked up
+	DiscoveryFailed      Cause = iota // ensemble.servers does not resolve
 	OwnAddressUnknown                 // none of the addresses is this server's
-	PeersUnreachable                  // some do not answer
+	PeersUnreachable                  // some discovery addresses do not answer
 	WrongServerCount                  // there are more or fewer servers than expected
-	SizeMismatch                      // they expect different numbers of servers
-	AwaitingAgreement                 // all are there, and have still to agree
-	PeerHasData                       // a server has data, and is about to bootstrap an ensemble
+	SizeMismatch                      // the servers disagree on ensemble.size
+	AwaitingAgreement                 // all servers answer, but have not agreed on the initial cluster yet
+	PeerHasData                       // another server has standalone data, and is in no ensemble yet
 	MembersUnreachable                // there is an ensemble, and none of its servers answers
 	Leaderless                        // there is an ensemble, and it has no leader
 	JoinPending                       // the leader has not admitted this server yet
-	PromisedPeersMissing              // this server has promised an ensemble with others, most of whom are missing
+	PromisedPeersMissing              // most servers of the promised initial cluster are missing
 	HasOwnData                        // there is an ensemble, and this server has data of its own
 	Listening                         // all servers agree so far, and this one still listens for members of an existing ensemble
 	OnlyObserverHasData               // this server has the address of the only voter, without its data
@@ -131,7 +133,7 @@ func (f *Bootstrapper) Step(r Round) Step {
 	return f.agree(servers, r.Listening)
 }
 
-// others returns the NodeInfo messages of the other servers. One that has several addresses is there once.
+// others returns the answers of the other servers. A server that answers at several addresses appears once.
 func (f *Bootstrapper) others(r Round) (all []Answer) {
 	for _, a := range r.Answers {
 		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID && !slices.ContainsFunc(all, func(o Answer) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
@@ -150,7 +152,7 @@ func silent(r Round) (all []string) {
 	return all
 }
 
-// why returns the first reason for which an address did not answer.
+// why returns the error of the first address that did not answer.
 func why(r Round) string {
 	for _, a := range r.Answers {
 		if a.NodeInfo == nil {
@@ -160,14 +162,14 @@ func why(r Round) string {
 	return ""
 }
 
-// follow decides if there is an ensemble already. It returns nil if nobody is known to be in one.
+// follow decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
 func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 	leader, leaderless, cause := "", []string(nil), Leaderless
 	for _, s := range servers {
 		if !s.NodeInfo.Member {
 			continue
 		}
-		if f.info.HasData && !f.info.Imported { // such data name no ensemble: the leader would take them for the beginning of its own
+		if f.info.HasData && !f.info.Imported { // standalone data have no cluster id, so the leader could mistake them for a prefix of its log
 			return Wait{For: HasOwnData, Who: []string{s.Address}}
 		}
 		if initialMember, conflict := restore.DecideJoin(f.info, *s.NodeInfo); initialMember != 0 {
@@ -175,7 +177,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 		} else if conflict != "" {
 			return Wait{For: RestoreConflict, Who: []string{s.Address}, What: conflict}
 		}
-		// A server that has left has a number, and has to ask: this member may not have heard that yet.
+		// A server that has left keeps its id, but must ask to rejoin: this member's configuration may be out of date.
 		if number, ok := InitialCluster(s.NodeInfo.Bootstrap).Number(f.info.DiskID); ok && f.info.ID == 0 && membership.Listed(s.NodeInfo.Servers, number, f.info.Server) {
 			return BecomeMember{number, s.NodeInfo.Servers, InitialCluster(s.NodeInfo.Bootstrap)}
 		}
@@ -186,7 +188,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 			listed = listed && memberWithID(servers, number) == nil
 		}
 		if listed && f.info.ID == 0 && !f.info.HasData && membership.SoleVoter(s.NodeInfo.Servers, number) {
-			cause = OnlyObserverHasData // it would need nobody to serve an empty tree
+			cause = OnlyObserverHasData // as the sole voter, it would elect itself and serve an empty tree
 		} else if listed && f.trustEmpty && owner == nil {
 			return BecomeMember{number, s.NodeInfo.Servers, ""}
 		}
@@ -214,7 +216,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 
 // replaceMovedVoter picks the id that a trusted empty server takes if the ensemble has no leader, and lists nobody at its
 // address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
-// addresses, so no two take the same one, provided that every address has answered.
+// addresses of the servers concerned, so no two take the same one, provided that every address has answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
 	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" {
 		return BecomeMember{}, false
@@ -251,7 +253,7 @@ func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 	return nil
 }
 
-// JoinAnswered decides after the leader's answer.
+// JoinAnswered decides on the leader's answer to RequestJoin. If answer is nil, why is the error.
 func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, why string) Step {
 	if answer != nil && answer.AssignedID != 0 {
 		return BecomeMember{Number: answer.AssignedID, Servers: answer.Servers}
@@ -262,8 +264,8 @@ func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, why
 	return Wait{For: JoinPending, Who: []string{leader}, What: why}
 }
 
-// seed makes a server that has served standalone the first member of an ensemble, once all expected servers have answered that they
-// are in none. If another one has data, too, only an operator knows whose are right.
+// seed makes a server with standalone data the first member of a new ensemble, once all expected servers have answered
+// that they are in none. If another server has data too, only the operator can choose between them.
 func (f *Bootstrapper) seed(servers []Answer, listening bool) Step {
 	for _, s := range servers {
 		switch {
@@ -283,7 +285,7 @@ func (f *Bootstrapper) seed(servers []Answer, listening bool) Step {
 	return BecomeMember{1, alone.Servers(), alone}
 }
 
-// agree decides while all servers answer, and none is in an ensemble.
+// agree runs the first phase of a bootstrap. All servers have answered, and none is a member.
 func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	members, importers, sees := []initialMember(nil), []initialMember(nil), []string(nil)
 	size, restored := 0, f.info.Restore.ID != ""
@@ -327,7 +329,8 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	return f.promise(newInitialCluster(members), servers)
 }
 
-// promise promises an ensemble, or begins it once all others have promised it, too.
+// promise runs the second phase: it promises the initial cluster, and becomes a member once all others have promised
+// the same.
 func (f *Bootstrapper) promise(all InitialCluster, servers []Answer) Step {
 	if f.promised != all {
 		if f.promised != "" && !f.promised.mayBecome(all) && !f.trustEmpty {

@@ -341,11 +341,11 @@ func TestMemberState_RemembersARequestToLeaveUntilItHasExpired(t *testing.T) {
 		want   MemberState
 		rejoin bool
 	}{
-		"still listed":           {Observation{Listed: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
-		"request has expired":    {Observation{Listed: true, ServedFor: LeaveExpiry}, MemberState{}, false},
-		"removal is not final":   {Observation{}, MemberState{Leaving: true}, false},
-		"removed as requested":   {Observation{Final: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
-		"removed after restart":  {Observation{Final: true}, MemberState{Leaving: true, HasLeft: true}, true},
+		"still listed":          {Observation{Listed: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
+		"request has expired":   {Observation{Listed: true, ServedFor: LeaveExpiry}, MemberState{}, false},
+		"removal is not final":  {Observation{}, MemberState{Leaving: true}, false},
+		"removed as requested":  {Observation{Final: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
+		"removed after restart": {Observation{Final: true}, MemberState{Leaving: true, HasLeft: true}, true},
 	} {
 		got := MemberState{Leaving: true}
 		if rejoin := got.Observe(c.seen); got != c.want || rejoin != c.rejoin {

@@ -13,9 +13,10 @@ const RoundInterval = 250 * time.Millisecond
 type Host interface {
 	// Store makes the MemberState durable.
 	Store()
-	// Join sends a NodeInfo to a leader, and answers others with it meanwhile. The result goes to Bootstrapper.Asked.
+	// Join sends a join request to a leader. Until the result goes to Bootstrapper.JoinAnswered, the server answers
+	// probes with the same NodeInfo, so that the leader can verify the request.
 	Join(leader string, info peermsg.NodeInfo)
-	// Restart starts the server again, as the member that its MemberState says.
+	// Restart restarts the server with the id and the membership in its MemberState.
 	Restart(BecomeMember)
 	// Report tells operators why the server waits.
 	Report(Wait)

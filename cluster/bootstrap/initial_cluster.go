@@ -34,7 +34,7 @@ func (f InitialCluster) members() (all []initialMember) {
 	return all
 }
 
-// Number returns the number of the server with that disk, or false if it is not among them.
+// Number returns the id of the initial member with a disk id, or false if there is none.
 func (f InitialCluster) Number(disk string) (wire.ServerID, bool) {
 	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.disk == disk })
 	return wire.ServerID(i + 1), i >= 0 && disk != ""
@@ -50,8 +50,8 @@ func (f InitialCluster) Servers() string {
 	return b.String()
 }
 
-// mayBecome reports whether a server that has promised f may promise another ensemble instead. Some of the servers of f that are not
-// in the other one may have begun f meanwhile. If they are a majority of its voters, clients may have written there.
+// mayBecome reports whether a server that has promised f may promise other instead. The servers of f that other lacks
+// may have completed the bootstrap of f. If they are a majority of its voters, they may have acknowledged writes.
 func (f InitialCluster) mayBecome(other InitialCluster) bool {
 	members := f.members()
 	voters, missing := membership.VoterCount(len(members)), 0
@@ -82,7 +82,7 @@ func compareNames(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// part cuts off the digits at the beginning of a name, or the characters before the first digit.
+// part splits off a name's leading run of digits, or of non-digits.
 func part(name string) (first, rest string) {
 	digits := isDigit(name[0])
 	for i := range len(name) {

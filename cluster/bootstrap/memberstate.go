@@ -8,7 +8,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// MemberState is what a server keeps on its disk of its ensemble. The fields are those of metadata.Membership, which explains them.
+// MemberState is a server's persistent identity and membership. It mirrors metadata.Membership, which documents the
+// fields.
 type MemberState struct {
 	Disk                    string
 	Number                  wire.ServerID
@@ -16,20 +17,20 @@ type MemberState struct {
 	Met, Leaving, HasLeft   bool
 }
 
-// Bootstrapper returns the Bootstrapper of a server that is in no ensemble. card has what the disk does not know.
+// Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.
 func (p *MemberState) Bootstrapper(info peermsg.NodeInfo, trustEmpty bool) *Bootstrapper {
 	info.DiskID, info.ID = p.Disk, p.Number
 	return New(Options{NodeInfo: info, Promised: InitialCluster(p.InitialCluster), Met: p.Met || p.HasLeft, TrustEmpty: trustEmpty})
 }
 
-// RecordStep notes what a Bootstrapper has decided.
+// RecordStep applies a Bootstrapper's decision to the state.
 func (p *MemberState) RecordStep(s Step) {
 	switch s := s.(type) {
 	case Promise:
 		p.InitialCluster = string(s.InitialCluster)
 	case MarkEnsembleSeen:
 		p.Met = true
-	case BecomeMember: // a leader that has been deposed may still list one that has left, which is therefore Leaving until it has stayed
+	case BecomeMember: // a deposed leader may still list a server that has left, so that stays Leaving until LeaveExpiry
 		p.Number, p.Servers, p.InitialCluster, p.Leaving, p.HasLeft = s.Number, s.Servers, string(s.InitialCluster), p.HasLeft, false
 	}
 }

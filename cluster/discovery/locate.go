@@ -15,22 +15,24 @@ type Peer struct {
 	ID      wire.ServerID
 	Listed  string // its address in the membership
 	Dialed  string // the address that its link dials
-	Process uint64 // at the other end of the link; 0 while the link is down
+	Process uint64 // id of the process at the other end of the link; 0 while the link is down
 }
 
-// Location says where a member has answered.
+// Location is the address at which a member has answered.
 type Location struct {
 	ID      wire.ServerID
 	Address string
-	// Move is the change that the membership needs. It is nil unless the member advertises Address, and is listed elsewhere.
+	// Move is the address change to commit. It is nil unless the member advertises Address and is listed at another
+	// one.
 	Move *membership.Move
 }
 
 // Locate returns the locations of the peers that have answered. own is this server's NodeInfo.
 //
-// A peer whose link is up is the process at the other end, so a clone cannot displace it. Otherwise the first probe with its id
-// decides: the driver puts the seeds first, then the listed addresses, then hearsay. But without cluster ids to compare, that probe may
-// be of an earlier ensemble on the same machines, so a peer that answers at its listed address is not taken to have moved.
+// While a peer's link is up, only that process counts, so a clone cannot displace it. Otherwise the first answer with
+// its id wins: the driver orders the seeds first, then listed addresses, then addresses learned from other members.
+// Without cluster ids to compare, that answer may come from an earlier ensemble on the same machines, so an answer at
+// the listed address takes precedence.
 func Locate(own peermsg.NodeInfo, peers []Peer, probes []Probe) (all []Location) {
 	for _, peer := range peers {
 		isPeer := func(p Probe) bool {
@@ -89,7 +91,8 @@ func listedAt(servers string, id wire.ServerID) string {
 	return ""
 }
 
-// AddressesToProbe returns further addresses to probe: those that fellow members advertise, or have found other members at.
+// AddressesToProbe returns the addresses that answering members advertise, and those at which they have found other
+// members.
 func AddressesToProbe(own peermsg.NodeInfo, probes []Probe) (addresses []string) {
 	for _, p := range probes {
 		if !isFellow(own, p.Info) {
@@ -103,8 +106,8 @@ func AddressesToProbe(own peermsg.NodeInfo, probes []Probe) (addresses []string)
 	return addresses
 }
 
-// AdvertisedAddress returns the address that a member advertises in a NodeInfo that it has sent unasked, or "" if the NodeInfo is not one of this ensemble.
-// Nobody has configured that address, so an empty cluster id is not enough here.
+// AdvertisedAddress returns the address that a caller advertises, or "" if the caller is not a member of this ensemble.
+// That address is not in any configuration, so the cluster id or the restored backup must match.
 func AdvertisedAddress(own, caller peermsg.NodeInfo) string {
 	same := own.Ensemble != "" && own.Ensemble == caller.Ensemble || own.Restore.ID != "" && own.Restore.ID == caller.Restore.ID
 	if !same || !isFellow(own, &caller) {

@@ -26,9 +26,10 @@ func ipOf(address string) netip.Addr {
 // IsName reports whether the host of an address is a name.
 func IsName(address string) bool { return address != "" && !ipOf(address).IsValid() }
 
-// UsableProbes filters the probes of the addresses of one dual-stack name, where each IP family is a view of the same servers. Silent addresses
-// of one family are dropped if the other family is answered completely and is no smaller, or if only the other is answered at all.
-// Bootstrap still requires ensemble.size servers, so this cannot hide a missing one.
+// UsableProbes filters the probes of a dual-stack name, whose IPv4 and IPv6 addresses lead to the same servers. It
+// drops the unanswered addresses of one family if only the other family answers, or if the other family answers
+// completely and has at least as many addresses. A bootstrap still needs ensemble.size servers, so this cannot hide a
+// missing one.
 func UsableProbes(probes []Probe) []Probe {
 	var total, answered [2]int
 	family := func(p Probe) int {

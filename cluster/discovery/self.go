@@ -8,18 +8,20 @@ import (
 	"troupe/cluster/membership"
 )
 
-// DNSGrace is how long a new server waits for one of the names in ensemble.servers to turn out to be its own, while some are silent.
+// DNSGrace is how long a new server waits for an unanswered name in ensemble.servers to start resolving to its own
+// address.
 const DNSGrace = 30 * time.Second
 
-// Self has what decides the address that a server advertises.
+// Self determines the address that a server advertises.
 type Self struct {
 	Process    uint64
 	Configured string // ensemble.address; "" if it is not set
 	SRV        bool   // the seeds come from SRV records
-	Port       string // at which the server listens
+	Port       string // the quorum port
 }
 
-// Found returns the seed address at which the server answers itself, or "". It prefers previous, then names, then IPv4.
+// Found returns the seed address at which the server's probe has reached the server itself, or "". It prefers previous,
+// then names, then IPv4.
 func (s Self) Found(seeds []Probe, previous string) (best string) {
 	rank := func(address string) int {
 		switch ip := ipOf(address); {
@@ -46,9 +48,10 @@ func (s Self) Found(seeds []Probe, previous string) (best string) {
 	return best
 }
 
-// Unlisted returns the address with which a new server joins that is not among the seeds: the IP address from which a member sees it.
-// It returns "" as long as a name among the seeds may still turn out to be this server's, because an IP address that is stored in place of
-// a name goes stale at the next restart. SRV records are expected to list every server. waited is the time since the server started.
+// Unlisted returns the address to advertise for a new server that is not among the seeds: the IP address from which a
+// member sees it. It returns "" while a seed name may still turn out to be this server's, because an IP address stored
+// in place of a name goes stale at the next restart. SRV records must list every server. waited is the time since the
+// server started.
 func (s Self) Unlisted(seeds []Probe, waited time.Duration) string {
 	i := slices.IndexFunc(seeds, func(p Probe) bool { return p.Info != nil && p.Info.Member && p.Info.CallerHost != "" })
 	if i < 0 || s.SRV {
@@ -78,7 +81,7 @@ func (s Self) Observed(probes []Probe) string {
 	return ""
 }
 
-// Reaches reports whether the server has answered itself at an address that others could use.
+// Reaches reports whether the server's probe has reached the server itself at an address that is not a wildcard.
 func (s Self) Reaches(address string, probes []Probe) bool {
 	return !ipOf(address).IsUnspecified() && slices.ContainsFunc(probes, func(p Probe) bool { return p.Address == address && p.answeredBy(s.Process) })
 }

@@ -7,28 +7,29 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Verdict is what follows for a server from meeting another one.
+// Verdict is the outcome, for this server, of comparing its lineage with another server's.
 type Verdict int
 
 // The verdicts.
 const (
-	// Compatible: nothing here keeps the two apart. Their link may still be refused, for example if their cluster ids differ.
+	// Compatible: the lineages do not conflict. Package handshake may still reject the link.
 	Compatible Verdict = iota
 	// Superseded: this server must not lead until it has the other one's configuration.
 	Superseded
-	// Mismatched: both bring data from a time as a standalone server, and these differ.
+	// Mismatched: both servers have data from running standalone, and the data differ.
 	Mismatched
-	// SplitBrainWon: there is a split brain, and this server goes on.
+	// SplitBrainWon: there is a split brain, and this server is not fenced.
 	SplitBrainWon
 	// SplitBrainLost: there is a split brain, and this server is fenced.
 	SplitBrainLost
 )
 
-// Refuses reports whether the two servers must not link. In one election, either history could replace the other.
+// Refuses reports whether the two servers must not link, because an election could replace either history with the
+// other.
 func (v Verdict) Refuses() bool { return v >= Mismatched }
 
-// CompareLineage compares this server's lineage with that of a server which it has met. Having met is what relates them: one of the two has the
-// other's address in its configuration or among its discovery addresses.
+// CompareLineage compares this server's lineage with a peer's. The two are related by having met: one has the other's
+// address in its configuration or among its discovery addresses.
 //
 // Invariant: CompareLineage(a, b) and CompareLineage(b, a) are never both SplitBrainLost.
 func CompareLineage(self, peer peermsg.Lineage) Verdict {
@@ -52,7 +53,7 @@ func CompareLineage(self, peer peermsg.Lineage) Verdict {
 	case writable(self) && writable(peer):
 		return contest(compareClaims(self, peer), peer)
 	case (writable(self) || writable(peer)) && !(slices.Contains(self.Members, peer.Address) && slices.Contains(peer.Members, self.Address)):
-		return SplitBrainWon // unless each lists the other, no refused link tells the operators of both
+		return SplitBrainWon // no rejected link would alert the operators of both groups, so report it here
 	}
 	return Compatible
 }
@@ -85,7 +86,7 @@ func judgeSameCluster(self, peer peermsg.Lineage) Verdict {
 	return Compatible // a quorum decides, and the other history is moved aside: see zab.LogDiverged
 }
 
-// contest decides a split brain. order is positive if this server's group has the better claim.
+// contest decides a split brain. order is positive if this server's group takes precedence.
 func contest(order int, peer peermsg.Lineage) Verdict {
 	if order < 0 && writable(peer) {
 		return SplitBrainLost
@@ -93,12 +94,12 @@ func contest(order int, peer peermsg.Lineage) Verdict {
 	return SplitBrainWon
 }
 
-// compareClaims orders two groups by their claim to go on. It uses only what all members of a group agree on, so that every pair of
-// servers picks the same group.
+// compareClaims returns a positive number if a's group takes precedence over b's. It uses only facts on which all
+// members of a group agree, so that every pair of servers picks the same group.
 func compareClaims(a, b peermsg.Lineage) int {
 	return cmp.Or(
 		compareBools(unused(b), unused(a)),
-		// A group that runs at the address of another's member came later.
+		// A group that runs at the address of the other group's member was formed later.
 		compareBools(overlap(a.Members, b.Linked), overlap(b.Members, a.Linked)),
 		compareBools(meantToJoin(b, a), meantToJoin(a, b)),
 		cmp.Compare(a.Voters, b.Voters),
@@ -107,26 +108,26 @@ func compareClaims(a, b peermsg.Lineage) int {
 		cmp.Compare(a.Address, b.Address))
 }
 
-// meantToJoin reports whether a is an ensemble of one whose discovery addresses lead to b. Those of a larger group do not count: they
-// differ from member to member, so some members would be fenced by the other group while the rest fence it.
+// meantToJoin reports whether a is a single-member ensemble whose discovery addresses lead to b. The rule cannot apply
+// to larger groups: their members' addresses may differ, so the two groups could fence each other.
 func meantToJoin(a, b peermsg.Lineage) bool { return len(a.Members) == 1 && overlap(a.Seeds, b.Linked) }
 
-// yields reports whether a is an empty ensemble of one, and b another ensemble with data, even one without a quorum. Most likely a has
-// lost its disk, and its clients would find an empty tree.
+// yields reports whether a is an empty single-member ensemble, and b another ensemble with data, even without a quorum.
+// Most likely a has lost its disk, and would serve its clients an empty tree.
 func yields(a, b peermsg.Lineage) bool {
 	return a.Alone && len(a.Members) == 1 && unused(a) && b.Cluster != "" && b.Version != 0 && b.Znodes > 0 && !b.Fenced
 }
 
-// unused reports whether a group has neither a client's znode nor ever changed its configuration.
+// unused reports whether a group has no client znodes, and has never been reconfigured.
 func unused(l peermsg.Lineage) bool { return l.Version == 0 && l.Znodes == 0 }
 
-// established reports whether a server's data belong to one group permanently. A server that is alone in a static configuration has no
-// cluster id.
+// established reports whether a server's data permanently belong to one group. The second condition is for the sole
+// server of a static configuration, which has no cluster id.
 func established(l peermsg.Lineage) bool {
 	return l.Cluster != "" || len(l.Members) == 1 && (l.Serving || l.Fenced)
 }
 
-// writable reports whether a server accepts writes, or needs nobody else to do so.
+// writable reports whether a server accepts writes, or could do so without any other server.
 func writable(l peermsg.Lineage) bool { return !l.Fenced && (l.Serving || l.Alone) }
 
 // differ reports whether two standalone logs are known not to be copies of one another.

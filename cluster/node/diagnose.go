@@ -9,7 +9,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Cause is why a member serves no clients. Each has a reason with a remedy, which the simulator's operator carries out.
+// Cause is why a member is unavailable. Each has a reason with a remedy, which the simulator's operator carries out.
 type Cause int
 
 // The causes.
@@ -18,24 +18,24 @@ const (
 	Syncing                         // the leader has not brought this server up to date yet
 	Listening                       // this server could lead alone, and first listens for other members
 	NoQuorum                        // too few voters are reachable
-	NotMember                       // the same, and this server is not in the configuration
+	NotMember                       // too few voters are reachable, and this server is not in its own configuration
 	QuorumDataLost                  // too few of the reachable voters have their data
-	FormerQuorumLost                // they are a quorum by the new configuration file only
+	FormerQuorumLost                // the reachable voters are a quorum of the new configuration file, but not of the previous one
 	LeaderUnreachable               // the others have a leader, to which this server has no link
 	Removed                         // the serving ensemble does not have this server
 	LogsDiverged                    // there is no quorum without one of two servers that have committed different writes
-	TreesDiffer                     // no quorum agrees on a tree
-	StandaloneDiffers               // a voter brings other standalone data
+	TreesDiffer                     // digest mismatch: no quorum has the same tree
+	StandaloneDiffers               // a voter has different standalone data
 	StandaloneRejected              // the leader does not accept this server's standalone data
 	StaleConfig                     // another member has a later configuration
 	JoinOnly                        // this server is empty, and must not bootstrap
 	Fenced                          // this server has lost a split brain
 )
 
-// maxRejections is how many terms in a row may fail for other reasons.
+// maxRejections is how many consecutive terms may fail before the diagnosis blames this server's data.
 const maxRejections = 4
 
-// Diagnosis says why a member serves no clients.
+// Diagnosis says why a member is unavailable.
 type Diagnosis struct {
 	Cause                      Cause
 	Unreachable, Empty, Intact []wire.ServerID // the voters, by whether they are reachable and have their data
@@ -46,7 +46,7 @@ type Diagnosis struct {
 	Address                    string        // with StaleConfig
 }
 
-// Diagnose returns why this server, which is at a position, serves no clients.
+// Diagnose returns why this server is unavailable. p is its log position and configuration.
 func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	servers := p.Servers()
 	d := Diagnosis{Leader: wire.Nobody}

@@ -1,5 +1,6 @@
-// Package node is the state machine of a server's life: when it runs an election, whether it may be elected, when it serves clients,
-// and when it has to stop. A self-managed server that is no member yet runs package bootstrap first.
+// Package node is the state machine of a server's life cycle: when it runs an election, whether it may be elected, when
+// it serves clients, and when it must stop. A self-managed server that is not a member yet runs package bootstrap
+// first. A term is the time that a server spends leading or following one elected leader; it may span several epochs.
 //
 //	start -> probing -> electing -> leading or following -> serving -> electing ...
 //	any state -> fenced, halted (the trees differ) or retired

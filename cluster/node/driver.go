@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Host is the environment of a Machine. No method blocks: an answer is a later event.
+// Host is the environment of a Machine. No method blocks: results arrive as later events.
 type Host interface {
 	// Facts describes the disk and the configuration as of now.
 	Facts() Facts
@@ -24,7 +24,7 @@ type Host interface {
 	Reload(Reload)
 	ResignLeadership()
 
-	// The leader, the follower, and the role that serves reads.
+	// Roles: leader, follower and read-only.
 	StartRole(StartRole)
 	Serve(Serve)
 	Suspend()
@@ -38,7 +38,7 @@ type Host interface {
 	Discover()
 	Leave()
 
-	// Operators.
+	// Reports to operators.
 	NeedsOperator(why string)
 	Halt(Halt)
 	Conflict(Conflict)
@@ -52,7 +52,7 @@ func Perform(m *Machine, h Host, effects []Effect) {
 	}
 }
 
-// Effect is something that the host has to do.
+// Effect is an action that the Machine asks its host to take.
 type Effect interface{ perform(*Machine, Host) }
 
 // The effects.
@@ -61,7 +61,7 @@ type (
 	AwaitLog struct{}
 	// Pause is an AwaitLog after a delay.
 	Pause struct{ For time.Duration }
-	// ResetEpochs has the disk forget the epochs that this server has entered.
+	// ResetEpochs clears the current epoch and the epoch history on disk, so that this server counts as empty again.
 	ResetEpochs struct{}
 	// StartElection starts an election; answered by Elected with the same Number.
 	StartElection struct {
@@ -70,9 +70,9 @@ type (
 		Ineligible bool // this server must not lead
 		Served     bool // it has served clients since its process began
 	}
-	// Reload tells the elector that the disk counts for less than Look has said.
+	// Reload tells the elector that the log position has changed since StartElection, after ResetEpochs.
 	Reload struct{ Disk zab.Disk }
-	// StartRole starts a leader or a follower, and gives it the requests of other servers to join, in their order.
+	// StartRole starts a leader or a follower, and passes it the queued join requests in order.
 	StartRole struct {
 		Leader  wire.ServerID
 		Joiners []Joiner
@@ -81,18 +81,19 @@ type (
 	ResignLeadership struct{}
 	// Serve lets the leader or follower serve clients.
 	Serve struct {
-		First bool // in this term
-		Fresh bool // no epoch counts in which this process has served before
+		First bool // this is the first Serve of the term
+		Fresh bool // the process has not served before, or has reset its epochs since
 	}
 	// Suspend tells clients that there is no leader.
 	Suspend struct{}
-	// StopReader stops the role that serves reads, so that another one may have the local sessions; answered by ReaderStopped.
+	// StopReader stops the read-only role, so that a leader or follower can take over the local sessions; answered by
+	// ReaderStopped.
 	StopReader struct{}
-	// EndReads stops that role, if there is one, although nobody serves instead.
+	// EndReads stops the read-only role, if there is one, without a successor.
 	EndReads struct{}
-	// StopRole has the leader or follower end its term in order; answered by Over.
+	// StopRole shuts the leader or follower down gracefully; answered by RoleEnded.
 	StopRole struct{}
-	// SuspendCandidacy calls Unbar after a delay.
+	// SuspendCandidacy calls ResumeCandidacy after a delay.
 	SuspendCandidacy struct{ For time.Duration }
 	// NextTick calls Tick after a delay.
 	NextTick struct{ After time.Duration }
@@ -100,16 +101,16 @@ type (
 	Probe struct{ Address string }
 	// Discover resolves the discovery addresses; answered by Discovered, also if that fails.
 	Discover struct{}
-	// NeedsOperator says that no server serves until an operator has decided whose tree is right.
+	// NeedsOperator reports a digest mismatch that no majority resolves.
 	NeedsOperator struct{ Why string }
-	// Halt says that this server is fenced. Answers go to the servers that want to join it.
+	// Halt reports that this server is fenced. Answers reject the queued join requests.
 	Halt struct {
 		Fence
 		Answers []zab.Send
 	}
-	// Conflict reports a split brain that this server has not lost. Peer is nil when that is over.
+	// Conflict reports a split brain in which this server is not fenced. Peer is nil once it has ended.
 	Conflict struct{ Peer *peermsg.Lineage }
-	// BootstrappedWithout reports voters that could not be asked for their data before the ensemble began without any.
+	// BootstrappedWithout reports the voters that were unreachable when the ensemble bootstrapped empty.
 	BootstrappedWithout struct{ Voters []wire.ServerID }
 	// Leave closes all links, and ends the server.
 	Leave struct{}

@@ -23,7 +23,8 @@ func (m *Machine) Fence(f Fence) []Effect {
 	return append([]Effect{ResignLeadership{}}, m.halt()...)
 }
 
-// halt completes a fence between terms. A fenced server does not serve reads either: its tree is not the ensemble's.
+// halt completes a fence once no role is running. A fenced server does not serve reads either, since its tree is not
+// the ensemble's.
 func (m *Machine) halt() (out []Effect) {
 	if m.reading {
 		m.reading, out = false, append(out, EndReads{})

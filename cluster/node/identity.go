@@ -12,8 +12,9 @@ import (
 // every cluster that began with such data.
 const ImportedID = "zookeeper"
 
-// ClusterID returns the cluster id, or "" while the id on disk may be known to no other server: if the first leader is lost before that
-// changes, the others choose another id. This is so while the log is empty, or has records of an epoch that this server has not entered.
+// ClusterID returns the cluster id, or "" while the id on disk is provisional: if the first leader fails before a
+// quorum has it, the others choose another id. It is provisional while the log is empty, or has entries of an epoch
+// that this server has not entered.
 func (f Facts) ClusterID() string {
 	switch {
 	case f.Imported:
@@ -31,9 +32,9 @@ func SameCluster(a, b string) bool {
 	return a == "" || b == "" || a == b || a == ImportedID && began(b) || b == ImportedID && began(a)
 }
 
-// HaveUnrelatedData reports whether this server and the one that has said h both have data, and neither's belong to the history of the other. That
-// happens when an ensemble has begun without a server that has data. Both keep theirs until an operator decides. includes is MayIncludeStandaloneLog
-// for this server's log.
+// HaveUnrelatedData reports whether this server and the sender of h both have data, and neither history includes the
+// other. That happens when an ensemble bootstraps without a server that has data. Both keep their data until an
+// operator decides. includes is MayIncludeStandaloneLog for this server's log.
 func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid) bool) bool {
 	switch {
 	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.Ensemble, ImportedID): // see package restore

@@ -8,34 +8,34 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// joiners holds the requests of other servers to join this one until there is a leader.
+// joiners queues the FollowerInfo messages that arrive before this server has a role.
 type joiners struct {
 	held []Joiner
 	join peermsg.JoinID // of this server's last attempt to join a leader
 }
 
-// Joiner is a server that wants to join.
+// Joiner is a server that asks to follow this one.
 type Joiner struct {
 	From wire.ServerID
 	Info *peermsg.FollowerInfo
 }
 
-// Join returns the number of this server's next attempt to join a leader. The numbers increase, also over restarts: wall
-// is the wall-clock time in nanoseconds since 1970.
+// Join returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because they
+// derive from wall, the Unix time in nanoseconds.
 func (m *Machine) Join(leader wire.ServerID, wall int64) peermsg.JoinID {
 	m.join = peermsg.NewJoinID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinID(wall)))
 	return m.join
 }
 
-// Received handles another server's message. It returns whether the message has to be passed on to the leader or follower,
-// and an answer that has to be sent at once, or nil.
+// Received handles a peer's message. It returns whether the host must pass the message on to the leader or follower,
+// and a reply to send at once, or nil.
 func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pass bool, answer *zab.Send) {
 	switch q := message.(type) {
 	case *peermsg.Notification: // for the elector
 		m.peers[from], m.asked[from] = q, true
 		return false, nil
 	case *peermsg.Leave:
-		if q.JoinID.Is(from, m.o.Self) { // else it ends an attempt of this server to join that one
+		if q.JoinID.Is(from, m.o.Self) { // otherwise it refers to this server's own attempt to follow the sender
 			m.held = slices.DeleteFunc(m.held, func(j Joiner) bool { return j.From == from && j.Info.JoinID <= q.JoinID })
 		}
 	case *peermsg.FollowerInfo:

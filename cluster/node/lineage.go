@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Facts is what a host knows of its server's disk and configuration.
+// Facts is a host's description of its server's disk and configuration.
 type Facts struct {
 	// Applied must be read before History, so that History covers it.
 	Applied, Last wire.Zxid
@@ -17,7 +17,7 @@ type Facts struct {
 	Ensemble      string // the cluster id on disk
 	LogIntact     bool
 	Imported      bool  // no record follows the data of a backup or an import
-	Znodes        int64 // that clients have created
+	Znodes        int64 // number of znodes that clients have created
 	Standalone    peermsg.Fingerprint
 
 	Config    quorum.Config // the committed configuration
@@ -42,7 +42,7 @@ func (m *Machine) Status() Status {
 	return s
 }
 
-// Lineage returns what the server tells others.
+// Lineage returns the lineage that the server sends in handshakes and probes.
 func (s Status) Lineage(f Facts) peermsg.Lineage {
 	l := peermsg.Lineage{Server: s.self, Address: f.Addresses[s.self], Applied: f.Applied, Last: f.Last, History: f.History.Known(max(f.Current, f.Last.Epoch())),
 		Znodes: f.Znodes, Version: f.Version, Voters: len(f.Config.Voters), Seeds: s.seeds,
@@ -67,7 +67,8 @@ func alone(self wire.ServerID, c quorum.Config) bool {
 	return len(c.Voters) > 0 && c.Quorum().Won(map[wire.ServerID]bool{self: true})
 }
 
-// through returns the terms of a history up to that of a record. Later ones may have been abandoned without committing anything.
+// through returns the prefix of a history up to the term of z. Later terms may have been abandoned without committing
+// anything.
 func through(h peermsg.History, z wire.Zxid) peermsg.History {
 	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
 		h = h[:len(h)-1]
@@ -75,12 +76,14 @@ func through(h peermsg.History, z wire.Zxid) peermsg.History {
 	return h
 }
 
-// contains reports whether a log that ends at last may have the record z of another history. It errs towards true.
+// contains reports whether a log with history h that ends at last may contain entry z of the history other. In doubt,
+// it returns true.
 func contains(h peermsg.History, last wire.Zxid, other peermsg.History, z wire.Zxid) bool {
 	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !through(h, last).Lacks(z)
 }
 
-// diverged reports whether each of two members of one cluster has committed a record that the other one can never get.
+// diverged reports whether two members of one cluster have committed different entries, so that neither log is a prefix
+// of the other.
 func diverged(a, b peermsg.Lineage) bool {
 	if a.Applied < b.Applied {
 		a, b = b, a
@@ -98,8 +101,8 @@ func lacksConfig(a, b peermsg.Lineage) bool {
 	return contains(b.History, b.Applied, b.History, b.Version) && !contains(a.History, last, b.History, b.Version)
 }
 
-// kept returns how far a's history has followed the last term that it shares with b's, or 0 if none is known. A copy of a disk has at
-// most what the original had of that term.
+// kept returns the last zxid that a has of the last term that it shares with b, or 0 if no such term is known. A copy
+// of a disk never has more of that term than the original, which identifies the original.
 func kept(a, b peermsg.Lineage) wire.Zxid {
 	mine, theirs := through(a.History, a.Applied), through(b.History, b.Applied)
 	for i, t := range slices.Backward(mine) {

@@ -23,21 +23,21 @@ type Options struct {
 	CompareLineage func(self, peer peermsg.Lineage) Verdict
 }
 
-// Machine is the state of a server that lasts longer than a term.
+// Machine is the part of a server's state that outlives its terms.
 type Machine struct {
 	o         Options
 	leader    wire.ServerID // of this term; Nobody between terms
-	elections uint64        // Number of the last Look
-	looking   bool          // for a leader, with the disk as it has been read
+	elections uint64        // Number of the last StartElection
+	looking   bool          // an election is running, based on disk
 	serving   bool
-	failed    int // number of terms in a row that have served nobody
+	failed    int // consecutive terms that ended before serving
 
 	rejections int // terms that have ended before a leader accepted this server's standalone data
 	rejectedBy wire.ServerID
 
 	needSnapshot bool   // the tree may be wrong
 	halted       bool   // no term begins until an operator has intervened
-	yielding     bool   // another server is to take leadership
+	yielding     bool   // ineligible for now, so that another server becomes the leader
 	split        bool   // it has stepped down, since its log and a voter's have diverged
 	fence        *Fence // why this server must not serve; nil if it may
 	retiring     bool
@@ -68,21 +68,21 @@ func (m *Machine) Leader() wire.ServerID { return m.leader }
 // Serves reports whether the leader or follower serves clients.
 func (m *Machine) Serves() bool { return m.serving }
 
-// NeedSnapshot reports whether this server's tree has to be replaced.
+// NeedSnapshot reports whether this server's tree must be replaced by the leader's snapshot.
 func (m *Machine) NeedSnapshot() bool { return m.needSnapshot }
 
-// Halted reports whether this server begins no other term until an operator has intervened.
+// Halted reports whether this server starts no further term until an operator intervenes.
 func (m *Machine) Halted() bool { return m.halted }
 
-// ShuttingDown reports whether this server has been asked to leave.
+// ShuttingDown reports whether Shutdown has been called.
 func (m *Machine) ShuttingDown() bool { return m.retiring }
 
-// Stopped reports whether it has left.
+// Stopped reports whether the shutdown is complete.
 func (m *Machine) Stopped() bool { return m.retired }
 
 func (m *Machine) hasRole() bool { return m.leader != wire.Nobody }
 
-// Flushed begins to run an election, as the server that this one is by its disk.
+// Flushed answers AwaitLog with the state of the disk, and starts an election.
 func (m *Machine) Flushed(d zab.Disk) []Effect {
 	if m.retired || m.halted || m.hasRole() {
 		return nil
@@ -97,7 +97,7 @@ func (m *Machine) Flushed(d zab.Disk) []Effect {
 	return append(out, StartElection{Number: m.elections, Disk: m.disk, Ineligible: ineligible, Served: m.served})
 }
 
-// joinsOnly reports whether this server would bootstrap an ensemble by leading, and was told not to.
+// joinsOnly reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
 func (m *Machine) joinsOnly() bool { return m.o.JoinOnly && m.disk.Last == 0 && !m.disk.LogIntact }
 
 // unverified reports whether this server's tree may differ from a leader's at equal zxids. Every standalone server counts from zxid 1.
@@ -106,7 +106,7 @@ func (m *Machine) unverified(leader wire.ServerID) bool {
 	return leader != m.o.Self && d.Ensemble == "" && d.LogIntact && !d.Imported && d.Last != 0 && d.Last.Epoch() == 0 && !m.identical[leader]
 }
 
-// Elected begins a term, unless this server has begun to look again since that election.
+// Elected starts a term, unless a later election has been started since.
 func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 	switch {
 	case look != m.elections:
@@ -122,7 +122,7 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 	return []Effect{StartRole{leader, held}}
 }
 
-// Serving says that the leader or follower can serve clients. A role that serves reads has to stop first.
+// Serving reports that the leader or follower is ready for clients. A read-only role must stop first.
 func (m *Machine) Serving() []Effect {
 	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self { // the term is ending
 		return nil
@@ -132,7 +132,7 @@ func (m *Machine) Serving() []Effect {
 		return []Effect{StopReader{}}
 	}
 	s := Serve{First: !m.serving, Fresh: !m.served}
-	m.needSnapshot, m.yielding = false, false // not before: the others may still take a leader that has retired for one
+	m.needSnapshot, m.yielding = false, false // not earlier: the others may still regard a leader that has stepped down as theirs
 	m.serving, m.served, m.split = true, true, false
 	m.superseded, m.listening, m.rejections = nil, false, 0
 	return []Effect{s}
@@ -166,14 +166,14 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 	return append(out, m.restartElection())
 }
 
-// Pauses between terms that end before they have served anybody.
+// Backoff between terms that end before serving.
 const (
 	minPause = 20 * time.Millisecond
 	maxPause = 500 * time.Millisecond
 )
 
-// restartElection runs an election again. If several terms in a row have ended before they served anybody, there is a pause first. Otherwise
-// a server that cannot succeed would begin terms as fast as its disk allows.
+// restartElection starts the next election, with exponential backoff after consecutive terms that never served.
+// Otherwise a server that cannot succeed would start terms as fast as its disk allows.
 func (m *Machine) restartElection() Effect {
 	if m.failed++; m.failed < 2 {
 		return AwaitLog{}

@@ -24,15 +24,16 @@ func ProbeInterval(tickTime time.Duration) time.Duration {
 	return min(max(tickTime, 200*time.Millisecond), time.Second)
 }
 
-// ListenTime returns how long a server waits for such a probe before it bootstraps, or leads alone. It allows for one lost SYN.
+// ListenTime returns how long a server waits to be probed by existing members before it bootstraps, or leads as a sole
+// voter. It allows for one lost SYN.
 func ListenTime(probeInterval time.Duration) time.Duration { return 2*probeInterval + time.Second }
 
-// prober is what a server knows of servers outside its links.
+// prober is the state of the probes of servers to which there is no link.
 type prober struct {
 	uptime       time.Duration // as of the last Tick
 	nextDiscover time.Duration
 	discovering  bool
-	listening    bool                     // this server could lead alone, and still listens for members that it does not know of
+	listening    bool                     // this server is a quorum by itself, and still waits out ListenTime
 	seeds        []string                 // the discovery addresses
 	suspects     map[string]time.Duration // addresses of a conflicting group's members, and until when they are probed
 	inFlight     map[string]bool
@@ -41,7 +42,7 @@ type prober struct {
 	conflictUntil time.Duration
 	excludedUntil time.Duration          // until then, a serving ensemble is known that does not have this server
 	superseded    *peermsg.Lineage       // a server with a configuration that this one's log lacks
-	supersededAt time.Duration // when that was first observed
+	supersededAt  time.Duration          // when that was first observed
 	mismatched    map[wire.ServerID]bool // servers with other standalone data
 	identical     map[wire.ServerID]bool // servers with the same standalone data
 }
@@ -72,8 +73,9 @@ func (m *Machine) Tick(f Facts) (out []Effect) {
 	return slices.Concat(out, m.reportUnreachable(), m.probe(f))
 }
 
-// probe probes the members without a link and the suspects, and now and then starts a discovery. While a member is missing, it does so
-// every time: the member may be back at another address without its data, where it listens only for ListenTime before it bootstraps.
+// probe probes the unlinked members and the suspects, and starts a discovery every discoverEvery. While a member is
+// missing, it starts one on every tick: the member may be back at another address without its data, where it waits only
+// ListenTime before it bootstraps.
 func (m *Machine) probe(f Facts) []Effect {
 	self := m.Status().Lineage(f)
 	out := m.probeAll(self, slices.Concat(self.Members, slices.Sorted(maps.Keys(m.suspects))))
@@ -101,7 +103,7 @@ func (m *Machine) Discovered(f Facts, addresses []string) []Effect {
 	return m.probeAll(m.Status().Lineage(f), m.seeds)
 }
 
-// Probed ends a Probe. peer is nil if no member has answered.
+// Probed answers a Probe. peer is nil if no member has answered.
 func (m *Machine) Probed(f Facts, address string, peer *peermsg.Lineage) []Effect {
 	if delete(m.inFlight, address); peer == nil {
 		return nil
@@ -142,7 +144,8 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 	return nil
 }
 
-// supersede keeps this server from leading. The elector has to resign before the link to the peer is up, or the peer could follow it.
+// supersede makes this server ineligible. The elector must resign before the link to the peer is up, or the peer could
+// follow this server.
 func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	known := m.superseded != nil
 	if !known {

@@ -6,18 +6,18 @@ import (
 	"troupe/cluster/zab"
 )
 
-// reads is what a server knows of the role that serves clients which only read.
+// reads is the state of read-only mode.
 type reads struct {
 	after    time.Duration // time without a leader after which reads are served; 0: they never are
 	readable bool          // the disk has been read, and all data in the tree was committed
 	reading  bool
-	reader   bool // the role has not stopped yet
-	ready    bool // a leader or follower waits for it to stop
+	reader   bool // the read-only role has not stopped yet
+	ready    bool // a leader or follower is waiting for the read-only role to stop
 }
 
-// Read reports whether this server has to begin serving reads now. waited is the time that it has been without a leader.
-// All data that it shows then was committed. The server may have missed some writes, and refuses clients that have seen
-// later ones. A server whose data may be lost or wrong serves no reads.
+// Read reports whether this server must enter read-only mode now, after waited without a leader. It then serves only
+// committed data. It may have missed writes, and rejects clients that have seen later ones. A server whose data may be
+// incomplete or wrong never enters the mode.
 func (m *Machine) Read(waited time.Duration) bool {
 	if m.after == 0 || waited < m.after || m.reading || m.reader || m.hasRole() || m.halted || !m.readable {
 		return false
@@ -26,7 +26,7 @@ func (m *Machine) Read(waited time.Duration) bool {
 	return true
 }
 
-// ReaderStopped lets a leader or follower serve that has waited for that: until then, the other role may use the local sessions.
+// ReaderStopped lets a waiting leader or follower serve. Until now, the read-only role could use the local sessions.
 func (m *Machine) ReaderStopped() []Effect {
 	ready := m.ready
 	if m.reader, m.ready = false, false; !ready {
@@ -35,7 +35,7 @@ func (m *Machine) ReaderStopped() []Effect {
 	return m.Serving()
 }
 
-// distrusts notes the end of a term. It returns true if the server has served reads and must stop, since its tree may be wrong.
+// distrusts handles the end of a term. It reports whether read-only mode must end, because the tree may be wrong.
 func (r *reads) distrusts(o zab.RoleEnded) (stop bool) {
 	if r.readable = false; o.NeedSnapshot || o.Halt {
 		stop, r.reading = r.reading, false

@@ -5,8 +5,8 @@ import "time"
 // yieldTime is how long a server that has stepped down does not stand for election.
 const yieldTime = 2 * time.Second
 
-// Yield ends this server's term in order if it leads, and keeps it from being elected again for a while. alone says that there is no
-// other server.
+// Yield steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. alone is true if
+// there is no other server.
 func (m *Machine) Yield(alone bool) []Effect {
 	if m.leader != m.o.Self || m.retiring || alone {
 		return nil
@@ -14,7 +14,7 @@ func (m *Machine) Yield(alone bool) []Effect {
 	return []Effect{StopRole{}, m.suspendCandidacy()}
 }
 
-// StepDown lets another server be elected that has asked for leadership.
+// StepDown makes this server ineligible for yieldTime, because another server has requested leadership.
 func (m *Machine) StepDown(alone bool) []Effect {
 	if m.leader == m.o.Self {
 		return m.Yield(alone)
@@ -36,7 +36,7 @@ func (m *Machine) ResumeCandidacy() []Effect {
 	return m.reconsider()
 }
 
-// Shutdown ends the term in order, so that another server can take leadership, before this one leaves.
+// Shutdown ends the term gracefully, so that another server can take over, and then stops this server.
 func (m *Machine) Shutdown() []Effect {
 	if m.retiring = true; m.hasRole() {
 		return []Effect{StopRole{}}

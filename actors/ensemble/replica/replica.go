@@ -75,7 +75,7 @@ type (
 
 // Messages that the replica sends to itself.
 type (
-	// staying polls whether a server that asked to leave before its restart is still a member, or has to rejoin.
+	// staying polls whether a server that asked to leave before its restart is still a member, or must rejoin.
 	staying struct {
 		role  *actor.PID
 		since time.Time // when role started serving
