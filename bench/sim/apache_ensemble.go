@@ -11,8 +11,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// old is the ensemble of Apache ZooKeeper that the servers follow before they take over. It has a leader or none: what its own servers
-// do among themselves is left out.
+// old models the Apache ZooKeeper ensemble that the servers follow before the takeover. It either has a leader or not:
+// replication among its own servers is not simulated.
 type old struct {
 	w         *world
 	log       []peermsg.Relayed // what its leaders have proposed
@@ -21,7 +21,7 @@ type old struct {
 	epoch     wire.Epoch
 	leads     bool
 	backed    bool // a quorum has acknowledged the leader's history
-	weak      bool // too few servers had acknowledged what they have to when the leader last looked
+	weak      bool // the leader lacked a quorum at its last tick
 	lines     []*line
 }
 
@@ -30,15 +30,15 @@ type line struct {
 	n      *node
 	inc    int
 	votes  bool // the server acknowledges proposals
-	synced bool // it gets what the leader proposes from now on
+	synced bool // it receives the leader's proposals
 	ready  bool // it has acknowledged the leader's history
-	told   bool // it may serve
+	told   bool // it has received UPTODATE
 	acked  wire.Zxid
 	closed bool
-	free   [2]time.Duration // when the last packet arrives at the leader and at the server
+	free   [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
-// quorumOfHeirs is how many of the three servers have to acknowledge the reconfiguration that leaves only them.
+// quorumOfHeirs is how many of the three new servers must acknowledge the reconfiguration that removes all old ones.
 const quorumOfHeirs = 2
 
 func newOld(w *world) *old {
@@ -48,7 +48,7 @@ func newOld(w *world) *old {
 	return o
 }
 
-// ends reports whether a record ends the old ensemble.
+// ends reports whether a record is the old ensemble's cutover.
 func ends(t *peermsg.Relayed) bool {
 	return len(t.Servers) > 0 || apache.IsMarker(t.Session, apache.Last)
 }
@@ -63,7 +63,7 @@ func (o *old) over() bool {
 	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.Relayed) bool { return ends(&t) })
 }
 
-// pending is the place of a reconfiguration that is not known to be committed, or -1.
+// pending returns the index of an uncommitted reconfiguration, or -1.
 func (o *old) pending() int {
 	return slices.IndexFunc(o.log, func(t peermsg.Relayed) bool { return len(t.Servers) > 0 && t.Zxid > o.committed() })
 }
@@ -75,7 +75,7 @@ func (o *old) committed() wire.Zxid {
 	return o.log[o.done-1].Zxid
 }
 
-// count counts the connections of servers that run.
+// count returns the number of live servers' connections that fit.
 func (o *old) count(fits func(*line) bool) (n int) {
 	for _, l := range o.lines {
 		if !l.closed && l.n.answers() && fits(l) {
@@ -85,7 +85,7 @@ func (o *old) count(fits func(*line) bool) (n int) {
 	return n
 }
 
-// elect begins the term of a leader. Once a reconfiguration is logged, that takes votes of the servers that take over.
+// elect starts a new old-ensemble leader. Once the reconfiguration is logged, that needs the votes of the new servers.
 func (o *old) elect() {
 	if o.leads || o.dissolved() {
 		return
@@ -129,7 +129,7 @@ func (o *old) lose() {
 	o.w.after(o.w.between(100*time.Millisecond, time.Second), o.elect)
 }
 
-// tick has a client write, and ends the term of a leader that has lost its quorum.
+// tick proposes a client write, and deposes a leader that has lost its quorum.
 func (o *old) tick() {
 	o.w.after(o.w.upTo(100*time.Millisecond), o.tick)
 	if !o.leads {
@@ -167,7 +167,7 @@ func (o *old) propose(r schema.Record, q wire.Request, servers []wire.ServerID) 
 	o.w.after(o.w.upTo(o.w.params.lag+o.w.params.disk), o.commit)
 }
 
-// commit commits what it can.
+// commit commits the proposals that have a quorum.
 func (o *old) commit() {
 	for o.leads && o.backed && o.done < len(o.log) {
 		t := &o.log[o.done]
@@ -192,7 +192,7 @@ func (o *old) commit() {
 	}
 }
 
-// resign ends the leader's term after its own end is committed. What it has sent still arrives.
+// resign steps the leader down once its own removal is committed. Packets in flight still arrive.
 func (o *old) resign() {
 	o.leads = false
 	for _, l := range o.lines {
@@ -221,8 +221,8 @@ func (o *old) heard(l *line, p *peermsg.Packet) {
 	}
 }
 
-// bring sends the records that a server lacks, and has it remove those that are not committed. What a leader had when it began counts as
-// committed there, although others may lack it.
+// bring synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
+// treats its initial history as committed, although others may lack it.
 func (o *old) bring(l *line, last wire.Zxid) {
 	from, common, known := 0, wire.Zxid(0), max(o.done, o.inherited)
 	for ; from < known && o.log[from].Zxid <= last; from++ {
@@ -245,7 +245,7 @@ func (o *old) bring(l *line, last wire.Zxid) {
 	l.tell(peermsg.PacketNewLeader, wire.MakeZxid(o.epoch, 0), nil)
 }
 
-// admit lets servers serve once a quorum has the leader's history.
+// admit sends UPTODATE once a quorum has the leader's history.
 func (o *old) admit() {
 	if !o.backed && o.count(func(l *line) bool { return l.votes && l.ready }) >= quorumOfHeirs {
 		o.backed, o.done = true, o.inherited
@@ -261,7 +261,7 @@ func (o *old) admit() {
 	}
 }
 
-// asked handles a request of a server that takes over.
+// asked handles a request that a new server has forwarded.
 func (o *old) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	r := schema.Record{Session: session, Cxid: cxid}
 	switch {
@@ -278,7 +278,7 @@ func (o *old) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	}
 }
 
-// carry has something happen at the other end, after all that was sent before.
+// carry calls f at one end of the connection, after everything that was sent earlier.
 func (l *line) carry(side int, f func()) {
 	w := l.n.w
 	l.free[side] = max(l.free[side], w.now+w.upTo(w.params.lag))

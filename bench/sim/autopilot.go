@@ -16,18 +16,18 @@ import (
 	"troupe/wire/schema"
 )
 
-// This file is the driver around autopilot.Autopilot and bootstrap.MemberState: what the members of a self-managed ensemble do.
+// This file drives autopilot.Autopilot and bootstrap.MemberState for the members of a self-managed ensemble.
 
-// placed is what a member's process knows.
+// placed is the in-memory state of a self-managed member.
 type placed struct {
 	autopilot *autopilot.Autopilot
-	keptFor   int             // number of the term that the autopilot is for
-	wanted    serverlist.List // the last membership that the autopilot has asked for
-	leaving   bool            // the server wants to leave permanently
+	keptFor   int             // the term for which the autopilot was created
+	wanted    serverlist.List // the last membership that the autopilot proposed
+	leaving   bool            // this process has asked to leave
 	locating
 }
 
-// list returns the membership as this one knows it: from its tree, or else from its disk.
+// list returns the server's membership and its version: see config.
 func (n *node) list() (serverlist.List, wire.Zxid) {
 	c, version := n.config()
 	return c.list, version
@@ -38,7 +38,7 @@ func (n *node) runsAutopilot() bool {
 	return n.leader != nil && n.autopilot != nil && n.keptFor == n.term
 }
 
-// runAutopilot has the leader change the membership if that is due.
+// runAutopilot proposes the autopilot's next change, if this server is the leader.
 func (n *node) runAutopilot() {
 	if n.leader == nil || !n.managed || n.standalone {
 		return
@@ -60,7 +60,7 @@ func (n *node) runAutopilot() {
 	n.w.maybeCrash(n)
 }
 
-// view returns the servers as a leader sees them.
+// view returns the leader's view for the autopilot.
 func (n *node) view() autopilot.View {
 	c, version := n.config()
 	v, progress := autopilot.View{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), Last: c.list.LastID, Fresh: !n.w.o.Mutation.final(version, n.leader.Committed())}, n.leader.Stats().Progress
@@ -75,7 +75,7 @@ func (n *node) view() autopilot.View {
 	return v
 }
 
-// judgeOwn returns what a request of the autopilot comes to.
+// judgeOwn validates a reconfig request of the autopilot, as the tree does in a real server.
 func (n *node) judgeOwn(q *wire.Reconfig) zab.ServersChecked {
 	list, version := n.list()
 	v := zab.ServersChecked{ChangeServers: schema.ChangeServers{From: list.String()}}
@@ -121,7 +121,7 @@ func (n *node) stay() {
 	again()
 }
 
-// leave asks the leader to go on without this server, again and again, and calls left once it does.
+// leave asks the leader to remove this server, retries until it has, and then calls left.
 func (n *node) leave(left func()) {
 	n.leaving = true
 	n.disk.place.RequestLeave()

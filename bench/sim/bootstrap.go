@@ -14,22 +14,22 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// In the scenario Gathering, servers have no list and no number. This file is the driver around bootstrap.Bootstrapper, which gives them
-// both. A server that has no number yet has id 0.
+// This file drives bootstrap.Bootstrapper, which gives a self-managed server its id and its membership. Until then, its
+// id is 0.
 
 const (
-	askPause = 250 * time.Millisecond // between two rounds of questions
-	askLimit = 500 * time.Millisecond // for a question
+	askPause = 250 * time.Millisecond // between two attempts of a request
+	askLimit = 500 * time.Millisecond // timeout of a probe
 )
 
-// bootstrapState is what a self-managed server knows.
+// bootstrapState is the state of a self-managed server that is not a member yet.
 type bootstrapState struct {
 	size         int                     // its ensemble.size
 	bootstrapper *bootstrap.Bootstrapper // nil once it is in an ensemble
-	info         peermsg.NodeInfo        // what it tells others until then
+	info         peermsg.NodeInfo        // its answer to probes until then
 
 	callers     []string       // the members that have probed it
-	waiting     bootstrap.Wait // why it waited last
+	waiting     bootstrap.Wait // the last reason for waiting
 	listenUntil time.Duration
 }
 
@@ -45,7 +45,7 @@ var hostAddresses = func() (all [256]string) {
 
 func (n *node) address() string { return addressOf(n.host) }
 
-// discoveryAddresses returns what the server's ensemble.servers stand for while DNS works.
+// discoveryAddresses returns the addresses to which the server's ensemble.servers resolves.
 func (n *node) discoveryAddresses() []string {
 	switch {
 	case n.seeds != nil:
@@ -56,10 +56,11 @@ func (n *node) discoveryAddresses() []string {
 	return n.w.named
 }
 
-// place returns the server's line in the membership, without number and role.
+// place returns the server's server.N line, without id and role.
 func (n *node) place() string { return n.address() + ":3888;0.0.0.0:2181" }
 
-// readPlace takes the server's number and list from its disk. If it is in no ensemble, it gets a bootstrapper instead.
+// readPlace loads the server's id and membership from its disk. A server that is not a member gets a bootstrapper
+// instead.
 func (n *node) readPlace() {
 	w, p := n.w, &n.disk.place
 	if n.bootstrapper, n.placed = nil, (placed{}); n.standalone || !n.managed && w.operating != nil && !n.isClone {
@@ -87,7 +88,7 @@ func (n *node) readPlace() {
 
 func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.at) }
 
-// round looks the name up, and asks all servers that it stands for.
+// round resolves ensemble.servers, and probes all addresses.
 func (n *node) round() {
 	r := bootstrap.Round{Server: n.place(), Listening: n.now() < n.listenUntil}
 	addresses, ok := n.w.lookUp(n.discoveryAddresses())
@@ -113,7 +114,7 @@ func (n *node) decide(step bootstrap.Step) {
 	bootstrap.Perform(n.bootstrapper, &n.disk.place, n, step)
 }
 
-// Store implements bootstrap.Host. The state is durable at once, and the server may crash before it tells anybody.
+// Store implements bootstrap.Host. The state is durable at once, but the server may crash before it announces it.
 func (n *node) Store() { n.w.maybeCrash(n) }
 
 // Join implements bootstrap.Host.
@@ -139,13 +140,13 @@ func (n *node) NextRound(pause time.Duration) {
 	})
 }
 
-// startAgain has the server start with what its disk says now.
+// startAgain restarts the server.
 func (n *node) startAgain() {
 	n.crash(false)
 	n.boot()
 }
 
-// question sends a NodeInfo to an address. answered gets the answer, or nil if there is none in time.
+// question sends a NodeInfo to an address. answered receives the answer, or nil on a timeout.
 func (n *node) question(address string, info peermsg.NodeInfo, answered func(*peermsg.NodeInfo)) {
 	w, inc, over := n.w, n.inc, false
 	end := func(c *peermsg.NodeInfo) {
@@ -168,7 +169,8 @@ func (n *node) question(address string, info peermsg.NodeInfo, answered func(*pe
 	})
 }
 
-// answer returns this server's NodeInfo for another one. confirmed says that the other one answers if it is asked back.
+// answer returns this server's answer to a NodeInfo. confirmed is true if the sender would answer the leader's call
+// back.
 func (n *node) answer(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	if n.bootstrapper != nil {
 		return n.info
@@ -189,7 +191,8 @@ func (n *node) leaderAddress() string {
 	return ""
 }
 
-// checkNumber is called when a server gets its id. A bootstrap that was abandoned before any commit does not count.
+// checkNumber checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does not
+// count.
 func (w *world) checkNumber(n *node, b bootstrap.BecomeMember) {
 	if w.operating != nil {
 		w.checkBootstrap(n, b)

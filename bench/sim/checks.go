@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Check is the name of something that has to hold in every run.
+// Check names an invariant.
 type Check string
 
 // The checks.
@@ -39,8 +39,8 @@ const (
 	Remedy         Check = "remedy"
 )
 
-// Holds says what holds by each check. The first ones are the rules of Zab (Junqueira, Reed, Serafini, DSN'11; prefix consistency is from
-// the protocol's TLA+ specification): which records servers may deliver, and in which order.
+// Holds states each invariant. The first ones are Zab's properties (Junqueira, Reed, Serafini, DSN'11; prefix
+// consistency is from the protocol's TLA+ specification).
 var Holds = []struct {
 	Check Check
 	What  string
@@ -74,11 +74,11 @@ var Holds = []struct {
 	{Remedy, "the remedies that waiting servers name, carried out literally, lead to a serving ensemble with the intact majority's data"},
 }
 
-// Failure is the error of a run in which something does not hold.
+// Failure is the error of a run that violates an invariant.
 type Failure struct {
 	At     time.Duration
 	Checks []Check // those that have failed in the same event
-	What   string  // by the first one
+	What   string  // the message of the first one
 }
 
 func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.What, f.Checks) }

@@ -10,8 +10,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// In some scenes, clients also send the requests that ClickHouse Keeper has added. They make and remove a small subtree, always as a
-// whole and with one value in all its znodes. So a model of it is that value, or "" while there is no subtree.
+// In some scenarios, clients also send ClickHouse Keeper's operations. They create and remove a small subtree
+// atomically, with the same value in all its znodes. So the model of the subtree is that value, or "" while it does not
+// exist.
 
 const subtree = "/t"
 
@@ -29,7 +30,7 @@ func (c *chain) subtreeValue(z wire.Zxid) string {
 	return ""
 }
 
-// features is what a client knows of the server of its connection.
+// features is what a client knows of its server's feature flags.
 type features int
 
 const (
@@ -38,8 +39,8 @@ const (
 	announced
 )
 
-// askKeeper sends one of Keeper's requests. ClickHouse does so only where the server announces them. This client also tries it on servers
-// that have them, and don't announce them yet.
+// askKeeper sends one of Keeper's operations. ClickHouse does so only if the server announces them. This client also
+// tries servers that implement them but do not announce them yet.
 func (c *client) askKeeper() {
 	w := c.w
 	if c.features == notQueried || c.features == absent && (c.conn.n.program < schema.ClusterVersionKeeper || w.odds(2)) {
@@ -70,14 +71,14 @@ func (c *client) askKeeper() {
 	c.ask(op{kind: building, path: subtree, value: value, request: q, announced: c.features == announced})
 }
 
-// anyStat fits every znode without children.
+// anyStat matches every znode without children.
 var anyStat = wire.Stat{Czxid: ^wire.Zxid(0), Mzxid: ^wire.Zxid(0), Pzxid: ^wire.Zxid(0), Ctime: -1, Mtime: -1, EphemeralOwner: -1,
 	Version: -1, Cversion: -1, Aversion: -1, DataLength: -1}
 
 // ofKeeper reports whether a record has one of Keeper's requests. Clients here send no other multis.
 func ofKeeper(r *schema.Record) bool { return r.Op.OfKeeper() || r.Op == wire.OpMulti }
 
-// outcome returns what one of these writes comes to, and the subtree's value after it.
+// outcome is the model: it returns the result of a Keeper write, and the subtree's value after it.
 func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
 	switch q := q.(type) {
 	case *wire.Multi:
@@ -102,7 +103,7 @@ func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
 	return wire.OK, value
 }
 
-// checkBuilt is called after the first server has applied one of these writes. It compares the result with the model's.
+// checkBuilt compares the result of a Keeper write with the model, when the first server applies it.
 func (w *world) checkBuilt(r *schema.Record, out znode.Outcome) {
 	q, err := wire.DecodeRequest(r.Op, r.Body)
 	if err != nil {
@@ -130,7 +131,7 @@ func (w *world) checkBuilt(r *schema.Record, out znode.Outcome) {
 	}
 }
 
-// keeperAnswered checks the answer to one of these requests.
+// keeperAnswered checks the reply to a Keeper operation.
 func (c *client) keeperAnswered(o *op, a *answer) {
 	switch {
 	case o.kind == gettingFeatures && a.err == wire.OK:

@@ -18,8 +18,8 @@ type op struct {
 	value     string
 	request   wire.Request
 	watch     bool  // a read that sets a watch
-	announced bool  // the server has announced Keeper's requests
-	known     int32 // the register's latest known version: a read has to see at least this one, and a write gets a higher one
+	announced bool  // the server's feature flags include Keeper's operations
+	known     int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
 }
 
 func (o op) String() string { return fmt.Sprintf("%d: %v %s", o.xid, o.kind, o.path) }
@@ -43,7 +43,7 @@ func (k kind) String() string {
 	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "close the session", "what clients may not ask for"}[k]
 }
 
-// frame returns the request as a server reads it. Some writes are marked as large ones, which are handled differently.
+// frame returns the request as a server decodes it. Some are marked as large, since large writes take a different path.
 func (o *op) frame(w *world) connection.Frame {
 	if o.kind == forbidden {
 		return connection.Frame{Xid: o.xid, Op: pick(w, []wire.OpCode{wire.OpCreateSession, wire.OpCheck, wire.OpDeleteContainer})}
@@ -53,7 +53,7 @@ func (o *op) frame(w *world) connection.Frame {
 	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, Large: w.odds(8)}
 }
 
-// answer is the answer to a request.
+// answer is a reply, as the checks need it.
 type answer struct {
 	xid     wire.Xid
 	err     wire.ErrorCode
@@ -63,7 +63,7 @@ type answer struct {
 	body    wire.Body
 }
 
-// client is a client program.
+// client is a simulated client application.
 type client struct {
 	w               *world
 	id              int
@@ -72,17 +72,17 @@ type client struct {
 	acceptsReadOnly bool           // accepts a read-only server
 	readOnly        bool           // is connected to a read-only server
 	session         wire.SessionID // 0 if it has none
-	seen            wire.Zxid      // the latest that a server has told it
+	seen            wire.Zxid      // the last zxid that it has seen
 	xid             wire.Xid       // of its last request
 	counter         int            // makes values and paths unique
 
 	conn      *conn
 	features  features
-	ready     bool          // has been welcomed
+	ready     bool          // the session is established
 	since     time.Duration // when it connected
 	lastHeard time.Duration
 	lastSent  time.Duration
-	open      []op                // requests without an answer
+	open      []op                // outstanding requests
 	watched   map[*register]int32 // by register with a watch on this connection: its version when the watch was set
 	saw       map[*register]int32 // the highest version that this session has seen, plus 1; see version
 	silent    time.Duration       // it sends nothing until then
@@ -108,7 +108,7 @@ func (c *client) tracef(format string, args ...any) {
 
 func (c *client) limit() time.Duration { return time.Duration(c.timeout) * time.Millisecond }
 
-// wake does what the client does next.
+// wake performs the client's next action.
 func (c *client) wake() {
 	w := c.w
 	if c.finished {
@@ -156,8 +156,7 @@ func (c *client) connect(n *node) {
 	k.toServerDo(func() { k.connected(q) })
 }
 
-// abandon gives up a connection. Requests may still arrive at the server, which may or may not learn that the client has closed
-// the connection.
+// abandon drops the connection. Requests in flight may still reach the server, which may or may not see the close.
 func (c *client) abandon() {
 	c.tracef("abandons its connection")
 	if k := c.conn; c.w.odds(2) {
@@ -167,7 +166,7 @@ func (c *client) abandon() {
 	c.w.result.Moved++
 }
 
-// welcome gives the client its session, or tells it that the session has expired if id is 0.
+// welcome handles the connect response. id is 0 if the session has expired.
 func (c *client) welcome(id wire.SessionID, readOnly bool) {
 	c.readOnly = readOnly
 	if id == 0 {
@@ -194,12 +193,12 @@ func (c *client) endSession() {
 	c.finished = c.resting
 }
 
-// closing reports whether the server closes the connection after the last request.
+// closing reports whether the server will close the connection after the last outstanding request.
 func (c *client) closing() bool {
 	return len(c.open) > 0 && c.open[len(c.open)-1].kind >= closingSession
 }
 
-// work sends a random request, or does something else that client programs do.
+// work sends a random request, reconnects, or misbehaves.
 func (c *client) work() {
 	w := c.w
 	if len(c.open) >= w.params.pipelined || c.closing() {
@@ -232,8 +231,7 @@ func (c *client) work() {
 	}
 }
 
-// misbehave sends a request that clients may not send, or has the client be silent for up to twice its session's timeout. Often
-// it does neither.
+// misbehave sometimes sends an internal opcode, or goes silent for up to twice the session timeout.
 func (c *client) misbehave() {
 	w := c.w
 	if w.odds(5) {
@@ -244,7 +242,7 @@ func (c *client) misbehave() {
 	}
 }
 
-// createEphemeral creates an ephemeral. Some have an ACL that servers with an earlier binary refuse.
+// createEphemeral creates an ephemeral znode, sometimes with an ACL that earlier releases reject.
 func (c *client) createEphemeral() {
 	path := fmt.Sprintf("/e%d-%d", c.id, c.counter)
 	c.counter++
@@ -269,7 +267,7 @@ func (c *client) syncedRead() {
 	c.read(r, known)
 }
 
-// read reads a register. It has to see at least the version known.
+// read reads a register, and expects at least the version known.
 func (c *client) read(r *register, known int32) {
 	watch := c.w.odds(2)
 	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, known: known, request: &wire.GetData{Path: r.path, Watch: watch}})
@@ -313,7 +311,7 @@ func (c *client) rest() {
 	}
 }
 
-// received takes what the server sends.
+// received handles a reply or a watch event.
 func (c *client) received(r *wire.Reply) {
 	if r.Xid == wire.XidPing {
 		return
@@ -334,7 +332,7 @@ func (c *client) received(r *wire.Reply) {
 	c.answered(a)
 }
 
-// answered takes an answer, which has to be the one to the first open request.
+// answered handles a reply, which must be for the oldest outstanding request.
 func (c *client) answered(a answer) {
 	w := c.w
 	if len(c.open) == 0 || c.open[0].xid != a.xid {
@@ -365,7 +363,7 @@ func (c *client) answered(a answer) {
 	}
 }
 
-// checkError fails the run if an answer has an error that the request can't have, or lacks one.
+// checkError fails the run if a reply has an impossible error, or lacks a required one.
 func (c *client) checkError(o *op, a *answer) {
 	n := c.conn.n
 	switch {

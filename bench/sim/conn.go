@@ -12,7 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// conn is a client's connection on its server: the driver around connection.Conn, which is an actor in a real server.
+// conn is the server side of a client connection. It drives connection.Conn, as the session actor does in a real
+// server.
 type conn struct {
 	connection.Conn
 	n          *node
@@ -28,12 +29,12 @@ type conn struct {
 	asks       *sessions.Clients  // of that leader or follower
 	sent       uint64             // number of requests to the leader; for mutations
 	closed     bool
-	readOnly   bool // the server had no leader, and served only reads, when the client connected
-	local      bool // the session was a local one when the client was welcomed
+	readOnly   bool // the server was in read-only mode when the client connected
+	local      bool // the session was local when it was attached
 
 	toServer, toClient   time.Duration // when the last message arrives: later ones do not overtake it
-	fromTree, fromServer time.Duration // likewise, for messages within the server
-	slow                 time.Duration // how much longer messages to the server may take
+	fromTree, fromServer time.Duration // the same for messages between the server's actors
+	slow                 time.Duration // extra latency of messages to the server
 }
 
 // newConn returns a client's connection to a server.
@@ -46,11 +47,11 @@ func newConn(n *node, number watch.Conn, c *client) *conn {
 // Identify implements connection.Authenticator. Clients here do not authenticate.
 func (c *conn) Identify(wire.Request) connection.AuthResult { return connection.AuthResult{} }
 
-// clock returns the time by which connections measure how long they have been silent.
+// clock returns the time by which connections measure idleness.
 func (c *conn) clock() time.Time { return time.Unix(0, int64(c.n.now())) }
 
-// in calls f after a delay, unless the connection is closed by then. last is when the last message on the same way
-// arrives, which f does not overtake.
+// in calls f after a delay, unless the connection is closed by then. last is the delivery time of the previous message
+// on the same path, which f must not overtake.
 func (c *conn) in(last *time.Duration, delay time.Duration, f func()) {
 	w := c.n.w
 	*last = max(*last, w.now+delay)
@@ -63,7 +64,7 @@ func (c *conn) in(last *time.Duration, delay time.Duration, f func()) {
 	})
 }
 
-// hop is the longest time that a message takes between two actors of a server.
+// hop is the maximum latency between two actors of a server.
 const hop = 200 * time.Microsecond
 
 // toServerDo calls f at the server, after everything that the client sent earlier.
@@ -84,7 +85,7 @@ func (c *conn) toClientDo(f func()) {
 	})
 }
 
-// connected takes the connect request.
+// connected handles the connect request.
 func (c *conn) connected(q *wire.ConnectRequest) {
 	n := c.n
 	n.w.o.Mutation.connecting(q)
@@ -93,7 +94,7 @@ func (c *conn) connected(q *wire.ConnectRequest) {
 	c.do(c.Connect(q, n.service(), c.clock(), nil))
 }
 
-// received takes a request. Requests that come at about the same time are handled together.
+// received handles a request. Requests that arrive at about the same time are handled as a batch.
 func (c *conn) received(f connection.Frame) {
 	if c.State() == connection.Serving {
 		c.n.w.locals.heard(c)
@@ -170,7 +171,7 @@ func (c *conn) do(effects []connection.Effect) {
 	}
 }
 
-// toldByTree takes a message of the server's tree, a moment later.
+// toldByTree delivers a message from the tree's actor, after a hop.
 func (c *conn) toldByTree(m any) {
 	if m, ok := m.(*responder.Attached); ok {
 		c.session, c.generation, c.local = m.Session, m.Generation, m.Local && !c.n.w.readers[m.Session]
@@ -202,7 +203,7 @@ func (c *conn) toldByTree(m any) {
 	})
 }
 
-// leaderLost and leaderFound tell the connection that the server has lost its leader, or has found one, a moment later.
+// leaderLost and leaderFound tell the connection, after a hop, that the server has lost or found a leader.
 func (c *conn) leaderLost() {
 	c.in(&c.fromServer, c.n.w.upTo(hop), func() { c.do(c.LeaderLost(nil)) })
 }

@@ -9,13 +9,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// The simulated disk has records, not bytes, so it has damage as package persistence reports it: a flipped bit, a zeroed block
-// and a missing file make the data unreadable; a truncation, a zeroed tail and an older version leave a log that can be read, and
-// ends below its high watermark. Package cluster/repair decides what follows, as in a real server.
+// The simulated disk holds records, not bytes, so damage is modelled as package persistence reports it. A flipped bit,
+// a zeroed block or a missing file makes the data unreadable. A truncation, a zeroed tail or an old file version leaves
+// a readable log that ends below its high watermark. Package cluster/repair decides what follows, as in a real server.
 
 // damage is what is wrong with a disk.
 type damage struct {
-	unreadable bool // a start fails a checksum
+	unreadable bool // recovery fails on a checksum
 	latent     bool // the scrub has found damage in a file that a start does not read
 	watermark  struct {
 		last, committed wire.Zxid
@@ -92,7 +92,7 @@ func (w *world) damage(n *node) {
 	w.after(w.upTo(repairInterval), n.askForRepair)
 }
 
-// awaitsRepair reports whether a start finds damage, so that the server takes no part in its ensemble.
+// awaitsRepair reports whether recovery finds damage, which keeps the server out of its ensemble.
 func (n *node) awaitsRepair() bool {
 	last, _ := n.disk.log.last()
 	return n.disk.damage != nil && (n.disk.damage.unreadable || last < n.disk.damage.watermark.last)

@@ -9,11 +9,11 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// initTimeout is the servers' initLimit. Empty servers wait for others for as long.
+// initTimeout is the servers' initLimit, for which empty servers wait for unreachable voters.
 const initTimeout = 3 * time.Second
 
-// meet learns from another server's disk, as a real server does from its Hello, whether that one has data. The link comes up a moment
-// later.
+// meet tells the state machine whether a peer has data. A real server learns that from the Hello, just before the link
+// is up.
 func (n *node) meet(other *node, peer wire.ServerID) {
 	d := other.disk
 	if last, _ := d.log.last(); last != 0 && d.logIntact {
@@ -23,8 +23,9 @@ func (n *node) meet(other *node, peer wire.ServerID) {
 	}
 }
 
-// halfEmpty stops all servers and wipes all but the one with the longest log. That one starts up to two seconds after the others, or
-// can't be reached for as long. Nobody may serve without its data. Later the operator starts the empty ones with trustEmptyServers.
+// halfEmpty stops all servers, and wipes all but the one with the longest log. That one starts late, or is partitioned,
+// for up to two seconds. No server may serve without its data. Later the operator restarts the empty ones with
+// trustEmptyServers.
 func (w *world) halfEmpty() {
 	var full *node
 	var has peermsg.LogPosition

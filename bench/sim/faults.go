@@ -9,7 +9,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// fault is something that goes wrong with a server for a while.
+// fault is a kind of temporary failure.
 type fault struct {
 	name    string
 	longest time.Duration
@@ -20,7 +20,7 @@ type fault struct {
 // stall is a pause that is too short for the other servers to notice.
 var stall = fault{"stall", 950 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }}
 
-// faults are the kinds of faults. A kind that is listed twice comes twice as often.
+// faults are the kinds of random faults. Listing a kind twice doubles its frequency.
 var faults = []fault{
 	{"crash", 2 * time.Second, 0, crash},
 	{"crash", 300 * time.Millisecond, 0, crash},
@@ -72,7 +72,7 @@ func (w *world) hit(f fault, n *node) {
 	f.begin(w, n, d)
 }
 
-// maybeCrash makes the server crash at random. It is called at moments when that is most dangerous.
+// maybeCrash is a crash point: it may crash the server shortly after a critical step.
 func (w *world) maybeCrash(n *node) {
 	if w.params.crashOdds == 0 || w.now < w.params.faultsFrom || w.now > w.params.faultsUntil || !w.odds(w.params.crashOdds) {
 		return
@@ -108,7 +108,7 @@ func cut(w *world, n *node, _ time.Duration) {
 	})
 }
 
-// strand has a server crash after a time in which nobody has got its messages, so that only its own log has its last records.
+// strand drops a server's outgoing messages and then crashes it, so that only its own log has its last records.
 func strand(w *world, n *node, d time.Duration) {
 	mute(w, n, d)
 	n.after(w.upTo(200*time.Millisecond), func() { n.crashFor(d, false) })
@@ -125,7 +125,8 @@ func isolation(w *world, n *node, d time.Duration) {
 	})
 }
 
-// lateNews cuts a server off. The others notice that in time, and elect another leader. This server notices it as late as it can.
+// lateNews partitions a server. The others notice in time and elect another leader, while this server notices as late
+// as possible.
 func lateNews(w *world, n *node, d time.Duration) {
 	w.each(n, func(p *pair) {
 		s, late := p.stream, w.params.peerTimeout
@@ -152,10 +153,10 @@ func oneWay(w *world, n *node, d time.Duration) {
 	pick(w, w.pairs).block(w.rnd.IntN(2), d, 0)
 }
 
-// split divides the servers into two groups that can't reach each other.
+// split partitions the servers into two random groups.
 func split(w *world, _ *node, d time.Duration) { bridge(w, nil, d) }
 
-// bridge is like split, but one server reaches all others.
+// bridge is like split, but n still reaches both groups.
 func bridge(w *world, n *node, d time.Duration) {
 	side := make([]bool, len(w.nodes)+1)
 	for i := range side {
@@ -174,7 +175,7 @@ func slowDisk(w *world, n *node, d time.Duration) {
 	w.after(d, func() { n.disk.slow = 0 })
 }
 
-// retirement is a planned stop.
+// retirement is a graceful restart.
 func retirement(w *world, n *node, d time.Duration) {
 	if !n.alive || n.paused > 0 || n.machine.ShuttingDown() {
 		return
@@ -182,15 +183,15 @@ func retirement(w *world, n *node, d time.Duration) {
 	inc := n.inc
 	n.retire()
 	w.after(d+time.Second, func() {
-		if n.inc == inc && n.alive { // it has taken too long
+		if n.inc == inc && n.alive { // the shutdown has timed out
 			n.crash(false)
 		}
 		n.boot()
 	})
 }
 
-// desertion moves a client to the leader right after it has sent a write to another server, which
-// can't reach the leader. Then the leader crashes.
+// desertion moves a client to the leader right after it has sent a write to a follower that is partitioned from the
+// leader. Then the leader crashes.
 func desertion(w *world, n *node, d time.Duration) {
 	c := pick(w, w.clients)
 	if n.leader == nil || c.conn == nil || c.conn.n == n || !c.ready || c.onlyReads {
@@ -206,7 +207,7 @@ func desertion(w *world, n *node, d time.Duration) {
 	n.after(d/2+w.upTo(d/2), func() { n.crashFor(w.upTo(time.Second), false) })
 }
 
-// phase says how far a run has come.
+// phase is the stage of a run.
 type phase int
 
 const (
@@ -215,7 +216,7 @@ const (
 	done
 )
 
-// heal waits until all faults have ended.
+// heal waits until all faults have ended, and then starts the final checks.
 func (w *world) heal() {
 	if w.now < w.healed {
 		w.at(w.healed, w.heal)
@@ -260,7 +261,7 @@ func (w *world) ready() {
 	}
 }
 
-// rest stops the clients' work. Some close their sessions, some vanish, and some keep their sessions alive.
+// rest ends the clients' workload. Some close their sessions, some vanish, and some keep their sessions alive.
 func (w *world) rest() {
 	w.finish = ending
 	for i, c := range w.clients {
@@ -277,7 +278,7 @@ func (w *world) rest() {
 	w.after(200*time.Millisecond, w.converge)
 }
 
-// converge ends the run once nothing is unsettled.
+// converge ends the run once the servers and sessions have converged.
 func (w *world) converge() {
 	if why := w.unsettled(); why == "" || w.result.Halted > 0 {
 		w.finish = done
@@ -287,7 +288,7 @@ func (w *world) converge() {
 	w.after(100*time.Millisecond, w.converge)
 }
 
-// unsettled returns why the run can't end yet, or "" if it can.
+// unsettled returns what has not converged yet, or "".
 func (w *world) unsettled() string {
 	var leader *node
 	for _, n := range w.nodes {

@@ -13,24 +13,24 @@ import (
 	"troupe/wire/schema"
 )
 
-// chain contains the committed records, and what the checks need to know about sessions, epochs and registers.
+// chain is the global committed history, with what the checks need to know about sessions, epochs and registers.
 type chain struct {
 	links      []link
 	trees      []uint64 // the tree's digest after each record
 	primaries  []primary
 	broadcast  map[uint64]origin // by the record's hash
 	sessions   map[wire.SessionID]*sessionState
-	discovered map[wire.Epoch]string // whose epoch it is
+	discovered map[wire.Epoch]string // the leader that proposed each epoch
 	terms      map[wire.Epoch]string
 	origins    map[wire.Epoch]link       // the history that each begins with
-	states     map[peermsg.JoinID]*state // in progress
+	states     map[peermsg.JoinID]*state // snapshots in transfer
 	synced     map[uint64]uint64         // by an entry's sum: a bit for each server that has ever synced the entry
 	registers  []*register
 	subtree    []subtreeAt // see clickhouse.go
 }
 
-// sessionState is what the checks know about a global session. The slices have an element for each server: what it knows,
-// or did know, as leader.
+// sessionState is the checks' model of a global session. The slices are indexed by server, and hold what that server
+// knew as the leader.
 type sessionState struct {
 	timeout time.Duration // when the session was created
 	alive   bool
@@ -39,11 +39,11 @@ type sessionState struct {
 	heard   []time.Duration             // when the leader last heard of the client
 	granted []time.Duration             // the timeout
 	holder  []schema.Generation         // the generation of the session's connection
-	latest  schema.Generation           // the highest generation with which a client was welcomed
+	latest  schema.Generation           // the highest generation that was attached
 	agreed  map[schema.Generation]int32 // the timeout of each connection, in milliseconds
 }
 
-// register is a znode that clients read and write. Its versions order these operations.
+// register is a znode that clients read and write. Its versions order those operations for the linearizability check.
 type register struct {
 	path   string
 	values map[int32]string
@@ -153,15 +153,15 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	}
 }
 
-// heard notes that a leader has heard of a session's client.
+// heard records that a leader has heard from a session's client.
 func (c *chain) heard(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.leader != nil {
 		l.heard[n.at] = n.w.now
 	}
 }
 
-// arrived notes that a client's sign of life has arrived at a leader, which may be paused and handle it later. It does
-// not save a session whose client was silent for the whole timeout before.
+// arrived records that a heartbeat has reached a leader, which may be paused and handle it later. It does not revive a
+// session whose timeout had already elapsed.
 func (c *chain) arrived(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.w.now-l.heard[n.at] < l.granted[n.at] {
 		c.heard(id, n)
@@ -189,8 +189,8 @@ func (c *chain) granted(n *node, id wire.SessionID, timeout int32) {
 	}
 }
 
-// reported notes that a leader is told of connections, and so learns the timeouts of their sessions. An earlier connection
-// of a session does not count.
+// reported records that a leader has learned the timeouts of sessions from their servers' connections. Outdated
+// connections are ignored.
 func (c *chain) reported(n *node, all []peermsg.Attachment) {
 	for _, a := range all {
 		l := c.sessions[a.Session]
@@ -215,8 +215,8 @@ func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
 	}
 }
 
-// checkWelcome is called when a client gets its session. The connection must have a higher generation than the client's
-// earlier ones. Otherwise writes that the client has abandoned there could be ordered after those that it sends here.
+// checkWelcome checks that a newly attached connection has a higher generation than the client's earlier ones.
+// Otherwise writes that the client abandoned there could be ordered after those that it sends here.
 func (w *world) checkWelcome(c *conn) {
 	l := w.chain.sessions[c.session]
 	if l == nil {
@@ -251,7 +251,7 @@ func (w *world) checkGone(c *client) {
 
 func (n *node) termName() string { return fmt.Sprintf("%v, its term %d.%d", n, n.inc, n.term) }
 
-// checkEnter is called when a server enters an epoch. It is the leader, or has the history with which the epoch begins.
+// checkEnter checks that a server that enters an epoch is its leader, or has the history with which the epoch begins.
 func (w *world) checkEnter(n *node, e wire.Epoch) {
 	j := &n.disk.image
 	if n.leader != nil && w.elects() {
@@ -276,7 +276,7 @@ func (w *world) checkLogged(n *node, e *entry) {
 	w.checkBroadcast(n, e)
 }
 
-// elects reports whether each leader begins an epoch of its own. The only server of an ensemble does not.
+// elects reports whether each leader starts a new epoch. A standalone server does not.
 func (w *world) elects() bool { return len(w.voters) > 1 || w.nodes[0].canReconfigure() }
 
 func (w *world) claim(epochs map[wire.Epoch]string, n *node, e wire.Epoch) {
@@ -337,7 +337,7 @@ func (w *world) checkTruncate(n *node, after wire.Zxid) {
 	}
 }
 
-// checkOver is called when a term ends for a server.
+// checkOver is called when a server's role ends.
 func (w *world) checkOver(n *node, o zab.RoleEnded) {
 	for _, broken := range []string{"does not follow", "history ends"} {
 		switch {
@@ -372,7 +372,7 @@ func (r *register) seen(w *world, o *op, version int32, value string) {
 	}
 }
 
-// note notes the value of a version.
+// note records the value of a version, and checks that it is the only one.
 func (r *register) note(w *world, version int32, value string) {
 	if other, known := r.values[version]; known && other != value {
 		w.fail(Linearizability, "%s: version %d is %q, and %q", r.path, version, other, value)

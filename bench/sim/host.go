@@ -12,10 +12,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// drive performs the effects of package node, by the same driver as a real server.
+// drive performs the effects of package node, through the same driver as a real server.
 func (n *node) drive(effects []lifecycle.Effect) { lifecycle.Perform(n.machine, n, effects) }
 
-// start gives the state machine its first event.
+// start sends the state machine its first event.
 func (n *node) start() {
 	n.started = true
 	n.drive(n.machine.Start(n.Facts()))
@@ -98,7 +98,7 @@ func (n *node) Conflict(f lifecycle.Conflict) {
 	}
 }
 
-// splitBrain is called when the server says that there is one. Without an operator's mistake, there never is.
+// splitBrain is called when the server reports a split brain, which must not happen without an operator's mistake.
 func (n *node) splitBrain(what string, peer peermsg.Lineage) {
 	n.tracef("%s %+v; it is %+v", what, peer, n.lineage())
 	if n.w.tell("%v %s server %d at %s", n, what, peer.Server, peer.Address); n.w.o.Scenario != Operating && n.w.o.Mutation == None {
@@ -109,7 +109,7 @@ func (n *node) splitBrain(what string, peer peermsg.Lineage) {
 // BootstrappedWithout implements lifecycle.Host.
 func (n *node) BootstrappedWithout(voters []wire.ServerID) { n.tracef("has begun without %v", voters) }
 
-// begin begins a term.
+// begin starts the leader or follower role.
 func (n *node) begin(who wire.ServerID, joiners []lifecycle.Joiner) {
 	n.term++
 	term := n.term
@@ -154,7 +154,7 @@ func (n *node) serve(e wire.Epoch) {
 	n.drive(n.machine.Serving())
 }
 
-// over ends a term.
+// over handles the end of a role.
 func (n *node) over(o zab.RoleEnded) {
 	n.tracef("is over: %s", o.Why)
 	n.w.checkOver(n, o)
@@ -175,7 +175,7 @@ func (n *node) over(o zab.RoleEnded) {
 	n.drive(n.machine.RoleEnded(o))
 }
 
-// Suspend implements lifecycle.Host. Clients keep their connections, which are told if they were served.
+// Suspend implements lifecycle.Host. Clients stay connected, and their connections learn that the leader is lost.
 func (n *node) Suspend() {
 	for _, c := range n.conns {
 		if n.serving && !c.readOnly {
@@ -185,13 +185,13 @@ func (n *node) Suspend() {
 	n.serving = false
 }
 
-// retire stops the server in order.
+// retire shuts the server down gracefully.
 func (n *node) retire() {
 	n.tracef("retires")
 	n.drive(n.machine.Shutdown())
 }
 
-// programOf returns the latest cluster version that another server reads.
+// programOf returns the highest cluster version that another server supports.
 func (n *node) programOf(id wire.ServerID) uint8 {
 	if n.w.o.Scenario == Operating { // ids are not unique there
 		return schema.MaxClusterVersion

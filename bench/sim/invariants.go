@@ -28,7 +28,7 @@ type ledger struct {
 	lastLeader, formerLeader string // the last two terms that have acknowledged writes
 }
 
-// write has every leader that serves accept a write, again and again.
+// write submits a write to every serving leader, twice a second.
 func (w *world) write() {
 	for _, n := range w.leaders(true) {
 		if n.standalone && n.idle {
@@ -51,7 +51,7 @@ func (w *world) noteApplied(n *node, r *schema.Record) {
 	}
 }
 
-// checkInterleaved finds two groups that take turns in acknowledging writes. Without a partition, there is no need for that.
+// checkInterleaved detects two groups that acknowledge writes alternately, which only a partition can excuse.
 func (w *world) checkInterleaved(n *node) {
 	switch term := n.address() + " " + n.termName(); {
 	case n.standalone || term == w.lastLeader:
@@ -114,13 +114,13 @@ func (n *node) leaderNode() *node {
 	return nil
 }
 
-// names returns the writes in a server's tree.
+// names returns the names of the ledger's znodes in a server's tree.
 func (n *node) names() []string {
 	names, _ := n.tree.Children("/")
 	return names
 }
 
-// checkSameTree is called when a server begins to serve.
+// checkSameTree checks that a follower that starts serving has no write that its leader lacks.
 func (w *world) checkSameTree(n *node) {
 	if leader := n.leaderNode(); w.operating != nil && leader != nil && leader.leader != nil && !leader.standalone {
 		has := leader.disk.writes(^wire.Zxid(0) >> 1)
@@ -130,7 +130,7 @@ func (w *world) checkSameTree(n *node) {
 	}
 }
 
-// checkBootstrap is called when a server becomes a member.
+// checkBootstrap checks that a server does not bootstrap a second ensemble while it could know of the first.
 func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
 	if b.InitialCluster == "" || w.firstMistake == 0 || w.hasBegun(b.InitialCluster, n) {
 		return
@@ -164,7 +164,7 @@ func (w *world) unknownToMembers(n *node) (some bool) {
 	return some
 }
 
-// hasBegun reports whether another server than n is already a member of an ensemble.
+// hasBegun reports whether a server other than n has already completed the bootstrap of an initial cluster.
 func (w *world) hasBegun(f bootstrap.InitialCluster, n *node) bool {
 	return slices.ContainsFunc(w.nodes, func(o *node) bool {
 		return o != n && o.disk.place.Number != 0 && o.disk.place.InitialCluster == string(f)
@@ -208,7 +208,7 @@ func (w *world) excuseLost() {
 	maps.DeleteFunc(w.acked, func(name string, _ time.Duration) bool { return !copies[name] })
 }
 
-// keepAside is called before a server's data are replaced by its leader's.
+// keepAside saves a server's data before the leader's snapshot replaces them, where a real server would.
 func (n *node) keepAside() {
 	if p := n.position(); n.w.operating != nil && (n.forked || p.MayHoldOnlyCopy()) && n.w.o.Mutation != DiscardForked {
 		n.w.setAside = append(n.w.setAside, *n.disk)
@@ -225,7 +225,8 @@ func (w *world) checkLastCopies() {
 	}
 }
 
-// intact reports whether the mistakes have left alone a majority of the original servers, and no server has been added.
+// intact reports whether a majority of the original servers is untouched by the mistakes, so that it must serve without
+// an operator.
 func (w *world) intact() bool {
 	grown := slices.ContainsFunc(w.nodes[w.plan.Servers:], func(n *node) bool { return n.tree != nil && !n.isClone })
 	made := func(kinds ...MistakeKind) bool {
@@ -233,7 +234,7 @@ func (w *world) intact() bool {
 	}
 	switch {
 	case w.plan.Setup == Grown && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAll, Clone):
-		return false // an ensemble of one among the seeds, at no member's address, looks like the one that the others were meant to join
+		return false // see "A stray ensemble that grows" in the manual
 	}
 	return w.plan.Setup != FromStandalone && len(w.damaged) <= (w.plan.Servers-1)/2 && !(grown && len(w.damaged) > 1)
 }

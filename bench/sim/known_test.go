@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// known is a bug on record at another server of this kind.
+// known is a bug that was reported against ZooKeeper, etcd or ClickHouse Keeper.
 type known struct {
 	name     string // in its tracker
 	happened string
@@ -62,7 +62,8 @@ var knownBugs = []known{
 		"the leader's tree is compared like all others, and if it is wrong, another server leads", NeverCompare, CorruptLeader},
 }
 
-// seedsIn are the numbers of seeds that CI runs in scenes with tests of their own. TestSim runs a thousand in the others.
+// seedsIn is the number of seeds that CI runs for each scenario with a test of its own. TestSim runs a thousand over
+// the others.
 var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 20, StaleDisk: 40, Upgrading: 40, Reconfiguring: 40, ChangedWeights: 40, Gaps: 20}
 
 // inCI returns the seeds that CI runs in a scenario.
@@ -82,7 +83,7 @@ const (
 	example = "ZOOKEEPER-4394" // its story is on the page
 )
 
-// TestKnown puts each known bug in. The seeds that CI runs have to find it. With -v it tells how that went.
+// TestKnown plants each known bug, and checks that CI's seeds find it. With -v it prints each summary.
 func TestKnown(t *testing.T) {
 	rows, told := "", ""
 	for _, b := range knownBugs {
@@ -112,7 +113,7 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// find runs CI's seeds with the bug until one fails. It returns how many runs that took, and the story of the last one.
+// find runs CI's seeds with the bug until one fails. It returns the number of runs, and the summary of the last one.
 func (b *known) find(t *testing.T) (runs int, f *Failure, summary string) {
 	t.Helper()
 	for i, seed := range inCI(b.scenario) {

@@ -19,8 +19,8 @@ func (n *node) limits() *connection.Limits {
 	return &connection.Limits{MaxTimeout: time.Minute, MaxWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
 }
 
-// handOver gives the local sessions to the leader or follower, and begins to serve clients, a moment later. The term may end before
-// that.
+// handOver passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
+// role may end before then.
 func (n *node) handOver() {
 	n.settle()
 	n.elect(election.PositionChanged{LogPosition: n.has})
@@ -46,7 +46,7 @@ func (n *node) handOver() {
 	})
 }
 
-// moment draws how long it takes until another actor of the server has done something.
+// moment returns a random delay for a message to another actor of the server.
 func (n *node) moment() time.Duration {
 	if n.w.odds(4) {
 		return n.w.upTo(50 * time.Millisecond)
@@ -54,7 +54,7 @@ func (n *node) moment() time.Duration {
 	return n.w.upTo(hop)
 }
 
-// admit attaches a connection to a session, or has the leader do it.
+// admit attaches a connection to a local session, or forwards the request to the leader.
 func (n *node) admit(by *sessions.Clients, q *sessions.Admit) {
 	answer, ask := by.Admit(q, n.inForce(), n.now())
 	n.tellTree(answer)
@@ -73,7 +73,7 @@ func (n *node) inForce() uint8 {
 	return 0
 }
 
-// submit has the leader order a connection's writes.
+// submit forwards a connection's writes to the leader.
 func (n *node) submit(by *sessions.Clients, requests []schema.Record) {
 	id, closes := requests[0].Session, requests[len(requests)-1].Op == wire.OpCloseSession
 	requests = by.FilterWrites(requests)
@@ -106,7 +106,7 @@ func (n *node) tickLocal() {
 	}
 }
 
-// locals has all sessions that began as local ones.
+// locals is the checks' model of all sessions that were created as local ones.
 type locals map[wire.SessionID]*local
 
 type local struct {
@@ -117,7 +117,7 @@ type local struct {
 	over  bool          // the session has ended, or is global
 }
 
-// welcomed notes that a client has got a session.
+// welcomed records that a client's session was attached.
 func (l locals) welcomed(c *conn) {
 	if !c.local {
 		return

@@ -16,7 +16,7 @@ import (
 
 const locateInterval = 500 * time.Millisecond
 
-// locating is what a member's process knows of addresses.
+// locating is a member's state of address discovery.
 type locating struct {
 	located map[wire.ServerID]relocation
 	hints   map[wire.ServerID]string
@@ -52,7 +52,7 @@ func (n *node) peers() (peers []discovery.Peer, listed string) {
 	return peers, listed
 }
 
-// memberInfo returns what a member says of itself.
+// memberInfo returns a member's answer to discovery probes.
 func (n *node) memberInfo() peermsg.NodeInfo {
 	config, _ := n.config()
 	c := peermsg.NodeInfo{ProcessID: n.process(), Member: true, ID: n.id, Servers: config.text, Bootstrap: n.disk.place.InitialCluster, Leader: n.leaderAddress(),
@@ -63,7 +63,7 @@ func (n *node) memberInfo() peermsg.NodeInfo {
 	return c
 }
 
-// locate looks for the members that have moved, again and again.
+// locate searches for members that have moved, every locateInterval.
 func (n *node) locate() {
 	n.after(locateInterval, n.locate)
 	peers, listed := n.peers()
@@ -93,7 +93,7 @@ func (n *node) locate() {
 	}
 }
 
-// probeAll adds the probes of the addresses that have none yet. Only the answers of members matter.
+// probeAll probes the addresses that are not in probes yet, and appends the answers of members.
 func (n *node) probeAll(own peermsg.NodeInfo, addresses []string, probes []discovery.Probe) []discovery.Probe {
 	for _, address := range addresses {
 		to := n.w.nodeAt(address)

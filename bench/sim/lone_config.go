@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// planAlone starts a member with a file that lists no other server, as an empty list in a template does. It must not serve: the others go
-// on. Later the operator puts the lines back.
+// planAlone restarts a member with a configuration file that lists no other server, as an empty template variable would
+// cause. It must not serve, because the others continue. Later the operator restores the file.
 func (w *world) planAlone() {
 	n, at := pick(w, w.nodes), w.between(w.params.faultsFrom, w.params.faultsUntil)
 	back := at + w.upTo(3*time.Second)
@@ -24,7 +24,7 @@ func (w *world) planAlone() {
 	w.at(back, func() { w.startWith(n, w.current) })
 }
 
-// startWith starts a server again, with another list in its file.
+// startWith restarts a server with another membership in its configuration file.
 func (w *world) startWith(n *node, list quorum.Config) {
 	w.stop(n)
 	n.file = list

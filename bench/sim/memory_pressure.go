@@ -6,8 +6,8 @@ import (
 	"troupe/cluster/zab"
 )
 
-// memory tells how full a server's memory is. In one of four runs the servers are full in turns, sometimes most of them at
-// once, so that the leader marks records and new data are refused.
+// memory returns a server's simulated memory usage. In a quarter of the runs, servers take turns at being full,
+// sometimes a majority at once, so that writes that add data are rejected.
 func (n *node) memory() zab.MemoryUsage {
 	if w := n.w; w.o.Seed%4 == 0 && w.now < w.params.faultsUntil && (int(w.now/(300*time.Millisecond))+int(n.id))%7 < 3 {
 		return zab.MemoryUsage{Percent: 95, Full: true}

@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-// MistakeKind is something that operators do to a server.
+// MistakeKind is an operator action that can harm an ensemble.
 type MistakeKind int
 
 // The kinds of mistakes. Those that need discovery restart a static server instead.
@@ -29,7 +29,7 @@ const (
 	MoveAll                     // restart all servers at new addresses
 	RestoreOne                  // restore a backup on this server only
 	RestoreAll                  // restore a backup on all servers, in place
-	RestoreOnEmpty              // the same on empty disks
+	RestoreOnEmpty              // restore a backup on all servers, on empty disks
 	MistakeKinds                // how many there are
 )
 
@@ -58,7 +58,7 @@ const (
 	standaloneTime = 2 * time.Second
 )
 
-// make makes a mistake.
+// make carries out a mistake.
 func (w *world) make(m Mistake) {
 	n := w.nodes[m.Server]
 	w.interruptRestore(m.Kind)
@@ -119,7 +119,8 @@ func (w *world) interruptRestore(kind MistakeKind) {
 	}
 }
 
-// replaceDisk restarts a server with another disk. Writes of which the old one had the last copy are lost by the operator's fault.
+// replaceDisk restarts a server with another disk. If the old disk had the last copy of a write, the loss is the
+// operator's fault.
 func (w *world) replaceDisk(n *node, d disk) {
 	w.stop(n)
 	n.install(d)
@@ -171,7 +172,7 @@ func (w *world) runStandalone(n *node) {
 	})
 }
 
-// edit restarts a server with a configuration by which it needs no other server.
+// edit restarts a server with a configuration in which it needs no other server.
 func (w *world) edit(n *node, kind MistakeKind) {
 	w.stop(n)
 	if n.size = 1; kind == EditSeeds {

@@ -16,8 +16,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Mutation is a known bug of servers, which shows that the checks find it. The state machines stay as they are: a mutation changes
-// what goes into them or comes out. The node calls its methods at these places.
+// Mutation is a planted bug, which shows that the checks can find it. The state machines are unchanged: a mutation
+// alters their inputs or outputs, through hooks that the simulated server calls.
 type Mutation int
 
 // The mutations. The texts in bugs explain them.
@@ -205,7 +205,7 @@ func (m Mutation) position(n *node, p *zab.Position) {
 	}
 }
 
-// awaits returns how long empty servers wait for those that have not said what data they have.
+// awaits returns how long empty servers wait for unreachable voters before they bootstrap.
 func (m Mutation) awaits() time.Duration {
 	if m == BootstrapAtOnce {
 		return 0
@@ -213,7 +213,7 @@ func (m Mutation) awaits() time.Duration {
 	return initTimeout
 }
 
-// round changes what a server in no ensemble has found out.
+// round alters the result of a discovery round.
 func (m Mutation) round(n *node, r bootstrap.Round) bootstrap.Round {
 	if m == TrustSilence && r.DiscoveryError != "" {
 		n.bootstrapper, r.DiscoveryError = n.disk.place.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), Size: 1}, false), ""
@@ -221,7 +221,7 @@ func (m Mutation) round(n *node, r bootstrap.Round) bootstrap.Round {
 	return m.bootstraps(n, r)
 }
 
-// final reports whether the servers that a list lacks may go.
+// final is membership.ConfigIsFinal, unless the mutation lets removed servers stop early.
 func (m Mutation) final(version, committed wire.Zxid) bool {
 	return m == LeaveEarly || membership.ConfigIsFinal(version, committed)
 }
@@ -242,7 +242,7 @@ func (m Mutation) localSessions(n *node) *sessions.Local {
 	return n.local
 }
 
-// former returns the rules by which a server counted votes before it was started with a new file.
+// former returns the quorum rules that a server used before its configuration file changed.
 func (m Mutation) former(rules []string) []string {
 	if m == ForgetFormerRules || m == GoAlone {
 		return nil
@@ -250,7 +250,7 @@ func (m Mutation) former(rules []string) []string {
 	return rules
 }
 
-// credentials returns a server's credentials in an election.
+// credentials returns the log position that a server announces in an election.
 func (m Mutation) credentials(p *zab.Position) peermsg.LogPosition {
 	c := p.LogPosition()
 	if m == VoteByCommitted {
@@ -259,8 +259,8 @@ func (m Mutation) credentials(p *zab.Position) peermsg.LogPosition {
 	return c
 }
 
-// reads returns the latest cluster version that a server says it can read. With RaiseEarly, all say the latest, so that the
-// leader goes over to that version.
+// reads returns the highest cluster version that a server announces. With RaiseEarly, all announce the latest, so that
+// the leader activates it.
 func (m Mutation) reads(n *node) uint8 {
 	if m == RaiseEarly {
 		return schema.MaxClusterVersion
@@ -480,7 +480,7 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 	return append(replies, events...)
 }
 
-// recalls changes what a server that follows an old ensemble finds on its disk.
+// recalls alters the migration state that a server reads from its disk.
 func (m Mutation) recalls(d *disk) {
 	if m == ForgetVotes {
 		d.votes = false

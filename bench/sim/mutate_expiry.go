@@ -7,8 +7,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// expired lets time pass for the sessions, and returns those that have expired. After a pause of the server, the sessions get time for
-// their clients to be heard of again, as long as the pause shows as one long step of the clock.
+// expired advances the session clock, and returns the expired sessions. If a pause of the server shows as one long
+// clock step, sessions get time for their clients to be heard again.
 func (m Mutation) expired(n *node) []wire.SessionID {
 	switch m {
 	case StaleClock:
@@ -22,7 +22,7 @@ func (m Mutation) expired(n *node) []wire.SessionID {
 	return n.sessions.Tick(n.now())
 }
 
-// expiredInSmallSteps makes up for the ticks that the server has missed, so that no pause shows.
+// expiredInSmallSteps replays the ticks that the server has missed, which hides the pause.
 func (n *node) expiredInSmallSteps() (over []wire.SessionID) {
 	for ; n.ticked < n.now(); n.ticked += tickEvery {
 		over = append(over, n.sessions.Tick(n.ticked)...)

@@ -24,7 +24,7 @@ func (m Mutation) judge(self, peer peermsg.Lineage) lifecycle.Verdict {
 	}
 }
 
-// bootstraps changes what a server in no ensemble has found out.
+// bootstraps alters the result of a discovery round.
 func (m Mutation) bootstraps(n *node, r bootstrap.Round) bootstrap.Round {
 	switch {
 	case m == IgnoreCallers:
@@ -36,7 +36,7 @@ func (m Mutation) bootstraps(n *node, r bootstrap.Round) bootstrap.Round {
 	return r
 }
 
-// facts changes what a server knows of its disk.
+// facts alters a server's description of its disk.
 func (m Mutation) facts(f lifecycle.Facts) lifecycle.Facts {
 	if m == TrustEqualZxids && f.Standalone.Zxid != 0 {
 		f.Standalone.First, f.Standalone.Last = 1, 1

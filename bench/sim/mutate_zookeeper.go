@@ -11,7 +11,7 @@ import (
 
 // These mutations are replication bugs that ZooKeeper's tracker describes under the numbers in the table bugs.
 
-// remembered is what a server with one of these bugs keeps in memory although its log has changed.
+// remembered is stale in-memory log state that a server with one of these bugs keeps.
 type remembered struct {
 	inc  int // the incarnation that remembers it
 	last wire.Zxid
@@ -19,7 +19,8 @@ type remembered struct {
 	tail []*zab.Batch
 }
 
-// truncating is called before a server removes the end of its log. The server remembers it until it has the leader's history.
+// truncating is called before a server truncates its log. The server remembers the removed tail until it has the
+// leader's history.
 func (Mutation) truncating(n *node) {
 	last, _ := n.disk.image.last()
 	n.stale = remembered{n.inc, last, n.disk.ends(), slices.Clone(n.tail)}
@@ -135,7 +136,8 @@ func (m Mutation) submitted(requests []schema.Record) []schema.Record {
 	return all
 }
 
-// ends changes the end of a session into that of none. With KeepEphemerals, a server that joins does so, and keeps the ephemerals.
+// ends turns a session's close into a no-op. With KeepEphemerals, a synchronizing follower does so, and keeps the
+// ephemerals.
 func (m Mutation) ends(n *node, r *schema.Record) *schema.Record {
 	if m != KeepEphemerals || r.Op != wire.OpCloseSession || n.follower == nil || n.serving {
 		return r

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// shownBy has a run that finds each mutation. Where it has none, seed 0 does.
+// shownBy has a run that finds each mutation. Seed 0 finds those that are not listed.
 var shownBy = map[Mutation]Options{
 	VoteByCommitted:     {Seed: 79, Scenario: CrashPoints},
 	LateRegistration:    {Seed: 1},
@@ -99,8 +99,8 @@ var scenarioFor = map[Mutation]Scenario{
 	ElectUnflushed:      SlowDisks,
 }
 
-// TestMutation_IsFound puts bugs in, one at a time. Each has to fail the run that is known to find it, which
-// has to pass without the bug. TestKnown does so with those that are on record elsewhere.
+// TestMutation_IsFound plants one bug at a time. The run that is known to find it must fail, and must pass without it.
+// TestKnown covers the bugs of other projects.
 func TestMutation_IsFound(t *testing.T) {
 	for m := None + 1; m < Mutations; m++ {
 		if slices.ContainsFunc(knownBugs, func(b known) bool { return b.put == m }) {
@@ -151,7 +151,7 @@ var finds = map[Check]Mutation{
 	Remedy:             BlameWinner,
 }
 
-// TestCheck_EachFindsABug: no check stands that has not found a bug.
+// TestCheck_EachFindsABug checks that every invariant detects at least one planted bug.
 func TestCheck_EachFindsABug(t *testing.T) {
 	for _, h := range Holds {
 		t.Run(string(h.Check), func(t *testing.T) {

@@ -11,21 +11,20 @@ import (
 type pair struct {
 	w       *world
 	n       [2]*node
-	blocked [2]int // number of faults that keep messages from each server at present
+	blocked [2]int // number of active faults that block messages to each side
 	stream  *stream
-	free    [2]time.Duration // when the last event arrives at each server: later ones do not overtake it
+	free    [2]time.Duration // delivery time of the last event to each side, which later ones must not overtake
 	trying  bool
 }
 
-// stream is a connection between two servers. Messages arrive in order, until it breaks.
-// The servers may see its beginning and its end at different times, but always in order
-// with the messages.
+// stream is a TCP connection between two servers. Messages arrive in order until it breaks. The two sides may see it
+// open and close at different times, but always in order with the messages.
 type stream struct {
 	p         *pair
-	ids       [2]wire.ServerID // of the servers, when it began
+	ids       [2]wire.ServerID // the servers' ids when it was opened
 	broken    bool
 	lostAfter [2]time.Duration         // once it is broken, nothing arrives at each server after this time
-	stuck     [2][]peermsg.PeerMessage // messages that wait since a server is blocked
+	stuck     [2][]peermsg.PeerMessage // messages held back while a side is blocked
 }
 
 // side returns a server's index in the pair.
@@ -36,7 +35,7 @@ func (p *pair) side(n *node) int {
 	return 1
 }
 
-// send sends a message over the stream that the sender knows. It is lost if that is broken.
+// send sends a message over the sender's current stream. The message is lost if that stream is broken.
 func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	s := from.streams[to]
 	if s == nil || s.broken {
@@ -58,7 +57,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	s.carry(side, m)
 }
 
-// carry has a message arrive at a server, after all earlier ones.
+// carry schedules the delivery of a message, after all earlier ones.
 func (s *stream) carry(side int, m peermsg.PeerMessage) {
 	w := s.p.w
 	at := max(s.p.free[side], w.now+w.params.lag/4+w.upTo(w.params.lag))
@@ -81,7 +80,7 @@ func (s *stream) carry(side int, m peermsg.PeerMessage) {
 	})
 }
 
-// tear breaks a stream. seen is the time after which each server notices.
+// tear breaks a stream. seen is the delay after which each side notices.
 func (s *stream) tear(seen [2]time.Duration) {
 	if s.broken {
 		return
@@ -104,7 +103,7 @@ func (s *stream) tear(seen [2]time.Duration) {
 	p.kick()
 }
 
-// kick connects the servers again soon, if they are not connected.
+// kick schedules a connection attempt, unless the servers are connected.
 func (p *pair) kick() {
 	if p.trying || p.stream != nil {
 		return
@@ -113,7 +112,8 @@ func (p *pair) kick() {
 	p.w.at(max(p.w.now, p.free[0], p.free[1])+p.w.between(time.Millisecond, 30*time.Millisecond), p.connect)
 }
 
-// connect begins a stream if both servers can be reached. If not, kick is called again when that changes.
+// connect opens a stream if the servers can reach and accept each other. Otherwise kick is called again when that may
+// have changed.
 func (p *pair) connect() {
 	w := p.w
 	p.trying = false
@@ -136,8 +136,8 @@ func (p *pair) connect() {
 	}
 }
 
-// block keeps all messages from a server for a time. If that is longer than peerTimeout, the stream breaks, and late is
-// how much later this happens.
+// block holds back all messages to one side for d. If d exceeds peerTimeout, the stream breaks; late delays that
+// further.
 func (p *pair) block(side int, d, late time.Duration) {
 	w := p.w
 	p.blocked[side]++
@@ -165,7 +165,7 @@ func (p *pair) block(side int, d, late time.Duration) {
 	})
 }
 
-// silent breaks the streams of a server that is paused or without power once the others have noticed, if still returns true.
+// silent breaks the streams of a paused or powered-off server after peerTimeout, if still returns true then.
 func (w *world) silent(n *node, still func() bool) {
 	w.each(n, func(p *pair) {
 		s, other := p.stream, 1-p.side(n)

@@ -10,12 +10,12 @@ import (
 	"troupe/wire"
 )
 
-// In the scenario Operating, an operator makes mistakes, and afterwards does what the waiting servers say. There may be several histories
-// at once, so the checks that assume a single one are replaced by those in invariants.go.
+// In the scenario Operating, an operator makes mistakes, and then follows the remedies that waiting servers name.
+// Several histories may exist at once, so the checks in invariants.go replace those that assume a single one.
 //
 //	form the ensemble -> mistakes -> the network heals -> 10 s -> check -> remedies, one at a time -> check
 
-// Setup is how an ensemble came to be.
+// Setup is how the ensemble was formed.
 type Setup int
 
 // The setups.
@@ -38,7 +38,7 @@ type Plan struct {
 	Mistakes []Mistake
 }
 
-// spares is the number of machines beside the ensemble's, for clones and for scaling up.
+// spares is the number of extra machines, for clones and for scaling up.
 const spares = 2
 
 // operating is the state of the scenario.
@@ -49,11 +49,11 @@ type operating struct {
 	separated bool             // some server could not find the ensemble, so that a split brain was possible
 	backup    *state           // taken before the first mistake
 	restoring []*node          // servers that have not served since a backup was restored on all
-	hostsUsed int              // number of new addresses
+	hostsUsed int              // number of new addresses handed out
 	ledger
 }
 
-// drawPlan draws a long sequence of mistakes for up to seven servers.
+// drawPlan returns a random sequence of mistakes for up to seven servers.
 func (w *world) drawPlan() Plan {
 	p := Plan{Setup: Setup(w.rnd.IntN(int(FromStandalone))), Servers: pick(w, []int{3, 3, 5, 7})}
 	for range 1 + w.rnd.IntN(8) {
@@ -175,7 +175,7 @@ func (w *world) mayLink(a, b *node) bool {
 	return reachesA && reachesB && (listsA || listsB)
 }
 
-// reconnect lets servers try again to connect that have not been able to: configurations change without a restart.
+// reconnect retries the links that are down, since memberships change without a restart.
 func (w *world) reconnect() {
 	for _, p := range w.pairs {
 		if p.n[0].member() && p.n[1].member() {
@@ -184,7 +184,7 @@ func (w *world) reconnect() {
 	}
 }
 
-// state describes a server for a failure.
+// state describes a server, for a failure message.
 func (n *node) state() string {
 	switch {
 	case !n.alive:

@@ -2,7 +2,8 @@ package sim
 
 import "time"
 
-// halfStart has all servers start again at about the same time. Only the last leader has its latest records, and so it leads again.
+// halfStart restarts all servers at about the same time. Only the last leader has its latest records, so it is elected
+// again.
 func (w *world) halfStart(_ *world, n *node, d time.Duration) {
 	mute(w, n, 200*time.Millisecond)
 	w.after(150*time.Millisecond, func() {
@@ -13,8 +14,8 @@ func (w *world) halfStart(_ *world, n *node, d time.Duration) {
 	})
 }
 
-// halve is called when a leader begins to send its history. After half a start, only one other server gets it. Then both are gone for a
-// while, and the others go on without them.
+// halve is called when a leader starts synchronizing followers. After halfStart, only one follower gets its history.
+// Then both are down for a while, and the others continue without them.
 func (w *world) halve(n *node) {
 	if n != w.halved || n.leader == nil {
 		return

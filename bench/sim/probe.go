@@ -48,7 +48,8 @@ func (n *node) Facts() lifecycle.Facts {
 	return n.w.o.Mutation.facts(f)
 }
 
-// addresses returns where the server expects the members. In a static configuration, server i is at address i.
+// addresses returns the addresses at which the server dials the members. In a static configuration, server i is at
+// address i.
 func (n *node) addresses() map[wire.ServerID]string {
 	all := make(map[wire.ServerID]string)
 	if n.managed && !n.standalone {

@@ -21,7 +21,7 @@ func (n *node) service() connection.Service {
 	return connection.ServeNothing
 }
 
-// tickReader begins to serve reads if there has been no leader for long enough, and closes expired sessions.
+// tickReader enters read-only mode if there has been no leader for long enough, and expires its sessions.
 func (n *node) tickReader() {
 	if n.serving {
 		n.since = n.now()
@@ -66,7 +66,7 @@ func (n *node) EndReads() {
 	}
 }
 
-// askReader handles a connection's request on a server that serves only reads.
+// askReader handles a connection's request on a read-only server.
 func (c *conn) askReader(f connection.Effect) {
 	n := c.n
 	if n.reader == nil {
@@ -95,21 +95,21 @@ func (c *conn) askReader(f connection.Effect) {
 	}
 }
 
-// checkRead checks the answer of a server that serves only reads: all other requests have to be refused.
+// checkRead checks that a read-only server rejects everything but reads.
 func (c *client) checkRead(o *op, a *answer) {
 	if changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing; changes != (a.err == wire.NotReadOnly) {
 		c.w.fail(Requests, "client %d is answered %v to %v by a server without a leader", c.id, a.err, o.kind)
 	}
 }
 
-// checkResumed checks that no leader resumes a session that should have ended with the reads.
+// checkResumed checks that no leader resumes a session that should have ended with read-only mode.
 func (w *world) checkResumed(n *node, a *peermsg.OpenSessionReply) {
 	if a.Session != 0 && !a.Fresh && w.readers[a.Session] {
 		w.fail(Sessions, "%v resumes session %v, which should have ended with the reads", n, a.Session)
 	}
 }
 
-// drawReads draws the time without a leader after which servers serve reads; 0 means never.
+// drawReads returns a random delay for read-only mode; 0 disables the mode.
 func (w *world) drawReads() time.Duration {
 	return pick(w, []time.Duration{0, 200 * time.Millisecond, time.Second})
 }

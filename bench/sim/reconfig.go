@@ -12,7 +12,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// servers returns the ensemble's servers as this server knows them: from its tree, or else from its file.
+// servers returns the server's membership: that in its tree, or else that in its configuration file.
 func (n *node) servers() quorum.Config {
 	text, _ := n.treeMembership()
 	if text == "" {
@@ -34,14 +34,14 @@ func list(c quorum.Config) string {
 	return b.String() + c.Groups.String(c.Voters)
 }
 
-// planChanges has clients ask for other memberships.
+// planChanges schedules random reconfig requests.
 func (w *world) planChanges() {
 	for range 4 + w.rnd.IntN(12) {
 		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), w.change)
 	}
 }
 
-// change asks the leader for a random membership, and all other servers that believe that they lead.
+// change sends a random reconfig request to every server that believes that it leads.
 func (w *world) change() {
 	for _, n := range w.nodes {
 		if n.leader == nil || !n.serving || w.odds(4) {
@@ -57,7 +57,7 @@ func (w *world) change() {
 	}
 }
 
-// randomConfig draws which servers vote, which observe and which have no part.
+// randomConfig returns a membership in which each server is a voter, an observer or absent, at random.
 func (w *world) randomConfig() (c quorum.Config) {
 	for _, n := range w.nodes {
 		switch w.rnd.IntN(5) {
@@ -88,7 +88,7 @@ func (w *world) randomGroups(voters []wire.ServerID) (g quorum.Groups) {
 	return g
 }
 
-// judge answers CheckServers: the client may have the list that it asks for, or, rarely, lacks the right.
+// judge answers CheckServers. It accepts the request or, rarely, denies it as if by an ACL.
 func (n *node) judge(request schema.Record) {
 	term := n.term
 	n.after(n.w.upTo(time.Millisecond), func() {
@@ -108,8 +108,8 @@ func (n *node) judge(request schema.Record) {
 	})
 }
 
-// checkChange is called after the answer to a change has been committed. From then on the servers that have
-// left the list are not needed. Some of them are switched off, and some lose their disks.
+// checkChange is called once a reconfiguration is final, so that the removed servers are no longer needed. It powers
+// some of them off, and wipes some.
 func (w *world) checkChange(n *node, r *schema.Record) {
 	if answer, err := schema.DecodeReconfigured(r.Body); err != nil || answer.Err != wire.OK {
 		return
@@ -137,7 +137,7 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 	}
 }
 
-// lists returns the membership in effect, and those that are logged and may still replace it.
+// lists returns the active membership, and the logged ones that may still become active.
 func (w *world) lists() []quorum.Config {
 	all := []quorum.Config{w.current}
 	for _, n := range w.nodes {

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxRemedies = 24
-	remedyTime  = 6 * time.Second // how long the operator watches what a remedy does
+	remedyTime  = 6 * time.Second // how long the operator waits after each remedy
 )
 
 // remedy carries out the next remedy, until every running server serves.
@@ -135,7 +135,8 @@ func (w *world) startOthers() (some bool) {
 	return some
 }
 
-// correctSeeds restarts a server with discovery addresses that name the others, if it has other ones.
+// correctSeeds restarts a server with the DNS name of all servers as its ensemble.servers, and reports whether it had
+// other seeds.
 func (n *node) correctSeeds() bool {
 	if n.seeds == nil {
 		return false
@@ -145,7 +146,8 @@ func (n *node) correctSeeds() bool {
 	return true
 }
 
-// needsExport ends the run if a server with a stale configuration is the only voter of the later one.
+// needsExport ends the run if this server has a stale configuration and is the sole voter of the later one. The remedy
+// is 'troupe export', which the simulator does not model.
 func (n *node) needsExport() bool {
 	for _, o := range n.w.nodes {
 		if o != n && o.member() && slices.Equal(o.servers().Voters, []wire.ServerID{n.id}) {
@@ -169,8 +171,8 @@ func (w *world) startOver() bool {
 	return true
 }
 
-// resolveRefusal follows the advice of a server that others refuse: a duplicate is stopped, and the servers that have other data than
-// a serving ensemble move theirs aside.
+// resolveRefusal follows the remedy of a server whose links are rejected: a clone is stopped, and a server whose data
+// differ from the serving ensemble's moves them aside.
 func (n *node) resolveRefusal() bool {
 	w := n.w
 	clone := slices.IndexFunc(w.nodes, func(o *node) bool { return o.isClone && o.alive && o.id == n.id })
@@ -201,7 +203,7 @@ func (n *node) refusedAsDuplicate() bool {
 	return false
 }
 
-// correctDiscovery makes ensemble.servers stand for all servers again, and reports whether it did not.
+// correctDiscovery makes ensemble.servers resolve to all servers again, and reports whether anything changed.
 func (n *node) correctDiscovery() bool {
 	w := n.w
 	if !n.managed || n.isClone || n.seeds == nil && slices.Contains(w.named, n.address()) {
@@ -215,7 +217,7 @@ func (n *node) correctDiscovery() bool {
 	return true
 }
 
-// trustEmpty restarts the voters that a server calls empty with trustEmptyServers.
+// trustEmpty restarts the voters that a diagnosis lists as empty, with trustEmptyServers.
 func (w *world) trustEmpty(n *node, d lifecycle.Diagnosis) (some bool) {
 	addresses := n.addresses()
 	for _, id := range d.Empty {

@@ -12,13 +12,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// restored is what a disk has of the restore that its data descend from.
+// restored is a disk's record of the restore that its data descend from.
 type restored struct {
 	restore  peermsg.RestorePoint
 	replaced []string // ids of the ensembles whose data a restore has replaced
 }
 
-// takeBackup keeps the data of a leader, without its membership.
+// takeBackup backs up the leader's tree, without its membership.
 func (w *world) takeBackup() {
 	n := w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.serving })]
 	for _, leader := range w.leaders(false) {
@@ -31,7 +31,8 @@ func (w *world) takeBackup() {
 	w.backup = &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
 }
 
-// restoreBackup does to servers what 'troupe restore --replace' does, and starts them. empty says that their disks are replaced first.
+// restoreBackup simulates 'troupe restore --replace' on servers, and restarts them. If empty is true, their disks are
+// replaced first.
 func (w *world) restoreBackup(nodes []*node, empty bool) {
 	var highest wire.Epoch
 	for _, n := range w.nodes {

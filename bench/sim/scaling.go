@@ -10,17 +10,19 @@ import (
 	"troupe/wire"
 )
 
-// scaling is what surrounds self-managed servers: a name that lies, an operator who starts and ends them, and disks that vanish.
+// scaling is the environment of self-managed servers: unreliable DNS, an operator who scales up and down, and lost
+// disks.
 type scaling struct {
-	numbered map[wire.ServerID]*node  // the server that has, or had, each number
-	disks    map[wire.ServerID]string // the id of its disk
-	named    []string                 // the addresses that the name should have
-	lies     bool                     // at present it does not always have them
+	numbered map[wire.ServerID]*node  // the server that has, or had, each id
+	disks    map[wire.ServerID]string // the disk id of each server id
+	named    []string                 // the addresses in DNS
+	lies     bool                     // DNS currently gives wrong answers
 	changing bool                     // the last record that was committed changes the membership
-	lost     int                      // number of disks that have vanished
+	lost     int                      // number of lost disks
 }
 
-// planScaling starts the servers that begin the ensemble, and plans what happens to it. Further servers only join, as in the Helm chart.
+// planScaling starts the servers that bootstrap the ensemble, and schedules scaling and faults. Later servers only
+// join, as in the Helm chart.
 func (w *world) planScaling() {
 	w.scaling = scaling{numbered: make(map[wire.ServerID]*node), disks: make(map[wire.ServerID]string)}
 	for _, n := range w.nodes[:len(w.voters)] {
@@ -43,8 +45,8 @@ func (w *world) planScaling() {
 	}
 }
 
-// lookUp returns the addresses that the name has, or false if there is no answer. A name that lies leaves servers out, or has an address
-// at which there is none.
+// lookUp resolves the servers' DNS name, and returns false on a timeout. A wrong answer omits servers, or has a stale
+// address.
 func (w *world) lookUp(named []string) ([]string, bool) {
 	switch {
 	case !w.lies:
@@ -57,7 +59,7 @@ func (w *world) lookUp(named []string) ([]string, bool) {
 	return slices.DeleteFunc(slices.Clone(named), func(string) bool { return w.odds(2) }), true
 }
 
-// scaleUp starts another server, once the ensemble has begun.
+// scaleUp starts another server, once the ensemble has bootstrapped.
 func (w *world) scaleUp(n *node) {
 	if len(w.chain.links) == 0 {
 		w.after(time.Second, func() { w.scaleUp(n) })
@@ -67,7 +69,8 @@ func (w *world) scaleUp(n *node) {
 	n.boot()
 }
 
-// scaleDown has some servers leave at once. Each is ended when it has left, or killed before, and started again later with its old disk.
+// scaleDown makes some servers leave at once. Each is stopped when it has left, or killed earlier, and restarted later
+// with its disk.
 func (w *world) scaleDown() {
 	for _, n := range w.nodes {
 		if !n.serving || n.leaving || w.odds(2) {
@@ -87,37 +90,38 @@ func (w *world) scaleDown() {
 	}
 }
 
-// interrupt is called when a list comes in effect on a server. If that lacks the server, those in it may crash before they know as much.
+// interrupt is called when a membership becomes active on a server. If it removes that server, the remaining voters may
+// crash before they learn of it.
 func (w *world) interrupt(n *node, list quorum.Config) {
 	if w.o.Scenario != SelfManagedScaling || w.now > w.params.faultsUntil || slices.Contains(list.All(), n.id) || w.odds(2) {
 		return
 	}
 	w.after(0, func() {
 		for _, id := range list.Voters {
-			if stays := w.node(id); stays != nil { // a bootstrapper may not have its number yet
+			if stays := w.node(id); stays != nil { // a server may not have its id yet
 				w.hit(fault{"crash at a bad moment", time.Second, 0, crash}, stays)
 			}
 		}
 	})
 }
 
-// loseDisk has a server's disk vanish, if the ensemble is meant to survive that.
+// loseDisk wipes a random server's disk, if the ensemble must survive that.
 func (w *world) loseDisk() {
 	n := pick(w, w.nodes)
 	if n.disk.place.Disk == "" || !w.survives(n) {
 		return
 	}
 	w.result.Lost++
-	if w.lost++; w.lost >= len(w.voters) { // nothing would keep so many empty servers from beginning another ensemble
+	if w.lost++; w.lost >= len(w.voters) { // so many empty servers could legitimately bootstrap another ensemble
 		n.size = 0
 	}
 	w.healed = max(w.healed, w.now+time.Second)
 	w.wipe(n)
 }
 
-// survives reports whether each list that is, or may come, in effect keeps a quorum without a server's disk.
+// survives reports whether every active or pending membership keeps a quorum without a server's disk.
 func (w *world) survives(lost *node) bool {
-	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.accepted > 0 }) { // nobody has begun to lead
+	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.accepted > 0 }) { // there has been no leader yet
 		return w.lost == 0 && len(w.voters) >= 3
 	}
 	if w.changing { // some servers may still need a quorum of the last membership, too
@@ -138,10 +142,10 @@ func (w *world) survives(lost *node) bool {
 	return true
 }
 
-// convergeTimeout is how long it may take until the list is as it should be, once all faults are over.
+// convergeTimeout is how long the membership may take to converge after the last fault.
 const convergeTimeout = 25 * time.Second
 
-// membershipConverged reports whether all servers are in the membership, and as many vote as should.
+// membershipConverged reports whether all servers are members, with the right number of voters.
 func (w *world) membershipConverged() bool {
 	why := ""
 	if all := len(w.nodes); len(w.current.All()) != all || len(w.current.Voters) != membership.VoterCount(all) {

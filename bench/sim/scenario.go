@@ -9,7 +9,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Scenario is a special beginning of a run, or a rare accident in it.
+// Scenario selects a special initial state, or a fault that random runs rarely produce.
 type Scenario int
 
 // The scenarios.
@@ -18,32 +18,32 @@ const (
 	FirstStart                    // at first, only as many servers start as a quorum needs
 	WipedOne                      // one of three servers loses its disk
 	WipedTwo                      // two of five servers lose their disks
-	EpochRollover                 // the counter of the epoch is soon spent, again and again
+	EpochRollover                 // the zxid counter overflows frequently
 	CorruptFollower               // a follower's tree differs from the others'
 	CorruptLeader                 // the leader's tree differs from the others'
 	OneVoter                      // one voter and one observer
-	CrashPoints                   // servers often crash at the worst moments
-	LeaderPaused                  // the leader is paused again and again
+	CrashPoints                   // servers crash at every crash point
+	LeaderPaused                  // the leader is paused repeatedly
 	MovingClients                 // clients often move to other servers, and their earlier requests arrive late
-	Upgrading                     // the servers get a later binary, one by one, and some go back
-	BrokenJoins                   // servers often lose the leader right after they have removed the end of their log
-	DeposedLeader                 // the leader is cut off again and again, and notices late that it does not lead any more
-	HalfStarts                    // a new leader is gone when only one other server has its history
-	Scenarios                     // number of scenes that TestSim runs in turn
+	Upgrading                     // a rolling upgrade, with some rollbacks
+	BrokenJoins                   // followers often lose the leader right after truncating their log
+	DeposedLeader                 // the leader is partitioned repeatedly, and notices late that it is deposed
+	HalfStarts                    // a new leader fails when only one follower has its history
+	Scenarios                     // number of scenarios that TestSim cycles through
 	InterruptedBootstrap          // servers crash while the ensemble starts for the first time
 	Reconfiguring                 // servers are added and removed
 	AllWiped                      // all servers lose their disks at once, and clients come back
-	OneVoterPaused                // the only voter is paused again and again
+	OneVoterPaused                // the only voter is paused repeatedly
 	MajorityWiped                 // all servers stop, all but one lose their disks, and that one comes back late
-	ChangedWeights                // the servers get files with other voters, groups and weights, one by one
+	ChangedWeights                // a rolling change of voters, groups and weights in the configuration files
 	StaleDisk                     // a server comes back with an old copy of its disk
 	SelfManagedScaling            // self-managed servers bootstrap an ensemble, which grows, shrinks and heals by itself
-	LeadershipTransfers           // followers ask for leadership again and again
-	LeftAlone                     // a server gets a file that lists no other one
+	LeadershipTransfers           // followers request leadership repeatedly
+	LeftAlone                     // a member gets a configuration file that lists no other server
 	ClickHouse                    // clients send the requests of ClickHouse Keeper, as they do in Upgrading
-	Gaps                          // like BrokenJoins, and the recent records that a leader sends to a server that joins often lack one
+	Gaps                          // like BrokenJoins, and a leader's DIFF often lacks a record
 	TakingOver                    // the servers take over from an Apache ZooKeeper ensemble
-	Operating                     // an operator makes mistakes, and then does what the servers say
+	Operating                     // an operator makes mistakes, and then follows the remedies
 	Damaged                       // the disks of a minority are damaged
 	SlowDisks                     // syncs take up to a second, and the power fails meanwhile
 	SlowLeader                    // the leader's disk, or every disk, is slow for a long time
@@ -113,7 +113,7 @@ func (s Scenario) shape(w *world, voters, observers *int) {
 // corrupts reports whether a tree is damaged in this scenario.
 func (s Scenario) corrupts() bool { return s == CorruptFollower || s == CorruptLeader }
 
-// prepare plans when the servers start, and the scenario's accident.
+// prepare schedules the servers' starts and the scenario's faults.
 func (s Scenario) prepare(w *world) {
 	late := 0
 	if s == FirstStart || s == InterruptedBootstrap {
@@ -184,14 +184,14 @@ func (s Scenario) planAccident(w *world) {
 	}
 }
 
-// truncated is called when a server that joins removes the end of its log.
+// truncated is called when a synchronizing follower truncates its log.
 func (s Scenario) truncated(n *node) {
 	if w := n.w; s == BrokenJoins && w.odds(2) {
 		n.after(w.upTo(w.params.lag), func() { cut(w, n, 0) })
 	}
 }
 
-// sent changes a message to another server.
+// sent alters a message to another server, if the scenario requires that.
 func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg.PeerMessage {
 	p, ok := m.(*peermsg.Propose)
 	if w := n.w; s != Gaps || !ok || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) || w.now > w.params.faultsUntil || w.odds(2) {
@@ -206,7 +206,7 @@ func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg
 	return &q
 }
 
-// trimming has a server write checkpoints and trim its log, now and then.
+// trimming makes a server write a checkpoint and trim its log at random intervals.
 func (w *world) trimming(n *node) {
 	w.after(w.upTo(3*time.Second), func() {
 		n.checkpoint()
@@ -225,7 +225,7 @@ func (w *world) wipe(n *node) {
 	w.after(w.upTo(time.Second), n.boot)
 }
 
-// empty gives all servers empty disks. The checks begin anew, since all that was acknowledged is lost.
+// empty wipes all disks. The checks are reset, since every acknowledged write is lost.
 func (w *world) empty() {
 	w.chain = w.newChain(w.params.registers)
 	for _, c := range w.clients {
@@ -254,7 +254,7 @@ func (w *world) corruptOneTree() {
 	w.after(100*time.Millisecond, w.corruptOneTree)
 }
 
-// harass hits the leader with a fault, again and again.
+// harass injects a fault into the current leader twelve times.
 func (w *world) harass(f fault) {
 	for range 12 {
 		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() {

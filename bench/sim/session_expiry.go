@@ -10,8 +10,8 @@ import (
 // heardOf notes that a leader restarts a session's timeout.
 func (n *node) heardOf(id wire.SessionID) { delete(n.silent, id) }
 
-// checkOverdue checks at each tick of a leader that sessions of clients that are gone expire in time. Pauses of
-// the server may restart a session's timeout once.
+// checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader
+// may restart a session's timeout once.
 func (w *world) checkOverdue(n *node) {
 	if !n.sessions.HasBegun() || !n.leader.QuorumServes() {
 		return

@@ -6,8 +6,9 @@ import (
 	"troupe/cluster/zab"
 )
 
-// planOldDisk has one of three servers come back with an old copy of its disk. It makes a quorum with a server that was away, so that the
-// ensemble goes on without the latest records. The third server, which has them, returns later: its log has diverged.
+// planOldDisk rolls one of three servers back to an old copy of its disk. It forms a quorum with a server that was
+// down, so the ensemble continues without the latest records. The third server has them, and returns later with a
+// diverged log.
 func (w *world) planOldDisk() {
 	old := w.rnd.IntN(3)
 	v, away, forked := w.nodes[old], w.nodes[(old+1)%3], w.nodes[(old+2)%3]
@@ -42,14 +43,14 @@ func (w *world) stop(n *node) {
 	}
 }
 
-// copied returns a copy of a disk whose server does not run.
+// copied returns a copy of a disk, like a volume snapshot.
 func (d *disk) copied() disk {
 	c := *d
 	c.log.entries = d.log.entries[:len(d.log.entries):len(d.log.entries)]
 	return c
 }
 
-// forget lets the checks begin anew with the records that one of two servers has: all later ones are lost.
+// forget resets the checks to the records that a or b has. All later records are lost.
 func (w *world) forget(a, b *node) {
 	links, trees, kept := w.chain.links, w.chain.trees, 0
 	primaries, broadcast := w.chain.primaries, w.chain.broadcast
@@ -70,13 +71,14 @@ func (w *world) forget(a, b *node) {
 	}
 }
 
-// has reports whether a server's log has a record, or its state is later.
+// has reports whether a server has a record, in its log or in its snapshot.
 func has(n *node, l link) bool {
 	sum, ok := n.disk.log.sumAt(l.zxid)
 	return ok && sum == l.sum || l.zxid <= n.disk.state.zxid
 }
 
-// checkForked is called when a leader tells a server that its log has diverged. That never happens while disks keep what they have.
+// checkForked is called when a leader tells a server that its log has diverged, which must not happen unless a disk was
+// rolled back.
 func (w *world) checkForked(n *node, f zab.LogDiverged) {
 	w.result.Forked++
 	if !n.diverged {

@@ -11,14 +11,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// Summary is what happened in a run, in a few lines for a reader: who led, which faults there were, and where the records that a failure
-// names come from.
+// Summary is a short account of a run: the leaders, the faults, and the origin of the records that a failure mentions.
 type Summary struct {
 	lines   []string
 	records map[string]string // by zxid, for the last committed records
 }
 
-// tell adds a line to the story, if somebody wants it.
+// tell adds a line to the Summary, if there is one.
 func (w *world) tell(format string, args ...any) {
 	if s := w.o.Summary; s != nil {
 		s.lines = append(s.lines, fmt.Sprintf("%8.3f s  ", w.now.Seconds())+fmt.Sprintf(format, args...))
@@ -44,12 +43,12 @@ func (s *Summary) commit(n *node, r *schema.Record) {
 	s.records[r.Zxid.String()] = fmt.Sprintf("%v  %s, committed at %v, first applied by server %d", r.Zxid, what, n.w.now.Round(time.Millisecond), n.id)
 }
 
-// told is how many of the latest lines a story has at most.
+// told is the maximum number of events in a Summary's text.
 const told = 8
 
 var zxids = regexp.MustCompile(`0x[0-9a-f]+`)
 
-// Text returns the story of a run that has failed.
+// Text returns the summary of a failed run.
 func (s *Summary) Text(f *Failure) string {
 	var b strings.Builder
 	if cut := len(s.lines) - told; cut > 0 {

@@ -14,26 +14,26 @@ import (
 	"troupe/wire/schema"
 )
 
-// In the scenario TakingOver, the servers first follow an old ensemble, as package actors/ensemble/apache does it. An operator asks one of them
-// to take over, until that has happened. Meanwhile servers are killed, often all of them.
+// In the scenario TakingOver, the servers first follow an Apache ZooKeeper ensemble, as package actors/ensemble/apache
+// does. An operator requests the takeover until it has happened. Meanwhile servers are killed, often all at once.
 
-// following is what a server knows of the old ensemble.
+// following is a server's in-memory state while it follows the old ensemble.
 type following struct {
 	learner *apache.Learner
 	line    *line // nil while there is no leader
-	seeks   bool  // it looks for the old leader, and votes there if it has to
+	seeks   bool  // it is searching for the old leader, and votes in its election if necessary
 	asks    bool  // it was asked to take over by a reconfiguration
-	early   bool  // its file does not name the old servers any more
+	early   bool  // follow has been removed from its configuration
 }
 
-// followed is what a server's disk says of the old ensemble.
+// followed is the migration state on a server's disk.
 type followed struct {
 	isCopy bool      // the data are those of the old ensemble, and no epoch was entered since
 	votes  bool      // the old ensemble may need this server's vote
-	cut    wire.Zxid // where that ensemble has ended
+	cut    wire.Zxid // the zxid of the cutover
 }
 
-// successors returns the servers' numbers in the old ensemble.
+// successors returns the ids that the new servers have in the old ensemble.
 func (w *world) successors() (ids []wire.ServerID) {
 	for _, n := range w.nodes {
 		ids = append(ids, successor(n.id))
@@ -43,7 +43,7 @@ func (w *world) successors() (ids []wire.ServerID) {
 
 func successor(id wire.ServerID) wire.ServerID { return 200 + id }
 
-// planTakeover begins with an old ensemble, and plans its end.
+// planTakeover creates the old ensemble, and schedules the takeover.
 func (w *world) planTakeover() {
 	w.old = newOld(w)
 	for _, n := range w.nodes {
@@ -60,7 +60,7 @@ func (w *world) planTakeover() {
 	w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() { w.takeOver(mark) })
 }
 
-// unfollow starts all servers with files that do not name the old servers, or name them again.
+// unfollow restarts all servers without follow in their configuration, or with it again.
 func (w *world) unfollow(early bool) {
 	for _, n := range w.nodes {
 		w.stop(n)
@@ -85,7 +85,8 @@ func (w *world) takeOver(mark apache.Mark) {
 	w.after(w.between(time.Second, 3*time.Second), func() { w.takeOver(mark) })
 }
 
-// hasTakenOver tells, when a server starts, whether it belongs to its own ensemble. If not, it follows the old one.
+// hasTakenOver reports, at a start, whether the server belongs to the new ensemble. If not, it starts following the old
+// one.
 func (n *node) hasTakenOver() bool {
 	if n.w.old == nil || !n.disk.isCopy {
 		return true
@@ -104,7 +105,7 @@ func (n *node) hasTakenOver() bool {
 	return false
 }
 
-// learns returns what the old leader is told of this server.
+// learns returns the options with which this server connects to the old leader.
 func (n *node) learns() apache.Options {
 	d := n.disk
 	last, _ := d.log.last()
@@ -119,14 +120,14 @@ func (n *node) learns() apache.Options {
 	return o
 }
 
-// endsMarked reports whether the last record is the old ensemble's last one. As long as it is, servers may be told other names of their own
-// ensemble than its first leader has stored: see replica.ensemble.id.
+// endsMarked reports whether the log ends with the cutover. Until a record follows it, the new ensemble's cluster id is
+// provisional: see replica.ensemble.id.
 func (d *disk) endsMarked() bool {
 	k := len(d.log.entries)
 	return k > 0 && apache.IsMarker(d.log.entries[k-1].record.Session, apache.Last)
 }
 
-// succeeds starts the server in the first epoch of its own ensemble, as the server's data are all that the old one had.
+// succeeds starts the server as a member of the new ensemble, once it has all records of the old one.
 func (n *node) succeeds() {
 	n.crash(false)
 	d := n.disk
@@ -155,7 +156,7 @@ func (n *node) seek(since time.Duration) {
 	}
 }
 
-// joinsHeirs is for a server that has learned from others that they have taken over.
+// joinsHeirs handles the news that the other new servers have taken over.
 func (n *node) joinsHeirs() {
 	if o := n.learns(); o.EndsMarked() {
 		n.succeeds()
@@ -175,14 +176,14 @@ func (n *node) writes(l *line, x apache.Effect) {
 	})
 }
 
-// hears takes a packet from the old leader.
+// hears handles a packet from the old leader.
 func (n *node) hears(l *line, h apache.Received) {
 	if n.line == l {
 		n.stepOld(h)
 	}
 }
 
-// losesOld looks for the next leader of the old ensemble.
+// losesOld handles the loss of the old leader.
 func (n *node) losesOld(l *line) {
 	if n.line == l {
 		l.closed, n.line = true, nil
@@ -234,7 +235,7 @@ func (n *node) performOld(l *line, x apache.Effect) {
 	}
 }
 
-// reconfigures asks the old leader for the reconfiguration that ends its ensemble.
+// reconfigures asks the old leader for the reconfiguration that removes all old servers.
 func (n *node) reconfigures() {
 	if n.asks && n.line != nil && n.learner.Serving() && n.disk.votes {
 		n.after(0, func() {
@@ -245,7 +246,7 @@ func (n *node) reconfigures() {
 	}
 }
 
-// cuts begins with the server's own ensemble, once the old one has handed over.
+// cuts performs the cutover, once the old ensemble has handed over.
 func (n *node) cuts(x apache.Cutover) {
 	if !n.w.old.over() || n.w.old.committed() < x.Zxid {
 		n.w.fail(Durability, "%v takes over at %v, which the old ensemble has not committed", n, x.Zxid)
@@ -269,17 +270,18 @@ func (c *chain) relayed(hash uint64, z wire.Zxid) {
 	c.broadcast[hash] = origin{k, int(z.Counter())}
 }
 
-// apart reports whether the server has no links to the others yet.
+// apart reports whether the server still follows the old ensemble, and so has no links to its peers.
 func (n *node) apart() bool {
 	return n.alone() || n.bootstrapper != nil || n.w.old != nil && n.disk.isCopy
 }
 
-// isMark reports whether a session is one by which a server that follows the old ensemble has told the others something.
+// isMark reports whether a session is a marker, by which a new server signals the others through the old ensemble's
+// log.
 func isMark(id wire.SessionID) bool {
 	return apache.IsMarker(id, apache.Last) || apache.IsMarker(id, apache.Vote)
 }
 
-// marks counts these sessions. They live for a minute.
+// marks counts the marker sessions, which expire after a minute.
 func (w *world) marks(t *znode.Tree) (marks int) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
 		if isMark(id) {

@@ -7,15 +7,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// In some runs, servers run an earlier binary for a while, like that of commit 838eb4d. It reads only cluster version
-// schema.ClusterVersionFirst, evaluates every record by the rules of that version, and does not start if its disk has records of a later
-// one.
+// In some runs, servers temporarily run a model of release 838eb4d. It supports only schema.ClusterVersionFirst,
+// applies every record by the rules of that version, and refuses to start if its disk has records of a later one.
 
 // newerACL is an ACL that cluster version 1 refuses. So the tree shows by which version's rules a record was evaluated.
 var newerACL = []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}
 
-// planUpgrades has all servers run the earlier binary first. Each gets the later one at a random time. Some go back to the
-// earlier one for a while, and one server may never get the later one.
+// planUpgrades starts all servers with the old binary, and upgrades each at a random time. Some are rolled back for a
+// while, and one may never be upgraded.
 func (w *world) planUpgrades() {
 	stays := -1
 	if w.odds(3) {
@@ -36,14 +35,14 @@ func (w *world) planUpgrades() {
 	}
 }
 
-// install replaces a server's program, and restarts it.
+// install replaces a server's binary, and restarts it.
 func (w *world) install(n *node, program uint8) {
 	w.tracef("INSTALLS %d on %d", program, n.id)
 	n.installed = program
 	w.restart(n)
 }
 
-// restart stops a server for a short time, in order or by a crash.
+// restart stops a server briefly, gracefully or by a crash.
 func (w *world) restart(n *node) {
 	d := w.upTo(500 * time.Millisecond)
 	w.healed = max(w.healed, w.now+d+time.Second)
@@ -54,7 +53,7 @@ func (w *world) restart(n *node) {
 	}
 }
 
-// upgradeAll installs the later binary on all servers that are to have it. It returns false if they have it already.
+// upgradeAll upgrades all servers that are to be upgraded, and reports whether there were any.
 func (w *world) upgradeAll() bool {
 	missing := false
 	for i, n := range w.nodes {
@@ -66,8 +65,7 @@ func (w *world) upgradeAll() bool {
 	return missing
 }
 
-// refuses reports whether a program does not start with the records on this disk. The operator then installs the later one
-// again.
+// refuses reports whether a binary refuses to start on this disk. The operator then reinstalls the new one.
 func (d *disk) refuses(program uint8) bool {
 	newest := d.state.tree.ClusterVersion()
 	for _, e := range d.log.entries[d.log.behind(d.state.zxid):] {
@@ -76,7 +74,7 @@ func (d *disk) refuses(program uint8) bool {
 	return newest > program
 }
 
-// byProgram returns a record as this server's program evaluates it.
+// byProgram returns a record as this server's binary interprets it.
 func (n *node) byProgram(r *schema.Record) *schema.Record {
 	if r.ClusterVersion <= n.program && n.program < schema.ClusterVersionKeeper && ofKeeper(r) { // it can't decode the request
 		refused := *r
@@ -94,8 +92,8 @@ func (n *node) byProgram(r *schema.Record) *schema.Record {
 	return &old
 }
 
-// checkVersion checks at the end of a run that the later version is in use if, and only if, all servers have it. The first record
-// that is ordered once all servers serve brings it. If there may be no such record, checkVersion checks nothing.
+// checkVersion checks at the end of a run that the new cluster version is active if and only if all servers support it.
+// The first record after all servers serve activates it; if there may be no such record, nothing is checked.
 func (w *world) checkVersion() {
 	if w.written < w.joined+time.Second {
 		return

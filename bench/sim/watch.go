@@ -1,6 +1,6 @@
 package sim
 
-// notified takes a watch event. Each watch has one.
+// notified handles a watch event. Each watch fires once.
 func (c *client) notified(path string) {
 	c.tracef("is told that %s has changed", path)
 	for r := range c.watched {
@@ -13,8 +13,8 @@ func (c *client) notified(path string) {
 	c.w.fail(Events, "client %d is told that %s has changed, and does not watch it", c.id, path)
 }
 
-// checkWatch is called with the version of a register that an answer shows. If a client still watches the register,
-// it must not have changed.
+// checkWatch checks that a register that the client still watches has not changed: the event must precede any reply
+// that shows the change.
 func (c *client) checkWatch(r *register, version int32) {
 	if at, watched := c.watched[r]; watched && version != at {
 		c.w.fail(Events, "client %d sees version %d of %s, and has not been told that it is not %d any more", c.id, version, r.path, at)

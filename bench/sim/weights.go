@@ -8,8 +8,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// planFiles restarts each server at some time with a new configuration file, which is the same for all. Until all have it, a
-// quorum by the old file may have no server in common with one by the new file.
+// planFiles restarts each server at a random time with the same new configuration file. During the rollout, a quorum of
+// the old file may be disjoint from a quorum of the new one.
 func (w *world) planFiles() {
 	if w.odds(2) {
 		w.current.Groups = w.groups(w.current)
@@ -24,7 +24,7 @@ func (w *world) planFiles() {
 	}
 }
 
-// groups draws groups and weights by which all voters together are a quorum.
+// groups returns random groups and weights under which all voters together are a quorum.
 func (w *world) groups(c quorum.Config) quorum.Groups {
 	for {
 		if g := w.randomGroups(c.Voters); g.Decides(c.Voters) == nil {
@@ -33,7 +33,7 @@ func (w *world) groups(c quorum.Config) quorum.Groups {
 	}
 }
 
-// replaceFile stops a server, in order or not, and starts it with the new file.
+// replaceFile stops a server, gracefully or not, and starts it with the new file.
 func (w *world) replaceFile(n *node) {
 	w.tracef("REPLACES THE FILE of %d", n.id)
 	n.file = w.next
@@ -51,7 +51,7 @@ func (w *world) replaceFiles() (some bool) {
 	return some
 }
 
-// countAlike reports whether two servers may connect. They may not if they could elect two leaders.
+// countAlike reports whether two servers' quorum rules allow a link.
 func (w *world) countAlike(a, b *node) bool {
 	if a.apart() || b.apart() {
 		return false
@@ -68,7 +68,7 @@ func (n *node) quorumHello() peermsg.Hello {
 	return h
 }
 
-// readRules reads the rules by which the server counts votes.
+// readRules loads the server's quorum rule, and the former ones that still apply.
 func (n *node) readRules() {
 	if n.standalone {
 		n.counts = aloneIn(n.id)
@@ -84,7 +84,7 @@ func (n *node) readRules() {
 	}
 }
 
-// settle drops the former rules, once the server serves.
+// settle drops the former quorum rules, once the server serves.
 func (n *node) settle() {
 	if n.counts = n.counts.WithoutFormer(); n.w.o.Scenario != ChangedWeights && n.w.o.Scenario != LeftAlone && (n.w.operating == nil || n.standalone) {
 		return

@@ -61,7 +61,7 @@ type Round struct {
 	Listening bool
 }
 
-// Step is what to do after a Round.
+// Step is the Bootstrapper's decision after a Round.
 type Step interface{ perform(*Bootstrapper, Host) }
 
 // The steps.
@@ -110,7 +110,7 @@ const (
 	RestoreConflict                   // this server was restored from a backup, and the ensemble has other data
 )
 
-// Step decides after a round.
+// Step decides what to do after a round.
 func (f *Bootstrapper) Step(r Round) Step {
 	f.info.Server = r.Server
 	servers := f.others(r)

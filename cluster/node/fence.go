@@ -12,7 +12,7 @@ type Fence struct {
 	Why    string
 }
 
-// Fence ends this server's term, and keeps it from beginning another. Its data stay as they are.
+// Fence ends this server's term, and prevents further terms. The data stay untouched.
 func (m *Machine) Fence(f Fence) []Effect {
 	if m.fence != nil || m.retiring {
 		return nil
