@@ -92,6 +92,7 @@ func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.at) }
 func (n *node) round() {
 	r := bootstrap.Round{Server: n.place(), Listening: n.now() < n.listenUntil}
 	addresses, ok := n.w.lookUp(n.discoveryAddresses())
+	seeds := len(addresses)
 	addresses = slices.Concat(addresses, n.callers)
 	if !ok {
 		r.DiscoveryError = "no answer"
@@ -99,9 +100,9 @@ func (n *node) round() {
 	if len(addresses) == 0 {
 		n.after(n.w.upTo(askLimit), func() { n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r))) })
 	}
-	for _, address := range addresses {
+	for i, address := range addresses {
 		n.question(address, n.info, func(c *peermsg.NodeInfo) {
-			if r.Answers = append(r.Answers, bootstrap.Answer{Address: address, NodeInfo: c}); len(r.Answers) == len(addresses) {
+			if r.Answers = append(r.Answers, bootstrap.Answer{Address: address, NodeInfo: c, FromCaller: i >= seeds}); len(r.Answers) == len(addresses) {
 				n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r)))
 			}
 		})

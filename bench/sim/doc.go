@@ -1,34 +1,32 @@
-// Package sim simulates several servers with clients and faults, on a network, disks and clocks of its
-// own. All decisions are made by the code that real servers run: election.Elector, node.Machine,
-// zab.Leader, zab.Follower, sessions.Leader, sessions.Clients, sessions.ReadOnlySessions, responder.Responder,
-// connection.Conn, bootstrap.Bootstrapper and autopilot.Autopilot.
-// Nothing here answers a client, admits a session or orders replies. Everything that
-// happens is drawn from a seed, so that a run can be repeated.
+// Package sim is a deterministic simulator of an ensemble: servers, clients and faults on a simulated network, disks and
+// clocks. The servers run the production state machines of packages cluster/..., responder and connection; this package
+// only replaces the actors that drive them. Every random choice derives from a seed, so any run can be replayed.
 //
-//	world     time, random choices, events to come               sim.go
-//	pair      the link between two servers                       net.go
-//	disk      a server's disk, with operations not yet synced    disk.go
-//	node      a server: the driver around the state machines      node.go, host.go, role.go, sessions.go, apply.go, local_sessions.go, readonly.go
-//	conn      a client's connection on its server                conn.go
-//	client    a client program                                   client.go, watch.go, clickhouse.go
-//	fault     what goes wrong, and when                          faults.go
-//	Scene     special beginnings and accidents                   scenario.go
-//	            servers with earlier programs                    upgrade.go
-//	            disks that come back as they were            stale_disk.go
-//	            damaged disks, and their repair              damage.go
-//	            slow disks                                   slow_disks.go
-//	            a server that is started alone by mistake    lone_config.go
-//	            a takeover from an Apache ZooKeeper          takeover.go, apache_ensemble.go
-//	            changes of the membership                   reconfig.go, weights.go
-//	            self-managed servers                           bootstrap.go, autopilot.go, scaling.go
-//	            an operator's mistakes, and the remedies         operator.go, mistakes.go, remedies.go, invariants.go
-//	Check     what has to hold after every step                  checks.go
-//	            the rules of Zab                                 zab_properties.go
-//	chain     all committed records, and the other checks        history_checks.go, session_expiry.go
-//	Mutation  known bugs, to show that the checks find them      mutate.go, mutate_zookeeper.go
+// The model:
 //
-// At the end, when all faults are over, there has to be one leader, all trees have to be equal, and
-// no session or ephemeral node of a client that is gone may be left.
+//	sim.go, net.go, disk.go            clock and event queue, links, disks with unsynced writes
+//	node.go, host.go, role.go          a server, and the drivers of its state machines
+//	apply.go, sessions.go, ...         its tree, sessions, local sessions and read-only mode
+//	bootstrap.go, autopilot.go, ...    its discovery, probes and membership
+//	client.go, conn.go                 client applications and their connections
+//
+// What goes wrong:
+//
+//	faults.go                          random crashes, pauses and partitions
+//	scenario.go                        special scenarios, most with a file of their own
+//	operator.go, mistakes.go           an operator's mistakes
+//	remedies.go                        the remedies that waiting servers name
+//	mutate*.go                         planted bugs, which show that the checks find bugs
+//
+// What is checked:
+//
+//	checks.go                          the list of invariants
+//	zab_properties.go                  Zab's properties
+//	history_checks.go                  durability, linearizability and sessions
+//	invariants.go                      the invariants under an operator's mistakes
+//
+// Once all faults have ended, there must be one leader, all trees must be equal, and no session or ephemeral znode of a
+// vanished client may remain.
 //
 // The package has no goroutines, actors or files, and reads no clock.
 package sim

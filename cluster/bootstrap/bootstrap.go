@@ -49,6 +49,8 @@ type Answer struct {
 	Address  string
 	NodeInfo *peermsg.NodeInfo // nil: there was no answer
 	Why      string            // the error, if there was no answer
+	// FromCaller says that the address is not a discovery address, but was advertised by a member. It may be outdated.
+	FromCaller bool
 }
 
 // Round is the result of probing all addresses once.
@@ -114,7 +116,7 @@ const (
 func (f *Bootstrapper) Step(r Round) Step {
 	f.info.Server = r.Server
 	servers := f.others(r)
-	if step := f.follow(servers, len(silent(r)) == 0); step != nil {
+	if step := f.follow(servers, !slices.ContainsFunc(r.Answers, func(a Answer) bool { return a.NodeInfo == nil && !a.FromCaller })); step != nil {
 		return step
 	}
 	switch missing := silent(r); {
@@ -216,7 +218,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 
 // replaceMovedVoter picks the id that a trusted empty server takes if the ensemble has no leader, and lists nobody at its
 // address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
-// addresses of the servers concerned, so no two take the same one, provided that every address has answered.
+// addresses of the servers concerned, so no two take the same one, provided that every discovery address has answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
 	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" {
 		return BecomeMember{}, false

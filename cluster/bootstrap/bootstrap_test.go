@@ -324,6 +324,7 @@ func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
 	}{
 		"first address":                     {a, b, true, 1},
 		"second address":                    {b, a, true, 3},
+		"a caller's address is outdated":    {a, Answer{Address: "old2:2888", FromCaller: true}, true, 1},
 		"not trusted":                       {a, b, false, 0},
 		"the other may have just taken one": {b, Answer{Address: a.Address}, true, 0},
 	} {

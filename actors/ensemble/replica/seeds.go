@@ -68,7 +68,7 @@ func (g *bootstrapRun) survey(ctx context.Context, seeds, addresses []string) (a
 		probes = discovery.UsableProbes(probes)
 	}
 	for _, p := range probes {
-		answers = append(answers, bootstrap.Answer{Address: p.Address, NodeInfo: p.Info, Why: p.Why})
+		answers = append(answers, bootstrap.Answer{Address: p.Address, NodeInfo: p.Info, Why: p.Why, FromCaller: !slices.Contains(seeds, p.Address)})
 	}
 	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.Probe) bool { return !slices.Contains(seeds, p.Address) })
 	if g.own = cmp.Or(self.Configured, self.Found(ofSeeds, g.own), g.own); g.own == "" {
