@@ -63,14 +63,15 @@ func distinct(setup Setup, m Mistake) bool {
 }
 
 // TestOperator_EveryPairOfMistakesIsSurvived makes the mistakes on the first server, from which an ensemble grows, and
-// on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth.
+// on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth, starting at
+// TROUPE_SIM_FIRST.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 	every := 23
 	if servertest.Thorough() {
 		every = 1
 	}
 	every = number(t, "TROUPE_SIM_PAIRS", every)
-	all := mistakes(0, 2)
+	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)
 	for setup := range FromStandalone {
 		t.Run(setup.String(), func(t *testing.T) {
 			t.Parallel()
@@ -78,7 +79,7 @@ func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 			seed, runs := int(setup)*len(all)*len(all), 0
 			for _, first := range all {
 				for _, second := range all {
-					if seed++; seed%every == 0 && distinct(setup, first) && distinct(setup, second) {
+					if seed++; seed%every == offset%every && distinct(setup, first) && distinct(setup, second) {
 						runs++
 						operate(t, &sum, seed, &Plan{setup, 3, []Mistake{first, second}})
 					}
@@ -92,7 +93,7 @@ func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 func TestOperator_RandomSequencesAreSurvived(t *testing.T) {
 	var sum Result
 	first := number(t, "TROUPE_SIM_FIRST", 0)
-	for seed := first; seed < first+number(t, "TROUPE_SIM_MISTAKES", 20); seed++ {
+	for seed := first; seed < first+number(t, "TROUPE_SIM_MISTAKES", 60); seed++ {
 		operate(t, &sum, seed, nil)
 	}
 	t.Logf("%+v", sum)

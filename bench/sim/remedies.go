@@ -92,7 +92,9 @@ func (n *node) followAdvice() bool {
 func (n *node) followBootstrapAdvice() bool {
 	w := n.w
 	switch n.waiting.For {
-	case bootstrap.PeersUnreachable, bootstrap.JoinPending:
+	case bootstrap.PeersUnreachable:
+		return w.startOthers() || n.forgetStopped()
+	case bootstrap.JoinPending:
 		return w.startOthers()
 	case bootstrap.MembersUnreachable:
 		return w.startOthers() || n.correctSeeds() || w.startOver()
@@ -133,6 +135,17 @@ func (w *world) startOthers() (some bool) {
 		}
 	}
 	return some
+}
+
+// forgetStopped removes the stopped servers from discovery, and restarts this server, which forgets its callers.
+func (n *node) forgetStopped() bool {
+	stopped := func(address string) bool { o := n.w.nodeAt(address); return o == nil || !o.alive }
+	if !slices.ContainsFunc(n.waiting.Who, stopped) {
+		return false
+	}
+	n.w.named = slices.DeleteFunc(slices.Clone(n.w.named), stopped)
+	n.startAgain()
+	return true
 }
 
 // correctSeeds restarts a server with the DNS name of all servers as its ensemble.servers, and reports whether it had
