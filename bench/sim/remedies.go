@@ -57,7 +57,7 @@ func (n *node) followAdvice() bool {
 	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
 		return w.startOthers() || n.resolveRefusal()
 	case lifecycle.StaleConfig:
-		return w.startOthers() || n.needsExport() || n.resolveRefusal()
+		return w.startOthers() || n.needsExport() || n.resolveRefusal() || n.restartIfLost(d.Address)
 	case lifecycle.QuorumDataLost:
 		return w.startOthers() || w.trustEmpty(n, d)
 	case lifecycle.FormerQuorumLost:
@@ -84,7 +84,7 @@ func (n *node) followAdvice() bool {
 			w.rejoin(n, true)
 		}
 	default:
-		return n.conflict != nil && n.resolveRefusal() // a split brain is reported beside any cause
+		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal() // a split brain is reported beside any cause
 	}
 	return true
 }
@@ -97,7 +97,7 @@ func (n *node) followBootstrapAdvice() bool {
 	case bootstrap.JoinPending:
 		return w.startOthers()
 	case bootstrap.MembersUnreachable:
-		return w.startOthers() || n.correctSeeds() || w.startOver()
+		return w.startOthers() || n.correctSeeds() || w.publishMembers() || w.startOver()
 	case bootstrap.Leaderless, bootstrap.PromisedPeersMissing:
 		return w.startOthers() || n.restartTrusted()
 	case bootstrap.HasOwnData, bootstrap.RestoreConflict:
@@ -156,6 +156,38 @@ func (n *node) correctSeeds() bool {
 	}
 	n.w.configure(n)
 	n.startAgain()
+	return true
+}
+
+// publishMembers adds the serving members that DNS lacks, and reports whether there were any.
+func (w *world) publishMembers() (some bool) {
+	for _, n := range w.nodes {
+		if n.serving && !n.isClone && !slices.Contains(w.named, n.address()) {
+			w.named, some = append(slices.Clip(w.named), n.address()), true
+		}
+	}
+	return some
+}
+
+// restartIfLost restarts a superseded server if the one with the later configuration is gone.
+func (n *node) restartIfLost(address string) bool {
+	if o := n.w.nodeAt(address); o != nil && o.alive {
+		return false
+	}
+	n.startAgain()
+	return true
+}
+
+// onlyObserversHaveData ends the run if all voters are empty and this observer is not. The remedy is 'troupe export',
+// which the simulator does not model.
+func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
+	mayHaveData := func(id wire.ServerID) bool {
+		return n.machine.Notification(id) == nil || n.machine.Notification(id).Last != 0
+	}
+	if d.Cause != lifecycle.Electing || n.Facts().Last == 0 || slices.ContainsFunc(n.servers().AllVoters(), mayHaveData) {
+		return false
+	}
+	n.w.result.Manual, n.w.finish = 1, done
 	return true
 }
 

@@ -220,7 +220,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 // address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
 // addresses of the servers concerned, so no two take the same one, provided that every discovery address has answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
-	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" {
+	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" || slices.ContainsFunc(servers, func(s Answer) bool { return s.NodeInfo.Server == "" }) {
 		return BecomeMember{}, false
 	}
 	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.Member })].NodeInfo.Servers

@@ -73,14 +73,14 @@ func (m *Machine) Diagnose(p *zab.Position) Diagnosis {
 	case m.halted:
 		d.Cause = TreesDiffer
 	case d.Cause == StandaloneDiffers && !m.hasRole():
+	case m.excluded():
+		d.Cause = Removed
 	case servers.Former != nil && !quorum.Won(reached) && settled.Won(reached):
 		d.Cause, d.Missing = FormerQuorumLost, d.Unreachable
 	case servers.Former != nil && !quorum.Won(whole) && settled.Won(whole):
 		d.Cause, d.Missing = FormerQuorumLost, slices.Concat(d.Unreachable, d.Empty)
 	case !quorum.Won(reached) && !slices.Contains(servers.All(), m.o.Self):
 		d.Cause = NotMember
-	case !quorum.Won(reached) && m.uptime < m.excludedUntil:
-		d.Cause = Removed
 	case !quorum.Won(reached):
 		d.Cause = NoQuorum
 	case len(whole) > 0 && !quorum.Won(whole):
@@ -114,8 +114,6 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 		d.Cause = Removed
 	case d.Leader != wire.Nobody:
 		d.Cause = LeaderUnreachable
-	case m.superseded != nil && m.superseded.Serving && len(m.peers) == 0 && m.uptime >= m.supersededAt+discoverEvery:
-		d.Cause = Removed // its members would have linked by now
 	case m.superseded != nil:
 		d.Cause, d.Address = StaleConfig, m.superseded.Address
 	case m.listening:

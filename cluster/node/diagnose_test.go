@@ -14,25 +14,25 @@ import (
 func TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{other}, Observers: []wire.ServerID{self}}
 	facts := Facts{Config: config, Addresses: map[wire.ServerID]string{self: "self:1", other: "gone:1"}}
-	for name, c := range map[string]struct {
-		members []string // of the serving ensemble that discovery finds
-		want    Cause
+	serving := &peermsg.Lineage{Server: 2, Address: "a:1", Cluster: "e", Members: []string{"a:1", "b:1"}, Serving: true}
+	m, position := New(Options{Self: self, SelfManaged: true, ProbeInterval: time.Second}), &zab.Position{}
+	position.Resume(zab.CarryOver{Config: config})
+	for _, phase := range []struct {
+		name   string
+		lasts  time.Duration
+		answer *peermsg.Lineage
+		want   Cause
 	}{
-		"the ensemble lacks this server": {[]string{"a:1", "b:1"}, Removed},
-		"the ensemble lists this server": {[]string{"a:1", "self:1"}, NoQuorum},
+		{"the ensemble may still link", linkTimeout - time.Second, serving, NoQuorum},
+		{"it has not linked", time.Second, serving, Removed},
+		{"it has stopped answering", conflictTimeout, nil, NoQuorum},
 	} {
-		m := New(Options{Self: self, SelfManaged: true, ProbeInterval: time.Second})
-		m.Probed(facts, "a:1", &peermsg.Lineage{Server: 2, Address: "a:1", Cluster: "e", Members: c.members, Serving: true})
-		position := &zab.Position{}
-		position.Resume(zab.CarryOver{Config: config})
-		if got := m.Diagnose(position).Cause; got != c.want {
-			t.Errorf("%s: cause = %d, want %d", name, got, c.want)
-		}
-		for range conflictTimeout / time.Second {
+		for range phase.lasts / time.Second {
+			m.Probed(facts, "a:1", phase.answer)
 			m.Tick(facts)
 		}
-		if got := m.Diagnose(position).Cause; got != NoQuorum {
-			t.Errorf("%s: cause = %d after the ensemble has stopped answering, want NoQuorum", name, got)
+		if got := m.Diagnose(position).Cause; got != phase.want {
+			t.Errorf("%s: cause = %d, want %d", phase.name, got, phase.want)
 		}
 	}
 }

@@ -117,6 +117,7 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 		return []Effect{ResignLeadership{}}
 	}
 	held := m.held
+	m.excludedUntil = 0
 	m.needSnapshot = m.needSnapshot || m.unverified(leader)
 	m.leader, m.looking, m.held = leader, false, nil
 	return []Effect{StartRole{leader, held}}

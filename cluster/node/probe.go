@@ -15,6 +15,8 @@ const (
 	discoverEvery = 4 * time.Second
 	// conflictTimeout is how long a conflict is reported after it was last observed.
 	conflictTimeout = 3 * discoverEvery
+	// linkTimeout is how long a serving ensemble may take to link to a member that it answers.
+	linkTimeout = 2 * discoverEvery
 	// maxAddresses bounds the discovery addresses, and the addresses learned from other servers, that are probed.
 	maxAddresses = 64
 )
@@ -40,11 +42,12 @@ type prober struct {
 
 	conflict      *peermsg.Lineage // as reported; nil if there is none
 	conflictUntil time.Duration
-	excludedUntil time.Duration          // until then, a serving ensemble is known that does not have this server
-	superseded    *peermsg.Lineage       // a server with a configuration that this one's log lacks
-	supersededAt  time.Duration          // when that was first observed
-	mismatched    map[wire.ServerID]bool // servers with other standalone data
-	identical     map[wire.ServerID]bool // servers with the same standalone data
+	// excludedSince and excludedUntil span the time in which a serving ensemble has answered without linking: see excluded.
+	excludedSince, excludedUntil time.Duration
+
+	superseded *peermsg.Lineage       // a server with a configuration that this one's log lacks
+	mismatched map[wire.ServerID]bool // servers with other standalone data
+	identical  map[wire.ServerID]bool // servers with the same standalone data
 }
 
 // Start is the first event.
@@ -122,8 +125,12 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 			m.identical[peer.Server] = true
 		}
 	}
-	// A server with data of its own is told by the verdict. Others could wait forever for a group that is gone.
-	if trusted && peer.Serving && (f.Last == 0 || f.Imported) && !slices.Contains(peer.Members, self.Address) {
+	// An outdated self-managed member may be listed at its address, under a later id.
+	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
+	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.Last == 0 || f.Imported || verdict == Superseded) {
+		if m.uptime >= m.excludedUntil {
+			m.excludedSince = m.uptime
+		}
 		m.excludedUntil = m.uptime + conflictTimeout
 	}
 	if verdict >= SplitBrainWon && trusted { // the rest of its group may know nothing of this one
@@ -144,13 +151,17 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 	return nil
 }
 
+// excluded reports whether an ensemble has been serving without this server for linkTimeout, although the two reach each
+// other, and although this server has no history that conflicts with it. Its own configuration is then of a group that
+// no longer exists, and waiting for that group would never end.
+func (m *Machine) excluded() bool {
+	return m.uptime < m.excludedUntil && m.uptime >= m.excludedSince+linkTimeout
+}
+
 // supersede makes this server ineligible. The elector must resign before the link to the peer is up, or the peer could
 // follow this server.
 func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	known := m.superseded != nil
-	if !known {
-		m.supersededAt = m.uptime
-	}
 	switch m.superseded = &peer; {
 	case m.leader == m.o.Self:
 		return []Effect{ResignLeadership{}, StopRole{}}

@@ -88,6 +88,9 @@ func (p *Peer) explain(d node.Diagnosis) health.Reason {
 	case node.NotMember:
 		return p.because(reason.NotAMember, d.Unreachable...)
 	case node.Removed:
+		if conflict := p.because(reason.NotAMember, d.Unreachable...); conflict.Code != reason.NotAMember.Code() {
+			return conflict
+		}
 		return reason.NotAMember.New()
 	case node.NoQuorum:
 		return p.because(reason.NoQuorum, d.Unreachable...)

@@ -227,7 +227,7 @@ var table = [kinds]entry{
 			"and start them with the serving ensemble's configuration; to keep their data instead, " +
 			"see Split brain in 'troupe help self-managed'"},
 	Superseded: {"stale_membership", "this server's data are out of date: %v has a later membership configuration",
-		"start the other members; this server then catches up with their leader; if it is their only voter, " +
+		"start the other members; this server then catches up with their leader; if they are permanently lost, restart this server; if it is their only voter, " +
 			"see A majority has lost its disks in 'troupe help self-managed'"},
 	Probing: {"probing", "this server checks whether it belongs to an ensemble that is already running", ""},
 	StandaloneMismatch: {"digest_mismatch", "this server and server %v each ran standalone, and their data differ; nothing is deleted",
