@@ -240,3 +240,25 @@ func TestPathTable_FoldsUniquePathsAndKeepsHotOnes(t *testing.T) {
 		t.Errorf("rows = %+v, want /app/hot, then the subtree /jobs/queue, and 20000 requests in all", rows)
 	}
 }
+
+// TestController_BacklogPassesThePollGate uses the real gate, which a synctest bubble can't have.
+func TestController_BacklogPassesThePollGate(t *testing.T) {
+	c := New(Options{Outstanding: 1000})
+	c.Start()
+	defer c.Stop()
+	var all sync.WaitGroup
+	for i := range 40 {
+		conn := open(c, fmt.Sprint("10.0.0.", i%2))
+		all.Go(func() {
+			defer conn.Close()
+			for range 100 {
+				a, ok := conn.Admit(reads(Quantum), time.Now())
+				if !ok {
+					t.Error("a batch is refused, want it admitted")
+				}
+				conn.Release(a.Grant)
+			}
+		})
+	}
+	all.Wait()
+}

@@ -16,6 +16,8 @@ const WaitTick = 200 * time.Millisecond
 const (
 	// batchOverhead is the cost of reading from and writing to a socket, in cost units.
 	batchOverhead = 3
+	// eventCost is the cost of writing a connection's events of a fan-out.
+	eventCost = 2 * batchOverhead
 	// sessionCost is the cost of accepting a connection and creating a session.
 	sessionCost = 32
 	// yieldCost is the cost from which a batch yields the CPU after admission: see Admit.
@@ -50,6 +52,7 @@ type Conn struct {
 	shared   int64 // the bytes of shared replies that are included in held
 	requests int64
 	rate     rate
+	usage    fair.Usage
 	shut     bool // nothing more is admitted
 	closed   bool
 	evicted  bool
@@ -191,7 +194,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 		c.mu.Unlock()
 		return a, ok
 	}
-	c.contention.Observe(cl.id, now)
+	c.contention.Observe(cl.id, &n.usage, price, now)
 	c.checkContention(now)
 	if b.NewSession && !c.contended.Load() {
 		c.mu.Unlock()
@@ -357,7 +360,7 @@ func (n *Conn) acquire(g *Grant) *waiter {
 
 func (n *Conn) enqueue(w *waiter) {
 	g := w.grant
-	n.c.lanes[g.lane].Enqueue(&g.owner.flows[g.lane], g.cost, w)
+	n.c.lanes[g.lane].Enqueue(&g.owner.flows[g.lane], g.cost, 0, w)
 	n.c.dispatch(g.lane)
 }
 
@@ -384,6 +387,14 @@ func (n *Conn) await(w *waiter, tick func(now time.Time)) (waited time.Duration,
 	}
 }
 
+// TryEventTurn returns a turn at writing the events of a fan-out, unless that has to wait: see AcquireWriteTurn.
+func (n *Conn) TryEventTurn() (Grant, bool) {
+	if !n.c.contended.Load() {
+		return Grant{}, true
+	}
+	return n.TryAcquire(CPU, eventCost)
+}
+
 // AcquireWriteTurn asks for a turn at writing to the socket, without blocking. If the result is false, the caller may write at
 // once, and holds nothing. Otherwise turn is called when it may write; turn must not block or call the Controller.
 // bulk says that the caller has a quantum of replies to write, and not just its events of a fan-out.
@@ -397,7 +408,7 @@ func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
 		c.mu.Unlock()
 		return false
 	}
-	w := &waiter{conn: n, grant: n.grant(CPU, 2*batchOverhead), turn: turn}
+	w := &waiter{conn: n, grant: n.grant(CPU, eventCost), turn: turn}
 	if bulk {
 		w.grant.cost, w.grant.prepaid = Quantum, Quantum
 	}

@@ -61,7 +61,7 @@ type Controller struct {
 	started   time.Time
 	narrow    int // size of the CPU lane under contention
 	policy    atomic.Pointer[fair.Policy]
-	contended atomic.Bool // several clients are active, and fairness is enabled
+	contended atomic.Bool // see fair.Contention; false while fairness is disabled
 
 	mu         sync.Mutex
 	lanes      [lanes]*fair.Queue[*waiter]
@@ -73,6 +73,9 @@ type Controller struct {
 	progress   bool        // the CPU lane has had a release since the stall timer was set
 	epoch      uint32      // number of stalls. Grants of the CPU lane from earlier epochs are stale
 	stale      int         // Invariant: the sum of the stale grants
+	gate       *pollGate   // nil unless Start has been called and Stop has not
+	unpolled   int         // cost that the CPU lane has admitted from its backlog since it last passed the gate
+	paused     bool        // the CPU lane waits for the gate
 	stallTimer *time.Timer // nil unless it is running
 	ticker     *time.Timer // nil unless Start has been called and Stop has not
 	ticked     time.Duration
@@ -115,6 +118,10 @@ func ControllerOf(system *actor.ActorSystem) *Controller {
 func (c *Controller) Start() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	var err error
+	if c.gate, err = newPollGate(c.resumeCPU); err != nil {
+		c.o.Log.Warn().Str("code", "admission_pipe_failed").Err(err).Msg("cannot create a pipe; under overload, light clients will see a higher latency")
+	}
 	c.ticker = time.AfterFunc(tickEvery, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -132,6 +139,10 @@ func (c *Controller) Stop() {
 	if c.ticker != nil {
 		c.ticker.Stop()
 		c.ticker = nil
+	}
+	if c.gate != nil {
+		c.gate.close()
+		c.gate = nil
 	}
 }
 
@@ -156,7 +167,7 @@ func (c *Controller) SetPolicy(p fair.Policy) {
 	}
 }
 
-// Contended reports whether several clients are active and are being scheduled fairly.
+// Contended reports whether clients or connections compete, and are being scheduled fairly.
 func (c *Controller) Contended() bool { return c.contended.Load() }
 
 // Held returns how much of a lane is in use.
@@ -201,7 +212,14 @@ func (c *Controller) watchStall() {
 // dispatch admits the waiters for which a lane has room.
 func (c *Controller) dispatch(lane Lane) {
 	q := c.lanes[lane]
-	for w, ok := q.Next(); ok; w, ok = q.Next() {
+	for q.Backlogged() && (lane != CPU || !c.pauseCPU()) {
+		w, ok := q.Next()
+		if !ok {
+			break
+		}
+		if lane == CPU {
+			c.unpolled += w.grant.cost
+		}
 		if !w.admitted() {
 			q.Release(&w.grant.owner.flows[lane], w.grant.cost)
 		}
@@ -209,6 +227,22 @@ func (c *Controller) dispatch(lane Lane) {
 	if lane == CPU {
 		c.watchStall()
 	}
+}
+
+// pauseCPU reports whether the CPU lane has to wait until the network has been polled: see pollGate.
+func (c *Controller) pauseCPU() bool {
+	if !c.paused && c.unpolled >= c.narrow && c.contended.Load() && c.gate != nil {
+		c.paused = true
+		c.gate.await()
+	}
+	return c.paused
+}
+
+func (c *Controller) resumeCPU() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused, c.unpolled = false, 0
+	c.dispatch(CPU)
 }
 
 func (c *Controller) release(g Grant) {

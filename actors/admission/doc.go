@@ -6,6 +6,6 @@
 //	session --Settle, AcquireWriteTurn, Report-->       Controller  (never blocks)
 //	admin   --Clients, Paths, Sessions-->          Controller
 //
-// Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. A client
-// that is alone on the server is limited only by globalOutstandingLimit.
+// Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. Without
+// fair.Contention, a client is limited only by globalOutstandingLimit.
 package admission

@@ -26,6 +26,11 @@ const (
 	minHolding   = 2
 )
 
+// MemoryThresholds returns the percentages of the memory limit from which the largest holder is refused, and evicted.
+func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
+	return int64(fullAt - refuseMargin), int64(fullAt - evictMargin)
+}
+
 const (
 	checkInterval = 5 * time.Millisecond // between two checks, at least
 	checkSteps    = 200                  // memory is checked whenever holdings have grown by this fraction of the limit
@@ -78,7 +83,8 @@ func (c *Controller) checkMemory(now time.Duration) {
 	g.checked, g.checkedAt, g.step = g.total, now, m.Limit/checkSteps
 	// A leak can fill the memory between two collections, so the growth since the last one is added.
 	needed, percent := m.Needed+g.total-g.collected, m.Limit/100
-	refuseAt, evictAt := int64(c.o.FullAt-refuseMargin)*percent, int64(c.o.FullAt-evictMargin)*percent
+	refuseAt, evictAt := MemoryThresholds(c.o.FullAt)
+	refuseAt, evictAt = refuseAt*percent, evictAt*percent
 	if g.culprit != nil {
 		refuseAt -= hysteresis * percent
 	}

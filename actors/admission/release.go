@@ -18,6 +18,7 @@ func (n *Conn) Settle(bytes int, released ...Grant) {
 	cl, price := n.client.Load(), float64(bytes)/fair.UnitBytes
 	cl.counters[bytesOut] += float64(bytes)
 	cl.counters[cost] += price
+	n.usage.Add(price)
 	if cl.limit.Load() > 0 {
 		cl.bucket.Spend(price, time.Since(c.started))
 	}

@@ -43,6 +43,12 @@ type ClientUsage struct {
 	Refused bool `json:"refused"` // memory is short, and this client holds the most
 }
 
+// Usage is one server's busiest clients and paths, as it reports them to the other members.
+type Usage struct {
+	Clients []ClientUsage `json:"clients"`
+	Paths   []PathUsage   `json:"paths"`
+}
+
 // SumClients merges the rows that have the same client, as from several servers. The result is ordered by client.
 func SumClients(rows []ClientUsage) []ClientUsage {
 	slices.SortStableFunc(rows, func(a, b ClientUsage) int { return cmp.Compare(a.Client, b.Client) })

@@ -64,7 +64,7 @@ func TestContention_NeedsTwoActiveClients(t *testing.T) {
 		at     time.Duration
 		want   bool
 	}{{a, 0, false}, {a, 1, false}, {b, 2, true}, {a, 3, true}, {a, 11, true}, {a, 13, false}, {b, 30, false}} {
-		if c.Observe(step.client, step.at*time.Second); c.Contended(step.at*time.Second) != step.want {
+		if c.Observe(step.client, new(Usage), 1, step.at*time.Second); c.Contended(step.at*time.Second) != step.want {
 			t.Errorf("contended after %v at second %d = %v, want %v", step.client, step.at, !step.want, step.want)
 		}
 	}

@@ -31,9 +31,9 @@ type Options struct {
 	Burst int
 }
 
-// Queue admits the requests of flows to a resource of limited size. Requests of one flow are admitted in order. T
-// identifies a waiting request to the caller, who has to call Next until it returns false after every other call
-// except TryAcquire.
+// Queue admits the requests of flows to a resource of limited size. The connections of a flow share it equally by cost:
+// see Enqueue. T identifies a waiting request to the caller, who has to call Next until it returns false after every
+// other call except TryAcquire.
 type Queue[T any] struct {
 	o       Options
 	held    int     // Invariant: the sum of held over all flows
@@ -50,15 +50,16 @@ type Flow[T any] struct {
 	held     int     // cost admitted and not released
 	tag      float64 // virtual time at which the flow's next request starts
 	served   uint64  // Queue.served at its last admission; breaks ties round robin
-	waiting  []waiting[T]
-	position int // in Queue.backlog. Invariant: the flow is in the backlog iff len(waiting) > 0
+	waiting  waitList[T]
+	clock    Turn   // virtual time among the flow's connections
+	arrivals uint64 // number of requests that have waited
+	position int    // in Queue.backlog. Invariant: the flow is in the backlog iff len(waiting) > 0
 	active   bool
 }
 
-type waiting[T any] struct {
-	cost int
-	item T
-}
+// Turn is a request's place among the waiting requests of its flow: the cost that each connection would have been
+// served when the request finishes, if all were served simultaneously (weighted fair queuing's finish tag).
+type Turn float64
 
 // Held returns the cost that the flow has been granted and has not released.
 func (f *Flow[T]) Held() int { return f.held }
@@ -105,12 +106,17 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 	return true
 }
 
-// Enqueue adds a request that TryAcquire has not admitted. Next returns its item when it is admitted.
-func (q *Queue[T]) Enqueue(f *Flow[T], cost int, item T) {
-	if f.waiting = append(f.waiting, waiting[T]{cost, item}); len(f.waiting) == 1 {
+// Enqueue adds a request that TryAcquire has not admitted. Next returns its item when it is admitted. A small request
+// overtakes larger ones of the same flow, but never the one whose Turn is after: that is the previous waiting request of
+// its connection, or 0 if there is none.
+func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after Turn, item T) Turn {
+	turn := max(f.clock, after) + Turn(cost)
+	f.arrivals++
+	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
 	}
 	q.update(f)
+	return turn
 }
 
 // Next admits the waiting request whose turn it is, if there is room for it.
@@ -123,9 +129,9 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 	if q.held >= q.o.Limit && !q.underShare(f, w.cost) {
 		return item, false
 	}
-	f.waiting[0] = waiting[T]{}
-	if f.waiting = f.waiting[1:]; len(f.waiting) == 0 {
-		f.waiting = nil
+	f.clock += Turn(w.cost) / Turn(len(f.waiting))
+	if f.waiting.pop(); len(f.waiting) == 0 {
+		f.waiting, f.clock = nil, 0
 		heap.Pop(&q.backlog)
 	}
 	q.admit(f, w.cost)

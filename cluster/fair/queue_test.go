@@ -20,7 +20,7 @@ func saturate(q *Queue[*app], apps []*app, requests int) {
 		if q.TryAcquire(&a.flow, a.cost) {
 			running = append(running, a)
 		} else {
-			q.Enqueue(&a.flow, a.cost, a)
+			q.Enqueue(&a.flow, a.cost, 0, a)
 		}
 		for next, ok := q.Next(); ok; next, ok = q.Next() {
 			running = append(running, next)
@@ -95,7 +95,7 @@ func TestQueue_IdleClientSavesUpOnlyTheBurst(t *testing.T) {
 	}
 }
 
-// TestQueue_InvariantsHoldUnderRandomOperations checks order within a flow, work conservation, the bound on what is
+// TestQueue_InvariantsHoldUnderRandomOperations checks order within a connection, work conservation, the bound on what is
 // held, and that every request is admitted in the end.
 func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 	type request struct{ flow, number, cost int }
@@ -106,6 +106,7 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 		q := NewQueue[request](o)
 		var flows [6]Flow[request]
 		var asked, admitted [len(flows)]int
+		var last [len(flows)]Turn
 		var running []request
 		held := 0
 		admit := func(r request) {
@@ -125,7 +126,7 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 				if asked[f]++; q.TryAcquire(&flows[f], r.cost) {
 					admit(r)
 				} else {
-					q.Enqueue(&flows[f], r.cost, r)
+					last[f] = q.Enqueue(&flows[f], r.cost, last[f], r)
 				}
 			case dice == 5:
 				q.SetWeight(&flows[f], 1+rnd.IntN(5))
@@ -145,6 +146,37 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 		}
 		if asked != admitted || q.active != 0 || q.weights != 0 {
 			t.Errorf("seed %d: admitted %v of %v; %d flows of weight %d stay active", seed, admitted, asked, q.active, q.weights)
+		}
+	}
+}
+
+func TestQueue_ConnectionsOfOneClientShareItEqually(t *testing.T) {
+	type conn struct{ cost, served, since, maxWait int }
+	for _, heavy := range []int{1, 7, 200} {
+		q := NewQueue[*conn](Options{Limit: 1})
+		var flow Flow[*conn]
+		conns, total := []*conn{{cost: 1}}, 0
+		for range heavy {
+			conns = append(conns, &conn{cost: 128})
+		}
+		for _, c := range conns {
+			q.Enqueue(&flow, c.cost, 0, c)
+		}
+		for total < 100*128*len(conns) {
+			c, _ := q.Next()
+			c.served, c.maxWait, total = c.served+c.cost, max(c.maxWait, total-c.since), total+c.cost
+			c.since = total
+			q.Enqueue(&flow, c.cost, 0, c)
+			q.Release(&flow, c.cost)
+		}
+		// A light connection waits for about one unit of each other connection, and for one whole request.
+		if light, want := conns[0], heavy+2*128; light.maxWait > want {
+			t.Errorf("beside %d: a light connection waited for %d units, want at most %d", heavy, light.maxWait, want)
+		}
+		for _, c := range conns[1:] {
+			if want := total / len(conns) * 9 / 10; c.served < want {
+				t.Fatalf("beside %d: a heavy connection got %d units, want at least %d", heavy, c.served, want)
+			}
 		}
 	}
 }

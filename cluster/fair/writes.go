@@ -16,7 +16,7 @@ import (
 //
 //   - The writes of a session keep their order, even if the session authenticates as another client meanwhile.
 //   - A barrier (a sync) follows all writes that arrived earlier from the same server. Syncs do not name their session.
-//   - While only one client is active, nothing waits and nothing is tracked.
+//   - Without Contention, nothing waits and no write is tracked.
 //
 // After a write has been admitted, by Submit or Next, the caller proposes it and calls Proposed. After Applied and
 // Flush it calls Next until that returns false.
@@ -25,11 +25,11 @@ type WriteScheduler[T any] struct {
 	window     window
 	contention Contention
 	clients    map[Client]*writer[T]
-	sessions   map[wire.SessionID]*backlogOf[T] // those with queued writes
-	origins    map[wire.ServerID][]*queued[T]   // queued writes and barriers, in order of arrival
-	barriers   []T                              // those that wait no longer
-	admitted   proposal[T]                      // awaits Proposed; the flow is nil if nothing does
-	pipeline   []proposal[T]                    // proposed and not applied, in zxid order
+	sessions   map[wire.SessionID]*writingSession[T]
+	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers, in order of arrival
+	barriers   []T                            // those that wait no longer
+	admitted   proposal[T]                    // awaits Proposed; the flow is nil if nothing does
+	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
 	flushing   bool
 }
 
@@ -49,16 +49,19 @@ type writer[T any] struct {
 	seen   time.Duration
 }
 
-type backlogOf[T any] struct {
-	flow  *Flow[*queued[T]]
-	count int
+// writingSession is a session that has written recently.
+type writingSession[T any] struct {
+	usage  Usage
+	queued int               // number of its waiting writes
+	flow   *Flow[*queued[T]] // in which they wait; nil if there are none
+	last   Turn              // of the last of them; 0 if there are none
 }
 
 type queued[T any] struct {
 	item     T
 	flow     *Flow[*queued[T]] // nil for a barrier
 	origin   wire.ServerID
-	session  wire.SessionID
+	session  *writingSession[T]
 	cost     int
 	admitted bool
 }
@@ -75,7 +78,7 @@ type proposal[T any] struct {
 func NewWriteScheduler[T any]() *WriteScheduler[T] {
 	return &WriteScheduler[T]{queue: NewQueue[*queued[T]](Options{Limit: minWindow, Overcommit: true, Burst: 4 * minWindow}),
 		window: window{size: minWindow}, clients: make(map[Client]*writer[T]),
-		sessions: make(map[wire.SessionID]*backlogOf[T]), origins: make(map[wire.ServerID][]*queued[T])}
+		sessions: make(map[wire.SessionID]*writingSession[T]), origins: make(map[wire.ServerID][]*queued[T])}
 }
 
 // WriteCost returns the cost of records without decoding them.
@@ -95,28 +98,26 @@ func WriteCost(records []schema.Record) (cost int) {
 
 // Submit reports whether a write may be proposed now. Otherwise Next returns the item later.
 func (s *WriteScheduler[T]) Submit(w Write, item T, p *Policy, now time.Duration) bool {
-	client := p.ClientOf(w.Auth)
-	s.contention.Observe(client, now)
+	client, session := p.ClientOf(w.Auth), s.sessions[w.Session]
+	if session == nil {
+		session = new(writingSession[T])
+		s.sessions[w.Session] = session
+	}
+	s.contention.Observe(client, &session.usage, float64(w.Cost), now)
 	if !s.queue.Backlogged() && (p.Disabled || s.flushing || !w.Contended && !s.contention.Contended(now)) {
 		return true
 	}
 	flow := s.flowOf(client, p, now)
-	earlier := s.sessions[w.Session]
-	if earlier != nil {
-		flow = earlier.flow
+	if session.queued > 0 {
+		flow = session.flow
 	}
 	if s.queue.TryAcquire(flow, w.Cost) {
 		s.admitted = proposal[T]{flow: flow, cost: w.Cost, load: s.queue.Held(), start: now}
 		return true
 	}
-	if earlier == nil {
-		earlier = &backlogOf[T]{flow: flow}
-		s.sessions[w.Session] = earlier
-	}
-	earlier.count++
-	q := &queued[T]{item: item, flow: flow, origin: w.Origin, session: w.Session, cost: w.Cost}
+	q := &queued[T]{item: item, flow: flow, origin: w.Origin, session: session, cost: w.Cost}
 	s.origins[w.Origin] = append(s.origins[w.Origin], q)
-	s.queue.Enqueue(flow, w.Cost, q)
+	session.queued, session.flow, session.last = session.queued+1, flow, s.queue.Enqueue(flow, w.Cost, session.last, q)
 	return false
 }
 
@@ -160,10 +161,8 @@ func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
 		return item, false
 	}
 	s.admitted = proposal[T]{flow: q.flow, cost: q.cost, load: s.queue.Held(), start: now}
-	if b := s.sessions[q.session]; b.count > 1 {
-		b.count--
-	} else {
-		delete(s.sessions, q.session)
+	if q.session.queued--; q.session.queued == 0 {
+		q.session.flow, q.session.last = nil, 0
 	}
 	item, q.item, q.admitted = q.item, item, true
 	s.releaseBarriers(q.origin)
@@ -223,8 +222,13 @@ func (s *WriteScheduler[T]) Flush() {
 	s.queue.SetLimit(math.MaxInt32)
 }
 
-// Tick forgets clients that are no longer active.
+// Tick forgets clients and sessions that are no longer active.
 func (s *WriteScheduler[T]) Tick(now time.Duration) {
+	for id, session := range s.sessions {
+		if session.queued == 0 && session.usage.at(now) < 1 {
+			delete(s.sessions, id)
+		}
+	}
 	for client, w := range s.clients {
 		if w.flow.Idle() && now-w.seen > contentionMemory {
 			delete(s.clients, client)

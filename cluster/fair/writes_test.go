@@ -152,7 +152,7 @@ func TestWrites_WindowKeepsTheThroughputOnFastAndSlowDisks(t *testing.T) {
 func TestWrites_SingleClientIsNeverQueued(t *testing.T) {
 	s := NewWriteScheduler[int]()
 	for i := range 10_000 {
-		if !s.Submit(Write{Session: wire.SessionID(i), Auth: from("a"), Cost: 100}, i, &Policy{}, 0) {
+		if !s.Submit(Write{Session: wire.SessionID(i % 10), Auth: from("a"), Cost: 100}, i, &Policy{}, 0) {
 			t.Fatalf("write %d is queued", i)
 		}
 		if s.Proposed(wire.Zxid(i + 1)); s.Tracking() {

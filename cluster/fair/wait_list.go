@@ -1,0 +1,41 @@
+package fair
+
+// waiting is a request that has not been admitted.
+type waiting[T any] struct {
+	turn    Turn
+	arrival uint64 // breaks ties
+	cost    int
+	item    T
+}
+
+// waitList is a binary heap of a flow's waiting requests, with the next one first. Package heap would allocate for each.
+type waitList[T any] []waiting[T]
+
+func (l waitList[T]) less(i, j int) bool {
+	return l[i].turn < l[j].turn || l[i].turn == l[j].turn && l[i].arrival < l[j].arrival
+}
+
+func (l *waitList[T]) push(w waiting[T]) {
+	h := append(*l, w)
+	for i := len(h) - 1; i > 0 && h.less(i, (i-1)/2); i = (i - 1) / 2 {
+		h[i], h[(i-1)/2] = h[(i-1)/2], h[i]
+	}
+	*l = h
+}
+
+// pop removes the first request.
+func (l *waitList[T]) pop() {
+	h, last := *l, len(*l)-1
+	h[0], h[last] = h[last], waiting[T]{}
+	h = h[:last]
+	for i, child := 0, 1; child < len(h); i, child = child, 2*child+1 {
+		if child+1 < len(h) && h.less(child+1, child) {
+			child++
+		}
+		if !h.less(child, i) {
+			break
+		}
+		h[i], h[child] = h[child], h[i]
+	}
+	*l = h
+}
