@@ -1,11 +1,14 @@
 package session
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"os"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"troupe/actors/clientconn/session/compression"
 	"troupe/actors/security/tlsserver"
@@ -27,7 +30,8 @@ type outbox struct {
 	timeout  time.Duration   // drainTimeout, except in tests
 	compress bool            // the client has asked for compression
 	draining bool            // the writer goroutine is running
-	writing  []byte          // the bytes that the goroutine writes
+	writing  []byte          // the bytes that the goroutine writes, unless they are shared
+	shared   int             // the number of bytes that the goroutine writes, if they are shared
 	next     []byte          // the bytes queued behind writing
 }
 
@@ -56,6 +60,35 @@ func (o *outbox) write(b []byte) error {
 		return o.secure.Seal(b, o.put)
 	}
 	return o.put(b)
+}
+
+// isPlain reports whether bytes go to the socket as they are, so that writeShared may be used.
+func (o *outbox) isPlain() bool { return o.raw != nil && o.secure == nil && !o.compress }
+
+// writeShared writes parts in one system call. It does not keep the first and the last part; the others must never
+// change. The outbox must be plain, and not draining.
+func (o *outbox) writeShared(parts net.Buffers) error {
+	var n int
+	var err error
+	waitErr := o.raw.Write(func(fd uintptr) bool {
+		n, err = unix.Writev(int(fd), parts)
+		return true
+	})
+	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR) {
+		n, err = 0, nil
+	}
+	if err = errors.Join(err, waitErr); err != nil {
+		return err
+	}
+	for i, p := range parts {
+		sent := min(n, len(p))
+		n, parts[i], o.shared = n-sent, p[sent:], o.shared+len(p)-sent
+	}
+	if last := len(parts) - 1; o.shared > 0 {
+		parts[0], parts[last] = bytes.Clone(parts[0]), bytes.Clone(parts[last])
+		o.drainParts(parts...)
+	}
+	return nil
 }
 
 // put writes b without encrypting it.
@@ -97,18 +130,25 @@ func (o *outbox) try(b []byte) (n int, err error) {
 
 // drain starts the goroutine that writes b.
 func (o *outbox) drain(b []byte) {
-	o.draining, o.writing = true, b
+	o.writing = b
+	o.drainParts(b)
+}
+
+func (o *outbox) drainParts(parts ...[]byte) {
+	o.draining = true
 	if o.secure != nil {
 		o.secure.Busy(true)
 	}
 	go func() {
 		var err error
-		for len(b) > 0 && err == nil {
-			var n int
-			if err = o.conn.SetWriteDeadline(time.Now().Add(o.timeout)); err == nil {
-				n, err = o.writeSome(b)
+		for _, b := range parts {
+			for len(b) > 0 && err == nil {
+				var n int
+				if err = o.conn.SetWriteDeadline(time.Now().Add(o.timeout)); err == nil {
+					n, err = o.writeSome(b)
+				}
+				b = b[n:]
 			}
-			b = b[n:]
 		}
 		if err == nil {
 			err = o.conn.SetWriteDeadline(time.Time{}) // the deadline would also hold for later writes
@@ -139,7 +179,7 @@ func (o *outbox) writeSome(b []byte) (n int, err error) {
 // that a long reply does not keep allocating; both are released once nothing is left to write.
 func (o *outbox) drained(err error) error {
 	written, next := o.writing[:0], o.next
-	o.draining, o.writing, o.next = false, nil, nil
+	o.draining, o.writing, o.shared, o.next = false, nil, 0, nil
 	if o.secure != nil {
 		o.secure.Busy(err != nil)
 	}

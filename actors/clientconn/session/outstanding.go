@@ -29,7 +29,7 @@ const frameBytes = 12
 // count records received requests in the metrics and as outstanding.
 func (s *Session) count(m *Frames) {
 	n := len(m.Frames)
-	m.Frames[0].Large = m.Large > 0 // a large request is always alone in its message
+	m.Frames[0].Large = m.Large > 0 && !s.skipsDryRun // a large request is always alone in its message
 	updates, bytes := 0, 0
 	for i := range m.Frames {
 		bytes += len(m.Frames[i].Body) + frameBytes
@@ -110,7 +110,10 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 		updates := (g.updates*k + g.n - 1) / g.n // an estimate, which adds up to the exact number in the end
 		s.observeLatency(now, g.at, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
-			s.o.All.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(m.Replies, all-n+int(p.index)), now.Sub(g.at))
+			s.o.All.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.at))
+		}
+		if g.grants[1] != (admission.Grant{}) && failed(nthReply(m.Replies, all-n)) { // a large request
+			s.skipsDryRun = false
 		}
 		g.sample.index -= int32(k)
 		slow := s.o.Metrics.SlowRequests.IsSlow(now.Sub(g.at))
@@ -132,21 +135,30 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 	return done
 }
 
-// replySize returns the approximate size of the reply at an index, where events do not count.
-func replySize(all []wire.Reply, index int) int {
-	for i := range all {
+// nthReply returns the reply at an index, where events do not count.
+func nthReply(all []wire.Reply, index int) *wire.Reply {
+	for i := 0; ; i++ {
 		if isEvent(&all[i]) {
 			continue
 		}
-		if index--; index >= 0 {
-			continue
+		if index--; index < 0 {
+			return &all[i]
 		}
-		if p, ok := all[i].Body.(wire.ChunkedBody); ok {
-			return wire.ReplyHeaderSize + p.Size()
-		}
-		break
+	}
+}
+
+// replySize returns the approximate size of a reply.
+func replySize(r *wire.Reply) int {
+	if p, ok := r.Body.(wire.ChunkedBody); ok {
+		return wire.ReplyHeaderSize + p.Size()
 	}
 	return wire.ReplyHeaderSize + wire.StatSize
+}
+
+// failed reports whether a reply is that of a failed request. A failed multi has its errors in the body.
+func failed(r *wire.Reply) bool {
+	m, multi := r.Body.(*wire.MultiReply)
+	return r.Err != wire.OK || multi && len(m.Results) > 0 && m.Results[0].Op == wire.OpError
 }
 
 // excludeDelay keeps the deliberate delay after a failed authentication out of the latency metrics.

@@ -60,7 +60,17 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	}
 	s.burst = max(s.burst, len(m.Replies))
 	budget := keepBuffer // the requests' grants cover this much
-	if s.awaitsTurn || m.FanOut && replies == 0 && len(s.queue) > 0 && s.askTurn(false) {
+	for _, g := range done {
+		budget += g.Bytes()
+	}
+	if m.FanOut && !s.awaitsTurn {
+		if g, ok := s.window.TryEventTurn(); ok {
+			done = append(done, g)
+		} else {
+			s.askTurn(false)
+		}
+	}
+	if s.awaitsTurn {
 		budget = 0
 	}
 	s.send(c, budget, done...)
@@ -97,14 +107,10 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	e := encoders.Get().(*wire.Encoder)
 	e.Xid64 = s.xid64()
 	written, ok := 0, true
-	for ok && len(s.queue) > 0 && s.out.hasRoom() && (written < budget || !s.askTurn(true)) {
-		e.Reset()
-		for len(s.queue) > 0 && e.Len() < keepBuffer {
-			if s.encode(e, &s.queue[0]) {
-				s.dequeue()
-			}
-		}
-		written, ok = written+e.Len(), s.write(c, e.Bytes())
+	for ok && len(s.queue) > 0 && s.canWrite() && (written < budget || !s.askTurn(true)) {
+		var n int
+		n, ok = s.writeNext(c, e)
+		written += n
 	}
 	if !ok {
 		return // the connection has ended, which releases all grants
@@ -118,6 +124,29 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	if e.Xid64 = nil; cap(e.Bytes()) <= 2*keepBuffer {
 		encoders.Put(e)
 	}
+}
+
+// canWrite reports whether the outbox accepts more of the first reply in the queue.
+func (s *Session) canWrite() bool {
+	return !s.out.draining || s.out.hasRoom() && !s.isShared(&s.queue[0])
+}
+
+// writeNext makes one write from the queue, and returns its size. It returns false if that closed the connection.
+func (s *Session) writeNext(c actor.Context, e *wire.Encoder) (n int, ok bool) {
+	e.Reset()
+	for len(s.queue) > 0 && e.Len() < keepBuffer && !s.isShared(&s.queue[0]) {
+		if s.encode(e, &s.queue[0]) {
+			s.dequeue()
+		}
+	}
+	if len(s.queue) == 0 || e.Len() >= keepBuffer || s.out.draining {
+		return e.Len(), s.write(c, e.Bytes())
+	}
+	parts := s.nextShared(e)
+	for _, p := range parts {
+		n += len(p)
+	}
+	return n, s.broken != nil || s.wrote(c, n, s.out.writeShared(parts))
 }
 
 // encode appends a reply, or the next piece of a large one. It returns whether the reply is complete.
@@ -160,8 +189,13 @@ func (s *Session) write(c actor.Context, b []byte) bool {
 	if s.broken != nil {
 		return true // the client has closed the connection
 	}
-	s.o.Metrics.Traffic.Out.Add(int64(len(b)))
-	if err := s.out.write(b); err != nil {
+	return s.wrote(c, len(b), s.out.write(b))
+}
+
+// wrote counts the bytes of a write, and closes the connection if the write has failed.
+func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
+	s.o.Metrics.Traffic.Out.Add(int64(bytes))
+	if err != nil {
 		s.stop(c, err)
 		return false
 	}

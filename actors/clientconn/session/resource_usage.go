@@ -91,5 +91,5 @@ func (s *Session) report() {
 	ephemerals := int64(h.tree.Ephemerals)
 	s.window.Report(admission.Amount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes},
 		admission.Amount{Count: ephemerals, Bytes: ephemerals * (s.window.ephemeralBytes.Load() + ephemeralOverhead)},
-		admission.Amount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + cap(s.out.next))})
+		admission.Amount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))})
 }

@@ -91,6 +91,7 @@ type Session struct {
 	partial     int          // progress within queue[0], if it is encoded in chunks
 	submitted   bool         // a write has gone to the leader since outstanding was last empty
 	awaitsTurn  bool         // a writeTurn is on its way
+	skipsDryRun bool         // the last large write has succeeded
 	creates     bool         // the client has asked for a new session
 	held        holdings
 	connecting  admission.Grant // for the connect request
@@ -133,6 +134,7 @@ func (s *Session) Receive(c actor.Context) {
 	case *ConnectFrame:
 		do = s.onHello(c, m, do)
 	case *responder.NeedsProposal:
+		s.skipsDryRun = true
 		do = s.conn.DryRunPassed(do)
 	case *responder.Verified:
 		do = s.conn.Verified(m, do)

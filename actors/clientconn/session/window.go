@@ -12,10 +12,13 @@ import (
 type Shared struct {
 	*admission.Controller
 	arrivals *arrivals
+	lists    listCache
 }
 
 // NewShared returns the limits that a Controller enforces.
-func NewShared(c *admission.Controller) *Shared { return &Shared{c, newArrivals()} }
+func NewShared(c *admission.Controller) *Shared {
+	return &Shared{Controller: c, arrivals: newArrivals()}
+}
 
 // Window limits what one connection has outstanding. It has credits of its own, which come back when the socket has
 // accepted the replies, so that a client that does not read delays only itself. Its share of the server is in the

@@ -19,5 +19,5 @@
 // A large write takes two round trips, because the writes of all clients would wait behind it in the WAL. The first is
 // a dry run: the tree evaluates the write after a sync, and answers at once if it would fail, for example because of a
 // wrong version. Only a write that passes is proposed. So a client that repeats a failing large write does not delay
-// the others.
+// the others. The driver asks for no dry run while the connection's large writes succeed.
 package connection

@@ -1,0 +1,127 @@
+package session
+
+import (
+	"net"
+	"sync"
+	"time"
+	"weak"
+
+	"troupe/wire"
+)
+
+// Large values and long lists of children are written to the socket from memory that all connections share, so that
+// only the kernel copies them. TLS and compression need a copy anyway, and use the connection's encoder.
+
+const (
+	// maxSharedWrite is about the most that one write passes to the socket.
+	maxSharedWrite = 256 << 10
+	// minSharedNames is the length from which the tree gives the same list of children to all readers.
+	minSharedNames = 1000
+	// maxCachedLists bounds the bytes in a listCache, and listCacheLifetime how long they stay there.
+	maxCachedLists, listCacheLifetime = 16 << 20, time.Second
+)
+
+// listCache holds recently encoded chunks of long lists. It relies on the tree never changing a list that it has given
+// out. Chunks are separate allocations, so that a client that stops reading retains only a few of them.
+type listCache struct {
+	mu     sync.Mutex
+	chunks map[chunkKey]listChunk // nil while the cache is empty
+	bytes  int
+}
+
+// chunkKey identifies a list by its memory, without retaining it.
+type chunkKey struct {
+	first     weak.Pointer[string]
+	names, at int
+}
+
+// listChunk is the result of wire.NamesReply.EncodeChunk.
+type listChunk struct {
+	bytes []byte
+	next  int
+}
+
+// appendChunks appends up to maxSharedWrite bytes of a list from a cursor on, and returns the next cursor, as
+// wire.ChunkedBody does.
+func (lc *listCache) appendChunks(parts net.Buffers, names []string, at int) (_ net.Buffers, next int) {
+	key := chunkKey{weak.Make(&names[0]), len(names), at}
+	for size := 0; key.at >= 0 && size < maxSharedWrite; {
+		lc.mu.Lock()
+		chunk, ok := lc.chunks[key]
+		lc.mu.Unlock()
+		if !ok {
+			const longName = 1 << 10
+			e := wire.NewEncoder(make([]byte, 0, wire.ChunkSize+longName))
+			chunk.next = (&wire.NamesReply{Names: names}).EncodeChunk(e, key.at)
+			chunk.bytes = e.Bytes()
+			lc.add(key, chunk)
+		}
+		parts, size, key.at = append(parts, chunk.bytes), size+len(chunk.bytes), chunk.next
+	}
+	return parts, key.at
+}
+
+func (lc *listCache) add(key chunkKey, chunk listChunk) {
+	lc.mu.Lock()
+	defer lc.mu.Unlock()
+	if lc.chunks == nil {
+		lc.chunks = make(map[chunkKey]listChunk)
+		time.AfterFunc(listCacheLifetime, func() {
+			lc.mu.Lock()
+			defer lc.mu.Unlock()
+			lc.chunks, lc.bytes = nil, 0
+		})
+	}
+	if lc.bytes+cap(chunk.bytes) <= maxCachedLists {
+		lc.chunks[key], lc.bytes = chunk, lc.bytes+cap(chunk.bytes)
+	}
+}
+
+// isShared reports whether a reply is written from shared memory.
+func (s *Session) isShared(r *wire.Reply) (is bool) {
+	switch b := r.Body.(type) {
+	case *wire.DataReply:
+		is = len(b.Data) >= sharedFrom
+	case *wire.NamesReply:
+		is = len(b.Names) >= minSharedNames
+	case *wire.NamesStatReply:
+		is = len(b.Names) >= minSharedNames
+	}
+	return is && r.Err == wire.OK && s.out.isPlain()
+}
+
+// nextShared returns the next bytes of the first reply in the queue, for which isShared holds, and dequeues the reply
+// after its last bytes. The first and the last part are in e, and all others are shared.
+func (s *Session) nextShared(e *wire.Encoder) net.Buffers {
+	r := &s.queue[0]
+	if s.partial == 0 {
+		size := r.Body.(wire.ChunkedBody).Size()
+		s.noteSize(wire.ReplyHeaderSize + size)
+		e.BeginReply(&r.ReplyHeader, size)
+	}
+	parts := make(net.Buffers, 1, 3+maxSharedWrite/wire.ChunkSize)
+	var stat *wire.Stat
+	switch b := r.Body.(type) {
+	case *wire.DataReply:
+		if s.partial == 0 {
+			e.Int32(int32(len(b.Data)))
+		}
+		end := min(s.partial+maxSharedWrite, len(b.Data))
+		parts, stat = append(parts, b.Data[s.partial:end]), &b.Stat
+		s.partial = end % len(b.Data)
+	case *wire.NamesReply:
+		parts, s.partial = s.o.All.lists.appendChunks(parts, b.Names, s.partial)
+	case *wire.NamesStatReply:
+		parts, s.partial = s.o.All.lists.appendChunks(parts, b.Names, s.partial)
+		stat = &b.Stat
+	}
+	head := e.Len()
+	if s.lastChunk() {
+		if stat != nil {
+			e.Stat(stat)
+		}
+		s.dequeue()
+	}
+	parts[0] = e.Bytes()[:head]
+	return append(parts, e.Bytes()[head:])
+}
