@@ -10,6 +10,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
+	"troupe/actors/supervise"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -54,6 +55,7 @@ type Tree struct {
 	deferred []envelope         // messages deferred behind records that are being applied in chunks, in order
 	queued   map[watch.Conn]int // number of deferred Requests, by connection
 	left     int                // work budget left in this chunk
+	fanOut   supervise.Broadcast
 	largest  largest
 
 	reclaiming bool // a reclaim message is in the mailbox
@@ -236,6 +238,7 @@ func (t *Tree) onDescribe(c actor.Context, m *Describe) {
 // flush sends the replies and events for each connection to its session actor.
 func (t *Tree) flush(c actor.Context) {
 	t.Flush(func(to watch.Conn, m any) { t.sendToConn(c, to, m) })
+	t.fanOut.Flush()
 }
 
 // connected reports whether a connection is still there.
@@ -243,7 +246,10 @@ func (t *Tree) connected(id watch.Conn) bool { return t.sessions[id] != nil }
 
 // sendToConn sends a message to a connection's actor, unless it has detached.
 func (t *Tree) sendToConn(c actor.Context, to watch.Conn, m any) {
-	if pid := t.sessions[to]; pid != nil {
+	pid := t.sessions[to]
+	if d, ok := m.(*responder.Deliver); ok && d.FanOut && pid != nil {
+		t.fanOut.Send(c, pid, m)
+	} else if pid != nil {
 		c.Send(pid, m)
 	}
 }

@@ -51,6 +51,7 @@ type outgoing struct {
 	touched bool // the connection is in connTable.touched
 	welcome *Attached
 	out     []wire.Reply
+	replies int // number of replies in out, as opposed to events
 	syncs   int // number of replies in out that answer a Sync or a DryRun
 	tried   bool
 	ended   *Ended
@@ -62,7 +63,7 @@ type pending struct {
 	auth []wire.ID
 }
 
-// minFanOut is the number of connections in one Flush from which their deliveries are marked as a fan-out.
+// minFanOut is the number of connections in one Flush from which their deliveries of events are marked as a fan-out.
 const minFanOut = 64
 
 // message is a message for a connection, which may have no session.
@@ -79,8 +80,8 @@ func (ct *connTable) flush(send func(watch.Conn, any)) {
 			cn.welcome = nil
 		}
 		if len(cn.out) > 0 || cn.syncs > 0 {
-			send(cn.id, &Deliver{cn.out, cn.syncs, ct.holdings(cn), len(ct.touched) >= minFanOut})
-			cn.out, cn.syncs = nil, 0
+			send(cn.id, &Deliver{cn.out, cn.syncs, ct.holdings(cn), len(ct.touched) >= minFanOut && cn.replies == 0})
+			cn.out, cn.syncs, cn.replies = nil, 0, 0
 		}
 		if cn.tried {
 			send(cn.id, &NeedsProposal{})
@@ -143,7 +144,12 @@ func (ct *connTable) reply(cn *conn, r wire.Reply) {
 		translateErrors(&r)
 	}
 	ct.touch(cn)
-	cn.out = append(cn.out, r)
+	cn.out, cn.replies = append(cn.out, r), cn.replies+1
+}
+
+func (ct *connTable) sendEvent(cn *conn, event wire.Reply) {
+	ct.touch(cn)
+	cn.out = append(cn.out, event)
 }
 
 // tell queues a message for a connection, to be sent last in the next Flush.

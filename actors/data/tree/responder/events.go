@@ -17,8 +17,9 @@ type notifier struct {
 	table     *connTable
 	chunker   *chunker
 	tally     *tally
-	fired     []watch.Conn  // reused for the watchers of each event
-	announced wire.Features // the feature flags that ClickHouse clients have last been shown
+	fired     []watch.Conn     // reused for the watchers of each event
+	last      *wire.WatchEvent // the body of the last event
+	announced wire.Features    // the feature flags that ClickHouse clients have last been shown
 }
 
 // kept holds a connection's held-back events in order. at has the position of each among the record's events.
@@ -51,14 +52,16 @@ func (nt *notifier) tellWatchers(e *znode.Event, notify func(*conn)) {
 }
 
 func (nt *notifier) notify(cn *conn, t wire.EventType, path string, z wire.Zxid) {
-	nt.table.reply(cn, nt.event(t, path, z))
+	nt.table.sendEvent(cn, nt.event(t, path, z))
 }
 
-// event returns the message that tells a client of an event, and counts it.
+// event returns the message that tells a client of an event, and counts it. All watchers of an event share its body.
 func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply {
 	nt.tally.watchBytes += int64(eventBytes + len(path))
-	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z},
-		Body: &wire.WatchEvent{Type: t, State: wire.StateSyncConnected, Path: path}}
+	if nt.last == nil || nt.last.Type != t || nt.last.Path != path {
+		nt.last = &wire.WatchEvent{Type: t, State: wire.StateSyncConnected, Path: path}
+	}
+	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z}, Body: nt.last}
 }
 
 // setWatches sets the watches of a client that has reconnected. For each node that has changed since

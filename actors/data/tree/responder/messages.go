@@ -136,7 +136,7 @@ type (
 		Replies       []wire.Reply
 		Syncs         int
 		ResourceUsage ResourceUsage // what the connection holds after these
-		FanOut        bool          // many connections get a delivery at this moment, as when a widely watched znode changes
+		FanOut        bool          // Replies has only events, and many connections get some at this moment, as when a widely watched znode changes
 	}
 	// NeedsProposal answers a DryRun whose write would change the tree.
 	NeedsProposal struct{}

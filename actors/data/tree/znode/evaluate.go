@@ -41,17 +41,18 @@ const rules39 = 2
 // evaluation is the state of evaluating one record: its changes so far, and an overlay through which
 // later operations of a multi, and the quotas, see these changes.
 type evaluation struct {
-	view    View
-	rec     *schema.Record
-	changes []Change
-	refused string              // the path that a quota has refused
-	grown   int                 // net bytes added by the operations so far; see grow
-	removal int                 // temporary memory of recursive removals; see subtreePaths
-	overlay map[string]overlaid // nil if there is one operation only, and no quota to update
-	added   map[string]names    // the names of znodes that were created, by the parent's path; nil if no operation needs them
-	gone    []string            // see Txn.DeferredRemovals
-	idle    []int               // see Txn.NoOps
-	pause   Yield               // nil: the record is evaluated in one step
+	view      View
+	rec       *schema.Record
+	changes   []Change
+	refused   string              // the path that a quota has refused
+	grown     int                 // net bytes added by the operations so far; see grow
+	removal   int                 // temporary memory of recursive removals; see subtreePaths
+	overlay   map[string]overlaid // nil if there is one operation only, and no quota to update
+	added     map[string]names    // the names of znodes that were created, by the parent's path; nil if no operation needs them
+	gone      []string            // see Txn.DeferredRemovals
+	idle      []int               // see Txn.NoOps
+	addsQuota bool                // an operation so far has created quota limits
+	pause     Yield               // nil: the record is evaluated in one step
 }
 
 type names map[string]struct{}
@@ -161,7 +162,7 @@ func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 // multi evaluates a multi, whose operations are done all or not at all. The reply to one that failed
 // has a code for each operation: OK before the failed one, RuntimeInconsistency after it.
 func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
-	e.overlay = make(map[string]overlaid)
+	e.overlay, e.changes = make(map[string]overlaid, len(m.Ops)), make([]Change, 0, 2*len(m.Ops))
 	malformed := Outcome{Err: wire.MarshallingError}
 	if slices.ContainsFunc(m.Ops, isRead) || e.rec.ClusterVersion >= rules39 && slices.ContainsFunc(m.Ops, isMalformed) {
 		return Txn{}, malformed
@@ -318,6 +319,7 @@ func (e *evaluation) emit(c Change, children int) {
 	}
 	e.overlay[c.Path] = overlaid{c.Node, children}
 	if c.Kind == Insert {
+		e.addsQuota = e.addsQuota || isLimits(c.Path)
 		e.noteAdded(c.Path)
 	}
 }

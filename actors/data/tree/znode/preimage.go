@@ -182,7 +182,7 @@ func (t *Tree) performSaving(c *Change, tell func(*Event)) {
 // PerformIncrementally is Perform for a Txn with many changes. It calls pause between changes, and tell for each event.
 // Until it returns, readers see the tree as it was before the record.
 func (t *Tree) PerformIncrementally(r *schema.Record, txn *Txn, pause Yield, tell func(*Event)) {
-	t.preImage = &preImage{nodes: make(map[string]oldNode), lists: make(map[string]*childChanges)}
+	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {
 		t.performSaving(&txn.Changes[i], tell)
 		pause(1)

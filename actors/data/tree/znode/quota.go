@@ -41,7 +41,7 @@ func quotaOf(path string, lookup func(string) (*schema.Znode, int)) (quota strin
 
 // quotaOf returns the quota path that governs path, taking the record's earlier operations into account.
 func (e *evaluation) quotaOf(path string) string {
-	if !e.view.HasQuotas() && e.overlay == nil {
+	if !e.view.HasQuotas() && !e.addsQuota {
 		return ""
 	}
 	return quotaOf(path, e.lookup)

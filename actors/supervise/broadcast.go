@@ -1,0 +1,74 @@
+package supervise
+
+import (
+	"runtime"
+	"sync"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// broadcastBatch is the number of actors that a worker of a Broadcast takes at a time.
+const broadcastBatch = 32
+
+// Broadcast sends messages to many actors made with Props, and runs the idle ones on one goroutine per CPU. A goroutine
+// for each would cost as much as handling a small message, and would put all of them ahead of other work in Go's run
+// queue. Messages are posted at once, so they keep their order with the sender's other messages.
+//
+// The zero value is ready for use. Only one goroutine at a time may call its methods.
+type Broadcast struct {
+	batch []*mailbox // not yet given to the workers
+
+	mu      sync.Mutex
+	batches [][]*mailbox
+	workers int // Invariant: at least 1 while there are batches
+}
+
+// Send posts a message. The receiver may not run before Flush.
+func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
+	d := &direct{message: message}
+	if c.Send(to, d); d.idle == nil {
+		return
+	}
+	if b.batch == nil {
+		b.batch = make([]*mailbox, 0, broadcastBatch)
+	}
+	if b.batch = append(b.batch, d.idle); len(b.batch) == broadcastBatch {
+		b.Flush()
+	}
+}
+
+// Flush makes sure that all receivers will run.
+func (b *Broadcast) Flush() {
+	if len(b.batch) == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.batches, b.batch = append(b.batches, b.batch), nil
+	if b.workers < runtime.NumCPU() && b.workers < max(runtime.GOMAXPROCS(0)-1, 1) { // one P stays free to poll the network
+		b.workers++
+		dispatcher.Schedule(b.work)
+	}
+}
+
+func (b *Broadcast) work() {
+	for batch := b.take(); batch != nil; batch = b.take() {
+		for _, m := range batch {
+			if m.handle(2) { // the message, and the check that there is no other
+				m.dispatcher.Schedule(m.process)
+			}
+		}
+	}
+}
+
+// take returns the next batch, or nil if the worker has to end.
+func (b *Broadcast) take() (batch []*mailbox) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.batches) == 0 {
+		b.batches, b.workers = nil, b.workers-1
+		return nil
+	}
+	batch, b.batches[0], b.batches = b.batches[0], nil, b.batches[1:]
+	return batch
+}
