@@ -75,6 +75,7 @@ type node struct {
 
 	sessions *sessions.Leader // nil unless this server leads
 	clients  *sessions.Clients
+	writes   *scheduledWrites
 	ended    map[wire.SessionID]bool // sessions whose end this leader has ordered
 	silent   map[wire.SessionID]int  // number of this leader's ticks since it last heard of a session
 

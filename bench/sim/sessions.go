@@ -60,7 +60,7 @@ func (n *node) asked(from wire.ServerID, m peermsg.PeerMessage) {
 			n.heardOf(id)
 		}
 	}
-	n.follow(n.sessions.Received(from, m, n.now(), nil))
+	n.schedule(forwarded{from, m})
 }
 
 // follow performs the effects of package sessions.

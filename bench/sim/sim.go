@@ -21,6 +21,8 @@ type Options struct {
 	Scenario Scenario
 	Mutation Mutation
 	Plan     *Plan // of the scenario Operating; nil to draw one
+	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
+	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil for none.
 	Trace   func(line string)
 	Summary *Summary // gets what has led to a failure; nil for none
@@ -36,6 +38,7 @@ type Result struct {
 	Took                  time.Duration // simulated time
 	Ready                 time.Duration // from the end of all faults until all servers serve
 	Halted                int           // 1 if no server serves since no quorum agrees on a tree
+	Queued                int           // writes and syncs that have waited for their turn at the leader
 	Notified              int           // watch events that clients got
 	Changes               int           // changes of the membership
 	Built, Early          int           // writes of ClickHouse Keeper that were evaluated, and those that came before their cluster version

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"fmt"
+
+	"troupe/cluster/fair"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// scheduledWrites is the leader's fair.WriteScheduler in a run with Options.ScheduleWrites.
+type scheduledWrites struct {
+	*fair.WriteScheduler[forwarded]
+	term    int  // the leadership that it belongs to
+	polling bool // a call of Applied is due
+}
+
+// forwarded is a write or a sync of any server's client.
+type forwarded struct {
+	from    wire.ServerID
+	message peermsg.PeerMessage
+}
+
+// schedule passes a request for a server's clients to package sessions, now or when it is its turn. The simulated clients
+// write little, so their writes get random costs that fill the window, and random identities.
+func (n *node) schedule(r forwarded) {
+	if !n.w.o.ScheduleWrites {
+		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))
+		return
+	}
+	if n.writes == nil || n.writes.term != n.term {
+		n.writes = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.term}
+	}
+	s, admitted := n.writes, true
+	switch q := r.message.(type) {
+	case *peermsg.SubmitRequest:
+		client := []wire.ID{{Scheme: "ip", ID: fmt.Sprint("10.0.0.", n.w.rnd.IntN(3))}}
+		w := fair.Write{Origin: r.from, Session: q.Requests[0].Session, Auth: client, Cost: 1 << n.w.rnd.IntN(12), Contended: true}
+		admitted = s.Submit(w, r, &fair.Policy{}, n.now())
+	case *peermsg.SyncRequest:
+		admitted = s.Barrier(r.from, r)
+	}
+	if admitted {
+		n.proceed(s, r)
+	} else {
+		n.w.result.Queued++
+	}
+	n.proceedQueued(s)
+}
+
+func (n *node) proceed(s *scheduledWrites, r forwarded) {
+	before := n.leader.Proposed()
+	if n.follow(n.sessions.Received(r.from, r.message, n.now(), nil)); n.term == s.term && n.leader.Proposed() != before {
+		s.Proposed(n.leader.Proposed())
+	} else {
+		s.Proposed(0)
+	}
+}
+
+// proceedQueued proposes the writes whose turn it is, and has the tree report its progress a moment later.
+func (n *node) proceedQueued(s *scheduledWrites) {
+	for n.term == s.term {
+		r, ok := s.Next(n.now())
+		if !ok {
+			break
+		}
+		n.proceed(s, r)
+	}
+	if s.polling || !s.Tracking() {
+		return
+	}
+	s.polling = true
+	n.after(hop+n.moment(), func() {
+		if s.polling = false; n.term == s.term {
+			s.Applied(n.tree.Applied(), n.now())
+			n.proceedQueued(s)
+		}
+	})
+}
