@@ -118,6 +118,9 @@ func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err 
 		}
 		defer conns[i].Abandon()
 	}
+	if err := settle(ctx, conns[1]); err != nil {
+		return nil, err
+	}
 	app, err := w.spawn(l.Name, l.Sessions, greedyAddress, w.Addrs)
 	if err != nil {
 		return nil, err
@@ -137,6 +140,22 @@ func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err 
 	}
 	return []Result{{l.Name + ": quiet reads, p99", "ms", report.Millis(p99[0])}, {l.Name + ": quiet writes, p99", "ms", report.Millis(p99[1])},
 		{l.Name + ": greedy throughput", "1/s", rates[0]}}, nil
+}
+
+// settle waits until nothing is written any more. The requests that the previous application has left in its sockets would
+// otherwise count as part of the next load.
+func settle(ctx context.Context, c *client.Conn) error {
+	const pause, maxPauses = 200 * time.Millisecond, 100
+	for range maxPauses {
+		before := c.LastZxid()
+		if err := servers.Pause(ctx, pause); err != nil {
+			return err
+		}
+		if _, err := c.Do(ctx, &wire.Exists{Path: "/quiet"}); err != nil || c.LastZxid() == before {
+			return err
+		}
+	}
+	return nil
 }
 
 // during lets the applications warm up, and returns their operations per second while measure runs.

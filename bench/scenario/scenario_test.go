@@ -32,7 +32,7 @@ func TestRow_ComparesMediansWithTheirTargets(t *testing.T) {
 			t.Errorf("%q, not %q", row.wanted(), want)
 		}
 	}
-	for ceiling, want := range map[float64]string{11: "<= 0.33: not met", 12: "<= 0.33, or 60 % of the ceiling: met"} {
+	for ceiling, want := range map[float64]string{10: "<= 1.25 x the ceiling: not met (2.00)", 16: "<= 1.25 x the ceiling: met (1.25)"} {
 		row := Row{"fan-out", "last of 1000 told", "ms", map[string][]float64{"troupe": {20}, "apache": {40}, "ceiling": {ceiling}}}
 		if row.wanted() != want {
 			t.Errorf("%q, not %q", row.wanted(), want)

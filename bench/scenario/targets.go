@@ -23,6 +23,10 @@ var aims = []struct {
 	{"checkpoints", "1000000 znodes, *: p99.9", 1.0 / 5},
 }
 
+// maxOverFloor is the target for a watch fan-out, as a multiple of the time that the ceiling takes, which only writes the
+// events to the sockets.
+const maxOverFloor = 1.25
+
 // aim returns a row's target, and reports whether it has one.
 func (r *Row) aim() (most float64, is bool) {
 	for _, a := range aims {
@@ -39,6 +43,12 @@ func (r *Row) wanted() string {
 	if cell, is := r.wantedAbsolutely(); is {
 		return cell
 	}
+	if r.Scenario == "fan-out" && strings.HasSuffix(r.Name, " told") && r.share() > 0 {
+		if times := 1 / r.share(); times > maxOverFloor {
+			return fmt.Sprintf("<= %.2f x the ceiling: not met (%.2f)", maxOverFloor, times)
+		}
+		return fmt.Sprintf("<= %.2f x the ceiling: met (%.2f)", maxOverFloor, 1/r.share())
+	}
 	aim, is := r.aim()
 	if !is {
 		return "-"
@@ -48,8 +58,6 @@ func (r *Row) wanted() string {
 		return fmt.Sprintf("<= %.2f", aim)
 	case ratio <= aim:
 		return fmt.Sprintf("<= %.2f: met", aim)
-	case r.share() >= load.MinBaselineShare:
-		return fmt.Sprintf("<= %.2f, or %.0f %% of the ceiling: met", aim, load.MinBaselineShare*100)
 	}
 	return fmt.Sprintf("<= %.2f: not met", aim)
 }
