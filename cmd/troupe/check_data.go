@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"troupe/actors/admission"
 	"troupe/actors/config"
 	"troupe/actors/ensemble/repair"
 	"troupe/actors/ensemble/replica"
@@ -33,6 +34,11 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	if v.Latent != nil {
 		r.Damage = repair.Finding(v.Latent)
 		fmt.Fprintf(r.errs, "warning: %s. The start does not read that file, but the scrub will find it; to repair it now, stop the server and run '%s'\n", r.Damage, repair.Command(cfg))
+	}
+	if v.Last != 0 && cfg.MemoryFullAt > 0 {
+		refuseAt, evictAt := admission.MemoryThresholds(cfg.MemoryFullAt)
+		fmt.Fprintf(r.out, "From %d %% of the memory limit, the client that holds the most memory is refused new watches, ephemeral znodes and sessions; "+
+			"from %d %%, its connections are closed: see 'troupe help limits'.\n", refuseAt, evictAt)
 	}
 	if v.CopiedUpTo != 0 {
 		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.Last, v.CopiedUpTo)
