@@ -1,8 +1,11 @@
 package actors
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -14,6 +17,7 @@ import (
 	"troupe/actors/data/tree/responder"
 	"troupe/cluster/sessions"
 	"troupe/wire"
+	"troupe/wire/peermsg"
 	"troupe/wire/schema"
 )
 
@@ -46,6 +50,43 @@ func (s *Server) ReloadLimits(next *config.Config) {
 // SampleWatches returns the most watched paths, with the ACLs that decide who may see them and the given paths.
 func (s *Server) SampleWatches(paths []string, within time.Duration) (*responder.WatchSample, error) {
 	return queryTree[*responder.WatchSample](s, &responder.SampleWatches{Paths: paths}, within)
+}
+
+// usageForPeers returns an encoded admission.Usage with as many rows as fit a message, or nil if the tree does not answer.
+func (s *Server) usageForPeers() json.RawMessage {
+	const maxRows, envelope = 256, 1 << 10
+	watches, err := s.SampleWatches(nil, time.Second)
+	if err != nil {
+		return nil
+	}
+	clients, paths := s.Admission().Clients(), admission.PathTable{}
+	for _, u := range s.Admission().Paths() {
+		paths.Add(u)
+	}
+	for path, n := range watches.Watches {
+		paths.Add(admission.PathUsage{Path: path, Watches: float64(n)})
+	}
+	clients = admission.TopClients(clients, maxRows)
+	for n := maxRows; n > 0; n /= 2 {
+		paths.Fold(n)
+		b, err := json.Marshal(admission.Usage{Clients: admission.TopClients(slices.Clone(clients), n), Paths: paths.Rows()})
+		if err == nil && len(b) <= peermsg.MaxNodeInfo-envelope {
+			return b
+		}
+	}
+	return nil
+}
+
+// PeerUsage asks another member for its busiest clients and paths.
+func (s *Server) PeerUsage(ctx context.Context, id wire.ServerID) (u admission.Usage, err error) {
+	if s.network == nil {
+		return u, errors.New("this server is standalone")
+	}
+	b, err := s.network.AskUsage(ctx, id)
+	if err == nil {
+		err = json.Unmarshal(b, &u)
+	}
+	return u, err
 }
 
 // EndSession expires a session of the ensemble, whichever server it is connected to. It returns once the session and its

@@ -53,6 +53,7 @@ type Options struct {
 type Server struct {
 	system    *actor.ActorSystem
 	root      *actor.PID
+	network   *link.Network // nil for a standalone server
 	addr      net.Addr
 	secure    net.Addr // nil without a TLS-only port
 	recovered chan struct{}
@@ -109,6 +110,9 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 	if err != nil {
 		shared.leave()
 		return nil, errors.Join(fmt.Errorf("root actor: %w", err), ports.close())
+	}
+	if s.network = network; network != nil {
+		network.OnUsage(s.usageForPeers)
 	}
 	return s, nil
 }

@@ -52,7 +52,7 @@ var topKeys = map[string]struct {
 	"memory":   {func(u admission.ClientUsage) float64 { return float64(u.Memory) }, func(u admission.PathUsage) float64 { return u.Watches }},
 }
 
-// topResult is the output of 'troupe top --json'. Each server's answer has its fields clients and paths.
+// topResult is the output of 'troupe top --json'. The admin command top has the same servers, clients and paths.
 type topResult struct {
 	remote.Result
 	Servers []serverAnswer          `json:"servers"`
@@ -148,10 +148,12 @@ func redraw(screen *os.File, view []byte) error {
 	return err
 }
 
+// askTimeout limits one round of questions to the members.
+const askTimeout = 10 * time.Second
+
 // askMembers runs an admin command on all members at once. It fails only if none answers.
 func askMembers[T any](ctx context.Context, t *target, command string) (answers []T, servers []serverAnswer, err error) {
-	const timeout = 10 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	members, err := t.admins(ctx)
 	if err != nil {
@@ -179,22 +181,26 @@ func askMembers[T any](ctx context.Context, t *target, command string) (answers 
 	return answers, servers, err
 }
 
+// collect asks the target, which asks the other members. If the target has no leader, another member may have one.
 func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
-	const spare = 4 // a row that is minor on each server may be major in the sum
-	answers, servers, err := askMembers[topResult](ctx, &t.target, fmt.Sprint("top?limit=", spare*t.limit))
-	if err != nil {
-		return r, err
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	ask := func(admin *remote.Admin, err error) error {
+		const spare = 4 // the server ranks paths by all measures at once
+		if err != nil {
+			return err
+		}
+		defer admin.Close()
+		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r)
 	}
-	r = topResult{Result: remote.ResultOf(nil), Servers: servers}
-	paths := admission.PathTable{}
-	for _, a := range answers {
-		r.Clients = append(r.Clients, a.Clients...)
-		for _, u := range a.Paths {
-			paths.Add(u)
+	if err = ask(t.admin(ctx)); err != nil {
+		members, _ := t.admins(ctx) // the target's own error says more
+		if !slices.ContainsFunc(members, func(m memberAdmin) bool { return ask(m.admin, m.err) == nil }) {
+			return r, err
 		}
 	}
 	key := topKeys[t.sort]
-	r.Clients, r.Paths = highest(admission.SumClients(r.Clients), t.limit, key.client), highest(paths.Rows(), t.limit, key.path)
+	r.Result, r.Clients, r.Paths = remote.ResultOf(nil), highest(r.Clients, t.limit, key.client), highest(r.Paths, t.limit, key.path)
 	return r, nil
 }
 

@@ -55,6 +55,10 @@ type NodeInfo struct {
 	// HealthCheck asks for a response with only Health.
 	HealthCheck bool    `json:"HealthCheck,omitempty"`
 	Health      *Health `json:"Health,omitempty"`
+
+	// UsageRequest asks for a response with only Usage: the server's busiest clients and paths, for "troupe top".
+	UsageRequest bool            `json:"UsageRequest,omitempty"`
+	Usage        json.RawMessage `json:"Usage,omitempty"`
 }
 
 // MembershipRequest is a change that a server asks of the leader of a self-managed ensemble.

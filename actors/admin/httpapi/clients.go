@@ -47,56 +47,6 @@ func isAddress(client string) bool {
 	return err == nil
 }
 
-// top lists the clients and the paths with the most load on this server.
-func (s *commandService) top(q *query, o *object) {
-	c, limit := s.clientControl(q, o, 20)
-	if c == nil {
-		return
-	}
-	paths, err := s.topPaths(q, c, limit)
-	if err != nil {
-		q.fail(o, http.StatusServiceUnavailable, err.Error())
-		return
-	}
-	clients := c.Admission().Clients()
-	if !s.seesUsers(q) {
-		for i := range clients {
-			if !isAddress(clients[i].Client) {
-				clients[i].Client = hiddenUsers
-			}
-		}
-	}
-	o.put("clients", admission.TopClients(clients, limit))
-	o.put("paths", paths)
-}
-
-func (s *commandService) topPaths(q *query, c monitor.ClientControl, limit int) ([]admission.PathUsage, error) {
-	rows := c.Admission().Paths()
-	names := make([]string, len(rows))
-	for i := range rows {
-		names[i] = rows[i].Path
-	}
-	sample, err := c.SampleWatches(names, treeTimeout)
-	if err != nil {
-		return nil, err
-	}
-	for path, n := range sample.Watches {
-		rows = append(rows, admission.PathUsage{Path: path, Watches: float64(n)})
-	}
-	rules, table, hidden := s.rules(q.tree, ""), admission.PathTable{}, admission.PathUsage{Path: hiddenPaths}
-	for _, u := range rows {
-		if rules.CanSee(q.caller, sample.Hiding[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.Hides) {
-			table.Add(u)
-		} else {
-			hidden.Add(u)
-		}
-	}
-	if table.Fold(limit); hidden.Requests > 0 || hidden.Watches > 0 {
-		table.Add(hidden)
-	}
-	return table.Rows(), nil
-}
-
 // sessions lists the sessions that are connected to this server, the busiest first.
 func (s *commandService) sessions(q *query, o *object) {
 	c, limit := s.clientControl(q, o, 10_000)

@@ -18,11 +18,12 @@ import (
 // commandService runs the admin commands, and four-letter words over HTTP.
 type commandService struct {
 	*backend
-	origins *originPolicy
-	auth    *authService
-	queries *overload.Pool
-	copying sync.Mutex // held while a snapshot is taken
-	tailing sync.Mutex // held while the WAL is streamed
+	origins   *originPolicy
+	auth      *authService
+	queries   *overload.Pool
+	copying   sync.Mutex // held while a snapshot is taken
+	tailing   sync.Mutex // held while the WAL is streamed
+	peerUsage peerUsage
 	restorer
 }
 

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"context"
 	"time"
 
 	"troupe/actors/admission"
@@ -12,6 +13,7 @@ import (
 type ClientControl interface {
 	Admission() *admission.Controller
 	SampleWatches(paths []string, within time.Duration) (*responder.WatchSample, error)
+	PeerUsage(ctx context.Context, id wire.ServerID) (admission.Usage, error)
 	EndSession(id wire.SessionID, within time.Duration) (found bool, err error)
 }
 

@@ -50,6 +50,8 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 	}
 	var answer peermsg.NodeInfo
 	switch q := (Caller{info, a.RemoteAddr(), n.o.Security.authenticates()}); {
+	case info.UsageRequest:
+		answer.Usage = n.usageFor(a.RemoteAddr())
 	case info.HealthCheck && health != nil:
 		h := (*health)()
 		answer.Health = &h

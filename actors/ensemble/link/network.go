@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net"
 	"strconv"
@@ -69,6 +70,7 @@ type Network struct {
 	onProbe        atomic.Pointer[func(Caller) peermsg.NodeInfo]
 	onNodeInfo     atomic.Pointer[func(context.Context, Caller) peermsg.NodeInfo]
 	onHealth       atomic.Pointer[func() peermsg.Health]
+	onUsage        atomic.Pointer[func() json.RawMessage]
 	connLimiter    connLimiter
 	streams        atomic.Uint64   // numbers inbound streams
 	refusalFilters [2]sharedFilter // limits log lines about rejected connections, by inboundConn.quota

@@ -17,6 +17,8 @@ for (const id of ['top-paths', 'top-clients']) {
   document.querySelector('#load-page h1').after(element('h2', { id: `${id}-title`, 'data-word': id }), frame);
 }
 
+document.querySelector('#load-page h1').after(element('div', { id: 'top-missing' }));
+
 export const { leave } = moving;
 
 export function enter() {
@@ -37,7 +39,8 @@ function clear() {
   table('actors', [], []);
 }
 
-function drawTop({ clients, paths }) {
+function drawTop({ servers = [], clients, paths }) {
+  byID('top-missing').replaceChildren(...servers.filter((s) => s.error).map((s) => element('p', { class: 'bad' }, say('notIncluded', s.id, s.error))));
   table('top-clients', ['client', 'costRate', 'requestRate', 'byteRate', 'queued', 'connections', 'watchPaths', 'memoryHeld', 'rateLimit'], clients.map((c) => [
     c.refused ? element('span', { class: 'bad' }, stored(c.client), ` ${say('memoryRefused')}`) : stored(c.client),
     number(c.cost_per_second), number(c.requests_per_second), bytes(c.received_bytes_per_second + c.sent_bytes_per_second), number(c.wait_seconds_per_second, 1),

@@ -1,0 +1,124 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	"troupe/actors/admin/monitor"
+	"troupe/actors/admission"
+	"troupe/cluster/health"
+	"troupe/wire"
+)
+
+const (
+	peerUsageTimeout = 2 * time.Second
+	// peerUsageFresh is how long the peers' answers are reused. They compute their rates at this interval.
+	peerUsageFresh = time.Second
+)
+
+// memberUsage is one member's part of the command top. The JSON names are part of the admin API.
+type memberUsage struct {
+	ID    wire.ServerID `json:"id"`
+	Error string        `json:"error,omitempty"` // why the member is not included
+	usage admission.Usage
+}
+
+// peerUsage caches what the other members have reported, so that callers can't flood them through this server.
+type peerUsage struct {
+	mu      sync.Mutex
+	at      time.Time
+	members []memberUsage
+}
+
+// get returns an entry for each member. That of this server is empty. The caller must not change them.
+func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.at) < peerUsageFresh {
+		return p.members
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), peerUsageTimeout)
+	defer cancel()
+	members := make([]memberUsage, len(r.Members))
+	var all sync.WaitGroup
+	for i, m := range r.Members {
+		if members[i].ID = m.ID; m.ID != r.ReportedBy && !r.Standalone {
+			all.Go(func() {
+				var err error
+				if members[i].usage, err = c.PeerUsage(ctx, m.ID); err != nil {
+					members[i].Error = err.Error()
+				}
+			})
+		}
+	}
+	all.Wait()
+	p.at, p.members = time.Now(), members
+	return members
+}
+
+// top lists the clients and the paths with the most load in the ensemble or, with scope=server, on this server.
+func (s *commandService) top(q *query, o *object) {
+	c, limit := s.clientControl(q, o, 20)
+	if c == nil {
+		return
+	}
+	var members []memberUsage
+	switch r := s.o.Info.Health(q.tree); q.URL.Query().Get("scope") {
+	case "", "ensemble":
+		members = s.peerUsage.get(c, r)
+	case "server":
+		members = []memberUsage{{ID: r.ReportedBy}}
+	default:
+		q.fail(o, http.StatusBadRequest, "scope must be ensemble or server")
+		return
+	}
+	clients, paths := c.Admission().Clients(), c.Admission().Paths()
+	for _, m := range members {
+		clients, paths = append(clients, m.usage.Clients...), append(paths, m.usage.Paths...)
+	}
+	paths, err := s.topPaths(q, c, paths, limit)
+	if err != nil {
+		q.fail(o, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	if !s.seesUsers(q) {
+		for i := range clients {
+			if !isAddress(clients[i].Client) {
+				clients[i].Client = hiddenUsers
+			}
+		}
+	}
+	o.put("servers", members)
+	o.put("clients", admission.TopClients(clients, limit))
+	o.put("paths", paths)
+}
+
+// topPaths adds this server's watches to rows, and sums them up. Every server has the same ACLs, so this one decides which
+// paths the caller may see.
+func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
+	names := make([]string, len(rows))
+	for i := range rows {
+		names[i] = rows[i].Path
+	}
+	sample, err := c.SampleWatches(names, treeTimeout)
+	if err != nil {
+		return nil, err
+	}
+	for path, n := range sample.Watches {
+		rows = append(rows, admission.PathUsage{Path: path, Watches: float64(n)})
+	}
+	rules, table, hidden := s.rules(q.tree, ""), admission.PathTable{}, admission.PathUsage{Path: hiddenPaths}
+	for _, u := range rows {
+		if rules.CanSee(q.caller, sample.Hiding[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.Hides) {
+			table.Add(u)
+		} else {
+			hidden.Add(u)
+		}
+	}
+	if table.Fold(limit); hidden.Requests > 0 || hidden.Watches > 0 {
+		table.Add(hidden)
+	}
+	return table.Rows(), nil
+}
