@@ -10,8 +10,11 @@ import (
 	"troupe/wire"
 )
 
-// WaitTick is the interval at which a waiting reader calls Hooks.Waiting.
+// WaitTick is the interval at which a waiting reader calls Hooks.Waiting. In a lane's queue, it does so only
+// ticksPerTimeout times per session timeout, if that is less often.
 const WaitTick = 200 * time.Millisecond
+
+const ticksPerTimeout = 16
 
 const (
 	// batchOverhead is the cost of reading from and writing to a socket, in cost units.
@@ -202,11 +205,14 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	}
 	a.Grant = n.price(b)
 	heavy := c.contended.Load() && a.lane == CPU && (cl.bursts(now) || a.cost >= yieldCost)
-	w := n.acquire(&a.Grant)
+	w, interval := n.acquire(&a.Grant), max(WaitTick, n.timeout/ticksPerTimeout)
+	if b.NewSession {
+		interval = 0 // there is no session to keep alive, and tens of thousands may be waiting
+	}
 	c.mu.Unlock()
 	switch {
 	case w != nil:
-		a.Queued, ok = n.await(w, nil)
+		a.Queued, ok = n.await(w, interval, nil)
 		a.Grant = w.grant
 	case heavy:
 		// The batch would run to its end on this goroutine, and so would each of the client's other readers in turn,
@@ -326,7 +332,7 @@ func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bo
 	if w == nil {
 		return g, true
 	}
-	_, ok := n.await(w, tick)
+	_, ok := n.await(w, WaitTick, tick)
 	return w.grant, ok
 }
 
@@ -364,9 +370,15 @@ func (n *Conn) enqueue(w *waiter) {
 	n.c.dispatch(g.lane)
 }
 
-func (n *Conn) await(w *waiter, tick func(now time.Time)) (waited time.Duration, ok bool) {
-	start, ticker := time.Now(), time.NewTicker(WaitTick)
-	defer ticker.Stop()
+// await waits for a grant. Unless interval is 0, it calls Hooks.Waiting and tick at that interval.
+func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)) (waited time.Duration, ok bool) {
+	start := time.Now()
+	var ticks <-chan time.Time
+	if interval > 0 {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		ticks = ticker.C
+	}
 	for {
 		select {
 		case ok = <-w.ready:
@@ -376,7 +388,7 @@ func (n *Conn) await(w *waiter, tick func(now time.Time)) (waited time.Duration,
 			n.client.Load().counters[waitSeconds] += waited.Seconds()
 			n.c.totals.Queued += waited
 			return waited, ok
-		case now := <-ticker.C:
+		case now := <-ticks:
 			if n.hooks.Waiting != nil && !n.Shutting() {
 				n.hooks.Waiting(now, false)
 			}

@@ -40,7 +40,7 @@ func newPollGate(then func()) (*pollGate, error) {
 		for range g.asked {
 			written = false
 			_ = raw.Read(pass) // after an error, the lane just continues early
-			runtime.Gosched() // the goroutines that the same poll has woken run first
+			runtime.Gosched()  // the goroutines that the same poll has woken run first
 			then()
 		}
 	}()

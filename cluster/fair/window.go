@@ -6,7 +6,7 @@ const (
 	// minWindow is the smallest window, in cost units. Smaller batches would cost too much throughput.
 	minWindow = 128
 	// queueDelay is the delay that the commit pipeline may add to twice its unloaded latency.
-	queueDelay = 6 * time.Millisecond
+	queueDelay = 3 * time.Millisecond
 )
 
 // window sizes the leader's commit pipeline. A write can't overtake what has been proposed, so the pipeline should hold
@@ -17,6 +17,9 @@ type window struct {
 	base     time.Duration // latency of a nearly empty pipeline
 	adjusted time.Duration // when size last changed
 }
+
+// target returns the latency that the window aims at.
+func (w *window) target() time.Duration { return 2*w.base + queueDelay }
 
 // observe records that writes proposed at start, with load in the pipeline, were applied at now. backlogged says that
 // others are waiting for the window.
@@ -32,8 +35,8 @@ func (w *window) observe(start, now time.Duration, load int, backlogged bool) {
 	if start < w.adjusted {
 		return // these writes do not show the effect of the last change yet
 	}
-	switch target := 2*w.base + queueDelay; {
-	case latency > target:
+	switch {
+	case latency > w.target():
 		w.size, w.adjusted = max(w.size-w.size/8, minWindow), now
 	case backlogged:
 		w.size, w.adjusted = w.size+w.size/8, now

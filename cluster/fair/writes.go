@@ -30,8 +30,15 @@ type WriteScheduler[T any] struct {
 	barriers   []T                            // those that wait no longer
 	admitted   proposal[T]                    // awaits Proposed; the flow is nil if nothing does
 	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
+	resting    proposal[T]                    // a heavy write that is applied and still counts; the flow is nil if there is none
+	restUntil  time.Duration
 	flushing   bool
 }
+
+// No window can be smaller than one write. While others are waiting, a slow write of at least heavyWrite cost units
+// therefore keeps its place for 1/restFraction of its latency after the leader has applied it. Followers that apply it
+// more slowly catch up meanwhile; otherwise their lag would grow with each such write, and delay all of their clients.
+const heavyWrite, restFraction, maxRest = 1024, 4, 50 * time.Millisecond
 
 // Write describes consecutive writes of one session.
 type Write struct {
@@ -198,22 +205,33 @@ func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 }
 
 // Tracking reports whether the scheduler needs calls of Applied.
-func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 }
+func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
 
-// Applied records that the leader's tree has applied all records up to a zxid.
-func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) {
+// Applied records that the leader's tree has applied all records up to a zxid. If the result is positive, the caller has to
+// call Applied again after that time.
+func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again time.Duration) {
+	if s.resting.flow != nil && now >= s.restUntil {
+		s.queue.Release(s.resting.flow, s.resting.cost)
+		s.resting = proposal[T]{}
+	}
 	n := 0
 	for ; n < len(s.pipeline) && s.pipeline[n].zxid <= zxid; n++ {
-		s.queue.Release(s.pipeline[n].flow, s.pipeline[n].cost)
+		if p := s.pipeline[n]; p.cost >= heavyWrite && s.resting.flow == nil && s.queue.Backlogged() && now-p.start > s.window.target() {
+			again = min((now-p.start)/restFraction, maxRest)
+			s.resting, s.restUntil = p, now+again
+		} else {
+			s.queue.Release(p.flow, p.cost)
+		}
 	}
 	if n == 0 {
-		return
+		return 0
 	}
 	last := s.pipeline[n-1]
 	s.pipeline = append(s.pipeline[:0], s.pipeline[n:]...)
 	if s.window.observe(last.start, now, last.load, s.queue.Backlogged()); !s.flushing {
 		s.queue.SetLimit(s.window.size)
 	}
+	return again
 }
 
 // Flush lifts the limit permanently. A leader that steps down calls it, so that it proposes all writes that it has accepted.

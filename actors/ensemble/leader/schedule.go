@@ -1,6 +1,8 @@
 package leader
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/data/tree"
@@ -48,7 +50,10 @@ func (l *Leader) scheduleSync(c actor.Context, r request) {
 }
 
 func (l *Leader) onApplied(c actor.Context, m *tree.Applied) {
-	l.writes.Applied(m.Zxid, l.now())
+	if again := l.writes.Applied(m.Zxid, l.now()); again > 0 {
+		self, root := c.Self(), c.ActorSystem().Root
+		time.AfterFunc(again, func() { root.Send(self, m) })
+	}
 	l.proceedQueued(c)
 }
 

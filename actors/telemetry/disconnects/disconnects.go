@@ -3,6 +3,7 @@
 package disconnects
 
 import (
+	"fmt"
 	"net/netip"
 	"sync"
 	"time"
@@ -17,7 +18,7 @@ type Reason string
 // Error is why the server ends a client's connection.
 type Error struct {
 	Reason Reason
-	Fields []any // alternating log keys and values; they must be small, since they are kept for a minute
+	Fields []any // alternating log keys and values; they must be small, since they are kept for a minute. A first key "code" replaces the default code
 }
 
 // NewError returns an Error.
@@ -122,7 +123,12 @@ func (l *Log) expire(k key) {
 }
 
 func (l *Log) write(k key, e event, more int) {
-	line := l.log.Warn().Str("code", "client_disconnected")
+	var line *zerolog.Event
+	if len(e.fields) > 1 && e.fields[0] == "code" {
+		line, e.fields = l.log.Warn().Str("code", fmt.Sprint(e.fields[1])), e.fields[2:]
+	} else {
+		line = l.log.Warn().Str("code", "client_disconnected")
+	}
 	if e.client.IsValid() {
 		line.Stringer("client", e.client)
 	}
