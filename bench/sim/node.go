@@ -73,11 +73,11 @@ type node struct {
 	since  time.Duration              // when the server last had a leader
 	reader *sessions.ReadOnlySessions // nil unless the server serves only reads
 
-	sessions *sessions.Leader // nil unless this server leads
-	clients  *sessions.Clients
-	writes   *scheduledWrites
-	ended    map[wire.SessionID]bool // sessions whose end this leader has ordered
-	silent   map[wire.SessionID]int  // number of this leader's ticks since it last heard of a session
+	sessions  *sessions.Leader // nil unless this server leads
+	clients   *sessions.Clients
+	scheduler *scheduledWrites
+	ended     map[wire.SessionID]bool // sessions whose end this leader has ordered
+	silent    map[wire.SessionID]int  // number of this leader's ticks since it last heard of a session
 
 	// For mutations.
 	late    wire.ServerID // LateRegistration: the server that misses the next record

@@ -28,10 +28,10 @@ func (n *node) schedule(r forwarded) {
 		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))
 		return
 	}
-	if n.writes == nil || n.writes.term != n.term {
-		n.writes = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.term}
+	if n.scheduler == nil || n.scheduler.term != n.term {
+		n.scheduler = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.term}
 	}
-	s, admitted := n.writes, true
+	s, admitted := n.scheduler, true
 	switch q := r.message.(type) {
 	case *peermsg.SubmitRequest:
 		client := []wire.ID{{Scheme: "ip", ID: fmt.Sprint("10.0.0.", n.w.rnd.IntN(3))}}

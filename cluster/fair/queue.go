@@ -57,8 +57,8 @@ type Flow[T any] struct {
 	active   bool
 }
 
-// Turn is a request's place among the waiting requests of its flow: the cost that each connection would have been
-// served when the request finishes, if all were served simultaneously (weighted fair queuing's finish tag).
+// Turn is a request's place among the waiting requests of its flow: the cost that each connection has been
+// served when the request is due, as in weighted fair queuing.
 type Turn float64
 
 // Held returns the cost that the flow has been granted and has not released.
@@ -110,7 +110,8 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 // overtakes larger ones of the same flow, but never the one whose Turn is after: that is the previous waiting request of
 // its connection, or 0 if there is none.
 func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after Turn, item T) Turn {
-	turn := max(f.clock, after) + Turn(cost)
+	others := Turn(len(f.waiting))
+	turn := max(f.clock, after) + Turn(cost)*others/(others+1) // its own service advances the clock by the rest
 	f.arrivals++
 	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)

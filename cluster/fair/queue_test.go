@@ -165,7 +165,9 @@ func TestQueue_ConnectionsOfOneClientShareItEqually(t *testing.T) {
 		for total < 100*128*len(conns) {
 			c, _ := q.Next()
 			c.served, c.maxWait, total = c.served+c.cost, max(c.maxWait, total-c.since), total+c.cost
-			c.since = total
+			if c.since = total; total < 3*128*len(conns) {
+				c.maxWait = 0 // at first it saturates the flow alone, and then all others are due at once
+			}
 			q.Enqueue(&flow, c.cost, 0, c)
 			q.Release(&flow, c.cost)
 		}

@@ -166,8 +166,10 @@ func TestWrites_HeavyWritesLeaveAPauseThatLightOnesMayUse(t *testing.T) {
 	submit := func(session wire.SessionID, client string, cost int, now time.Duration) bool {
 		return s.Submit(Write{Session: session, Auth: from(client), Cost: cost, Contended: true}, client, p, now)
 	}
-	submit(1, "heavy", heavyWrite, 0)
-	s.Proposed(1)
+	for _, cost := range []int{1, heavyWrite} {
+		submit(1, "heavy", cost, 0)
+		s.Proposed(1)
+	}
 	submit(1, "heavy", heavyWrite, 0)
 	now := 40 * time.Millisecond
 	again := s.Applied(1, now)
