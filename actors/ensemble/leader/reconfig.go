@@ -3,12 +3,14 @@ package leader
 import (
 	"cmp"
 	"errors"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
 	"troupe/actors/data/tree"
+	"troupe/cluster/sessions"
 	"troupe/cluster/zab"
 	"troupe/wire"
 	"troupe/wire/schema"
@@ -24,7 +26,7 @@ func (l *Leader) onCheckServers(c actor.Context, f zab.CheckServers) {
 // onServerList validates the reconfig against the current membership, and computes the new one.
 func (l *Leader) onServerList(c actor.Context, m *tree.ServerList) {
 	from := cmp.Or(m.List, l.o.Servers)
-	own := l.asked != nil && l.reconfig.Request == l.asked // the autopilot's own request
+	own := l.asked != nil && l.reconfig.Request == l.asked // the leader's own request
 	v := zab.ServersChecked{ChangeServers: schema.ChangeServers{From: from}, Denied: !m.MayChange && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
@@ -49,4 +51,17 @@ func (l *Leader) onServerList(c actor.Context, m *tree.ServerList) {
 		}
 	}
 	l.step(c, v)
+	if asKeeper && m.List == "" && q.Joining != "" && v.Err == wire.OK && !v.Denied {
+		l.storeMembership(c, from, m.Version)
+	}
+}
+
+// storeMembership commits the membership of the configuration files unchanged, unless its version changes first.
+//
+// Operators for Keeper start several new servers at once, each with all of them in its file. As long as no membership
+// is in the log, such servers are refused, because they could form a quorum of their own. A request to add one then
+// fails; this lets its repetition succeed.
+func (l *Leader) storeMembership(c actor.Context, list string, version wire.Zxid) {
+	l.asked = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
+	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})
 }

@@ -101,3 +101,31 @@ func TestMetrics_CountFailedSnapshots(t *testing.T) {
 	_, _ = probe.Word(wait.Context(t), k.addr, "csnp") // the failure may close the connection
 	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
 }
+
+func TestRunbook_GrowsWhenEachNewServerListsAllNewServers(t *testing.T) {
+	t.Parallel()
+	raft, err := servers.FreePorts(3)
+	require.NoError(t, err)
+	const settings = "<enable_reconfiguration>true</enable_reconfiguration>"
+	first := startKeeper(t, 1, raft[:1], settings)
+	add(t, asClickHouse(t, first.addr), "/before", wire.ModePersistent)
+	var joiners []keeper
+	for id := 2; id <= 3; id++ {
+		end := fmt.Sprintf("</server%d>", id)
+		joiners = append(joiners, startEditedKeeper(t, id, raft, settings, strings.NewReplacer(end, "<start_as_follower>true</start_as_follower>"+end)))
+	}
+	for i, k := range joiners {
+		wait.Succeeds(t, "the server is added", func() error {
+			_, err := keeperReconfig(first.addr, fmt.Sprintf("server.%d=127.0.0.1:%d;participant;1", i+2, raft[i+1]), "")
+			if err != nil {
+				time.Sleep(100 * time.Millisecond) // each attempt is a write
+			}
+			return err
+		})
+		wait.Succeeds(t, "the new server has the data", func() error {
+			_, err := connect(t, k.addr, nil).Exists(wait.Context(t), "/before", false)
+			return err
+		})
+	}
+	first.awaitOutput(t, "healthy: 3 of 3", "ensemble", "health")
+}
