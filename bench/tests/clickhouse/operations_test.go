@@ -85,7 +85,7 @@ func TestPriorityZero_LeaderTransfersLeadership(t *testing.T) {
 	edit := strings.NewReplacer("</server2>", "<priority>0</priority></server2>") // of two empty servers, the higher id is elected
 	first, second := startEditedKeeper(t, 1, raft, "", edit), startEditedKeeper(t, 2, raft, "", edit)
 	first.awaitOutput(t, "Mode: leader", "status")
-	second.awaitOutput(t, "Mode: follower", "status")
+	second.awaitOutput(t, `"mode":"follower"`, "status", "--json")
 	second.awaitOutput(t, " leader ", "ensemble", "members")
 }
 

@@ -60,7 +60,7 @@ func (e rewordedError) Unwrap() error { return e.error }
 
 // WithConfigKeyNames returns an error in the terms of a configuration, which may be nil. Problems of the file itself are in these terms already.
 func WithConfigKeyNames(cfg *config.Config, err error) error {
-	if _, ofFile := errors.AsType[config.Problems](err); ofFile || cfg == nil || !cfg.Keeper.File {
+	if _, ofFile := errors.AsType[config.Problems](err); ofFile || err == nil || cfg == nil || !cfg.Keeper.File {
 		return err
 	}
 	if _, done := errors.AsType[rewordedError](err); done {
