@@ -35,8 +35,11 @@ type (
 	Saved struct{ Zxid wire.Zxid }
 )
 
-// logged says that the log has every record of a Save durably.
-type logged struct{ *Save }
+// Messages that the checkpoint writer sends to itself.
+type (
+	// logged comes back through a txlog.Barrier once the log has every record of a Save durably.
+	logged struct{ *Save }
+)
 
 // Disk is the part of snapshot.Snapshot that the actor uses.
 type Disk interface {
