@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"troupe/cluster/membership"
 	"troupe/wire"
 )
 
@@ -108,7 +109,7 @@ func (w *world) make(m Mistake) {
 }
 
 // interruptRestore applies a limit that the manual states: a restored server counts towards a majority only once it has
-// served. So a mistake that takes a server out or adds one before then also takes out those that have not served yet.
+// served as a voter. So a mistake that takes a server out or adds one before then also takes out those that have not served yet.
 func (w *world) interruptRestore(kind MistakeKind) {
 	switch kind {
 	case EditSize, StaleDNS, MoveServer, SwapAddresses, MoveAll, RestoreAll, RestoreOnEmpty:
@@ -116,6 +117,11 @@ func (w *world) interruptRestore(kind MistakeKind) {
 	}
 	for _, n := range w.restoring {
 		w.damaged[n] = true
+	}
+	for _, n := range w.nodes { // after a bootstrap from a restore, the first voter may still be the only one
+		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) && len(n.servers().Voters) < membership.VoterCount(len(n.servers().All())) {
+			w.damaged[n] = true
+		}
 	}
 }
 

@@ -125,12 +125,12 @@ var bugs = [Mutations]string{
 	GoAlone:           "a server goes on alone if its file lists no other one, although it belongs to an ensemble",
 	LinkAnyway:        "servers connect although they count votes by rules that allow two leaders",
 	KeeperEarly:       "a server carries out the requests of ClickHouse Keeper before all servers know them",
-	RaiseEarly:        "the leader writes records of a later evaluation version before all servers can read them",
+	RaiseEarly:        "the leader writes records of a later cluster version before all servers can read them",
 
 	// Self-managed servers.
-	TrustSilence:  "a server takes a name that can't be looked up for proof that it is the first one",
-	KeepNumber:    "a server that has lost its disk takes the number, and so the vote, that its address had",
-	LeaveEarly:    "a server that leaves stops voting when the new list is committed, although those that stay may not know that yet",
+	TrustSilence:  "a server takes a failed DNS lookup for proof that no ensemble exists",
+	KeepNumber:    "a server that has lost its disk takes the id, and so the vote, that its address had",
+	LeaveEarly:    "a server that leaves stops voting when the new membership is committed, although those that stay may not know that yet",
 	ForgetLeaving: "a server that is killed while it leaves forgets that at once, although the leader may still remove it",
 
 	// An operator's mistakes.

@@ -16,31 +16,31 @@ import (
 	"troupe/wire/schema"
 )
 
-// tickEvery is how often the state machines are told the time.
+// tickEvery is the tick interval of the state machines.
 const tickEvery = 100 * time.Millisecond
 
-// node is a server: the driver around the state machines, which actors are in a real server.
+// node is a simulated server. It drives the same state machines as the actors of a real server.
 type node struct {
 	w      *world
-	at     int // its place in world.nodes
+	at     int // index in world.nodes
 	id     wire.ServerID
 	voter  bool
-	file   quorum.Config // the ensemble's servers according to the configuration file
-	counts quorum.Config // the same, with the former rules that still count
+	file   quorum.Config // the membership in the configuration file
+	counts quorum.Config // file, plus the former quorum rules that still apply
 	disk   *disk
 
-	program   uint8 // the latest cluster version that the running binary reads
-	installed uint8 // the same of the program that runs from the next start on
+	program   uint8 // the highest cluster version that the running binary supports
+	installed uint8 // the same for the binary that runs after the next restart
 
 	alive  bool
-	inc    int      // number of the incarnation: events for an earlier one are dropped
+	inc    int      // incremented at each crash; events for an earlier incarnation are dropped
 	paused int      // number of faults that pause the server at present
 	held   []func() // events that wait for the end of the pause
 	rate   float64  // speed of the monotonic clock
 	ahead  int64    // how far the wall clock is ahead, in milliseconds
 
 	tree      *znode.Tree
-	index     int                  // in the chain, of the next record to be applied
+	index     int                  // index in the chain of the next record to apply
 	delivered link                 // the last record applied
 	responder *responder.Responder // of tree
 	corrupt   bool
@@ -49,26 +49,26 @@ type node struct {
 	told     time.Duration             // when the elector's last message arrives
 	streams  map[wire.ServerID]*stream // the link to each server, as far as this one knows; nil if it is down
 	machine  *lifecycle.Machine
-	started  bool                // it has had its first event
-	looks    uint64              // number of the last election
-	has      peermsg.LogPosition // as of the time when the leader or follower could serve
+	started  bool                // machine.Start has been called
+	looks    uint64              // Number of the last StartElection
+	has      peermsg.LogPosition // log position when the role became ready to serve
 	tail     []*zab.Batch
 	diverged bool // its disk has committed records that the others have lost: see planOldDisk
 	trusted  bool // it was started with trustEmptyServers
 
-	term      int // number of the leader's or follower's term: events for an earlier one are dropped
+	term      int // incremented with each role; events for an earlier role are dropped
 	leaderID  wire.ServerID
 	leader    *zab.Leader
 	follower  *zab.Follower
 	serving   bool
 	flushing  bool
 	receiving bool
-	probed    []wire.Zxid    // zxids of digests that were asked for, and are not applied yet
-	join      peermsg.JoinID // number of the attempt to join; 0 if this server leads
+	probed    []wire.Zxid    // zxids of requested digests that are not applied yet
+	join      peermsg.JoinID // id of the attempt to follow the leader; 0 if this server leads
 
 	localEnabled, upgradingEnabled bool             // localSessionsEnabled, localSessionsUpgradingEnabled
-	local                          *sessions.Local  // nil if all sessions are the ensemble's
-	created                        []wire.SessionID // sessions that the ensemble has created in terms that never got the local ones
+	local                          *sessions.Local  // nil without local sessions
+	created                        []wire.SessionID // sessions upgraded under roles that never served
 
 	since  time.Duration              // when the server last had a leader
 	reader *sessions.ReadOnlySessions // nil unless the server serves only reads
@@ -76,8 +76,8 @@ type node struct {
 	sessions  *sessions.Leader // nil unless this server leads
 	clients   *sessions.Clients
 	scheduler *scheduledWrites
-	ended     map[wire.SessionID]bool // sessions whose end this leader has ordered
-	silent    map[wire.SessionID]int  // number of this leader's ticks since it last heard of a session
+	ended     map[wire.SessionID]bool // sessions whose close this leader has proposed
+	silent    map[wire.SessionID]int  // ticks since this leader last heard from each session
 
 	// For mutations.
 	late    wire.ServerID // LateRegistration: the server that misses the next record
@@ -95,9 +95,9 @@ type node struct {
 
 	machineConfig
 	forked    bool             // its leader has said that its log has diverged
-	refusedBy *node            // a server of another cluster at a member's address
+	refusedBy *node            // the last server whose handshake with this one was rejected
 	winner    string           // the address of the server that has fenced this one
-	conflict  *peermsg.Lineage // with which it reports a split brain
+	conflict  *peermsg.Lineage // the peer of the split brain that this server reports
 
 	bootstrapState
 	placed
@@ -107,16 +107,16 @@ type node struct {
 	next  time.Duration // when the next tick is due
 }
 
-// machineConfig is what an operator decides about a server, besides its file.
+// machineConfig is the operator's configuration of a server, apart from its server.N lines.
 type machineConfig struct {
-	host       int           // its address
+	host       int           // its address: see addressOf
 	managed    bool          // it has ensemble.servers in place of server.N lines
 	standalone bool          // it has neither
 	idle       bool          // while it is standalone, only health checks connect
-	discarded  bool          // its own advice was to stop it
+	discarded  bool          // the operator has stopped it for good, as its status advised
 	isClone    bool          // it was started from a snapshot of another machine
-	staleUntil time.Duration // until then, the name that stands for all has only its own address
-	seeds      []string      // its ensemble.servers; nil for the name that stands for all
+	staleUntil time.Duration // until then, DNS returns only this server's own address
+	seeds      []string      // its ensemble.servers; nil for the DNS name of all servers
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
@@ -138,10 +138,11 @@ func (n *node) tracef(format string, args ...any) {
 func (n *node) now() time.Duration { return time.Duration(float64(n.w.now) * n.rate) }
 func (n *node) wall() int64        { return 1_700_000_000_000 + n.w.now.Milliseconds() + n.ahead }
 
-// answers reports whether the server takes connections.
+// answers reports whether the server accepts connections.
 func (n *node) answers() bool { return n.alive && n.paused == 0 }
 
-// do calls a function now, or after a pause. It drops the function if the server has crashed since incarnation inc.
+// do calls f now or, if the server is paused, when it resumes. It drops f if the server has crashed since incarnation
+// inc.
 func (n *node) do(inc int, f func()) {
 	switch {
 	case n.inc != inc || !n.alive:
@@ -158,7 +159,7 @@ func (n *node) after(d time.Duration, f func()) {
 	n.w.after(d, func() { n.do(inc, f) })
 }
 
-// pause pauses the server for a time.
+// pause suspends the server's process for d, like SIGSTOP.
 func (n *node) pause(d time.Duration) {
 	n.paused++
 	inc := n.inc
@@ -240,7 +241,7 @@ func (n *node) boot() {
 	}
 	w.o.Mutation.booted(n)
 	if w.odds(8) && w.operating == nil {
-		n.after(w.upTo(time.Second), n.start) // its disk answers late
+		n.after(w.upTo(time.Second), n.start) // a slow recovery
 		return
 	}
 	n.start()
@@ -272,8 +273,8 @@ func (n *node) die() {
 	n.conns = nil
 }
 
-// crash kills the server's process, whose links break at once, or cuts its power. The other servers only notice that
-// after a while.
+// crash kills the server's process, which breaks its links at once, or cuts its power, which peers notice only by
+// timeout.
 func (n *node) crash(power bool) {
 	n.die()
 	if power {
@@ -292,7 +293,7 @@ func (n *node) tearAll() {
 	})
 }
 
-// rebuild starts the server again, from a state that it has received.
+// rebuild restarts the server from a snapshot that it has received.
 func (n *node) rebuild() {
 	n.w.result.Transfers++
 	n.die()
@@ -317,7 +318,7 @@ func (n *node) down(peer wire.ServerID) {
 	n.step(zab.PeerDisconnected{Peer: peer})
 }
 
-// arrived notes signs of life of clients that have arrived at this server, which may be paused.
+// arrived records session heartbeats that have reached this server, even while it is paused.
 func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchRequest); ok {
 		for _, id := range t.Sessions {
@@ -326,7 +327,7 @@ func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 	}
 }
 
-// received takes another server's message.
+// received handles a peer's message.
 func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 	if peermsg.MinClusterVersion(m) > n.program {
 		n.w.fail(Versions, "%v gets a %T from %d, which its program can't read", n, m, from)
@@ -335,7 +336,7 @@ func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 		n.tracef("<- %d %s", from, show(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
-		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // one of the two has got data since the handshake
+		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // one of the two has received data since the handshake
 			s.tear([2]time.Duration{})
 			return
 		}
@@ -353,7 +354,7 @@ func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 	}
 }
 
-// pass gives another server's message to the leader or follower.
+// pass forwards a peer's message to the leader or follower role.
 func (n *node) pass(from wire.ServerID, m peermsg.PeerMessage) {
 	if n.leader != nil {
 		n.leaderReceived(from, m)
@@ -391,7 +392,7 @@ func show(m peermsg.PeerMessage) string {
 	return fmt.Sprintf("%T%+v", m, m)
 }
 
-// tick tells the state machines the time. Some ticks are late.
+// tick advances the clocks of the state machines. Some ticks are late.
 func (n *node) tick() {
 	late := time.Duration(0)
 	if n.w.odds(20) {

@@ -66,7 +66,7 @@ func distinct(setup Setup, m Mistake) bool {
 // on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth, starting at
 // TROUPE_SIM_FIRST.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
-	every := 23
+	every := 29
 	if servertest.Thorough() {
 		every = 1
 	}
@@ -116,6 +116,9 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"the later configuration is lost":                  {686, nil},
 		"restored servers have disjoint addresses":         {724, nil},
 		"only observers have data":                         {744, nil},
+		"two servers swap addresses during a restore":      {13447, &Plan{Grown, 3, []Mistake{{RestoreAll, 0, true}, {SwapAddresses, 2, false}}}},
+		"the only voter of a restore is rolled back":       {13605, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {OldestSnapshot, 0, false}}}},
+		"the only voter of a restore is replaced":          {13618, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {RunStandalone, 0, true}}}},
 		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAll, 0, false}, {MoveServer, 2, false}}}},
 		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAll, 0, false}}}},
 		"all servers return at new addresses":              {10389, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveAll, 0, false}}}},

@@ -14,7 +14,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// lead begins to decide about sessions, once everything that earlier leaders committed is applied.
+// lead starts the leader's session tracking, once all records of earlier leaders are applied.
 func (n *node) lead(e wire.Epoch) {
 	if n.sessions.HasBegun() {
 		n.sessions.EnterEpoch(e)
@@ -53,7 +53,7 @@ func (n *node) ask(m peermsg.PeerMessage) {
 	}
 }
 
-// asked handles a request for a server's clients. This server leads.
+// asked handles a session request on the leader.
 func (n *node) asked(from wire.ServerID, m peermsg.PeerMessage) {
 	if t, ok := m.(*peermsg.TouchRequest); ok {
 		for _, id := range t.Sessions {
@@ -86,7 +86,7 @@ func (n *node) follow(effects []sessions.Effect) {
 	}
 }
 
-// answered takes the leader's answer to a request for a client of this server.
+// answered handles the leader's reply to a session request of this server.
 func (n *node) answered(m peermsg.PeerMessage) {
 	n.tellTree(n.clients.Received(m))
 }
@@ -131,7 +131,7 @@ func (n *node) order(requests []schema.Record) {
 	n.step(zab.Submit{Requests: n.w.o.Mutation.submitted(requests), Now: n.wall()})
 }
 
-// tickSessions closes expired sessions, or tells the leader which clients were heard of.
+// tickSessions expires sessions on the leader, or sends the leader this server's heartbeats.
 func (n *node) tickSessions() {
 	n.tickLocal()
 	n.tickReader()

@@ -20,15 +20,15 @@ type Options struct {
 	Seed     uint64
 	Scenario Scenario
 	Mutation Mutation
-	Plan     *Plan // of the scenario Operating; nil to draw one
+	Plan     *Plan // for the scenario Operating; nil for a random plan
 	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
 	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil for none.
 	Trace   func(line string)
-	Summary *Summary // gets what has led to a failure; nil for none
+	Summary *Summary // receives the events that led to a failure; may be nil
 }
 
-// Result has the figures of a run.
+// Result has the statistics of a run.
 type Result struct {
 	Servers, Observers    int
 	Events, Faults, Terms int
@@ -37,31 +37,31 @@ type Result struct {
 	Expired, Moved        int
 	Took                  time.Duration // simulated time
 	Ready                 time.Duration // from the end of all faults until all servers serve
-	Halted                int           // 1 if no server serves since no quorum agrees on a tree
+	Halted                int           // 1 if the ensemble has halted on a digest mismatch
 	Queued                int           // writes and syncs that have waited for their turn at the leader
 	Notified              int           // watch events that clients got
 	Changes               int           // changes of the membership
-	Built, Early          int           // writes of ClickHouse Keeper that were evaluated, and those that came before their cluster version
-	Gaps                  int           // in a leader's records, that a server has noticed
-	Lost                  int           // disks of self-managed servers that have vanished
+	Built, Early          int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
+	Gaps                  int           // gaps in a leader's proposals that a follower detected
+	Lost                  int           // disks that self-managed servers lost
 	Forked                int           // servers with committed records that their leader lacked
 	Repairs               int           // damaged disks that were quarantined
 	Fenced                int           // servers that have lost a split brain
 	Unused                int           // standalone servers whose data were moved aside because no client had written
-	Remedies              int           // that the operator has carried out
+	Remedies              int           // remedies that the operator carried out
 	Manual                int           // 1 if the run has ended at a remedy that the simulator cannot carry out
-	Readers               int           // sessions on servers that had no leader
+	Readers               int           // sessions on read-only servers
 	Local, Upgraded       int           // local sessions, and those of them that became global
 }
 
-// event is a function that is called at some time.
+// event is a function scheduled for a simulated time.
 type event struct {
 	at  time.Duration
 	seq uint64
 	do  func()
 }
 
-// world is the state of a run.
+// world is the state of a run: the clock, the event queue, the servers, the network and the clients.
 type world struct {
 	o          Options
 	rnd        *rand.Rand
@@ -70,25 +70,25 @@ type world struct {
 	heap       []event
 	nodes      []*node
 	voters     []wire.ServerID
-	current    quorum.Config // the ensemble's servers, as of the last record committed
-	asked      time.Duration // when a client last asked for another membership
+	current    quorum.Config // the last committed membership
+	asked      time.Duration // when a client last requested a reconfiguration
 	pairs      []*pair
 	clients    []*client
 	conns      watch.Conn // number of the last connection
 	configs    map[string]*parsedConfig
 	chain      chain
 	locals     locals
-	readers    map[wire.SessionID]bool // sessions on servers without a leader: true for those that end with the reads, false for local ones
+	readers    map[wire.SessionID]bool // sessions on read-only servers: true if they end with read-only mode, false for local sessions
 	packer     *schema.Packer
 	peerPacker *peermsg.Packer
 	params     params
 	healed     time.Duration // when all faults are, or will be, over
 	joined     time.Duration // when the last server began to serve
 	written    time.Duration // when the last record was committed
-	halved     *node         // the server whose next term ends after half a start: see halfStart
+	halved     *node         // the next leader whose synchronization is interrupted: see halfStart
 	stays      []bool        // servers that keep the earlier binary: see planUpgrades
 	next       quorum.Config // the servers in the new configuration files: see planFiles
-	old        *old          // the ensemble from which the servers take over; nil if there is none
+	old        *old          // the Apache ZooKeeper ensemble of a takeover; nil if there is none
 	scaling
 	*operating // nil in other scenarios
 	finish     phase
@@ -96,28 +96,28 @@ type world struct {
 	result     Result
 }
 
-// params are drawn once for a run.
+// params are chosen at random once per run.
 type params struct {
 	peerTimeout                   time.Duration
 	windowBytes, keepBytes        int
 	lastCounter                   uint32
 	commitDelayMinWriters         int           // as in zab.Options
-	lag                           time.Duration // how long a message between servers takes, about
-	disk                          time.Duration // how long a sync takes, about
+	lag                           time.Duration // typical network latency between servers
+	disk                          time.Duration // typical fsync latency
 	think                         time.Duration // average time between a client's actions
 	trims                         bool          // logs are trimmed now and then
 	keeper                        bool          // clients also send the requests of ClickHouse Keeper
 	moving                        bool          // see MovingClients
 	reads                         time.Duration // time without a leader after which servers serve reads; 0: they never do
-	localOdds                     int           // one in so many servers has local sessions; 0: none has
-	upgrades                      bool          // most of these make a session global when its client needs that
-	crashOdds                     int           // a server crashes at one in so many bad moments; 0: never
+	localOdds                     int           // one in localOdds servers has local sessions; 0: none has
+	upgrades                      bool          // most of those servers have localSessionsUpgradingEnabled
+	crashOdds                     int           // a server crashes at one in crashOdds crash points; 0: never
 	registers, clients, pipelined int           // pipelined is how many requests a client sends without waiting
-	writers                       int           // most clients that write
+	writers                       int           // maximum number of clients that write
 	faultsFrom, faultsUntil       time.Duration
 }
 
-// deadline is the simulated time by which a run has to be over.
+// deadline is the simulated time by which a run must have ended.
 const deadline = 90 * time.Second
 
 // Run simulates one run. The error says which check has failed.
@@ -151,7 +151,7 @@ func Run(o Options) (r Result, err error) {
 	return w.result, nil
 }
 
-// fail ends the run after the present event, because a check does not hold.
+// fail records a violated check. The run ends after the current event.
 func (w *world) fail(c Check, format string, args ...any) {
 	if w.operating != nil && !slices.Contains(operatorChecks, c) {
 		return
@@ -175,7 +175,7 @@ func (w *world) tracef(format string, args ...any) {
 	}
 }
 
-// at calls a function at a time.
+// at schedules a function for a simulated time.
 func (w *world) at(t time.Duration, do func()) {
 	w.seq++
 	w.heap = append(w.heap, event{max(t, w.now), w.seq, do})
@@ -214,7 +214,7 @@ func (w *world) pop() event {
 	}
 }
 
-// upTo draws a duration from 0 to d.
+// upTo returns a random duration in [0, d).
 func (w *world) upTo(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
@@ -222,15 +222,15 @@ func (w *world) upTo(d time.Duration) time.Duration {
 	return time.Duration(w.rnd.Int64N(int64(d)))
 }
 
-// between draws a duration from a to b.
+// between returns a random duration in [a, b).
 func (w *world) between(a, b time.Duration) time.Duration { return a + w.upTo(b-a) }
 
-// odds returns true once in n times on average.
+// odds returns true with probability 1/n.
 func (w *world) odds(n int) bool { return w.rnd.IntN(n) == 0 }
 
 func pick[T any](w *world, from []T) T { return from[w.rnd.IntN(len(from))] }
 
-// build draws the parameters of the run, and makes its servers, links and clients.
+// build chooses the parameters of the run, and creates its servers, links and clients.
 func (w *world) build() {
 	ms := time.Millisecond
 	w.params = params{
@@ -292,7 +292,7 @@ func (w *world) build() {
 	w.after(w.params.faultsUntil, w.heal)
 }
 
-// node returns the server with an id. Ids begin with 0, unless the ensemble gives them.
+// node returns the server with an id. Ids are indexes into w.nodes, except in a self-managed ensemble.
 func (w *world) node(id wire.ServerID) *node {
 	if w.numbered != nil {
 		return w.numbered[id]

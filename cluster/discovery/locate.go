@@ -75,7 +75,11 @@ func isFellow(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	case own.Ensemble != "" && c.Ensemble != "" && !own.Imported && !c.Imported: // the id is provisional until a write follows the import
 		return false
 	}
-	return slices.ContainsFunc([]wire.ServerID{own.ID, c.ID}, func(id wire.ServerID) bool {
+	ids := []wire.ServerID{own.ID, c.ID}
+	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID { // both may have moved since, so any voter will do
+		ids = append(ids, membership.Voters(own.Servers)...)
+	}
+	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {
 		listed := listedAt(own.Servers, id)
 		return listed != "" && listed == listedAt(c.Servers, id)
 	})
