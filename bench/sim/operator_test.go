@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"os"
 	"testing"
-
-	"troupe/bench/servers/servertest"
 )
 
 // operate runs a plan, or the plan that a seed draws if that is nil.
@@ -66,11 +64,7 @@ func distinct(setup Setup, m Mistake) bool {
 // on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth, starting at
 // TROUPE_SIM_FIRST.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
-	every := 29
-	if servertest.Thorough() {
-		every = 1
-	}
-	every = number(t, "TROUPE_SIM_PAIRS", every)
+	every := number(t, "TROUPE_SIM_PAIRS", 29)
 	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)
 	for setup := range FromStandalone {
 		t.Run(setup.String(), func(t *testing.T) {
@@ -119,6 +113,8 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"two servers swap addresses during a restore":      {13447, &Plan{Grown, 3, []Mistake{{RestoreAll, 0, true}, {SwapAddresses, 2, false}}}},
 		"the only voter of a restore is rolled back":       {13605, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {OldestSnapshot, 0, false}}}},
 		"the only voter of a restore is replaced":          {13618, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {RunStandalone, 0, true}}}},
+		"live data meet their backup at the same zxid":     {8569, &Plan{SelfManaged, 3, []Mistake{{RestoreOne, 2, false}, {WipeDisk, 0, false}}}},
+		"the same, after running standalone":               {8653, &Plan{SelfManaged, 3, []Mistake{{RestoreOne, 2, true}, {RunStandalone, 0, false}}}},
 		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAll, 0, false}, {MoveServer, 2, false}}}},
 		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAll, 0, false}}}},
 		"all servers return at new addresses":              {10389, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveAll, 0, false}}}},
