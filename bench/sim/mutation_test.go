@@ -42,8 +42,8 @@ var shownBy = map[Mutation]Options{
 	KeepNumber:          {Seed: 1, Scenario: SelfManagedScaling},
 	ForgetLeaving:       {Seed: 3, Scenario: SelfManagedScaling},
 	ApplyEarlyCommit:    {Scenario: SlowDisks},
-	CheckpointAhead:     {Seed: 1, Scenario: SlowDisks},
-	ElectUnflushed:      {Seed: 15, Scenario: SlowDisks},
+	CheckpointAhead:     {Seed: 4, Scenario: SlowDisks},
+	ElectUnflushed:      {Seed: 30, Scenario: SlowDisks},
 	LeaveEarly:          {Seed: 152, Scenario: SelfManagedScaling},
 
 	NeverFence:           mistake(Grown, Mistake{WipeDisk, 0, true}),
