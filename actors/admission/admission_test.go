@@ -262,3 +262,16 @@ func TestController_BacklogPassesThePollGate(t *testing.T) {
 	}
 	all.Wait()
 }
+
+func TestController_WritesThroughOtherServersCountAsContention(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New(Options{Outstanding: 1000})
+		open(c, "10.0.0.1").Admit(reads(1), time.Now())
+		for _, writer := range []string{"10.0.0.1", "10.0.0.2"} {
+			c.ObserveCommit([]wire.ID{{Scheme: "ip", ID: writer}})
+			if got, want := c.Contended(), writer != "10.0.0.1"; got != want {
+				t.Errorf("contended after a write of %s = %v, want %v", writer, got, want)
+			}
+		}
+	})
+}

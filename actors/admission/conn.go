@@ -21,8 +21,6 @@ const (
 	batchOverhead = 3
 	// eventCost is the cost of writing a connection's events of a fan-out.
 	eventCost = 2 * batchOverhead
-	// sessionCost is the cost of accepting a connection and creating a session.
-	sessionCost = 32
 	// yieldCost is the cost from which a batch yields the CPU after admission: see Admit.
 	yieldCost = 8
 )
@@ -250,7 +248,7 @@ func (n *Conn) price(b Batch) Grant {
 	switch {
 	case !n.c.contended.Load():
 	case b.NewSession:
-		g.cost = sessionCost
+		g.lane = Connects
 	case lane == CPU:
 		g.cost, g.prepaid = cost+b.ReplyCost+b.Bytes/fair.UnitBytes+batchOverhead, b.ReplyCost
 	default:

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/cluster/fair"
+	"troupe/wire"
 )
 
 // Lane is a resource that clients queue for.
@@ -23,6 +24,8 @@ const (
 	// Pipeline admits writes, and whatever else waits for the leader or behind a write. The leader schedules the writes
 	// of all servers once more: see fair.WriteScheduler.
 	Pipeline
+	// Connects admits the creation of sessions under contention, so that a storm of them does not queue ahead of writes.
+	Connects
 	// Large admits the bytes of large requests in flight.
 	Large
 	// QuickArrival and SlowArrival admit the bytes of large requests that are still being received.
@@ -36,6 +39,8 @@ const (
 	// takes a few hundred microseconds of CPU time. Under contention the CPU lane admits one quantum per CPU: anything
 	// more would wait in Go's run queue, which is first come, first served.
 	Quantum = 128
+	// maxConnects is the size of the lane Connects, in sessions.
+	maxConnects = 96
 	// stallAfter is how long the CPU lane may make no progress before its grants count as stale: their holders are waiting
 	// for something other than the CPU, and no longer keep others out.
 	stallAfter = 10 * time.Millisecond
@@ -92,6 +97,7 @@ func New(o Options) *Controller {
 	for lane, options := range [lanes]fair.Options{
 		CPU:          {Discipline: fair.ByService, Limit: o.Outstanding, Overcommit: true, Burst: 32 * Quantum},
 		Pipeline:     {Discipline: fair.ByOccupancy, Limit: o.Outstanding, Overcommit: true},
+		Connects:     {Discipline: fair.ByOccupancy, Limit: maxConnects},
 		Large:        {Discipline: fair.ByOccupancy, Limit: o.LargeBytes},
 		QuickArrival: {Discipline: fair.ByOccupancy, Limit: o.ArrivalBytes / 4},
 		SlowArrival:  {Discipline: fair.ByOccupancy, Limit: o.ArrivalBytes - o.ArrivalBytes/4},
@@ -169,6 +175,16 @@ func (c *Controller) SetPolicy(p fair.Policy) {
 
 // Contended reports whether clients or connections compete, and are being scheduled fairly.
 func (c *Controller) Contended() bool { return c.contended.Load() }
+
+// ObserveCommit records that a client has written through any server. Replicating its writes takes this server's CPU too,
+// so a single local client must leave room for them.
+func (c *Controller) ObserveCommit(ids []wire.ID) {
+	client, now := c.Policy().ClientOf(ids), time.Since(c.started)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.contention.ObserveClient(client, now)
+	c.checkContention(now)
+}
 
 // Held returns how much of a lane is in use.
 func (c *Controller) Held(lane Lane) int {

@@ -71,7 +71,9 @@ func (n *Conn) Shutting() bool {
 
 // Shut admits nothing more. The connection keeps the grants of requests that may still be at the leader: otherwise a
 // client could have any number in flight by reconnecting.
-func (n *Conn) Shut() { n.releaseAll(func(l Lane) bool { return l != Pipeline && l != Large }) }
+func (n *Conn) Shut() {
+	n.releaseAll(func(l Lane) bool { return l != Pipeline && l != Connects && l != Large })
+}
 
 // ReleaseAll shuts the connection and returns all of its grants.
 func (n *Conn) ReleaseAll() { n.releaseAll(func(Lane) bool { return true }) }

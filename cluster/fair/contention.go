@@ -30,12 +30,17 @@ type Contention struct {
 	heavyAt   time.Duration // when a connection about that heavy last made a request
 }
 
-// Observe records a request of a client on a connection, and adds its cost to the connection's usage.
-func (c *Contention) Observe(client Client, conn *Usage, cost float64, now time.Duration) {
+// ObserveClient records that a client is active.
+func (c *Contention) ObserveClient(client Client, now time.Duration) {
 	if client != c.last {
 		c.last, c.until = client, max(c.until, c.lastUntil)
 	}
 	c.lastUntil = now + contentionMemory
+}
+
+// Observe records a request of a client on a connection, and adds its cost to the connection's usage.
+func (c *Contention) Observe(client Client, conn *Usage, cost float64, now time.Duration) {
+	c.ObserveClient(client, now)
 	conn.cost = conn.at(now) + cost
 	switch used, heavy := conn.cost, c.heavy.at(now); {
 	case used >= heavy || now-c.heavyAt > heavyIdleAfter:

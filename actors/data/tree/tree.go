@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/admission"
 	"troupe/actors/data/checkpoint"
 	"troupe/actors/data/tree/responder"
 	"troupe/actors/data/tree/watch"
@@ -42,21 +43,22 @@ type Options struct {
 // Tree is the actor that owns this server's copy of the znodes.
 type Tree struct {
 	*responder.Responder
-	o        Options
-	sessions map[watch.Conn]*actor.PID // session actors of the connections
-	drains   []waiter                  // Drains whose zxid has not been applied, in order
-	savers   []waiter                  // Saves whose zxid is in no checkpoint, in order
-	records  int                       // number of records since the last checkpoint began
-	bytes    int64                     // total size of those records' bodies
-	saving   bool                      // a checkpoint is being captured or written
-	asked    *actor.PID                // waits for the digest at askedAt, which is not applied yet; nil if there is no waiter
-	askedAt  wire.Zxid
-	sender   *actor.PID         // of the message that is being handled
-	deferred []envelope         // messages deferred behind records that are being applied in chunks, in order
-	queued   map[watch.Conn]int // number of deferred Requests, by connection
-	left     int                // work budget left in this chunk
-	fanOut   supervise.Broadcast
-	largest  largest
+	o         Options
+	sessions  map[watch.Conn]*actor.PID // session actors of the connections
+	drains    []waiter                  // Drains whose zxid has not been applied, in order
+	savers    []waiter                  // Saves whose zxid is in no checkpoint, in order
+	records   int                       // number of records since the last checkpoint began
+	bytes     int64                     // total size of those records' bodies
+	saving    bool                      // a checkpoint is being captured or written
+	asked     *actor.PID                // waits for the digest at askedAt, which is not applied yet; nil if there is no waiter
+	askedAt   wire.Zxid
+	sender    *actor.PID            // of the message that is being handled
+	deferred  []envelope            // messages deferred behind records that are being applied in chunks, in order
+	queued    map[watch.Conn]int    // number of deferred Requests, by connection
+	left      int                   // work budget left in this chunk
+	admission *admission.Controller // nil before the first Commit
+	fanOut    supervise.Broadcast
+	largest   largest
 
 	reclaiming bool // a reclaim message is in the mailbox
 }
@@ -177,6 +179,12 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 // onCommit applies the records that l has left, or as many as fit between two messages. It returns false if more are left.
 func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 	first := l.applied
+	if n := len(m.Records); first == 0 && n > 0 && len(m.Records[n-1].Auth) > 0 { // a sample is enough
+		if t.admission == nil {
+			t.admission = admission.ControllerOf(c.ActorSystem())
+		}
+		t.admission.ObserveCommit(m.Records[n-1].Auth)
+	}
 	for ; l.applied < len(m.Records) && t.left > 0 && !t.HasDueLongReads(); l.applied++ {
 		r := &m.Records[l.applied]
 		out, done := t.apply(r)

@@ -26,6 +26,9 @@ type Frame struct {
 	synced  bool              // a read barrier was sent after the request arrived
 }
 
+// reservedItems bounds the room that is made in advance for a batch's reads: a long queue may be routed in small steps.
+const reservedItems = 64
+
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
 // number of writes that precede it.
 type batch struct {
@@ -80,6 +83,9 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 // advance routes requests, up to the first one that has to wait.
 func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	var b batch
+	if len(all) > 1 && !all[0].Op.IsWrite() { // requests that arrive together are mostly of one kind
+		b.items = make([]responder.Item, 0, min(len(all), reservedItems))
+	}
 	for i := range all {
 		if c.mustWait(&all[i]) {
 			c.queue = all[i:]

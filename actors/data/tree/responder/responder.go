@@ -2,6 +2,7 @@ package responder
 
 import (
 	"bytes"
+	"slices"
 
 	"troupe/actors/data/tree/watch"
 	"troupe/actors/data/tree/znode"
@@ -124,6 +125,9 @@ func (c *Responder) HandleRequests(m *Requests) {
 	cn := c.table.conns[m.Conn]
 	if cn == nil {
 		return
+	}
+	if len(m.Items) > 1 && len(cn.waiting) == 0 && m.Items[0].After <= cn.done {
+		cn.out = slices.Grow(cn.out, len(m.Items))
 	}
 	for _, it := range m.Items {
 		if cn.state == over {
