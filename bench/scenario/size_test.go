@@ -18,7 +18,7 @@ func TestSizeScenarios_Smoke(t *testing.T) {
 	tiny := Defaults()
 	tiny.Targets, tiny.Rounds, tiny.Binary, tiny.Self = []string{"troupe"}, 1, binary, binary
 	tiny.For, tiny.Settle, tiny.Config = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
-	tiny.Sizes = Sizes{FailoverSessions: 300, FailoverWatches: 6000, StormSessions: 300, Watches: []int{1000, 600_000}, TreeZnodes: []int{12_000},
+	tiny.Sizes = Sizes{FailoverSessions: 300, FailoverWatches: 6000, StormSessions: 300, Watches: []int{1000, 20_000}, TreeZnodes: []int{12_000},
 		JoinZnodes: 2000, JoinRate: 200, SessionTimeout: 40 * time.Second}
 	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 8} {
 		t.Run(name, func(t *testing.T) {

@@ -79,6 +79,8 @@ type (
 	}
 	// SetLimits replaces maxClientCnxns and maxCnxns. Sent by the server.
 	SetLimits struct{ PerAddress, Total int }
+	// caughtUp is closed by the actor, once it has handled the connections before it. Sent by the accept goroutine.
+	caughtUp chan struct{}
 	// listenerFailed reports a fatal accept error. Sent by the accept goroutine.
 	listenerFailed struct{ err error }
 )
@@ -158,6 +160,8 @@ func (g *Gateway) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *accepted:
 		g.onAccepted(c, m)
+	case caughtUp:
+		close(m)
 	case *SetLimits:
 		g.limits.set(m.PerAddress, m.Total)
 	case *AcceptInProcess:
@@ -228,7 +232,10 @@ func (g *Gateway) open(c actor.Context) {
 func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 	self, root := c.Self(), c.ActorSystem().Root
 	go func() {
-		for {
+		for n := 1; ; n++ {
+			if n%acceptBatch == 0 {
+				yieldToActors(root, self)
+			}
 			conn, err := ln.Accept()
 			switch {
 			case err == nil:
@@ -251,6 +258,21 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 			}
 		}
 	}()
+}
+
+// acceptBatch is how many connections are accepted between two calls of yieldToActors.
+const acceptBatch = 16
+
+// yieldToActors lets the actors of the accepted connections start. Accepting is cheaper than that, so a connection storm
+// would otherwise put thousands of goroutines into Go's run queue, ahead of the requests of established clients.
+func yieldToActors(root *actor.RootContext, gateway *actor.PID) {
+	done := make(caughtUp)
+	root.Send(gateway, done)
+	select {
+	case <-done:
+	case <-time.After(100 * time.Millisecond): // the gateway may have stopped
+	}
+	time.Sleep(time.Millisecond) // unlike Gosched, this frees the P for the goroutines that are queued on others
 }
 
 // admit counts a new connection against the limits. At a limit it first evicts a connection that has sent nothing, so
