@@ -66,7 +66,7 @@ func TestLimits_MatchTheCode(t *testing.T) {
 		{"a connect request | 1 KiB", "actors/clientconn/session", `maxHello\s+= 1 << 10`},
 		{"| 512, `globalOutstandingLimit`", "actors/clientconn/gateway", `perSession = 512`},
 		{"one per 4 KiB of request or reply", "cluster/fair", `UnitBytes = 4 << 10`},
-		{"latency plus 6 ms", "cluster/fair", `queueDelay = 6 \* time.Millisecond`},
+		{"latency plus 3 ms", "cluster/fair", `queueDelay = 3 \* time.Millisecond`},
 		{"at least 2 % of the memory limit", "actors/admission", `minHolding\s+= 2\b`},
 		{"disconnected after 30 s", "actors/clientconn/session", `drainTimeout = 30 \* time.Second`},
 		{"events that a client does not read | 65,536", "actors/clientconn/session", `maxQueue = 1 << 16`},
