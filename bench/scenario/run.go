@@ -63,19 +63,17 @@ func (o *Options) play(ctx context.Context, s Scenario, target string) (results 
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, end(err == nil)) }()
-	if results, err = s.run(ctx, w); err != nil && target == load.Apache && isSizeScenario(s.Name) && ctx.Err() == nil {
-		// Apache ZooKeeper is measured as far as it gets.
-		err = o.Progressf("%-16s %-9s did not finish: %v", s.Name, target, err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range results {
-		if err := o.Progressf("%-16s %-9s %-44s %12.1f %s", s.Name, target, f.Name, f.Value, f.Unit); err != nil {
+	results, err = s.run(ctx, w)
+	for _, f := range results { // also those before a failure: a size scenario may have run for minutes
+		if err := o.Progressf("%-16s %-9s %-44s %12.2f %s", s.Name, target, f.Name, f.Value, f.Unit); err != nil {
 			return nil, err
 		}
 	}
-	return results, nil
+	if err != nil && target == load.Apache && isSizeScenario(s.Name) && ctx.Err() == nil {
+		// Apache ZooKeeper is measured as far as it gets.
+		err = o.Progressf("%-16s %-9s did not finish: %v", s.Name, target, err)
+	}
+	return results, err
 }
 
 // world starts a target's servers, with no connection limit and otherwise default settings. With collector they log
