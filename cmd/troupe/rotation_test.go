@@ -47,7 +47,7 @@ func logsAfter(t *testing.T, s *servers.Server, text string, change func()) {
 
 func hangUp(t *testing.T, s *servers.Server) {
 	t.Helper()
-	logsAfter(t, s, "SIGHUP: the configuration", func() { signalTo(t, s.Pid(), syscall.SIGHUP) })
+	logsAfter(t, s, "SIGHUP: configuration reloaded", func() { signalTo(t, s.Pid(), syscall.SIGHUP) })
 }
 
 func appendConfig(t *testing.T, s *servers.Server, lines ...string) {
