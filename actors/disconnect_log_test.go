@@ -111,7 +111,7 @@ func (j *logBuffer) has(t *testing.T, client, want string) {
 	}
 	for f := range strings.SplitSeq(fields, "|") {
 		key, value, _ := strings.Cut(f, ":")
-		if text, _ := json.Marshal(line[key]); key != "" && !strings.Contains(string(text), value) { // it was unmarshalled
+		if text, _ := json.Marshal(line[key]); key != "" && !strings.Contains(string(text), value) { // cannot fail: the value came from JSON
 			t.Errorf("%s: %s is %s", want, key, text)
 		}
 	}

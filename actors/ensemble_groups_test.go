@@ -35,7 +35,7 @@ func TestEnsemble_HierarchicalQuorumObeysGroupsAndWeights(t *testing.T) {
 		t.Fatalf("two servers are a quorum: %v", err)
 	}
 	e.stop(3)
-	e.start(1, 2, 4) // four of five, with one of two groups
+	e.start(1, 2, 4) // four of five servers run, but only one of the two groups has a quorum
 	soon, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if _, err := c.Create(soon, "/b", nil, wire.OpenACL, wire.ModePersistent); err == nil {
@@ -65,7 +65,7 @@ func TestEnsemble_NewGroupsApplyOnlyAfterTheOldQuorumHasThem(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(0, "/first") // a server that stops without any record may count as one that has lost its data
+	write(0, "/first") // a server that stops with an empty log would count as having lost its data
 	renew(0)
 	until(t, "the first server says what it lacks", func() bool {
 		return strings.Contains(e.roles[0].UnavailableReason().Text, "the reachable voters are not a quorum of the previous configuration")

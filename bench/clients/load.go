@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	sessionTimeout = time.Minute // or the longest that the servers grant
+	sessionTimeout = time.Minute // requested session timeout; the servers may grant less
 	// dialTimeout is how long a connecting writer waits for a server before it tries the next.
 	dialTimeout, shortSilence = 2 * time.Second, 500 * time.Millisecond
-	interval                  = 10 * time.Millisecond // between two connection attempts, and two polls of the writers
+	interval                  = 10 * time.Millisecond // pause between connection attempts, and between polls of the writers
 )
 
 // Options describe a load.

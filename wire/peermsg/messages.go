@@ -65,11 +65,11 @@ type Attachment struct {
 // LearnerProgress is a learner's replication state, as its leader sees it.
 type LearnerProgress struct {
 	Server  wire.ServerID
-	Serving bool      // it may serve clients
-	Acked   wire.Zxid // the last zxid that it has acknowledged
-	// Missing is the number of committed records that it has not acknowledged; -1 if they span epochs.
+	Serving bool      // the learner may serve clients
+	Acked   wire.Zxid // the last zxid that the learner has acknowledged
+	// Missing is the number of committed records that the learner has not acknowledged; -1 if they span epochs.
 	Missing int64
-	Behind  int64 // for how many nanoseconds it has lagged
+	Behind  int64 // for how many nanoseconds the learner has been lagging
 }
 
 // LogPosition is what candidates are compared by in an election (ZooKeeper's peerEpoch and zxid).

@@ -12,7 +12,7 @@ import (
 
 // everyPeerMessage returns a message of each kind, with random fields.
 func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
-	for kind := range uint64(256) { // in order, so that a run can be repeated
+	for kind := range uint64(256) { // iterate in a fixed order, so that the test is deterministic
 		fresh := newMessages[kind]
 		if fresh == nil {
 			continue
@@ -23,7 +23,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 		case *Notification:
 			m.State %= Observing + 1
 		case *FollowerInfo:
-			m.ClusterVersion, m.Hold = 0, false // not encoded
+			m.ClusterVersion, m.Hold = 0, false // these fields are not encoded
 		}
 		all = append(all, m)
 	}
@@ -44,7 +44,7 @@ func fill(rnd *rand.Rand, v reflect.Value) {
 	case reflect.Slice:
 		n := rnd.Intn(4)
 		if n == 0 {
-			return // an empty list comes back as none
+			return // an empty list is decoded as nil
 		}
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
 		for i := range n {
@@ -74,7 +74,7 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 			}
 			for n := range len(b) {
 				if _, propose := m.(*Propose); propose {
-					break // its entries end where the message does
+					break // a Propose has no entry count, so a truncated one may be valid
 				}
 				if _, err := UnpackPeer(b[:n]); err == nil {
 					t.Fatalf("%T cut to %d of %d bytes is taken", m, n, len(b))

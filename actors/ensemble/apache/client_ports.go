@@ -25,7 +25,7 @@ const recentWriteWindow = time.Minute
 // clientActivity is the last evidence of a client at an old server.
 type clientActivity struct {
 	apache.ForeignWrite
-	at time.Time // when this server heard of it
+	at time.Time // when this server received the evidence
 }
 
 // record stores new evidence.
@@ -50,7 +50,7 @@ func (s *clientActivity) openPortReason(epoch wire.Epoch) string {
 func verifyOldClientPortsClosed(ctx context.Context, list string, closed []string) error {
 	old, err := serverlist.Parse(list)
 	if err != nil || len(closed) == 0 {
-		return nil // a list that this version cannot read shows no open port
+		return nil // an unparsable membership is no evidence of an open port
 	}
 	for _, s := range old.Servers {
 		for _, port := range []int{s.ClientPort, s.SecurePort} {

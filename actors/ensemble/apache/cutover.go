@@ -30,7 +30,7 @@ type cutover struct {
 	sent        bool           // the old ensemble was asked to hand over, and may have done so
 	votes       bool           // this server follows the old leader with a vote, and not as an observer
 	quiet       bool           // the server is rejoining as a voter; clients wait without being disconnected
-	outside     clientActivity // at the old servers
+	outside     clientActivity // the latest client activity seen at the old servers
 	cut         wire.Zxid      // the last transaction of the old ensemble, once it has handed over
 }
 

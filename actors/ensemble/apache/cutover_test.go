@@ -16,8 +16,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestFollower_SuspendsClientsOnRejoinTimeout: while this server joins the old leader again, clients are not told that there is none. They are if
-// that takes too long, since the leader may be gone.
+// TestFollower_SuspendsClientsOnRejoinTimeout: while this server rejoins the old leader, its clients just wait. If the
+// rejoin times out, they are told that there is no leader, since the leader may be gone.
 func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 	root := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop()))).Root
 	told := make(chan any, 10)
@@ -35,7 +35,7 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 		switch m := c.Message().(type) {
 		case *actor.Started:
 			pid := c.Spawn(child)
-			c.Send(pid, &rejoinTimeout{f.since.Add(-time.Second)}) // of another attempt
+			c.Send(pid, &rejoinTimeout{f.since.Add(-time.Second)}) // a stale timeout from an earlier attempt
 			c.Send(pid, &rejoinTimeout{f.since})
 		case int, *peer.Suspended:
 			told <- m
@@ -67,7 +67,7 @@ func rejoining(role *string) *Follower {
 	return f
 }
 
-// mute is the context of an actor whose messages go nowhere.
+// mute is an actor context that discards all sent messages.
 type mute struct{ actor.Context }
 
 func (mute) Self() *actor.PID     { return nil }
@@ -87,8 +87,8 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 	}
 }
 
-// TestFollower_RejoinBeforeServingStopsBuffering: a server that starts in the middle of a takeover finds the marker Vote while it catches up, and joins
-// again before it has served anybody. From then on, it holds no requests back.
+// TestFollower_RejoinBeforeServingStopsBuffering: a server that starts in the middle of a takeover sees the Vote marker
+// while it catches up, and rejoins as a voter before it has served a client. It must then stop buffering requests.
 func TestFollower_RejoinBeforeServingStopsBuffering(t *testing.T) {
 	var role string
 	f := rejoining(&role)

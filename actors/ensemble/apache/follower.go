@@ -22,7 +22,7 @@ import (
 // Options configure a Follower.
 type Options struct {
 	Ensemble        *Ensemble
-	LeaderHandshake *LeaderHandshake // the first connection
+	LeaderHandshake *LeaderHandshake // the connection to the old leader with which the actor starts
 	Log, Tree       *actor.PID
 	Role            func(mode string) // called with "observer", and with "" while there is no leader
 	WasVoter        bool              // this server has been a voting follower of the old leader before
@@ -39,7 +39,7 @@ type Follower struct {
 	o          Options
 	leaderConn *leaderConn // nil while there is no leader
 	learner    *apache.Learner
-	pause      time.Duration // before the next search for a leader
+	pause      time.Duration // backoff before the next search for a leader
 	packer     *schema.Packer
 	unlogged   []wire.Zxid // received transactions that are not durable yet; each holds one of leaderConn.slots
 	entries    []schema.Entry
@@ -56,7 +56,7 @@ type Follower struct {
 	held    []any      // messages for newRole, or for the next leader of the old ensemble
 }
 
-// New returns the actor.
+// New returns a Follower actor.
 func New(o Options) *Follower {
 	return &Follower{o: o, packer: schema.NewPacker(), since: time.Now(), stop: func() {}, cutover: cutover{votes: o.WasVoter}}
 }
@@ -154,7 +154,7 @@ func (f *Follower) onDurable(c actor.Context, m *txlog.Durable) {
 
 func (f *Follower) step(c actor.Context, e apache.Event) {
 	if f.leaderConn == nil {
-		return // sessions know that there is no leader
+		return // the sessions have already been told that there is no leader
 	}
 	for _, x := range f.learner.Step(e) {
 		f.perform(c, x)
@@ -216,7 +216,7 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 	}
 }
 
-// answer passes the old leader's answer to a request on to the tree, or to this actor if it has asked itself.
+// answer routes the old leader's response to the tree, or to this actor if the request was its own.
 func (f *Follower) answer(c actor.Context, a sessions.Answer) {
 	if r, ok := a.(sessions.Reach); ok {
 		switch m := r.Waiting.(type) {
@@ -322,7 +322,7 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 		j, err := f.o.Ensemble.Join(ctx, o)
 		m := &joined{LeaderHandshake: j, err: err}
 		if err == nil {
-			m.keep = context.AfterFunc(ctx, j.Close) // if this actor ends before it gets the message
+			m.keep = context.AfterFunc(ctx, j.Close) // closes the connection if this actor stops before it receives the message
 		}
 		root.Send(self, m)
 	}()

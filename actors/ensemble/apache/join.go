@@ -27,7 +27,7 @@ import (
 // Ensemble is the Apache ZooKeeper ensemble that this server follows.
 type Ensemble struct {
 	servers []string       // quorum addresses
-	config  *config.Config // of this server
+	config  *config.Config // this server's configuration
 	log     zerolog.Logger
 	waiting func(why health.Reason)
 	// ElectionAddresses are those of the old servers, once this server votes in their elections.
@@ -72,7 +72,7 @@ const (
 	dialTimeout  = 5 * time.Second
 	tryEvery     = 100 * time.Millisecond
 	reportEvery  = 30 * time.Second
-	defaultInit  = 10 // ticks
+	defaultInit  = 10 // default initLimit, in ticks
 	defaultSync  = 5
 	firstNumber  = 200 // server ids in the old ensemble start here, above those of its voters
 	numbers      = 55
@@ -146,7 +146,7 @@ func join(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// ticks returns the time of n ticks, or of the usual number if n is not set.
+// ticks returns the duration of n ticks, or of the default number of ticks if n is not set.
 func ticks(c *config.Config, n, usual int) time.Duration {
 	if n == 0 {
 		n = usual
@@ -223,7 +223,7 @@ func (j *LeaderHandshake) Load(ctx context.Context, log zerolog.Logger) (*znode.
 	log.Info().Str("code", "takeover_copy_started").Stringer("zxid", j.first.Zxid).Msg("receiving a snapshot from the old ensemble")
 	r, reported := znode.NewRestorer(zookeeper.Password), time.Now()
 	state, err := j.in.State(j.first.Zxid, r, func(bytes int64, nodes int) {
-		_ = j.conn.SetReadDeadline(time.Now().Add(j.silence)) // if this fails, the next read does, too
+		_ = j.conn.SetReadDeadline(time.Now().Add(j.silence)) // an error here would also fail the next read
 		if time.Since(reported) > progressTime {
 			reported = time.Now()
 			log.Info().Str("code", "takeover_copy_progress").Int("znodes", nodes).Int64("bytes", bytes).Msg("receiving a snapshot from the old ensemble")

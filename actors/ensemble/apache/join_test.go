@@ -18,8 +18,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// fakeLeader acts as the old ensemble's leader: it performs the handshake with a learner, and then sends what follows
-// writes.
+// fakeLeader acts as the old ensemble's leader: it performs the handshake with a learner, and then sends the packets
+// that the callback writes.
 func fakeLeader(t *testing.T, follows func(*wire.Encoder)) (address string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -45,12 +45,12 @@ func fakeLeader(t *testing.T, follows func(*wire.Encoder)) (address string) {
 				t.Error(err)
 			}
 		}
-		_, _ = in.Next() // until the other side hangs up
+		_, _ = in.Next() // block until the learner disconnects
 	}()
 	return l.Addr().String()
 }
 
-// state writes a state with the root and one session.
+// state encodes a snapshot with the root znode and one session.
 func state(e *wire.Encoder) {
 	peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketSnap, Zxid: 2<<32 + 5})
 	e.Int32(1)
@@ -104,7 +104,8 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 	t.Errorf("epoch %d, the tree stands at %v", j.Epoch(), tree.Applied())
 }
 
-// TestEnsemble_DoesNotCopyAfterTheTakeover: the old ensemble still runs, and another server of this one's leads already.
+// TestEnsemble_DoesNotCopyAfterTheTakeover: the old ensemble still runs, but another new server already leads the new
+// ensemble, so no snapshot may be copied.
 func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
 	other, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

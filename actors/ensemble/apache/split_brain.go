@@ -43,7 +43,7 @@ func (s Sessions) stillUsed(alone time.Duration) wire.SessionID {
 // there.
 func (e *Ensemble) Watch(ctx context.Context, cut wire.Zxid, sessions Sessions) string {
 	at := cut
-	sessions = maps.Clone(sessions) // the learner drops those that end
+	sessions = maps.Clone(sessions) // cloned, because the learner deletes the sessions that end
 	for ctx.Err() == nil {
 		for _, address := range e.servers {
 			o := e.options()
@@ -51,7 +51,7 @@ func (e *Ensemble) Watch(ctx context.Context, cut wire.Zxid, sessions Sessions) 
 			o.Self, o.Accepted, o.Current, o.Last, o.Committed = watcherID, cut.Epoch(), cut.Epoch(), at, at
 			j, err := e.tryJoin(ctx, address, o)
 			if err != nil {
-				continue // it does not lead, or does not run
+				continue // that old server is down, or is not the leader
 			}
 			var seen apache.ForeignWrite
 			if seen, at = e.listen(ctx, j, at, sessions); seen.Zxid != 0 {
@@ -73,7 +73,7 @@ func (e *Ensemble) options() apache.Options {
 	for _, s := range e.config.Servers {
 		o.Successors = append(o.Successors, oldServerID(s.ID))
 	}
-	if !slices.Contains(o.Successors, self) { // a standalone server need not be in its list
+	if !slices.Contains(o.Successors, self) { // a standalone server may be missing from its own membership
 		o.Successors = append(o.Successors, self)
 	}
 	return o
@@ -89,8 +89,8 @@ func (e *Ensemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid,
 	}
 	began, ended, err := time.Now(), false, error(nil)
 	// Once its membership has no old server, the old leader acknowledges no write. Its transactions after the
-	// reconfiguration were in flight when it lost its quorum, so they are no evidence of a client. It sends the
-	// membership after them, so they are evaluated only then.
+	// reconfiguration were in flight when it lost its quorum, so they are no evidence of a client. The leader sends the
+	// membership after those transactions, so their evaluation is deferred until it arrives.
 	from, listed, retired := at, false, false
 	for h := j.first; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
@@ -121,7 +121,7 @@ func (e *Ensemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid,
 			break
 		}
 	}
-	if !listed { // the next connection receives them again
+	if !listed { // the next connection receives these transactions again
 		at = from
 	}
 	return apache.ForeignWrite{}, at

@@ -42,13 +42,13 @@ const interrupted = "the command was interrupted"
 type answer struct {
 	Number int64     `json:"Number"`
 	Zxid   wire.Zxid `json:"Zxid"`
-	Why    string    `json:"Why"` // why it failed without changing anything; "" on success
+	Why    string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
 }
 
 // ErrInProgress reports that a takeover has not finished yet.
 var ErrInProgress = errors.New("the takeover is still at work")
 
-// result returns the end of a takeover.
+// result converts the answer to the cutover's zxid, or to an error.
 func (a *answer) result() (wire.Zxid, error) {
 	if a.Why != "" {
 		return 0, errors.New(a.Why)

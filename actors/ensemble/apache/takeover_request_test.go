@@ -136,7 +136,7 @@ func TestRequest_ResumesAfterActorRestart(t *testing.T) {
 	}
 }
 
-// TestRequest_InterruptAbortsTakeover: a command that is interrupted ends the takeover, too.
+// TestRequest_InterruptAbortsTakeover checks that interrupting the command also aborts the takeover.
 func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	o := newWatchedDir(t)
 	defer o.open()()

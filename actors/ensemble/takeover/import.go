@@ -50,7 +50,7 @@ func Check(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znod
 	return t.restorer.Tree(found.Zxid, nil), nil
 }
 
-// find looks for data to take over.
+// find looks for ZooKeeper data files to import.
 func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zookeeper.Files, error) {
 	files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
 	if files == nil && err == nil {
@@ -60,7 +60,7 @@ func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zooke
 	switch {
 	case serr != nil:
 		return nil, serr
-	case standing.HasData && err != nil: // the old data is not needed
+	case standing.HasData && err != nil: // unreadable ZooKeeper files do not matter once the server has its own data
 		log.Warn().Str("code", "import_files_ignored").Err(err).Msg("found Apache ZooKeeper files; they are ignored because this server has its own data")
 		return nil, nil
 	case standing.HasData:

@@ -43,7 +43,7 @@ func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode
 	var last *[]wire.ACL
 	return func(yield func(string, *schema.Znode) bool) {
 		give := func(path string, z *schema.Znode) error {
-			if last == nil || !slices.Equal(*last, *z.ACL) { // most znodes have the ACL of the one before
+			if last == nil || !slices.Equal(*last, *z.ACL) { // most znodes have the same ACL as the previous znode
 				key := fmt.Sprintf("%q", *z.ACL)
 				if lists[key] == nil {
 					lists[key] = z.ACL
@@ -65,7 +65,7 @@ func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode
 		fill := func(upto string) error { // adds the built-in znodes before upto; "" adds all
 			for ; len(missing) > 0 && (upto == "" || missing[0] <= upto); missing = missing[1:] {
 				if missing[0] == upto {
-					continue // the state has it
+					continue // the checkpoint has its own copy of this built-in znode
 				}
 				z, _ := always.Lookup(missing[0])
 				if err := give(missing[0], z); err != nil {

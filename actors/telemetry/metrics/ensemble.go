@@ -15,8 +15,8 @@ type Ensemble struct {
 	Elections        atomic.Int64 // number of times that this server looked for a leader
 	Leader           atomic.Int64 // id of the leader that this server follows, -1 without one
 	LastLeader       atomic.Int64 // id of the last leader that this server has followed or been, -1 before the first
-	AdminURLs        sync.Map     // by the id of each other server, the URL that config.AdminURLOf returns
-	Releases         sync.Map     // by the id of each other server, the health.Release of its last handshake
+	AdminURLs        sync.Map     // maps the id of each peer to its admin URL (config.AdminURLOf)
+	Releases         sync.Map     // maps the id of each peer to the health.Release of its last handshake
 	Election         Election
 	Membership       atomic.Pointer[Membership]
 	SnapshotsSent    atomic.Int64 // snapshots sent to learners
@@ -124,7 +124,7 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 // SetUnavailableReason sets why the server is unavailable or read-only. It is ignored in any other role.
 func (r *Registry) SetUnavailableReason(why health.Reason) {
 	if p := r.roleState.Load(); p == nil || p.role == "" || p.role == ReadOnly {
-		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), why: why}) // it may have a role by now
+		r.roleState.CompareAndSwap(p, &roleState{role: r.Role(), since: r.RoleSince(), why: why}) // compare-and-swap, because the role may have changed meanwhile
 	}
 }
 

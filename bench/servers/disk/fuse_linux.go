@@ -16,7 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cached is how long the kernel may keep names and attributes. Nothing changes them behind its back.
+// cached is how long the kernel may cache names and attributes. They change only through the kernel, so the cache is
+// never stale.
 const cached = time.Hour
 
 // fileSystem implements FUSE in memory. The kernel handles file locks and most argument checks itself.
@@ -27,7 +28,7 @@ type fileSystem struct {
 	files    files
 	slots    map[inode]slot // the last name of each file
 	steps    []*Step
-	listings map[uint64][]fuse.DirEntry // of the open directories, by their handles
+	listings map[uint64][]fuse.DirEntry // contents of the open directories, by handle
 	handles  uint64
 	stalled  string        // see Disk.StallSyncs
 	released chan struct{} // closed when that stall ends; nil if there was none
@@ -184,7 +185,7 @@ func (f *fileSystem) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Sta
 	return f.Fsync(cancel, in)
 }
 
-// OpenDir lists the directory once, so that a reader who removes names misses none.
+// OpenDir takes a snapshot of the directory, so that a reader that removes entries while listing skips none.
 func (f *fileSystem) OpenDir(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
 	defer f.lock()()
 	f.handles++

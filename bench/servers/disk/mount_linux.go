@@ -15,7 +15,7 @@ import (
 	"troupe/actors/supervise/thread"
 )
 
-const largest = 1 << 20 // bytes in one read or write
+const largest = 1 << 20 // maximum bytes in one FUSE read or write
 
 // Disk is a mounted file system.
 type Disk struct {
@@ -91,7 +91,7 @@ func (d *Disk) serve() error {
 	server, err := fuse.NewServer(d.system, fmt.Sprint("/dev/fd/", device), &fuse.MountOptions{MaxWrite: largest, DisableXAttrs: true,
 		DisableReadDirPlus: true, DisableSplice: true})
 	if err == nil {
-		go server.Serve() // which closes the device
+		go server.Serve() // Serve closes the device when it returns
 	}
 	return err
 }

@@ -23,7 +23,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// version is pinned: in earlier ones, several conditional writes of one object can succeed.
+// version is pinned, because earlier SeaweedFS versions let several conditional writes of one object succeed.
 const version = "4.18"
 
 // The bucket that a Server has, and the credentials for it.
@@ -72,9 +72,9 @@ func Start(t testing.TB) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // the process may have exited already
 		<-child.Exited()
-		for _, port := range ports { // it ignores TMPDIR for these
+		for _, port := range ports { // SeaweedFS creates these sockets in /tmp, ignoring TMPDIR
 			left, _ := filepath.Glob(fmt.Sprintf("/tmp/seaweedfs-*-%d.sock", port))
 			for _, socket := range left {
 				_ = os.Remove(socket)

@@ -20,7 +20,7 @@ import (
 	"troupe/wire/client"
 )
 
-// waitTimeout bounds every wait for something that comes at once on an idle machine.
+// waitTimeout limits every wait in these tests.
 const waitTimeout = time.Minute
 
 // TestFull_RefusesNewDataAndRecovers fills an ensemble whose servers have different limits, until new data are refused.
@@ -34,12 +34,12 @@ func TestFull_RefusesNewDataAndRecovers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	e, err := servers.StartEnsemble(ctx, servers.EnsembleSpec{Kind: servers.Troupe, Dir: t.TempDir(), Servers: 3, Binary: limited(t, limits...),
-		Config: []string{"peerTimeout=10000", "admin.serverPort=0"}}) // a server that waits for a CPU is not taken for dead
+		Config: []string{"peerTimeout=10000", "admin.serverPort=0"}}) // a long peerTimeout, so that a CPU-starved server is not considered dead
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, s := range e.Servers {
-		t.Cleanup(func() { _ = s.Kill() }) // nothing else ends it
+		t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
 		watch(t, s, limits[i])
 	}
 	began := time.Now()
@@ -56,7 +56,7 @@ func TestFull_RefusesNewDataAndRecovers(t *testing.T) {
 
 	for range 2 {
 		writing, answered := make(chan struct{}), new(atomic.Int64)
-		go func() { // until the servers are gone
+		go func() { // runs until the servers have stopped
 			defer close(writing)
 			c := c
 			for i := 0; ; i++ {
@@ -103,7 +103,7 @@ func dial(t *testing.T, addresses string) *client.Conn {
 	return c
 }
 
-// fill creates up to most znodes below a path, until one is refused. It returns how many there are.
+// fill creates znodes below a path until a create is refused or the maximum is reached, and returns their number.
 func fill(t *testing.T, c *client.Conn, below string, value, most int) (n int) {
 	t.Helper()
 	const ahead = 200

@@ -26,10 +26,10 @@ func TestSize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.Kill() }) // nothing else ends it
+	t.Cleanup(func() { _ = s.Kill() }) // only this cleanup stops the server
 	watch(t, s, limit)
 	c := dial(t, s.Addr)
-	const each = 1000 // below one parent
+	const each = 1000 // znodes per parent
 	for i := range znodes / each {
 		if n := fill(t, c, fmt.Sprintf("/%d", i), 100, each); n < each {
 			t.Fatalf("refused after %d znodes; want n >= each", i*each+n)

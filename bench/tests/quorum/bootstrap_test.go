@@ -75,7 +75,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 
 // Empty servers wait initLimit ticks for the others before they bootstrap without them.
 const (
-	hasty   = "initLimit=4"  // for tests that want that timeout
+	hasty   = "initLimit=4"  // for tests in which the wait should time out
 	asking  = "initLimit=10" // long enough to query the other servers
 	waiting = "initLimit=80" // for tests in which all servers start
 	tick    = "tickTime=500"
@@ -114,7 +114,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	e.never("empty servers serve while the one with the data runs alone", beyond, func() bool { return e.serves(1) || e.serves(2) })
 	e.says(1, "server 1 may have data, but runs standalone")
 
-	// It is down for so long that the others bootstrap without it.
+	// The standalone server stays down until the others have bootstrapped without it.
 	e.must(alone.Stop(e.within(waitTimeout)))
 	e.kill(1, 2)
 	limit = hasty
@@ -135,7 +135,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 		t.Fatalf("%s is %+v", mark, tree[mark])
 	}
 
-	// One loses its disk, and the membership with it.
+	// One server loses its disk, and the stored membership with it.
 	e.stop(0)
 	e.wipe(0)
 	alone, err = servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
@@ -189,9 +189,9 @@ func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
 	}
 }
 
-// TestBootstrap_NewMajorityFormsNoSecondEnsemble: so many servers are added to the files that the new ones are a majority, alone or with a
-// wiped server. The old servers still run with the previous membership, on client ports that the new ones do not know.
-// No second ensemble is bootstrapped.
+// TestBootstrap_NewMajorityFormsNoSecondEnsemble: so many servers are added to zoo.cfg that the new servers are a
+// majority, alone or with a wiped server. The old servers still run with the previous membership, on client ports that
+// the new servers do not know. No second ensemble may be bootstrapped.
 func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

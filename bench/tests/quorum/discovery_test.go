@@ -24,11 +24,12 @@ import (
 type managed struct {
 	*selfManaged
 	quorum, admin []int                // each server's ports
-	lines         func(i int) []string // of zoo.cfg; they replace those with the same key
+	lines         func(i int) []string // extra zoo.cfg lines, which replace those with the same key
 	static        []bool               // servers that have server.N lines instead
 }
 
-// manage plans servers at 127.0.0.2 and so on that find each other by one name, and starts none.
+// manage configures self-managed servers at 127.0.0.2 and up that discover each other through one DNS name. It starts
+// none.
 func manage(t *testing.T, n int) *managed {
 	t.Helper()
 	ports, err := servers.FreePorts(2 * n)
@@ -82,7 +83,7 @@ func (m *managed) lists(server int, addresses ...string) {
 	m.until(fmt.Sprintf("the membership is %q", addresses), waitTimeout, func() bool { return want.MatchString(m.list(server)) })
 }
 
-// holds fails unless the servers agree on a tree in which paths exist, or do not.
+// holds fails the test unless all servers have the same tree, with the expected paths present or absent.
 func (m *managed) holds(want map[string]bool, which ...int) {
 	m.Helper()
 	tree := m.agree(which...)
@@ -124,7 +125,7 @@ func TestAddresses_ChangedAndSwappedKeepIDs(t *testing.T) {
 	m.speaksAsSelfManaged()
 }
 
-// TestDiscovery_StoresNamesAndRestartsWithoutDNS has names with different ports, and no ensemble.address.
+// TestDiscovery_StoresNamesAndRestartsWithoutDNS uses discovery names with different ports, and no ensemble.address.
 func TestDiscovery_StoresNamesAndRestartsWithoutDNS(t *testing.T) {
 	t.Parallel()
 	m := manage(t, 4)
@@ -209,7 +210,7 @@ func TestUpgrade_SelfManagedFromRelease(t *testing.T) {
 	m.holds(map[string]bool{mark: true, "/later": false})
 }
 
-// startWith starts a server with a program, and waits until it serves.
+// startWith starts a server with the given binary, and waits until it serves.
 func (m *managed) startWith(i int, program string) (err error) {
 	spec := m.SpecOf(i)
 	spec.Binary = program

@@ -45,7 +45,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	e.put(2, "/before")
-	e.kill(2) // it misses the following writes
+	e.kill(2) // this server misses the following writes
 	e.put(0, mark)
 	e.kill(0, 1)
 	e.wipe(1)
@@ -67,7 +67,7 @@ func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	e.put(0, "/first")
-	e.agree() // a server that ends without any record may count as one that has lost its data
+	e.agree() // a server that stops with an empty log would count as having lost its data
 	e.kill(3, 4)
 	e.put(0, mark)
 	e.kill(0, 1, 2)
@@ -131,7 +131,7 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 	e, other := start(t, mesh.Spec{}), start(t, mesh.Spec{})
 	e.put(0, mark)
 	e.agree()
-	other.put(2, "/foreign") // an ensemble that has logged nothing binds nobody
+	other.put(2, "/foreign") // an ensemble's cluster id is enforced only once it has logged a write
 	e.stop(e.others()...)
 	other.stop(other.others()...)
 	e.exchange(2, other.Dir(2))
@@ -152,7 +152,7 @@ func TestLaggingFollower_GetsSnapshot(t *testing.T) {
 	victim := e.others(e.leader())[0]
 	e.kill(victim)
 	l := e.load(4, 100<<10)
-	const enough = 4000 // writes of 100 KiB: three times the retained log
+	const enough = 4000 // number of 100 KiB writes: three times the retained WAL
 	l.moreWithin(enough, 4*waitTimeout)
 	began := time.Now()
 	e.up(victim)

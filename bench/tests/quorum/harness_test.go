@@ -25,12 +25,12 @@ import (
 )
 
 const (
-	waitTimeout = 60 * time.Second // bounds every wait
+	waitTimeout = 60 * time.Second // limits every wait
 	interval    = 10 * time.Millisecond
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // they wait about half of the time
+	servertest.Parallel(4) // these tests wait about half of the time
 	os.Exit(servertest.Run(m))
 }
 

@@ -142,7 +142,8 @@ func (e *ensemble) keepsOut(third int, who string, mend func()) {
 	e.up(third)
 }
 
-// TestSecret_MismatchIsRejected: all with one secret serve; one with another is refused, and joins once it is told the right one.
+// TestSecret_MismatchIsRejected: servers with the same quorum secret serve. A server with another secret is rejected,
+// and joins once its secret is corrected.
 func TestSecret_MismatchIsRejected(t *testing.T) {
 	servertest.Long(t)
 	t.Parallel()
@@ -207,7 +208,7 @@ func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
 	dir := t.TempDir()
 	files, all := map[string][]byte{}, []byte(nil)
 	for i := range 3 {
-		w := certtest.Named([]string{"127.0.0.1", "localhost"}[i%2]) // the lines have the address
+		w := certtest.Named([]string{"127.0.0.1", "localhost"}[i%2]) // the server.N lines use the IP address
 		w.NotBefore, w.Expiry = time.Unix(1e9, 0), time.Unix(1e9+90*24*3600, 0)
 		own := certtest.SelfSigned(t, w)
 		files[fmt.Sprintf("key%d.pem", i)], all = own.PEM(t), append(all, own.CertificatePEM()...)

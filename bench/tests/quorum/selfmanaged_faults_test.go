@@ -56,9 +56,9 @@ func TestSelfManaged_KilledWhileLeavingRejoins(t *testing.T) {
 			g.must(err)
 			commands = append(commands, cmd)
 		}
-		time.Sleep(time.Duration(rand.Intn(2500)) * time.Millisecond) // the moment does not matter
+		time.Sleep(time.Duration(rand.Intn(2500)) * time.Millisecond) // the outcome must not depend on the timing
 		g.kill(leaving...)
-		for _, cmd := range commands { // one that is late would ask the restarted server
+		for _, cmd := range commands { // wait for the commands: a late one would reach the restarted server
 			g.must(cmd.Kill())
 		}
 		g.up(leaving...)
@@ -142,7 +142,7 @@ func TestSelfManaged_WipedServerJoinsWithNewID(t *testing.T) {
 func TestSelfManaged_SplitDNSFormsOneEnsemble(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 4, 4)
-	g.size[3] = 2 // an earlier template
+	g.size[3] = 2 // this server still has an outdated ensemble.size
 	g.show(g.at[:2]...)
 	g.begin()
 	g.says(0, "the bootstrap needs 4 servers, but discovery finds 2")
@@ -165,7 +165,7 @@ func TestSelfManaged_InterruptedBootstrapFormsOneEnsemble(t *testing.T) {
 	first := -1
 	g.until("a server has its number", waitTimeout, func() bool {
 		for i := range g.Servers {
-			text, _ := os.ReadFile(filepath.Join(g.Dir(i), "data", "troupe", "membership")) // there may be none yet
+			text, _ := os.ReadFile(filepath.Join(g.Dir(i), "data", "troupe", "membership")) // the file may not exist yet
 			if strings.Contains(string(text), "server.1=") {
 				first = i
 			}
@@ -251,7 +251,7 @@ func TestSelfManaged_LeaveWhilePausedEndsAsMember(t *testing.T) {
 	}
 	wait := time.Second
 	g.until("the server is told why it can't leave", 2*waitTimeout, func() bool {
-		wait *= 2 // the command ends with the last answer that it has got by then
+		wait *= 2 // on its timeout, the command prints the last response that it has received
 		out, err := g.command(leaving, "ensemble", "leave", "--wait", wait.String())
 		return err != nil && strings.Contains(string(out), "an operator has stopped the changes")
 	})

@@ -45,7 +45,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 	}
 	alone, err := servers.Start(e.within(waitTimeout), own)
 	e.must(err)
-	t.Cleanup(func() { _ = alone.Kill() }) // it may have been stopped
+	t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	conn, err := client.Dial(e.within(waitTimeout), client.Options{Servers: []string{alone.Addr}})
 	e.must(err)
 	defer conn.Abandon()
@@ -56,7 +56,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 	}
 	e.must(alone.Stop(e.within(waitTimeout)))
 
-	// If it rejoins, no data are deleted. It can join once its own data are moved away.
+	// Returning to the ensemble deletes no data. The server can rejoin once its standalone data are moved away.
 	old := filepath.Join(e.data(0), "troupe")
 	e.must(os.RemoveAll(old))
 	e.must(os.Rename(filepath.Join(own.Dir, "data", "troupe"), old))

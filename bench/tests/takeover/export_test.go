@@ -48,7 +48,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	if !strings.Contains(out, "znodes and") || strings.Contains(out, lost) || newer != strings.Contains(out, "extendedTypesEnabled") {
 		f.Errorf("it says %s", out)
 	}
-	back.config = s.config // clients find it where the other was
+	back.config = s.config // ZooKeeper uses Troupe's client port, so that clients reconnect to it
 	back.apache(version, saslProvider)
 	f.site = back
 	f.checkImported(was, id)
@@ -60,7 +60,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 		return
 	}
 	back.must(back.Kill())
-	back.apache(version, saslProvider) // on a snapshot and a log of its own
+	back.apache(version, saslProvider) // restart ZooKeeper, now from a snapshot and a log that it has written itself
 	if got := back.dump(); got["/new"].data != "/new" {
 		f.Errorf("got %+v, want got[\"/new\"].data == \"/new\"", got["/new"])
 	}

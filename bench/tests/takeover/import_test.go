@@ -91,13 +91,13 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 	s := newSite(t, append(settings, "datadir.autocreate=false")...)
 	s.must(os.MkdirAll(filepath.Join(s.dir, "data", "version-2"), 0o755))
 	s.apache(debian)
-	s.put("/first") // which takes a new JVM long
+	s.put("/first") // warm up the JVM, whose first write is slow
 	const timeout = 6 * time.Second
 	c := s.dial(client.Options{SessionTimeout: timeout})
 	_, err := c.Create(s.within(), "/ephemeral", nil, wire.OpenACL, wire.ModeEphemeral)
 	s.must(err)
 	s.must(s.Kill())
-	binary(t) // the time to build it does not count
+	binary(t) // build first, so that the build time does not count towards the session timeout
 	began := time.Now()
 	s.troupe()
 	watcher := s.dial(client.Options{})
