@@ -211,7 +211,7 @@ func TestFlood_BackpressureHoldsRequestsAtTheClient(t *testing.T) {
 	}
 	for _, c := range registry.Connections() {
 		if n := c.Outstanding.Load(); n > 1000 {
-			t.Errorf("%d are outstanding", n)
+			t.Errorf("outstanding requests = %d, want at most 1000", n)
 		}
 	}
 	beside.check(t)
@@ -331,7 +331,7 @@ func TestFlood_SmallOutstandingLimitStarvesNoClient(t *testing.T) {
 	}
 	// Each client that has acquired a credit may overdraw by one batch of at most 128 requests.
 	if most.Load() > 3*128 {
-		t.Errorf("%d requests were outstanding", most.Load())
+		t.Errorf("peak of outstanding requests = %d, want at most 384", most.Load())
 	}
 	for i := range clients {
 		r := dialRaw(t, s)

@@ -21,7 +21,7 @@ func TestOpen_RefusesLockedDirectory(t *testing.T) {
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 0)
 		l.Close()
 		if l, _ = mustOpenLog(t, dir, o); l.Last() != 1 {
-			t.Errorf("last %s; want l.Last() = 1", l.Last())
+			t.Errorf("last zxid = %s, want 0x1", l.Last())
 		}
 	})
 }
@@ -35,7 +35,7 @@ func TestOpen_SurvivesPowerLossDuringFirstStart(t *testing.T) {
 		if err == nil {
 			l.Close()
 			if k < 10 {
-				t.Fatalf("opened in %d operations; want k >= 10", k)
+				t.Fatalf("the first start took %d disk operations, want at least 10 crash points", k)
 			}
 			return
 		}

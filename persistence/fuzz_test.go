@@ -22,7 +22,7 @@ func FuzzCurrent(f *testing.F) {
 			return
 		}
 		if !bytes.Equal(encodeCurrent(p), b) {
-			t.Fatalf("got %q read as %d; want encodeCurrent(p) equal to b", b, p)
+			t.Fatalf("%q decodes as generation %d, which encodes differently", b, p)
 		}
 		if q, ok := parseGeneration(stateName, p.name(stateName)); !ok || q != p {
 			t.Fatalf("%d is read back as %d", p, q)

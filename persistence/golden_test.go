@@ -68,13 +68,13 @@ func readGolden(t *testing.T, dir string, format int) {
 	stateDir, logDir := dataDirs.Snapshot, dataDirs.Log
 	l, r := mustOpenLog(t, logDir, Options{})
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, records[goldenLow:]) {
-		t.Errorf("got %d records; want got equal to records[goldenLow:]", len(got))
+		t.Errorf("got %d records, want the %d untrimmed golden records", len(got), len(records[goldenLow:]))
 	}
 	if a, c := l.Epochs(); a != 4 || c != 3 || l.EnsembleID() != "golden" {
-		t.Errorf("epochs %d, %d, ensemble %q; want a = 4, c = 3, l.EnsembleID() = 'golden'", a, c, l.EnsembleID())
+		t.Errorf("epochs = %d, %d, cluster id = %q; want 4, 3, \"golden\"", a, c, l.EnsembleID())
 	}
 	if !l.IsIntact() {
-		t.Error("a log with records that does not store whether it vouches has to vouch")
+		t.Error("a log with records but no stored integrity flag must count as intact")
 	}
 	if r.Tail != ldb.TailClean || r.Created || r.Records != 35 ||
 		r.Last != records[39].Zxid || r.Committed != records[38].Zxid {
@@ -83,13 +83,13 @@ func readGolden(t *testing.T, dir string, format int) {
 	s := mustOpenState(t, stateDir, Options{})
 	gotNodes, gotSessions, _ := disktest.Load(t, s)
 	if !maps.Equal(gotNodes, nodes) || !maps.Equal(gotSessions, sessions) {
-		t.Errorf("nodes %q, sessions %v; want gotNodes equal to nodes, gotSessions equal to sessions", gotNodes, gotSessions)
+		t.Errorf("nodes = %q, sessions = %v; want %q, %v", gotNodes, gotSessions, nodes, sessions)
 	}
 	if z, d := s.Applied(); z != records[35].Zxid || d != 0x0123456789abcdef {
-		t.Errorf("applied %s, %x; want z = records[35].Zxid, d = 0x0123456789abcdef", z, d)
+		t.Errorf("applied zxid = %s, digest = %x; want %s, 123456789abcdef", z, d, records[35].Zxid)
 	}
 	if want := map[int]uint8{1: 1, 2: 1, 3: 2, 4: 7}[format]; s.ClusterVersion() != want {
-		t.Errorf("evaluation version %d; want s.Eval() = want", s.ClusterVersion())
+		t.Errorf("cluster version = %d, want %d", s.ClusterVersion(), want)
 	}
 	if err := l.CheckSnapshotZxid(records[35].Zxid); err != nil {
 		t.Error(err)
@@ -117,7 +117,7 @@ func goOn(t *testing.T, logDir string, records []schema.Entry) {
 		t.Fatal(err)
 	}
 	if got := disktest.Scan(t, l, 0); len(got) > 20 || !disktest.SameEntries(got, all[len(all)-len(got):]) {
-		t.Errorf("got %d records left; want len(got) <= 20, got equal to all[len(all)-len(got):]", len(got))
+		t.Errorf("%d records remain after the trim, want at most the last 20", len(got))
 	}
 }
 
@@ -213,7 +213,7 @@ func TestGolden_OpensSnapshotReceivedByEarlierRelease(t *testing.T) {
 	}
 	check()
 	if d, err := Locate(dir, "", Options{}); err != nil || filepath.Base(d.Snapshot) != "state.3" {
-		t.Errorf("in use: %v, %v; want no error, filepath.Base(d.State) = 'state.3'", d, err)
+		t.Errorf("active directories = %v, %v; want the snapshot in state.3", d, err)
 	}
 }
 
@@ -222,7 +222,7 @@ func writeSwitched(t *testing.T) {
 	oldPair(t, dir, "", Options{})
 	chunks := chunksOf(t, 10, 150)
 	if len(chunks) != 3 {
-		t.Fatalf("got %d chunks; want len(chunks) = 3", len(chunks))
+		t.Fatalf("got %d chunks, want 3", len(chunks))
 	}
 	if err := replace(dir, "", Options{}, chunks); err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ func TestLocate_ReturnsSnapshotAndLogDirectories(t *testing.T) {
 	} {
 		d, err := Locate(c.dataDir, c.dataLogDir, Options{Files: faultfs.New(1, nil)})
 		if err != nil || d.Snapshot != c.state || d.Log != c.log {
-			t.Errorf("%q, %q: %q, %v; want no error, d.State = c.state, d.Log = c.log", c.dataDir, c.dataLogDir, d, err)
+			t.Errorf("Locate(%q, %q) = %q, %v; want %q and %q", c.dataDir, c.dataLogDir, d, err, c.state, c.log)
 		}
 	}
 }

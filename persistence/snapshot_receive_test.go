@@ -149,14 +149,14 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	}
 	chunks := chunksOf(t, 10, 100)
 	if len(chunks) < 3 {
-		t.Fatalf("got %d chunks; want len(chunks) >= 3", len(chunks))
+		t.Fatalf("got %d chunks, want at least 3", len(chunks))
 	}
 	in, err := ReceiveSnapshot(data, logs, Options{}, received, 77)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(in.Put(chunks[0]), in.Abort(), in.Abort()); err != nil || in.Received() != int64(len(chunks[0])) {
-		t.Fatalf("abort: %v, %d bytes; want no error, in.Received() = int64(len(chunks[0]))", err, in.Received())
+		t.Fatalf("Abort: %v after %d bytes; want no error after %d", err, in.Received(), len(chunks[0]))
 	}
 	there("state high-watermark log")
 	check := func(want bool) {
@@ -179,7 +179,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	}
 	s, l, r, err := Open(data, logs, Options{})
 	if err != nil || r.Created || l.Last() != 0 || firstOf(l) != 0 {
-		t.Fatalf("got %+v, %v; want no error, !r.Created, l.Last() = 0, firstOf(l) = 0", r, err)
+		t.Fatalf("recovery = %+v, %v; want an existing, empty log", r, err)
 	}
 	defer s.Close()
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
@@ -205,7 +205,7 @@ func stepsOf(t *testing.T, prepare, f func(d *faultfs.Disk) error, after func(d 
 		err := f(disk)
 		if !disk.Crashed() {
 			if err != nil || step < 20 {
-				t.Fatalf("%d steps: %v; want no error, step >= 20", step, err)
+				t.Fatalf("completed in %d steps, %v; want at least 20 crash points", step, err)
 			}
 			return
 		}
@@ -316,7 +316,7 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 	refused := func(name string, chunk []byte) {
 		t.Helper()
 		if err := in.Put(chunk); !errors.Is(err, diskerr.ErrBadBytes) {
-			t.Errorf("%s: %v; want errBadBytes", name, err)
+			t.Errorf("%s: error = %v, want ErrBadBytes", name, err)
 		}
 	}
 	refused("nothing", nil)
@@ -421,7 +421,7 @@ func startsAnew(t *testing.T, data, logs string) {
 		t.Fatal(err)
 	}
 	if err := errors.Join(s.Close(), l.Close()); err != nil || !r.Created {
-		t.Errorf("got %+v, %v; want no error, r.Created", r, err)
+		t.Errorf("recovery = %+v, %v; want a newly created log", r, err)
 	}
 }
 

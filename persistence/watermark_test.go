@@ -171,7 +171,7 @@ func TestWatermark_CopyOfARunningMemberOpensWithoutAVote(t *testing.T) {
 	defer state.Close()
 	defer log.Close()
 	if found.CopiedUpTo != m.records[59].Zxid || found.Last != m.records[49].Zxid || log.IsIntact() {
-		t.Errorf("recovery = %+v, vouches = %v; want a copy with 50 of 60 records that does not vouch", found, log.IsIntact())
+		t.Errorf("recovery = %+v, intact = %v; want a copy with 50 of 60 records that is not intact", found, log.IsIntact())
 	}
 }
 
@@ -195,7 +195,7 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	m.must(err)
 	m.must(m.open())
 	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.End.Counter()]; !disktest.SameEntries(got, want) || m.log.EnsembleID() != "ours" || !m.log.IsIntact() {
-		t.Errorf("%d records of ensemble %q, want %d of ours, vouched for", len(got), m.log.EnsembleID(), len(want))
+		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.EnsembleID(), len(want))
 	}
 	disktest.LastFile(t, filepath.Join(kept, logName), "segment.*")
 }
@@ -227,7 +227,7 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 	m.must(err)
 	kept(byOperator)
 	if m.must(m.open()); m.log.Last() != 0 || m.log.IsIntact() {
-		t.Errorf("last = %v, vouches = %v; want an empty log that does not vouch", m.log.Last(), m.log.IsIntact())
+		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.Last(), m.log.IsIntact())
 	}
 }
 

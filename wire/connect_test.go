@@ -73,7 +73,7 @@ func TestConnect_BytesOnTheWire(t *testing.T) {
 	}
 	req, err := DecodeConnectRequest(unhex(t, `00000001 ffffffffffffffff 00007530 0000000000000000 ffffffff 02 aabb`))
 	if err != nil || req.Password != nil || !req.ReadOnly || int64(req.LastZxidSeen) != -1 || req.Timeout != 30000 {
-		t.Errorf("got %+v, %v, want no error and req.Password == nil and req.ReadOnly and int64(req.LastZxidSeen) == -1 and req.Timeout == 30000", req, err)
+		t.Errorf("connect request = %+v, %v; want read-only, no password, last zxid -1 and a timeout of 30000", req, err)
 	}
 	if _, err := DecodeConnectRequest(unhex(t, `00000000 0000000000000000 00007530 0000000000000000 fffffffe 00`)); err == nil {
 		t.Error("a password of length -2 is taken")

@@ -62,7 +62,7 @@ func TestErrorCode_EveryCodeHasAName(t *testing.T) {
 		}
 	}
 	if s := ErrorCode(-999).Error(); s != "error -999" {
-		t.Errorf("got %v, want s == \"error -999\"", s)
+		t.Errorf("unknown error code prints as %q, want \"error -999\"", s)
 	}
 }
 
@@ -81,9 +81,9 @@ func TestCreateMode_PredicatesMatchZooKeeper(t *testing.T) {
 func TestIDs_FormatLikeZooKeeper(t *testing.T) {
 	z := MakeZxid(5, 0x1a)
 	if z.String() != "0x50000001a" || z.Epoch() != 5 || z.Counter() != 0x1a || Zxid(0).String() != "0x0" {
-		t.Errorf("got %v, %v, %v, want z.String() == \"0x50000001a\" and z.Epoch() == 5 and z.Counter() == 0x1a and Zxid(0).String() == \"0x0\"", z, z.Epoch(), z.Counter())
+		t.Errorf("zxid = %v, epoch = %v, counter = %v; want 0x50000001a, 5, 26, and 0x0 for zxid 0", z, z.Epoch(), z.Counter())
 	}
 	if s := SessionID(-0x7f00000000000000); s.String() != "0x8100000000000000" {
-		t.Errorf("got %v, want s.String() == \"0x8100000000000000\"", s)
+		t.Errorf("session id prints as %v, want 0x8100000000000000", s)
 	}
 }

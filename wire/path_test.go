@@ -61,7 +61,7 @@ func TestSplitPath_ReturnsParentAndName(t *testing.T) {
 		"/": {"", ""}, "": {"", ""}, "x": {"", ""}, "/a": {"/", "a"}, "/a/b": {"/a", "b"}, "/a/b/c": {"/a/b", "c"},
 	} {
 		if parent, name := SplitPath(p); parent != want[0] || name != want[1] {
-			t.Errorf("%q: got %q, %q, want parent == want[0] and name == want[1]", p, parent, name)
+			t.Errorf("SplitPath(%q) = %q, %q; want %q", p, parent, name, want)
 		}
 	}
 }

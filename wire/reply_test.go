@@ -50,7 +50,7 @@ func TestReply_EveryRequestHasItsReply(t *testing.T) {
 	for _, op := range []OpCode{OpSasl, OpCreateSession, 999} {
 		var unknown UnknownOp
 		if _, err := DecodeReply(op, NewDecoder(make([]byte, 99))); !errors.As(err, &unknown) {
-			t.Errorf("%v: got %v, want errors.As(err, &unknown)", op, err)
+			t.Errorf("%v: error = %v, want UnknownOp", op, err)
 		}
 	}
 }

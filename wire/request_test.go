@@ -147,7 +147,7 @@ func TestDecodeRequest_UnknownOperations(t *testing.T) {
 		r, err := DecodeRequest(op, make([]byte, 64))
 		var unknown UnknownOp
 		if r != nil || !errors.As(err, &unknown) || OpCode(unknown) != op || unknown.Error() == "" {
-			t.Errorf("%d: got %v, %v, want r == nil and errors.As(err, &unknown) and OpCode(unknown) == op and unknown.Error() != \"\"", op, r, err)
+			t.Errorf("DecodeRequest(%d) = %v, %v; want UnknownOp with that opcode", op, r, err)
 		}
 	}
 }
@@ -236,7 +236,7 @@ func TestDecodeRequest_ACLs(t *testing.T) {
 		"00000002 0000001f" + world + anyone:                   false,
 	} {
 		if err := create(acl); (err == nil) != fine {
-			t.Errorf("%s: got %v, want not (err == nil) != fine", acl, err)
+			t.Errorf("ACL %s: error = %v, want success = %v", acl, err, fine)
 		}
 	}
 }
@@ -272,7 +272,7 @@ func TestDecodeRequest_Multi(t *testing.T) {
 func TestDecoder_NotUTF8IsReplaced(t *testing.T) {
 	d := NewDecoder([]byte{0, 0, 0, 3, 'a', 0xff, 'b'})
 	if s := d.String(); s != "a\uFFFDb" || d.Err() != nil || d.Left() != 0 {
-		t.Errorf("got %q, %v, want s == \"a\\uFFFDb\" and d.Err() == nil and d.Left() == 0", s, d.Err())
+		t.Errorf("decoded %q, %v; want the invalid byte replaced by U+FFFD, and no input left", s, d.Err())
 	}
 }
 
@@ -294,7 +294,7 @@ func TestDecoder_BuffersAliasFrame(t *testing.T) {
 	a := d.Buffer()
 	_ = append(a, 'x', 'x', 'x', 'x')
 	if b := d.Buffer(); string(b) != "b" || &a[0] != &frame[4] {
-		t.Errorf("got %q, want string(b) == \"b\" and &a[0] == &frame[4]", b)
+		t.Errorf("second buffer = %q, want \"b\", and the first buffer to alias the frame", b)
 	}
 }
 
@@ -306,7 +306,7 @@ func TestEncoder_Frames(t *testing.T) {
 	e.EndFrame(outer)
 	want := "00000008 00000001 0000000b 0000000c 00000008 00000002 0000000b"
 	if !bytes.Equal(e.Bytes(), unhex(t, want)) || e.Len() != 28 {
-		t.Errorf("got %x, want bytes.Equal(e.Bytes(), unhex(t, want)) and e.Len() == 28", e.Bytes())
+		t.Errorf("frames = %x, want %s", e.Bytes(), want)
 	}
 	if e.Reset(); e.Len() != 0 {
 		t.Errorf("%d bytes are left after Reset", e.Len())

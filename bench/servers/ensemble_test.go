@@ -48,7 +48,7 @@ func TestEnsemble_RestartsStoppedServers(t *testing.T) {
 	}
 	addrs := strings.Split(e.Addrs(), ",")
 	if len(addrs) != 4 || addrs[2] != e.Servers[2].Addr {
-		t.Fatalf("addresses %v; want len(addrs) = 4, addrs[2] = e.Servers[2].Addr", addrs)
+		t.Fatalf("addresses = %v, want those of the four servers in order", addrs)
 	}
 	untouched := e.Servers[0].Pid()
 	if err := errors.Join(e.Servers[1].Kill(), e.Servers[2].Kill()); err != nil {
@@ -65,7 +65,7 @@ func TestEnsemble_RestartsStoppedServers(t *testing.T) {
 	}
 	for _, s := range e.Servers {
 		if s.Running() {
-			t.Errorf("got %s still runs; want !s.Running()", s.Dir)
+			t.Errorf("server %s is still running", s.Dir)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestEnsemble_WritesConfigAndMyidPerServer(t *testing.T) {
 		}
 	}
 	if len(ports) != 8 {
-		t.Errorf("ports %v; want len(ports) = 8", ports)
+		t.Errorf("ports = %v, want 8 distinct ones", ports)
 	}
 }
 
@@ -185,7 +185,7 @@ func failover(t *testing.T, spec EnsembleSpec) {
 	}
 	second, err := e.Leader(ctx)
 	if err != nil || second == first || second == 3 {
-		t.Fatalf("after server.%d, server.%d leads: %v; want no error, second != first, second != 3", first+1, second+1, err)
+		t.Fatalf("after killing server.%d, the leader is server.%d (%v); want another voter", first+1, second+1, err)
 	}
 	if err := e.Restart(ctx); err != nil {
 		t.Fatal(err)

@@ -122,13 +122,13 @@ func TestServer_KeepsAddressAcrossKillAndRestart(t *testing.T) {
 		t.Fatalf("ruok answered %q, %v; want no error, answer = 'ruok\\nMode: fake\\n'", answer, err)
 	}
 	if rss, err := s.RSS(); err != nil || rss < 1<<20 {
-		t.Fatalf("resident memory %d, %v; want no error, rss >= 1<<20", rss, err)
+		t.Fatalf("RSS = %d, %v; want at least 1 MiB", rss, err)
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if s.Running() || s.ExitCode() != -1 {
-		t.Fatalf("after a kill: running %t, exit code %d; want !s.Running(), s.ExitCode() = -1", s.Running(), s.ExitCode())
+		t.Fatalf("after a kill: running = %t, exit code = %d; want false, -1", s.Running(), s.ExitCode())
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatalf("a second kill: %v", err)
@@ -137,7 +137,7 @@ func TestServer_KeepsAddressAcrossKillAndRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s.Addr != addr || s.Pid() == first || !s.Running() {
-		t.Fatalf("restarted at %s as %d, was %s as %d; want s.Addr = addr, s.Pid() != first, s.Running()", s.Addr, s.Pid(), addr, first)
+		t.Fatalf("restarted at %s with pid %d, was at %s with pid %d; want a new running process at the same address", s.Addr, s.Pid(), addr, first)
 	}
 	log, err := os.ReadFile(s.LogPath)
 	if err != nil {
@@ -156,7 +156,7 @@ func TestServer_StopIsSIGTERM(t *testing.T) {
 	}
 	status := s.current().State().Sys().(syscall.WaitStatus)
 	if status.Signal() != syscall.SIGTERM {
-		t.Fatalf("ended by %v; want status.Signal() = syscall.SIGTERM", status.Signal())
+		t.Fatalf("server ended by signal %v, want SIGTERM", status.Signal())
 	}
 }
 
@@ -184,7 +184,7 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 		}
 	}()
 	if _, err := Start(ctx, spec); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "does not serve") {
-		t.Fatalf("error %v; want context.Canceled, an error that mentions 'does not serve'", err)
+		t.Fatalf("Start error = %v, want context.Canceled and \"does not serve\"", err)
 	}
 	log, err := os.ReadFile(filepath.Join(spec.Dir, logName))
 	if err != nil {
@@ -195,7 +195,7 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := syscall.Kill(pid, 0); err != syscall.ESRCH {
-		t.Fatalf("server %d still runs: %v; want err = syscall.ESRCH", pid, err)
+		t.Fatalf("signal to server %d: %v, want ESRCH for a killed process", pid, err)
 	}
 
 	spec.ListenOnly = true
@@ -275,7 +275,7 @@ func TestServer_RunsApacheZooKeeper(t *testing.T) {
 	t.Parallel()
 	s := mustStart(t, Spec{Kind: Apache, Dir: t.TempDir(), Heap: "128m", Config: []string{"tickTime=500"}, Args: quickJVM})
 	if answer, err := s.FourLetterWord(t.Context(), "conf"); err != nil || !strings.Contains(answer, "tickTime=500\n") {
-		t.Fatalf("conf answered %q, %v; want no error, strings.Contains(answer, 'tickTime=500\\n')", answer, err)
+		t.Fatalf("conf = %q, %v; want tickTime=500", answer, err)
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)

@@ -136,7 +136,7 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	z = r.l.Proposed()
 	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z - 1})
 	if r.step(Flush{}); said[Append](r.out) == nil {
-		t.Fatal("the draft is not proposed before the end of the term")
+		t.Fatal("the pending batch was not proposed before the leader shut down")
 	}
 	if r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {
 		t.Fatalf("it does not end: %v", r.out)

@@ -94,6 +94,6 @@ func TestProgress_IsSentAtOnceWhenALearnerIsLost(t *testing.T) {
 	r.joins(reads(3, p, true, schema.MaxClusterVersion), p)
 	r.step(PeerDisconnected{3})
 	if m, sent := told[*peermsg.ProgressReport](r.step(Flush{}).out, 2); !sent || len(m.Learners) != 1 {
-		t.Errorf("effects = %v, want standings without server 3", r.out)
+		t.Errorf("effects = %v, want a progress report without server 3", r.out)
 	}
 }

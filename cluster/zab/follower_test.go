@@ -164,10 +164,10 @@ func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
 		t.Fatalf("says %+v before it serves", m)
 	}
 	if e := said[SetCurrentEpoch](step(fromLeader(&peermsg.UpToDate{JoinID: 9}))); e == nil || !e.LogIntact {
-		t.Fatalf("does not vouch: %v", e)
+		t.Fatalf("effect after UpToDate = %v, want the log to be marked intact", e)
 	}
 	if m, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{1}), 1); !ok || !m.LogIntact {
-		t.Fatalf("says %+v once it vouches", m)
+		t.Fatalf("acknowledgement = %+v, want it to report an intact log", m)
 	}
 }
 

@@ -461,13 +461,13 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 		return ok
 	}
 	if r.step(submit(1)); proposed() {
-		t.Fatal("proposed while nobody vouches")
+		t.Fatal("proposed although no log is intact")
 	}
 	if r.step(CurrentEpochStored{1}); proposed() {
-		t.Fatal("proposed while only the leader vouches")
+		t.Fatal("proposed although only the leader's log is intact")
 	}
 	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true}); !proposed() || r.l.Proposed() != wire.MakeZxid(1, 1) {
-		t.Fatal("not proposed once a quorum vouches")
+		t.Fatal("nothing proposed although a quorum has intact logs")
 	}
 }
 

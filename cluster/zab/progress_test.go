@@ -45,7 +45,7 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 	}
 	_, step := learn(p, true)
 	if s := said[ProgressReport](step(fromLeader(m))); s != nil {
-		t.Error("standings for an earlier attempt to join are used")
+		t.Error("a progress report for an earlier join attempt was accepted")
 	}
 	m.JoinID = 9
 	if s := said[ProgressReport](step(fromLeader(m))); s == nil || len(s.Learners) != 2 {

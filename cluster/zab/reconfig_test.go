@@ -91,7 +91,7 @@ func TestReconfig_WaitsUntilNewLogsAreIntact(t *testing.T) {
 	}
 	r.heard(4, &peermsg.AckNewLeader{JoinID: 4, LogIntact: true})
 	if r.step(Tick{r.l.now}); r.l.config.Next == nil {
-		t.Fatal("not proposed although a quorum of the new list can be reached and vouches for its logs")
+		t.Fatal("reconfiguration not proposed although a quorum of the new voters is reachable with intact logs")
 	}
 }
 

@@ -36,7 +36,7 @@ func create(t *testing.T, s storage.Storage, fd storage.FileDesc, content string
 		t.Fatal(err)
 	}
 	if n, err := w.Write([]byte(content)); err != nil || n != len(content) {
-		t.Fatalf("wrote %d: %v; want no error, n = len(content)", n, err)
+		t.Fatalf("Write = %d, %v; want %d bytes written", n, err, len(content))
 	}
 	return w
 }
@@ -84,12 +84,12 @@ func only(t *testing.T, got map[string]int, want ...string) {
 	t.Helper()
 	for _, w := range want {
 		if got[w] == 0 {
-			t.Errorf("never %q; want got[w] != 0", w)
+			t.Errorf("outcome %q never occurred", w)
 		}
 		delete(got, w)
 	}
 	if len(got) > 0 {
-		t.Errorf("also %v; want len(got) <= 0", got)
+		t.Errorf("unexpected outcomes: %v", got)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 	d := faultfs.New(1, nil)
 	create(t, open(t, d), journal, "ab")
 	if _, err := d.Open("dir"); !errors.Is(err, syscall.EAGAIN) {
-		t.Errorf("opened twice: %v; want syscall.EAGAIN", err)
+		t.Errorf("second Open: %v, want EAGAIN", err)
 	}
 	next, err := d.Kill()
 	must(t, err)
@@ -196,12 +196,12 @@ func TestQuota_FailsWritesBeyondLimit(t *testing.T) {
 	d.Quota(5)
 	w := create(t, s, journal, "abc")
 	if n, err := w.Write([]byte("def")); n != 2 || !errors.Is(err, syscall.ENOSPC) || d.Used() != 5 {
-		t.Errorf("wrote %d: %v, %d used; want n = 2, syscall.ENOSPC, d.Used() = 5", n, err, d.Used())
+		t.Errorf("Write = %d, %v with %d bytes used; want 2, ENOSPC with 5 used", n, err, d.Used())
 	}
 	must(t, s.Remove(journal))
 	create(t, s, table, "abcde")
 	if d.Used() != 5 {
-		t.Errorf("got %d used; want d.Used() = 5", d.Used())
+		t.Errorf("used bytes = %d, want 5", d.Used())
 	}
 }
 
@@ -215,12 +215,12 @@ func TestFail_HitsTheChosenOperation(t *testing.T) {
 	}
 	w := create(t, s, table, "a")
 	if d.Ops() != 5 {
-		t.Errorf("got %d operations; want d.Ops() = 5", d.Ops())
+		t.Errorf("operations = %d, want 5", d.Ops())
 	}
 	d.CrashAt(2)
 	must(t, w.Sync())
 	if _, err := w.Write([]byte("b")); !errors.Is(err, faultfs.ErrCrashed) || !d.Crashed() {
-		t.Errorf("write: %v; want faultfs.ErrCrashed, d.Crashed()", err)
+		t.Errorf("Write: %v, want ErrCrashed and a crashed disk", err)
 	}
 	if err := w.Sync(); !errors.Is(err, faultfs.ErrCrashed) {
 		t.Errorf("after the crash: %v; want faultfs.ErrCrashed", err)
@@ -235,7 +235,7 @@ func TestSlowSync_DelaysSyncs(t *testing.T) {
 	began := time.Now()
 	must(t, w.Sync())
 	if took := time.Since(began); took < 20*time.Millisecond {
-		t.Errorf("took %v; want took >= 20*time.Millisecond", took)
+		t.Errorf("slow sync took %v, want at least 20ms", took)
 	}
 }
 

@@ -99,7 +99,7 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	}
 	must(t, errors.Join(s.Close(), d.RemoveAll("dir/sub")))
 	if names, err := d.ReadDir("dir"); err != nil || len(names) != 0 || d.Used() != 0 {
-		t.Errorf("left %v, %d bytes: %v; want no error, len(names) = 0, d.Used() = 0", names, d.Used(), err)
+		t.Errorf("remaining files = %v with %d bytes, %v; want none", names, d.Used(), err)
 	}
 	must(t, d.WriteFile("dir/b", nil))
 	must(t, d.WriteFile("dir/a", nil))
@@ -108,12 +108,12 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	}
 	d.CrashAt(1)
 	if err := d.SyncDir("dir"); !errors.Is(err, faultfs.ErrCrashed) {
-		t.Errorf("crashed: %v; want faultfs.ErrCrashed", err)
+		t.Errorf("SyncDir after a crash: %v, want ErrCrashed", err)
 	}
 	if _, err := d.ReadDir("dir"); !errors.Is(err, faultfs.ErrCrashed) {
-		t.Errorf("crashed: %v; want faultfs.ErrCrashed", err)
+		t.Errorf("ReadDir after a crash: %v, want ErrCrashed", err)
 	}
 	if _, err := d.ReadFile("dir/a"); !errors.Is(err, faultfs.ErrCrashed) {
-		t.Errorf("crashed: %v; want faultfs.ErrCrashed", err)
+		t.Errorf("ReadFile after a crash: %v, want ErrCrashed", err)
 	}
 }

@@ -43,7 +43,7 @@ func TestLosePower_OnRealFiles(t *testing.T) {
 	}
 	for _, want := range []string{"ab", "abcd", "ab\x00\x00", "no table"} {
 		if found[want] == 0 || found[want] == 60 {
-			t.Errorf("%d times %q, of 60: %v; want found[want] != 0, found[want] != 60", found[want], want, found)
+			t.Errorf("%d of 60 power losses left %q, want some but not all; outcomes: %v", found[want], want, found)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestLosePower_OfAClosedDirectory(t *testing.T) {
 	must(t, errors.Join(create(t, s, journal, "ab").Close(), s.Close()))
 	must(t, d.LosePower())
 	if b, err := os.ReadFile(filepath.Join(dir, "000001.log")); err != nil || string(b) != "ab" {
-		t.Errorf("got %q, %v; want no error, string(b) = 'ab'", b, err)
+		t.Errorf("file content = %q, %v; want \"ab\"", b, err)
 	}
 }
 

@@ -33,7 +33,7 @@ func TestRetiredClusterIDs_KeepsTheLatest(t *testing.T) {
 	other := t.TempDir()
 	err := errors.Join(os.Mkdir(filepath.Join(other, DirName), 0o750), SetRetiredClusterIDs(other, nil, many))
 	if got, err1 := RetiredClusterIDs(other, nil); err != nil || err1 != nil || !slices.Equal(got, many[1:]) {
-		t.Errorf("of %d, it has %d, %v, %v; want no error, got equal to many[1:]", len(many), len(got), err, err1)
+		t.Errorf("stored %d ids and read %d (%v, %v), want all but the oldest", len(many), len(got), err, err1)
 	}
 	sample, err := os.ReadFile("testdata/left.1")
 	written, err1 := os.ReadFile(filepath.Join(dir, DirName, retiredClustersFile.Name))

@@ -18,7 +18,7 @@ func TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	}
 	for _, ids := range [][]wire.ServerID{nil, {3, 12}} {
 		if got, err := UnreachableAtBootstrap(dir, nil); err != nil || len(got) != 0 {
-			t.Errorf("got %v, %v; want no error, len(got) = 0", got, err)
+			t.Errorf("unreachable voters = %v, %v; want none", got, err)
 		}
 		if err := SetUnreachableAtBootstrap(dir, nil, ids); err != nil {
 			t.Fatal(err)

@@ -63,7 +63,7 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 			}
 			p, err := decodeChunk(chunk)
 			if err != nil || len(chunk) > 200 || p.last != end {
-				t.Fatalf("got %d bytes, %v; want no error, len(chunk) <= 200, p.last = end", len(chunk), err)
+				t.Fatalf("chunk has %d bytes, %v; want at most 200, and only the final chunk marked as last", len(chunk), err)
 			}
 			for rest := p.entries; len(rest) > 0; {
 				var key, value []byte
@@ -72,7 +72,7 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 			}
 		}
 		if !maps.Equal(got, want) || e.Digest() != uint64(e.Zxid())*3 || e.Bytes() <= 0 {
-			t.Fatalf("at %s: %v; want the expected entries, e.Digest() = uint64(e.Zxid())*3, e.Bytes() > 0", e.Zxid(), got)
+			t.Fatalf("export at %s = %v, want %v with a matching digest and size", e.Zxid(), got, want)
 		}
 		e.Close()
 	}
@@ -99,7 +99,7 @@ func TestExport_DefersManifestReplacement(t *testing.T) {
 		t.Fatalf("the manifest has only %d bytes", s.db.Disk.ManifestSize())
 	}
 	if chunk, done, err := e.Next(1000); err != nil || !done || !bytes.Contains(chunk, []byte("value")) {
-		t.Errorf("got %q, %v, %v; want no error, done, bytes.Contains(chunk, []byte('value'))", chunk, done, err)
+		t.Errorf("Next = %q, %v, %v; want a final chunk with the stored value", chunk, done, err)
 	}
 	e.Close()
 	e.Close()
@@ -116,7 +116,7 @@ func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 	}
 	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 1000)}, disktest.Node{Path: "/a", Value: []byte{}})})
 	if chunks := exportAll(t, s, 0); len(chunks) != 2 || len(chunks[0]) != chunkHead+chunkEntry+2+1000 {
-		t.Errorf("one entry each: %d chunks; want len(chunks) = 2, len(chunks[0]) = chunkHead+chunkEntry+2+1000", len(chunks))
+		t.Errorf("got %d chunks, want 2 with one entry each", len(chunks))
 	}
 	e, err := s.Export()
 	if err != nil {

@@ -52,7 +52,7 @@ func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 	disk.Quota(disk.Used() + 100)
 	err := s.Commit(&Checkpoint{Zxid: 6, Digest: 2, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 3*ldb.PreallocateBytes)})})
 	if !errors.Is(err, diskerr.ErrFull) || !errors.Is(s.Err(), diskerr.ErrFull) {
-		t.Fatalf("commit: %v, then %v; want ErrFull, errors.Is(s.Err(), ErrFull)", err, s.Err())
+		t.Fatalf("Commit = %v, then Err = %v; want ErrFull from both", err, s.Err())
 	}
 	disk.Quota(-1)
 	if err := s.Commit(&Checkpoint{Zxid: 7}); !errors.Is(err, diskerr.ErrWriteFailed) {
@@ -64,6 +64,6 @@ func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 	s.Close()
 	s = mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
 	if nodes, _, _ := disktest.Load(t, s); nodes["/"] != "old" {
-		t.Errorf("nodes: %q; want nodes['/'] = 'old'", nodes)
+		t.Errorf("nodes = %q, want those of the previous checkpoint", nodes)
 	}
 }

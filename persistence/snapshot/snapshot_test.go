@@ -47,14 +47,14 @@ func TestSnapshot_ManifestReplacementLosesNoCheckpoint(t *testing.T) {
 			continue
 		}
 		if n := s.db.Disk.ManifestSize(); n > 2*o.ManifestBytes {
-			t.Fatalf("it has %d bytes; want n <= 2*o.manifest", n)
+			t.Fatalf("manifest has %d bytes, want at most %d", n, 2*o.ManifestBytes)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 		s = mustOpenState(t, "state", o)
 		if got, _, _ := disktest.Load(t, s); !maps.Equal(got, want) || s.zxid != z {
-			t.Fatalf("after checkpoint %s, at %s: %v; want the expected entries, s.zxid = z", z, s.zxid, got)
+			t.Fatalf("after checkpoint %s: zxid = %s, nodes = %v; want %v", z, s.zxid, got, want)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 				t.Errorf("sessions: %v; want sessions equal to want", sessions)
 			}
 			if z, d := s.Applied(); z != wire.MakeZxid(1, 9) || d != 42 {
-				t.Errorf("applied %s, %x; want z = wire.MakeZxid(1, 9), d = 42", z, d)
+				t.Errorf("applied zxid = %s, digest = %x; want 0x100000009, 2a", z, d)
 			}
 			s.Close()
 			s = mustOpenState(t, dir, o)
@@ -127,7 +127,7 @@ func TestSnapshot_LoadsParentsFirst(t *testing.T) {
 		loaded[p] = true
 	}
 	if len(paths) != len(known) {
-		t.Fatalf("got %d of %d paths; want len(paths) = len(known)", len(paths), len(known))
+		t.Fatalf("loaded %d paths, want %d", len(paths), len(known))
 	}
 }
 
@@ -202,12 +202,12 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	}
 	s.Close()
 	if s.Size() != disk.Used() {
-		t.Errorf("size %d, on disk %d; want s.Size() = disk.Used()", s.Size(), disk.Used())
+		t.Errorf("Size = %d, want the %d bytes on disk", s.Size(), disk.Used())
 	}
 
 	s = mustOpenState(t, "state", o)
 	if got, _, _ := disktest.Load(t, s); len(got) != many {
-		t.Fatalf("got %d nodes; want len(got) = many", len(got))
+		t.Fatalf("loaded %d nodes, want %d", len(got), many)
 	}
 	for i := 0; i < many; i += many / 4 {
 		var list []disktest.Node

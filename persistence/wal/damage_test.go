@@ -96,7 +96,7 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 			disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2000}}, 0)
 			l.Close()
 			if l, r = mustOpenLog(t, dir, disktest.Unsynced()); r.Tail != ldb.TailClean || l.Last() != 2000 {
-				t.Errorf("opened once more: %+v; want r.Tail = TailWhole, l.Last() = 2000", r)
+				t.Errorf("recovery at the second open = %+v, want a clean tail at zxid 2000", r)
 			}
 		})
 	}
@@ -153,7 +153,7 @@ func TestDamage_ClientDataResemblingJournalIsNotCorruption(t *testing.T) {
 			disktest.Edit(t, disktest.LastFile(t, dir, "*.log"), spoil)
 			l, r := mustOpenLog(t, dir, disktest.Unsynced())
 			if r.Tail != ldb.TailTorn || l.Last() != all[len(all)-1].Zxid {
-				t.Errorf("last %s: %+v; want r.Tail = TailTorn, l.Last() = all[len(all)-1].Zxid", l.Last(), r)
+				t.Errorf("last zxid = %s, recovery = %+v; want a torn tail after %s", l.Last(), r, all[len(all)-1].Zxid)
 			}
 		})
 	}
@@ -238,7 +238,7 @@ func TestDamage_CorruptTableIsDetectedOnRead(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, diskerr.ErrDamaged) || next == 0 {
-		t.Errorf("after %d records: %v; want ErrDamaged, next != 0", next, err)
+		t.Errorf("scan ended after %d records with %v, want ErrDamaged after some records", next, err)
 	}
 }
 
@@ -258,7 +258,7 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	defer l.Close()
 	tables, err := filepath.Glob(filepath.Join(dir, "*.ldb"))
 	if err != nil || len(tables) != 3 {
-		t.Fatalf("got %v, %v; want no error, len(tables) = 3", tables, err)
+		t.Fatalf("tables = %v, %v; want 3", tables, err)
 	}
 	disktest.Edit(t, tables[1], disktest.Flip(func(n int) int { return n / 2 }))
 	if err := l.db.LevelDB.CompactRange(util.Range{}); err == nil {
@@ -321,7 +321,7 @@ func TestDamage_NewerFormatIsRefused(t *testing.T) {
 	l.Close()
 	_, _, err := Open(dir, disktest.Unsynced())
 	if !errors.Is(err, diskerr.ErrNewerFormat) || !strings.Contains(err.Error(), fmt.Sprint("format ", ldb.Format+1)) {
-		t.Errorf("got %v; want ErrNewerFormat, an error that mentions fmt.Sprint('format ', Format+1)", err)
+		t.Errorf("error = %v, want ErrNewerFormat that names format %d", err, ldb.Format+1)
 	}
 }
 
@@ -339,7 +339,7 @@ func TestDamage_InterruptedFirstStartIsNotDamage(t *testing.T) {
 				}
 			}
 			if _, r := mustOpenLog(t, dir, disktest.Unsynced()); !r.Created {
-				t.Errorf("recovery: %+v; want r.Created", r)
+				t.Errorf("recovery = %+v, want a newly created log", r)
 			}
 		})
 	}

@@ -25,7 +25,7 @@ func reopened(t *testing.T, disk *faultfs.Disk, appended []schema.Entry, acked i
 	l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, Files: disk, WriteBuffer: 16 << 10})
 	got := disktest.Scan(t, l, 0)
 	if len(got) < acked || len(got) > len(appended) || !disktest.SameEntries(got, appended[:len(got)]) {
-		t.Fatalf("got %d records, of %d acknowledged and %d appended; want len(got) >= acked, len(got) <= len(appended), got equal to appended[:len(got)]", len(got), acked, len(appended))
+		t.Fatalf("recovered %d records, want the %d acknowledged ones and at most the %d appended ones, unchanged", len(got), acked, len(appended))
 	}
 	return l
 }
@@ -42,7 +42,7 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 			disk.Fail(op, 1, syscall.EIO)
 			err := l.Append(all[10:20], 0)
 			if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, syscall.EIO) || errors.Is(err, diskerr.ErrFull) {
-				t.Fatalf("append: %v; want ErrStopped, syscall.EIO, !errors.Is(err, ErrFull)", err)
+				t.Fatalf("Append error = %v, want ErrWriteFailed wrapping EIO, and not ErrFull", err)
 			}
 			for name, f := range map[string]func() error{
 				"append":    func() error { return l.Append(all[20:], 0) },
@@ -118,10 +118,10 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 		}
 		l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer})
 		if a, _ := l.Epochs(); a < epoch || a > epoch+1 {
-			t.Errorf("seed %d: epoch %d, acknowledged %d; want a >= epoch, a <= epoch+1", seed, a, epoch)
+			t.Errorf("seed %d: accepted epoch = %d, want the acknowledged %d or the next", seed, a, epoch)
 		}
 		if last := int(l.Last()); last < acked || last > acked+1 {
-			t.Errorf("seed %d: last %d, acknowledged %d; want last >= acked, last <= acked+1", seed, last, acked)
+			t.Errorf("seed %d: last zxid = %d, want the acknowledged %d or the next", seed, last, acked)
 		}
 		if err := l.Scan(0, func(schema.Entry) error { return nil }); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -222,7 +222,7 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 	l = reopened(t, disk, all[:acked+1], acked)
 	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(2)), 5000, 100, 100), 0)
 	if disk.Used() != l.Size() {
-		t.Errorf("size %d, on disk %d; want disk.Used() = l.Size()", l.Size(), disk.Used())
+		t.Errorf("Size = %d, want the %d bytes on disk", l.Size(), disk.Used())
 	}
 }
 
@@ -269,7 +269,7 @@ func TestFault_GettersDoNotWaitForSync(t *testing.T) {
 	}
 	g.proceed <- true
 	if err := <-done; err != nil || l.Last() != 2 || l.Committed() != 1 {
-		t.Errorf("append: %v, last %s; want no error, l.Last() = 2, l.Committed() = 1", err, l.Last())
+		t.Errorf("Append = %v, last zxid = %s; want last 0x2 and committed 0x1", err, l.Last())
 	}
 	g.syncing = nil
 }

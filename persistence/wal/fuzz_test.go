@@ -22,7 +22,7 @@ func FuzzRecord(f *testing.F) {
 		r, err := decodeRecord(key, value)
 		if err != nil {
 			if !errors.Is(err, diskerr.ErrBadBytes) {
-				t.Fatalf("not bad bytes: %v; want errBadBytes", err)
+				t.Fatalf("error = %v, want ErrBadBytes", err)
 			}
 			return
 		}
@@ -50,7 +50,7 @@ func FuzzMeta(f *testing.F) {
 				t.Fatalf("%d bytes as %d: %v", len(v), c.size, c.err)
 			}
 			if v != nil && c.err == nil && !bytes.Equal(c.back, v) {
-				t.Fatalf("got %x read as %x; want v = nil or c.err != nil or c.back equal to v", v, c.back)
+				t.Fatalf("%x decodes without an error, but encodes as %x", v, c.back)
 			}
 		}
 	})
@@ -125,7 +125,7 @@ func FuzzSegments(f *testing.F) {
 			return
 		}
 		if v != nil && !bytes.Equal(encodeSegments(s), v) {
-			t.Fatalf("got %x read as %+v; want v = nil or encodeSegments(s) equal to v", v, s)
+			t.Fatalf("%x decodes as %+v, which encodes differently", v, s)
 		}
 	})
 }

@@ -41,18 +41,18 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 		}
 		var r Recovery
 		if l, r = mustOpenLog(t, "log", o); r.Tail != ldb.TailClean || r.Last != all[len(all)-1].Zxid || l.segments.newest().journal == nil {
-			t.Fatalf("start %d: %+v; want r.Tail = TailWhole, r.Last = all[len(all)-1].Zxid, l.segments.newest().journal != nil", i, r)
+			t.Fatalf("start %d: recovery = %+v, want a clean tail, all records and a resumed journal", i, r)
 		}
 		if l.Committed() != all[len(all)-len(more)-1].Zxid {
-			t.Errorf("committed %s; want l.Committed() = all[len(all)-len(more)-1].Zxid", l.Committed())
+			t.Errorf("committed zxid = %s, want %s", l.Committed(), all[len(all)-len(more)-1].Zxid)
 		}
 		from := rnd.Intn(len(all))
 		if got := disktest.Scan(t, l, all[from].Zxid); !disktest.SameEntries(got, all[from:]) {
-			t.Fatalf("start %d: %d records of %d; want got equal to all[from:]", i, len(got), len(all)-from)
+			t.Fatalf("start %d: got %d records, want the %d appended ones", i, len(got), len(all)-from)
 		}
 	}
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 6 {
-		t.Errorf("epochs end at %v: %v; want no error, len(ends) = 6", ends, err)
+		t.Errorf("epoch ends = %v, %v; want 6", ends, err)
 	}
 	newest := l.segments.newest()
 	l.Close()
@@ -62,7 +62,7 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	}
 	got, _ := byLevelDB(t, s, newest.low)
 	if len(got) == 0 || !disktest.SameEntries(got, all[len(all)-len(got):]) {
-		t.Errorf("LevelDB finds %d records; want len(got) != 0, got equal to all[len(all)-len(got):]", len(got))
+		t.Errorf("LevelDB reads %d records, want a non-empty suffix of the appended ones", len(got))
 	}
 }
 
@@ -106,7 +106,7 @@ func TestJournalWriter_WritesLastBatchAgain(t *testing.T) {
 	o.Open, o.Files = left.Open, left
 	l, _ = mustOpenLog(t, "log", o)
 	if l.Last() != last+1 || l.Records() != uint64(last)+1 {
-		t.Errorf("last %s, %d records; want l.Last() = last+1, l.Records() = uint64(last)+1", l.Last(), l.Records())
+		t.Errorf("last zxid = %s with %d records, want %d for both", l.Last(), l.Records(), last+1)
 	}
 }
 
@@ -184,6 +184,6 @@ func TestJournalWriter_HonorsSuspectMarkerOfEarlierStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if l, _ = mustOpenLog(t, l.db.Dir, o); l.IsIntact() {
-		t.Error("it vouches for its records")
+		t.Error("the log is intact, want it not to be")
 	}
 }

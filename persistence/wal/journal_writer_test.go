@@ -43,7 +43,7 @@ func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry)
 		add(from+1, 1, ldb.BlockSize-recordHeader-40) // about where a block ends
 	}
 	if n := l.segments.newest(); n.journal == nil || len(n.journal.marks) < 3 {
-		t.Fatalf("got %d marks; want n.journal != nil, len(n.journal.marks) >= 3", len(n.journal.marks))
+		t.Fatalf("got %d index marks, want at least 3", len(n.journal.marks))
 	}
 	return l, o, all
 }
@@ -56,7 +56,7 @@ func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
 		i := rnd.Intn(len(all))
 		got, err := l.Read(all[i].Zxid, rnd.Intn(200<<10))
 		if err != nil || len(got) == 0 || !disktest.SameEntries(got, all[i:i+len(got)]) {
-			t.Fatalf("%d records from %s on: %v; want no error, len(got) != 0, got equal to all[i:i+len(got)]", len(got), all[i].Zxid, err)
+			t.Fatalf("read %d records from %s, %v; want the appended records from there on", len(got), all[i].Zxid, err)
 		}
 	}
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
@@ -137,7 +137,7 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 		}
 		from := low + rnd.Intn(len(all)-low)
 		if got := disktest.Scan(t, l, all[from].Zxid); !disktest.SameEntries(got, all[from:]) {
-			t.Fatalf("got %d records of %d; want got equal to all[from:]", len(got), len(all)-from)
+			t.Fatalf("got %d records, want the %d appended ones", len(got), len(all)-from)
 		}
 		var want []wire.Zxid
 		for k := len(all) - 1; k >= 0; k-- {
@@ -153,7 +153,7 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 	l.Close()
 	l, r := mustOpenLog(t, l.db.Dir, o)
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) || r.Tail != ldb.TailClean {
-		t.Errorf("opened again: %d records of %d, %+v; want got equal to all, r.Tail = TailWhole", len(got), len(all), r)
+		t.Errorf("after reopening: got %d records, want %d and a clean tail; recovery = %+v", len(got), len(all), r)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	l.Close()
 	l, r := mustOpenLog(t, l.db.Dir, o)
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) || r.Tail != ldb.TailClean {
-		t.Errorf("opened again: %d records of %d, %+v; want got equal to all, r.Tail = TailWhole", len(got), len(all), r)
+		t.Errorf("after reopening: got %d records, want %d and a clean tail; recovery = %+v", len(got), len(all), r)
 	}
 
 	l, _, _ = withJournalWriter(t)
@@ -185,7 +185,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, last := byLevelDB(t, files, newest.low); last != l.last {
-		t.Errorf("it ends at %v, the log at %v; want last = l.last", last, l.last)
+		t.Errorf("LevelDB reads the segment up to %v, want %v", last, l.last)
 	}
 }
 
@@ -236,7 +236,7 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := tp.disk.Size(); n < size || n > size+1<<10 {
-		t.Errorf("got %d bytes; want n >= size, n <= size+1<<10", n)
+		t.Errorf("disk usage = %d bytes, want at most 1 KiB above %d", n, size)
 	}
 }
 

@@ -17,7 +17,7 @@ func TestLog_StandaloneLogWithRecordsIsIntact(t *testing.T) {
 			t.Helper()
 			for range 2 {
 				if l.IsIntact() != want {
-					t.Errorf("vouches: %v; want l.Vouches() = want", !want)
+					t.Errorf("IsIntact = %v, want %v", !want, want)
 				}
 				l.Close()
 				l, _ = mustOpenLog(t, dir, o)
@@ -45,7 +45,7 @@ func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
 		for i := range 4 {
 			a, c := l.Epochs()
 			if l.IsIntact() != (i > 1) || a != 1 || i > 1 && (c != 1 || l.EnsembleID() != "x") {
-				t.Errorf("vouches: %v, epochs %d, %d, ensemble %q", l.IsIntact(), a, c, l.EnsembleID())
+				t.Errorf("intact = %v, epochs = %d, %d, cluster id = %q; want an intact log only once epoch 1 of cluster x is entered", l.IsIntact(), a, c, l.EnsembleID())
 			}
 			if i == 1 {
 				if err := l.EnterEpoch(1, "x"); err != nil {
@@ -69,7 +69,7 @@ func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 		}
 		l, _ = mustOpenLog(t, dir, o)
 		if a, c := l.Epochs(); a != 3 || c != 0 || l.IsIntact() || l.EnsembleID() != "" {
-			t.Errorf("epochs %d, %d, vouches %v, ensemble %q; want a = 3, c = 0, !l.Vouches(), l.EnsembleID() = ''", a, c, l.IsIntact(), l.EnsembleID())
+			t.Errorf("epochs = %d, %d, intact = %v, cluster id = %q; want 3, 0, false and no id", a, c, l.IsIntact(), l.EnsembleID())
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 1)
 		if l.ResetEpochs() == nil {
@@ -109,7 +109,7 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 			l, r, err := Open("log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
 			if err == nil {
 				if r.Tail != ldb.TailCorrupt && !l.db.Suspect || l.IsIntact() {
-					t.Fatalf("step %d: %+v, vouches", step, r)
+					t.Fatalf("step %d: recovery = %+v, want a corrupt tail and a log that is not intact", step, r)
 				}
 				l.Close()
 			}
@@ -121,7 +121,7 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 			o := ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer}
 			l, _ = mustOpenLog(t, "log", o)
 			if l.IsIntact() || l.Last() != 1 {
-				t.Fatalf("step %d: last %s, vouches %v; want !l.Vouches(), l.Last() = 1", step, l.Last(), l.IsIntact())
+				t.Fatalf("step %d: last zxid = %s, intact = %v; want 0x1, false", step, l.Last(), l.IsIntact())
 			}
 			if err := l.EnterEpoch(2, "x"); err != nil {
 				t.Fatal(err)
@@ -131,12 +131,12 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 				t.Fatal(err)
 			}
 			if l, _ = mustOpenLog(t, "log", ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer}); !l.IsIntact() {
-				t.Fatalf("step %d: does not vouch, although it entered an epoch", step)
+				t.Fatalf("step %d: the log is not intact, although it has entered an epoch", step)
 			}
 			l.Close()
 		}
 	}
 	if step < 10 {
-		t.Errorf("got %d steps; want step >= 10", step)
+		t.Errorf("completed in %d steps, want at least 10 crash points", step)
 	}
 }

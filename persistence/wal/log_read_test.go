@@ -31,7 +31,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 			for from := wire.Zxid(0); next < len(all); from = all[next-1].Zxid + 1 {
 				es, err := l.Read(from, maxBytes)
 				if err != nil || len(es) == 0 || next+len(es) > len(all) || !disktest.SameEntries(es, all[next:next+len(es)]) {
-					t.Fatalf("read %s, %d: %d records, %v; want no error, len(es) != 0, next+len(es) <= len(all), es equal to all[next:next+len(es)]", from, maxBytes, len(es), err)
+					t.Fatalf("Read(%s, %d) = %d records, %v; want the next appended records", from, maxBytes, len(es), err)
 				}
 				if size := len(es) * (len(es[0].Data) + recordHeader + recordKeyLen); len(es) > 1 && size-10000 > maxBytes {
 					t.Fatalf("read %d bytes, not %d", size, maxBytes)
@@ -51,7 +51,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		if l.TrimmedZxid() != all[99].Zxid {
-			t.Errorf("low %s; want l.Low() = all[99].Zxid", l.TrimmedZxid())
+			t.Errorf("trimmed zxid = %s, want %s", l.TrimmedZxid(), all[99].Zxid)
 		}
 		for _, from := range []wire.Zxid{0, all[99].Zxid} {
 			if _, err := l.Read(from, 100); !errors.Is(err, diskerr.ErrTrimmed) {
@@ -59,7 +59,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 			}
 		}
 		if es, err := l.Read(all[100].Zxid, 1); err != nil || es[0].Zxid != all[100].Zxid {
-			t.Errorf("read the first: %v; want no error, es[0].Zxid = all[100].Zxid", err)
+			t.Errorf("reading the first untrimmed record: %v, want zxid %s", err, all[100].Zxid)
 		}
 		l.Close()
 		if _, err := l.Read(all[100].Zxid, 1); !errors.Is(err, diskerr.ErrClosed) {
@@ -81,7 +81,7 @@ func TestLog_ReadDetectsMissingRecords(t *testing.T) {
 			t.Errorf("without %s: %v; want ErrDamaged", lost, err)
 		}
 		if es, err := l.Read(1, 9*(10+recordHeader+recordKeyLen)); err != nil || len(es) != 9 {
-			t.Errorf("before %s: %d records, %v; want no error, len(es) = 9", lost, len(es), err)
+			t.Errorf("read before the missing record %s = %d records, %v; want 9", lost, len(es), err)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		}
 		check(l.Last(), all)
 		if ends, err := l.EpochEnds(math.MaxUint64); err != nil || len(ends) != 0 {
-			t.Errorf("above all: %v, %v; want no error, len(ends) = 0", ends, err)
+			t.Errorf("epoch ends above the last zxid = %v, %v; want none", ends, err)
 		}
 		if err := l.Trim(all[len(all)-30].Zxid); err != nil {
 			t.Fatal(err)
@@ -128,7 +128,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 			all = all[1:]
 		}
 		if len(all) > 30+60 { // a segment at most
-			t.Errorf("got %d records left; want len(all) <= 30+60", len(all))
+			t.Errorf("%d records remain after the trim, want at most 90", len(all))
 		}
 		check(0, all)
 	})
@@ -151,7 +151,7 @@ func TestLog_PinPreventsTrim(t *testing.T) {
 	}
 	l.Pin(math.MaxUint64)
 	if err := l.Trim(90); err != nil || l.TrimmedZxid() != 89 {
-		t.Errorf("trimmed to %s: %v; want no error, l.Low() = 89", l.TrimmedZxid(), err)
+		t.Errorf("trimmed zxid = %s, %v; want 0x59", l.TrimmedZxid(), err)
 	}
 }
 
@@ -214,12 +214,12 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 		}
 	}
 	if l.segments.next < 10 {
-		t.Errorf("got %d segments; want l.segments.next >= 10", l.segments.next)
+		t.Errorf("the log has used %d segments, want at least 10", l.segments.next)
 	}
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
 	if es := disktest.Scan(t, l, 0); len(es) == 0 || es[0].Zxid != firstOf(l) || es[len(es)-1].Zxid != l.Last() {
-		t.Errorf("got %d records; want len(es) != 0, es[0].Zxid = firstOf(l), es[len(es)-1].Zxid = l.Last()", len(es))
+		t.Errorf("scanned %d records, want all from the log's first zxid to its last", len(es))
 	}
 	counts(t, disk, l)
 }
@@ -260,10 +260,10 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 				reopen()
 			}
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, slices.Concat(old[:after+1], other)) || l.Last() != other[4].Zxid {
-				t.Fatalf("got %d records, last %s; want got equal to slices.Concat(old[:after+1], other), l.Last() = other[4].Zxid", len(got), l.Last())
+				t.Fatalf("got %d records up to %s, want the records before the truncation followed by the new ones", len(got), l.Last())
 			}
 			if err := l.TruncateAfter(old[after].Zxid); err != nil || l.Last() != old[after].Zxid {
-				t.Fatalf("last %s: %v; want no error, l.Last() = old[after].Zxid", l.Last(), err)
+				t.Fatalf("last zxid after the truncation = %s, %v; want %s", l.Last(), err, old[after].Zxid)
 			}
 		}
 	})

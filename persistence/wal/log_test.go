@@ -38,7 +38,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 		rnd := rand.New(rand.NewSource(1))
 		l, r := mustOpenLog(t, dir, o)
 		if !r.Created || r.Records != 0 || firstOf(l) != 0 || l.Last() != 0 || l.Committed() != 0 {
-			t.Fatalf("a new log: %+v; want r.Created, r.Records = 0, firstOf(l) = 0, l.Last() = 0, l.Committed() = 0", r)
+			t.Fatalf("recovery = %+v, want a newly created, empty log", r)
 		}
 		all := disktest.Entries(rnd, wire.MakeZxid(1, 1), 100, 300)
 		all = append(all, schema.Entry{Zxid: wire.MakeZxid(2, 1), Data: []byte{}})
@@ -62,7 +62,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 				t.Fatalf("scan behind the end: %d records", len(got))
 			}
 			if firstOf(l) != all[0].Zxid || l.Last() != all[150].Zxid || l.Committed() != all[89].Zxid || l.Records() != 151 {
-				t.Fatalf("first %s, last %s, committed %s, %d records; want firstOf(l) = all[0].Zxid, l.Last() = all[150].Zxid, l.Committed() = all[89].Zxid, l.Records() = 151", firstOf(l), l.Last(), l.Committed(), l.Records())
+				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.Last(), l.Committed(), l.Records(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
 			}
 		}
 		check()
@@ -90,7 +90,7 @@ func TestLog_RefusesEntriesOutOfOrder(t *testing.T) {
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: 6}}, 0)
 	if l.Last() != 6 || l.Records() != 2 {
-		t.Fatalf("last %s, %d records; want l.Last() = 6, l.Records() = 2", l.Last(), l.Records())
+		t.Fatalf("last zxid = %s with %d records, want 0x6 with 2", l.Last(), l.Records())
 	}
 }
 
@@ -105,10 +105,10 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 			}
 			first := max(below, firstOf(l))
 			if firstOf(l) != first || l.Records() != uint64(2101-first) || l.Last() != 2100 {
-				t.Fatalf("after trim below %s: first %s, %d records; want firstOf(l) = first, l.Records() = uint64(2101-first), l.Last() = 2100", below, firstOf(l), l.Records())
+				t.Fatalf("after trim below %s: first = %s with %d records, want records %d to 2100", below, firstOf(l), l.Records(), first)
 			}
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[first-101:]) {
-				t.Fatalf("after trim below %s: %d records; want got equal to all[first-101:]", below, len(got))
+				t.Fatalf("after trim below %s: scanned %d records, want %d", below, len(got), len(all[first-101:]))
 			}
 		}
 		if err := l.Scan(2099, func(schema.Entry) error { return nil }); !errors.Is(err, diskerr.ErrTrimmed) {
@@ -120,7 +120,7 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 		empty := func() {
 			t.Helper()
 			if firstOf(l) != 0 || l.Last() != 0 || l.Records() != 0 || len(disktest.Scan(t, l, 0)) != 0 || l.Committed() != 2100 {
-				t.Fatalf("empty log: first %s, last %s, %d records; want firstOf(l) = 0, l.Last() = 0, l.Records() = 0, len(scan(t, l, 0)) = 0, l.Committed() = 2100", firstOf(l), l.Last(), l.Records())
+				t.Fatalf("first = %s, last = %s, records = %d; want an empty log that keeps its committed zxid", firstOf(l), l.Last(), l.Records())
 			}
 		}
 		empty()
@@ -160,18 +160,18 @@ func TestLog_TruncateRemovesOnlyUncommittedRecords(t *testing.T) {
 		l.Close()
 		l, _ = mustOpenLog(t, dir, o)
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, want) || l.Records() != 50 || l.Committed() != all[19].Zxid {
-			t.Fatalf("got %d records, committed %s; want the expected entries, l.Records() = 50, l.Committed() = all[19].Zxid", len(got), l.Committed())
+			t.Fatalf("got %d records, committed zxid %s; want 50, %s", len(got), l.Committed(), all[19].Zxid)
 		}
 		if err := l.Trim(all[30].Zxid); err != nil {
 			t.Fatal(err)
 		}
 		// The records after an empty log's low are all there is to truncate.
 		if err := l.TruncateAfter(all[29].Zxid); err != nil || firstOf(l) != 0 || l.Last() != 0 || l.Records() != 0 {
-			t.Fatalf("truncate all: %v, first %s, last %s; want no error, firstOf(l) = 0, l.Last() = 0, l.Records() = 0", err, firstOf(l), l.Last())
+			t.Fatalf("after truncating all records: %v, first = %s, last = %s; want an empty log", err, firstOf(l), l.Last())
 		}
 		disktest.MustAppend(t, l, all[30:32], 0)
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[30:32]) {
-			t.Fatalf("got %d records; want got equal to all[30:32]", len(got))
+			t.Fatalf("got %d records, want the 2 appended after the truncation", len(got))
 		}
 	})
 }
@@ -185,7 +185,7 @@ func TestLog_MetadataSurviveReopening(t *testing.T) {
 		}
 		for range 2 {
 			if a, c := l.Epochs(); a != 3 || c != 2 || l.EnsembleID() != "c0ffee" || l.Committed() != 17 {
-				t.Fatalf("epochs %d, %d, ensemble %q, committed %s; want a = 3, c = 2, l.EnsembleID() = 'c0ffee', l.Committed() = 17", a, c, l.EnsembleID(), l.Committed())
+				t.Fatalf("epochs = %d, %d, cluster id = %q, committed = %s; want 3, 2, \"c0ffee\", 0x11", a, c, l.EnsembleID(), l.Committed())
 			}
 			l.Close()
 			l, _ = mustOpenLog(t, dir, o)

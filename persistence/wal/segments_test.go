@@ -32,7 +32,7 @@ func inSegments(t *testing.T) (dir string, o ldb.Options, all []schema.Entry) {
 		disktest.MustAppend(t, l, []schema.Entry{e}, e.Zxid-1)
 	}
 	if n := len(l.segments.list); n < 12 {
-		t.Fatalf("got %d segments; want n >= 12", n)
+		t.Fatalf("got %d segments, want at least 12", n)
 	}
 	l.Close()
 	return dir, o, all
@@ -129,7 +129,7 @@ func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
 	write(next, next+1)
 	newest := l.segments.newest()
 	if newest.db == nil || newest.number != 2 {
-		t.Fatalf("a journalWriter writes segment %d; want newest.db != nil, newest.number = 2", newest.number)
+		t.Fatalf("newest segment = %d, want segment 2, written by LevelDB", newest.number)
 	}
 	v, err := l.view(1)
 	if err != nil {
@@ -137,7 +137,7 @@ func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
 	}
 	write(next+1, next+20)
 	if _, err := v.parts[len(v.parts)-1].epochEnds(nil); err != nil || newest.end == nil {
-		t.Fatalf("it ends at %v, %v; want no error, newest.end != nil", newest.end, err)
+		t.Fatalf("end of the newest segment = %v, %v; want it to be known", newest.end, err)
 	}
 	v.release()
 	if got, err := l.EpochEnds(0); err != nil || !slices.Equal(got, epochEnds(all)) {
@@ -155,7 +155,7 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 		disktest.MustAppend(t, l, all[i:i+4], 0)
 	}
 	if err := l.Trim(100); err != nil || l.TrimmedZxid() < 60 || l.TrimmedZxid() > 99 {
-		t.Fatalf("trimmed to %s: %v; want no error, l.Low() >= 60, l.Low() <= 99", l.TrimmedZxid(), err)
+		t.Fatalf("trimmed zxid = %s, %v; want between 60 and 99", l.TrimmedZxid(), err)
 	}
 	segments, size, ops := len(l.segments.list), l.Size(), disk.Ops()
 	release := l.Pin(250)
@@ -170,19 +170,19 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 			t.Fatalf("trimmed to %s, not from %s to %s: %v", l.TrimmedZxid(), c.from, c.to, err)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[l.TrimmedZxid():]) || l.Records() != uint64(len(got)) {
-			t.Fatalf("got %d records; want got equal to all[l.Low():], l.Records() = uint64(len(got))", len(got))
+			t.Fatalf("got %d records, want all after the trimmed zxid", len(got))
 		}
 	}
 	// Each Trim writes one batch, and removes the files of the segments.
 	if ops = disk.Ops() - ops; len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
-		t.Errorf("got %d segments, %d bytes of %d, %d operations; want len(l.segments.list) <= 3, l.Size() <= size/3, ops <= 10*segments", len(l.segments.list), l.Size(), size, ops)
+		t.Errorf("after the trim: %d segments, %d of %d bytes, %d disk operations; want at most 3 segments, a third of the bytes, and 10 operations per segment", len(l.segments.list), l.Size(), size, ops)
 	}
 	counts(t, disk, l)
 	last := l.Last()
 	l.Close()
 	l, r := mustOpenLog(t, "log", o)
 	if r.Last != last || firstOf(l) != l.TrimmedZxid()+1 {
-		t.Errorf("recovery: %+v; want r.Last = last, firstOf(l) = l.Low()+1", r)
+		t.Errorf("recovery = %+v, want all records from the trimmed zxid up to %v", r, last)
 	}
 }
 
@@ -258,7 +258,7 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 	for i := range 2 {
 		l, r := mustOpenLog(t, dir, o)
 		if l.IsIntact() || l.Last() != 200 || (r.Tail == ldb.TailCorrupt) != (i == 0) {
-			t.Errorf("vouches %v, last %s: %+v", l.IsIntact(), l.Last(), r)
+			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open", l.IsIntact(), l.Last(), r)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
 			t.Errorf("got %d records; want got equal to all", len(got))
@@ -282,7 +282,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 		t.Errorf("there is %v, not %v", got, there)
 	}
 	if v, err := l.db.Get(ldb.KeyFormat); err != nil || v[4] != segmentFormat {
-		t.Errorf("format %x, %v; want no error, v[4] = segmentFormat", v, err)
+		t.Errorf("format = %x, %v; want the segmented format", v, err)
 	}
 	if err := l.TruncateAfter(199); err != nil {
 		t.Error(err)
@@ -290,7 +290,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 	l.Close()
 	l, _ = mustOpenLog(t, t.TempDir(), o)
 	if v, err := l.db.Get(ldb.KeyFormat); err != nil || v[4] != ldb.FirstFormat {
-		t.Errorf("format %x without segments, %v; want no error, v[4] = firstFormat", v, err)
+		t.Errorf("format without segments = %x, %v; want the first format", v, err)
 	}
 }
 
@@ -331,15 +331,15 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 		t.Errorf("%d are open, not the first and the newest", n)
 	}
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 1 || open(l) != 2 {
-		t.Errorf("ends of epochs: %v, %v, with %d open; want no error, len(ends) = 1, open(l) = 2", ends, err, open(l))
+		t.Errorf("epoch ends = %v, %v, with %d open segments; want one end and 2 open segments", ends, err, open(l))
 	}
 	for range 2 {
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) || open(l) > 2+maxIdle {
-			t.Errorf("got %d records, %d are open; want got equal to all, open(l) <= 2+maxIdle", len(got), open(l))
+			t.Errorf("got %d records with %d open segments, want all records and at most %d open", len(got), open(l), 2+maxIdle)
 		}
 		for _, s := range l.segments.list[1:] {
 			if s.db != nil {
-				t.Errorf("LevelDB has opened %s; want s.db = nil", s.dir)
+				t.Errorf("full segment %s is open in LevelDB, want it closed", s.dir)
 			}
 		}
 		l.idle.hold(nil)
@@ -349,7 +349,7 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 	}
 	for _, s := range l.segments.list[1 : len(l.segments.list)-1] {
 		if tables, _ := filepath.Glob(filepath.Join(s.dir, "*.ldb")); len(tables) > 0 {
-			t.Errorf("tables: %v; want len(tables) <= 0", tables)
+			t.Errorf("found tables %v, want none", tables)
 		}
 	}
 }
@@ -368,7 +368,7 @@ func TestSegments_StayOpenBetweenReads(t *testing.T) {
 	}
 	for _, i := range []int{3, 6, 9} {
 		if !list[i].isOpen() {
-			t.Errorf("segment %d was closed; want list[i].isOpen()", i)
+			t.Errorf("segment %d was closed, want it open", i)
 		}
 	}
 }
@@ -428,7 +428,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 		dataDirs--
 	}
 	if n > before-4 || dataDirs != n-1 {
-		t.Errorf("got %d segments of %d, in %d directories; want n <= before-4, dirs = n-1", n, before, dataDirs)
+		t.Errorf("%d of %d segments remain, in %d directories; want at least 4 removed, with their directories", n, before, dataDirs)
 	}
 	if l.segments.newest().journal == nil {
 		t.Error("LevelDB writes a segment that was full")
@@ -437,7 +437,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 	l.Close()
 	l, _ = mustOpenLog(t, dir, o)
 	if got := disktest.Scan(t, l, 200); !disktest.SameEntries(got, more[50:60]) || l.Committed() != 199 || l.Records() != 209 {
-		t.Errorf("got %d records, committed %s; want got equal to more[50:60], l.Committed() = 199, l.Records() = 209", len(got), l.Committed())
+		t.Errorf("got %d records, committed zxid %s; want the 10 new records and committed zxid 199", len(got), l.Committed())
 	}
 }
 
@@ -455,7 +455,7 @@ func TestSegments_TruncationIntoDamagedSegmentIsRefused(t *testing.T) {
 	for range 2 {
 		l, _ = mustOpenLog(t, dir, o)
 		if err := l.TruncateAfter(damaged.low.zxid + 2); !errors.Is(err, diskerr.ErrDamaged) || l.Last() != 260 {
-			t.Errorf("last %s: %v; want ErrDamaged, l.Last() = 260", l.Last(), err)
+			t.Errorf("last zxid = %s, error = %v; want ErrDamaged and an unchanged log", l.Last(), err)
 		}
 		l.Close()
 	}
@@ -481,6 +481,6 @@ func TestSegments_OneWriteFailureStopsAllSegments(t *testing.T) {
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
 	if l.Last() < 22 {
-		t.Errorf("last %s; want l.Last() >= 22", l.Last())
+		t.Errorf("last zxid = %s, want at least 22", l.Last())
 	}
 }

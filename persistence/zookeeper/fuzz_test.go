@@ -52,7 +52,7 @@ func FuzzTxn(f *testing.F) {
 		r := newReplay(tree)
 		r.digest = digestOf(tree)
 		if r.apply(txn); r.digest != digestOf(tree) {
-			t.Errorf("%+v: digest %x, and the tree's is %x; want r.digest = digestOf(tree)", txn, r.digest, digestOf(tree))
+			t.Errorf("after %+v: incremental digest = %x, want the tree's %x", txn, r.digest, digestOf(tree))
 		}
 	})
 }

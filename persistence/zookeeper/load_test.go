@@ -105,7 +105,7 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 			a.must(os.WriteFile(log, append(longer[:n:n], make([]byte, zeros)...), 0o600))
 			tree, l, err := a.load()
 			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstMismatch != 0 {
-				t.Fatalf("cut at %d of %d, %d zeros: %+v, %v; want no error, l.Zxid = a.last-1, digestOf(tree) = a.digests[l.Zxid], l.Differs = 0", n, len(longer), zeros, l, err)
+				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
 			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.Torn == log) || torn && l.TornAt != int64(len(whole)) {
 				t.Errorf("cut at %d of %d: torn %q at %d", n, len(longer), l.Torn, l.TornAt)
@@ -126,7 +126,7 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 		a.must(os.WriteFile(log, []byte(logMagic + "\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00")[:n], 0o600))
 		_, l, err := a.load()
 		if err != nil || l.Zxid != last {
-			t.Fatalf("%d bytes: %+v, %v; want no error, l.Zxid = last", n, l, err)
+			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
 		}
 		if torn := 0 < n && n < headBytes; torn != (l.Torn == log) || l.TornAt != 0 {
 			t.Errorf("%d bytes: torn is %q at %d", n, l.Torn, l.TornAt)
@@ -164,7 +164,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 	}
 	a.must(os.WriteFile(log, append(whole[:len(whole)/2:len(whole)/2], make([]byte, 512)...), 0o600))
 	if _, l, err := a.load(); err != nil || l.Torn != log { // a full disk leaves such a log
-		t.Errorf("got %+v, %v; want no error, l.Torn = log", l, err)
+		t.Errorf("Load = %+v, %v; want %s reported as torn", l, err, log)
 	}
 	sector := append(make([]byte, 0, len(whole)), whole...)
 	clear(sector[len(whole)/2 : len(whole)/2+64])
@@ -184,7 +184,7 @@ func TestLoad_RefusesMissingLog(t *testing.T) {
 	logs := a.files("log")
 	a.must(os.Rename(logs[2], logs[2]+".away"))
 	if n := len(a.files("log")); n != len(logs) { // a log stays one when a suffix is added to its name
-		t.Fatalf("got %d logs; want n = len(logs)", n)
+		t.Fatalf("got %d logs, want %d", n, len(logs))
 	}
 	a.must(os.Remove(logs[2] + ".away"))
 	a.refused(logs[3], logs[1], "missing")
@@ -216,7 +216,7 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 		b[i] ^= 0x10
 		a.must(os.WriteFile(newest, b, 0o600))
 		if tree, l, err := a.load(); err != nil || digestOf(tree) != a.digest() {
-			t.Fatalf("byte %d: %+v, %v; want no error, digestOf(tree) = a.digest()", i, l, err)
+			t.Fatalf("snapshot corrupt at byte %d: Load = %+v, %v; want the server's tree", i, l, err)
 		}
 	}
 	a.must(os.Remove(a.files("snapshot")[0]))
@@ -244,7 +244,7 @@ func TestLoad_ReadsCompressedSnapshots(t *testing.T) {
 		a.must(errors.Join(f.Close(), os.Remove(name)))
 		tree, l, err := a.load()
 		if err != nil || l.Snapshot != name+kind {
-			t.Fatalf("got %+v, %v; want no error, l.Snapshot = name+kind", l, err)
+			t.Fatalf("Load = %+v, %v; want the snapshot %s", l, err, name+kind)
 		}
 		sameTree(t, tree, a.tree, false)
 		a.must(os.Truncate(name+kind, 300))
@@ -262,7 +262,7 @@ func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	a.steps(30)
 	tree, l, err := a.load()
 	if err != nil || l.Snapshot != "" || l.Transactions == 0 {
-		t.Fatalf("got %+v, %v; want no error, l.Snapshot = '', l.Transactions != 0", l, err)
+		t.Fatalf("Load = %+v, %v; want transactions replayed without a snapshot", l, err)
 	}
 	sameTree(t, tree, a.tree, true)
 	logs := a.files("log")
@@ -299,7 +299,7 @@ func TestLoad_RefusesSnapshotsWithoutLogs(t *testing.T) {
 	a.snapshot(0)
 	tree, l, err := a.load()
 	if err != nil || !l.NoLog {
-		t.Fatalf("got %+v, %v; want no error, l.NoLog", l, err)
+		t.Fatalf("Load = %+v, %v; want NoLog", l, err)
 	}
 	sameTree(t, tree, a.tree, false)
 }
@@ -335,7 +335,7 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	a.must(os.WriteFile(filepath.Join(a.dir, "currentEpoch"), []byte("6"), 0o600))
 	f, err := Find(base, base+"/.")
 	if err != nil || f.Accepted != 7 || f.Current != 6 || len(f.logs) != 1 {
-		t.Errorf("got %+v, %v; want no error, f.Accepted = 7, f.Current = 6, len(f.logs) = 1", f, err)
+		t.Errorf("Find = %+v, %v; want accepted epoch 7, current epoch 6 and one log", f, err)
 	}
 	if later, err := f.LogAfter(a.last); later != "" || err != nil {
 		t.Errorf("got %q, %v; want later = '', no error", later, err)
@@ -346,7 +346,7 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	f, err = Find(base, "")
 	a.must(err)
 	if later, err := f.LogAfter(last); later != a.files("log")[1] || err != nil {
-		t.Errorf("got %q, %v; want later = a.files('log')[1], no error", later, err)
+		t.Errorf("LogAfter = %q, %v; want the second log", later, err)
 	}
 	a.must(os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
 	if _, err = Find(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
@@ -377,12 +377,12 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	}
 	f, err := Find(dir, "")
 	if err != nil || f.Accepted != 3 || f.Current != 2 || f.Exported != a.last {
-		t.Fatalf("got %+v, %v; want no error, f.Accepted = 3, f.Current = 2, f.Exported = a.last", f, err)
+		t.Fatalf("Find = %+v, %v; want accepted epoch 3, current epoch 2 and an export at %v", f, err, a.last)
 	}
 	tree := newPlainTree()
 	l, err := f.Load(func() Tree { return tree }, func(Progress) {})
 	if err != nil || l.Zxid != a.last {
-		t.Fatalf("got %+v, %v; want no error, l.Zxid = a.last", l, err)
+		t.Fatalf("Load = %+v, %v; want zxid %v", l, err, a.last)
 	}
 	sameTree(t, tree, a.tree, false)
 	if _, err := WriteFiles(dir, 3, 2, c); err == nil {
@@ -406,7 +406,7 @@ func (failing) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestPassword_MatchesZooKeeper(t *testing.T) {
 	if got, want := Password(0x100005295a90000), "\xfd\x3b\x70\x90\x46\x0a\x80\xd5\xa3\x0f\x48\xc5\xff\x62\xa1\x17"; string(got) != want {
-		t.Errorf("got %x; want string(got) = want", got)
+		t.Errorf("password = %x, want %x", got, want)
 	}
 }
 
@@ -418,7 +418,7 @@ func TestKindOf_DecodesEphemeralOwner(t *testing.T) {
 	}{{0, wire.Persistent, 0}, {1 << 63, wire.Container, 0}, {0xff<<56 | 5000, wire.TTL, 5000}, {1<<63 | 5000, wire.TTL, 5000},
 		{0x100005295a90000, wire.Ephemeral, 0x100005295a90000}, {0x8001_8f00_0000_0001, wire.Ephemeral, -0x7ffe_70ff_ffff_ffff}} {
 		if kind, value := kindOf(int64(c.owner)); kind != c.kind || value != c.value {
-			t.Errorf("%x: kind %v, %x; want kind = c.kind, value = c.value", c.owner, kind, value)
+			t.Errorf("kindOf(%x) = %v, %x; want %v, %x", c.owner, kind, value, c.kind, c.value)
 		}
 	}
 }

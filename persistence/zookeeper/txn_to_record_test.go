@@ -92,7 +92,7 @@ func TestTxnToRecord_HasSameEffectAsTransaction(t *testing.T) {
 			continue
 		}
 		if r.Session != 7 || r.Cxid != 3 || r.Zxid != 9 || r.Time != 1000 || !r.HasDigest || r.Digest != 55 {
-			t.Errorf("%v: %+v; want r.Session = 7, r.Cxid = 3, r.Zxid = 9, r.Time = 1000, r.Summed, r.Digest = 55", c.op, r)
+			t.Errorf("%v: record = %+v, want session 7, cxid 3, zxid 9, time 1000 and digest 55", c.op, r)
 		}
 		if got := show(t, r); got != c.want {
 			t.Errorf("%s, not %s", got, c.want)
@@ -165,14 +165,14 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 	s, tree := NewStream(bytes.NewReader(e.Bytes())), newPlainTree()
 	p, err := s.Next()
 	if err != nil || p.Kind != peermsg.PacketSnap || p.Zxid != 8 || p.Data != nil {
-		t.Fatalf("got %+v, %v; want no error, p.Kind = peermsg.PacketSnap, p.Zxid = 8, p.Data = nil", p, err)
+		t.Fatalf("packet = %+v, %v; want SNAP at zxid 8 without data", p, err)
 	}
 	state, err := s.State(p.Zxid, tree, func(int64, int) {})
 	if err != nil || state.Nodes != 3 || tree.sessions[7] != 4000 {
-		t.Fatalf("got %+v, %v; want no error, state.Nodes = 3, tree.sessions[7] = 4000", state, err)
+		t.Fatalf("snapshot = %+v, %v; want 3 nodes, and session 7 with a timeout of 4000", state, err)
 	}
 	if p, err = s.Next(); err != nil || p.Kind != peermsg.PacketInform {
-		t.Fatalf("got %+v, %v; want no error, p.Kind = peermsg.PacketInform", p, err)
+		t.Fatalf("packet = %+v, %v; want INFORM", p, err)
 	}
 	for range 2 { // a transaction that comes twice changes nothing
 		if err := state.Add(p.Data); err != nil {
@@ -180,10 +180,10 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 		}
 	}
 	if a := tree.nodes["/a"]; state.Verify() != nil || state.Zxid != 9 || len(tree.nodes) != 5 || a.Creates != 5 || a.Pzxid != 9 {
-		t.Errorf("%v, %v: %+v; want state.Verify() = nil, state.Zxid = 9, len(tree.nodes) = 5, a.Creates = 5, a.Pzxid = 9", state.Zxid, state.Verify(), a)
+		t.Errorf("zxid = %v, Verify = %v, /a = %+v; want a valid tree of 5 nodes at zxid 9, with 5 creates below /a", state.Zxid, state.Verify(), a)
 	}
 	if _, err := s.Next(); err != io.EOF {
-		t.Errorf("at the end: %v; want err = io.EOF", err)
+		t.Errorf("error at the end of the stream = %v, want EOF", err)
 	}
 }
 

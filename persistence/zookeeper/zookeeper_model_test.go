@@ -413,7 +413,7 @@ func sameTree(t *testing.T, got, want *plainTree, old bool) {
 	for path, w := range want.nodes {
 		g := got.nodes[path]
 		if g == nil {
-			t.Errorf("got %s is missing; want g != nil", path)
+			t.Errorf("znode %s is missing", path)
 			continue
 		}
 		if !bytes.Equal(g.Data, w.Data) || !slices.Equal(*g.ACL, *w.ACL) {

@@ -74,7 +74,7 @@ func TestConn_ErrorCodes(t *testing.T) {
 	c := mustDial(t, Options{Servers: []string{s.addr()}})
 	_, _, err := c.Get(wait.Context(t), "/x", false)
 	if !errors.Is(err, wire.NoNode) || OutcomeUnknown(err) || err.Error() != "getData /x: NoNode" {
-		t.Fatalf("got %v, want NoNode and not OutcomeUnknown(err) and err.Error() == \"getData /x: NoNode\"", err)
+		t.Fatalf("error = %v, want the definite error \"getData /x: NoNode\"", err)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestConn_LostConnectionLeavesOutcomeUnknown(t *testing.T) {
 	s.drop()
 	for range 3 {
 		if err := <-outcome; !errors.Is(err, ErrConnectionLost) || !OutcomeUnknown(err) {
-			t.Fatalf("got %v, want ErrConnectionLost and OutcomeUnknown(err)", err)
+			t.Fatalf("error = %v, want ErrConnectionLost with an unknown outcome", err)
 		}
 	}
 	<-c.Done()
@@ -113,7 +113,7 @@ func TestConn_CanceledCallKeepsConnection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if _, _, err := c.Get(ctx, "/a", false); !errors.Is(err, context.DeadlineExceeded) || !OutcomeUnknown(err) {
-		t.Fatalf("got %v, want errors.Is(err, context.DeadlineExceeded) and OutcomeUnknown(err)", err)
+		t.Fatalf("error = %v, want DeadlineExceeded with an unknown outcome", err)
 	}
 	close(release)
 	if data, _, err := c.Get(wait.Context(t), "/b", false); err != nil || string(data) != "/b" {

@@ -262,7 +262,7 @@ func TestSession_Expired(t *testing.T) {
 		}
 	}
 	if err := session.Sync(wait.Context(t), "/"); !errors.Is(err, ErrSessionExpired) || OutcomeUnknown(err) {
-		t.Errorf("got %v, want ErrSessionExpired and not OutcomeUnknown(err)", err)
+		t.Errorf("error = %v, want ErrSessionExpired with a known outcome", err)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestSession_WaitEndsWithContext(t *testing.T) {
 	defer cancel()
 	err := session.Sync(ctx, "/")
 	if !errors.Is(err, ErrNotSent) || OutcomeUnknown(err) || !strings.Contains(err.Error(), "no answer to connect") {
-		t.Fatalf("got %v, want ErrNotSent and not OutcomeUnknown(err) and a text with \"no answer to connect\"", err)
+		t.Fatalf("error = %v, want ErrNotSent with the cause \"no answer to connect\"", err)
 	}
 }
 
@@ -360,7 +360,7 @@ func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	}
 	get()
 	if got := fmt.Sprint(order); got != "[reply event /x reply]" {
-		t.Errorf("got %v, want got == \"[reply event /x reply]\"", got)
+		t.Errorf("callback order = %v, want [reply event /x reply]", got)
 	}
 }
 

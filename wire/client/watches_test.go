@@ -22,7 +22,7 @@ func TestWatches_RemoveOneType(t *testing.T) {
 			set["/a"] = struct{}{}
 		}
 		if got := w.on("/a"); got != all {
-			t.Fatalf("got %+v, want got == all", got)
+			t.Fatalf("watches = %+v, want %+v", got, all)
 		}
 		w.replied(&wire.Watches{Kind: wire.OpRemoveWatches, Path: "/a", Type: kind}, nil)
 		if got := w.on("/a"); got != want {

@@ -18,7 +18,7 @@ func TestHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 		t.Error("an epoch is another one although its number is not known")
 	}
 	if again := h.With(Tenure{6, 60}); len(again) != 2 || again[1] != (Tenure{6, 60}) || h[1] != (Tenure{9, 90}) {
-		t.Errorf("got %v, %v, want len(again) == 2 and again[1] == (Term{6, 60}) and h[1] == (Term{9, 90})", again, h)
+		t.Errorf("new history = %v, original = %v; want tenure 9 replaced by tenure 6 only in the new one", again, h)
 	}
 	for e := range wire.Epoch(3 * maxTenures) {
 		h = h.With(Tenure{10 + e, 1})

@@ -69,6 +69,6 @@ func TestJoinID_EncodesDirection(t *testing.T) {
 		}
 	}
 	if got := NewJoinID(254, 3, 1<<40+7); got != 1<<40+254 {
-		t.Errorf("got %#x, want got == 1<<40+254", got)
+		t.Errorf("join id = %#x, want 0x100000000fe", got)
 	}
 }

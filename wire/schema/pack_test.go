@@ -54,7 +54,7 @@ func TestPack_AppendsToBuffer(t *testing.T) {
 	alone := bytes.Clone(p.Session(nil, s))
 	both := p.Session(p.Session([]byte("x"), s), s)
 	if want := "x" + string(alone) + string(alone); string(both) != want {
-		t.Errorf("got %x, want string(both) == want", both)
+		t.Errorf("buffer = %x, want %x", both, want)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestUnpack_ReportsNewerFormat(t *testing.T) {
 		old[1] = 0 // format version 0 was never written
 		for _, b := range [][]byte{old, {}, {0x90}, {0xc0}, {0x80}, {0xa1, 'x'}, b[1:]} {
 			if v, err := unpackers[kind](b); err == nil || errors.Is(err, wire.ErrNewer) {
-				t.Errorf("%s: got %x: %+v, %v, want an error and not errors.Is(err, ErrNewer)", kind, b, v, err)
+				t.Errorf("%s: unpacking %x = %+v, %v; want an error other than ErrNewer", kind, b, v, err)
 			}
 		}
 	}

@@ -73,7 +73,7 @@ func TestWriter_SavesThenTrims(t *testing.T) {
 		t.Fatal("the checkpoint is reported before it is on disk")
 	}
 	if c.Zxid != 20 || c.Digest != 5 || len(c.Sessions) != 2 {
-		t.Fatalf("got %+v; want c.Zxid = 20, c.Digest = 5, len(c.Sessions) = 2", c)
+		t.Fatalf("checkpoint = %+v, want zxid 20, digest 5 and two sessions", c)
 	}
 	var paths []string
 	for path, value := range c.Nodes {
@@ -95,7 +95,7 @@ func TestWriter_SavesThenTrims(t *testing.T) {
 				t.Error("a removed session has a value")
 			}
 		} else if got, err := schema.UnpackSession(v.Value); err != nil || v.ID != -1 || !reflect.DeepEqual(got, s) {
-			t.Errorf("%d: %+v, %v; want no error, v.ID = -1, got equal to s", v.ID, got, err)
+			t.Errorf("session %d = %+v, %v; want session -1 = %+v", v.ID, got, err, s)
 		}
 	}
 	d.done <- nil

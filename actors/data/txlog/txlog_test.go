@@ -146,7 +146,7 @@ func (b *bench) durable(want wire.Zxid) {
 func (b *bench) silent() {
 	b.Helper()
 	if len(b.told) != 0 || len(b.disk.writes) != 0 {
-		b.Fatalf("got %d messages and %d writes more; want len(b.told) = 0, len(b.disk.writes) = 0", len(b.told), len(b.disk.writes))
+		b.Fatalf("got %d more messages and %d more writes, want none", len(b.told), len(b.disk.writes))
 	}
 }
 
@@ -154,11 +154,11 @@ func (b *bench) silent() {
 func (w *write) check(t *testing.T, committed wire.Zxid, zxids ...wire.Zxid) {
 	t.Helper()
 	if w.committed != committed || len(w.entries) != len(zxids) {
-		t.Fatalf("got %d entries, committed %v; want w.committed = committed, len(w.entries) = len(zxids)", len(w.entries), w.committed)
+		t.Fatalf("write has %d entries and committed zxid %v, want %d and %v", len(w.entries), w.committed, len(zxids), committed)
 	}
 	for i, z := range zxids {
 		if w.entries[i].Zxid != z || w.entries[i].Data[0] != byte(z) {
-			t.Fatalf("entry %d is %v; want w.entries[i].Zxid = z, w.entries[i].Data[0] = byte(z)", i, w.entries[i].Zxid)
+			t.Fatalf("entry %d has zxid %v, want %v with matching data", i, w.entries[i].Zxid, z)
 		}
 	}
 }
@@ -245,7 +245,7 @@ func TestLog_EveryEntryOnceInOrder(t *testing.T) {
 		w := wait.For(t, b.disk.writes)
 		for _, e := range w.entries {
 			if e.Zxid != next || e.Data[0] != byte(next) {
-				t.Fatalf("got %v is written, %v is next; want e.Zxid = next, e.Data[0] = byte(next)", e.Zxid, next)
+				t.Fatalf("written zxid = %v, want %v with matching data", e.Zxid, next)
 			}
 			next++
 		}
@@ -271,7 +271,7 @@ func TestLog_FailedWriteStopsTheActor(t *testing.T) {
 	w.done <- errDisk
 	f, ok := wait.For(t, b.told).(*supervise.Failed)
 	if err, isErr := f.Reason.(error); !ok || f.Who.Id != b.log.Id || !isErr || !errors.Is(err, errDisk) {
-		t.Fatalf("told %+v; want ok, f.Who.Id = b.log.Id, isErr, errDisk", f)
+		t.Fatalf("parent got %+v, want the log actor's failure with the disk error", f)
 	}
 	b.append(0, 3)
 	b.root.Send(b.log, &Trim{Below: 2})
@@ -363,7 +363,7 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 	}{{2, 1, 0, &Durable{2}}, {0, 0, 9, &AcceptedEpochSet{9}}, {3, 2, 0, &Durable{4}}, {0, 0, 3, nil}, {4, 1, 0, &Durable{4}}, {0, 0, 9, &CurrentEpochSet{9}}} {
 		if want.first == 2 {
 			if d := wait.For(t, b.told).(*Durable); d.Zxid != 1 {
-				t.Fatalf("got %+v; want d.Zxid = 1", d)
+				t.Fatalf("got %+v, want zxid 1 to be durable", d)
 			}
 		}
 		w := wait.For(t, b.disk.writes)
@@ -378,19 +378,19 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 		}
 	}
 	if f := wait.For(t, b.told).(*Flushed); f.Last != 7 || f.Accepted != 3 || f.Current != 2 || !f.LogIntact || f.Ensemble != "e" || len(f.Ends) != 1 {
-		t.Errorf("got %+v; want f.Last = 7, f.Accepted = 3, f.Current = 2, f.Vouches, f.Ensemble = 'e', len(f.Ends) = 1", f)
+		t.Errorf("got %+v, want an intact log of cluster e up to zxid 7, with accepted epoch 3, current epoch 2 and one epoch end", f)
 	}
 	send(&Read{Peer: 2, Join: 5, After: 2})
 	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.Join != 5 {
-		t.Errorf("got %+v; want e.Trimmed, e.Err = nil, e.Peer = 2, e.Join = 5", e)
+		t.Errorf("got %+v, want Trimmed without an error, for peer 2 and join 5", e)
 	}
 	send(&Read{Peer: 2, Join: 5, After: 3}) // fails, and the actor continues
 	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || !errors.Is(e.Err, persistence.ErrDamaged) {
-		t.Errorf("got %+v; want e.Trimmed, errors.Is(e.Err, persistence.ErrDamaged)", e)
+		t.Errorf("got %+v, want Trimmed with ErrDamaged", e)
 	}
 	send(&Read{Peer: 2, Join: 5, After: 6})
 	if e := wait.For(t, b.told).(*Entries); e.Trimmed || len(e.Entries) != 1 || e.Entries[0].Zxid != 7 {
-		t.Errorf("got %+v; want !e.Trimmed, len(e.Entries) = 1, e.Entries[0].Zxid = 7", e)
+		t.Errorf("got %+v, want only the entry with zxid 7", e)
 	}
 }
 
@@ -411,7 +411,7 @@ func TestLog_ReportsEpochEndsWithoutGap(t *testing.T) {
 	ends := (&Log{disk: &manyEpochs{}}).position().Ends
 	for i, end := range ends {
 		if end.Epoch() != 100-wire.Epoch(i) {
-			t.Fatalf("got %v; want end.Epoch() = 100-wire.Epoch(i)", ends)
+			t.Fatalf("epoch ends = %v, want consecutive epochs from 100 down", ends)
 		}
 	}
 }

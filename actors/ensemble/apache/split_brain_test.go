@@ -44,7 +44,7 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 	defer cancel()
 	seen := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {}).Watch(ctx, cut, Sessions{7: 4000})
 	if !strings.Contains(seen, "server 2, began") || !strings.Contains(seen, address) {
-		t.Errorf("got %q, want a text with \"server 2, began\" and strings.Contains(seen, address)", seen)
+		t.Errorf("split brain report = %q, want a new session at server 2, seen at %s", seen, address)
 	}
 }
 
@@ -52,10 +52,10 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 func TestSessions_UnexpiredSessionRevealsClientAtOldServer(t *testing.T) {
 	s := Sessions{7: 4000, apache.Marker(201, apache.Last): 1}
 	if id := s.stillUsed(9 * time.Second); id != 0 {
-		t.Errorf("got %v, want id == 0", id)
+		t.Errorf("session in use after 9s = %v, want none", id)
 	}
 	if id := s.stillUsed(11 * time.Second); id != 7 {
-		t.Errorf("got %v, want id == 7", id)
+		t.Errorf("session in use after 11s = %v, want 7", id)
 	}
 }
 

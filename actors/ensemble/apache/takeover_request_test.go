@@ -115,7 +115,7 @@ func TestRequest_ResumesAfterActorRestart(t *testing.T) {
 	o := newWatchedDir(t)
 	end := o.open()
 	if m := o.leave(); m.Resumed {
-		t.Errorf("got %+v, want not m.Begun", m)
+		t.Errorf("first request = %+v, want a new takeover, not a resumed one", m)
 	}
 	end()
 	if _, err := Result(o.dir); !errors.Is(err, ErrInProgress) {
@@ -125,14 +125,14 @@ func TestRequest_ResumesAfterActorRestart(t *testing.T) {
 	defer end()
 	m := (<-o.told).(*HandOver)
 	if !m.Resumed || !m.Reconfigure {
-		t.Errorf("got %+v, want m.Begun and m.Reconfigure", m)
+		t.Errorf("request after the restart = %+v, want a resumed reconfiguration", m)
 	}
 	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrInProgress) {
 		t.Errorf("a second takeover begins: %+v", r)
 	}
 	m.Ended <- answer{Why: "lost"}
 	if err := o.outcome(); err == nil || err.Error() != "lost" {
-		t.Errorf("got %v, want an error and err.Error() == \"lost\"", err)
+		t.Errorf("takeover error = %v, want \"lost\"", err)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 		r.err = o.outcome()
 	}
 	if r.err == nil || r.err.Error() != "interrupted" {
-		t.Errorf("got %+v, want r.err != nil and r.err.Error() == \"interrupted\"", r)
+		t.Errorf("result = %+v, want the error \"interrupted\"", r)
 	}
 }
 
@@ -162,7 +162,7 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 func TestRecordSuccess_AnswersRequestFromBeforeRestart(t *testing.T) {
 	o := newWatchedDir(t)
 	if _, err := Result(o.dir); err != errNotRequested {
-		t.Errorf("got %v, want err == errNever", err)
+		t.Errorf("Result error = %v, want errNotRequested", err)
 	}
 	end := o.open()
 	o.leave()
@@ -171,6 +171,6 @@ func TestRecordSuccess_AnswersRequestFromBeforeRestart(t *testing.T) {
 		t.Error(err)
 	}
 	if z, err := Result(o.dir); z != 7 || err != nil {
-		t.Errorf("got %v, %v, want z == 7 and no error", z, err)
+		t.Errorf("Result = %v, %v; want zxid 7", z, err)
 	}
 }

@@ -81,6 +81,6 @@ func TestTransfer_StartsAfterEarlierMessages(t *testing.T) {
 	close(checked)
 	m, err := peermsg.UnpackPeer(first.Messages[0])
 	if _, forked := m.(*peermsg.LogDiverged); !forked || err != nil {
-		t.Errorf("%T %v; want *wire.Forked", m, err)
+		t.Errorf("first message = %T, %v; want LogDiverged", m, err)
 	}
 }

@@ -66,7 +66,7 @@ func TestAdmit_ClosesStalledConnections(t *testing.T) {
 	}
 	x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
 	if st := x.refused(connectRequest()); st.Message() == "" {
-		t.Errorf("got %v, want st.Message() != \"\"", st)
+		t.Errorf("refusal = %v, want one with a reason", st)
 	}
 	for _, c := range silent {
 		awaitEnd(t, c)
@@ -94,7 +94,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	eventually(t, "the connections over the limit are refused", func() bool { return a.net.Counters().RejectedConns.Load() == 50 })
 	a.log.has(t, "too many unauthenticated connections", "connection refused")
 	if waiting := a.net.connLimiter.count(0); waiting != maxUnknownHosts {
-		t.Errorf("%d connections of strangers", waiting)
+		t.Errorf("connections from unknown hosts = %d, want %d", waiting, maxUnknownHosts)
 	}
 	f.setAddress(3, closedPort(t)) // now 127.0.0.1 is a server's address
 	b := f.listen(t, 3, []wire.ServerID{1}, o)
@@ -158,7 +158,7 @@ func TestListen_ExplainsBindErrors(t *testing.T) {
 	for bind, want := range map[string]string{taken.Addr().String(): "address already in use", "127.0.0.1": "missing port", "192.0.2.1:0": "the myid files of two servers are swapped", "127.0.0.1:99999": "invalid port"} {
 		o := NetworkOptions{System: newSystem(), Self: 1, Bind: bind, Log: discard}
 		if n, err := Listen(o); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "quorum port") {
-			t.Errorf("%s: got %v, %v, want an error and strings.Contains(err.Error(), want) and a text with \"quorum port\"", bind, n, err)
+			t.Errorf("Listen(%s) = %v, %v; want an error that names the quorum port and %q", bind, n, err, want)
 		}
 	}
 	time.AfterFunc(50*time.Millisecond, func() { _ = taken.Close() })
@@ -167,7 +167,7 @@ func TestListen_ExplainsBindErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n.Addr().String() != taken.Addr().String() {
-		t.Errorf("got %v, want n.Addr().String() == taken.Addr().String()", n.Addr())
+		t.Errorf("listening on %v, want %v", n.Addr(), taken.Addr())
 	}
 	n.Close()
 }
@@ -221,7 +221,7 @@ func TestNetwork_DialsFromLocalAddress(t *testing.T) {
 	a, b := f.start(t, 1, []wire.ServerID{2}, o), f.start(t, 2, []wire.ServerID{1}, o)
 	meet(t, a, b)
 	if from := a.inbound(2).conn.RemoteAddr().String(); !strings.HasPrefix(from, "127.0.0.5:") {
-		t.Errorf("got %v, want strings.HasPrefix(from, \"127.0.0.5:\")", from)
+		t.Errorf("source address = %v, want 127.0.0.5", from)
 	}
 }
 

@@ -40,7 +40,7 @@ func TestConfirm_AcceptsPeersBehindNAT(t *testing.T) {
 				meet(t, a, b)
 				exchange(t, a, b)
 				if host := a.inbound(2).conn.RemoteAddr().String(); !strings.HasPrefix(host, addresses[2]+":") {
-					t.Errorf("got %v, want strings.HasPrefix(host, addresses[2]+\":\")", host)
+					t.Errorf("source address = %v, want %v", host, addresses[2])
 				}
 				a.send(2, &Disconnect{Why: "the test"})
 				receive(t, "down here", a.links[2].downs)

@@ -28,7 +28,7 @@ func TestConnect_StalledDialDoesNotDelayNext(t *testing.T) {
 		return nil, ctx.Err()
 	})
 	if c != near || err != nil {
-		t.Fatalf("got %v, %v, want c == near and no error", c, err)
+		t.Fatalf("connect = %v, %v; want the connection of the dial that succeeded", c, err)
 	}
 	for range 2 {
 		<-canceled
@@ -55,7 +55,7 @@ func TestConnect_AbortsDialAbovePeerTimeout(t *testing.T) {
 		return n.attempt(ctx, net.Dialer{}, l.Addr().String(), 0)
 	})
 	if err != nil || c.RemoteAddr().String() != l.Addr().String() {
-		t.Fatalf("got %v, %v, want no error and c.RemoteAddr().String() == l.Addr().String()", c, err)
+		t.Fatalf("connect = %v, %v; want a connection to %v", c, err, l.Addr())
 	}
 	c.Close()
 }
@@ -106,7 +106,7 @@ func blackHole(t *testing.T) string {
 func TestConnect_FailsAtOnceWhenRefused(t *testing.T) {
 	_, err := connect(t.Context(), time.Hour, func(context.Context, int) (net.Conn, error) { return nil, syscall.ECONNREFUSED })
 	if !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("got %v, want errors.Is(err, syscall.ECONNREFUSED)", err)
+		t.Errorf("connect error = %v, want ECONNREFUSED", err)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestConnect_EndsWithItsContext(t *testing.T) {
 	})
 	var late net.Error
 	if !errors.As(err, &late) || !late.Timeout() {
-		t.Errorf("got %v, want errors.As(err, &late) and late.Timeout()", err)
+		t.Errorf("connect error = %v, want a timeout", err)
 	}
 }
 
@@ -145,7 +145,7 @@ func TestConnect_ClosesSecondConnection(t *testing.T) {
 		return nil, ctx.Err()
 	})
 	if c != nears[0] || err != nil {
-		t.Fatalf("got %v, %v, want c == nears[0] and no error", c, err)
+		t.Fatalf("connect = %v, %v; want the first connection that was established", c, err)
 	}
 	if _, err := fars[1].Read(make([]byte, 1)); err == nil {
 		t.Error("the later connection is still open")
@@ -171,6 +171,6 @@ func TestConnect_SkipsDeadAddresses(t *testing.T) {
 		})
 	})
 	if c != near || err != nil {
-		t.Fatalf("got %v, %v, want c == near and no error", c, err)
+		t.Fatalf("connect = %v, %v; want the connection to the live address", c, err)
 	}
 }

@@ -176,7 +176,7 @@ func TestGuard_RefusesAllButFrames(t *testing.T) {
 				messages = []*remote.RemoteMessage{connectRequest(), m}
 			}
 			if st := x.refused(messages...); st.Code() != codes.FailedPrecondition {
-				t.Errorf("%s: got %v, want st.Code() == codes.FailedPrecondition", name, st)
+				t.Errorf("%s: status = %v, want FailedPrecondition", name, st)
 			}
 			if n := a.net.Counters().BadFrames.Load(); n != splitAtField+1 {
 				t.Errorf("%s: counted %d times, want 1", name, n-splitAtField)
@@ -215,7 +215,7 @@ func TestGuard_UnaryCallsAreRefused(t *testing.T) {
 	_, err2 := client.GetProcessDiagnostics(ctx, &remote.GetProcessDiagnosticsRequest{})
 	for _, err := range []error{err1, err2} {
 		if status.Code(err) != codes.Unimplemented {
-			t.Errorf("got %v, want status.Code(err) == codes.Unimplemented", err)
+			t.Errorf("error = %v, want the status Unimplemented", err)
 		}
 	}
 	exchange(t, a, b)
@@ -251,7 +251,7 @@ func TestGuard_RecoversFromPanics(t *testing.T) {
 	ctx := peer.NewContext(context.Background(), &peer.Peer{AuthInfo: who})
 	err := a.net.guard(nil, &fakeStream{ctx: ctx}, nil, func(any, grpc.ServerStream) error { panic("a bug") })
 	if status.Code(err) != codes.InvalidArgument {
-		t.Errorf("got %v, want status.Code(err) == codes.InvalidArgument", err)
+		t.Errorf("error = %v, want the status InvalidArgument", err)
 	}
 	a.log.has(t, "a bug")
 }

@@ -22,10 +22,10 @@ func exchange(t testing.TB, a, b *testServer) {
 	a.send(b.id, one([]byte("to b")))
 	b.send(a.id, one([]byte("to a")))
 	if m := receive(t, "a message", b.links[a.id].got); string(m) != "to b" {
-		t.Fatalf("got %q, want string(m) == \"to b\"", m)
+		t.Fatalf("received %q, want \"to b\"", m)
 	}
 	if m := receive(t, "a message", a.links[b.id].got); string(m) != "to a" {
-		t.Fatalf("got %q, want string(m) == \"to a\"", m)
+		t.Fatalf("received %q, want \"to a\"", m)
 	}
 }
 
@@ -39,10 +39,10 @@ func TestLink_DeliversInOrder(t *testing.T) {
 	}
 	for i := range uint64(n) {
 		if m := receive(t, "a message", b.links[1].got); !bytes.Equal(m, append(number(i), "body"...)) {
-			t.Fatalf("%d: got %x, want bytes.Equal(m, append(number(i), \"body\"...))", i, m)
+			t.Fatalf("message %d = %x, want its sequence number and \"body\"", i, m)
 		}
 		if m := receive(t, "a message", a.links[2].got); !bytes.Equal(m, number(i)) {
-			t.Fatalf("%d: got %x, want bytes.Equal(m, number(i))", i, m)
+			t.Fatalf("message %d = %x, want its sequence number", i, m)
 		}
 	}
 }
@@ -284,7 +284,7 @@ func TestClock_DoesNotCountPauses(t *testing.T) {
 		k.advance(at)
 	}
 	if k.now != (100+150+100+100+100)*time.Millisecond {
-		t.Errorf("got %v, want k.now == (100+150+100+100+100)*time.Millisecond", k.now)
+		t.Errorf("clock = %v, want 550ms, which excludes the pause", k.now)
 	}
 }
 
@@ -309,7 +309,7 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	}
 	b.close() // it would wait only a moment for the goodbye to be sent
 	if m := receive(t, "the last message", a.links[2].got); string(m) != "last" {
-		t.Errorf("got %q, want string(m) == \"last\"", m)
+		t.Errorf("received %q, want \"last\"", m)
 	}
 	next.publish()
 	next.link(1, o)

@@ -234,7 +234,7 @@ func TestSecurity_IdentifiesPeersByCurrentAddress(t *testing.T) {
 		return unknown
 	}
 	if unlisted() {
-		t.Error("a connection from the address of server 2 counts as a stranger's")
+		t.Error("a connection from the address of server 2 counts as one from an unknown host")
 	}
 	f.setAddress(2, "192.0.2.8:1")
 	eventually(t, "connections from its former address count as a stranger's", unlisted)

@@ -65,7 +65,7 @@ func TestIncomingSnapshot_EmptyLogIsNotALostLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if log.IsIntact() != (epoch > 0) {
-			t.Errorf("epoch %d: vouches %v", epoch, log.IsIntact())
+			t.Errorf("epoch %d: IsIntact = %v, want %v", epoch, log.IsIntact(), epoch > 0)
 		}
 		if err := errors.Join(state.Close(), log.Close()); err != nil {
 			t.Error(err)
@@ -98,7 +98,7 @@ func TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost(t *testing.T) {
 	defer log.Close()
 	defer state.Close()
 	if accepted, current := log.Epochs(); accepted != 2 || log.IsIntact() || zab.EnteredEpochEmpty(current, end(log)) {
-		t.Errorf("epochs %d, %d, the log ends at %v, vouches: %v", accepted, current, end(log), log.IsIntact())
+		t.Errorf("epochs = %d, %d, last zxid = %v, intact = %v; want accepted epoch 2 and a log that is neither intact nor lost", accepted, current, end(log), log.IsIntact())
 	}
 }
 

@@ -53,7 +53,7 @@ func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := check(); err == nil || !strings.Contains(err.Error(), used) {
-		t.Errorf("got %v, want an error and strings.Contains(err.Error(), used)", err)
+		t.Errorf("error = %v, want one that names %s", err, used)
 	}
 	if err := os.RemoveAll(cfg.StateDir()); err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ func TestStream_EmptyTreeHasBuiltInZnodes(t *testing.T) {
 	r := znode.NewRestorer(zookeeper.Password)
 	found, err := zookeeper.ReadSnapshot(&to, r)
 	if err != nil || !found.Exact {
-		t.Fatalf("got %+v, %v, want no error and found.Exact", found, err)
+		t.Fatalf("ReadSnapshot = %+v, %v; want an exact snapshot", found, err)
 	}
 	if got, want := r.At(0).Digest(), znode.New().Digest(); got != want {
 		t.Errorf("its digest is %x, not %x", got, want)

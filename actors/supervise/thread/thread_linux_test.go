@@ -20,7 +20,7 @@ func TestRun_ThreadEnds(t *testing.T) {
 			return fs.ErrExist
 		})
 		if err != fs.ErrExist {
-			t.Fatalf("the result is %v; want err = fs.ErrExist", err)
+			t.Fatalf("error = %v, want the function's own error", err)
 		}
 	}
 	for _, id := range threads {

@@ -55,7 +55,7 @@ func TestRegistry_TracksOpenConnections(t *testing.T) {
 	r.Close(99)
 	list := r.Connections()
 	if len(list) != 2 || list[0].Remote.Port() != 1 || list[1].Remote.Port() != 3 || r.Outstanding() != 40 {
-		t.Errorf("%d connections, %d outstanding", len(list), r.Outstanding())
+		t.Errorf("got %d connections with %d outstanding requests, want those from ports 1 and 3 with 40", len(list), r.Outstanding())
 	}
 	for _, c := range list {
 		c.Received.Store(5)

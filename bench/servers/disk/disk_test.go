@@ -48,7 +48,7 @@ func record(t *testing.T, script string) *Recording {
 	r, unmounted := d.Unmount()
 	require.NoError(t, errors.Join(err, unmounted))
 	if child.ExitCode() != 0 {
-		t.Fatalf("%s: %s; want child.ExitCode() = 0", script, &out)
+		t.Fatalf("script %q failed: %s", script, &out)
 	}
 	return r
 }
@@ -104,7 +104,7 @@ func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 	for seed := range Loss(200) {
 		data, shape := r.After(len(r.Steps), Torn+seed)["old"].LoseData, ""
 		if !bytes.HasPrefix(data, []byte("was")) {
-			t.Fatalf("seed %d: %q; want bytes.HasPrefix(data, []byte('was'))", seed, data)
+			t.Fatalf("seed %d: data = %q, want the synced prefix \"was\"", seed, data)
 		}
 		for from := len("was"); from < len(data); from = (from/sector + 1) * sector {
 			switch to := (from/sector + 1) * sector; {
@@ -120,7 +120,7 @@ func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 	}
 	for _, shape := range []string{"", "x", "xx", "xxx", "x0x", "0xx", "xx0"} {
 		if !seen[shape] {
-			t.Errorf("no seed leaves %q: %v; want seen[shape]", shape, seen)
+			t.Errorf("no seed leaves the sectors %q; seen: %v", shape, seen)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func TestLAN_CutPathDropsPackets(t *testing.T) {
 	for _, cut := range [][2]int{{1, 2}, {2, 1}} {
 		l.Set(cut[0], cut[1], Cut)
 		if err := servertest.Echo(other, "lost", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("%v is cut: %v; want os.ErrDeadlineExceeded", cut, err)
+			t.Fatalf("echo with path %v cut: %v, want a timeout", cut, err)
 		}
 		if err := errors.Join(servertest.Echo(mine, "works", long), servertest.Echo(third, "works", long)); err != nil {
 			t.Fatalf("%v is cut: %v", cut, err)
@@ -170,7 +170,7 @@ func TestLAN_DelayKeepsPacketOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if took := time.Since(begun); took < delay/2 {
-		t.Errorf("came back after %v; want took >= delay/2", took)
+		t.Errorf("echo took %v, want at least %v", took, delay/2)
 	}
 }
 
@@ -259,7 +259,7 @@ func TestPrivate_HidesHostInterfaces(t *testing.T) {
 	}
 	for _, i := range all {
 		if i.Name != "lo" {
-			t.Errorf("interface %s; want i.Name = 'lo'", i.Name)
+			t.Errorf("found interface %s, want only lo", i.Name)
 		}
 	}
 }

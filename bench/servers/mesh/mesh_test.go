@@ -139,7 +139,7 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 		t.Errorf("the class path is %q", s.ClassPath)
 	}
 	if id, err := os.ReadFile(filepath.Join(e.Dir(1), "data", "myid")); err != nil || string(id) != "2\n" {
-		t.Errorf("myid %q, %v; want no error, string(id) = '2\\n'", id, err)
+		t.Errorf("myid = %q, %v; want 2", id, err)
 	}
 	if err := os.WriteFile(filepath.Join(e.Dir(1), "data", "other"), nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -149,9 +149,9 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 	}
 	left, err := os.ReadDir(filepath.Join(e.Dir(1), "data"))
 	if err != nil || len(left) != 1 || left[0].Name() != "myid" {
-		t.Errorf("after a wipe: %v, %v; want no error, len(left) = 1, left[0].Name() = 'myid'", left, err)
+		t.Errorf("files after a wipe = %v, %v; want only myid", left, err)
 	}
 	if a := e.Addrs(1); len(a) != 3 || a[0] != e.Addr(1) || a[2] != e.Addr(0) {
-		t.Errorf("addresses %v; want len(a) = 3, a[0] = e.Addr(1), a[2] = e.Addr(0)", a)
+		t.Errorf("Addrs(1) = %v, want all three addresses, rotated to start at index 1", a)
 	}
 }

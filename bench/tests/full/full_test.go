@@ -48,7 +48,7 @@ func TestFull_RefusesNewDataAndRecovers(t *testing.T) {
 	n := fill(t, c, "/a", value, 1<<30)
 	step(fmt.Sprintf("refused after %d znodes of %d bytes", n, value))
 	if n < 1000 {
-		t.Errorf("refused after %d znodes; want n >= 1000", n)
+		t.Errorf("creates were refused after %d znodes, want at least 1000", n)
 	}
 	goOn(ctx, t, e, value)
 	stock(t, e)
@@ -142,7 +142,7 @@ func goOn(ctx context.Context, t *testing.T, e *servers.Ensemble, value int) {
 	t.Helper()
 	for _, s := range e.Servers {
 		if !s.Running() {
-			t.Fatalf("got %s has ended; want s.Running()", s.Dir)
+			t.Fatalf("server %s has exited", s.Dir)
 		}
 		c := dial(t, s.Addr)
 		_, _, err := c.Get(ctx, "/a/7", false)
@@ -170,7 +170,7 @@ func stock(t *testing.T, e *servers.Ensemble) {
 	_, refused := c.Create("/stock", make([]byte, 100), 0, zk.WorldACL(zk.PermAll))
 	_, _, err2 := c.Get("/a")
 	if err := errors.Join(err, err2); err != nil || refused == nil || c.SessionID() != session {
-		t.Errorf("go-zookeeper/zk is told %v, and then %v; want no error, refused != nil, c.SessionID() = session", refused, err)
+		t.Errorf("go-zookeeper: create = %v, next request = %v; want a refused create and an unchanged session", refused, err)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestLeak_OnlyTheLeakingConnectionIsRefused(t *testing.T) {
 					_, _, err = other.Get(t.Context(), path, true)
 				}
 				if err != nil || round > 2000 {
-					t.Fatalf("another connection after %d leaked %s: %v; want no error, round <= 2000", 1000*round, resource, err)
+					t.Fatalf("bystander's request after %d leaked %s: %v; want success, and the leak refused within 2000 rounds", 1000*round, resource, err)
 				}
 			}
 			said(t, e, `"holder":"127.0.0.1","resource":"`+resource+`"`)

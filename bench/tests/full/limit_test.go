@@ -77,7 +77,7 @@ func watch(t *testing.T, s *servers.Server, limit int) {
 			case <-time.After(5 * time.Millisecond):
 			}
 			if used := anonymous(s.Pid()); used > limit*mib {
-				t.Errorf("got %s has %d MiB of its own, its limit is %d; want used <= limit*mib", filepath.Base(s.Dir), used/mib, limit)
+				t.Errorf("server %s uses %d MiB of anonymous memory, want at most %d", filepath.Base(s.Dir), used/mib, limit)
 				if err := s.Kill(); err != nil {
 					t.Error(err)
 				}

@@ -32,7 +32,7 @@ func TestSize(t *testing.T) {
 	const each = 1000 // znodes per parent
 	for i := range znodes / each {
 		if n := fill(t, c, fmt.Sprintf("/%d", i), 100, each); n < each {
-			t.Fatalf("refused after %d znodes; want n >= each", i*each+n)
+			t.Fatalf("creates were refused after only %d znodes", i*each+n)
 		}
 	}
 	for _, when := range []string{"filled", "started again"} {

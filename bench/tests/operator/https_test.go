@@ -56,7 +56,7 @@ func TestHTTPS_HonoursUnificationAndClientAuth(t *testing.T) {
 		anonymousStatus, _ := ask(secure, anonymous)
 		theirs, header := ask(secure, known)
 		if plain != c.plain || anonymousStatus != c.anonymous || theirs != c.own {
-			t.Errorf("%+v: plain %d, a stranger %d, one with a certificate %d", c, plain, anonymousStatus, theirs)
+			t.Errorf("%+v: got status %d over plain HTTP, %d without a certificate and %d with one", c, plain, anonymousStatus, theirs)
 		}
 		if !strings.HasPrefix(header.Get("Strict-Transport-Security"), "max-age=86400") {
 			t.Errorf("%v", header)

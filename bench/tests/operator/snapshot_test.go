@@ -22,7 +22,7 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 		}
 	}
 	if status, _, _ := fetch(t, "GET", s.commands+"/commands/snapshot", "", ""); status != 401 {
-		t.Errorf("a stranger gets %d", status)
+		t.Errorf("status without credentials = %d, want 401", status)
 	}
 	status, body, header := fetch(t, "GET", s.commands+"/commands/snap", "digest root:pw", "")
 	zxid, whole := strings.CutPrefix(header.Get("last_zxid"), "0x")

@@ -178,7 +178,7 @@ func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
 	}
 	e.never("the server with the older data serves", time.Second, func() bool { return e.serves(2) })
 	if tree := e.agree(0, 1); tree["/new"].Data != "/new" {
-		t.Errorf("got %+v, want tree[\"/new\"].Data == \"/new\"", tree)
+		t.Errorf("tree = %+v, want it to contain /new", tree)
 	}
 	e.stop(0, 1)
 	e.wipe(0, 1) // follow the advice, but delete the data instead of moving them

@@ -28,13 +28,13 @@ func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 		return string(out), err == nil
 	}
 	if out, equal := compare(); !equal || !strings.HasPrefix(out, "Equal: ") {
-		t.Errorf("got %s, want equal and strings.HasPrefix(out, \"Equal: \")", out)
+		t.Errorf("compare printed %s, want equal trees", out)
 	}
 	s.put("/new")
 	if out, equal := compare(); equal || !strings.Contains(out, `"/new": znode: missing, and there`) {
-		t.Errorf("got %s, want not equal and strings.Contains(out, `\"/new\": znode: missing, and there`)", out)
+		t.Errorf("compare printed %s, want /new reported as missing on one side", out)
 	}
 	if out, equal := compare("--json"); equal || !strings.Contains(out, `{"path":"/new","field":"znode","a":"missing","b":"there"}`) {
-		t.Errorf("got %s, want not equal and strings.Contains(out, `{\"path\":\"/new\",\"field\":\"znode\",\"a\":\"missing\",\"b\":\"there\"}`)", out)
+		t.Errorf("compare --json printed %s, want /new reported as missing on one side", out)
 	}
 }

@@ -62,7 +62,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	back.must(back.Kill())
 	back.apache(version, saslProvider) // restart ZooKeeper, now from a snapshot and a log that it has written itself
 	if got := back.dump(); got["/new"].data != "/new" {
-		f.Errorf("got %+v, want got[\"/new\"].data == \"/new\"", got["/new"])
+		f.Errorf("/new after the rollback = %+v, want the data \"/new\"", got["/new"])
 	}
 }
 

@@ -225,7 +225,7 @@ func TestTakeover_ByClosedClientPorts(t *testing.T) {
 	l := newLoad(t, "", 6, append(o.addresses(2), h.addresses()...))
 	closed := []string{"--closed", strings.Join(o.addresses(2), ",")}
 	if out, err := h.takeOver(0, closed...); err == nil || !strings.Contains(out, "still accepts clients") {
-		t.Errorf("with open doors: %v", err)
+		t.Errorf("takeover with open client ports: %v, want \"still accepts clients\"", err)
 	}
 	others := startThirdPartyClients(t, o, append(o.addresses(2), h.addresses()...))
 	for i := range o.running {

@@ -236,13 +236,13 @@ func TestRun_FailsWhenAllServersExit(t *testing.T) {
 	select {
 	case err := <-r.done:
 		if err == nil || err.Error() != "no server is left" {
-			t.Fatalf("got %v, want an error and err.Error() == \"no server is left\"", err)
+			t.Fatalf("error = %v, want \"no server is left\"", err)
 		}
 	case <-time.After(waitTimeout):
 		t.Fatal("it goes on")
 	}
 	if _, errs := r.said(); strings.Count(errs, "with status 3") != 2 || !strings.Contains(errs, "\n  the file fail is there\n") {
-		t.Errorf("got %v, want strings.Count(errs, \"with status 3\") == 2 and a text with \"\\n  the file fail is there\\n\"", errs)
+		t.Errorf("stderr = %v, want two exits with status 3, and the end of a server's log", errs)
 	}
 }
 
@@ -268,7 +268,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 	}
 	cfg, warnings, err := config.Load(all[2].config())
 	if err != nil || len(warnings) > 0 || !cfg.Observer() || cfg.QuorumUnauthenticated() || len(cfg.QuorumSecret) != 64 {
-		t.Fatalf("got %+v, %v, %v, want no error and len(warnings) <= 0 and cfg.Observer() and not cfg.OpenQuorum() and len(cfg.QuorumSecret) == 64", cfg, warnings, err)
+		t.Fatalf("Load = %+v, %v, %v; want an observer with a 64-byte quorum secret, and no warnings", cfg, warnings, err)
 	}
 	if info, err := os.Stat(filepath.Join(plan.Dir, secretName)); err != nil || info.Mode() != 0o600 {
 		t.Fatalf("secret %v, %v", info.Mode(), err)

@@ -46,7 +46,7 @@ func TestDisk_ThrottlesCompactions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if paused := w.since != began; paused != c.pauses {
-			t.Errorf("%s: paused is %t; want paused = c.pauses", c.name, paused)
+			t.Errorf("%s: paused = %t, want %t", c.name, paused, c.pauses)
 		}
 		done()
 		if err := w.Close(); err != nil {

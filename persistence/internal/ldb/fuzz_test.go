@@ -60,7 +60,7 @@ func FuzzJournal(f *testing.F) {
 				return
 			}
 			if i >= len(got) || !bytes.Equal(got[i], want) {
-				t.Fatalf("record %d of %d differs from LevelDB's; want i < len(got), got[i] equal to want", i, len(got))
+				t.Fatalf("record %d of %d is missing or differs from what LevelDB reads", i, len(got))
 			}
 		}
 	})
@@ -132,7 +132,7 @@ func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 	whole := makeJournal(t, sizes[:]...)
 	all, e, err := walkAll(whole)
 	if err != nil || e.Tail != TailClean || len(all) != len(sizes) {
-		t.Fatalf("%d records: %+v, %v; want no error, e.tail = TailWhole, len(all) = len(sizes)", len(all), e, err)
+		t.Fatalf("got %d records, tail %+v, %v; want %d records and a clean tail", len(all), e, err, len(sizes))
 	}
 	b := bytes.Clone(whole)
 	i := int(at) % len(b)
