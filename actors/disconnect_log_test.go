@@ -37,7 +37,7 @@ func (j *logBuffer) about(t *testing.T, client string) (lines []map[string]any) 
 	for _, l := range j.lines {
 		var line map[string]any
 		if err := json.Unmarshal([]byte(l), &line); err != nil {
-			t.Fatalf("%q: %v", l, err)
+			t.Fatalf("log line %q is not JSON: %v", l, err)
 		}
 		if line["client"] == client {
 			lines = append(lines, line)

@@ -231,7 +231,7 @@ func TestRestart_KeepsEverything(t *testing.T) {
 		ctx := wait.Context(t)
 		for _, q := range roundOf(round) {
 			if _, err := c.Do(ctx, q); err != nil {
-				t.Fatalf("%v: %v", q.Op(), err)
+				t.Fatalf("request %v failed: %v", q.Op(), err)
 			}
 		}
 		before = treeStats(t, s)

@@ -49,7 +49,7 @@ func (e *ensemble) reconfig(ctx context.Context, q *wire.Reconfig) (list string)
 	c := e.dial(e.leader())
 	data, _, err := c.Reconfig(ctx, q)
 	if err != nil {
-		e.Fatalf("%+v: %v", q, err)
+		e.Fatalf("reconfig %+v failed: %v", q, err)
 	}
 	return string(data)
 }

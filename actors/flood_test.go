@@ -327,7 +327,7 @@ func TestFlood_SmallOutstandingLimitStarvesNoClient(t *testing.T) {
 	}
 	wg.Wait()
 	if len(errs) > 0 {
-		t.Fatal(<-errs)
+		t.Fatalf("a client failed: %v", <-errs)
 	}
 	// Each client that has acquired a credit may overdraw by one batch of at most 128 requests.
 	if most.Load() > 3*128 {

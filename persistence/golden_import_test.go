@@ -30,7 +30,7 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 	}
 	standing, err := Inspect(dir, dir, Options{})
 	if err != nil || standing != (Contents{HasData: true, ImportedZxid: adopted}) {
-		t.Errorf("%+v, %v", standing, err)
+		t.Errorf("Inspect = %+v, %v; want data imported at %v", standing, err, adopted)
 	}
 	check := func(still bool, epoch wire.Epoch) {
 		t.Helper()

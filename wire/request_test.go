@@ -262,9 +262,9 @@ func TestDecodeRequest_Multi(t *testing.T) {
 		r, err := DecodeRequest(OpMulti, unhex(t, c.body))
 		switch {
 		case c.ops < 0 && err == nil:
-			t.Errorf("%s: %+v", c.body, r)
+			t.Errorf("%s decodes as %+v, want an error", c.body, r)
 		case c.ops >= 0 && (err != nil || len(r.(*Multi).Ops) != c.ops):
-			t.Errorf("%s: %+v, %v", c.body, r, err)
+			t.Errorf("%s decodes as %+v, %v; want %d operations", c.body, r, err, c.ops)
 		}
 	}
 }

@@ -215,7 +215,7 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 		}
 		if problems != "" || strings.Contains(strings.ReplaceAll(warnings, "world-readable", ""), "ssl") && c.lines == "" ||
 			got.QuorumTLS == nil || !filepath.IsAbs(got.QuorumTLS.KeyStore.Path) || got.QuorumUnauthenticated() {
-			t.Errorf("%s: %+v\n%s%s", c.name, got.QuorumTLS, warnings, problems)
+			t.Errorf("%s: QuorumTLS = %+v, want stores with absolute paths\n%s%s", c.name, got.QuorumTLS, warnings, problems)
 		}
 	}
 	_, _, problems := load(t, map[string]string{"zoo.cfg": threeServers + lines, "data/myid": "1"})

@@ -14,7 +14,7 @@ import (
 func FuzzParse(f *testing.F) {
 	paths, err := filepath.Glob("testdata/*/*.cfg")
 	if err != nil || len(paths) == 0 {
-		f.Fatal(paths, err)
+		f.Fatalf("seed files = %v, %v; want at least one", paths, err)
 	}
 	for _, path := range paths {
 		data, err := os.ReadFile(path)

@@ -13,7 +13,7 @@ const gathering = "dataDir=/d\nclientPort=2181\nquorumSecret=0123456789abcdef012
 func TestDiscovery_NeedsNoServerLinesOrMyID(t *testing.T) {
 	c, warnings, err := Parse(strings.NewReader(gathering+"zk1.example, zk2.example:2999,_quorum._tcp.zk.example\n"), "zoo.cfg")
 	if err != nil || len(warnings) > 0 {
-		t.Fatal(err, warnings)
+		t.Fatalf("got error %v and warnings %v, want neither", err, warnings)
 	}
 	if got := strings.Join(c.Gather.Names, " "); got != "zk1.example:2888 zk2.example:2999 _quorum._tcp.zk.example" {
 		t.Errorf("names = %q, want each host with its port, and the SRV name without one", got)

@@ -62,7 +62,7 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 			said += err.Error()
 		}
 		if (err != nil) != (c.want == nil) || err == nil && !c.want(got.Secure) || !strings.Contains(said, c.said) || c.said == "" && said != "" {
-			t.Errorf("%s\n%+v\n%s", c.lines, got.Secure, said)
+			t.Errorf("config:\n%s\ngot %+v and the message %q, want the expected settings and %q", c.lines, got.Secure, said, c.said)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func TestLoad_OpensClientStoresAndHidesPasswords(t *testing.T) {
 		files["zoo.cfg"] = lines + c.lines
 		got, warnings, problems := load(t, files)
 		if (problems == "") != (c.problem == "") || !strings.Contains(problems, c.problem) || strings.Contains(warnings+problems, "hunter2") {
-			t.Errorf("%s: %+v\n%s%s", c.lines, got.Secure, warnings, problems)
+			t.Errorf("%s: got %+v\n%s%s\nwant the problem %q, and no password in any message", c.lines, got.Secure, warnings, problems, c.problem)
 		}
 	}
 }

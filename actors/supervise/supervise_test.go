@@ -124,7 +124,7 @@ func TestLoggerFactory_OmitsMessageContents(t *testing.T) {
 	s := out.String()
 	if strings.Contains(s, "chatter") || strings.Contains(s, "password") || !strings.Contains(s, "server/x") || !strings.Contains(s, "why") ||
 		!strings.Contains(s, "lost") {
-		t.Error(s)
+		t.Errorf("log = %q, want it to contain the error \"lost\"", s)
 	}
 }
 

@@ -163,7 +163,7 @@ func TestOptions_InvalidOnesAreRefused(t *testing.T) {
 		}
 	}
 	if o := Defaults(); o.check() != nil {
-		t.Error(o.check())
+		t.Errorf("the default options are invalid: %v", o.check())
 	}
 }
 

@@ -186,7 +186,7 @@ func askFor(t *testing.T, ctx context.Context, addrs []string, q *wire.Reconfig,
 			return string(data), refused
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("%+v: %v, %v", q, refused, err)
+			t.Fatalf("reconfig %+v timed out; last refusal: %v, last error: %v", q, refused, err)
 		}
 	}
 }

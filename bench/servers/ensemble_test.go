@@ -97,7 +97,7 @@ func TestEnsemble_WritesConfigAndMyidPerServer(t *testing.T) {
 		if !slices.Equal(listed, members) || len(listed) != 4 || !strings.HasSuffix(listed[3], ":observer\n") ||
 			!strings.Contains(cfg, "\ninitLimit=10\n") || strings.Contains(cfg, "syncLimit=5") ||
 			!strings.Contains(cfg, "\ntickTime=500\nsyncLimit=2\n") || (i == 3) != strings.Contains(cfg, "\npeerType=observer\n") {
-			t.Errorf("%s:\n%s", dir, cfg)
+			t.Errorf("zoo.cfg in %s lacks the given settings, or has the wrong peerType:\n%s", dir, cfg)
 		}
 	}
 	if len(ports) != 8 {

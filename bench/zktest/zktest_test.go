@@ -286,7 +286,7 @@ func TestStart_FailsTheTestWithAReason(t *testing.T) {
 func occupiedPort(t zktest.TB) int {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("listening on a free port: %v", err)
 	}
 	t.Cleanup(func() { l.Close() })
 	return l.Addr().(*net.TCPAddr).Port

@@ -92,7 +92,7 @@ func serves(t *testing.T, o Options) *stage {
 	s := begin(t, o)
 	s.tell(packet(peermsg.PacketLeaderInfo, z), packet(peermsg.PacketDiff, z+5), packet(peermsg.PacketNewLeader, z), packet(peermsg.PacketUpToDate, 0))
 	if i := slices.Index(s.done, "Serve"); i != len(s.done)-1 || i < 0 {
-		t.Fatalf("%q", s.done)
+		t.Fatalf("effects = %q, want Serve as the last one", s.done)
 	}
 	s.done = nil
 	return s
@@ -260,7 +260,7 @@ func TestLearner_Revotes(t *testing.T) {
 func TestMarker(t *testing.T) {
 	for id, want := range map[wire.SessionID]bool{Marker(1, Last): true, Marker(254, Last): true, Marker(1, Vote): false, 0x100005295a90000: false, 0: false} {
 		if IsMarker(id, Last) != want {
-			t.Errorf("%v", id)
+			t.Errorf("IsMarker(%v) = %v, want %v", id, !want, want)
 		}
 	}
 }
@@ -289,7 +289,7 @@ func TestLearner_DetectsForeignWrites(t *testing.T) {
 			c.Zxid = z + 6
 			s.tell(txn(peermsg.PacketInform, c.Record), Logged{z + 6})
 			if o := s.ForeignWrite(); (o.Zxid != 0) != c.outside || c.outside && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
-				t.Errorf("%v", o)
+				t.Errorf("foreign write = %v, want detected = %v, with the client's session at server 1", o, c.outside)
 			}
 		})
 	}
@@ -309,7 +309,7 @@ func TestLearner_MarksWrites(t *testing.T) {
 	s.Step(txn(peermsg.PacketInform, sets(z+6, 7, sent)))
 	for _, x := range s.Step(Logged{z + 6}) {
 		if c, ok := x.(Commit); !ok || c.Cxid != 5 || c.Generation != 1 {
-			t.Errorf("%+v", x)
+			t.Errorf("effect = %+v, want a Commit with the client's xid 5 and generation 1", x)
 		}
 	}
 	if !s.Idle() {
@@ -344,7 +344,7 @@ func TestBallot_FollowsServerWithLatestWrites(t *testing.T) {
 		vote    Candidate
 	}{{first, true, first}, {first, false, first}, {later, true, later}, {first, false, later}, {again, true, again}} {
 		if changed := b.Received(c.heard); changed != c.changed || b.Vote() != c.vote {
-			t.Errorf("%d: %t, %+v", i, changed, b.Vote())
+			t.Errorf("vote %d: changed = %t, ballot = %+v; want %t, %+v", i, changed, b.Vote(), c.changed, c.vote)
 		}
 	}
 }

@@ -144,12 +144,12 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 		t.Error("it has left, and the others may still need its vote")
 	}
 	if e.v.Fresh = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
-		t.Errorf("%q", e.why)
+		t.Errorf("membership changes = %q, want one, after which servers 1 and 3 have left", e.why)
 	}
 	e.lead(2)
 	e.join("new", 7)
 	if n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Server: lineOf(3), ID: 3}, e.v); n != 0 {
-		t.Error(n)
+		t.Errorf("assigned id = %v, want none", n)
 	}
 	e.pass(5 * time.Second)
 	e.is("2 / 3 4")
@@ -197,7 +197,7 @@ func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e.pass(5 * time.Second)
 	e.is("1 3 / 4")
 	if got := e.join("new", 2); got != 4 {
-		t.Error(got)
+		t.Errorf("assigned id = %v, want 4", got)
 	}
 	e.pass(time.Minute)
 	e.is("1 3 4")

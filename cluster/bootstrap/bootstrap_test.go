@@ -157,7 +157,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w.start(w.servers[3])
 	w.rounds(100)
 	if got := w.round(w.servers[0]); got.(Wait).For != SizeMismatch || got.(Wait).Among != 3 {
-		t.Errorf("%+v", got)
+		t.Errorf("step = %+v, want to wait for SizeMismatch among 3", got)
 	}
 	w.servers[3].size = 4
 	w.start(w.servers[3])
@@ -220,7 +220,7 @@ func TestInitialCluster_SortsNamesNumerically(t *testing.T) {
 	rand.Shuffle(len(names), func(i, j int) { shuffled[i], shuffled[j] = shuffled[j], shuffled[i] })
 	slices.SortFunc(shuffled, compareNames)
 	if !slices.Equal(shuffled, names) {
-		t.Error(shuffled)
+		t.Errorf("sorted names = %v, want %v", shuffled, names)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	stale := &peermsg.NodeInfo{ProcessID: 3, Member: true, Bootstrap: string(f), Servers: f.Servers()}
 	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 3}, false).Step(Round{Server: lineOf(2), Answers: []Answer{{Address: "zk-3:2888", NodeInfo: stale}}})
 	if wait, ok := step.(Wait); !ok || wait.For != Leaderless {
-		t.Errorf("%+v", step)
+		t.Errorf("step = %+v, want to wait because there is no leader", step)
 	}
 }
 
@@ -290,7 +290,7 @@ func TestBootstrapper_DepartedPeerPreventsBootstrap(t *testing.T) {
 	empty := (&MemberState{Disk: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 2}, false)
 	step := empty.Step(Round{Server: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: &left}}})
 	if wait, _ := step.(Wait); wait.For != MembersUnreachable {
-		t.Errorf("%+v", step)
+		t.Errorf("step = %+v, want to wait because the members are unreachable", step)
 	}
 }
 

@@ -144,7 +144,7 @@ func TestElector_WaitsForRemainingVotes(t *testing.T) {
 	e := candidate(has(1, 5))
 	wait, _ := find[Wait](e.Step(Received{3, looking(3, has(1, 5))}, nil))
 	if out := e.Step(Expired{wait.Number}, nil); elected(out) != 3 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want server 3 elected", out)
 	}
 }
 
@@ -152,17 +152,17 @@ func TestElector_DisconnectEndsTheWait(t *testing.T) {
 	e := candidate(has(1, 5))
 	e.Step(Received{3, looking(3, has(1, 5))}, nil)
 	if out := e.Step(PeerDisconnected{1}, nil); elected(out) != 3 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want server 3 elected", out)
 	}
 }
 
 func TestElector_JoinsTheLeader(t *testing.T) {
 	e := candidate(has(9, 5))
 	if out := e.Step(Received{1, &peermsg.Notification{State: peermsg.Leading, Voter: true, Leader: 1, LogPosition: has(1, 1)}}, nil); elected(out) != 1 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want server 1 elected", out)
 	}
 	if s := e.State(); s.State != peermsg.Following || !s.Electable {
-		t.Fatalf("%+v", s)
+		t.Fatalf("state = %+v, want following and electable", s)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestElector_ReportsCandidateThatDoesNotLead(t *testing.T) {
 	}
 	out := e.Step(Received{3, looking(1, has(1, 5))}, nil)
 	if f, ok := find[LeaderLost](out); !ok || f.By != 3 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want LeaderLost by server 3", out)
 	}
 }
 
@@ -258,7 +258,7 @@ func TestElector_IneligibleServerVotesForOther(t *testing.T) {
 	e.Step(StartElection{Config: three, LogPosition: has(9, 9), Ineligible: true}, nil)
 	e.Step(Received{1, looking(1, has(1, 1))}, nil)
 	if s := e.State(); s.Leader != 1 || s.Electable {
-		t.Fatalf("%+v", s)
+		t.Fatalf("state = %+v, want a vote for server 1, and not electable", s)
 	}
 }
 
@@ -266,11 +266,11 @@ func TestElector_ElectsNobodyWithoutAQuorum(t *testing.T) {
 	e := New(2, three)
 	e.Step(StartElection{Config: three, LogPosition: has(1, 1)}, nil)
 	if s := e.State(); s.Leader != wire.Nobody || s.Electable {
-		t.Fatalf("%+v", s)
+		t.Fatalf("state = %+v, want no vote, and not electable", s)
 	}
 	e.Step(PeerConnected{3}, nil)
 	if s := e.State(); s.Leader != 2 || !s.Electable {
-		t.Fatalf("%+v", s)
+		t.Fatalf("state = %+v, want a vote for server 2, and electable", s)
 	}
 }
 
@@ -279,11 +279,11 @@ func TestElector_ObserverOnlyJoinsALeader(t *testing.T) {
 	for _, id := range three.Voters {
 		e.Step(PeerConnected{id}, nil)
 		if out := e.Step(Received{id, looking(3, has(1, 1))}, nil); elected(out) != wire.Nobody {
-			t.Fatalf("%v", out)
+			t.Fatalf("effects = %v, want nobody elected", out)
 		}
 	}
 	e.Step(StartElection{Config: three}, nil)
 	if out := e.Step(Received{3, &peermsg.Notification{State: peermsg.Leading, Voter: true, Leader: 3}}, nil); elected(out) != 3 || e.State().State != peermsg.Observing {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want to observe leader 3", out)
 	}
 }

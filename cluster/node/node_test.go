@@ -152,7 +152,7 @@ func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	s.PeerDisconnected(3)
 	held := s.elect(self)[0].(StartRole).Joiners
 	if len(held) != 4 || held[0].From != 0 || held[1].From != 4 || held[2].From != 5 || held[3].From != 1 || held[3].Info.JoinID < second {
-		t.Errorf("%+v", held)
+		t.Errorf("queued join requests = %+v, want the latest ones of servers 0, 4, 5 and 1", held)
 	}
 	hears(2, &peermsg.FollowerInfo{JoinID: 30}, true, false)
 	hears(2, &peermsg.Ack{}, true, false)
@@ -160,7 +160,7 @@ func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	hears(2, &peermsg.Ack{}, false, false)
 	hears(2, &peermsg.FollowerInfo{JoinID: 40}, false, false)
 	if told := s.Fence(Fence{})[1].(Halt).Answers; len(told) != 1 || told[0].To != 2 {
-		t.Errorf("%+v", told)
+		t.Errorf("answers = %+v, want one to server 2", told)
 	}
 	hears(2, &peermsg.FollowerInfo{JoinID: 50}, false, true)
 }

@@ -62,7 +62,7 @@ func TestIntersect_HandlesManyVoters(t *testing.T) {
 		weighted.Groups.Of[id] = 1
 	}
 	if !Intersect(many, fewer) || !Intersect(weighted, weighted) || Intersect(many, weighted) {
-		t.Errorf("%v, %v, %v", Intersect(many, fewer), Intersect(weighted, weighted), Intersect(many, weighted))
+		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", Intersect(many, fewer), Intersect(weighted, weighted), Intersect(many, weighted))
 	}
 }
 
@@ -75,7 +75,7 @@ func TestConfig_FormerRuleCountsUntilItsQuorumAgrees(t *testing.T) {
 	c := heavy.After([]Config{same, heavy})
 	alone, two := map[wire.ServerID]bool{1: true}, map[wire.ServerID]bool{1: true, 3: true}
 	if !heavy.Quorum().Won(alone) || c.Quorum().Won(alone) || !c.Quorum().Won(two) {
-		t.Errorf("%+v", c)
+		t.Errorf("config = %+v, want the former quorum rule to count besides the new one", c)
 	}
 	if !c.WithoutFormer().Quorum().Won(alone) {
 		t.Error("the former rule counts for ever")

@@ -102,7 +102,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 	} {
 		c, err := ParseConfig(servers + lines)
 		if got := c.Groups.String(c.Voters); got != want || err != nil || c.Groups.Check(c.Voters) != nil {
-			t.Errorf("%q: %q, %v", lines, got, err)
+			t.Errorf("groups %q format as %q, %v; want %q", lines, got, err, want)
 		}
 	}
 	for lines, want := range map[string]string{
@@ -129,7 +129,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 func TestConfig_OnlyVotersWithWeightMayLead(t *testing.T) {
 	c, err := ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\ngroup.1=1:2\nweight.2=0")
 	if err != nil || !c.MayLead(1) || c.MayLead(2) || c.MayLead(3) || !c.IsVoter(2) {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("config = %+v, %v; want only server 1 eligible to lead, and server 2 a voter", c, err)
 	}
 	if !(Config{Next: &c}).MayLead(1) {
 		t.Error("a voter of the next list may not lead")

@@ -140,7 +140,7 @@ func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 	eval++
 	out = l.RaiseClusterVersion(l.RaiseClusterVersion(nil))
 	if o, ok := out[0].(Propose); !ok || len(out) != 1 || len(o.Requests) != 1 || o.Requests[0].Op != wire.OpError {
-		t.Errorf("%+v", out)
+		t.Errorf("effects = %+v, want the proposal of one no-op record", out)
 	}
 	if _, out := begin(false); len(out) != 0 {
 		t.Errorf("without local sessions: %+v", out)

@@ -115,7 +115,7 @@ func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 func TestTouchEvery(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{time.Second: 125 * time.Millisecond, time.Hour: 500 * time.Millisecond} {
 		if got := TouchEvery(timeout); got != want {
-			t.Errorf("%v: %v", timeout, got)
+			t.Errorf("TouchEvery(%v) = %v, want %v", timeout, got, want)
 		}
 	}
 }
@@ -137,7 +137,7 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 		{"a session that has moved", &peermsg.SessionMovedNotice{JoinID: 20, Session: 7, Generation: 9}, SessionMoved{7, 9}},
 	} {
 		if got := a.Received(c.m); got != c.want {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: answer = %+v, want %+v", c.name, got, c.want)
 		}
 	}
 	if a.End(); a.Received(&peermsg.SyncReply{JoinID: 20, Ticket: later.Ticket}) != nil {
@@ -160,6 +160,6 @@ func TestLeader_ExpiryTimesCountFromLastTouch(t *testing.T) {
 	l.Touch(8, time.Second)
 	ends := l.ExpiryTimes(time.Second, 50_000)
 	if len(ends) != 2 || ends[8]-ends[7] != 1000 || ends[7] < 50_000+3000 || ends[7] > 50_000+3000+TimeoutSlack(4*time.Second).Milliseconds()+100 {
-		t.Errorf("%v", ends)
+		t.Errorf("expiry times = %v, want session 7 in about 3s, and session 8 a second later", ends)
 	}
 }

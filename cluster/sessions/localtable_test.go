@@ -16,7 +16,7 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 		switch x := a.Admit(&Admit{Conn: 5, Session: id, Timeout: 1000, Password: []byte(password)}, now).(type) {
 		case Attach:
 			if string(x.LocalPassword) != password || x.Conn != 5 || x.Fresh != (id == 0) {
-				t.Errorf("%+v", x)
+				t.Errorf("attach = %+v, want connection 5 with the session's password, fresh only for a new session", x)
 			}
 			return x.Session
 		case Refuse:

@@ -49,7 +49,7 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 	_, first := table.Admit(1, 7, 4000, 0, 0)
 	_, second := table.Admit(2, 7, 4000, 0, 0)
 	if first >= second || uint64(first)>>32 != 3 {
-		t.Fatalf("%x, %x", first, second)
+		t.Fatalf("generations = %x, %x; want increasing ones of epoch 3", first, second)
 	}
 	if table.FilterWrites(&schema.Record{Session: 7, Generation: first}) || !table.FilterWrites(&schema.Record{Session: 7, Generation: second}) {
 		t.Error("an earlier connection may write, or the present one may not")

@@ -29,7 +29,7 @@ func TestLocal_UncommittedUpgradeLeavesSessionLocal(t *testing.T) {
 		"with another password":             {Session: id, Timeout: 1000, Password: []byte("b"), Unchecked: true, Lost: true},
 	} {
 		if got := l.Admit(q, true, 0); got != (Refuse{}) {
-			t.Errorf("%s: %+v", name, got)
+			t.Errorf("%s: answer = %+v, want Refuse", name, got)
 		}
 	}
 	back := &Admit{Session: id, Timeout: 1000, Password: []byte("a"), Unchecked: true, Lost: true}

@@ -77,13 +77,13 @@ func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
 	q := queue{records(first, 3), records(first+3, 3)}
 	if taken := q.take(first + 3); len(taken) != 2 || taken[1].Last() != first+3 || q[0].Entries[0].Zxid != first+4 {
-		t.Fatalf("%v, %v", taken, q)
+		t.Fatalf("took %v and left %v, want the queue split after its fourth record", taken, q)
 	}
 	if q.drop(first + 4); len(q) != 1 || q[0].Last() != first+4 {
-		t.Fatalf("%v", q)
+		t.Fatalf("queue = %v, want one batch that ends at the given zxid", q)
 	}
 	if q.drop(first); len(q) != 0 {
-		t.Fatalf("%v", q)
+		t.Fatalf("queue = %v, want it empty", q)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestWindow_ShrinkKeepsUnappliedBatches(t *testing.T) {
 	w.add(records(first+2, 2))
 	w.shrink(0, first+2)
 	if w.low != first+1 || len(w.batches) != 1 {
-		t.Fatalf("%+v", w)
+		t.Fatalf("window = %+v, want only the unapplied batch", w)
 	}
 	if s, _ := w.after(first); s != nil {
 		t.Fatal("a record that was dropped is found")

@@ -22,7 +22,7 @@ func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 		t.Fatalf("it is answered before the stalled requests have their zxids: %v", r.out)
 	}
 	if p := said[SyncPoint](r.step(AcceptedEpochStored{2}).out); p == nil || p.Zxid != wire.MakeZxid(2, 9) {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want a sync point at 0x200000009", r.out)
 	}
 	r.step(Shutdown{}).step(submit(1))
 	if r.step(Sync{}); said[SyncPoint](r.out) != nil {
@@ -192,7 +192,7 @@ func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
 				t.Fatalf("over: %+v", over)
 			}
 			if _, ok := told[*peermsg.DigestMismatch](out, c.expelled); c.expelled != 0 && !ok {
-				t.Fatalf("%v", out)
+				t.Fatalf("effects = %v, want a DigestMismatch for server %v", out, c.expelled)
 			}
 		})
 	}

@@ -149,6 +149,6 @@ func TestFollower_RefusesRecordOfLaterVersion(t *testing.T) {
 	b.Entries = []schema.Entry{{Zxid: wire.MakeZxid(1, 6), Data: schema.NewPacker().Record(nil, &b.Records[0])}}
 	out := step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: b.Entries}))
 	if o := said[RoleEnded](out); o == nil || said[Append](out) != nil || !strings.Contains(o.Why, "install a later version") || !f.ended {
-		t.Errorf("%v", out)
+		t.Errorf("effects = %v, want the role to end with \"install a later version\", and nothing appended", out)
 	}
 }

@@ -29,7 +29,7 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 			_, step := learn(Position{Accepted: 2, Current: 1, Last: wire.MakeZxid(1, 5)}, true)
 			out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: c.epoch}))
 			if p := said[SetAcceptedEpoch](out); (p != nil) != c.promise || (said[RoleEnded](out) != nil) != c.leave {
-				t.Fatalf("%v", out)
+				t.Fatalf("effects = %v, want epoch accepted = %v and role ended = %v", out, c.promise, c.leave)
 			}
 			if c.promise {
 				if _, early := told[*peermsg.AckEpoch](out, 1); early {
@@ -38,7 +38,7 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 				out = step(AcceptedEpochStored{c.epoch})
 			}
 			if ack, ok := told[*peermsg.AckEpoch](out, 1); ok == c.leave || ok && ack.Fresh != c.fresh {
-				t.Fatalf("%v", out)
+				t.Fatalf("effects = %v, want AckEpoch sent = %v, newly accepted = %v", out, !c.leave, c.fresh)
 			}
 		})
 	}
@@ -59,7 +59,7 @@ func TestFollower_AsksAgainToJoin(t *testing.T) {
 func TestFollower_RefusesEpochBelowItsLog(t *testing.T) {
 	_, step := learn(Position{Accepted: 1, Current: 1, Last: wire.MakeZxid(3, 0)}, true)
 	if out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2})); said[RoleEnded](out) == nil {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want the role to end", out)
 	}
 }
 
@@ -78,10 +78,10 @@ func TestFollower_NewLeader_AcknowledgesWhatIsOnDisk(t *testing.T) {
 func TestFollower_TruncatesOnlyUncommittedRecords(t *testing.T) {
 	f, step := learn(history(9, 5), true)
 	if out := step(fromLeader(&peermsg.Truncate{JoinID: 9, After: wire.MakeZxid(1, 7)})); said[TruncateLog](out) == nil {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want TruncateLog", out)
 	}
 	if tail := f.CarryOver().Tail; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(1, 7) {
-		t.Fatalf("%v", tail)
+		t.Fatalf("unapplied batches = %v, want one that ends at 0x100000007", tail)
 	}
 	if out := step(fromLeader(&peermsg.Truncate{JoinID: 9, After: wire.MakeZxid(1, 4)})); said[RoleEnded](out) == nil || !said[RoleEnded](out).NeedSnapshot {
 		t.Fatalf("an applied record is removed: %v", out)
@@ -98,7 +98,7 @@ func TestFollower_RefusesProposalsOutOfOrder(t *testing.T) {
 			_, step := learn(history(5, 5), true)
 			out := step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(c.first, 1).Entries}))
 			if (said[Append](out) != nil) != c.ok || (said[RoleEnded](out) != nil) == c.ok {
-				t.Fatalf("%v", out)
+				t.Fatalf("effects = %v, want appended = %v, and the role to end otherwise", out, c.ok)
 			}
 		})
 	}
@@ -109,14 +109,14 @@ func TestFollower_Commit_WaitsForTheDisk(t *testing.T) {
 	z := wire.MakeZxid(1, 7)
 	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(1, 6), 2).Entries}))
 	if out := step(fromLeader(&peermsg.Commit{JoinID: 9, Zxid: z})); said[Commit](out) != nil {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want no Commit before the record is durable", out)
 	}
 	out := step(Logged{z - 1})
 	if c := said[Commit](out); c == nil || len(c.Records) != 1 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want a Commit of one record", out)
 	}
 	if ack, ok := told[*peermsg.Ack](out, 1); !ok || ack.Zxid != z-1 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want an Ack of %v", out, z-1)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestFollower_Observer_DoesNotAck(t *testing.T) {
 		t.Fatal("it acks")
 	}
 	if _, ok := told[*peermsg.ObserverAck](out, 1); !ok || said[Commit](out) == nil {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want an ObserverAck and a Commit", out)
 	}
 }
 
@@ -140,10 +140,10 @@ func TestFollower_AcceptsRolloverEpochOnce(t *testing.T) {
 	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 2}))
 	step(CurrentEpochStored{2})
 	if out := step(fromLeader(&peermsg.UpToDate{JoinID: 9})); said[Serve](out) == nil || said[Serve](out).Epoch != 2 {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want Serve in epoch 2", out)
 	}
 	if out := step(fromLeader(&peermsg.EpochRollover{JoinID: 9, Epoch: 3})); said[SetAcceptedEpoch](out) == nil {
-		t.Fatalf("%v", out)
+		t.Fatalf("effects = %v, want the rollover epoch to be accepted", out)
 	}
 	if ack, ok := told[*peermsg.AckEpochRollover](step(AcceptedEpochStored{3}), 1); !ok || !ack.OK {
 		t.Fatal("not promised")

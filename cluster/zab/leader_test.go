@@ -489,6 +489,6 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 func TestLeader_CarriesUnappliedRecordsToTheNextRole(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5)).step(submit(1)).step(Flush{}).step(submit(1))
 	if tail := r.l.CarryOver().Tail; len(tail) != 1 || tail[0].Last() != wire.MakeZxid(2, 1) {
-		t.Fatalf("%v", tail)
+		t.Fatalf("carried-over batches = %v, want one that ends at 0x200000001", tail)
 	}
 }

@@ -43,10 +43,10 @@ func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true})
 	read := said[ReadLog](r.out)
 	if _, cut := told[*peermsg.Truncate](r.out, 2); cut || read == nil || read.After != wire.MakeZxid(1, 3) {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want a log read after 0x100000003, and no Truncate", r.out)
 	}
 	if r.step(LogRead{Peer: 2, Join: 2, Trimmed: true}); said[SendSnapshot](r.out) == nil {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want SendSnapshot", r.out)
 	}
 }
 
@@ -59,10 +59,10 @@ func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 4, Fresh: true, LogPosition: other.LogPosition()})
 	cut, ok := told[*peermsg.Truncate](r.out, 2)
 	if !ok || cut.After != wire.MakeZxid(1, 5) {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want a Truncate after 0x100000005", r.out)
 	}
 	if m, ok := told[*peermsg.Propose](r.out, 2); !ok || m.Entries[0].Zxid != wire.MakeZxid(3, 1) {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want a Propose from 0x300000001", r.out)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestLeader_LearnerWithWrongTreeCountsButGetsSnapshot(t *testing.T) {
 	p.NeedSnapshot = true
 	r := lead(t, 3, history(5, 4)).follow(2, p)
 	if !r.l.Serving() || said[SendSnapshot](r.out) == nil {
-		t.Fatalf("%v", r.out)
+		t.Fatalf("effects = %v, want a serving leader that sends a snapshot", r.out)
 	}
 	if _, ok := told[*peermsg.UpToDate](r.out, 2); ok {
 		t.Fatal("it may serve with a wrong tree")

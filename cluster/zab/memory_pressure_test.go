@@ -53,7 +53,7 @@ func TestLeader_RefusesNoGrowth_DuringAnUpgrade(t *testing.T) {
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.ClusterVersionMemory-1), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 	r.heard(3, &peermsg.MemoryReport{JoinID: 3, Full: true}).step(MemoryUsage{95, true}).step(submit(1)).step(Flush{})
 	if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0 {
-		t.Errorf("%+v", a)
+		t.Errorf("append = %+v, want a record without FlagMemoryFull", a)
 	}
 	if refuses, _ := r.l.Refuses(); refuses {
 		t.Error("the leader says that it refuses data")

@@ -35,7 +35,7 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 	r.step(Tick{Now: progressInterval})
 	m, ok := told[*peermsg.ProgressReport](r.out, 2)
 	if !ok || len(m.Learners) != 2 || m.Learners[0] != (peermsg.LearnerProgress{Server: 2, Serving: true, Acked: p.Last}) {
-		t.Fatalf("%+v", m)
+		t.Fatalf("progress report = %+v, want two learners, with server 2 serving and up to date", m)
 	}
 	if _, ok := told[*peermsg.ProgressReport](r.out, 3); ok {
 		t.Error("a server with an earlier program gets a message that it can't read")

@@ -97,7 +97,7 @@ func (c *container) mode(t *testing.T) string {
 			return strings.TrimSpace(mode)
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("timed out; last error: %v: %s", err, out)
 		}
 	}
 }

@@ -38,11 +38,11 @@ func released(t *testing.T, name string) string {
 		}
 	})
 	if made.err != nil {
-		t.Fatalf("%v\n%s", made.err, made.out)
+		t.Fatalf("building the release: %v\n%s", made.err, made.out)
 	}
 	found, err := filepath.Glob(filepath.Join(made.dir, name))
 	if err != nil || len(found) != 1 {
-		t.Fatalf("%s: %q, %v", name, found, err)
+		t.Fatalf("files matching %s = %q, %v; want exactly one", name, found, err)
 	}
 	return found[0]
 }
@@ -102,7 +102,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 		for _, picture := range regexp.MustCompile(`(?:\]\(|src=")([^)"]+\.(?:svg|png))[)"]`).FindAllSubmatch(text, -1) {
 			shown++
 			if _, err := os.Stat(filepath.Join(filepath.Dir(page), string(picture[1]))); err != nil {
-				t.Errorf("%s: %v", page, err)
+				t.Errorf("%s links to a missing picture: %v", page, err)
 			}
 		}
 	}

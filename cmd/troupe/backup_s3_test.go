@@ -244,7 +244,7 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	until(t, func() error { // a failed request is an error, and never damage
 		status, out := withS3(t, proxy.URL, "backup", "verify", location)
 		if strings.Contains(out, "amaged") {
-			t.Fatal(out)
+			t.Fatalf("the output reports damage, want none:\n%s", out)
 		}
 		if status != 0 || proxy.Failed.Load() < 5 {
 			return errors.New(out)
@@ -270,7 +270,7 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 	for _, path := range []string{"/a", "/b"} {
 		create(t, dial(t, optionsOf(s.Addr)), path, wire.ModePersistent)
 		if out, err := exec.CommandContext(within(t), released, "backup", configOf(s), "--to", dir).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("backup with the released binary: %v: %s", err, out)
 		}
 	}
 	expect(t, 1, "needs cluster version 7", "restore", configOf(s), "--from", dir, "--path", "/a", "--as", "/c", "--apply")

@@ -104,7 +104,7 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	must(t, d.WriteFile("dir/b", nil))
 	must(t, d.WriteFile("dir/a", nil))
 	if names, err := d.ReadDir("dir/"); err != nil || !slices.Equal(names, []string{"a", "b"}) {
-		t.Errorf("%v, %v", names, err)
+		t.Errorf("ReadDir = %v, %v; want a and b", names, err)
 	}
 	d.CrashAt(1)
 	if err := d.SyncDir("dir"); !errors.Is(err, faultfs.ErrCrashed) {

@@ -16,7 +16,7 @@ import (
 func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if got, err := LoadMigrationState(dir, nil); !reflect.DeepEqual(got, MigrationState{}) || err != nil {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("migration state = %+v, %v; want the zero value", got, err)
 	}
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {
 		t.Fatal(err)

@@ -25,7 +25,7 @@ func TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 		}
 	}
 	if got, err := UnreachableAtBootstrap(dir, nil); err != nil || !slices.Equal(got, []wire.ServerID{3, 12}) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("unreachable voters = %v, %v; want 3 and 12", got, err)
 	}
 	sample, err := os.ReadFile("testdata/unasked.1")
 	written, err1 := os.ReadFile(filepath.Join(dir, DirName, unreachableFile.Name))

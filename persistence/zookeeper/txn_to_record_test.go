@@ -88,7 +88,7 @@ func TestTxnToRecord_HasSameEffectAsTransaction(t *testing.T) {
 	} {
 		r, err := TxnToRecord(transaction(c.op, c.body, true))
 		if err != nil {
-			t.Errorf("%v: %v", c.op, err)
+			t.Errorf("converting %v: %v", c.op, err)
 			continue
 		}
 		if r.Session != 7 || r.Cxid != 3 || r.Zxid != 9 || r.Time != 1000 || !r.HasDigest || r.Digest != 55 {

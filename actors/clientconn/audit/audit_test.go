@@ -207,7 +207,7 @@ func TestLog_DropsAndCountsEventsWhenTheFileHangs(t *testing.T) {
 		}
 		n, err := strconv.Atoi(strings.TrimSuffix(rest, "\tresult=failure\n"))
 		if err != nil {
-			t.Errorf("%q: %v", line, err)
+			t.Errorf("parsing the audit line %q: %v", line, err)
 		}
 		missing += n
 		gaps++

@@ -73,7 +73,7 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 	} {
 		err := verifyOldClientPortsClosed(t.Context(), c.list, c.closed)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: error = %v, want %q", c.name, err, c.want)
 		}
 	}
 }

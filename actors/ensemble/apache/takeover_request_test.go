@@ -97,7 +97,7 @@ func TestRequest_ReportsEveryOutcome(t *testing.T) {
 		asked := o.ask(nil, time.Minute)
 		(<-o.told).(*HandOver).Ended <- answer{Zxid: 9, Why: why}
 		if r := <-asked; want == "" && (r.err != nil || r.zxid != 9) || want != "" && (r.err == nil || !strings.Contains(r.err.Error(), want)) {
-			t.Errorf("%+v", r)
+			t.Errorf("result = %+v, want the error %q, or zxid 9 if that is empty", r, want)
 		}
 		end()
 	}

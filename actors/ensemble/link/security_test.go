@@ -115,7 +115,7 @@ func TestSecurity_MatchingCredentialsLink(t *testing.T) {
 			meet(t, a, b)
 			exchange(t, a, b)
 			if strings.Contains(a.log.String(), `"warn"`) && strings.Contains(a.log.String(), "not encrypted") {
-				t.Error(a.log.String())
+				t.Errorf("got a warning about missing encryption, want none:\n%s", a.log.String())
 			}
 		})
 	}

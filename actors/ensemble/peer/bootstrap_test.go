@@ -34,7 +34,7 @@ func TestPeer_EmptyServerResetsEpochsForOlderData(t *testing.T) {
 	})
 	s.Tell(&met{3, peermsg.Hello{Server: 3, Ensemble: "old"}})
 	if m := actortest.Next[*elector.PeerProbeResult](electing); !m.HasData || !m.Older {
-		t.Errorf("%+v", m)
+		t.Errorf("probe result = %+v, want HasData and Older", m)
 	}
 	actortest.Next[*txlog.ResetEpochs](log)
 	if m := actortest.Next[*elector.PositionChanged](electing); !m.LogPosition.LostLog || !p.node.MayBootstrap() {
@@ -59,7 +59,7 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 	})
 	s.Tell(&down{peer: 3, losses: new(atomic.Int32)})
 	if got := actortest.Next[string](s.Parent); got != reason.PeerHasData.Format(3) {
-		t.Error(got)
+		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
 }
 

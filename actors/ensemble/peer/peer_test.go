@@ -22,7 +22,7 @@ func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
 	}
 	p.route.Store(current)
 	if d := p.lost(root, 2, new(atomic.Int32)); d.told != current {
-		t.Errorf("%+v", d)
+		t.Errorf("disconnect = %+v, want it sent to the current role", d)
 	}
 	for late := time.After(10 * time.Second); ; {
 		select {
@@ -62,6 +62,6 @@ func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
 		t.Errorf("the link's messages go to %v", to)
 	}
 	if m := actortest.Next[*role.PeerDisconnected](current); m.Peer != 2 {
-		t.Errorf("%+v", m)
+		t.Errorf("role got %+v, want the disconnect of peer 2", m)
 	}
 }

@@ -109,7 +109,7 @@ func TestPeer_RebuildsFromReceivedSnapshot(t *testing.T) {
 	finished := false
 	s.Tell(&role.SnapshotReceived{Finish: func() error { finished = true; return nil }})
 	if err := next[*Rebuild](t, s).Finish(); err != nil || !finished {
-		t.Errorf("%v, %v", finished, err)
+		t.Errorf("Finish: called = %v, error = %v; want the snapshot's own Finish to succeed", finished, err)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestPeer_ReasonRespectsWeights(t *testing.T) {
 		p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: c}})
 		p.node.Received(2, &peermsg.Notification{})
 		if got := p.unavailability().String(); got != want {
-			t.Errorf("%q: %s", weights, got)
+			t.Errorf("weights %q: reason = %q, want %q", weights, got, want)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
 	}
 	p := New(Options{Self: 1, Ensemble: troubled{}, CarryOver: zab.CarryOver{Config: c}})
 	if got := p.unavailability().String(); got != "too few voters can be reached; "+reason.PeerDown.Format(2, "a:1")+"; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 2 3; voters needed: 2)" {
-		t.Error(got)
+		t.Errorf("reason = %q, want too few voters, with the cause for servers 2 and 3", got)
 	}
 	for id := range wire.ServerID(2) {
 		p.node.Received(2+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
@@ -75,7 +75,7 @@ func TestPeer_ReasonNamesUnreachableLeader(t *testing.T) {
 	p := New(Options{Self: 1, Ensemble: troubled{}, CarryOver: zab.CarryOver{Config: c}})
 	p.node.Received(2, &peermsg.Notification{State: peermsg.Following, Leader: 3})
 	if got := p.unavailability().String(); got != "the ensemble has a leader, and this server has no link to it; "+reason.PeerDown.Format(3, "a:1")+" (unreachable: 3; leader: 3; voters needed: 2)" {
-		t.Error(got)
+		t.Errorf("reason = %q, want that leader 3 is unreachable", got)
 	}
 }
 

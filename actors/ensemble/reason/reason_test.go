@@ -22,7 +22,7 @@ func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 	for k, l := range table {
 		if Kind(k) != LogDiverged && strings.Count(l.remedy, "dataDir") != strings.Count(l.remedy, "dataDir and dataLogDir") {
-			t.Error(l.remedy)
+			t.Errorf("remedy %q names dataDir without dataLogDir", l.remedy)
 		}
 	}
 }

@@ -47,6 +47,6 @@ func TestEnsemble_DropsNoticeOfRemovedServer(t *testing.T) {
 		t.Error("there is no notice")
 	}
 	if e.ForgetAddress(3); e.r.o.Metrics.StatusText() != "" {
-		t.Error(e.r.o.Metrics.StatusText())
+		t.Errorf("status = %q, want no warning about the removed server", e.r.o.Metrics.StatusText())
 	}
 }

@@ -28,7 +28,7 @@ func TestCompareStored_NamesEditedServerLines(t *testing.T) {
 	}
 	d, err := CompareStored(&cfg)
 	if err != nil || len(d) != 2 || !strings.HasPrefix(strings.Join(d[0].Lines, " "), "server.3=c:") || !strings.HasPrefix(strings.Join(d[1].Lines, " "), "server.2=b:") {
-		t.Errorf("%v, %v", d, err)
+		t.Errorf("differences = %v, %v; want the lines of server.3 and server.2", d, err)
 	}
 	cfg.Gather.Names = []string{"zk:2888"}
 	if d, err := CompareStored(&cfg); d != nil || err != nil {

@@ -27,7 +27,7 @@ func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
 		"a record with another zxid": {pack(&schema.Record{Zxid: 8, ClusterVersion: 1}), persistence.ErrDamaged},
 	} {
 		if r, err := Decode(schema.Entry{Zxid: 7, Data: c.data}); !errors.Is(err, c.want) || (err == nil) != (r != nil) {
-			t.Errorf("%s: %+v, %v", what, r, err)
+			t.Errorf("%s: Decode = %+v, %v; want the error %v", what, r, err, c.want)
 		}
 	}
 }

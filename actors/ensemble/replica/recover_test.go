@@ -128,7 +128,7 @@ func history(from, to wire.Zxid, t *znode.Tree) (records []*schema.Record) {
 func TestRecover_StartsEmptyWithoutFiles(t *testing.T) {
 	r, err := newDisks(t).recover()
 	if err != nil || r.tree.Applied() != 0 || r.checkpoint != 0 || r.tree.Digest() != znode.New().Digest() {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("recovered %+v, %v; want an empty tree", r, err)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestRecover_FromTheLogAlone(t *testing.T) {
 	d.log(history(1, 20, want)...)
 	r, err := d.recover()
 	if err != nil || r.tree.Applied() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != 0 {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("recovered %+v, %v; want the tree at zxid 20, without a checkpoint", r, err)
 	}
 	if got := r.tree.Ephemerals(7); len(got) != 19 {
 		t.Errorf("%d ephemerals", len(got))
@@ -170,7 +170,7 @@ func TestRecover_KeepsUncommittedRecordsUnapplied(t *testing.T) {
 	r, err := d.recover()
 	if err != nil || r.tree.Applied() != 15 || r.tree.Digest() != digest || len(r.tail) != 5 || r.tail[0].Entries[0].Zxid != 16 ||
 		r.tail[4].Last() != 20 || r.tail[4].Records[0].Zxid != 20 {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("recovered %+v, %v; want uncommitted records up to zxid 20", r, err)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestRecover_FailedRecordsOnlyAdvanceTheZxid(t *testing.T) {
 		&schema.Record{Zxid: 5, ClusterVersion: 1, Op: wire.OpCreate, Session: 7, Body: []byte("rubbish")})
 	d.log(records...)
 	if r, err := d.recover(); err != nil || r.tree.Applied() != 5 || r.tree.Digest() != want.Digest() {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("recovered %+v, %v; want the tree at zxid 5", r, err)
 	}
 }
 

@@ -79,6 +79,6 @@ func copyState(t *testing.T, from *recovered, to *config.Config) {
 	}
 	chunk, done, err := state.Next(1 << 20)
 	if err := errors.Join(err, in.Put(chunk), incoming{in, empty.log, state.Zxid()}.Finish(), empty.close()); err != nil || !done {
-		t.Fatal(done, err)
+		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 }

@@ -27,12 +27,12 @@ import (
 func TestConfigZnode_ShowsImportedVersion(t *testing.T) {
 	const list = "server.1=a:1:2:participant\nversion=0"
 	if got := listed(list, znode.New()); got != list {
-		t.Errorf("%q", got)
+		t.Errorf("membership = %q, want %q", got, list)
 	}
 	r := znode.NewRestorer(func(wire.SessionID) []byte { return nil })
 	tree := r.Tree(5, []byte("version=500000001"))
 	if got, want := listed(list, tree), "server.1=a:1:2:participant\nversion=500000001"; got != want {
-		t.Errorf("%q", got)
+		t.Errorf("membership = %q, want %q", got, want)
 	}
 	if got := listed(strings.Replace(list, "version=0", "version=100000000", 1), tree); !strings.HasSuffix(got, "\nversion=500000001") {
 		t.Errorf("where clients may change the list: %q", got)
@@ -129,7 +129,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	}
 	chunk, done, err := state.Next(1 << 20)
 	if err := errors.Join(err, in.Put(chunk), incoming{in, r.log, state.Zxid()}.Finish(), r.close()); err != nil || !done {
-		t.Fatal(done, err)
+		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
 	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)

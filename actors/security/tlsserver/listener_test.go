@@ -287,7 +287,7 @@ func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
 				return
 			}
 			if time.Now().After(end) {
-				t.Fatal(what)
+				t.Fatalf("timed out waiting until %s", what)
 			}
 		}
 	}

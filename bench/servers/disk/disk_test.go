@@ -92,7 +92,7 @@ func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
 func TestPowerLoss_SparesOtherMachines(t *testing.T) {
 	r := record(t, "mkdir a b; sync .; printf 1 >a/f; printf 2 >b/f")
 	if got := contents(r.After(len(r.Steps), LoseAll, "b")); got != "a= b= b/f=2 old=was" {
-		t.Error(got)
+		t.Errorf("files after the power loss = %q, want only b/f to keep its data", got)
 	}
 }
 

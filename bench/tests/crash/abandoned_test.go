@@ -126,7 +126,7 @@ func TestAbandoned_CheckDetectsWrongEphemerals(t *testing.T) {
 			o.Tree[a.path] = n
 		}
 		if err := a.check(o); (err == nil) != c.ok {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: check = %v, want success = %v", name, err, c.ok)
 		}
 	}
 }

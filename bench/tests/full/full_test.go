@@ -132,7 +132,7 @@ func fill(t *testing.T, c *client.Conn, below string, value, most int) (n int) {
 		slots <- struct{}{}
 	}
 	if err := refused.Load(); err != nil && !errors.Is(*err, wire.SystemError) {
-		t.Fatal(*err)
+		t.Fatalf("create was refused with %v, want SystemError", *err)
 	}
 	return int(made.Load())
 }

@@ -174,7 +174,7 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 		}
 		same(t, what, answers)
 		if a := answers[servers.Troupe]; a != "Alice: AuthFailed\n" {
-			t.Errorf("%s: %s", what, a)
+			t.Errorf("%s: client printed %q, want AuthFailed", what, a)
 		}
 	}
 	check("another realm", properties(other))

@@ -35,7 +35,7 @@ func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
 		}
 		defer c.Abandon()
 		if _, err := c.Create(ctx, "/bobs", nil, []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: "bob"}}}, wire.ModePersistent); err != nil {
-			t.Fatalf("%s: %v", kind, err)
+			t.Fatalf("%s: creating a znode with a SASL ACL: %v", kind, err)
 		}
 		answers[kind] = java(t, properties, s.Addr, "Bob", "Ann", "Super", "Wrong", "Unknown")
 	}
@@ -89,7 +89,7 @@ func TestNoDigest_RejectsDigestACLs(t *testing.T) {
 		defer c.Abandon()
 		acl := []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "bob:hash"}}}
 		if _, err := c.Create(t.Context(), "/a", nil, acl, wire.ModePersistent); !errors.Is(err, wire.InvalidACL) {
-			t.Errorf("%s: %v", kind, err)
+			t.Errorf("%s: create = %v, want InvalidACL", kind, err)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func loginsBesideGuesses(t *testing.T, s *servers.Server, file string) (others i
 			}
 		default:
 			if got := outcome(t, options(t, s, file, "Bob"), ""); got != works {
-				t.Fatal(got)
+				t.Fatalf("outcome = %q, want %q", got, works)
 			}
 			others++
 		}

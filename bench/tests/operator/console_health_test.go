@@ -112,14 +112,14 @@ func TestServers_LagIsKnownOnEachServer(t *testing.T) {
 		for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 			_, text, _ := fetch(t, "GET", s.commands+"/commands/servers", "", "")
 			if err := json.Unmarshal([]byte(text), &got); err != nil {
-				t.Fatalf("%v: %s", err, text)
+				t.Fatalf("response is not JSON: %v: %s", err, text)
 			}
 			current := got.Told != nil && len(got.Servers) == 3
 			for _, one := range got.Servers {
 				known := one.Missing != nil && *one.Missing == 0 && one.Serving != nil && *one.Serving
 				current = current && one.Leads == (one.ID == got.Leader) && known != one.Leads
 				if one.This && (s.facts.Mode() == monitor.Leader) != one.Leads {
-					t.Fatalf("%s", text)
+					t.Fatalf("the response has the wrong role for the server that sent it: %s", text)
 				}
 			}
 			if current {

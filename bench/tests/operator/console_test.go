@@ -109,7 +109,7 @@ func TestConsole(t *testing.T) {
 	}
 	fitsAPhone(t, b)
 	if text := b.run("document.body.innerText"); strings.Contains(text, "undefined") {
-		t.Error(text)
+		t.Errorf("the page shows \"undefined\":\n%s", text)
 	}
 }
 

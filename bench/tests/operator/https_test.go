@@ -59,7 +59,7 @@ func TestHTTPS_HonoursUnificationAndClientAuth(t *testing.T) {
 			t.Errorf("%+v: got status %d over plain HTTP, %d without a certificate and %d with one", c, plain, anonymousStatus, theirs)
 		}
 		if !strings.HasPrefix(header.Get("Strict-Transport-Security"), "max-age=86400") {
-			t.Errorf("%v", header)
+			t.Errorf("headers = %v, want Strict-Transport-Security with max-age=86400", header)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (s *server) say(t *testing.T, word string) string {
 	status, text, _ := fetch(t, "GET", s.commands+"/api/v1/commands/"+word, "", "")
 	var answer struct{ Result string }
 	if err := json.Unmarshal([]byte(text), &answer); err != nil || status != http.StatusOK {
-		t.Fatalf("%s: %d %s, %v", word, status, text, err)
+		t.Fatalf("%s: status %d, body %s, %v; want 200 with JSON", word, status, text, err)
 	}
 	return answer.Result
 }
@@ -85,7 +85,7 @@ func TestKeeper_ReadyHasKeepersFormat(t *testing.T) {
 	})
 	for word, want := range map[string]int{"xxxx": http.StatusBadRequest, "": http.StatusBadRequest, "wchp": http.StatusForbidden, "ruok": http.StatusOK} {
 		if status, text, _ := fetch(t, "GET", fmt.Sprint(all[1].commands, "/api/v1/commands/", word), "", ""); status != want {
-			t.Errorf("%q: %d %s", word, status, text)
+			t.Errorf("%q: status %d, body %s; want %d", word, status, text, want)
 		}
 	}
 }

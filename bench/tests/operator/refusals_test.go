@@ -73,7 +73,7 @@ func TestShed_ClosesConnectionsButKeepsSessions(t *testing.T) {
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
 	if status, text, _ := fetch(t, "POST", s.commands+"/commands/shed", "ip", `{"percentage": 100}`); status != 200 || !strings.Contains(text, `"connections_shed" : 1`) {
-		t.Fatalf("%d %s", status, text)
+		t.Fatalf("shed: status %d, body %s; want 200 with one connection shed", status, text)
 	}
 	select {
 	case <-c.Done():

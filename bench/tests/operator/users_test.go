@@ -128,7 +128,7 @@ func TestUsers_EditOnlyWhatACLsAllow(t *testing.T) {
 	}
 	u.hasToWait(login)
 	if data, _, err := c.Get(t.Context(), "/a", false); err != nil || string(data) != "y" {
-		t.Errorf("%q, %v", data, err)
+		t.Errorf("data of /a = %q, %v; want \"y\"", data, err)
 	}
 	if acl, _, err := c.GetACL(t.Context(), "/a/b"); err != nil || len(acl) != 1 || !strings.HasPrefix(acl[0].ID.ID, "alice:") {
 		t.Errorf("the new znode has %v, %v", acl, err)

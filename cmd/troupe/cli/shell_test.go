@@ -57,7 +57,7 @@ func checkObjects(t *testing.T, lines string) {
 	for line := range strings.Lines(lines) {
 		var o map[string]any
 		if err := json.Unmarshal([]byte(line), &o); err != nil {
-			t.Fatalf("%s: %v", line, err)
+			t.Fatalf("output line %s is not JSON: %v", line, err)
 		}
 		_, failed := o["error"]
 		if _, event := o["event"]; !event && (o["command"] == "" || o["ok"] != !failed) {

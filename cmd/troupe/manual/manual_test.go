@@ -164,7 +164,7 @@ func TestFormat_RemovesMarkupAndWraps(t *testing.T) {
 		text := Format(p.Text(), 80)
 		for line := range strings.Lines(text) {
 			if strings.Contains(line, "](") && !strings.HasPrefix(line, "    ") || strings.HasPrefix(line, "|") || strings.HasPrefix(line, "#") {
-				t.Errorf("%s: %q", p.Name, line)
+				t.Errorf("page %s still has Markdown markup in the line %q", p.Name, line)
 			}
 			words := strings.Fields(line)
 			if !strings.HasPrefix(line, "    ") && len(words) > 1 && len([]rune(line)) > 81 {

@@ -20,7 +20,7 @@ func source(t *testing.T, folders ...string) string {
 	for _, dir := range folders {
 		files, err := filepath.Glob(dir + "/*.go")
 		if err != nil || len(files) == 0 {
-			t.Fatal(dir, err)
+			t.Fatalf("no Go files found in %s: %v", dir, err)
 		}
 		for _, f := range files {
 			b, err := os.ReadFile(f)

@@ -120,7 +120,7 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	}
 	defer func() { _ = errors.Join(in.Close(), other.Wait()) }()
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || line != "listens\n" {
-		t.Fatal(line, err)
+		t.Fatalf("helper process printed %q, %v; want \"listens\"", line, err)
 	}
 	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "belongs to user 12345") {
 		t.Errorf("it connects to another user: %v", err)

@@ -89,7 +89,7 @@ func (w *fixture) ok(requests ...wire.Request) (body wire.Body) {
 	for _, q := range requests {
 		out := w.do(q)
 		if failed(out) {
-			w.Fatalf("%v %+v: %v, %+v", q.Op(), q, out.Err, out.Body)
+			w.Fatalf("%v %+v = %v, %+v; want success", q.Op(), q, out.Err, out.Body)
 		}
 		body = out.Body
 	}

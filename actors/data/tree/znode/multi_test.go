@@ -15,7 +15,7 @@ func (w *fixture) results(ops ...wire.Request) []wire.Result {
 	out := w.do(multi(ops...))
 	m, ok := out.Body.(*wire.MultiReply)
 	if out.Err != wire.OK || !ok {
-		w.Fatalf("%v, %+v", out.Err, out.Body)
+		w.Fatalf("multi = %v, %+v; want OK with a MultiReply", out.Err, out.Body)
 	}
 	return m.Results
 }
