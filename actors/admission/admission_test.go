@@ -52,7 +52,7 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 	}
 	meanwhile()
 	wg.Wait()
-	time.Sleep(2 * stallAfter) // lets the stall timer end
+	time.Sleep(2 * stallAfter) // let the stall timer expire
 	return done
 }
 
@@ -124,7 +124,7 @@ func TestController_StuckReadsDoNotBlockTheNarrowedLane(t *testing.T) {
 		if stuck.Close(); c.stale != 0 || c.Held(CPU) != 0 {
 			t.Errorf("%d stale units of %d are left, want none", c.stale, c.Held(CPU))
 		}
-		time.Sleep(2 * stallAfter) // lets the stall timer end
+		time.Sleep(2 * stallAfter) // let the stall timer expire
 	})
 }
 

@@ -16,23 +16,23 @@ type client struct {
 	id     fair.Client
 	flows  [lanes]fair.Flow[*waiter]
 	bucket fair.Bucket
-	limit  atomic.Int64  // the bucket's rate
+	limit  atomic.Int64  // the client's rate limit, which is the token bucket's rate
 	gate   chan struct{} // held by the connection that is next to pass the rate limit; the others queue for it
 	conns  int
 	seen   time.Duration // when the last connection left
 
 	slot  time.Duration // the present burstSlot
-	burst int           // admissions in it
+	burst int           // number of admissions in the current burst slot
 
 	counters [counters]float64
 	rates    [counters]rate
 
-	held     ResourceUsage // of its connections, and its detached sessions
+	held     ResourceUsage // resources held by the client's connections and detached sessions
 	usual    int64         // bytes held at the last tick at which memory was not short
-	detached []detached    // in order of expiry
+	detached []detached    // detached sessions, in order of expiry
 }
 
-// counter is something that a client uses.
+// counter identifies one of the usage counters of a client.
 type counter int
 
 const (
@@ -49,7 +49,7 @@ const (
 func (c *Controller) clientFor(id fair.Client, now time.Duration) *client {
 	cl := c.clients[id]
 	if cl == nil {
-		id.Name = strings.Clone(id.Name) // it may be a part of a request
+		id.Name = strings.Clone(id.Name) // cloned, because the name may alias a request buffer
 		cl = &client{id: id, gate: make(chan struct{}, 1), seen: now}
 		c.clients[id] = cl
 		c.configure(cl, now)

@@ -44,11 +44,11 @@ type Conn struct {
 	// Controller.mu guards the rest.
 	ids      []wire.ID
 	remote   netip.AddrPort
-	number   uint64 // in order of opening
+	number   uint64 // sequence number of the connection, in order of opening
 	session  wire.SessionID
 	timeout  time.Duration
 	created  bool    // this connection has created its session, and has not closed it
-	grants   []Grant // what it holds, summed by owner, lane and epoch
+	grants   []Grant // the connection's grants, summed by owner, lane and epoch
 	held     ResourceUsage
 	shared   int64 // the bytes of shared replies that are included in held
 	requests int64
@@ -88,8 +88,8 @@ type Batch struct {
 type waiter struct {
 	conn  *Conn
 	grant Grant
-	ready chan bool   // for a reader, which blocks
-	turn  func(Grant) // for an actor, which does not
+	ready chan bool   // wakes a reader goroutine, which blocks while it waits
+	turn  func(Grant) // callback for an actor, which must not block
 }
 
 // admitted hands the grant over. It reports false if the connection no longer wants it.
@@ -428,7 +428,7 @@ func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
 		return true
 	}
 	c.mu.Unlock()
-	runtime.Gosched() // as in Admit
+	runtime.Gosched() // yield so that other connections reach the queue, as in Admit
 	turn(w.grant)
 	return true
 }

@@ -17,9 +17,9 @@ type Memory struct {
 // The thresholds are in percent of the memory limit. Both marks lie below memory.fullAt, so that the largest holder is
 // stopped before anybody else's writes are refused.
 const (
-	refuseMargin = 10 // this far below fullAt, the largest holder gets no more
-	evictMargin  = 4  // this far below fullAt, it loses connections
-	hysteresis   = 3  // a refusal ends this far below its mark
+	refuseMargin = 10 // at this margin below fullAt, the largest holder is refused further resources
+	evictMargin  = 4  // at this margin below fullAt, the largest holder's connections are evicted
+	hysteresis   = 3  // a refusal ends once usage is this far below its threshold
 	// A client is a suspect if it holds largeHolding, or has gained minHolding since memory pressure began (twice that
 	// for an eviction). So an ordinary client is unaffected when znodes fill the memory.
 	largeHolding = 10
@@ -32,7 +32,7 @@ func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
 }
 
 const (
-	checkInterval = 5 * time.Millisecond // between two checks, at least
+	checkInterval = 5 * time.Millisecond // minimum time between two memory checks
 	checkSteps    = 200                  // memory is checked whenever holdings have grown by this fraction of the limit
 	// evictPause is how long the memory of evicted connections may take to show as free. Meanwhile only new growth leads to
 	// more evictions.
@@ -161,7 +161,7 @@ func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 	slices.SortFunc(conns, func(a, b *Conn) int { // among equals the newest, which has the highest number
 		return cmp.Or(cmp.Compare(b.held.evictable(), a.held.evictable()), cmp.Compare(b.number, a.number))
 	})
-	bytes = min(bytes, cl.held.evictable()/2) // then look again: another client may be the largest
+	bytes = min(bytes, cl.held.evictable()/2) // evict at most half, then re-evaluate which client is the largest
 	for _, n := range conns {
 		if bytes <= 0 {
 			break

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxPaths         = 1024 // rows in the table
+	maxPaths         = 1024 // maximum number of rows in the table
 	maxPathLength    = 512  // a longer path is counted for an ancestor
 	samplesPerSecond = 1000 // under load, only a random sample of about this size is recorded
 )
@@ -109,7 +109,7 @@ func (t PathTable) Rows() []PathUsage {
 // pathSampler estimates the rates of paths from a sample of the requests.
 type pathSampler struct {
 	skip     atomic.Int64 // one request in skip+1 is sampled
-	samples  int          // since the last rotation or change of skip
+	samples  int          // samples since the last rotation or change of the sampling rate
 	interval PathTable    // sums since the last rotation
 	rates    PathTable
 }

@@ -101,7 +101,7 @@ func (n *Conn) detach(now time.Duration) {
 	cl.detached[i].Count++
 	cl.detached[i].Bytes += d.Bytes
 	cl.held.add(ResourceUsage{Sessions: d.Amount}, 1)
-	n.c.guard.total += d.Bytes // Close checks the memory next
+	n.c.guard.total += d.Bytes // Close checks the memory afterwards
 }
 
 func (c *Controller) expireDetached(cl *client, now time.Duration) {

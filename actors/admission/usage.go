@@ -14,10 +14,10 @@ import (
 
 // Totals are the Controller's counters since the server started, and gauges as of the last tick.
 type Totals struct {
-	Queued, Throttled time.Duration // that connections have waited for a lane, and for a rate limit
-	Refused, Evicted  int64         // requests and connections, because memory was short
+	Queued, Throttled time.Duration // total time that connections have waited for a lane, and for a rate limit
+	Refused, Evicted  int64         // requests refused and connections evicted under memory pressure
 
-	Clients, MaxCost, MaxMemory int64 // the maxima are over the clients
+	Clients, MaxCost, MaxMemory int64 // number of clients, and the highest cost and memory of any one client
 }
 
 // ClientUsage is what a client uses of one server. Rates are per second, averaged over the last few seconds. The JSON
@@ -26,7 +26,7 @@ type ClientUsage struct {
 	Client   string  `json:"client"`
 	Requests float64 `json:"requests_per_second"`
 	Writes   float64 `json:"writes_per_second"`
-	Cost     float64 `json:"cost_per_second"` // the unit of rate limits
+	Cost     float64 `json:"cost_per_second"` // cost units per second, the unit of rate limits
 	BytesIn  float64 `json:"received_bytes_per_second"`
 	BytesOut float64 `json:"sent_bytes_per_second"`
 	Wait     float64 `json:"wait_seconds_per_second"` // the average number of its connections that are queued or throttled

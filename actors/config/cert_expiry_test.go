@@ -9,7 +9,8 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestLoad_WarnsOfExpiredIntermediateCA: clients refuse a server once an authority has expired that it shows with its own certificate.
+// TestLoad_WarnsOfExpiredIntermediateCA: clients reject a server whose chain has an expired intermediate CA, so Load
+// warns about it.
 func TestLoad_WarnsOfExpiredIntermediateCA(t *testing.T) {
 	soon := certtest.Named("middle")
 	soon.IsCA, soon.Expiry = true, time.Now().Add(10*24*time.Hour)

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestCheckWarnings_NameDisabledProtectionsAndNewRefusals: what protects nothing is named, and what newly refuses a request.
+// TestCheckWarnings_NameDisabledProtectionsAndNewRefusals checks the warnings about settings that disable access
+// control, and about requests that this release newly refuses.
 func TestCheckWarnings_NameDisabledProtectionsAndNewRefusals(t *testing.T) {
 	dir := t.TempDir()
 	jaas := filepath.Join(dir, "jaas.conf")

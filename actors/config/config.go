@@ -20,7 +20,7 @@ type Config struct {
 	ClientAddress           string // host to bind, without brackets; "" is every interface
 	ClientPort              int    // 0 lets the kernel pick
 	ClientPortListenBacklog int    // -1 leaves it to the system
-	TCPKeepAlive            bool   // on client connections
+	TCPKeepAlive            bool   // enables TCP keepalive on client connections
 	Secure                  Secure // client TLS, authentication and the audit log
 	MaxClientCnxns          int    // connections from one address; 0 is unlimited
 	MaxCnxns                int    // connections in total; 0 is unlimited
@@ -47,7 +47,7 @@ type Config struct {
 	File string // the configuration file, for commands in messages; "" if there is none, or it is not known
 
 	AutoRepair    bool          // a member with damaged files replaces them by a copy from its peers
-	ScrubInterval time.Duration // between two passes of the background scrub; 0 for none
+	ScrubInterval time.Duration // time between two passes of the background scrub; 0 disables it
 
 	MemoryFullAt int // percentage of the memory limit at which the server counts as full; 0 for never
 

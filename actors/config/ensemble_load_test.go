@@ -46,7 +46,7 @@ func TestLoad_MemberNeedsListedMyID(t *testing.T) {
 	}
 }
 
-// TestLoad_DataDirThatIsAFileIsReportedOnce: where no myid can be, the file is not said to be missing.
+// TestLoad_DataDirThatIsAFileIsReportedOnce: if dataDir is a file, Load does not also report a missing myid.
 func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 	_, _, got := load(t, map[string]string{"zoo.cfg": threeServers, "data": "a file"})
 	if !strings.HasSuffix(got, "want a directory, but this path or one of its parents is a file") || strings.Contains(got, "\n") {
@@ -124,7 +124,8 @@ func TestLoad_ServerLineOverridesPeerType(t *testing.T) {
 	}
 }
 
-// TestLoadPartial_IgnoresMissingFiles: Look reads a zoo.cfg with a file that does not exist, and without a required certificate.
+// TestLoadPartial_IgnoresMissingFiles: LoadPartial accepts a zoo.cfg that names a missing file, or lacks a required
+// certificate.
 func TestLoadPartial_IgnoresMissingFiles(t *testing.T) {
 	dir := write(t, map[string]string{"zoo.cfg": threeServers + "quorumSecretFile=@/nowhere\nsecureClientPort=2281\n", "data/myid": "2"})
 	c, err := LoadPartial(filepath.Join(dir, "zoo.cfg"))
@@ -180,8 +181,7 @@ func TestLoad_QuorumSecretSourcesMustAgree(t *testing.T) {
 	}
 }
 
-// shortened returns a message in which the path of a test's file was too long to be shown, with @/secret in its
-// place.
+// shortened replaces the truncated path of a test file in a message with @/secret.
 func shortened(s string) string {
 	before, after, cut := strings.Cut(s, "...:")
 	if !cut {

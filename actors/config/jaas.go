@@ -102,7 +102,7 @@ func (p *parser) takeUsers(e entry, m jaas.Module) {
 		user, is := strings.CutPrefix(name, userPrefix)
 		if !is {
 			if user, is = strings.CutPrefix(name, oldUserPrefix); !is {
-				continue // an option for clients, or without a meaning
+				continue // a client-side or unknown option
 			}
 			if l.OldPasswords == nil {
 				l.OldPasswords = map[string]sasl.Password{}

@@ -8,7 +8,8 @@ import (
 
 const smallest = "dataDir=data\nclientPort=2181\n"
 
-// TestLoad_AppliesSharedJVMVariables: whatever Java would give to a server from these variables counts, and is announced.
+// TestLoad_AppliesSharedJVMVariables: system properties in JVM variables that other programs share are applied, with a
+// warning.
 func TestLoad_AppliesSharedJVMVariables(t *testing.T) {
 	for _, name := range []string{"KAFKA_OPTS", "EXTRA_ARGS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS"} {
 		t.Run(name, func(t *testing.T) {

@@ -16,8 +16,8 @@ func TestLoad_AppliesJVMFlagsLikeApache(t *testing.T) {
 		name     string
 		env      map[string]string
 		files    map[string]string
-		cfg      string // lines after those of plain
-		want     string // how the result differs from that of plain alone
+		cfg      string // zoo.cfg lines appended to the base configuration
+		want     string // how the result differs from the base configuration
 		problems string
 	}{
 		{name: "environment", env: map[string]string{"SERVER_JVMFLAGS": "-Xmx1g -Dzookeeper.snapCount=5 -Djute.maxbuffer=4194304"},

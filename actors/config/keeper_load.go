@@ -74,7 +74,7 @@ func (p *parser) refuseKeeperData() {
 	for _, d := range []struct{ key, dir, prefix string }{{"dataDir", p.cfg.DataDir, "snapshot_"}, {"dataLogDir", p.cfg.DataLogDir, "changelog_"}} {
 		within := filepath.Join(filepath.Dir(d.dir), "coordination", filepath.Base(d.dir)) // for a Keeper within a ClickHouse server
 		for _, dir := range []string{d.dir, within} {
-			files, _ := os.ReadDir(dir) // the start reports a directory that can't be read
+			files, _ := os.ReadDir(dir) // an unreadable directory is reported at startup
 			if slices.ContainsFunc(files, func(f os.DirEntry) bool {
 				return strings.HasPrefix(f.Name(), d.prefix) && strings.Contains(f.Name(), ".bin")
 			}) {

@@ -72,7 +72,7 @@ func (p *parser) useKeeperNames() {
 		m.Key, m.Reason = k.renameKeys(m.Key), k.renameKeys(m.Reason)
 	}
 	for i := range p.warnings {
-		if w := &p.warnings[i]; !strings.HasPrefix(w.Reason, "unknown key") { // its suggestion is for the same place
+		if w := &p.warnings[i]; !strings.HasPrefix(w.Reason, "unknown key") { // a spelling suggestion already refers to the user's own key
 			w.Key, w.Reason = k.renameKeys(w.Key), k.renameKeys(w.Reason)
 		}
 	}

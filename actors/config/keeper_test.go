@@ -241,7 +241,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 	}
 }
 
-// keeperCertificate returns a certificate that has signed itself, and its key, as PEM.
+// keeperCertificate returns a self-signed certificate and its key, as PEM.
 func keeperCertificate(t *testing.T) (certificate, key string) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -256,7 +256,8 @@ func keeperCertificate(t *testing.T) (certificate, key string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: plain}))
 }
 
-// TestKeeperFile_MissingElementNeverPanics: whatever element is left out, empty or unknown, the file is taken or refused, and nothing panics.
+// TestKeeperFile_MissingElementNeverPanics: with any element missing, empty or unknown, the file is accepted or refused
+// without a panic.
 func TestKeeperFile_MissingElementNeverPanics(t *testing.T) {
 	whole := keeperXML("<listen_host>::</listen_host><openSSL><server><caConfig>/c</caConfig></server></openSSL><troupe><a>1</a></troupe>",
 		"<feature_flags><multi_read>1</multi_read></feature_flags><tcp_port_secure>1</tcp_port_secure>", "<secure>1</secure>")

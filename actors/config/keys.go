@@ -8,7 +8,7 @@ import (
 // Effect says whether a key is supported, ignored or refused.
 type Effect string
 
-// The effects.
+// The effects that a key can have.
 const (
 	Works Effect = "works"
 	// Ignored keys cause a warning, unless their value matches Troupe's behaviour.

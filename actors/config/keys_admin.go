@@ -100,10 +100,8 @@ func commandURL(p *parser, e entry) {
 	}
 }
 
-// checkAdmin opens the admin server to other machines if the file has a line about it, but none with an address.
-// Apache ZooKeeper's is always open to them.
-//
-// Without snapshots, there are no restores either, unless the file allows them.
+// checkAdmin makes the admin server listen on all interfaces, as Apache ZooKeeper's does, if the file has an admin key
+// but no admin.serverAddress. Disabling snapshots also disables restores, unless the file enables them explicitly.
 func (p *parser) checkAdmin() {
 	if _, said := p.entries["admin.restore.enabled"]; !said && !p.cfg.Admin.Snapshot {
 		p.cfg.Admin.Restore = false

@@ -15,7 +15,7 @@ import (
 func TestAdmin_HTTPSUsesQuorumStores(t *testing.T) {
 	const key, trust = "\nssl.quorum.keyStore.location=/k", "\nssl.quorum.trustStore.location=/t"
 	for lines, want := range map[string]struct {
-		https    *tlsserver.HTTPS // nil without it
+		https    *tlsserver.HTTPS // the expected HTTPS settings; nil for plain HTTP
 		problem  string           // "" if the server starts
 		warnings int
 	}{

@@ -27,8 +27,8 @@ type Gather struct {
 	DNS          string   // host:port of the DNS server; "" for the system's
 	ReplaceAfter time.Duration
 
-	lastID wire.ServerID // serverlist.List.Last of the stored membership
-	held   bool          // serverlist.List.Held, likewise
+	lastID wire.ServerID // serverlist.List.LastID of the stored membership
+	held   bool          // serverlist.List.Paused of the stored membership
 }
 
 const (
@@ -187,7 +187,7 @@ func (p *parser) readMembership() {
 	}
 	m, err := metadata.MembershipOf(p.cfg.DataDir, nil)
 	if errors.Is(err, persistence.ErrDamaged) {
-		err = nil // the server finds the damage again, and repairs it
+		err = nil // the replica detects the same corruption at startup, and repairs it
 	}
 	placed := m.Number != 0 && (!m.HasLeft || p.cfg.TrustEmpty)
 	if err == nil && placed {

@@ -9,7 +9,7 @@ import (
 
 const gathering = "dataDir=/d\nclientPort=2181\nquorumSecret=0123456789abcdef0123\nensemble.size=3\nensemble.servers="
 
-// TestDiscovery_NeedsNoServerLinesOrMyID: a server without a list needs no other settings of an ensemble, and no number.
+// TestDiscovery_NeedsNoServerLinesOrMyID: a server that uses discovery needs no server.N lines and no myid.
 func TestDiscovery_NeedsNoServerLinesOrMyID(t *testing.T) {
 	c, warnings, err := Parse(strings.NewReader(gathering+"zk1.example, zk2.example:2999,_quorum._tcp.zk.example\n"), "zoo.cfg")
 	if err != nil || len(warnings) > 0 {
@@ -30,7 +30,7 @@ func TestDiscovery_NeedsNoServerLinesOrMyID(t *testing.T) {
 	}
 }
 
-// TestDiscovery_RefusesConflictingKeys: what contradicts these keys is refused, and named.
+// TestDiscovery_RefusesConflictingKeys: keys that conflict with discovery are refused by name.
 func TestDiscovery_RefusesConflictingKeys(t *testing.T) {
 	for text, want := range map[string]string{
 		gathering + "zk\nserver.1=a:1:2\n":                  "remove one of the two",

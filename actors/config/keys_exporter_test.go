@@ -7,7 +7,7 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestLoad_OpensConfiguredMetricsPorts: which ports Prometheus has.
+// TestLoad_OpensConfiguredMetricsPorts checks which Prometheus ports each configuration enables.
 func TestLoad_OpensConfiguredMetricsPorts(t *testing.T) {
 	const (
 		on     = "dataDir=@/data\nclientPort=2181\nmetricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n"

@@ -8,7 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// Keeper has what ClickHouse is told, and the settings that only a ClickHouse Keeper configuration has.
+// Keeper has the features and the zone that the server announces to ClickHouse, and the settings that only a ClickHouse
+// Keeper configuration has.
 type Keeper struct {
 	Hidden wire.Features // features that are not announced
 	Zone   string        // the availability zone; "" if it is not known

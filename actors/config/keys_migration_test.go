@@ -26,7 +26,7 @@ func TestParse_FollowListsQuorumAddresses(t *testing.T) {
 	}
 }
 
-// TestReconfigMembers_MapsServerIDs lists the servers under other numbers.
+// TestReconfigMembers_MapsServerIDs checks that the membership is formatted with the mapped server ids.
 func TestReconfigMembers_MapsServerIDs(t *testing.T) {
 	c, _, err := parseString("tickTime=2000\ninitLimit=5\nsyncLimit=5\ndataDir=/data\nclientPort=2181\nserver.1=a:1:2\nserver.2=b:1:2:observer;2182")
 	if err != nil {

@@ -31,7 +31,7 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 		}
 		line := k.Name + "=" + k.Default
 		got, warnings, err := parseString(enough + line + "\n")
-		got.Admin.Address = base.Admin.Address // any line about the admin server opens it
+		got.Admin.Address = base.Admin.Address // any admin key makes the admin server listen on all interfaces
 		if err != nil || len(warnings) > 0 {
 			t.Errorf("%s, the default: %v, %v", line, warnings, err)
 		} else if d := describe(got, base); d != "" {

@@ -108,7 +108,7 @@ func javaPattern(text string) (*regexp.Regexp, error) {
 				i++
 			}
 			if strings.HasPrefix(text[i+1:], "]") {
-				i++ // a ] that comes first is one of the characters
+				i++ // a leading ] is a literal member of the character class
 			}
 		case rest[0] == ']':
 			inClass = false

@@ -24,7 +24,7 @@ func traceEndpoint(p *parser, e entry) {
 		p.bad(e, "want a URL, as http://127.0.0.1:4318 (OTLP over HTTP)")
 		return
 	}
-	if u.User != nil { // it would be shown with the configuration, and not be sent
+	if u.User != nil { // credentials in the URL would be shown with the configuration, but never sent
 		p.refuse(e, "the URL must not contain credentials; pass them in the environment variable OTEL_EXPORTER_OTLP_HEADERS")
 		return
 	}

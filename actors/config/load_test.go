@@ -27,7 +27,7 @@ func write(t *testing.T, files map[string]string) string {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if utf8.ValidString(content) { // and not a key store
+		if utf8.ValidString(content) { // substitute only in text files, not in key stores
 			content = strings.ReplaceAll(content, "@", dir)
 		}
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
@@ -43,7 +43,7 @@ func TestLoad_ReadsMyIDAndDynamicFile(t *testing.T) {
 	const dynamic = "dataDir=@/data\ndynamicConfigFile=@/zoo.dynamic\n"
 	for _, c := range []struct {
 		name             string
-		cfg, myid, other string // other is zoo.dynamic
+		cfg, myid, other string // other is the content of zoo.dynamic
 		want             string // how the result differs from that of base alone
 		err              string
 	}{

@@ -87,7 +87,7 @@ type entry struct {
 	file       string
 	line       int
 	name       string // name of the key in the tables
-	flag       bool   // it is one of the JVM's flags
+	flag       bool   // the entry comes from a JVM flag
 
 	lossy, badEscape bool // as in a properties.Property
 	odd              properties.EncodingIssue

@@ -3,7 +3,7 @@ package config
 // prerequisite is a condition without which a key has no effect: see Key.requires.
 type prerequisite struct {
 	met     func(*parser) bool // called when all lines have been read
-	warning string             // for each line with such a key, if the prerequisite is not met
+	warning string             // the warning for each line with such a key, if the prerequisite is not met
 	usual   string             // a value that gets no warning; "" if all values do
 	// guards defers parsing the values until the prerequisite is met, because their rules open files.
 	guards bool

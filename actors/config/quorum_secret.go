@@ -10,7 +10,7 @@ import (
 // secretVariable is the environment variable with the quorum secret.
 const secretVariable = "TROUPE_QUORUM_SECRET"
 
-const minSecret = 16 // bytes; a shorter one could be guessed
+const minSecret = 16 // minimum length in bytes; a shorter secret could be guessed
 
 // Secret is a quorum secret. Printing a Config does not reveal it.
 type Secret []byte

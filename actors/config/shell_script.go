@@ -19,8 +19,8 @@ type script struct {
 	places  map[string]position
 	skipped []jvmFlag // flags that only a shell could evaluate
 	file    string    // name of the script that is being read
-	text    string    // of that script
-	lines   []string  // of text
+	text    string    // source text of the script that is being read
+	lines   []string  // the lines of that source text
 }
 
 // position is the place of a word in a file.
@@ -35,7 +35,7 @@ func (p position) String() string { return place(p.file, p.line) }
 type jvmFlag struct {
 	position
 	word   string
-	others string // the variable that it comes from, if other programs use that variable, too
+	others string // the environment variable that the flag comes from, if other programs share that variable
 }
 
 // unknownPart replaces a part of a value that only a shell could compute.
@@ -109,7 +109,7 @@ func (s *script) statement(statement *syntax.Stmt) {
 	switch command := statement.Cmd.(type) {
 	case *syntax.CallExpr:
 		s.call(command)
-	case *syntax.DeclClause: // such as export
+	case *syntax.DeclClause: // a declaration such as export
 		s.assignments(command.Args)
 	case *syntax.Block:
 		for _, inner := range command.Stmts {

@@ -57,7 +57,7 @@ type Rules struct {
 	// Enforced is the configuration key that requires clients to authenticate; "" if none does.
 	Enforced string
 	SkipACL  bool
-	Root     []wire.ACL // of the root znode
+	Root     []wire.ACL // the ACL of the root znode
 	// Hidden reports whether any ACL denies anonymous clients read access.
 	Hidden bool
 	// Reset reports whether the equivalent four-letter word is whitelisted, which makes the right Reset public.

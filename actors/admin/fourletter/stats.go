@@ -90,5 +90,5 @@ func attached(a *answer, c *metrics.Connection) {
 }
 
 func (w *Words) hash(a *answer) {
-	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.Applied), int64(a.tree.Digest)) // signed, as Java's numbers are
+	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.Applied), int64(a.tree.Digest)) // the digest is printed as a signed number, as in Java
 }

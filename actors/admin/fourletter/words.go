@@ -27,7 +27,7 @@ const (
 // clients.
 type word struct {
 	needs  needs
-	right  access.Right // required over HTTP
+	right  access.Right // the access right that the word requires over HTTP
 	answer func(w *Words, a *answer)
 }
 
@@ -140,7 +140,7 @@ func refusal(name string) string {
 	case "isro":
 		return "null"
 	case "hash":
-		return monitor.NotServing // without an end of line, as ZooKeeper has it
+		return monitor.NotServing // ZooKeeper sends this text without a trailing newline
 	}
 	return monitor.NotServing + "\n"
 }

@@ -42,7 +42,7 @@ var everyWord = slices.DeleteFunc(slices.Sorted(maps.Keys(table)), func(word str
 
 // TestWords_WhitelistKnowsEveryAnsweredWord: the whitelist knows exactly the words that are answered.
 func TestWords_WhitelistKnowsEveryAnsweredWord(t *testing.T) {
-	cfg, _, err := config.Parse(strings.NewReader(zooCfg), "zoo.cfg") // which allows all
+	cfg, _, err := config.Parse(strings.NewReader(zooCfg), "zoo.cfg") // this configuration whitelists all words
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	}
 }
 
-// running is a server that does nothing.
+// running is a no-op monitor.Server.
 type running struct{}
 
 func (running) RequestLead()                 {}
@@ -107,7 +107,7 @@ func (running) Yield()                       {}
 func (running) Save()                        {}
 func (running) Log() (first, last wire.Zxid) { return 0x11, 0x97 }
 
-// observe counts durations. pairs has a number of milliseconds, and how often it occurred, in turns.
+// observe records latencies. pairs alternates between a duration in milliseconds and its count.
 func observe(l func(time.Duration, int), pairs ...int) {
 	for i := 0; i < len(pairs); i += 2 {
 		l(time.Duration(pairs[i])*time.Millisecond, pairs[i+1])

@@ -149,7 +149,7 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 		return s.unauthenticated()
 	}
 	named, right := s.claimedUser(q.tree, ids)
-	if named == "" && s.needsAuthentication(q) { // then the name may be that of any user in an ACL
+	if named == "" && s.needsAuthentication(q) { // on an open server, the name may be that of any user in an ACL
 		named, _, _ = strings.Cut(credential, ":")
 		known, err := s.o.IsKnownUser("/", ids, treeTimeout)
 		if err != nil {
@@ -235,7 +235,7 @@ func (s *authService) throttle(q *query, user, id string, right bool) (status in
 		s.logins.trust(q.out, q.Request, user)
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)
-		if s.logins.wrong(from, id) { // otherwise it was logged before
+		if s.logins.wrong(from, id) { // a repeated wrong password has been logged before
 			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", origin(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
 		}
 	}
@@ -245,7 +245,7 @@ func (s *authService) throttle(q *query, user, id string, right bool) (status in
 // claimed returns the digest identity among a caller's identities.
 func claimed(ids []wire.ID) string {
 	i := slices.IndexFunc(ids, func(id wire.ID) bool { return id.Scheme == "digest" })
-	return ids[i].ID // digest authentication always yields one
+	return ids[i].ID // the digest scheme always yields a digest identity
 }
 
 // claimedUser returns the caller's digest user if that is the super user or appears in the root ACL, and whether the

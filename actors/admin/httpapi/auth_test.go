@@ -20,7 +20,7 @@ import (
 
 // After wrong passwords for a privileged user, only further attempts for that user from the same address are delayed.
 func TestAuthorize_ThrottlesPasswordGuessingPerAddress(t *testing.T) {
-	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // super:test
+	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super}, metrics.NewRegistry())})
 	now := time.Now()
 	s.auth.logins.now = func() time.Time { return now }
@@ -69,7 +69,7 @@ func TestAuthorize_ThrottlesPasswordGuessingPerAddress(t *testing.T) {
 // A client that has authenticated before is not delayed by guesses from its address. A repeated outdated password
 // counts as one guess.
 func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
-	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // super:test
+	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super}, metrics.NewRegistry())})
 	now := time.Now()
 	s.auth.logins.now = func() time.Time { return now }
@@ -122,7 +122,7 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 
 // TestAuthorize_LogsAGuessOnce: a script that repeats an old password does not fill the log.
 func TestAuthorize_LogsAGuessOnce(t *testing.T) {
-	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // super:test
+	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	var log bytes.Buffer
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super}, metrics.NewRegistry()), Log: zerolog.New(&log)})
 	now := time.Now()

@@ -39,10 +39,10 @@ const (
 
 // command describes an admin command.
 type command struct {
-	name    string   // in the URL and in the response
+	name    string   // the command's name in the URL and in the response
 	aliases []string // other names in the path
 	needs   needs
-	right   access.Right // required of the caller; commands that change something need POST
+	right   access.Right // the right that the caller needs; commands that change something also need POST
 	answer  func(s *commandService, q *query, o *object)
 }
 
@@ -84,7 +84,7 @@ func anonymous(r *http.Request) bool {
 type query struct {
 	*http.Request
 	tree   *responder.TreeStats // nil unless the command needs it
-	right  access.Right         // required by the command
+	right  access.Right         // the right that the command requires
 	resets string               // the equivalent four-letter word of a reset command; otherwise ""
 	caller access.Caller
 	out    http.ResponseWriter
@@ -168,7 +168,7 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 		o.put("command", name)
 		o.put("error", "Unknown command: "+name)
 		s.front.Send(r, func() { replyJSON(w, http.StatusOK, o) })
-	case c.right == access.Reset && (crossSite(r) || s.origins.maybeRebound(r)): // CSRF by a link on another site
+	case c.right == access.Reset && (crossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.bulky():
 		s.front.RunUnevictable(r, func() { s.command(w, r, c) })
@@ -232,7 +232,7 @@ func (s *commandService) run(c *command, q *query, o *object) {
 		}
 	}
 	if why := s.disabledBy(c.right); why != "" {
-		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // for these, Apache ZooKeeper gives no reason
+		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // for these commands, Apache ZooKeeper's response has no reason
 			o.put("error", why)
 		}
 		return

@@ -73,7 +73,7 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 			refuse(w, http.StatusUnauthorized, "login", "log in first")
 			return true
 		}
-		if most += 2 * int64(s.o.Info.Config.JuteMaxBuffer); r.ContentLength > most { // data in base64
+		if most += 2 * int64(s.o.Info.Config.JuteMaxBuffer); r.ContentLength > most { // allow for znode data encoded in base64
 			s.refuseSize(w)
 			return true
 		}

@@ -38,7 +38,7 @@ type logins struct {
 	credentials func() *config.Config
 
 	mu      sync.Mutex
-	all     map[string]*consoleLogin // by token
+	all     map[string]*consoleLogin // console logins by cookie token
 	backoff backoff
 }
 
@@ -46,7 +46,7 @@ type consoleLogin struct {
 	user        string
 	ids         []wire.ID
 	began, used time.Time
-	credentials *config.Config // that it was checked against
+	credentials *config.Config // the configuration against which the password was checked
 }
 
 func newLogins() *logins {

@@ -118,7 +118,7 @@ func (s *originPolicy) configured() (names []string) {
 func searched(file string) (domains []string) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil // there are none
+		return nil // an unreadable resolv.conf has no search domains
 	}
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(strings.ToLower(line)); len(words) > 1 && (words[0] == "search" || words[0] == "domain") {

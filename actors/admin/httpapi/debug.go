@@ -53,7 +53,7 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 	}
 	s.front.RunUnevictable(r, func() {
 		anonymous := r.Header.Get("Authorization") == ""
-		if anonymous { // 'go tool pprof' sends none, so the caller's address decides
+		if anonymous { // 'go tool pprof' sends no credentials, so the caller's address decides
 			r.Header.Set("Authorization", "ip")
 		}
 		q := &query{Request: r, out: w, right: access.Diagnose}
@@ -96,7 +96,7 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 		if err != nil {
 			return nil, http.StatusBadRequest, errors.New("debug: want 0, 1 or 2")
 		}
-		s.profiling.Lock() // each allocates a copy of what it reports
+		s.profiling.Lock() // one profile at a time, since each allocates a copy of what it reports
 		defer s.profiling.Unlock()
 		var b bytes.Buffer
 		err = pprof.Lookup(name[len("pprof/"):]).WriteTo(&b, debug)
@@ -120,7 +120,7 @@ func record(r *http.Request, seconds int, start func(io.Writer) error, stop func
 	case <-out.full:
 	case <-r.Context().Done():
 	}
-	stop() // returns after the last write
+	stop() // stop returns after the profiler's last write
 	return out.b, 0, nil
 }
 
@@ -164,7 +164,7 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 		s.o.Logs.SetLevel(level, duration)
 		s.audit(q.Request, q.caller, "setLogLevel", false)
 		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", caller(q.Request)).Strs("users", who(q.caller)).
-			Msg("log level changed at an operator's request") // at any level
+			Msg("log level changed at an operator's request") // logged regardless of the current level
 		s.logLevel(q, o)
 	}
 }

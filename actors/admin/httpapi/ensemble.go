@@ -151,7 +151,7 @@ func addresses(one serverlist.Server, port func(serverlist.Address) int) (o obje
 func (s *commandService) lastSnapshot(_ *query, o *object) {
 	zxid, at, ok := s.o.Info.Metrics.Checkpoint.Last()
 	if !ok {
-		zxid, at = ^wire.Zxid(0), time.Unix(-1, 0) // -1, as in ZooKeeper
+		zxid, at = ^wire.Zxid(0), time.Unix(-1, 0) // ZooKeeper reports -1 if there is no snapshot
 	}
 	o.put("zxid", strconv.FormatUint(uint64(zxid), 16))
 	o.put("timestamp", at.Unix())

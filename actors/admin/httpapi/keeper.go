@@ -70,7 +70,7 @@ func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) 
 func replyCompact(w http.ResponseWriter, status int, answer any) {
 	text, err := json.Marshal(answer)
 	if err != nil {
-		panic(err) // these are strings
+		panic(err) // unreachable: the struct has only strings
 	}
 	w.Header().Set("Content-Type", "application/json")
 	overload.Reply(w, status, text)
@@ -130,7 +130,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 	if q.tree == nil && right.Audited() { // the root ACL is unavailable
 		return http.StatusServiceUnavailable, monitor.NotServing
 	}
-	d := q.tree // authorize may replace it
+	d := q.tree // saved, because authorize may replace q.tree
 	if !right.Public() {
 		if status, why := s.auth.authorize(q); why != "" {
 			if right.Audited() {

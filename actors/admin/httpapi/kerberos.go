@@ -20,7 +20,7 @@ func openTickets(k *config.Kerberos, log zerolog.Logger) *kerberos.Service {
 		return nil
 	}
 	service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
-	if err != nil { // the keytab could still be read when the configuration was checked
+	if err != nil { // rare: the keytab was readable when the configuration was validated
 		log.Error().Str("code", "admin_keytab_unusable").Err(err).Msg("cannot load the keytab; Kerberos authentication to the admin server is disabled until a restart")
 		return nil
 	}

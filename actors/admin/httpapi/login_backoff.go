@@ -29,7 +29,7 @@ const maxWrong = 8
 
 // source is the key by which failed logins are counted and throttled.
 type source struct {
-	network netip.Prefix // of the client; see clientNetwork
+	network netip.Prefix // the client's network; see clientNetwork
 	user    string       // for an admin command: the privileged user that was tried
 	trusted string       // the user as whom this client has authenticated before
 }
@@ -40,7 +40,7 @@ func clientNetwork(a netip.Addr) netip.Prefix {
 	if a = a.Unmap().WithZone(""); a.Is4() {
 		bits = 32
 	}
-	p, _ := a.Prefix(bits) // the zero value for no address
+	p, _ := a.Prefix(bits) // yields the zero prefix for an invalid address
 	return p
 }
 
@@ -54,7 +54,7 @@ type backoff struct {
 type failures struct {
 	last  time.Time
 	tries int
-	delay time.Duration // after last, until the next attempt
+	delay time.Duration // how long after the last attempt the next one must wait
 	wrong []string      // the most recent wrong credentials
 }
 
@@ -88,13 +88,13 @@ func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
 func (d *backoff) succeeded(from source, now time.Time) {
 	f := d.failing[from]
 	if f == nil {
-		return // its failures are counted by a larger network
+		return // this source's failures are aggregated under a larger network
 	}
 	if f.tries--; f.tries <= 0 {
 		delete(d.failing, from)
 		return
 	}
-	if f.delay /= 2; f.delay < firstDelay { // as it was before the attempt
+	if f.delay /= 2; f.delay < firstDelay { // restore the delay from before the attempt
 		f.delay = 0
 	}
 	f.last = now.Add(-f.delay) // so that the next login does not wait
@@ -135,7 +135,7 @@ func (d *backoff) countedAs(from source) source {
 	if from.network.Addr().Is4() {
 		bits = 16
 	}
-	from.network, _ = from.network.Addr().Prefix(bits) // the zero value for no address
+	from.network, _ = from.network.Addr().Prefix(bits) // yields the zero prefix for an invalid address
 	if d.failing[from] == nil && len(d.failing) >= 2*maxFailing {
 		from.network = netip.Prefix{}
 	}

@@ -29,7 +29,7 @@ func (s *commandService) listServers(_ *query, o *object) {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}
 	o.put("leader_id", int64(leader))
-	o.put("last_zxid", wire.Zxid(f.Metrics.AppliedZxid.Load()).String()) // this server's own
+	o.put("last_zxid", wire.Zxid(f.Metrics.AppliedZxid.Load()).String()) // this server's own last zxid
 	if told {
 		o.put("told_ms", time.Since(at).Milliseconds())
 	} else {
@@ -55,7 +55,7 @@ func (s *commandService) listServers(_ *query, o *object) {
 // putAutopilot adds whether automatic membership is paused, and its last change.
 func (s *commandService) putAutopilot(o *object) {
 	if in := s.o.Info.Metrics.Ensemble.Membership.Load(); in != nil {
-		l, _ := serverlist.Parse(in.Servers) // package config has written it
+		l, _ := serverlist.Parse(in.Servers) // cannot fail: package config has formatted this membership
 		o.put("held", l.Paused)
 		o.put("last_change", l.Reason)
 	}

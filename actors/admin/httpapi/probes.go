@@ -132,7 +132,7 @@ type diskProbe struct {
 	trying chan struct{} // closed when the write has ended; nil if there is no write
 	began  time.Time
 	err    error
-	at     time.Time // when err was found
+	at     time.Time // when the last probe finished
 }
 
 // writes returns nil if the most recent probe could write to the directory.

@@ -29,7 +29,7 @@ func TestUpload_SlowBodyTimesOut(t *testing.T) {
 	}()
 	go func() {
 		if a, err := http.Post(s.URL, "application/octet-stream", body); err == nil {
-			_ = a.Body.Close() // only the server's side counts
+			_ = a.Body.Close() // only the server's view of the upload is checked
 		}
 	}()
 	select {

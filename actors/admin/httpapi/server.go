@@ -72,8 +72,8 @@ type Server struct {
 
 	metrics http.Handler
 	console http.Handler   // the console's static files
-	queries *overload.Pool // for metrics, shared with commands
-	probes  *overload.Pool // for health checks, which must not queue behind commands
+	queries *overload.Pool // worker pool for metrics, shared with commands
+	probes  *overload.Pool // worker pool for health checks, which must not queue behind commands
 }
 
 // New returns a server that does not listen yet.
@@ -168,7 +168,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	case under(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):
 	case under(path, console.Path):
 		s.front.Send(r, func() { s.console.ServeHTTP(w, r) })
-	case commands == "": // the commands are at the root, beside the paths above
+	case commands == "": // commands are served at the root, beside the fixed routes above
 		s.commands.serveCommand(w, r)
 	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"): // redirect browsers to the console; other clients get ZooKeeper's 404
 		w.Header().Set("Location", strings.TrimPrefix(console.Path, "/")+"/") // relative, since a proxy may add a path prefix

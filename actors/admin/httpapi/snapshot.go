@@ -44,7 +44,7 @@ func (s *commandService) snapshot(q *query, o *object) {
 		return
 	}
 	h := q.out.Header()
-	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)} // Set would write Last_zxid, which scripts don't find
+	h["last_zxid"], h["snapshot_size"] = []string{e.Zxid().String()}, []string{strconv.FormatInt(int64(size), 10)} // Header.Set would canonicalize the name to Last_zxid, which scripts do not find
 	if q.URL.Query().Get("streaming") != "false" {
 		h.Set(digestHeader, strconv.FormatUint(digest, 16))
 		q.sent = true

@@ -76,7 +76,7 @@ func (s *commandService) list(o *object, whole bool) {
 
 func connection(c *metrics.Connection, whole bool) (o object) {
 	o.put("remote_socket_address", c.Client().String())
-	o.put("interest_ops", 1) // the connection is being read
+	o.put("interest_ops", 1) // 1 is Java NIO's OP_READ
 	o.put("outstanding_requests", c.Outstanding.Load())
 	o.put("packets_received", c.Received.Load())
 	o.put("packets_sent", c.Sent.Load())

@@ -32,13 +32,13 @@ type sizeScanner struct {
 
 	mu      sync.Mutex
 	last    *subtreeSizes // the last complete result; nil before the first
-	running *walk         // nil if there is none
+	running *walk         // the scan in progress; nil if there is none
 }
 
 // walk is a scan in progress.
 type walk struct {
 	done chan struct{}
-	err  error // why it has failed; set before done is closed
+	err  error // why the scan failed; set before done is closed
 }
 
 // subtreeSizes is the result of a scan.

@@ -56,7 +56,7 @@ func (s *commandService) transactions(q *query, o *object) {
 	h.Set(digestHeader, strconv.FormatUint(log.Digest, 16))
 	if err := s.copyLog(q, log, entries); err != nil {
 		s.o.Log.Warn().Str("code", "backup_log_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("transaction log download for a backup interrupted")
-		panic(http.ErrAbortHandler) // so that the client notices
+		panic(http.ErrAbortHandler) // abort the connection, so that the client notices the truncated stream
 	}
 }
 

@@ -33,7 +33,7 @@ func (s *backend) show(q *query, o *object) (may wire.Perm) {
 	}
 	sortChildren(found.Children)
 	o.put("path", path)
-	o.put("data", found.Data) // in base64
+	o.put("data", found.Data) // binary data are encoded as base64
 	o.put("stat", stat(&found.Stat))
 	o.put("acl", showACL(found.ACL, found.Permissions))
 	o.put("children", found.Children[:min(len(found.Children), maxChildren)])

@@ -49,7 +49,7 @@ func CheckExpiry(all []tlsstore.Certificate, now time.Time) (c Credentials) {
 			c.Expiring = append(c.Expiring, Expiring{one, left < 0})
 		}
 	}
-	slices.SortStableFunc(c.Expiring, func(a, b Expiring) int { // the server's own first
+	slices.SortStableFunc(c.Expiring, func(a, b Expiring) int { // sort the server's own certificates before the CAs
 		if a.Trusted != b.Trusted {
 			return number(a.Trusted) - number(b.Trusted)
 		}

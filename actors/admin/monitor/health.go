@@ -27,7 +27,7 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	}
 	r := health.Assess(v)
 	r.Standalone = !f.Config.Ensemble()
-	if notice := f.Metrics.Notices.String(); notice != "" && r.LeaderID != wire.Nobody { // otherwise it is among the problems
+	if notice := f.Metrics.Notices.String(); notice != "" && r.LeaderID != wire.Nobody { // on an unavailable server, the notice is already among the problems
 		r.Warnings = append(r.Warnings, notice)
 	}
 	r.Warnings = append(r.Warnings, f.credentialWarnings()...)
@@ -41,7 +41,7 @@ func (f *ServerInfo) healthView() health.View {
 	cfg := f.Members()
 	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, Why: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
 	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, Hold: cfg.HoldVersion}
-	following := len(cfg.Follow) > 0 && f.Metrics.Role() == Observer // then there is no leader to finalize or transfer anything
+	following := len(cfg.Follow) > 0 && f.Metrics.Role() == Observer // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
 	if following {
 		v.Why = "this server still follows an Apache ZooKeeper ensemble, whose health it does not know: check that ensemble"
 	}
@@ -103,7 +103,7 @@ func ClientAddress(cfg *config.Config, s serverlist.Server) string {
 	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// healthMetrics are on every server, unlike those that only a leader has.
+// healthMetrics are the health metrics that every server exports, not only the leader.
 var healthMetrics = []Metric{
 	gauge("ensemble_health", "the ensemble as this server sees it: 2 healthy, 1 degraded, 0 unavailable", func(s *Sample) any {
 		return slices.Index([]health.Status{health.Unavailable, health.Degraded, health.Healthy}, health.Assess(s.healthView()).Status)

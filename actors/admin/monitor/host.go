@@ -27,9 +27,9 @@ type Host struct {
 	MemoryMax               int64 // see memory.GoLimit
 	MemoryNeeded            int   // percentage of MemoryMax: see memory.UsedPercent
 	OpenFiles, MaxFiles     uint64
-	DataDirSize, LogDirSize int64 // bytes
+	DataDirSize, LogDirSize int64 // sizes of the data and log directories, in bytes
 	Goroutines              int
-	Pauses                  SummaryValue // of the garbage collector
+	Pauses                  SummaryValue // garbage collection pauses
 	CertificateExpiry       uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
 }
 

@@ -60,7 +60,7 @@ const unmeasured = "messages between servers are not measured"
 
 // lack is a group of ZooKeeper metrics that do not apply to Troupe.
 type lack struct {
-	why   string // why they do not apply
+	why   string // why the metrics do not apply to Troupe
 	kind  Kind
 	names []string
 }

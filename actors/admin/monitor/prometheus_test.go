@@ -52,7 +52,7 @@ func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 		}
 		found := named.FindAllStringSubmatch(string(text), -1)
 		for _, m := range found {
-			if name := m[1] + m[2]; !known[name] && !strings.HasPrefix(name, "troupe_backup_") { // those are of 'troupe backup --every'
+			if name := m[1] + m[2]; !known[name] && !strings.HasPrefix(name, "troupe_backup_") { // these metrics are exported by 'troupe backup --every'
 				t.Errorf("%s reads %s, which does not exist", file, name)
 			}
 		}

@@ -94,7 +94,7 @@ func (f *ServerInfo) Members() *config.Config {
 	c := *f.Config
 	l, err := serverlist.Parse(list.Servers)
 	if err != nil {
-		return f.Config // this can't happen: package config has written the list
+		return f.Config // unreachable: package config has formatted this membership
 	}
 	c.Servers, c.Groups = l.Servers, l.Groups
 	c.Version = list.Version

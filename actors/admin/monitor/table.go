@@ -11,7 +11,7 @@ import (
 // Kind is the type of a metric in Apache's providers.
 type Kind int
 
-// The kinds.
+// The kinds of metrics.
 const (
 	Gauge           Kind = iota // goes up and down
 	Counter                     // never decreases

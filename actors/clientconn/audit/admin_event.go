@@ -11,7 +11,7 @@ type AdminEvent struct {
 	IP        string
 	Users     []string       // the operator's user names
 	Operation string         // for example "restore"
-	Session   wire.SessionID // that the operation is about; 0 if there is none
+	Session   wire.SessionID // the session that the operation affects; 0 if there is none
 	Failed    bool
 }
 

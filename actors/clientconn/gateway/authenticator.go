@@ -22,7 +22,7 @@ func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticat
 	switch k := c.Secure.Login.Kerberos; {
 	case k != nil:
 		service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
-		if err != nil { // the keytab could still be read when the configuration was checked
+		if err != nil { // rare: the keytab was readable when the configuration was validated
 			log.Error().Str("code", "keytab_unreadable").Err(err).Msg("cannot read the keytab: Kerberos authentication fails until it is fixed and the server is restarted")
 			a.SASL = func() sasl.Server { return failingSASL{err} }
 			break

@@ -55,7 +55,7 @@ func leaderWaitSpread(cfg *config.Config) time.Duration {
 // errStopping closes connections at shutdown. It is not logged per connection.
 var errStopping = errors.New("the server stops")
 
-// Accepts.
+// Messages that the gateway accepts.
 type (
 	// Serve starts serving clients. Role is a leader, a follower or a read-only role. A read-only role serves only new
 	// connections that accept it; existing connections keep waiting for a leader.
@@ -91,7 +91,7 @@ type Options struct {
 	Secure    net.Listener // for clients with TLS only
 	TLS       *tlsserver.Policy
 	Config    *config.Config
-	Admission *admission.Controller // the actor starts and stops it
+	Admission *admission.Controller // the gateway starts and stops the controller
 	Words     session.FourLetterWords
 	Metrics   *metrics.Registry
 	Log       zerolog.Logger
@@ -110,7 +110,7 @@ type Gateway struct {
 	spawning  *session.Session // the actor being spawned; props reads it here, since a producer takes no arguments
 	next      watch.Conn
 	free      func(*client)      // forgets a connection; may be called from any goroutine
-	sessions  map[string]*client // by the id in the actor's PID
+	sessions  map[string]*client // connections by the id of their actor's PID
 }
 
 // client is a connection and its actor.
@@ -204,7 +204,7 @@ func (g *Gateway) Receive(c actor.Context) {
 		g.open(c)
 	case *actor.Stopping:
 		for _, ln := range g.listeners {
-			_ = ln.Close() // ends the accepting goroutine; its error is the close itself
+			_ = ln.Close() // closing the listener ends the accept goroutine
 		}
 	case *actor.Stopped:
 		g.o.Admission.Stop()
@@ -287,7 +287,7 @@ func (g *Gateway) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.E
 	}
 	g.settings.Disconnects.Add(tlsserver.RemoteAddr(over.conn), disconnects.NewError(silentEvicted))
 	over.leave()
-	_ = over.conn.Close() // it was not used
+	_ = over.conn.Close() // the evicted connection has sent nothing
 	return g.limits.admit(ip)
 }
 
@@ -355,7 +355,7 @@ func (g *Gateway) onFailed(c actor.Context, m *supervise.Failed) {
 		g.forget(m.Who)
 		s.actor.Abandon()
 		g.settings.Disconnects.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(failed))
-		_ = s.conn.Close() // it may be closed already
+		_ = s.conn.Close() // the connection may be closed already
 	}
 	c.Stop(m.Who)
 }

@@ -15,7 +15,7 @@ type limits struct {
 	sockets int // what the file descriptor limit allows; 0: no limit
 
 	mu           sync.Mutex
-	perIP, total int // 0: no limit
+	perIP, total int // maximum connections per address and in total; 0 means unlimited
 	open         int
 	byIP         map[netip.Addr]int
 }

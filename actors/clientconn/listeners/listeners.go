@@ -91,7 +91,7 @@ func (o *opener) bind(addr netip.Addr) error {
 		return err
 	}
 	o.all, o.bound = append(o.all, ln), append(o.bound, addr)
-	o.port = ln.Addr().(*net.TCPAddr).Port // the kernel may have picked it
+	o.port = ln.Addr().(*net.TCPAddr).Port // with port 0, further sockets must use the port that the kernel picked
 	return nil
 }
 
@@ -149,7 +149,7 @@ func (m *merged) accept(ln net.Listener) {
 		case m.results <- result{conn, err}:
 		case <-m.closed:
 			if conn != nil {
-				_ = conn.Close() // it was not used
+				_ = conn.Close() // the listener was closed before the connection was accepted
 			}
 			return
 		}

@@ -51,7 +51,7 @@ func TestOpen_ChoosesSockets(t *testing.T) {
 	for _, c := range []struct {
 		hosts    []string
 		optional bool
-		want     []string // nil: Open fails
+		want     []string // the expected sockets; nil if Open must fail
 	}{
 		{[]string{"0.0.0.0", "127.0.0.1"}, false, []string{"tcp4 0.0.0.0"}},
 		{[]string{"0.0.0.0", "::1", "::1"}, false, []string{"tcp4 0.0.0.0", "tcp ::1"}},

@@ -20,7 +20,7 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 	perReply := int(w.replyBytes.Load())
 	n, extra := nextBatch(frames, w.MaxBatch()*fair.UnitBytes/(fair.UnitBytes+perReply))
 	m := &Frames{At: at, Frames: frames[:n:n], Extra: extra}
-	if large != nil { // expect has taken one credit
+	if large != nil { // reader.expect has already taken one credit for the large request
 		m.Large, m.Grants[1] = large.size, large.grant
 		w.Charge(n + extra - 1)
 	} else if !w.own.Acquire(n + extra) {
@@ -39,7 +39,7 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 		r.throttled = time.Time{}
 	}
 	if a.Queued > 0 {
-		r.onWait(time.Now(), false) // many short waits add up
+		r.onWait(time.Now(), false) // many short waits add up, so the client's liveness is reported here too
 	}
 	return m, nil
 }
@@ -125,7 +125,7 @@ func (r *reader) admitSession() (admission.Grant, error) {
 // pathSample is a request whose path is recorded for "troupe top" when its reply is ready.
 type pathSample struct {
 	path                 string
-	index, stride, bytes int32 // stride is the number of requests that it stands for; 0 if there is no sample
+	index, stride, bytes int32 // stride is the number of requests that the sample represents; 0 if there is no sample
 }
 
 // samplePath picks at most one request, such that on average each is counted once.

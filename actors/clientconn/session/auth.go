@@ -28,7 +28,7 @@ func (s *Session) Identify(q wire.Request) connection.AuthResult {
 }
 
 func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
-	if q.Scheme == "x509" && len(s.o.Identities) > 0 { // the TLS handshake has already authenticated them
+	if q.Scheme == "x509" && len(s.o.Identities) > 0 { // the TLS handshake has already authenticated x509 clients
 		return connection.AuthResult{Answer: &responder.PresetReply{}}
 	}
 	auth := s.o.Auth.now()

@@ -55,7 +55,7 @@ func (r *reader) useDialect(d wire.Dialect) {
 	}
 	r.conn = &prefixedConn{r.conn, io.MultiReader(bytes.NewReader(bytes.Clone(r.buf[:r.filled])), r.conn)}
 	r.consume(r.filled)
-	r.raw, r.secure = nil, nil // reading from these would bypass the dialect's decoding
+	r.raw, r.secure = nil, nil // reading the socket directly would bypass the dialect's decoding
 	if d.Compressed {
 		r.conn = &decompressingConn{r.conn, compression.NewReader(r.conn)}
 	}

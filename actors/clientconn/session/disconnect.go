@@ -25,7 +25,7 @@ const (
 	badRequest    disconnects.Reason = disconnects.Reason(connection.BadRequest)
 	tooSlow       disconnects.Reason = "connection closed: a large request arrived too slowly while others waited for its memory"
 	unread        disconnects.Reason = "connection closed: the client does not read its replies"
-	largeReply    disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // a warning; the client stays
+	largeReply    disconnects.Reason = "large reply: clients reject replies that exceed their own jute.maxbuffer" // only a warning: the client stays connected
 )
 
 // errClosed is the reason for the end of a connection that its client has closed.
@@ -104,7 +104,7 @@ func (s *Session) onBroken(m *ReadFailed, do []connection.Effect) []connection.E
 func (s *Session) finish(c actor.Context, why error) {
 	s.setCloseReason(why)
 	s.state = finishing
-	s.send(c, 0) // what has been waiting for a turn
+	s.send(c, 0) // flush the replies that were waiting for a write turn
 	switch {
 	case s.state >= leaving:
 	case !s.out.draining:
@@ -132,7 +132,7 @@ func (s *Session) awaitLeader(c actor.Context) {
 func (s *Session) release() {
 	s.window.ReleaseAll()
 	s.outstanding = nil
-	_ = s.o.Conn.SetReadDeadline(time.Now()) // if that fails, reading fails as well
+	_ = s.o.Conn.SetReadDeadline(time.Now()) // if setting the deadline fails, so does the pending read
 }
 
 // stop closes the connection now. If requests are still in flight at the leader, the actor keeps their grants until
@@ -184,7 +184,7 @@ func (s *Session) leave(c actor.Context) {
 		s.in.end()
 	}
 	if tc, ok := s.o.Conn.(*net.TCPConn); ok {
-		_ = tc.CloseWrite() // so that the client reads what was written; an error here means that it can't
+		_ = tc.CloseWrite() // half-close, so that the client can still read the replies
 	}
 	_ = s.o.Conn.Close()
 	s.logDisconnect()

@@ -108,7 +108,7 @@ func (r *reader) decode(frame []byte) (connection.Frame, error) {
 		f.Trace = r.tracer.next()
 	}
 	if f.Op.Access() != wire.AccessGranted {
-		return f, nil // the actor refuses it, whatever the body is
+		return f, nil // the actor rejects this operation regardless of its body
 	}
 	f.Request, f.Err = wire.DecodeRequest(f.Op, f.Body)
 	return f, nil

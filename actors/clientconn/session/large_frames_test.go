@@ -40,9 +40,9 @@ func setDataFrame(n int) []byte {
 	return e.Bytes()
 }
 
-// TestReader_LargeFrameWaitsForRoom: a large frame that has arrived waits while others take all the memory. Small
-// requests do not wait. The actor is told meanwhile that the client is alive. Requests that are in flight count
-// until the window is closed, also if the client has left.
+// TestReader_LargeFrameWaitsForRoom: a fully received large frame waits while other requests hold all the memory
+// budget, but small requests do not. Meanwhile the reader reports the client alive. Requests in flight hold their
+// budget until the window is closed, even after the client has disconnected.
 func TestReader_LargeFrameWaitsForRoom(t *testing.T) {
 	all := testShared(1000, 300_000, 1<<25)
 	first, firstTold, w := listen(t, all)
@@ -80,7 +80,7 @@ func TestReader_LargeFrameWaitsForRoom(t *testing.T) {
 	}
 }
 
-// frames returns the next requests that a reader sends to the actor. It skips signs of life.
+// frames returns the next requests that a reader sends to the actor, and skips Alive messages.
 func frames(t *testing.T, told chan any) *Frames {
 	t.Helper()
 	for {

@@ -16,10 +16,10 @@ const blockedBytes = 32 << 10
 // liveness is the reader's knowledge of a client whose requests wait.
 type liveness struct {
 	received  int64     // bytes read from the connection
-	seen      int64     // bytes read or readable, when that was last looked at
+	seen      int64     // bytes read or readable at the last check
 	heard     time.Time // when seen last grew
 	throttled time.Time // since when every batch has waited for the rate limit; zero if the last one did not
-	silent    bool      // the backlog is being let through
+	silent    bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
 // onWait implements admission.Hooks.Waiting.

@@ -9,12 +9,12 @@ import (
 	"troupe/actors/clientconn/session/connection"
 )
 
-// Accepts, from the reader. The messages from the tree are declared in package tree.
+// Messages from the connection's reader. The messages from the tree are declared in package tree.
 type (
 	// ConnectFrame is the first frame of a connection: the connect request.
 	ConnectFrame struct {
 		Frame []byte
-		Grant admission.Grant // held until the request is answered
+		Grant admission.Grant // the admission grant, held until the request is answered
 	}
 	// FourLetterWord is a four-letter word, sent instead of a connect request. Arg is the argument of stmk.
 	FourLetterWord struct {
@@ -41,7 +41,7 @@ type (
 	SocketWritten struct{ Err error }
 )
 
-// Accepts, from the gateway.
+// Messages from the gateway.
 type (
 	// Close closes the connection at once.
 	Close struct{ Why error }
@@ -51,14 +51,14 @@ type (
 	LeaderFound struct{ Tree, Role *actor.PID }
 )
 
-// Emits, to the gateway.
+// Messages to the gateway.
 type (
 	// Ended reports that a session actor stops. It replaces a death watch, which would add 5 % to an idle session's
 	// memory.
 	Ended struct{ Who *actor.PID }
 )
 
-// To itself.
+// Messages that the session actor sends to itself.
 type (
 	// waited ends a connection.WaitForLeader.
 	waited struct{ number int }

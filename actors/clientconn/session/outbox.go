@@ -24,7 +24,7 @@ const maxPendingOutput = 128 << 10
 // once, a goroutine writes the rest, and later writes wait for that.
 type outbox struct {
 	conn     net.Conn
-	raw      syscall.RawConn // nil if the connection has none: then the goroutine writes everything
+	raw      syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
 	secure   *tlsserver.Conn // encrypts what is written to conn; nil without TLS
 	send     func(any)       // sends a message to the actor
 	timeout  time.Duration   // drainTimeout, except in tests
@@ -151,7 +151,7 @@ func (o *outbox) drainParts(parts ...[]byte) {
 			}
 		}
 		if err == nil {
-			err = o.conn.SetWriteDeadline(time.Time{}) // the deadline would also hold for later writes
+			err = o.conn.SetWriteDeadline(time.Time{}) // clear the deadline, which would otherwise apply to later writes
 		}
 		o.send(&SocketWritten{err})
 	}()

@@ -107,7 +107,7 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 			g.at = now
 		}
 		k := min(n, g.n)
-		updates := (g.updates*k + g.n - 1) / g.n // an estimate, which adds up to the exact number in the end
+		updates := (g.updates*k + g.n - 1) / g.n // a proportional estimate, whose parts add up to the exact number of writes
 		s.observeLatency(now, g.at, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
 			s.o.All.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.at))

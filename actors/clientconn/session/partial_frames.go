@@ -37,7 +37,7 @@ type pool struct {
 type arrival struct {
 	in    *pool
 	conn  *admission.Conn
-	grant admission.Grant // in the pool's lane
+	grant admission.Grant // the request's memory grant in its pool's lane
 	size  int
 	got   int       // bytes that have arrived
 	heard time.Time // when the last bytes arrived

@@ -48,7 +48,7 @@ func TestArrivals_SlowPoolDisconnectsTheMostOverdueRequest(t *testing.T) {
 // cut off only if they have stalled.
 func TestArrivals_SlowRequestMovesToTheSlowPool(t *testing.T) {
 	now, cut := time.Now(), ""
-	all := testShared(1, 1, 4000) // 1000 for the quick pool
+	all := testShared(1, 1, 4000) // 1000 of these bytes go to the quick pool
 	s, w := all.arrivals, testWindow(1, all)
 	if s.poolFor(time.Millisecond) != &s.quick || s.poolFor(sample*time.Second/20_000) != &s.slow {
 		t.Error("20 KB/s count as quick, or a millisecond for a sample as slow")

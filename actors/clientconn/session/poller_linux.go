@@ -21,7 +21,7 @@ type poller struct {
 	over  atomic.Bool
 
 	mu      sync.Mutex
-	waiting []*reader // by descriptor
+	waiting []*reader // parked readers, indexed by file descriptor
 }
 
 // common is the process-wide poller.
@@ -39,7 +39,7 @@ func KeepPoller(keep bool) {
 	if p := common.poller; p != nil && !keep {
 		common.poller = nil
 		p.over.Store(true)
-		_ = p.file.Close() // ends run; an error changes nothing
+		_ = p.file.Close() // closing the epoll file ends the poller goroutine
 	}
 }
 
@@ -60,13 +60,13 @@ func newPoller() *poller {
 	}
 	p := &poller{epoll: fd}
 	if err := unix.SetNonblock(fd, true); err != nil {
-		_ = unix.Close(fd) // it was not used
+		_ = unix.Close(fd) // nothing was registered with this epoll instance
 		return nil
 	}
 	p.file = os.NewFile(uintptr(fd), "idle connections")
 	raw, err := p.file.SyscallConn()
 	if err := errors.Join(err, p.file.SetReadDeadline(time.Time{})); err != nil { // an error means that Go's poller can't wait for it
-		_ = p.file.Close() // it was not used
+		_ = p.file.Close() // nothing was registered with this epoll instance
 		return nil
 	}
 	go p.run(raw)

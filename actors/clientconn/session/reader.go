@@ -34,7 +34,7 @@ type reader struct {
 	window       *Window
 	maxFrame     int
 	hello        time.Duration         // how long the connect request may take
-	raw          syscall.RawConn       // nil if the connection has none
+	raw          syscall.RawConn       // nil if the connection has no file descriptor
 	secure       *tlsserver.Conn       // the connection, if it has TLS
 	try          func(fd uintptr) bool // r.attempt, bound once to save an allocation per read
 	hold         *buffer               // nil if there is no data and the reader can wait without a buffer
@@ -180,7 +180,7 @@ func (r *reader) expect(size int, took time.Duration) error {
 	if !ok {
 		return net.ErrClosed
 	}
-	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // if that fails, reading fails as well
+	cut := func() { _ = r.conn.SetReadDeadline(time.Unix(1, 0)) } // if setting the deadline fails, so does the pending read
 	r.arrival = coming.begin(p, &arrival{conn: w.Conn, grant: grant, size: size, cut: cut}, time.Now())
 	return nil
 }
@@ -196,5 +196,5 @@ func (r *reader) arrived() error {
 	if a.grant = grant; !ok {
 		return net.ErrClosed
 	}
-	return r.conn.SetReadDeadline(time.Time{}) // arrival.cut may have set one just before the end
+	return r.conn.SetReadDeadline(time.Time{}) // clear a deadline that arrival.cut may have set at the last moment
 }

@@ -178,7 +178,7 @@ func TestReader_AnnouncedBytesCostNothing(t *testing.T) {
 	}
 }
 
-// TestReader_ReleasesALargeBuffer once it is empty.
+// TestReader_ReleasesALargeBuffer checks that the reader drops a large buffer as soon as it is empty.
 func TestReader_ReleasesALargeBuffer(t *testing.T) {
 	var e wire.Encoder
 	e.RequestFrame(1, &wire.SetData{Path: "/a", Data: make([]byte, 3*keepBuffer)})

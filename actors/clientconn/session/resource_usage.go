@@ -20,7 +20,7 @@ type holdings struct {
 	tree       responder.ResourceUsage
 	counted    int // replies at the head of Session.queue that are included in queueBytes
 	queueBytes int
-	changed    bool // since the last report
+	changed    bool // the holdings have changed since the last report
 }
 
 // longList returns the identity and the memory of a reply's list of children, or nil unless the reply is a long list.

@@ -94,7 +94,7 @@ type Session struct {
 	skipsDryRun bool         // the last large write has succeeded
 	creates     bool         // the client has asked for a new session
 	held        holdings
-	connecting  admission.Grant // for the connect request
+	connecting  admission.Grant // the admission grant of the connect request
 	pinged      int64           // when a ping was last answered ahead of its turn, in ms since 1970
 	word        *FourLetterWord
 	saslServer  sasl.Server // the SASL exchange in progress, or nil
@@ -202,7 +202,7 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 		case *sessions.Admit:
 			if f.Session == 0 {
 				f.Password = make([]byte, wire.PasswordSize)
-				rand.Read(f.Password) // never fails
+				rand.Read(f.Password) // crypto/rand.Read never fails
 			} else {
 				s.o.Metrics.Traffic.Resumes.Add(1)
 			}
@@ -233,8 +233,8 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 	}
 }
 
-// noteOrder marks a request for the leader that follows none of the connection's writes. One that is sent to a new leader
-// again stays as it is, since the old one may still read it.
+// noteOrder marks a sync or dry run that follows none of the connection's writes, and so may overtake queued writes at
+// the leader. A request that is resent to a new leader is not modified, since the old leader may still be reading it.
 func (s *Session) noteOrder(m any) {
 	if s.submitted || responder.CanOvertakeWrites(m) {
 		return

@@ -141,7 +141,7 @@ func (t *translator) tuning() {
 	most, least := longest.or("100000"), shortest.or("10000")
 	if a, err := strconv.Atoi(most); err == nil && a > 0 {
 		if b, err := strconv.Atoi(least); err == nil {
-			least = strconv.Itoa(min(a, b)) // the upper limit decides
+			least = strconv.Itoa(min(a, b)) // the maximum takes precedence over a larger minimum
 		}
 	}
 	t.put("maxSessionTimeout", most, longest)
@@ -165,7 +165,7 @@ func (t *translator) tuning() {
 		var err error
 		if t.Settings.MemorySoftLimit, err = strconv.ParseInt(s.Text, 10, 64); err != nil || t.Settings.MemorySoftLimit < 0 {
 			t.bad(t.entry(s), "want a number of bytes")
-		} else if t.Settings.MemorySoftLimit > 0 { // it replaces the ratio
+		} else if t.Settings.MemorySoftLimit > 0 { // an absolute soft limit replaces the ratio
 			t.put("memory.fullAt", "90", s)
 		}
 	}

@@ -38,7 +38,8 @@ func (t *translator) ports() {
 	t.copy("maxCnxns", t.get("max_connections"))
 }
 
-// listenHosts returns all listen_host, and the setting of the first. That is the one which the server is sure to have: see rank.
+// listenHosts returns all listen_host values, and the element of the first in rank order, which is the address that the
+// machine is most likely to have.
 func (t *translator) listenHosts() (hosts []string, first setting) {
 	all := t.hosts("listen_host")
 	t.Settings.ListenTry = t.on(t.get("listen_try"), false) || len(all) == 0

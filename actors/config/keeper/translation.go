@@ -37,8 +37,8 @@ type Translation struct {
 
 // Entry is a key of a zoo.cfg, and the element that it comes from.
 type Entry struct {
-	Name, Value string // in a zoo.cfg
-	Key, Text   string // in Keeper's file
+	Name, Value string // the key and its value in zoo.cfg terms
+	Key, Text   string // the element's path and text in Keeper's file
 	File        string
 	Line        int // 0 for a default
 }
@@ -62,11 +62,11 @@ type Severity int
 // The severities.
 const (
 	Warning  Severity = iota // the server starts
-	BadValue                 // it does not, and the message shows the value
-	Refusal                  // it does not, and the value may be secret
+	BadValue                 // the server does not start, and the message shows the value
+	Refusal                  // the server does not start, and the message hides the value, which may be secret
 )
 
-// Settings are those that have no key in a zoo.cfg.
+// Settings holds the Keeper settings that have no zoo.cfg key.
 type Settings struct {
 	File bool // the configuration is Keeper's; the fields below are zero otherwise
 

@@ -9,7 +9,7 @@ import (
 // Element is an element of XML, or a key of YAML.
 type Element struct {
 	Name     string
-	Text     string // without white space around it
+	Text     string // the element's text, with surrounding white space trimmed
 	File     string
 	Line     int
 	Children []*Element

@@ -167,7 +167,7 @@ func (s *substitution) apply(e *Element, depth int) {
 	}
 	var children []*Element
 	for _, c := range e.Children {
-		own := *c // an included element may stand in several places
+		own := *c // copied, because an element may be included in several places
 		s.apply(&own, depth+1)
 		switch {
 		case own.Unresolved != "" && own.has("optional") && own.has("incl"):

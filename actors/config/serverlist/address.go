@@ -14,7 +14,7 @@ import (
 
 // Address is a server's address for its peers.
 type Address struct {
-	Host         string // without brackets
+	Host         string // host name or IP address, without brackets
 	QuorumPort   int
 	ElectionPort int
 }

@@ -30,7 +30,7 @@ func (t PeerType) String() string {
 // Server is one server.N line.
 type Server struct {
 	ID            wire.ServerID
-	Host          string // without brackets
+	Host          string // host name or IP address, without brackets
 	QuorumPort    int
 	ElectionPort  int
 	More          []Address // further addresses besides this one
@@ -71,7 +71,7 @@ func ParseID(s string) (wire.ServerID, error) {
 // ParseServer parses what follows "server.N=".
 func ParseServer(value string) (Server, error) {
 	peer, client, _ := strings.Cut(value, ";")
-	client, secure, _ := strings.Cut(client, ";") // since 3.10
+	client, secure, _ := strings.Cut(client, ";") // the secure client port exists since ZooKeeper 3.10
 	var s Server
 	err := s.parseAddresses(peer)
 	if err != nil {

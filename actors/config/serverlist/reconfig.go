@@ -144,7 +144,7 @@ func unique(servers []Server, rules Rules) error {
 	for _, s := range servers {
 		for _, a := range s.Addresses() {
 			ports := []int{a.QuorumPort, a.ElectionPort}
-			if rules.Keeper { // its election ports are placeholders: see KeeperServer
+			if rules.Keeper { // Keeper's election ports are placeholders: see KeeperServer
 				ports = ports[:1]
 			}
 			for _, port := range ports {

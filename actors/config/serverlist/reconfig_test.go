@@ -52,13 +52,13 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 	for _, c := range []struct {
 		q    wire.Reconfig
 		want string
-		code wire.ErrorCode // BadArguments if it is 0 and nothing is wanted
+		code wire.ErrorCode // the expected error; 0 with an empty want means BadArguments
 	}{
 		{q: wire.Reconfig{Joining: " server.3 = c:1:2:Observer ; 3 ,"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "3=c:1:2:observer;3"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "SERVER.3==c:1:2:observer;3"}, want: one + two + three},
 		{q: wire.Reconfig{Joining: "server.3=c:1:2:observer;3 server.4=d:1:2;3"}},
-		{q: wire.Reconfig{Joining: "server.3=[fe80::1%x\nversion=9]:1:2;3"}}, // it would be another line of the stored list
+		{q: wire.Reconfig{Joining: "server.3=[fe80::1%x\nversion=9]:1:2;3"}}, // a newline in the zone would inject a line into the stored membership
 		{q: wire.Reconfig{NewMembers: one + two + `server.3=[fe80::1%x\nversion\=9]:1:2;3`}},
 		{q: wire.Reconfig{NewMembers: one + two + `server.3=version\=9:1:2;3`}},
 		{q: wire.Reconfig{Joining: "server.3"}},
@@ -105,8 +105,8 @@ func TestReconfigure_SeveralAddressesNeedMultiAddress(t *testing.T) {
 	}
 }
 
-// TestReconfigure_KeepsAutopilotLinesOnlyWhenSelfManaged: the lines of an ensemble that keeps its list by itself get into no other one's, and a reason stays only with its
-// own change.
+// TestReconfigure_KeepsAutopilotLinesOnlyWhenSelfManaged: autopilot's metadata lines are kept only in a self-managed
+// ensemble, and a change's reason is not inherited by the next change.
 func TestReconfigure_KeepsAutopilotLinesOnlyWhenSelfManaged(t *testing.T) {
 	const one, two, kept = "server.1=a:1:2:participant;0.0.0.0:3\n", "server.2=b:1:2:observer;0.0.0.0:3\n", "last=2\nheld=true\nwhy=server 2 joins at b:1\n"
 	for name, c := range map[string]struct {

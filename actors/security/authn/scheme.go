@@ -37,7 +37,7 @@ type Settings struct {
 	SuperDigest    string   // user:hash of the super user, who may do everything; "": there is none
 	OldSuperDigest string   // accepted besides SuperDigest during a rotation
 	DigestAlg      string   // SHA1, SHA-256 or SHA3-256
-	Ensemble       bool     // there is a scheme ensemble; it accepts every name if there are no EnsembleNames
+	Ensemble       bool     // the "ensemble" scheme is enabled; without EnsembleNames it accepts every name
 	EnsembleNames  []string // names that the scheme ensemble accepts
 }
 
@@ -49,7 +49,7 @@ func (s *Settings) Authenticate(scheme string, credentials []byte) ([]wire.ID, V
 // Verdict is the result of an attempt to authenticate.
 type Verdict int
 
-// The verdicts.
+// The outcomes of an authentication.
 const (
 	Authenticated Verdict = iota
 	Failed                // the client gets an error, and the connection is closed

@@ -37,13 +37,13 @@ type Identity struct {
 type Template struct {
 	Subject           pkix.Name
 	Hosts             []string // names and addresses it is for
-	URIs              []string // more alternative names
+	URIs              []string // host names and IP addresses that the certificate is valid for
 	OCSP, CRL         []string // URLs for revocation checks
 	NotBefore, Expiry time.Time
 	Uses              []x509.ExtKeyUsage // nil for servers and clients
-	SHA1              bool               // it is signed with SHA-1
-	IsCA              bool               // it is a CA certificate
-	Critical          bool               // it has an unknown critical extension
+	SHA1              bool               // sign the certificate with SHA-1
+	IsCA              bool               // issue a CA certificate
+	Critical          bool               // add an unknown critical extension
 }
 
 // NewCA creates a self-signed CA.

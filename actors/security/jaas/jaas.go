@@ -21,9 +21,9 @@ type Section []Module
 
 // Module is a JAAS login module with its options.
 type Module struct {
-	Class   string // without the package
+	Class   string // the module's class name, without its Java package
 	Options map[string]string
-	Line    int // number of the line where it begins
+	Line    int // line number at which the module begins
 	// Repeated names the options that it has more than once. As in Java, the last value counts.
 	Repeated []string
 }
@@ -55,7 +55,7 @@ func Parse(file string, property func(name string) (string, bool)) (sections map
 	return p.sections, nil
 }
 
-// lineEnds makes all line ends those of Unix.
+// lineEnds normalizes line endings to LF.
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 type parser struct {

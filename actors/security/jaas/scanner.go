@@ -9,9 +9,9 @@ import (
 
 // Token kinds. The kind of a punctuation token is its character.
 const (
-	end    rune = -1 - iota // of the file
-	word                    // without quotes
-	quoted                  // in quotes
+	end    rune = -1 - iota // end of the file
+	word                    // an unquoted word
+	quoted                  // a quoted string
 )
 
 // signs are the punctuation characters that end a word.
@@ -23,11 +23,11 @@ const smartQuotes = "“”„‟‘’‚«»"
 // scanner splits a file into tokens.
 type scanner struct {
 	rest  string
-	line  int    // of the current token
+	line  int    // line number of the current token
 	last  int    // line of the token before
 	began bool   // the line already has a token
-	kind  rune   // of the current token
-	text  string // of the current token, without quotes
+	kind  rune   // kind of the current token
+	text  string // text of the current token, without quotes
 }
 
 // fail aborts parsing with an error at the current token.

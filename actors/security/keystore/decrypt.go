@@ -127,7 +127,7 @@ func pkcs12KDF(salt []byte, password string, iterations int, purpose byte, lengt
 			return key[:length]
 		}
 		b := fill(a[:], v)
-		for i := 0; i < len(mixed); i += v { // each block grows by b and 1
+		for i := 0; i < len(mixed); i += v { // add b + 1 to each block, as the RFC specifies
 			carry := 1
 			for j := v - 1; j >= 0; j-- {
 				carry += int(mixed[i+j]) + int(b[j])

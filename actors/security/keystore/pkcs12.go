@@ -56,7 +56,7 @@ func pkcs12Authorities(data []byte, password string) ([]*x509.Certificate, error
 type safe struct {
 	keys         []any
 	certificates []*x509.Certificate
-	trusted      []*x509.Certificate // those that Java has marked as trusted
+	trusted      []*x509.Certificate // the certificates that Java has marked as trusted
 }
 
 func (s *safe) pairs() (all []tls.Certificate, err error) {

@@ -17,7 +17,7 @@ const (
 
 // cache caches lookups. Concurrent lookups of the same key share one request (single flight).
 type cache[T any] struct {
-	capacity int // capacity
+	capacity int // maximum number of entries
 	now      func() time.Time
 
 	mu    sync.Mutex

@@ -41,7 +41,7 @@ func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate)
 			switch {
 			case err != nil:
 				failed = append(failed, err)
-			case a.status == ocsp.Unknown: // the next one may know it
+			case a.status == ocsp.Unknown: // the next responder may know the certificate
 				unknown, valid = a, until
 			default:
 				return a, until, nil

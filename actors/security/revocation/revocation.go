@@ -83,7 +83,7 @@ func (c *Checker) one(ctx context.Context, cert, issuer *x509.Certificate) error
 		if err == nil || errors.Is(err, ErrRevoked) {
 			return err
 		}
-		if errors.Is(err, errStale) { // a CRL may list it as revoked since then
+		if errors.Is(err, errStale) { // a CRL may have revoked the certificate since the stale response
 			soon, cancel := context.WithTimeout(ctx, crlGrace)
 			defer cancel()
 			if err := c.checkCRLs(soon, cert, issuer); errors.Is(err, ErrRevoked) {

@@ -28,13 +28,13 @@ type responder struct {
 	ca *certtest.Identity
 
 	mu             sync.Mutex
-	signer         *certtest.Identity // of OCSP answers
-	status         int                // of OCSP answers
+	signer         *certtest.Identity // signs the OCSP responses
+	status         int                // the status in OCSP responses
 	until          time.Time
 	revocationList []byte
 	away           bool         // the OCSP responder does not answer
-	asked          atomic.Int32 // number of questions by OCSP
-	read           atomic.Int32 // number of times that the list was read
+	asked          atomic.Int32 // number of OCSP requests
+	read           atomic.Int32 // number of CRL downloads
 }
 
 // respond starts a responder.
@@ -145,7 +145,7 @@ func TestCheck_RejectsCertificateRevokedByOCSP(t *testing.T) {
 	expect(t, "one that is not known, and a list that has it", r.check(both, c), "revoked")
 
 	r.status, r.revocationList = ocsp.Good, nil
-	r.signer = r.client() // any certificate of the authority
+	r.signer = r.client() // signed by a certificate of the CA that is not authorized for OCSP
 	expect(t, "an answer by another client", r.check(both, c), "signer is not authorized")
 	r.signer, r.until = r.ca, time.Now().Add(-time.Hour)
 	expect(t, "an old answer", r.check(both, c), "not current")

@@ -9,7 +9,7 @@ import (
 
 // Names maps Kerberos principals to ACL ids.
 type Names struct {
-	Rules                   []Rule // the first one that fits gives the short name; none: as with DEFAULT
+	Rules                   []Rule // the first matching rule gives the short name; no rules means DEFAULT
 	Realm                   string // the default realm
 	RemoveHost, RemoveRealm bool   // leave these parts out of the id
 }
@@ -76,7 +76,7 @@ func (r *Rule) apply(parts []string, realm string) (string, bool) {
 		return "", false
 	}
 	base := parameter.ReplaceAllStringFunc(r.format, func(p string) string {
-		n, _ := strconv.Atoi(p[1:]) // ParseRules has checked it
+		n, _ := strconv.Atoi(p[1:]) // cannot fail: ParseRules has validated the format
 		return parts[n]
 	})
 	if r.match != nil && !r.match.MatchString(base) {

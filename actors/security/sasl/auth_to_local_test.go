@@ -7,7 +7,7 @@ func TestNames_MapPrincipalsLikeZooKeeper(t *testing.T) {
 	const site = "SITE.COM"
 	for _, c := range []struct {
 		rules       string
-		host, realm bool // removed
+		host, realm bool // whether the host and the realm are removed
 		principal   string
 		want        string
 	}{

@@ -138,7 +138,7 @@ func (c *digestClient) Step(token []byte) (next []byte, done bool, err error) {
 
 func newNonce() string {
 	b := make([]byte, 30)
-	rand.Read(b) // never fails
+	rand.Read(b) // crypto/rand.Read never fails
 	return base64.StdEncoding.EncodeToString(b)
 }
 

@@ -13,7 +13,7 @@ type Server interface {
 
 // Answer is the server's answer to a token.
 type Answer struct {
-	Token []byte // for the client; may be nil
+	Token []byte // the token to send to the client; may be nil
 	Done  bool   // the client has authenticated as User
 	User  string
 	// OldPassword reports that the client has not used the first of the user's passwords.

@@ -80,8 +80,8 @@ func (c *Conn) Busy(is bool) { c.busy.Store(is) }
 // Close closes the connection. It sends close_notify if that does not block.
 func (c *Conn) Close() error {
 	if !c.busy.Swap(true) {
-		_ = errors.Join(c.Conn.CloseWrite(), c.transport.SetWriteDeadline(time.Time{}), // CloseWrite has set one that has passed
-			c.transport.release(c.transport.try)) // the connection ends with or without the message
+		_ = errors.Join(c.Conn.CloseWrite(), c.transport.SetWriteDeadline(time.Time{}), // CloseWrite leaves an expired write deadline, which is cleared here
+			c.transport.release(c.transport.try)) // best effort: the connection closes with or without close_notify
 	}
 	return c.transport.Conn.Close()
 }

@@ -14,7 +14,7 @@ type pending struct {
 	mu   sync.Mutex
 	open int
 	next uint64
-	by   map[netip.Addr][]*handshake // the oldest first
+	by   map[netip.Addr][]*handshake // handshakes by client address, oldest first
 }
 
 type handshake struct {
@@ -29,7 +29,7 @@ type handshake struct {
 // end aborts a handshake.
 func (h *handshake) end() {
 	h.cancel()
-	_ = h.conn.Close() // no data is expected on it
+	_ = h.conn.Close() // nothing has been sent that the close could lose
 }
 
 // newPending lowers the limit if necessary, so that handshakes can't take the file descriptors that storage needs.
@@ -68,7 +68,7 @@ func (p *pending) evict() {
 	if victim != nil {
 		victim.evicted = true
 		p.remove(victim)
-		victim.end() // the goroutine of that handshake logs it
+		victim.end() // the evicted handshake's own goroutine logs the eviction
 	}
 }
 

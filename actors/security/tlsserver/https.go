@@ -54,7 +54,7 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 		o.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			c, err := forClient(hello)
 			if err == nil {
-				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.own.Current().Trust.Pool(), nil // Identities verifies it
+				c.ClientAuth, c.ClientCAs, c.VerifyConnection = tls.RequestClientCert, o.clients.own.Current().Trust.Pool(), nil // AdminTLS.Identities verifies the certificate later
 			}
 			return c, err
 		}
@@ -68,7 +68,7 @@ func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remot
 	switch {
 	case o == nil || len(cs.PeerCertificates) == 0:
 		return nil, false
-	case o.clients == nil: // it was checked in the handshake
+	case o.clients == nil: // the handshake has already verified the certificate
 		return []wire.ID{{Scheme: "x509", ID: Subject(cs.PeerCertificates[0])}}, o.need
 	case o.clients.verify(ctx, cs, o.clients.own.Current(), remote) != nil:
 		return nil, o.need

@@ -39,7 +39,7 @@ func TestHTTPS_ReloadLogNamesAdminCertificates(t *testing.T) {
 		go func() {
 			defer close(done)
 			if conn, err := ln.Accept(); err == nil {
-				_ = conn.(*tls.Conn).Handshake() // reads the certificates again if the last time is long enough ago
+				_ = conn.(*tls.Conn).Handshake() // a handshake reloads the certificates once the reload interval has passed
 				_ = conn.Close()                 // the client may have closed the connection already
 			}
 		}()

@@ -31,7 +31,7 @@ func TestListener_AcceptsCertificateInTrustStoreLikeJava(t *testing.T) {
 		}
 		if err == nil {
 			if _, err = client.Read(make([]byte, 1)); os.IsTimeout(err) {
-				return nil // it is served, and nobody has written anything
+				return nil // a timeout means that the connection was accepted and is idle
 			}
 		}
 		return err

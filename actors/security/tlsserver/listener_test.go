@@ -28,7 +28,7 @@ import (
 // port is a Listener under test.
 type port struct {
 	t      *testing.T
-	ca     *certtest.Identity // its clients' authority
+	ca     *certtest.Identity // the CA of the clients' certificates
 	dir    string
 	ln     *Listener
 	log    *bytes.Buffer
@@ -113,7 +113,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			for rest := sent; len(rest) > 0; {
 				n := min(len(rest), 1+r.IntN(40_000))
 				if _, err := client.Write(rest[:n]); err != nil {
-					return // then the comparison below fails
+					return // on an error, the comparison below fails
 				}
 				rest = rest[n:]
 			}
@@ -235,7 +235,7 @@ func TestListener_UnifiedPortAcceptsTLSAndPlaintext(t *testing.T) {
 func TestListener_HandshakeFloodEvictsOnlyItsSource(t *testing.T) {
 	const limit = 50
 	p := open(t, false, func(s *Settings) { s.Handshakes = limit })
-	slow, err := net.Dial("tcp", p.ln.Addr().String()) // an honest client on a slow line
+	slow, err := net.Dial("tcp", p.ln.Addr().String()) // a legitimate client on a slow network
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestListener_HandshakeFloodEvictsOnlyItsSource(t *testing.T) {
 	var open []net.Conn
 	defer func() {
 		for _, c := range open {
-			_ = c.Close() // most have been closed from the other side
+			_ = c.Close() // the server has already closed most of these connections
 		}
 	}()
 	for i := range 10 * limit {
@@ -307,8 +307,8 @@ func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
 	}
 }
 
-// TestSignQueue_MemoryIsBoundedWithManyAddresses: the counts of turns do not fill the memory while handshakes come from ever more addresses. An
-// address that waits keeps its count.
+// TestSignQueue_MemoryIsBoundedWithManyAddresses: the per-address counts stay bounded while handshakes come from ever
+// more addresses. A waiting address keeps its count.
 func TestSignQueue_MemoryIsBoundedWithManyAddresses(t *testing.T) {
 	key, waits := newSignQueue(), netip.MustParseAddr("10.0.0.1")
 	key.free, key.waiting, key.asked[waits] = 0, []*turn{{address: waits}}, 7

@@ -23,14 +23,14 @@ type recordConn struct {
 	net.Conn
 	raw        syscall.RawConn
 	in         *[]byte
-	start, end int  // of the data in the buffer
+	start, end int  // bounds of the unread data in the buffer
 	left       int  // bytes of the present record that TLS has not read yet
 	present    bool // Read returns only data that has arrived, and does not wait
 	refusal    *refusal
 
 	mu      sync.Mutex
-	holding bool    // keep the bytes that TLS writes
-	out     *[]byte // these bytes
+	holding bool    // buffer what crypto/tls writes, instead of sending it
+	out     *[]byte // the buffered output
 }
 
 var (

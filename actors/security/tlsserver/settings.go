@@ -53,7 +53,7 @@ type HTTPS struct {
 
 // AltName selects the subject alternative name that identifies a client in ACLs.
 type AltName struct {
-	Kind int // the number of its kind in a certificate
+	Kind int // the X.509 tag of the name's type
 	// Match has to match exactly one name of that kind. The identity is the part of that name that Extract
 	// matches or, if Group is not 0, the part that this group of Extract matches.
 	Match, Extract *regexp.Regexp

@@ -16,7 +16,7 @@ import (
 type signQueue struct {
 	mu      sync.Mutex
 	free    int
-	waiting []*turn            // in the order in which they came
+	waiting []*turn            // waiting handshakes, in arrival order
 	asked   map[netip.Addr]int // requests per address since the queue was last empty
 }
 
@@ -54,7 +54,7 @@ func (t *signQueue) take(handshake context.Context, address netip.Addr) error {
 	case <-handshake.Done():
 	}
 	if !t.leave(own) {
-		t.done() // the turn came at the same moment
+		t.done() // a slot was granted concurrently, and must be released
 	}
 	return handshake.Err()
 }

@@ -26,7 +26,7 @@ type attributeSET []attribute
 func Subject(c *x509.Certificate) string {
 	name, err := nameText(c.RawSubject)
 	if err != nil {
-		return c.Subject.String() // parsing it has worked before
+		return c.Subject.String() // fallback that should not occur, since the certificate has been parsed before
 	}
 	return name
 }

@@ -23,7 +23,7 @@ type Credentials struct {
 
 	mu      sync.Mutex
 	checked time.Time   // when the files were last compared with states
-	states  []fileState // of the files, when they were read
+	states  []fileState // size and modification time of the files when they were read
 	current Material
 	refused error // why the last reload failed
 }
@@ -46,7 +46,7 @@ func Open(key, trust Store) (*Credentials, error) {
 	c.states = c.fileStates()
 	var err error
 	c.current, err = c.read()
-	c.key.strict, c.trust.strict = true, true // at the start, the complete blocks are better than nothing
+	c.key.strict, c.trust.strict = true, true // only reloads reject a truncated PEM file; at startup its complete blocks are used
 	return c, err
 }
 

@@ -14,7 +14,7 @@ import (
 // been replaced without a reload, or by something that was refused. Any goroutine may use it.
 type InUse struct {
 	mu  sync.Mutex
-	all map[string]*Credentials // by what they are for
+	all map[string]*Credentials // credentials by purpose
 }
 
 func (u *InUse) add(what string, c *Credentials) {
@@ -47,8 +47,8 @@ func (u *InUse) Reload() {
 // Certificate is a certificate in use.
 type Certificate struct {
 	*x509.Certificate
-	Path    string // of its store
-	Trusted bool   // it is in a trust store, not in a key store
+	Path    string // path of the certificate's store
+	Trusted bool   // the certificate is in a trust store, not in a key store
 }
 
 // Check returns the certificates in use, each once, and the errors of the stores whose last reload was refused.

@@ -7,7 +7,7 @@ import (
 	"troupe/actors/properties"
 )
 
-const maxSecret = 4 << 10 // bytes; a longer file is probably not a secret
+const maxSecret = 4 << 10 // maximum size in bytes; a longer file is probably not a secret
 
 // ReadSecret reads a file with a secret. If the file is text, its encoding does not matter; if not, all
 // bytes count, except line ends.

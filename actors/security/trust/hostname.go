@@ -67,7 +67,7 @@ func (a *Anchors) ClientConfig(settings *tls.Config, host string, further func([
 	if net.ParseIP(host) == nil {
 		c.ServerName = host // so that a server with several names shows the right certificate
 	}
-	c.InsecureSkipVerify = true // VerifyConnection does it
+	c.InsecureSkipVerify = true // VerifyConnection verifies the certificate instead
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
 		chains, err := a.Chains(cs.PeerCertificates, x509.ExtKeyUsageServerAuth)
 		if err == nil && host != "" {

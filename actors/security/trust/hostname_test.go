@@ -36,7 +36,7 @@ func TestVerifyHostOrAddress_AcceptsAddressesAndConfirmedReverseNames(t *testing
 		{"zk1.example", "192.0.2.1", true, true},
 		{"zk1.example", "zk1", true, true},
 		{"zk1.example", "192.0.2.1", false, false},
-		{"zk1.example", "192.0.2.66", true, false}, // the name does not lead back
+		{"zk1.example", "192.0.2.66", true, false}, // the reverse name does not resolve back to the address
 		{"zk2.example", "zk1", true, false},
 		{"zk1.example", "unknown", true, false},
 	} {

@@ -44,7 +44,7 @@ func nonceAt(uptime time.Duration) string {
 
 // Response answers a challenge.
 type Response struct {
-	User         string // of SASL; "" if the key is the quorum secret
+	User         string // the SASL user; "" if the key is the quorum secret
 	nonce, proof string
 }
 
@@ -58,7 +58,8 @@ func (r Response) String() string {
 	return Scheme + " " + r.nonce + " " + r.proof + " " + hex.EncodeToString([]byte(r.User))
 }
 
-// Parse reads what follows the Scheme. It reports whether that answers a recent challenge of this process.
+// Parse parses the credential that follows Scheme in an Authorization header. It reports whether the credential answers
+// a recent challenge of this process.
 func Parse(credential string) (r Response, ok bool) {
 	r.nonce, credential, _ = strings.Cut(credential, " ")
 	r.proof, credential, _ = strings.Cut(credential, " ")

@@ -39,7 +39,7 @@ var types = map[string]string{
 func New(commandURL string) http.Handler {
 	files, err := embedded.ReadDir(".")
 	if err != nil {
-		panic(err) // the files are embedded
+		panic(err) // unreachable: the files are embedded
 	}
 	pages := make(map[string][]byte, len(files))
 	for _, f := range files {
@@ -85,6 +85,6 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer")
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")
-	header.Set("Cache-Control", "no-cache") // the files change with an upgrade
+	header.Set("Cache-Control", "no-cache") // the files change with an upgrade, so browsers must revalidate
 	_, _ = w.Write(body)                    // the client may be gone
 }

@@ -51,7 +51,7 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	if len(known) < 15 {
 		t.Fatalf("only %d translations", len(known))
 	}
-	system := regexp.MustCompile(`^\{\}: (no space|read-only|permission|input)`) // the operating system's
+	system := regexp.MustCompile(`^\{\}: (no space|read-only|permission|input)`) // messages that come from the operating system
 	for _, k := range known {
 		for _, part := range strings.Split(k[1], "{}") {
 			if !system.MatchString(k[1]) && !strings.Contains(servers, part) {

@@ -59,8 +59,8 @@ func Connect(ctx context.Context, dataDir string, timeout time.Duration) (http.R
 	if err != nil {
 		return nil, err
 	}
-	_ = a.Body.Close()                      // only the header counts
-	k, err := os.ReadFile(keyPath(dataDir)) // the server created it when it accepted the connection
+	_ = a.Body.Close()                      // only the response's header is needed
+	k, err := os.ReadFile(keyPath(dataDir)) // the server has created the key file while accepting this connection
 	if errors.Is(err, fs.ErrPermission) {
 		return t, nil // another user's command relies on the server's uid alone
 	}

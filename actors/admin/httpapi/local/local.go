@@ -17,7 +17,7 @@ import (
 // Peer is the process at the other end of a local connection.
 type Peer struct {
 	UID  uint32
-	same bool // it runs as the server's user or as root
+	same bool // the peer runs as the server's user or as root
 	key  key
 }
 
@@ -71,7 +71,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		if uid, err := userOf(c); err == nil {
 			return &conn{c, &Peer{UID: uid, same: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
 		}
-		_ = c.Close() // the program is gone
+		_ = c.Close() // the peer process has exited
 	}
 }
 

@@ -40,7 +40,7 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 			p := r.Context().Value(http.LocalAddrContextKey).(*Peer)
 			p.Answer(w, r)
 			_, _ = fmt.Fprint(w, r.RemoteAddr, " ", int(p.UID) == os.Getuid(), " ", p.Owner(r))
-		})) // ends with the listener
+		})) // Serve returns when the listener closes
 	}()
 	ask := func(transport http.RoundTripper) string {
 		a, err := (&http.Client{Transport: transport}).Get("http://localhost/")
@@ -81,7 +81,7 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 // user.
 func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 	const variable = "LISTEN_FOR"
-	if dir := os.Getenv(variable); dir != "" { // as the other user
+	if dir := os.Getenv(variable); dir != "" { // this branch runs in the child process, as the other user
 		if _, err := Listen(dir); err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +89,7 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, _ = os.Stdout.WriteString("listens\n")
-		_, _ = os.Stdin.Read(make([]byte, 1)) // until the test ends
+		_, _ = os.Stdin.Read(make([]byte, 1)) // block until the parent test closes stdin
 		return
 	}
 	if os.Getuid() != 0 {

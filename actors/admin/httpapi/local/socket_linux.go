@@ -37,8 +37,8 @@ func userOf(c *net.UnixConn) (uid uint32, err error) {
 	return who.Uid, nil
 }
 
-// known reports whether a user id stands for one user. A user namespace shows all users that it does not map as the overflow
-// id, which is also that of nobody.
+// known reports whether a uid identifies exactly one user. A user namespace shows all unmapped users as the overflow
+// uid, which is also the uid of the user nobody.
 func known(uid uint32) bool {
 	if ids, err := os.ReadFile("/proc/self/uid_map"); err == nil && strings.Join(strings.Fields(string(ids)), " ") == "0 0 4294967295" {
 		return true // all users are mapped

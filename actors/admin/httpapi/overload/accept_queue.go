@@ -38,9 +38,9 @@ type acceptQueue struct {
 	once   sync.Once
 
 	mu      sync.Mutex
-	waiting []net.Conn // in the order in which they came
+	waiting []net.Conn // queued connections, in arrival order
 	checks  []net.Conn // health checks, in order of arrival
-	taken   int        // how many have left the queue
+	taken   int        // number of connections dequeued so far
 }
 
 func newAcceptQueue(ln net.Listener, c *connLimiter, max int) *acceptQueue {
@@ -62,7 +62,7 @@ func (q *acceptQueue) run() {
 		conn, err := q.Listener.Accept()
 		if err != nil {
 			select {
-			case q.failed <- err: // the server decides whether to go on
+			case q.failed <- err: // the HTTP server decides whether to keep accepting
 				continue
 			case <-q.closed:
 				return

@@ -22,15 +22,15 @@ type connLimiter struct {
 	mu      sync.Mutex
 	waiting []net.Conn          // connections that wait for their clients, the longest first
 	all     map[net.Conn]served // all connections
-	bytes   int                 // of all responses that are being sent
+	bytes   int                 // total size of the responses that are being sent
 	left    chan struct{}       // closed when a connection ends; nil if nobody waits for that
 }
 
 // served is the state of a connection.
 type served struct {
-	bytes int       // size of the response that is being sent, or working
-	since time.Time // when it began to wait for its client; zero once the client has read its response
-	fresh bool      // it has had no request yet
+	bytes int       // size of the response that is being sent, or the marker value working
+	since time.Time // since when the connection has waited for its client; zero once the client has read the response
+	fresh bool      // the connection has not sent a request yet
 }
 
 // working marks a connection whose response is still being computed.
@@ -73,7 +73,7 @@ func (c *connLimiter) waitForSlot(stop <-chan struct{}) bool {
 		case fresh:
 			dismiss(over)
 		case over != nil:
-			_ = over.Close() // its client has its answer, or reads too slowly
+			_ = over.Close() // the evicted client has its response already, or reads too slowly
 		}
 		if left == nil {
 			return true
@@ -128,8 +128,8 @@ func (c *connLimiter) work(r *http.Request, run func()) {
 
 // send sends a response of the given size. If responses exceed the memory limit, it evicts the slowest readers.
 func (c *connLimiter) send(r *http.Request, bytes int, run func()) {
-	for _, slow := range c.set(r, max(bytes, 1)) { // a short answer, too, has readingGrace
-		_ = slow.Close() // ends its client's request
+	for _, slow := range c.set(r, max(bytes, 1)) { // at least one byte, so that an empty response also gets readingGrace
+		_ = slow.Close() // aborts the slow client's request
 	}
 	defer c.set(r, 0)
 	run()

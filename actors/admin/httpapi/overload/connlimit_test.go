@@ -19,7 +19,7 @@ import (
 func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 	const atOnce = 4
 	s, by := New(zerolog.Nop(), time.Minute, noLimit), NewPool(atOnce)
-	long := []byte(strings.Repeat("x", 8<<20)) // more than sockets hold
+	long := []byte(strings.Repeat("x", 8<<20)) // larger than the socket buffers
 	at, err := s.Listen(config.Binding{Address: "127.0.0.1"}, nil, func(w http.ResponseWriter, r *http.Request) {
 		s.Serve(w, r, 1<<10, by, "", func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/long" {
@@ -45,17 +45,17 @@ func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i%2 == 1 {
-			if _, err := slow.Read(make([]byte, 1)); err != nil { // its answer is on the way
+			if _, err := slow.Read(make([]byte, 1)); err != nil { // wait until the response has started
 				t.Fatal(err)
 			}
 		}
 	}
-	quick := http.Client{Timeout: IOTimeout / 2} // the slow ones may stay for the whole of it
+	quick := http.Client{Timeout: IOTimeout / 2} // shorter than the time for which the slow clients may stay connected
 	answer, err := quick.Get("http://" + at.String() + "/short")
 	if err != nil {
 		t.Fatalf("a quick client gets no answer: %v", err)
 	}
-	if answer.Body.Close(); answer.StatusCode != http.StatusOK { // a request that finds no turn is refused
+	if answer.Body.Close(); answer.StatusCode != http.StatusOK { // a request that gets no worker is rejected with an error status
 		t.Errorf("a quick client gets %s", answer.Status)
 	}
 }

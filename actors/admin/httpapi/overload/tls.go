@@ -50,7 +50,7 @@ func (u *unified) run() {
 		conn, err := u.Listener.Accept()
 		if err != nil {
 			select {
-			case u.failed <- err: // the server decides whether to go on
+			case u.failed <- err: // the HTTP server decides whether to keep accepting
 				continue
 			case <-u.closed:
 				return
@@ -73,7 +73,7 @@ func (u *unified) await(conn net.Conn) {
 	}
 	u.silent.change(conn, http.StateClosed)
 	if err != nil {
-		_ = conn.Close() // its client is gone, or too slow
+		_ = conn.Close() // the client has disconnected, or is too slow
 		return
 	}
 	if encrypted {

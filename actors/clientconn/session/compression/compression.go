@@ -31,7 +31,7 @@ func Append(to, data []byte) []byte {
 	block := to[from:]
 	n, err := lz4.CompressBlock(data, block[sumSize+headSize:], nil)
 	if err != nil {
-		panic(err) // there is room for the worst case
+		panic(err) // unreachable: the buffer is sized for the worst case
 	}
 	n += headSize
 	block[sumSize] = methodLZ4

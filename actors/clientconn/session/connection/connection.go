@@ -37,7 +37,7 @@ func (s State) attached() bool { return s >= Serving && s <= AwaitingLeader }
 // Service says which requests a server can serve at the moment.
 type Service int
 
-// The services.
+// The service levels of a server.
 const (
 	ServeAll      Service = iota
 	ServeReadOnly         // read-only mode: there is no leader, and only clients that accept that are served
@@ -66,7 +66,7 @@ type Conn struct {
 	limits     *Limits
 	identifier Authenticator
 	identities []wire.ID
-	request    *wire.ConnectRequest // nil once it has been answered
+	request    *wire.ConnectRequest // the connect request; nil once it has been answered
 	timeout    time.Duration
 	session    wire.SessionID
 	generation schema.Generation
@@ -159,7 +159,7 @@ func (c *Conn) Verified(v *responder.Verified, do []Effect) []Effect {
 	case v.Verdict == responder.WrongPassword:
 		return c.refuse(WrongPassword, do)
 	}
-	return c.refuse(SessionExpired, do) // also if the ensemble has lost its data, and the session with them
+	return c.refuse(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
 }
 
 // recheck asks the tree once more whether the client may attach, after a sync.
@@ -221,7 +221,7 @@ func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
 	c.keeperFlag = m.Eval >= schema.ClusterVersionKeeper
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.reads, HasReadOnly: c.request.HasReadOnly})
-	c.request = nil // saves memory of idle connections
+	c.request = nil // release the connect request, to save memory on idle connections
 	return c.routeQueued(do)
 }
 

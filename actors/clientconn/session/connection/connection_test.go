@@ -371,7 +371,7 @@ func TestConn_FailedAuthDelaysLaterRequests(t *testing.T) {
 	r = serving(t)
 	r.ask(1, auth("slow"))
 	r.do = r.HangUp(r.do)
-	r.expect("Delay {1s}") // until then the connection still counts for the limits
+	r.expect("Delay {1s}") // during the delay, the connection still counts towards the limits
 	r.do = r.AuthDelayElapsed(r.do)
 	r.expect("tree 1 after 0 (AuthFailed) as 1")
 }
@@ -402,7 +402,7 @@ func TestConn_KeepAlivesAreRateLimited(t *testing.T) {
 		r.now = r.now.Add(100 * time.Millisecond)
 		told += len(r.KeepAlive(r.now, nil))
 	}
-	if told != 20 { // every half second
+	if told != 20 { // one touch every half second
 		t.Errorf("told %d times in ten seconds", told)
 	}
 }

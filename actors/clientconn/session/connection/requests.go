@@ -32,7 +32,7 @@ const reservedItems = 64
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
 // number of writes that precede it.
 type batch struct {
-	items  []responder.Item // for the tree
+	items  []responder.Item // requests for the tree
 	writes []schema.Record  // writes for the leader
 	syncs  []any            // syncs or a dry run for the leader
 }
@@ -140,7 +140,7 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 		return c.stop(because(UnknownOperation, "operation", int(f.Op)), b.send(c, do))
 	case f.Op == wire.OpCloseSession && c.local:
 		c.closeLocal(f, b)
-	case c.reads && (f.Op == wire.OpSync || f.Op.IsWrite()): // these need a leader
+	case c.reads && (f.Op == wire.OpSync || f.Op.IsWrite()): // syncs and writes need a leader
 		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.NotReadOnly})
 	case f.Op == wire.OpCloseSession:
 		c.propose(c.newRecord(f), b)

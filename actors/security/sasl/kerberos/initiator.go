@@ -64,7 +64,7 @@ func (i *initiator) show() ([]byte, error) {
 		return nil, err
 	}
 	subkey := make([]byte, e.GetKeyByteSize())
-	rand.Read(subkey) // never fails
+	rand.Read(subkey) // crypto/rand.Read never fails
 	proof.SubKey = types.EncryptionKey{KeyType: i.key.KeyType, KeyValue: subkey}
 	sum := make([]byte, 24) // the length of the channel bindings, 16 bytes for these, which are not used, and flags
 	binary.LittleEndian.PutUint32(sum, 16)

@@ -95,7 +95,7 @@ func TestLogin_AcceptsOnlyValidTickets(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		client *initiator
-		want   string // of the error; "" if alice gets in
+		want   string // part of the expected error; "" if authentication succeeds
 	}{
 		{"AES and SHA-1", visitor(t, keys, service, aes, now), ""},
 		{"AES and SHA-2", visitor(t, keys, service, sha2, now), ""},
@@ -196,7 +196,8 @@ func FuzzAcceptor(f *testing.F) {
 	})
 }
 
-// TestLogin_SupportsMutualAuthentication to clients that ask for it, as those in C and Python do.
+// TestLogin_SupportsMutualAuthentication covers clients that request mutual authentication, as the C and Python clients
+// do.
 func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 	path, keys := keyFile(t, service)
 	client := visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC())
@@ -274,7 +275,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		token []byte
-		want  string // of the error; "" if alice gets in
+		want  string // part of the expected error; "" if authentication succeeds
 	}{
 		{"a bare ticket", ticket(service), ""}, {"an offer", offered, ""}, {"the same offer", offered, "a replay"}, {"overheard at the clients' port", overheard, "a replay"},
 		{"another service of the keytab", ticket("other/localhost"), "this server is zookeeper/localhost"}, {"nothing", nil, "no Kerberos ticket"}, {"NTLM", []byte("NTLMSSP\x00"), "no Kerberos ticket"},

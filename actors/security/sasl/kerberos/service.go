@@ -68,7 +68,7 @@ func (s *Service) load() (*keytab.Keytab, error) {
 	}
 	keys, err := readKeyTab(s.path)
 	if s.keys != nil && (err != nil || len(keys.Entries) == 0) {
-		return s.keys, nil // it is half written; the reload of the configuration reports it if it stays so
+		return s.keys, nil // the keytab is half written; a configuration reload reports it if that persists
 	}
 	if err != nil {
 		return nil, err

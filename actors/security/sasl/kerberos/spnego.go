@@ -17,7 +17,7 @@ const webService = "HTTP/"
 // principal in the keytab. It returns a token for mutual authentication if the client asks for one.
 func (s *Service) Negotiate(token []byte) (user string, answer []byte, err error) {
 	defer func() {
-		if p := recover(); p != nil { // as in acceptor.Step
+		if p := recover(); p != nil { // the library may panic on a malformed token, as in acceptor.Step
 			user, answer, err = "", nil, fmt.Errorf("%w: %v", sasl.ErrMalformed, p)
 		}
 	}()
