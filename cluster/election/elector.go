@@ -96,7 +96,7 @@ type Elector struct {
 	self       wire.ServerID
 	voter      bool
 	config     quorum.Config
-	quorum     quorum.Quorum // of config
+	quorum     quorum.Quorum // the quorum rule of config
 	mine       peermsg.Notification
 	ineligible bool
 	unverified bool

@@ -181,7 +181,7 @@ func TestElector_FormerLeaderVotesForLongerLog(t *testing.T) {
 func TestElector_ReportsCandidateThatDoesNotLead(t *testing.T) {
 	e := candidate(has(1, 5))
 	e.Step(Received{1, looking(3, has(1, 5))}, nil)
-	e.Step(Received{3, looking(3, has(1, 5))}, nil) // elected
+	e.Step(Received{3, looking(3, has(1, 5))}, nil) // this vote elects server 3
 	if out := e.Step(Received{3, looking(3, has(1, 5))}, nil); len(out) != 0 {
 		t.Fatalf("it may still lead, since it only has not decided yet: %v", out)
 	}

@@ -18,7 +18,7 @@ import (
 // Status is the health of an ensemble.
 type Status string
 
-// The statuses.
+// The health statuses of an ensemble.
 const (
 	Healthy     Status = "healthy"     // all members serve clients and keep up
 	Degraded    Status = "degraded"    // a quorum serves clients, but not all members do
@@ -31,9 +31,9 @@ type State string
 // The states. Only Serving is healthy.
 const (
 	Serving State = "serving"
-	Lagging State = "lagging" // it has been missing a committed write for more than MaxLag
-	Syncing State = "syncing" // it is connected to the leader, and catching up
-	Down    State = "down"    // it is not connected to the leader
+	Lagging State = "lagging" // the member has been missing a committed write for more than MaxLag
+	Syncing State = "syncing" // the member is connected to the leader, and catching up
+	Down    State = "down"    // the member is not connected to the leader
 	Unknown State = "unknown" // there is no recent report from a leader
 )
 

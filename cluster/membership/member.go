@@ -24,9 +24,9 @@ func VoterCount(n int) int {
 type Member struct {
 	ID      wire.ServerID
 	Voter   bool
-	Server  string // its server.N line, without id and role
-	Present bool   // it is serving
-	Current bool   // it is serving, and lags by less than maxLag
+	Server  string // the member's server.N line, without id and role
+	Present bool   // the member is serving clients
+	Current bool   // the member is serving, and lags by less than maxLag
 }
 
 // maxLag is the replication lag below which a server counts as up to date.
@@ -58,7 +58,7 @@ const RequestTTL = 3 * time.Second
 type Request struct {
 	Kind   peermsg.MembershipRequest // peermsg.RequestJoin or peermsg.RequestLeave
 	Disk   string                    // disk id of a new server
-	Server string                    // its server.N line, without id and role
+	Server string                    // the requester's server.N line, without id and role
 	ID     wire.ServerID             // id of a server that leaves or rejoins
 }
 

@@ -6,5 +6,5 @@ import "troupe/wire"
 type Move struct {
 	ID     wire.ServerID
 	From   string // the listed address; the move is void once that has changed
-	Server string // its new line, without id and role
+	Server string // the member's new server.N line, without id and role
 }

@@ -12,7 +12,7 @@ import (
 // Config is an ensemble's membership. Server ids are sorted.
 type Config struct {
 	Voters, Observers []wire.ServerID
-	Groups            Groups // of the voters
+	Groups            Groups // the voters' groups and weights
 	// Next is the incoming configuration during a reconfiguration, otherwise nil. See Quorum.
 	Next *Config
 	// Former holds earlier static configurations whose quorums are still required: see After.

@@ -17,7 +17,7 @@ import (
 // voters count equally.
 type Groups struct {
 	Of      map[wire.ServerID]int64 // the group of each server
-	Weights map[wire.ServerID]int64 // of the servers with a weight line; the others have 1
+	Weights map[wire.ServerID]int64 // weights of the servers with a weight line; the default is 1
 }
 
 // Any reports whether there are groups or weights.

@@ -36,7 +36,7 @@ type Policy struct {
 // Refusal is why a server does not repair itself.
 type Refusal int
 
-// The refusals.
+// The reasons why a server does not repair itself.
 const (
 	NotRefused Refusal = iota
 	NoPeers

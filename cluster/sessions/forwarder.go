@@ -20,8 +20,8 @@ type Forwarder struct {
 type Admit struct {
 	Conn     uint64
 	Session  wire.SessionID
-	Timeout  int32     // milliseconds
-	Password []byte    // for a new session, or, with Unchecked, the one that the client has sent
+	Timeout  int32     // session timeout, in milliseconds
+	Password []byte    // the password for a new session, or the unverified one that the client has sent
 	Auth     []wire.ID // the client's identities
 	// Unchecked is true if the session is not in the tree, so Password has not been verified. It can only be a local
 	// session.
@@ -41,7 +41,7 @@ type (
 // Answer is what a server must do for its clients in response to a session request.
 type Answer interface{ answer() }
 
-// The answers.
+// The answers to session requests.
 type (
 	// Attach attaches a connection to its session. If it is Fresh, the record that creates the session follows.
 	Attach struct {

@@ -71,7 +71,7 @@ func (t *Ticket) Resumes() (id wire.SessionID, timeout int32) {
 // Effect is an action for the leader's driver, which must perform effects in order.
 type Effect interface{ effect() }
 
-// The effects.
+// The effects that the session manager returns.
 type (
 	// Propose submits the writes to Zab.
 	Propose struct{ *peermsg.SubmitRequest }

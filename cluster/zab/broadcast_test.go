@@ -163,7 +163,7 @@ func TestLeader_Sync_AsksALearnerThatJoinsAgain(t *testing.T) {
 func TestLeader_ShutdownEndsWithoutLearners(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
-	r.follow(3, p).step(submit(1)).step(Shutdown{}).heard(2, info(2, p)) // rejoins
+	r.follow(3, p).step(submit(1)).step(Shutdown{}).heard(2, info(2, p)) // server 3 rejoins
 	r.step(Flush{})
 	z := wire.MakeZxid(2, 1)
 	if r.step(Logged{z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {

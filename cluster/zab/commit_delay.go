@@ -9,8 +9,8 @@ import "time"
 type commitDelay struct {
 	last    int           // records in the batch in flight; 0 once it has committed
 	sent    time.Duration // when that batch was sent
-	took    time.Duration // its commit latency
-	back    time.Duration // when it committed
+	took    time.Duration // the batch's commit latency
+	back    time.Duration // when the batch was committed
 	others  int           // records already pending at that time
 	writers float64       // moving average of the number of concurrent writers
 	fewest  int           // minimum number of writers for a delay

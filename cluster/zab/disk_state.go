@@ -9,13 +9,13 @@ import (
 type Disk struct {
 	Accepted, Current wire.Epoch
 	Last              wire.Zxid
-	EpochEnds         []wire.Zxid // as in Position
+	EpochEnds         []wire.Zxid // the last zxid of each epoch in the log, as in Position
 	History           peermsg.History
 	Ensemble          string
 	// LogIntact is true if the server has been part of an established quorum since its disk was empty, so that its log is
 	// intact.
 	LogIntact                  bool
-	Imported, UnverifiedImport bool // as in Position
+	Imported, UnverifiedImport bool // whether the data were imported; see Position
 	// TrustEmpty is the operator's assertion that this server has lost no records.
 	TrustEmpty bool
 }

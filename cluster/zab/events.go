@@ -154,7 +154,7 @@ type (
 // Timer names one of a leader's independent timers.
 type Timer int
 
-// The timers.
+// The leader's timers.
 const (
 	CommitDelayTimer Timer = iota
 	SlowAckTimer

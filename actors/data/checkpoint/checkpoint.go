@@ -20,7 +20,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// Accepts.
+// Messages that the checkpoint writer accepts.
 type (
 	// Save asks for a snapshot to be written. Sent by the tree; answered by Saved.
 	Save struct {
@@ -29,7 +29,7 @@ type (
 	}
 )
 
-// Emits.
+// Messages that the checkpoint writer sends.
 type (
 	// Saved says that a checkpoint at Zxid is on disk.
 	Saved struct{ Zxid wire.Zxid }

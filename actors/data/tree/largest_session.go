@@ -10,7 +10,7 @@ import (
 // keep in reserve.
 type largest struct {
 	id         wire.SessionID
-	ephemerals int // its high-water mark
+	ephemerals int // the most ephemerals that this session has had
 }
 
 // minTrackedEphemerals is the size below which a session needs no memory reserve. It keeps the expiry of ordinary

@@ -7,14 +7,14 @@ import (
 	"troupe/wire"
 )
 
-// Accepts.
+// Membership queries that the tree accepts.
 type (
 	// Servers asks for the ensemble's membership, and whether a client with these identities may reconfigure it. Sent
 	// by the leader; answered by ServerList.
 	Servers struct{ Auth []wire.ID }
 )
 
-// Emits.
+// The tree's answers to membership queries.
 type (
 	// ServerList answers Servers. List is "" while the membership is still that of the configuration file. Version is
 	// the one that clients see in /zookeeper/config.

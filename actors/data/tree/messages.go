@@ -56,7 +56,7 @@ type (
 	}
 )
 
-// Accepted within a Reached.
+// Requests that the tree accepts wrapped in a responder.Reached.
 type (
 	// Drain asks to be told when all earlier requests of a connection have been handled; answered by
 	// Drained, also if the connection has ended.
@@ -77,7 +77,7 @@ type (
 	CheckpointSaved struct{ Zxid wire.Zxid }
 )
 
-// To itself.
+// Messages that the tree sends to itself.
 type (
 	slice   struct{} // captures the next chunk of a checkpoint
 	resume  struct{} // resumes work that is done in chunks

@@ -57,7 +57,7 @@ type (
 	Trim struct{ Below wire.Zxid }
 )
 
-// Emits.
+// Messages that the log actor sends.
 type (
 	// Durable reports that every record up to Zxid is synced.
 	Durable struct{ Zxid wire.Zxid }
@@ -86,5 +86,5 @@ type (
 	}
 )
 
-// From its own goroutines.
+// Messages from the log actor's own goroutines.
 type trimmed struct{ err error } // reports that a Trim has finished

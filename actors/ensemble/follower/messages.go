@@ -8,7 +8,7 @@
 //	txlog   --Durable, AcceptedEpochSet, CurrentEpochSet--> follower
 package follower
 
-// From its own goroutines.
+// Messages from the follower's own goroutines.
 type (
 	// stored reports that a snapshot chunk is on disk, or could not be written. After the last chunk, finish installs
 	// the snapshot.
@@ -18,7 +18,7 @@ type (
 	}
 )
 
-// To itself.
+// Messages that the follower sends to itself.
 type (
 	tick struct{}
 )

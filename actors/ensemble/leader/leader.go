@@ -33,7 +33,7 @@ type Options struct {
 	Servers        string                      // the configuration file's membership, in the format of /zookeeper/config
 	ReconfigRules  serverlist.Rules            // validates the memberships that reconfig asks for
 	Export         Exporter                    // reads snapshots for learners that are far behind
-	Password       func(wire.SessionID) []byte // as in sessions.Leader
+	Password       func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
 	TickTime       time.Duration
 	SweepEvery     time.Duration // 0: never
 	SweepMax       int           // maximum number of containers and TTL nodes that one sweep deletes

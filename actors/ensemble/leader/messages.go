@@ -26,7 +26,7 @@ type (
 	Settings struct{ Flags schema.RecordFlags }
 )
 
-// Emits.
+// Messages that the leader sends.
 type (
 	// MembershipReply answers MembershipRequest: the server's id once the request has taken effect, or why it has not
 	// yet.
@@ -41,7 +41,7 @@ type (
 	}
 )
 
-// From its own goroutines.
+// Messages from the leader's own goroutines.
 type (
 	// exported reports the end of a snapshot transfer. After a complete transfer the learner also needs the WAL that
 	// follows the snapshot: release stops retaining it, and is nil otherwise.
@@ -53,7 +53,7 @@ type (
 	}
 )
 
-// To itself.
+// Messages that the leader sends to itself.
 type (
 	tick       struct{}
 	sweepTime  struct{}

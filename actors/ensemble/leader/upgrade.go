@@ -13,7 +13,7 @@ const restartTime = 15 * time.Second
 
 // upgrade records which servers keep the cluster version from being raised.
 type upgrade struct {
-	servers string // their ids
+	servers string // ids of the servers that the upgrade waits for
 	since   time.Duration
 	logged  bool
 	held    bool // the version is held until an operator finalizes it, and that has been logged

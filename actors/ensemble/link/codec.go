@@ -32,9 +32,9 @@ func newCodec() codec {
 
 // Protobuf field numbers in the messages of Proto.Actor's remote.
 const (
-	fieldBatch    = 1 // of RemoteMessage
-	fieldEnvelope = 3 // of MessageBatch
-	fieldData     = 2 // of MessageEnvelope
+	fieldBatch    = 1 // field number in RemoteMessage
+	fieldEnvelope = 3 // field number in MessageBatch
+	fieldData     = 2 // field number in MessageEnvelope
 )
 
 // Marshal implements encoding.CodecV2. It does not copy a batch's data.

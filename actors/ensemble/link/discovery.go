@@ -24,7 +24,7 @@ const discoveryProtocol = "troupe-card"
 type Caller struct {
 	Info          peermsg.NodeInfo
 	From          net.Addr
-	Authenticated bool // it has proved the quorum secret or a certificate
+	Authenticated bool // the caller has authenticated with the quorum secret or a certificate
 }
 
 // OnNodeInfo sets the handler of discovery requests. The handler may take a few seconds.
@@ -81,7 +81,7 @@ func (n *Network) ExchangeNodeInfo(ctx context.Context, address string, info pee
 			return answer, err
 		}
 	}
-	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })() // ends the exchange
+	defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })() // cancellation aborts the exchange
 	if _, err = c.Write(info.Pack()); err == nil {
 		answer, err = peermsg.ReadNodeInfo(c)
 	}

@@ -97,7 +97,7 @@ func receive[T any](t testing.TB, what string, from <-chan T) T {
 // testNetwork connects servers, and lets a test disturb their connections.
 type testNetwork struct {
 	mu    sync.Mutex
-	at    map[wire.ServerID]string // addresses
+	at    map[wire.ServerID]string // the servers' addresses, by id
 	conns map[*testConn]bool
 	holes map[[2]wire.ServerID]bool // everything from the first server to the second is lost
 }
@@ -300,7 +300,7 @@ func (f *testNetwork) listen(t testing.TB, id wire.ServerID, peers []wire.Server
 	addresses := map[wire.ServerID]string{}
 	for _, p := range peers {
 		members = append(members, peermsg.Member{ID: p, Voter: true})
-		addresses[p] = "" // f.address has it
+		addresses[p] = "" // f.address supplies this peer's address
 	}
 	s.hello.Store(&peermsg.Hello{Incarnation: incarnations.Add(1), Members: members,
 		Record: peermsg.Versions{Low: 1, High: 2}, ClusterVersions: peermsg.Versions{Low: 1, High: 1}})

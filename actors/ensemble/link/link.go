@@ -83,7 +83,7 @@ func New(o Options) *Link {
 // randomID returns a random nonce, which is never 0.
 func randomID() uint64 {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
+	_, _ = rand.Read(b[:]) // crypto/rand.Read never fails
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 

@@ -50,7 +50,7 @@ type (
 	frame []byte
 )
 
-// To itself.
+// Messages that the link sends to itself.
 type (
 	tick struct{}
 	// redial starts the next attempt to connect. It is ignored if its number is out of date, because a

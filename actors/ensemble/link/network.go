@@ -33,7 +33,7 @@ type NetworkOptions struct {
 	// does, and dial it.
 	Unassigned bool
 	Bind       string                     // host:port to listen on, or several with | between them; port 0 is picked by the kernel
-	Addresses  map[wire.ServerID]string   // of the peers, as in SetServer; names are resolved at dial time
+	Addresses  map[wire.ServerID]string   // the peers' addresses, as in SetServer; names are resolved at dial time
 	Resolve    func(wire.ServerID) string // if not nil, returns the present address of a server, in place of the one in Addresses
 	// LocalAddress is the address to connect from, "" for whichever the kernel picks.
 	LocalAddress string
@@ -44,7 +44,7 @@ type NetworkOptions struct {
 	// Dial replaces net.Dialer.
 	Dial     func(ctx context.Context, peer wire.ServerID, addr string) (net.Conn, error)
 	Log      zerolog.Logger
-	Counters *Counters // nil: its own
+	Counters *Counters // the metrics to update; nil creates private ones
 	// Resolver resolves the servers' names; nil: one that asks the system's name servers. The Network closes it.
 	Resolver *resolver.Resolver
 	// SelfManaged reports that the ensemble assigns the servers' ids, which changes the advice in messages.

@@ -146,7 +146,7 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           own,
 		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // VerifyConnection does it
+		InsecureSkipVerify:     true, // VerifyConnection verifies the certificate instead
 		SessionTicketsDisabled: true,
 		NextProtos:             []string{"h2", discoveryProtocol},
 		VerifyConnection: func(cs tls.ConnectionState) error {

@@ -30,9 +30,9 @@ type Options struct {
 	Self      wire.ServerID
 	Ensemble  Ensemble         // nil for a standalone server
 	Leader    leader.Options   // template: the peer fills in the fields that change with each role
-	Follower  follower.Options // likewise
+	Follower  follower.Options // template for the follower's options, filled in like Leader
 	Log       *actor.PID
-	Local     *clients.LocalSessions // nil: this server keeps none
+	Local     *clients.LocalSessions // the local sessions; nil if they are disabled
 	CarryOver zab.CarryOver          // the log state found by recovery
 	// TrustEmpty makes this server's vote count although it may have lost records.
 	TrustEmpty       bool
@@ -41,14 +41,14 @@ type Options struct {
 	Elected          func(wire.ServerID) // called with the elected leader, and with Nobody when a new election is about to start
 	OnDigestMismatch func()              // called on a digest mismatch
 	ReadOnlyOptions  ReadOnlyOptions
-	Node             node.Options // without Self and ReadsAfter
+	Node             node.Options // options of the node state machine; the peer sets the server id and the read-only delay
 }
 
 // Peer is the actor that drives a server's roles, like ZooKeeper's QuorumPeer.
 type Peer struct {
 	o                 Options
 	links             map[wire.ServerID]*actor.PID
-	senders           *role.Senders             // of the links
+	senders           *role.Senders             // the sender process of each link
 	route             atomic.Pointer[actor.PID] // the role that links deliver to directly; nil if they deliver to the peer
 	eval              atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
 	reachable         map[wire.ServerID]bool
@@ -178,7 +178,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	tell := func(m any) { root.Send(self, m) }
 	o := p.o.Ensemble.Link(id)
 	var eval atomic.Uint32                  // the highest cluster version that the other server supports
-	var hello atomic.Pointer[peermsg.Hello] // its last Hello
+	var hello atomic.Pointer[peermsg.Hello] // the last Hello received from this peer
 	p.withLineage(&o)
 	o.Check = p.checkVersion(o.Check)
 	o.OnHello = func(_ actor.Context, h peermsg.Hello) { tell(&met{id, h}) }

@@ -40,7 +40,7 @@ const (
 	maxAddresses = 256
 )
 
-// Repairer is the part of a server that looks after its disk.
+// Repairer scrubs a server's files, and replaces corrupt ones from its peers.
 type Repairer struct {
 	Config  *config.Config
 	Network *link.Network // nil for a standalone server

@@ -82,7 +82,7 @@ func ticks(n int, cfg *config.Config) time.Duration { return time.Duration(max(n
 // newID returns a random cluster id. takenOver says that the ensemble started from imported data.
 func newID(takenOver bool) string {
 	b := make([]byte, 16)
-	rand.Read(b) // never fails
+	rand.Read(b) // crypto/rand.Read never fails
 	id := hex.EncodeToString(b)
 	if takenOver {
 		id = adopted + "-" + id

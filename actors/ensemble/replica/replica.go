@@ -154,7 +154,7 @@ type Options struct {
 	LastCounter uint32        // see zab.Options
 }
 
-// Replica is the actor.
+// Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
 type Replica struct {
 	o           Options
 	disk        *disk           // nil while no files are open
@@ -173,7 +173,7 @@ type Replica struct {
 	oldEnsemble
 }
 
-// New makes the actor.
+// New returns a Replica actor.
 func New(o Options) *Replica { return &Replica{o: o, children: make(map[string]bool)} }
 
 // Receive implements actor.Actor.

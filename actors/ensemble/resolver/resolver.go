@@ -38,7 +38,7 @@ type Options struct {
 	Log   zerolog.Logger
 }
 
-// Resolver is safe for concurrent use.
+// Resolver resolves and caches the servers' DNS names. It is safe for concurrent use.
 type Resolver struct {
 	o      Options
 	dns    *net.Resolver
@@ -66,7 +66,7 @@ type entry struct {
 	stale    bool // the last lookup got no response
 
 	pending chan struct{} // closed when the lookup in progress ends; nil if there is none
-	began   time.Time     // of that lookup
+	began   time.Time     // when the lookup in flight began
 	due     time.Time     // of the next one
 	backoff time.Duration
 	used    time.Time

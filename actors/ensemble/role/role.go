@@ -13,7 +13,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// To a role.
+// Messages to a leader or follower.
 type (
 	// Received carries a message from another server.
 	Received struct {
@@ -31,7 +31,7 @@ type (
 	TransferLeadership struct{ To wire.ServerID }
 )
 
-// From a role.
+// Messages from a leader or follower.
 type (
 	// Serving says that the role is ready to serve clients.
 	Serving struct {
@@ -46,7 +46,7 @@ type (
 		Halt         bool // no server may serve, since no quorum agrees on a tree
 		Yield        bool // this server should stay out of elections for a while
 		CarryOver    zab.CarryOver
-		Created      []wire.SessionID // as clients.Clients.End returns them
+		Created      []wire.SessionID // the sessions whose creation was committed while no role owned the local sessions
 	}
 	// LogDiverged says that this server has committed records that the ensemble lacks, so that its data will be
 	// replaced.

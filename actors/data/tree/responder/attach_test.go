@@ -28,7 +28,7 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	}
 	r.ask(3, read(1, 0, get("/a")))
 	r.expect(3, `1@4 "late" v1`)
-	r.Attach(&Attach{Conn: 4, Session: 0x10, Generation: 1}) // a former generation
+	r.Attach(&Attach{Conn: 4, Session: 0x10, Generation: 1}) // an Attach with a superseded generation
 	r.expect(4, "ended: session moved to another connection")
 	r.expect(3)
 	if r.table.attach[0x10].id != 3 || len(r.table.conns) != 2 {

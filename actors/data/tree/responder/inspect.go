@@ -19,7 +19,7 @@ type inspector struct {
 	chunker *chunker
 	tally   *tally
 	audit   *auditor // nil if records are not audited
-	since   int64    // see SetUnusedSince
+	since   int64    // the earliest time from which an unused container's age counts
 }
 
 type (
@@ -39,7 +39,7 @@ type (
 		All      bool
 		Data     []byte
 		Stat     wire.Stat
-		Children []string // in no order
+		Children []string // names of the children, unsorted
 		ACL      []wire.ACL
 		// Permissions are those of Inspect.Auth. PermDelete refers to the znode itself, not to its children as in an
 		// ACL.

@@ -12,7 +12,7 @@ import (
 var clickHouseCodes = map[wire.ErrorCode]wire.ErrorCode{
 	wire.QuotaExceeded:      wire.BadArguments, // ClickHouse retries after OutOfMemory, and a quota does not clear by itself
 	wire.EphemeralOnLocal:   wire.BadArguments,
-	wire.ReconfigDisabled:   wire.Unimplemented, // as from Keeper
+	wire.ReconfigDisabled:   wire.Unimplemented, // Keeper answers a disabled reconfig with Unimplemented
 	wire.NewConfigNoQuorum:  wire.OperationTimeout,
 	wire.ReconfigInProgress: wire.OperationTimeout,
 	wire.RequestTimeout:     wire.OperationTimeout,

@@ -22,7 +22,7 @@ const (
 // sharedList is the last long list with Stats or data. Invariant: no znode has changed since it was made. Replies share it, so that
 // requests which are pipelined, or come from many connections, take its memory once.
 type sharedList struct {
-	query   wire.ListChildren // without Watch
+	query   wire.ListChildren // the list request, with Watch cleared
 	auth    []wire.ID
 	skipACL bool
 	reply   *wire.ChildrenReply

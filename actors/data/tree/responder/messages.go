@@ -26,7 +26,7 @@ type (
 		Conn       watch.Conn
 		Session    wire.SessionID
 		Generation schema.Generation
-		Timeout    int32 // milliseconds
+		Timeout    int32 // session timeout, in milliseconds
 		Auth       []wire.ID
 		Fresh      bool // the session is new
 		// Password is that of a session which only this server knows; nil if the tree has the session.
@@ -80,7 +80,7 @@ type (
 	DryRun struct {
 		Conn              watch.Conn
 		Record            schema.Record
-		CanOvertakeWrites bool // as in Sync
+		CanOvertakeWrites bool // the request follows none of its connection's writes, as in Sync
 	}
 )
 
@@ -150,7 +150,7 @@ type (
 // Verdict says whether a client may attach.
 type Verdict int
 
-// The verdicts.
+// The outcomes of a connect request's validation.
 const (
 	Accepted             Verdict = iota // the client may attach
 	NoSession                           // the session does not exist
@@ -181,16 +181,16 @@ type (
 		AllWatches                      int
 		Applied                         wire.Zxid
 		Eval                            uint8         // the active cluster version
-		Features                        wire.Features // those that are announced to ClickHouse
+		Features                        wire.Features // the Keeper features that are announced to ClickHouse
 		Digest                          uint64
 		RootACL                         []wire.ACL                   // must not be written to
 		SkipACL                         bool                         // ACLs are not checked
-		Quotas                          map[string]znode.Quota       // by namespace
-		Reads, Writes                   map[string]SizeStats         // by namespace; of the requests that clients have sent
+		Quotas                          map[string]znode.Quota       // quota limits and usage, by namespace
+		Reads, Writes                   map[string]SizeStats         // sizes of clients' reads and writes, by namespace
 		Fired                           map[wire.EventType]SizeStats // watches that have fired, by event
 		WatchBytes                      int64                        // length of all watch events sent
 		SessionEphemerals               map[wire.SessionID][]string
-		SessionTimeouts                 map[wire.SessionID]int32 // milliseconds
+		SessionTimeouts                 map[wire.SessionID]int32 // session timeouts, in milliseconds
 		SessionEnds                     map[wire.SessionID]int64 // when each session expires, in milliseconds since 1970; only the leader has them
 		LocalEnds                       map[wire.SessionID]int64 // expiry times of local sessions; nil if there are none
 		WatchesBySession                map[wire.SessionID][]string

@@ -111,8 +111,8 @@ func TestWatch_NeedsPermissionToRead(t *testing.T) {
 func TestSetWatches_CatchesUpBeforeItsReply(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
-	for _, q := range []wire.Request{create("/old", ""), create("/new", ""), create("/kids", ""), create("/calm", ""), // 2..5
-		set("/new", "x"), create("/kids/k", "")} { // 6, 7
+	for _, q := range []wire.Request{create("/old", ""), create("/new", ""), create("/kids", ""), create("/calm", ""), // these writes get zxids 2 to 5
+		set("/new", "x"), create("/kids/k", "")} { // these writes get zxids 6 and 7
 		r.commit(0, 0, q)
 	}
 	list := []string{"/old", "/new", "/kids", "/calm", "/none"}

@@ -13,8 +13,8 @@ type (
 	SampleWatches struct{ Paths []string }
 	// WatchSample answers SampleWatches.
 	WatchSample struct {
-		Watches map[string]int          // by path; an estimate if there are more than maxSampled watches
-		Hiding  map[string][][]wire.ACL // as in TreeStats
+		Watches map[string]int          // number of watches by path; an estimate if there are more than maxSampled
+		Hiding  map[string][][]wire.ACL // the restrictive ACLs on each path and its ancestors
 	}
 )
 

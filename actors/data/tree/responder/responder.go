@@ -217,6 +217,5 @@ func (c *Responder) Sessions() *SessionList {
 	return p
 }
 
-// Flush passes the messages for connections since the last Flush to send. Each is a *Welcome, *Deliver, *Tried, *Ended,
-// *Verified, *SessionGone, *Redirect or *Counted. A connection gets the first four in this order, and before the others.
+// Flush passes the messages for connections that were queued since the last Flush to send.
 func (c *Responder) Flush(send func(watch.Conn, any)) { c.table.flush(send) }

@@ -103,7 +103,7 @@ func TestSync_WaitsForItsZxid(t *testing.T) {
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.connect(3, 0x30)
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 1, Path: "/s"}, 3}) // applied already
+	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 1, Path: "/s"}, 3}) // this zxid has been applied already
 	r.expect(1, "1@3 /s")
 	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 2, Path: ""}, 5})
 	r.AnswerWhenApplied(&Reached{&Sync{Conn: 3, Xid: 1, Path: "/c"}, 5})

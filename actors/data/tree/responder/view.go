@@ -15,7 +15,7 @@ type view struct {
 	configSkipsACL bool               // this server's configuration has skipACL, which applies only if the leader's does too
 	skipACL        bool               // this server does not check ACLs
 	config         string             // data of /zookeeper/config until a client writes it; "" to use the tree's data
-	began          int64              // see Responder.SetServingSince
+	began          int64              // the time since which this server has been serving
 	keeper         KeeperInfo
 }
 

@@ -20,7 +20,7 @@ var seeds = flag.Int("seeds", 3, "seeds of the random test")
 type model struct {
 	*Store
 	rnd   *rand.Rand
-	nodes map[string]*schema.Znode // by path
+	nodes map[string]*schema.Znode // the expected znodes, by path
 	marks map[string]uint8
 	kids  map[string]int
 	held  [][2][]byte   // data that Value has returned, and copies

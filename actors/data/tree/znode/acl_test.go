@@ -106,7 +106,7 @@ func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {
 	for _, c := range []struct {
 		acl  []wire.ACL
 		auth []wire.ID
-		want bool // to read
+		want bool // whether reading is permitted
 	}{
 		{nil, nil, true}, {[]wire.ACL{anyone(wire.PermRead)}, nil, true},
 		{[]wire.ACL{anyone(wire.PermAll &^ wire.PermRead)}, []wire.ID{local, jo}, false},

@@ -33,7 +33,7 @@ type Snapshot struct {
 	Digest         uint64
 	ClusterVersion uint8                            // cluster version of the record at Zxid
 	Live           int64                            // approximate size of the whole tree and all sessions on disk
-	Nodes          iter.Seq2[string, *schema.Znode] // in the order of paths
+	Nodes          iter.Seq2[string, *schema.Znode] // the changed znodes, sorted by path
 	Sessions       map[wire.SessionID]*schema.Session
 }
 

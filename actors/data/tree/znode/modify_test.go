@@ -107,7 +107,7 @@ func TestDeleteContainer_OnlyIfUnchanged(t *testing.T) {
 		s := w.stat(path)
 		return &wire.DeleteContainer{Path: path, Czxid: s.Czxid, Mtime: s.Mtime}
 	}
-	w.fails(wire.BadArguments, seen("/c")) // from a client
+	w.fails(wire.BadArguments, seen("/c")) // a client may not send this operation
 	w.session = 0
 	w.fails(wire.NoNode, &wire.DeleteContainer{Path: "/none"})
 	w.fails(wire.BadArguments, &wire.DeleteContainer{Path: ""}) // the root is no container

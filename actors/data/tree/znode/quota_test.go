@@ -112,9 +112,9 @@ func TestQuota_HardLimitsRefuseWrites(t *testing.T) {
 	w.fails(wire.QuotaExceeded, createMode("/q/c", wire.ModeEphemeralSequential))
 	w.ok(set("/q/a", "12345678")) // exactly ten bytes in all
 	w.fails(wire.QuotaExceeded, set("/q/a", "123456789"))
-	w.fails(wire.QuotaExceeded, &wire.SetData{Path: "/q/b", Data: []byte("1"), Version: 99}) // before BadVersion
+	w.fails(wire.QuotaExceeded, &wire.SetData{Path: "/q/b", Data: []byte("1"), Version: 99}) // the quota is checked before the version
 	w.ok(setACL("/q/b", anyone(wire.PermAll&^wire.PermWrite)))
-	w.fails(wire.NoAuth, set("/q/b", "1")) // after NoAuth
+	w.fails(wire.NoAuth, set("/q/b", "1")) // the ACL is checked before the quota
 	w.ok(del("/q/b"), set("/q/a", "1"), createData("/q/c", "1234567"))
 	w.usage("/q", "count=3,bytes=10")
 	w.flags &^= schema.FlagEnforceQuota

@@ -5,7 +5,7 @@ import "troupe/actors/data/tree/slab"
 // Size is the number of znodes in a subtree and the length of their names and data.
 type Size struct {
 	Nodes int
-	Bytes int64 // of their names and data
+	Bytes int64 // total length of the znodes' names and data
 }
 
 // Sizes sums the sizes of up to limit znodes by parent path. It is a cursor: from is 0 at first and then the previous
