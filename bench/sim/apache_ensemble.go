@@ -15,9 +15,9 @@ import (
 // replication among its own servers is not simulated.
 type old struct {
 	w         *world
-	log       []peermsg.Relayed // what its leaders have proposed
-	done      int               // how many of these are committed
-	inherited int               // how many the present leader had when it began
+	log       []peermsg.Relayed // the records that the Apache leaders have proposed
+	done      int               // number of committed records in log
+	inherited int               // number of records that the current leader had when it was elected
 	epoch     wire.Epoch
 	leads     bool
 	backed    bool // a quorum has acknowledged the leader's history
@@ -102,7 +102,7 @@ func (o *old) elect() {
 			return
 		}
 		if o.w.odds(2) {
-			o.log = o.log[:at:at] // those who elect the leader do not have it
+			o.log = o.log[:at:at] // the electing quorum lacks the reconfiguration, so it is truncated
 		}
 	}
 	o.epoch++
@@ -110,13 +110,13 @@ func (o *old) elect() {
 	if o.backed {
 		o.done = len(o.log)
 	}
-	if !o.over() { // what it broadcasts counts
+	if !o.over() { // records of a leader before the cutover count as broadcast
 		o.w.chain.primaries = append(o.w.chain.primaries, primary{name: "an old leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
 	}
 	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pending())
 }
 
-// lose ends the leader's term.
+// lose makes the old ensemble lose its leader.
 func (o *old) lose() {
 	if !o.leads {
 		return
@@ -200,7 +200,7 @@ func (o *old) resign() {
 	}
 }
 
-// heard handles a server's packet.
+// heard handles a packet from a new server.
 func (o *old) heard(l *line, p *peermsg.Packet) {
 	switch p.Kind {
 	case peermsg.PacketFollowerInfo, peermsg.PacketObserverInfo:

@@ -28,11 +28,11 @@ func (n *node) apply(r *schema.Record) {
 	}
 }
 
-// reads are the requests that clients here read by.
+// reads are the opcodes with which the simulated clients read.
 var reads = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
 
-// applyInSlices applies every other record in the smallest slices, between which this server answers the reads that have come. Real
-// servers do so only with records that change many znodes.
+// applyInSlices applies every second record in minimal chunks, and answers waiting reads between the chunks. A real
+// server does that only for records that change many znodes.
 func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 	if r.Zxid%2 == 0 {
 		return n.responder.Apply(r)
@@ -51,7 +51,7 @@ func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 	}
 }
 
-// tellDigest answers a leader's probe, once its zxid has been applied.
+// tellDigest answers a leader's digest request once its zxid has been applied.
 func (n *node) tellDigest(z wire.Zxid) {
 	if z > n.tree.Applied() {
 		n.probed = append(n.probed, z)
@@ -62,7 +62,7 @@ func (n *node) tellDigest(z wire.Zxid) {
 	}
 }
 
-// probe has the servers' trees compared, if this server leads.
+// probe starts a comparison of tree digests, if this server is the leader.
 func (n *node) probe() {
 	if n.leader != nil && n.sessions.HasBegun() && n.w.o.Mutation != NeverCompare {
 		n.step(zab.OwnDigest{Zxid: n.tree.Applied(), Value: n.tree.Digest()})
@@ -77,10 +77,10 @@ func (n *node) corruptTree() {
 	corrupted := copyAt(n.tree, last.Zxid-1)
 	corrupted.Perform(last, &znode.Txn{Changes: []znode.Change{{Kind: znode.Put, Path: "/zookeeper/quota",
 		Node: &schema.Znode{Data: []byte("spoilt"), ACL: &wire.OpenACL}}}}, nil)
-	*n.tree = *corrupted // the responder has a pointer to the tree
+	*n.tree = *corrupted // overwrite in place, because the responder holds a pointer to the tree
 }
 
-// transfer sends the present tree to a learner, in several pieces.
+// transfer sends a snapshot of the current tree to a learner, in several chunks.
 func (n *node) transfer(f zab.SendSnapshot) {
 	s := &state{tree: clone(n.tree), zxid: n.tree.Applied(), index: n.index, last: n.delivered}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
@@ -102,7 +102,7 @@ func (n *node) transfer(f zab.SendSnapshot) {
 	n.after(n.w.upTo(100*time.Millisecond), next)
 }
 
-// stateReceived stores a state once all pieces have arrived. Then the server is rebuilt from it.
+// stateReceived stores a snapshot once all chunks have arrived, and restarts the server from it.
 func (n *node) stateReceived(m *peermsg.TransferChunk) {
 	if !n.receiving || m.JoinID != n.join {
 		return

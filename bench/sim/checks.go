@@ -8,7 +8,7 @@ import (
 // Check names an invariant.
 type Check string
 
-// The checks.
+// The invariants that the simulator checks.
 const (
 	Integrity          Check = "integrity"
 	Agreement          Check = "agreement"

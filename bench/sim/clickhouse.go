@@ -51,7 +51,7 @@ func (c *client) askKeeper() {
 	if c.onlyReads || w.odds(2) {
 		reads := []wire.Request{&wire.ListChildren{Path: subtree, Kind: wire.PersistentChildren}, &wire.ListRecursive{Path: subtree, Limit: 10},
 			&wire.ListChildren{Path: subtree, More: true, Stats: true, Data: true}}
-		if c.features == announced { // until then, a multiRead is that of ZooKeeper
+		if c.features == announced { // until the features are announced, multiRead has ZooKeeper's format
 			reads = append(reads, &wire.MultiRead{Ops: reads})
 		}
 		c.ask(op{kind: listing, path: subtree, request: pick(w, reads)})
@@ -151,7 +151,7 @@ func (c *client) keeperAnswered(o *op, a *answer) {
 	}
 }
 
-// shows reports whether the result of a read fits the subtree's value.
+// shows reports whether the result of a read matches the subtree's value.
 func shows(r wire.Result, value string) bool {
 	both := func(names []string) bool {
 		return slices.Equal(slices.Sorted(slices.Values(names)), []string{"a", "b"})

@@ -67,7 +67,7 @@ type answer struct {
 type client struct {
 	w               *world
 	id              int
-	timeout         int32          // of its sessions, in milliseconds
+	timeout         int32          // session timeout, in milliseconds
 	onlyReads       bool           // writes nothing
 	acceptsReadOnly bool           // accepts a read-only server
 	readOnly        bool           // is connected to a read-only server
@@ -85,12 +85,12 @@ type client struct {
 	open      []op                // outstanding requests
 	watched   map[*register]int32 // by register with a watch on this connection: its version when the watch was set
 	saw       map[*register]int32 // the highest version that this session has seen, plus 1; see version
-	silent    time.Duration       // it sends nothing until then
+	silent    time.Duration       // the client sends nothing until this time
 
-	// Near the end of a run:
+	// State for the end of a run.
 	resting  bool // the client only keeps its session alive
-	quitting bool // it also closes its session
-	finished bool // its session has ended, and it opens no other
+	quitting bool // the client also closes its session
+	finished bool // the client's session has ended, and it opens no other
 }
 
 func newClient(w *world, id int) *client {
@@ -260,7 +260,7 @@ func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
 func (c *client) syncedRead() {
 	r := pick(c.w, c.w.chain.registers)
 	known := max(r.done, c.version(r))
-	if c.readOnly { // the server may lack what others have written
+	if c.readOnly { // a read-only server may lack other clients' writes
 		known = c.version(r)
 	}
 	c.ask(op{kind: syncing, path: r.path, request: &wire.Sync{Path: r.path}})
@@ -316,7 +316,7 @@ func (c *client) received(r *wire.Reply) {
 	if r.Xid == wire.XidPing {
 		return
 	}
-	a := answer{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // version 0: it has been created
+	a := answer{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // a creation counts as version 0
 	if r.Err != wire.OK {
 		a.version = -1
 	}
@@ -352,7 +352,7 @@ func (c *client) answered(a answer) {
 	c.checkError(&o, &a)
 	c.keeperAnswered(&o, &a)
 	switch {
-	case o.kind == getting: // also if there is no such register yet, which is version -1
+	case o.kind == getting: // a register that does not exist yet counts as version -1
 		c.gotData(&o, &a)
 	case a.err != wire.OK:
 	case o.kind == closingSession:

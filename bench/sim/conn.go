@@ -20,13 +20,13 @@ type conn struct {
 	inc        int
 	number     watch.Conn
 	client     *client
-	password   []byte             // for a new session
+	password   []byte             // the password for a new session
 	session    wire.SessionID     // 0 until the client is attached
-	generation schema.Generation  // likewise
+	generation schema.Generation  // the connection's generation; 0 until the client is attached
 	floor      schema.Generation  // the highest generation that the session had when the client connected
 	unread     []connection.Frame // requests that are handled together
-	term       int                // of the leader or follower that handles its requests
-	asks       *sessions.Clients  // of that leader or follower
+	term       int                // the leadership whose leader or follower handles the connection's requests
+	asks       *sessions.Clients  // the session handler of that leader or follower
 	sent       uint64             // number of requests to the leader; for mutations
 	closed     bool
 	readOnly   bool // the server was in read-only mode when the client connected
@@ -114,7 +114,7 @@ func (c *conn) read() {
 	}
 }
 
-// hungUp says that the client has closed the connection.
+// hungUp handles the client's close of the connection.
 func (c *conn) hungUp() {
 	c.read()
 	if !c.closed {

@@ -13,7 +13,7 @@ import (
 // a zeroed block or a missing file makes the data unreadable. A truncation, a zeroed tail or an old file version leaves
 // a readable log that ends below its high watermark. Package cluster/repair decides what follows, as in a real server.
 
-// damage is what is wrong with a disk.
+// damage describes the corruption of a disk.
 type damage struct {
 	unreadable bool // recovery fails on a checksum
 	latent     bool // the scrub has found damage in a file that a start does not read
@@ -25,7 +25,7 @@ type damage struct {
 
 const repairInterval = 500 * time.Millisecond
 
-// planDamage damages the disks of a minority. The other servers may lack the latest writes, or be away for a while.
+// planDamage corrupts the disks of a minority. The other servers may lack the latest writes, or be down for a while.
 func (w *world) planDamage() {
 	order := slices.Clone(w.nodes)
 	w.rnd.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
@@ -79,7 +79,7 @@ func (w *world) damage(n *node) {
 		if d.committed = min(d.committed, last); w.odds(2) { // an older version of the file also has older epochs
 			d.accepted, d.current = min(d.accepted, last.Epoch()), min(d.current, last.Epoch())
 		}
-		d.crash() // so that its image is that of the short log
+		d.crash() // the crash resets the disk's image to the truncated log
 		w.tell("the log of server %d loses the records from %v to %v", n.id, last+1, mark.last)
 	default:
 		w.tell("a file of server %d fails its checksum", n.id)

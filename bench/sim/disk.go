@@ -19,7 +19,7 @@ import (
 // the same sum at a zxid are equal up to there.
 type entry struct {
 	zxid   wire.Zxid
-	hash   uint64 // of data
+	hash   uint64 // hash of the record's data
 	sum    uint64
 	record schema.Record
 	data   []byte
@@ -64,7 +64,7 @@ func chainSum(before, hash uint64) uint64 {
 	return (before+0x9e3779b97f4a7c15)*0xff51afd7ed558ccd ^ hash
 }
 
-// operation is an operation of a disk.
+// operation is a queued disk operation.
 type operation struct {
 	kind       operationKind
 	entries    []entry
@@ -87,16 +87,16 @@ const (
 	inheriting
 )
 
-// state is a checkpoint: a tree, which is never changed, and its place in the log.
+// state is a checkpoint: an immutable tree, and its position in the log.
 type state struct {
 	tree  *znode.Tree
 	zxid  wire.Zxid
-	index int // in the chain
+	index int // position in the chain of committed records
 	last  link
 }
 
-// disk is a server's disk. Operations are done in order. When the server crashes, a random number of the first ones is
-// still done, and the others are lost.
+// disk is a server's simulated disk. Operations complete in order. In a crash, a random prefix of the queued operations
+// completes, and the rest is lost.
 type disk struct {
 	w       *world
 	n       *node
@@ -111,7 +111,7 @@ type disk struct {
 	logIntact         bool
 	rules             []string // the rules by which this server has counted votes: see quorum.Config.CountBy
 	state             *state
-	place             bootstrap.MemberState // of a self-managed server
+	place             bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
 	followed
 	restored
@@ -162,7 +162,7 @@ func (d *disk) truncate(after wire.Zxid) {
 	d.ask(operation{kind: truncating, zxid: after})
 }
 
-// work does the next operation. Consecutive appends are done together.
+// work executes the next queued operation. Consecutive appends are batched (group commit).
 func (d *disk) work() {
 	if d.busy || len(d.queue) == 0 {
 		return
@@ -229,7 +229,7 @@ func (d *disk) do(o *operation) {
 	}
 }
 
-// tell tells the server that an operation is done.
+// tell notifies the server that a disk operation is complete.
 func (d *disk) tell(o *operation) {
 	switch o.kind {
 	case appending:
@@ -256,7 +256,7 @@ func (d *disk) whenDrained(f func()) {
 	d.drained = append(d.drained, f)
 }
 
-// crash loses the operations that are not done, except for a random number of the first ones.
+// crash completes a random prefix of the queued operations, and loses the rest.
 func (d *disk) crash() {
 	for i := range d.w.rnd.IntN(len(d.queue) + 1) {
 		d.do(&d.queue[i])

@@ -13,7 +13,7 @@ import (
 type fault struct {
 	name    string
 	longest time.Duration
-	after   time.Duration // how much longer its consequences may last
+	after   time.Duration // how much longer the fault's consequences may last
 	begin   func(w *world, n *node, d time.Duration)
 }
 
@@ -363,7 +363,7 @@ func (w *world) describe() string {
 	s := w.unsettled()
 	for _, n := range w.nodes {
 		if n.tree == nil {
-			continue // it was never started
+			continue // this server was never started
 		}
 		s += fmt.Sprintf("; %v: alive %v, leads %v, follows %v, leader %d, serving %v, applied %v, elector %+v", n, n.alive, n.leader != nil,
 			n.follower != nil, n.leaderID, n.serving, n.tree.Applied(), n.elector.State())

@@ -18,7 +18,7 @@ type chain struct {
 	links      []link
 	trees      []uint64 // the tree's digest after each record
 	primaries  []primary
-	broadcast  map[uint64]origin // by the record's hash
+	broadcast  map[uint64]origin // the origin of each broadcast record, by its hash
 	sessions   map[wire.SessionID]*sessionState
 	discovered map[wire.Epoch]string // the leader that proposed each epoch
 	terms      map[wire.Epoch]string
@@ -32,12 +32,12 @@ type chain struct {
 // sessionState is the checks' model of a global session. The slices are indexed by server, and hold what that server
 // knew as the leader.
 type sessionState struct {
-	timeout time.Duration // when the session was created
+	timeout time.Duration // the timeout with which the session was created
 	alive   bool
 	begun   time.Duration
-	cxid    wire.Xid                    // of the last committed write
+	cxid    wire.Xid                    // cxid of the session's last committed write
 	heard   []time.Duration             // when the leader last heard of the client
-	granted []time.Duration             // the timeout
+	granted []time.Duration             // the timeout that each leader has granted
 	holder  []schema.Generation         // the generation of the session's connection
 	latest  schema.Generation           // the highest generation that was attached
 	agreed  map[schema.Generation]int32 // the timeout of each connection, in milliseconds
@@ -131,7 +131,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	case r.Flags&schema.FlagLocal != 0:
 		w.locals.committed(w, r, out)
 	case r.Op == wire.OpCreateSession:
-		if l != nil && w.old == nil { // an old ensemble does so with a mark that is set again
+		if l != nil && w.old == nil { // an Apache ensemble may create a marker session twice
 			w.fail(Sessions, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
@@ -142,7 +142,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 		}
 		w.locals.upgraded(w, r)
 	case l == nil:
-	case out.Err == wire.SessionExpired, !l.alive: // without effect
+	case out.Err == wire.SessionExpired, !l.alive: // the write has no effect
 	case r.Cxid != 0 && r.Cxid <= l.cxid && !isMark(r.Session):
 		w.fail(Requests, "session %v: %d is committed after %d", r.Session, r.Cxid, l.cxid)
 	case r.Cxid != 0:
@@ -242,7 +242,7 @@ func (w *world) checkExpired(n *node, id wire.SessionID) {
 func (w *world) checkGone(c *client) {
 	w.locals.checkGone(c)
 	if c.conn != nil && c.conn.readOnly {
-		return // a server without a leader says this of all sessions that it does not know
+		return // a leaderless server reports every session that it does not know as expired
 	}
 	if l := w.chain.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
 		w.fail(Sessions, "client %d is told that session %v is over", c.id, c.session)
@@ -307,7 +307,7 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 
 // checkAcked is called when a leader gets an acknowledgement. The learner's log has to be equal to the leader's up to there.
 func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z wire.Zxid) {
-	if w.operating != nil { // ids are not unique there
+	if w.operating != nil { // server ids are not unique in the operator scenario
 		return
 	}
 	f := w.node(from)
@@ -317,7 +317,7 @@ func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z w
 	sum, ok := f.disk.log.sumAt(z)
 	switch {
 	case z < f.disk.log.low:
-		return // trimmed meanwhile
+		return // the record has been trimmed meanwhile
 	case !ok:
 		w.fail(Durability, "%v has acknowledged %v to %v: it is not in its log", f, z, n)
 		return

@@ -195,7 +195,7 @@ func (n *node) retire() {
 
 // programOf returns the highest cluster version that another server supports.
 func (n *node) programOf(id wire.ServerID) uint8 {
-	if n.w.o.Scenario == Operating { // ids are not unique there
+	if n.w.o.Scenario == Operating { // server ids are not unique in the operator scenario
 		return schema.MaxClusterVersion
 	}
 	return n.w.node(id).program

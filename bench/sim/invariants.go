@@ -22,10 +22,10 @@ var operatorChecks = []Check{OneGroup, Bootstrap, LastCopy, IntactMajority, Reme
 // ledger records the acknowledged writes of the scenario Operating. Each creates a znode below the root.
 type ledger struct {
 	writes                   int
-	acked                    map[string]time.Duration // when each was acknowledged, by its znode's name
+	acked                    map[string]time.Duration // the time of each write's acknowledgement, by its znode's name
 	firstMistake             time.Duration
 	setAside                 []disk // data that a server or a remedy has moved aside
-	lastLeader, formerLeader string // the last two terms that have acknowledged writes
+	lastLeader, formerLeader string // the last two leaderships that have acknowledged writes
 }
 
 // write submits a write to every serving leader, twice a second.
@@ -201,8 +201,9 @@ func (w *world) copies(committed bool) map[string]bool {
 	return all
 }
 
-// excuseLost forgets the writes that the operator has just destroyed. A copy that its server does not know to be committed looks like
-// any abandoned proposal, so nothing can protect it once the rest of its quorum is gone.
+// excuseLost exempts the writes that the operator has just destroyed from the durability check. A copy that its server
+// does not know to be committed looks like any abandoned proposal, so nothing can protect it once the rest of its
+// quorum is gone.
 func (w *world) excuseLost() {
 	copies := w.copies(true)
 	maps.DeleteFunc(w.acked, func(name string, _ time.Duration) bool { return !copies[name] })

@@ -11,14 +11,14 @@ import (
 
 // known is a bug that was reported against ZooKeeper, etcd or ClickHouse Keeper.
 type known struct {
-	name     string // in its tracker
+	name     string // the bug's id in its issue tracker
 	happened string
-	here     string // why it can't happen here
+	here     string // why the bug cannot occur in Troupe
 	put      Mutation
 	scenario Scenario
 }
 
-// knownBugs are those of replication, sessions, watches and storage that could concern us.
+// knownBugs are the published replication, session, watch and storage bugs that could apply to Troupe.
 var knownBugs = []known{
 	{"ZOOKEEPER-1551", "an observer ignored what was committed between its copy of the data and the moment from which it served",
 		"the word that a server may serve repeats the last commit, and a record must follow the one before it", SkipWhileJoining, Ordinary},
@@ -80,7 +80,7 @@ var update = flag.Bool("update", false, "rewrite the page of known bugs")
 
 const (
 	page    = "../../cmd/troupe/manual/contributing/planted-bugs.md"
-	example = "ZOOKEEPER-4394" // its story is on the page
+	example = "ZOOKEEPER-4394" // the manual shows this bug's failure summary
 )
 
 // TestKnown plants each known bug, and checks that CI's seeds find it. With -v it prints each summary.
@@ -100,7 +100,7 @@ func TestKnown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update && strings.Count(rows, "\n") == len(knownBugs) { // all of them ran, and were found
+	if *update && strings.Count(rows, "\n") == len(knownBugs) { // update the manual only if every bug was run and found
 		text = rewrite(string(text), told, rows)
 		if err := os.WriteFile(page, text, 0o644); err != nil {
 			t.Fatal(err)
@@ -132,7 +132,7 @@ func (b *known) find(t *testing.T) (runs int, f *Failure, summary string) {
 	return 0, nil, ""
 }
 
-// rewrite replaces the example and the tables of the page.
+// rewrite replaces the example and the tables in the manual's page on planted bugs.
 func rewrite(text, told, rows string) []byte {
 	head, rest, _ := strings.Cut(text, "```text\n")
 	_, rest, _ = strings.Cut(rest, "```\n")

@@ -113,7 +113,7 @@ type local struct {
 	n     *node
 	inc   int
 	heard time.Duration // when the client was last heard of
-	cxid  wire.Xid      // of the session's last committed write
+	cxid  wire.Xid      // cxid of the session's last committed write
 	over  bool          // the session has ended, or is global
 }
 
@@ -144,7 +144,7 @@ func (l locals) heard(c *conn) {
 func (l locals) expired(n *node, id wire.SessionID) {
 	s := l[id]
 	if s == nil {
-		return // its client was gone before it was welcomed
+		return // the client disconnected before it was attached
 	}
 	s.over = true
 	for _, c := range n.w.clients {

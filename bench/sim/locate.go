@@ -24,7 +24,7 @@ type locating struct {
 	woken   bool // a hint is new, so the next round is due even if all links are up
 }
 
-// relocation overrides a listed address, for as long as that is listed.
+// relocation overrides a peer's configured address, as long as the membership has that address.
 type relocation struct{ listed, address string }
 
 // addressOf returns the address at which the server dials a member.

@@ -16,7 +16,7 @@ func (w *world) planAlone() {
 	back := at + w.upTo(3*time.Second)
 	w.healed = max(w.healed, back)
 	w.at(at, func() {
-		if len(n.disk.rules) > 0 { // it has served
+		if len(n.disk.rules) > 0 { // the server has been part of a quorum
 			w.tell("server %d is started with a list that has no other one", n.id)
 			w.startWith(n, quorum.Config{Voters: []wire.ServerID{n.id}})
 		}

@@ -15,18 +15,18 @@ type MistakeKind int
 // The kinds of mistakes. Those that need discovery restart a static server instead.
 const (
 	WipeDisk        MistakeKind = iota
-	OldestSnapshot              // restore its first volume snapshot
+	OldestSnapshot              // restore the server's first volume snapshot
 	AnySnapshot                 // restore a volume snapshot of any age
 	Clone                       // start a volume snapshot on another machine, too
-	RunStandalone               // replace it by a machine that runs standalone first
+	RunStandalone               // replace the server by a machine that runs standalone first
 	EditSize                    // set ensemble.size=1
-	EditSeeds                   // configure it as the only server
+	EditSeeds                   // configure the server as the only seed
 	ScaleUp                     // start a further server
-	ScaleDown                   // have it leave, and stop it
-	ScaleDownAbrupt             // stop it without leaving
+	ScaleDown                   // make the server leave the ensemble, and stop it
+	ScaleDownAbrupt             // stop the server without leaving the ensemble
 	StaleDNS                    // for a while, discovery finds only the server itself
-	MoveServer                  // restart it at a new address
-	SwapAddresses               // restart it and the next server, each at the address of the other
+	MoveServer                  // restart the server at a new address
+	SwapAddresses               // restart the server and the next one with swapped addresses
 	MoveAll                     // restart all servers at new addresses
 	RestoreOne                  // restore a backup on this server only
 	RestoreAll                  // restore a backup on all servers, in place
@@ -43,7 +43,7 @@ func (k MistakeKind) String() string {
 // Mistake is one step of a Plan.
 type Mistake struct {
 	Kind        MistakeKind
-	Server      int  // its index
+	Server      int  // the server's index
 	Partitioned bool // the server cannot reach the others for a while afterwards
 }
 
@@ -138,7 +138,7 @@ func (w *world) replaceDisk(n *node, d disk) {
 func (n *node) install(d disk) {
 	*n.disk = d
 	n.disk.n, n.disk.queue = n, nil
-	n.disk.crash() // so that its image is that of the copied log
+	n.disk.crash() // the crash resets the disk's image to the copied log
 }
 
 // spare returns a machine that has never run, or nil.
@@ -156,7 +156,7 @@ func (w *world) clone(n *node) *node {
 		return nil
 	}
 	w.configure(c)
-	c.id, c.isClone, w.separated = n.id, true, true // no member knows its address
+	c.id, c.isClone, w.separated = n.id, true, true // no member knows the clone's address
 	c.install(pick(w, w.snapshots[n]))
 	c.boot()
 	return c

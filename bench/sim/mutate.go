@@ -20,7 +20,7 @@ import (
 // alters their inputs or outputs, through hooks that the simulated server calls.
 type Mutation int
 
-// The mutations. The texts in bugs explain them.
+// The planted bugs. The table bugs describes them.
 const (
 	None Mutation = iota
 	VoteByCommitted
@@ -91,14 +91,14 @@ const (
 	ApplyEarlyCommit
 	CheckpointAhead
 	ElectUnflushed
-	Mutations // how many there are
+	Mutations // the number of mutations
 )
 
 // bugs says what a server with each mutation does wrong.
 var bugs = [Mutations]string{
 	None: "none",
 
-	// Elections, and the start of a leader's epoch.
+	// Bugs in elections, and at the start of a leader's epoch.
 	VoteByCommitted:  "servers elect the one with the latest committed record, not the one with the latest logged record",
 	BootstrapAtOnce:  "two empty servers of three elect a leader before the third has said what data it has",
 	LostLogCounts:    "a server that may have lost its log votes like any other",
@@ -107,17 +107,17 @@ var bugs = [Mutations]string{
 	LateRegistration: "a server that joins misses the first record that is proposed after the leader has sent its history",
 	PhantomTail:      "a server that joins keeps records that the leader does not have",
 
-	// Commits.
+	// Bugs in committing.
 	AckBeforeSync: "a server acknowledges records before they are safely on its disk",
 	CommitByCount: "a new leader commits records of earlier epochs as soon as a majority has them, before its own epoch has begun",
 	CommitAlone:   "a leader tells a follower that records are committed when it sends them, before any server has acknowledged them",
 
-	// Slow disks.
+	// Bugs with slow disks.
 	ApplyEarlyCommit: "a follower applies records ahead of its log although the quorum for them needs its own copy",
 	CheckpointAhead:  "a server stores a checkpoint with records that its log has not synced",
 	ElectUnflushed:   "a server that has applied records ahead of its log joins an election before the log has them",
 
-	// Quorums by groups and weights, and cluster versions.
+	// Bugs in hierarchical quorums and cluster versions.
 	IgnoreGroups:      "a majority of the servers is a quorum, whatever their groups and weights",
 	ForgetFormerRules: "a server whose file has new groups or weights forgets the former ones, by which others still count",
 	LeadCopies:        "servers that have only copied the data of an old ensemble lead once their files do not name it any more",
@@ -133,7 +133,7 @@ var bugs = [Mutations]string{
 	LeaveEarly:    "a server that leaves stops voting when the new membership is committed, although those that stay may not know that yet",
 	ForgetLeaving: "a server that is killed while it leaves forgets that at once, although the leader may still remove it",
 
-	// An operator's mistakes.
+	// Bugs that an operator's mistake exposes.
 	NeverFence:           "a server that has started an ensemble of its own goes on once a client has written to it",
 	FenceBoth:            "both sides of a split brain stop",
 	LeadStale:            "a sole voter leads from an old snapshot, although the ensemble that it grew into reaches it",
@@ -145,7 +145,7 @@ var bugs = [Mutations]string{
 	RestoreDropsID:       "after a restore, every self-managed server takes itself for server 1",
 	BlameWinner:          "the remedy for a split brain discards the data of the established ensemble",
 
-	// Sessions.
+	// Bugs in session handling.
 	StaleClock:          "a leader that was paused expires sessions for the time in which it could not hear of them",
 	KeepSilentSessions:  "a leader gives all sessions their whole timeout again after each pause",
 	ResumeUnconfirmed:   "a server resumes sessions although there may be a newer leader, which has moved or ended them",
@@ -154,7 +154,7 @@ var bugs = [Mutations]string{
 	TrustOldConnections: "a server does not notice that a session has moved to another connection, and goes on serving the old one",
 	ForgetLocalSessions: "a server without a leader forgets the local sessions of its clients",
 
-	// Answers.
+	// Bugs in replies to clients.
 	SyncWithoutRound: "a leader answers a sync without asking a quorum whether it still leads",
 	KeepSyncs:        "a sync that is sent again to a new leader gets the answer of the former leader",
 	ForgetWrites:     "a connection goes on after a change of leader as if all its writes were answered, though some may be lost",
@@ -164,7 +164,7 @@ var bugs = [Mutations]string{
 
 	ForgetTerms: "servers take records with equal zxids for the same, although a disk has come back as it was before an epoch",
 
-	// On record at ZooKeeper.
+	// Published ZooKeeper bugs.
 	AckHistoryEarly:   "a server that joins acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
 	EnterEarly:        "a server that joins stores the new epoch as its current one before it has the leader's history (ZOOKEEPER-4643)",
 	KeepTruncatedTail: "a server keeps the removed end of its log in memory, until the next leader has been elected (ZOOKEEPER-2845)",
@@ -179,7 +179,7 @@ var bugs = [Mutations]string{
 	ClaimHistory:      "a server that loses its leader while it joins stands for election as if it had all of that leader's history (ZOOKEEPER-2355)",
 	KeepPartialState:  "a server that loses its leader while it gets its state keeps a part of it (ZOOKEEPER-3642)",
 
-	// On record at etcd and ClickHouse Keeper.
+	// Published etcd and ClickHouse Keeper bugs.
 	IndexAhead:   "a checkpoint says that it has later records than its tree has (etcd #13766)",
 	OwnRules:     "a server evaluates records by what only this server knows (etcd #14571, ClickHouse #48595)",
 	TakeBack:     "a server that is cut off serves clients that have seen a later state than it has (etcd #15271)",
@@ -190,10 +190,10 @@ var bugs = [Mutations]string{
 	CarryOutTwice: "a request is carried out twice",
 }
 
-// String says what the servers do wrong.
+// String describes the planted bug.
 func (m Mutation) String() string { return bugs[m] }
 
-// position changes what a server knows of its own log, tree and configuration when it runs an election or begins a term.
+// position mutates a server's view of its own log, tree and configuration at the start of an election or a role.
 func (m Mutation) position(n *node, p *zab.Position) {
 	m.remembers(n, p)
 	m.claims(n, p)
@@ -268,7 +268,7 @@ func (m Mutation) reads(n *node) uint8 {
 	return n.program
 }
 
-// sent changes a message to another server. It returns nil if the message is lost.
+// sent mutates a message to another server. It returns nil if the message is dropped.
 func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
 	switch p := p.(type) {
 	case *peermsg.TenureHistory:
@@ -306,8 +306,8 @@ func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg
 	return p
 }
 
-// forgeAck tells the leader that the server to which it has just sent its history has acknowledged it, and that its own disk has
-// the new epoch.
+// forgeAck fakes a learner's acknowledgement of the history that the leader has just sent, and the leader's own
+// persistence of the new epoch.
 func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
 	term, z := n.term, n.leader.Proposed()
 	n.after(0, func() {
@@ -350,7 +350,7 @@ func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 		n.counted.term, n.counted.has = n.term, make(map[wire.ServerID]wire.Zxid)
 	}
 	n.counted.has[from] = z
-	have := 1 // this server
+	have := 1 // count this server itself
 	for _, id := range n.w.voters {
 		if n.counted.has[id] >= z {
 			have++
@@ -368,8 +368,8 @@ func (m Mutation) repeats(n *node, r *schema.Record) bool {
 	return m == CommitByCount && r.Zxid <= n.tree.Applied()
 }
 
-// confirm has the leader ask a quorum whether it still leads, before it answers a sync or resumes a session. Two mutations leave that
-// out, each for one of these purposes.
+// confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session. Two
+// mutations skip that, one for each purpose.
 func (m Mutation) confirm(n *node, t *sessions.Ticket) {
 	id, _ := t.Resumes()
 	switch {
@@ -383,14 +383,15 @@ func (m Mutation) confirm(n *node, t *sessions.Ticket) {
 	}
 }
 
-// admitted changes the leader's answer to a connection that resumes a session. Session 0 in it means that there is no such session.
+// admitted mutates the leader's reply to a session resumption. Session 0 in the reply means that there is no such
+// session.
 func (m Mutation) admitted(n *node, id wire.SessionID, f sessions.Effect) {
 	if a := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); m == ResumeEndedSessions && a.Session == 0 {
 		a.Session, a.Generation = id, schema.Generation(n.leader.Epoch())<<32+1<<31
 	}
 }
 
-// attached changes the connections that a server reports to a leader.
+// attached mutates the list of connections that a server reports to a leader.
 func (m Mutation) attached(all []peermsg.Attachment) []peermsg.Attachment {
 	for i := range all {
 		if m == ForgetTimeouts {
@@ -432,8 +433,8 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 	}
 }
 
-// applied changes a record before it is applied. A record has the generation of its session, which grows with each move to another
-// connection.
+// applied mutates a record before it is applied. A record has the generation of its session, which grows with each
+// reconnect.
 func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	if m == TrustOldConnections && r.Op != wire.OpCreateSession {
 		for _, c := range n.conns {
@@ -457,7 +458,7 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	return m.ends(n, r)
 }
 
-// delivered changes a message of the responder to a connection.
+// delivered mutates a message from the responder to a connection.
 func (m Mutation) delivered(c *conn, what any) {
 	switch w := what.(type) {
 	case *responder.Deliver:

@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Most of these mutations are the rules of commit a337e7b8.
+// Most of these mutations reproduce the behavior of commit a337e7b8.
 
 // judge compares the lineages of two servers.
 func (m Mutation) judge(self, peer peermsg.Lineage) lifecycle.Verdict {

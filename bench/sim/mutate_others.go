@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// These mutations are bugs that etcd's and ClickHouse's trackers describe under the numbers in the table bugs.
+// These mutations are published etcd and ClickHouse Keeper bugs. The table bugs has their issue numbers.
 
 // stored returns the tree that a checkpoint gets. With IndexAhead, it may be that of the last checkpoint.
 func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
@@ -17,14 +17,14 @@ func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
 	return clone(t)
 }
 
-// connecting changes a client's connect request. With TakeBack, the server does not learn what the client has seen.
+// connecting mutates a client's connect request. With TakeBack, the server ignores the client's last seen zxid.
 func (m Mutation) connecting(q *wire.ConnectRequest) {
 	if m == TakeBack {
 		q.LastZxidSeen = 0
 	}
 }
 
-// events changes the replies and watch events that a client gets.
+// events mutates the replies and watch events that a client gets.
 func (m Mutation) events(n *node, all []wire.Reply) []wire.Reply {
 	if m != LoseEvents && m != RepeatEvents {
 		return all

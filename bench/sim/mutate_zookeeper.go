@@ -9,11 +9,11 @@ import (
 	"troupe/wire/schema"
 )
 
-// These mutations are replication bugs that ZooKeeper's tracker describes under the numbers in the table bugs.
+// These mutations are published ZooKeeper replication bugs. The table bugs has their issue numbers.
 
 // remembered is stale in-memory log state that a server with one of these bugs keeps.
 type remembered struct {
-	inc  int // the incarnation that remembers it
+	inc  int // the process incarnation that holds this state
 	last wire.Zxid
 	ends []wire.Zxid
 	tail []*zab.Batch
@@ -26,7 +26,7 @@ func (Mutation) truncating(n *node) {
 	n.stale = remembered{n.inc, last, n.disk.ends(), slices.Clone(n.tail)}
 }
 
-// remembers changes what a server knows of its own log to what was there before the last truncation.
+// remembers replaces a server's view of its log by the state before the last truncation.
 func (m Mutation) remembers(n *node, p *zab.Position) {
 	if n.stale.last == 0 || n.stale.inc != n.inc {
 		return
@@ -59,8 +59,8 @@ func (m Mutation) promising(n *node, e wire.Epoch) {
 	}
 }
 
-// joins changes the records that a leader sends to a server that joins. With HistoryWithGap, the first one comes without what it
-// does.
+// joins mutates the records that a leader sends to a synchronizing learner. With HistoryWithGap, the first record loses
+// its effect.
 func (m Mutation) joins(n *node, to wire.ServerID, p *peermsg.Propose) *peermsg.Propose {
 	if m != HistoryWithGap || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) {
 		return p
@@ -84,7 +84,8 @@ func (m Mutation) ignores(n *node, r *schema.Record) bool {
 // truncates reports whether the end of a log is removed. With TruncateFails, one in three attempts fails.
 func (m Mutation) truncates(d *disk) bool { return m != TruncateFails || !d.w.odds(3) }
 
-// claims changes what a server says of its log if it has lost its leader while it joined. With ClaimHistory, it is what the leader had.
+// claims mutates the log position that a server reports after it lost its leader during synchronization. With
+// ClaimHistory, it reports the leader's position.
 func (m Mutation) claims(n *node, p *zab.Position) {
 	if m == ClaimHistory && n.joined.last != 0 && n.joined.inc == n.inc {
 		p.Last, p.EpochEnds = n.joined.last, n.joined.ends
@@ -101,7 +102,8 @@ func (m Mutation) joining(n *node) {
 	}
 }
 
-// partial is called when a server has got a part of its leader's snapshot. With KeepPartialState, it takes that for the whole.
+// partial is called when a server has received part of its leader's snapshot. With KeepPartialState, it treats that
+// part as the whole snapshot.
 func (m Mutation) partial(n *node, s *state) {
 	if m == KeepPartialState {
 		n.receiving = false
@@ -111,7 +113,7 @@ func (m Mutation) partial(n *node, s *state) {
 	}
 }
 
-// deaf reports whether a server does not hear another server's vote. With DeafToVotes, one in a hundred votes is damaged.
+// deaf reports whether a server drops another server's vote. With DeafToVotes, one in a hundred votes is corrupt.
 func (m Mutation) deaf(n *node) bool {
 	if m == DeafToVotes && n.w.odds(100) {
 		n.deafSince = n.inc
@@ -119,8 +121,8 @@ func (m Mutation) deaf(n *node) bool {
 	return m == DeafToVotes && n.deafSince == n.inc
 }
 
-// submitted changes what clients have asked for. With CarryOutTwice, every fifth write is proposed twice. The client gets one
-// answer, to the first.
+// submitted mutates the clients' writes. With CarryOutTwice, every fifth write is proposed twice, and the client gets
+// the reply to the first.
 func (m Mutation) submitted(requests []schema.Record) []schema.Record {
 	if m != CarryOutTwice {
 		return requests

@@ -122,7 +122,7 @@ func TestMutation_IsFound(t *testing.T) {
 	}
 }
 
-// finds has a mutation that breaks each check.
+// finds maps each check to a mutation that violates it.
 var finds = map[Check]Mutation{
 	Integrity:          HistoryWithGap,
 	Agreement:          PhantomTail,
@@ -189,8 +189,8 @@ func broken(err error) []Check {
 	return nil
 }
 
-// search looks for another run that finds a mutation: any change of the servers or the simulator may change what happens
-// in the known one.
+// search looks for another seed that detects a mutation, since any change to the servers or the simulator may change
+// the known seed's run.
 func search(t *testing.T, m Mutation) (Options, error) {
 	t.Helper()
 	for seed := range 3000 {

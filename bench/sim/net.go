@@ -44,7 +44,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	if w.odds(4) {
 		m = w.coded(m)
 	}
-	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link knows this from the Hello
+	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link gets these fields from the Hello
 		told := *info
 		told.ClusterVersion = w.o.Mutation.reads(from)
 		m = &told

@@ -42,19 +42,19 @@ type node struct {
 	tree      *znode.Tree
 	index     int                  // index in the chain of the next record to apply
 	delivered link                 // the last record applied
-	responder *responder.Responder // of tree
+	responder *responder.Responder // the responder for the server's tree
 	corrupt   bool
 
 	elector  *election.Elector
 	told     time.Duration             // when the elector's last message arrives
-	streams  map[wire.ServerID]*stream // the link to each server, as far as this one knows; nil if it is down
+	streams  map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine  *lifecycle.Machine
 	started  bool                // machine.Start has been called
 	looks    uint64              // Number of the last StartElection
 	has      peermsg.LogPosition // log position when the role became ready to serve
 	tail     []*zab.Batch
-	diverged bool // its disk has committed records that the others have lost: see planOldDisk
-	trusted  bool // it was started with trustEmptyServers
+	diverged bool // the disk has committed records that the other servers have lost: see planOldDisk
+	trusted  bool // the server was started with trustEmptyServers
 
 	term      int // incremented with each role; events for an earlier role are dropped
 	leaderID  wire.ServerID
@@ -79,9 +79,9 @@ type node struct {
 	ended     map[wire.SessionID]bool // sessions whose close this leader has proposed
 	silent    map[wire.SessionID]int  // ticks since this leader last heard from each session
 
-	// For mutations.
+	// State that only planted bugs use.
 	late    wire.ServerID // LateRegistration: the server that misses the next record
-	counted struct {      // CommitByCount: the last record that each server is known to have, in this term
+	counted struct {      // CommitByCount: the last record that each server is known to have, under this leader
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}

@@ -18,13 +18,13 @@ import (
 // Setup is how the ensemble was formed.
 type Setup int
 
-// The setups.
+// The ways to form an ensemble.
 const (
 	Static         Setup = iota // server.N lines
 	SelfManaged                 // ensemble.servers, bootstrapped by all servers
 	Grown                       // ensemble.servers and ensemble.size=1 on the first server; the others joined it
 	FromStandalone              // server.N lines on servers that have each run standalone
-	Setups                      // how many there are
+	Setups                      // the number of setups
 )
 
 func (s Setup) String() string {
@@ -41,7 +41,7 @@ type Plan struct {
 // spares is the number of extra machines, for clones and for scaling up.
 const spares = 2
 
-// operating is the state of the scenario.
+// operating is the state of the operator scenario.
 type operating struct {
 	plan      Plan
 	snapshots map[*node][]disk // volume snapshots, oldest first

@@ -22,7 +22,7 @@ var systemZnodes = znode.New().Counts().Nodes
 func (n *node) options() lifecycle.Options {
 	o := lifecycle.Options{Self: n.id, ReadsAfter: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.Mutation.judge}
 	if n.w.o.Mutation == LeadStale {
-		o.Reconfig = false // so it does not listen first
+		o.Reconfig = false // without reconfiguration, the server does not wait for probes first
 	}
 	if !n.standalone {
 		o.ProbeInterval = probeInterval
@@ -71,7 +71,7 @@ func (n *node) lineage() peermsg.Lineage { return n.machine.Status().Lineage(n.F
 // member reports whether the server runs the state machine, and has a quorum port.
 func (n *node) member() bool { return n.alive && n.started && !n.standalone }
 
-// Probe implements lifecycle.Host. It draws no random numbers, so that probes do not change what else happens in a run.
+// Probe implements node.Host. It draws no random numbers, so that probes do not change the rest of a run.
 func (n *node) Probe(address string) {
 	w, own := n.w, n.lineage()
 	end := func(after time.Duration, answer *peermsg.Lineage) {

@@ -42,7 +42,7 @@ func (n *node) tickReader() {
 	}
 }
 
-// StopReader implements lifecycle.Host. It stops the role that serves reads, which takes a moment.
+// StopReader implements node.Host. It stops the read-only role, after a short delay.
 func (n *node) StopReader() {
 	reader := n.reader
 	n.after(n.moment(), func() {
@@ -70,7 +70,7 @@ func (n *node) EndReads() {
 func (c *conn) askReader(f connection.Effect) {
 	n := c.n
 	if n.reader == nil {
-		return // the server has a leader, as the connection is about to hear
+		return // the server has a leader again, which the connection is about to learn
 	}
 	switch f := f.(type) {
 	case *sessions.Admit:

@@ -123,13 +123,13 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 			continue
 		}
 		w.after(w.upTo(10*time.Millisecond), func() {
-			// A server that has just confirmed that it can be reached may be part of the next list, and is needed then.
+			// A server that has just confirmed that it is reachable may be needed in the next membership.
 			if gone.alive && w.now-w.asked > time.Second && !slices.ContainsFunc(w.lists(), func(c quorum.Config) bool { return slices.Contains(c.All(), gone.id) }) {
 				w.tracef("SWITCHED OFF %d", gone.id)
 				gone.crash(w.odds(2))
 				if w.odds(2) {
 					gone.disk.wipe()
-					gone.file = w.current // with its own file, it might bootstrap an ensemble by itself
+					gone.file = w.current // with its old zoo.cfg, the wiped server might bootstrap an ensemble by itself
 				}
 				w.at(w.between(w.now, w.params.faultsUntil), gone.boot)
 			}

@@ -9,8 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// The operator reads the status of one waiting server at a time, and does what its reason says. Each remedy here is the sentence of
-// the same cause in package reason, taken literally.
+// The simulated operator reads the status of one unavailable server at a time, and follows its advice. Each remedy here
+// implements, literally, the advice that package reason gives for the same cause.
 
 const (
 	maxRemedies = 24

@@ -20,7 +20,7 @@ func (n *node) position() zab.Position {
 	return p
 }
 
-// stored returns what the disk says of the server.
+// stored returns the server's persistent Zab state.
 func (n *node) stored() zab.Disk {
 	d := n.disk
 	last, _ := d.log.last()
@@ -51,13 +51,13 @@ func (n *node) elect(e election.Event) {
 	}
 }
 
-// tell passes on a message of the elector, a moment later and in order.
+// tell delivers a message of the elector, in order and after a short delay.
 func (n *node) tell(f func()) {
 	n.told = max(n.told, n.w.now+n.w.upTo(time.Millisecond))
 	n.after(n.told-n.w.now, f)
 }
 
-// leaderLost ends the term if the elector says that the server's leader does not lead, or is outvoted.
+// leaderLost ends the role if the elector reports that the server's leader has stepped down or is outvoted.
 func (n *node) leaderLost(by wire.ServerID) {
 	if n.leaderID == by {
 		n.tracef("has lost its leader %d", by)
@@ -95,7 +95,7 @@ func (n *node) step(e zab.Event) {
 	}
 }
 
-// flush has the leader propose the requests that have come, after a delay.
+// flush makes the leader propose its pending requests, after a delay.
 func (n *node) flush(d time.Duration) {
 	term := n.term
 	n.after(d, func() {
@@ -146,7 +146,7 @@ func (n *node) perform(f zab.Effect) {
 		}
 		n.follow(n.sessions.Joined(f, n.now(), nil))
 	case zab.FlushWithin:
-		n.flush(f.Delay * 11 / 10) // its clock may be slow
+		n.flush(f.Delay * 11 / 10) // a margin, because the server's clock may be slow
 	case zab.SyncPoint:
 		n.syncPoint(f)
 	case zab.ReadLog:
@@ -175,7 +175,7 @@ func (n *node) perform(f zab.Effect) {
 	}
 }
 
-// inherit stores the history of terms, once the server knows what its leader's is.
+// inherit stores the leader's tenure history, once the server has received it.
 func (n *node) inherit(f zab.SetEpochHistory) {
 	n.w.halve(n)
 	if n.program >= schema.ClusterVersionHistory {
@@ -194,7 +194,8 @@ func (n *node) readLog(f zab.ReadLog) {
 	})
 }
 
-// leaderReceived passes another server's message on: requests for clients to package sessions, all others to package zab.
+// leaderReceived routes a peer's message on the leader: session requests to package sessions, all others to package
+// zab.
 func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
 	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchRequest, *peermsg.SyncRequest:
@@ -213,7 +214,7 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	}
 }
 
-// followerReceived passes another server's message on: answers for clients to package sessions, the parts of a state to the
+// followerReceived routes a peer's message on a follower: session replies to package sessions, snapshot chunks to the
 // disk, and all others to package zab.
 func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {

@@ -12,7 +12,7 @@ import (
 // Scenario selects a special initial state, or a fault that random runs rarely produce.
 type Scenario int
 
-// The scenarios.
+// The scenarios of the simulator.
 const (
 	Ordinary             Scenario = iota
 	FirstStart                    // at first, only as many servers start as a quorum needs
@@ -60,7 +60,7 @@ func (s Scenario) shape(w *world, voters, observers *int) {
 		*voters, *observers = pick(w, []int{3, 3, 5}), 0
 	case WipedOne:
 		*voters = 3
-		if w.rnd.IntN(2) == 0 { // the server may then also have lost its promise of the next epoch
+		if w.rnd.IntN(2) == 0 { // the server may then also have lost its accepted epoch
 			EpochRollover.shape(w, voters, observers)
 		}
 	case CorruptFollower, CorruptLeader:

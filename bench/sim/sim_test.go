@@ -54,7 +54,7 @@ func TestSim(t *testing.T) {
 	runSeeds(t, number(t, "TROUPE_SIM_FIRST", 0), number(t, "TROUPE_SIM_SEEDS", 20))
 }
 
-// runSeeds runs some seeds, on all processors, until one fails.
+// runSeeds runs seeds in parallel on all CPUs, until one fails.
 func runSeeds(t *testing.T, first, seeds int) {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -87,7 +87,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 	}
 }
 
-// add adds the figures of another run. Ready becomes the longest time.
+// add adds the statistics of another run. For Ready it keeps the maximum.
 func (r *Result) add(o Result) {
 	r.Events += o.Events
 	r.Faults += o.Faults
@@ -174,7 +174,8 @@ func TestSim_DivergedServerRejoins(t *testing.T) {
 	}
 }
 
-// TestSim_MemberWithStandaloneConfigDoesNotServe: a server that is started with a list without the others does not serve, and joins them once it has their lines again.
+// TestSim_MemberWithStandaloneConfigDoesNotServe: a member that is started without its peers' server lines does not
+// serve, and rejoins once they are restored.
 func TestSim_MemberWithStandaloneConfigDoesNotServe(t *testing.T) {
 	for seed := range number(t, "TROUPE_SIM_DISKS", 8) {
 		if _, err := Run(Options{Seed: uint64(seed), Scenario: LeftAlone}); err != nil {
@@ -183,8 +184,8 @@ func TestSim_MemberWithStandaloneConfigDoesNotServe(t *testing.T) {
 	}
 }
 
-// TestSim_TakeoverSurvivesCrashes: an old ensemble hands over while its leader, some of the servers that take over, or all of them are killed. In the end
-// these serve, with all that it has committed.
+// TestSim_TakeoverSurvivesCrashes: an Apache ensemble hands over while its leader, some new servers or all of them are
+// killed. In the end the new servers serve, with every committed write.
 func TestSim_TakeoverSurvivesCrashes(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_DISKS", 8); seed++ {
@@ -221,8 +222,8 @@ func TestSim_WipedMajorityWaitsForTheLastCopy(t *testing.T) {
 	}
 }
 
-// TestSim_UpgradesKeepMixedVersionsConsistent: servers of two versions work together while they are upgraded one by one. Requests of ClickHouse Keeper come too
-// early, and in time.
+// TestSim_UpgradesKeepMixedVersionsConsistent: servers of two versions work together during a rolling upgrade.
+// ClickHouse Keeper requests arrive both before and after their cluster version is active.
 func TestSim_UpgradesKeepMixedVersionsConsistent(t *testing.T) {
 	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.Early == 0 || sum.Built == 0 {
 		t.Errorf("something never happens: %+v", sum)
@@ -236,14 +237,15 @@ func TestSim_RecordsWithGapsAreRefused(t *testing.T) {
 	}
 }
 
-// TestSim_ClickHouse: the requests of ClickHouse Keeper come to what a model says, alone and in multis.
+// TestSim_ClickHouse: ClickHouse Keeper's requests give the same results as a model, alone and in multis.
 func TestSim_ClickHouse(t *testing.T) {
 	if sum := runScenario(t, ClickHouse, "TROUPE_SIM_UPGRADES"); sum.Built == 0 {
 		t.Errorf("none was carried out: %+v", sum)
 	}
 }
 
-// TestSim_RollingQuorumChangesAreSafe: the servers get files with other voters, groups and weights, one by one, and crash meanwhile.
+// TestSim_RollingQuorumChangesAreSafe: voters, groups and weights are changed in zoo.cfg by a rolling restart, while
+// servers crash.
 func TestSim_RollingQuorumChangesAreSafe(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_FILES", 8); seed++ {
@@ -264,14 +266,15 @@ func TestSim_ReconfigSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// TestSim_SelfManagedEnsembleConverges: self-managed servers bootstrap an ensemble, join it and leave it, while their name lies and disks vanish.
+// TestSim_SelfManagedEnsembleConverges: self-managed servers bootstrap an ensemble, join it and leave it, despite
+// unreliable DNS and lost disks.
 func TestSim_SelfManagedEnsembleConverges(t *testing.T) {
 	if sum := runScenario(t, SelfManagedScaling, "TROUPE_SIM_CHANGES"); sum.Changes == 0 || sum.Lost == 0 {
 		t.Errorf("something never happens: %+v", sum)
 	}
 }
 
-// runScenario runs as many seeds of a scenario as an environment variable says, and returns the sum of their figures.
+// runScenario runs a scenario with the number of seeds in an environment variable, and returns the summed statistics.
 func runScenario(t *testing.T, s Scenario, variable string) (sum Result) {
 	t.Helper()
 	first := number(t, "TROUPE_SIM_FIRST", 0)

@@ -72,7 +72,7 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 	for _, o := range w.nodes {
 		has[o.id] = has[o.id] || w.chain.synced[e.sum]&(1<<o.at) != 0
 	}
-	counter := n // servers may have different files, and the leader's decides
+	counter := n // servers may have different configurations, and the leader's decides
 	for _, o := range w.nodes {
 		if o.id == n.leaderID && o.tree != nil && w.o.Scenario == ChangedWeights {
 			counter = o
@@ -90,7 +90,7 @@ func (w *world) checkStored(d *disk) {
 	}
 }
 
-// heard changes an event for a leader or follower.
+// heard mutates an event for a leader or follower.
 func (m Mutation) heard(e zab.Event) zab.Event {
 	if r, ok := e.(zab.Received); ok && m == ApplyEarlyCommit {
 		if c, ok := r.Message.(*peermsg.Commit); ok {

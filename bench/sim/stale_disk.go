@@ -26,7 +26,7 @@ func (w *world) planOldDisk() {
 		w.stop(forked)
 		w.tracef("OLD DISK of %d", v.id)
 		*v.disk = saved
-		v.disk.crash() // so that its image is that of the copied log
+		v.disk.crash() // the crash resets the disk's image to the copied log
 		w.forget(v, away)
 		forked.diverged = true
 		v.boot()
@@ -61,7 +61,7 @@ func (w *world) forget(a, b *node) {
 	}
 	w.chain = w.newChain(w.params.registers)
 	for _, l := range w.locals {
-		l.cxid = 0 // what is in a log may be committed once more
+		l.cxid = 0 // a record that is still in some log may be committed again
 	}
 	w.chain.links, w.chain.trees = links[:kept:kept], trees[:kept:kept]
 	w.chain.primaries, w.chain.broadcast = primaries, broadcast

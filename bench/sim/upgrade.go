@@ -76,7 +76,7 @@ func (d *disk) refuses(program uint8) bool {
 
 // byProgram returns a record as this server's binary interprets it.
 func (n *node) byProgram(r *schema.Record) *schema.Record {
-	if r.ClusterVersion <= n.program && n.program < schema.ClusterVersionKeeper && ofKeeper(r) { // it can't decode the request
+	if r.ClusterVersion <= n.program && n.program < schema.ClusterVersionKeeper && ofKeeper(r) { // the binary cannot decode the request
 		refused := *r
 		refused.Op, refused.Body, refused.Request = wire.OpError, schema.Failure{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes(), nil
 		return &refused
@@ -84,7 +84,7 @@ func (n *node) byProgram(r *schema.Record) *schema.Record {
 	if r.ClusterVersion <= n.program {
 		return r
 	}
-	if n.w.o.Mutation != RaiseEarly { // this one has to be found by comparing the trees
+	if n.w.o.Mutation != RaiseEarly { // this mutation must be detected by the comparison of trees
 		n.w.fail(Versions, "%v applies %v of evaluation version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.program)
 	}
 	old := *r

@@ -7,17 +7,17 @@ import (
 	"troupe/wire"
 )
 
-// primary is a server in one term as leader, in the words of the rules of Zab. It broadcasts a record when it appends it to its own log.
-// A server delivers a record when it applies it.
+// primary is a server during one leadership, in the terms of the Zab paper. A primary broadcasts a record when it
+// appends it to its own log. A server delivers a record when it applies it.
 type primary struct {
 	name  string
 	id    wire.ServerID
-	epoch wire.Epoch // the first one; a leader may go on to later ones
-	began int        // number of records that it had delivered when it broadcast the first one
-	sent  int        // number of records that it has broadcast
+	epoch wire.Epoch // the primary's first epoch; it may roll over to later ones
+	began int        // number of records that the primary had delivered before its first broadcast
+	sent  int        // number of records that the primary has broadcast
 }
 
-// origin is where a record comes from: it is the nth one of a primary, from 1.
+// origin identifies a record as the nth broadcast of a primary, counting from 1.
 type origin struct{ primary, nth int }
 
 // link is a record that a server has delivered.
@@ -27,7 +27,7 @@ type link struct {
 	sum    uint64 // hash of the log up to there
 }
 
-// order compares two primaries. Where a server is alone, all of them have the same epoch.
+// order compares two primaries. On a single server, all primaries have the same epoch.
 func (c *chain) order(p, q int) int {
 	return cmp.Or(cmp.Compare(c.primaries[p].epoch, c.primaries[q].epoch), cmp.Compare(p, q))
 }
@@ -105,7 +105,7 @@ func (c *chain) place(l link) int {
 	return -1
 }
 
-// bury ends all primaries: what they have broadcast and nobody has kept is lost with their disks.
+// bury ends all primaries after their disks are lost, together with the broadcast records that no server has kept.
 func (c *chain) bury() {
 	for i := range c.primaries {
 		c.primaries[i].began = math.MaxInt
