@@ -12,7 +12,7 @@ import (
 // relocate returns the change that updates the addresses of members that have moved. It changes no role. A move waits
 // until its member is serving, and until no other member is listed at the new address.
 func (a *Autopilot) relocate(v View) *Change {
-	moves := make(map[int]string) // by index in v.Members
+	moves := make(map[int]string) // the new addresses, by index in v.Members
 	for _, m := range v.Moves {
 		if i := index(v.Members, m.ID); i >= 0 && v.Members[i].Present && membership.QuorumAddress(v.Members[i].Server) == m.From {
 			moves[i] = m.Server

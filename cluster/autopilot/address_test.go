@@ -11,7 +11,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// move says that a member is at the address that lineOf gives for another number.
+// move reports that a member has moved to the address that lineOf gives for another id.
 func move(id, to wire.ServerID) membership.Move {
 	return membership.Move{ID: id, From: membership.QuorumAddress(lineOf(id)), Server: lineOf(to)}
 }
@@ -51,7 +51,7 @@ func (e *ensemble) askToJoin(disk string, at wire.ServerID) {
 
 func TestJoin_OneDiskJoinsOnce(t *testing.T) {
 	e := begin(t, 3, 0)
-	e.away[4] = true // it never learns of its id
+	e.away[4] = true // the new server never learns its id
 	e.askToJoin("disk", 7)
 	e.askToJoin("disk", 8)
 	if got, want := e.addresses(), "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true 5@zk-8:2888/false]"; got != want {

@@ -13,7 +13,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// ensemble is a membership with a leader that keeps it.
+// ensemble is a simulated membership with a leader that runs the autopilot.
 type ensemble struct {
 	t    *testing.T
 	k    *Autopilot
@@ -36,12 +36,13 @@ func begin(t *testing.T, voters, observers int) *ensemble {
 	return e
 }
 
-// lead begins another term.
+// lead starts a new leadership, with a new autopilot.
 func (e *ensemble) lead(self wire.ServerID) {
 	e.k = New(Options{Self: self, StabilizationTime: 10 * time.Second, BatchWindow: time.Second, ReplaceAfter: 10 * time.Minute})
 }
 
-// pass lets time go by. Every change has to leave one voter at least, and an odd number of them unless a disk was replaced.
+// pass advances the clock. Every change must leave at least one voter, and an odd number of voters unless a disk was
+// replaced.
 func (e *ensemble) pass(d time.Duration) {
 	for end := e.now + d; e.now < end; e.now += time.Second {
 		e.v.Now = e.now
@@ -62,7 +63,7 @@ func (e *ensemble) pass(d time.Duration) {
 	}
 }
 
-// led reports whether there is a leader, and begins another term if the last one is away or has no vote.
+// led reports whether there is a leader, and elects a new one if the last is unreachable or demoted.
 func (e *ensemble) led() bool {
 	var present []wire.ServerID
 	voters := 0
@@ -83,7 +84,7 @@ func (e *ensemble) led() bool {
 	return true
 }
 
-// String returns the numbers of the voters, and behind a slash those of the observers.
+// String returns the ids of the voters and, after a slash, those of the observers.
 func (e *ensemble) String() string {
 	var voters, observers []string
 	for _, m := range e.v.Members {
@@ -130,8 +131,8 @@ func TestAutopilot_PromotesNewServersToAnOddCount(t *testing.T) {
 	}
 }
 
-// TestAutopilot_RemovesLeavingServers: what leaves within a second makes one change, the leader among them. Numbers are not given again, and a server
-// that comes back has its own.
+// TestAutopilot_RemovesLeavingServers: requests to leave within one second become one change, even if the leader is
+// among them. Ids are not reused, and a returning server keeps its own.
 func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
@@ -166,8 +167,8 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	e.is("3")
 }
 
-// TestAutopilot_ReplacesDeadVoterWithStandby: a voter that is away for long gives its vote to an observer, and observes when it is back. Without one, nothing
-// changes.
+// TestAutopilot_ReplacesDeadVoterWithStandby: an observer replaces a long-unreachable voter, which returns as an
+// observer. Without an observer, nothing changes.
 func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 	e := begin(t, 3, 1)
 	e.pass(time.Minute)
@@ -184,7 +185,7 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 	e.is("1 2 4 / 3")
 }
 
-// TestAutopilot_GivesWipedServerANewID: a server that has lost its disk comes back with another number, at its old address.
+// TestAutopilot_GivesWipedServerANewID: a server that has lost its disk rejoins at its old address with a new id.
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
@@ -203,7 +204,8 @@ func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e.is("1 3 4")
 }
 
-// TestAutopilot_ChangesNothingWhilePaused: nothing changes while an operator holds the list, and it does afterwards.
+// TestAutopilot_ChangesNothingWhilePaused: the membership does not change while an operator has paused the autopilot,
+// and does after it resumes.
 func TestAutopilot_ChangesNothingWhilePaused(t *testing.T) {
 	e := begin(t, 1, 2)
 	e.v.Paused = true
@@ -216,7 +218,8 @@ func TestAutopilot_ChangesNothingWhilePaused(t *testing.T) {
 	e.is("1 / 2")
 }
 
-// TestAutopilot_RepeatedRequestIsIdempotent: a server that asks once more while its change is in progress gets no second number.
+// TestAutopilot_RepeatedRequestIsIdempotent: a server that repeats its request while the change is in progress gets no
+// second id.
 func TestAutopilot_RepeatedRequestIsIdempotent(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.join("new", 4)
@@ -239,8 +242,9 @@ func TestAutopilot_DropsExpiredRequests(t *testing.T) {
 	e.is("1 2 3")
 }
 
-// TestAutopilot_KeepsVotersWhileAServerCatchesUp: both other voters keep their votes while the server whose disk was lost copies the data, since one alone would
-// have the only copy of what is acknowledged. The number becomes odd if it never comes.
+// TestAutopilot_KeepsVotersWhileAServerCatchesUp: while a wiped server copies the data, both other voters keep their
+// votes, since a sole voter would hold the only copy of acknowledged writes. The number of voters becomes odd if the
+// server never catches up.
 func TestAutopilot_KeepsVotersWhileAServerCatchesUp(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.away[2], e.away[4] = true, true
@@ -252,7 +256,8 @@ func TestAutopilot_KeepsVotersWhileAServerCatchesUp(t *testing.T) {
 	e.is("1 / 3 4")
 }
 
-// TestAutopilot_LastVoterLeaves: a server joins although the only voter asks to leave all the time, which it can then.
+// TestAutopilot_LastVoterLeaves: a server can join while the only voter keeps asking to leave, and that voter then
+// leaves.
 func TestAutopilot_LastVoterLeaves(t *testing.T) {
 	e := begin(t, 1, 0)
 	for range 30 {
@@ -266,7 +271,8 @@ func TestAutopilot_LastVoterLeaves(t *testing.T) {
 	e.is("2")
 }
 
-// TestAutopilot_RefusesLeaveThatLosesQuorum: two of three don't leave while the third is away, and are told why.
+// TestAutopilot_RefusesLeaveThatLosesQuorum: two of three servers cannot leave while the third is unreachable, and are
+// told why.
 func TestAutopilot_RefusesLeaveThatLosesQuorum(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.away[3] = true
@@ -279,7 +285,8 @@ func TestAutopilot_RefusesLeaveThatLosesQuorum(t *testing.T) {
 	}
 }
 
-// TestAutopilot_ConvergesAfterRandomEvents: whatever happens, a change leaves a voter, has no number twice, and gives none to another disk.
+// TestAutopilot_ConvergesAfterRandomEvents: every change leaves a voter, and no id is duplicated or reassigned to
+// another disk.
 func TestAutopilot_ConvergesAfterRandomEvents(t *testing.T) {
 	for seed := range uint64(40) {
 		rnd := rand.New(rand.NewPCG(seed, 2))

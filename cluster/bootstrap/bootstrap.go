@@ -66,7 +66,7 @@ type Round struct {
 // Step is the Bootstrapper's decision after a Round.
 type Step interface{ perform(*Bootstrapper, Host) }
 
-// The steps.
+// The actions of a Bootstrapper.
 type (
 	// Promise persists the initial cluster before it is announced. The next round starts at once.
 	Promise struct{ InitialCluster InitialCluster }
@@ -90,10 +90,10 @@ type (
 	}
 )
 
-// Cause is why a server waits.
+// Cause is why a bootstrap cannot proceed yet.
 type Cause int
 
-// The causes.
+// The causes of a wait.
 const (
 	DiscoveryFailed      Cause = iota // ensemble.servers does not resolve
 	OwnAddressUnknown                 // none of the addresses is this server's
@@ -185,7 +185,7 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 		}
 		number, listed := membership.IDAt(s.NodeInfo.Servers, f.info.Server)
 		owner := memberWithID(servers, number)
-		if listed && owner != nil { // it has moved: the id that is missing is the one at its new address
+		if listed && owner != nil { // that member has moved: the missing id is the one listed at its new address
 			number, listed = membership.IDAt(s.NodeInfo.Servers, owner.Server)
 			listed = listed && memberWithID(servers, number) == nil
 		}
@@ -273,7 +273,7 @@ func (f *Bootstrapper) seed(servers []Answer, listening bool) Step {
 		switch {
 		case s.NodeInfo.HasData, s.NodeInfo.Imported:
 			return Wait{For: PeerHasData, Who: []string{s.Address}}
-		case s.NodeInfo.ID != 0: // it has left an ensemble
+		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
 			return Wait{For: MembersUnreachable}
 		}
 	}
@@ -305,7 +305,7 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 		switch {
 		case s.NodeInfo.HasData:
 			return Wait{For: PeerHasData, Who: []string{s.Address}}
-		case s.NodeInfo.ID != 0: // it has left an ensemble
+		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
 			return Wait{For: MembersUnreachable}
 		case s.NodeInfo.Size != f.info.Size && !restored:
 			return Wait{For: SizeMismatch, Who: []string{s.Address}, Among: s.NodeInfo.Size}

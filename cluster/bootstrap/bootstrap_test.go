@@ -14,7 +14,7 @@ import (
 
 // server is a server in a simulated bootstrap, with what its disk has.
 type server struct {
-	name string // its address
+	name string // the server's address
 	f    *Bootstrapper
 	disk struct {
 		mark     string
@@ -30,7 +30,7 @@ type world struct {
 	t       *testing.T
 	rnd     *rand.Rand
 	servers []*server
-	names   []string // what the name stands for; nil: it can't be looked up
+	names   []string // the addresses that the discovery name resolves to; nil if DNS fails
 	marks   int
 }
 
@@ -71,7 +71,7 @@ func (s *server) info() *peermsg.NodeInfo {
 	return &c
 }
 
-// round lets one server ask all others. The answers are as of before its step, like those that are on their way.
+// round runs a discovery round of one server. The responses predate its step, like responses in flight.
 func (w *world) round(s *server) Step {
 	if s.f == nil || s.disk.begun != nil {
 		return nil
@@ -106,7 +106,7 @@ func (w *world) rounds(n int) {
 	}
 }
 
-// begun returns the ensembles of which a majority of voters has begun.
+// begun returns the initial clusters that a majority of their voters has bootstrapped.
 func (w *world) begun() (all []InitialCluster) {
 	count := map[InitialCluster]int{}
 	for _, s := range w.servers {
@@ -122,7 +122,8 @@ func (w *world) begun() (all []InitialCluster) {
 	return all
 }
 
-// TestBootstrapper_AllServersAgreeOnOneCluster: all servers get numbers in the order of their names, and the same list. Of an even number, one observes.
+// TestBootstrapper_AllServersAgreeOnOneCluster: all servers get ids in the order of their names, and the same
+// membership. With an even number of servers, one is an observer.
 func TestBootstrapper_AllServersAgreeOnOneCluster(t *testing.T) {
 	for n := 1; n <= 12; n++ {
 		w := newWorld(t, uint64(n), n)
@@ -139,7 +140,7 @@ func TestBootstrapper_AllServersAgreeOnOneCluster(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_ReportsWhyItWaits: servers wait while the name is silent, or shows others than expected.
+// TestBootstrapper_ReportsWhyItWaits: servers wait while DNS fails, or returns unexpected servers.
 func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w := newWorld(t, 1, 4)
 	all := w.names
@@ -153,7 +154,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 		}
 	}
 	w.names = all
-	w.servers[3].size = 3 // as by an earlier template
+	w.servers[3].size = 3 // this server still has an outdated ensemble.size
 	w.start(w.servers[3])
 	w.rounds(100)
 	if got := w.round(w.servers[0]); got.(Wait).For != SizeMismatch || got.(Wait).Among != 3 {
@@ -167,8 +168,8 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_SurvivesCrashesAndLostAnswers: servers are killed, lose their disks and get others in their place, while the name shows some of them. There
-// is never a majority for two ensembles, as long as no majority of one loses its disks.
+// TestBootstrapper_SurvivesCrashesAndLostAnswers: servers are killed and lose their disks, while DNS returns only some
+// of them. Two initial clusters never both get a majority, unless a majority of one loses its disks.
 func TestBootstrapper_SurvivesCrashesAndLostAnswers(t *testing.T) {
 	for seed := range uint64(1000) {
 		w := newWorld(t, seed, 3+int(seed%2)*2)
@@ -183,7 +184,7 @@ func TestBootstrapper_SurvivesCrashesAndLostAnswers(t *testing.T) {
 			case 1, 2:
 				w.start(s)
 			case 3:
-				if len(lost) < len(all)/2 { // a minority
+				if len(lost) < len(all)/2 { // only a minority may lose its disks
 					lost[s.disk.mark] = true
 					w.wipe(s)
 				}
@@ -235,8 +236,8 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble: a server that has served standalone stays out of another ensemble, whose data would replace its own. Imported data
-// name their ensemble, so the links find out whether they are its data.
+// TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble: a formerly standalone server does not join another ensemble,
+// whose data would replace its own. Imported data have a cluster id, so the link handshake decides about them.
 func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	round := func(leader string) Round {
@@ -284,7 +285,8 @@ func TestBootstrapper_TrustedServerDoesNotTakeTheIDOfAMovedMember(t *testing.T) 
 	}
 }
 
-// TestBootstrapper_DepartedPeerPreventsBootstrap: a server that has left shows that there is an ensemble, so an empty one does not say that they are about to begin.
+// TestBootstrapper_DepartedPeerPreventsBootstrap: a peer that has left proves that an ensemble exists, so an empty
+// server does not report an imminent bootstrap.
 func TestBootstrapper_DepartedPeerPreventsBootstrap(t *testing.T) {
 	left := (&MemberState{Disk: "b", Number: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 2, Server: lineOf(2)}, false).NodeInfo()
 	empty := (&MemberState{Disk: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 2}, false)
@@ -294,8 +296,8 @@ func TestBootstrapper_DepartedPeerPreventsBootstrap(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_ImportingServerIsInitialVoter: the one server that has the files of an Apache ZooKeeper votes, although its name is the last. Else the
-// empty ones would begin without them.
+// TestBootstrapper_ImportingServerIsInitialVoter: the only server with Apache ZooKeeper files is a voter, although its
+// name sorts last. Otherwise the empty servers would bootstrap without its data.
 func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 	for _, n := range []int{2, 4} {
 		w := newWorld(t, 1, n)

@@ -10,17 +10,17 @@ import (
 // Verdict is the outcome, for this server, of comparing its lineage with another server's.
 type Verdict int
 
-// The verdicts.
+// The outcomes of a lineage comparison.
 const (
 	// Compatible: the lineages do not conflict. Package handshake may still reject the link.
 	Compatible Verdict = iota
-	// Superseded: this server must not lead until it has the other one's configuration.
+	// Superseded means that this server must not lead until it has the peer's newer configuration.
 	Superseded
 	// Mismatched: both servers have data from running standalone, and the data differ.
 	Mismatched
 	// SplitBrainWon: there is a split brain, and this server is not fenced.
 	SplitBrainWon
-	// SplitBrainLost: there is a split brain, and this server is fenced.
+	// SplitBrainLost means that there is a split brain, and that this server is fenced.
 	SplitBrainLost
 )
 
@@ -61,7 +61,7 @@ func CompareLineage(self, peer peermsg.Lineage) Verdict {
 // judgeSameCluster compares two members of one cluster.
 func judgeSameCluster(self, peer peermsg.Lineage) Verdict {
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
-	clones := self.Alone && peer.Alone && self.Version == peer.Version // they diverge with the next write on each
+	clones := self.Alone && peer.Alone && self.Version == peer.Version // two clones of a sole voter diverge with their next writes
 	if !diverged(self, peer) && !clones {
 		if behind {
 			return Superseded

@@ -12,11 +12,11 @@ import (
 // Cause is why a member is unavailable. Each has a reason with a remedy, which the simulator's operator carries out.
 type Cause int
 
-// The causes.
+// The causes of unavailability.
 const (
 	Electing           Cause = iota // a quorum is reachable, and has not elected a leader yet
 	Syncing                         // the leader has not brought this server up to date yet
-	Listening                       // this server could lead alone, and first listens for other members
+	Listening                       // this server is a quorum by itself, and first waits for probes from other members
 	NoQuorum                        // too few voters are reachable
 	NotMember                       // too few voters are reachable, and this server is not in its own configuration
 	QuorumDataLost                  // too few of the reachable voters have their data
@@ -42,8 +42,8 @@ type Diagnosis struct {
 	Needed                     int             // size of a quorum; 0 if that differs by groups, weights or former configurations
 	Missing                    []wire.ServerID // with FormerQuorumLost: the voters that the previous configuration needs
 	Leader                     wire.ServerID
-	Peer                       wire.ServerID // with StandaloneDiffers and StandaloneRejected
-	Address                    string        // with StaleConfig
+	Peer                       wire.ServerID // the conflicting peer, for StandaloneDiffers and StandaloneRejected
+	Address                    string        // address of the member with the later configuration, for StaleConfig
 }
 
 // Diagnose returns why this server is unavailable. p is its log position and configuration.

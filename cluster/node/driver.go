@@ -15,11 +15,11 @@ type Host interface {
 	// After performs the effects of an event after a delay.
 	After(delay time.Duration, event func() []Effect)
 
-	// The disk.
+	// Effects on the disk.
 	AwaitLog()
 	ResetEpochs()
 
-	// The elector.
+	// Effects on the elector.
 	StartElection(StartElection)
 	Reload(Reload)
 	ResignLeadership()
@@ -32,7 +32,7 @@ type Host interface {
 	StopReader()
 	EndReads()
 
-	// The network and DNS.
+	// Effects on the network and DNS.
 	Send(zab.Send)
 	Probe(address string)
 	Discover()
@@ -55,7 +55,7 @@ func Perform(m *Machine, h Host, effects []Effect) {
 // Effect is an action that the Machine asks its host to take.
 type Effect interface{ perform(*Machine, Host) }
 
-// The effects.
+// The effects that a Machine returns.
 type (
 	// AwaitLog waits until the log is durable; answered by Flushed.
 	AwaitLog struct{}
@@ -68,7 +68,7 @@ type (
 		Number     uint64
 		Disk       zab.Disk
 		Ineligible bool // this server must not lead
-		Served     bool // it has served clients since its process began
+		Served     bool // the server has served clients since its process started
 	}
 	// Reload tells the elector that the log position has changed since StartElection, after ResetEpochs.
 	Reload struct{ Disk zab.Disk }

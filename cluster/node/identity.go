@@ -25,8 +25,8 @@ func (f Facts) ClusterID() string {
 	return f.Ensemble
 }
 
-// SameCluster reports whether servers with two cluster ids may belong together. Imported data fit a cluster that began with such data,
-// or that has none yet.
+// SameCluster reports whether servers with two cluster ids may belong together. Imported data match a cluster that
+// started from imported data, or that has no id yet.
 func SameCluster(a, b string) bool {
 	began := func(id string) bool { return strings.HasPrefix(id, ImportedID+"-") }
 	return a == "" || b == "" || a == b || a == ImportedID && began(b) || b == ImportedID && began(a)
@@ -37,7 +37,7 @@ func SameCluster(a, b string) bool {
 // operator decides. includes is MayIncludeStandaloneLog for this server's log.
 func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid) bool) bool {
 	switch {
-	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.Ensemble, ImportedID): // see package restore
+	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.Ensemble, ImportedID): // package restore decides about restored data
 		return false
 	case h.Ensemble != "":
 		return h.Ensemble != cluster

@@ -11,7 +11,7 @@ import (
 // joiners queues the FollowerInfo messages that arrive before this server has a role.
 type joiners struct {
 	held []Joiner
-	join peermsg.JoinID // of this server's last attempt to join a leader
+	join peermsg.JoinID // id of this server's last attempt to join a leader
 }
 
 // Joiner is a server that asks to follow this one.
@@ -31,7 +31,7 @@ func (m *Machine) Join(leader wire.ServerID, wall int64) peermsg.JoinID {
 // and a reply to send at once, or nil.
 func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pass bool, answer *zab.Send) {
 	switch q := message.(type) {
-	case *peermsg.Notification: // for the elector
+	case *peermsg.Notification: // notifications go to the elector
 		m.peers[from], m.asked[from] = q, true
 		return false, nil
 	case *peermsg.Leave:

@@ -22,7 +22,7 @@ type Facts struct {
 
 	Config    quorum.Config // the committed configuration
 	Version   wire.Zxid
-	Addresses map[wire.ServerID]string // of its members, and of this server
+	Addresses map[wire.ServerID]string // addresses of the configuration's members, and of this server
 }
 
 // Status is the part of a lineage that the Machine knows. It is immutable, so a host may pass it to other goroutines.
@@ -53,7 +53,7 @@ func (s Status) Lineage(f Facts) peermsg.Lineage {
 			l.Linked = append(l.Linked, f.Addresses[id])
 		}
 	}
-	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.Alone)) { // a quorum has the id
+	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.Alone)) { // a quorum has stored the cluster id
 		l.Cluster = f.Ensemble
 	}
 	if f.Ensemble == "" && f.Last == f.Standalone.Zxid {
@@ -97,7 +97,7 @@ func lacksConfig(a, b peermsg.Lineage) bool {
 	if n := len(a.History); a.Leading && n > 0 && b.Version.Epoch() >= a.History[n-1].First {
 		last = max(last, b.Version) // followers may commit a leader's record before its own disk has it
 	}
-	// The version of a restored configuration is that of no record.
+	// The version of a restored configuration is not the zxid of any record.
 	return contains(b.History, b.Applied, b.History, b.Version) && !contains(a.History, last, b.History, b.Version)
 }
 
@@ -119,5 +119,5 @@ func kept(a, b peermsg.Lineage) wire.Zxid {
 	return 0
 }
 
-// isMark reports whether an entry of a history is a mark rather than a term: see peermsg.History.
+// isMark reports whether an entry of a history is a mark rather than a tenure: see peermsg.History.
 func isMark(h peermsg.History, i int) bool { return i+1 < len(h) && h[i+1].First == h[i].First }

@@ -15,10 +15,10 @@ type Options struct {
 	ReadsAfter time.Duration
 	// ProbeInterval is the interval of Tick. It is 0 for a standalone server, which has no quorum port.
 	ProbeInterval time.Duration
-	InitTimeout   time.Duration // how long empty servers wait for absent voters before they begin without them
+	InitTimeout   time.Duration // how long empty servers wait for absent voters before they bootstrap without them
 	Reconfig      bool          // the configuration may change at run time
 	SelfManaged   bool          // members are found by discovery
-	JoinOnly      bool          // while it is empty, the server does not lead
+	JoinOnly      bool          // the server must not lead while it is empty
 	// CompareLineage replaces the function of that name, so that the simulator can plant bugs. It is nil otherwise.
 	CompareLineage func(self, peer peermsg.Lineage) Verdict
 }
@@ -32,7 +32,7 @@ type Machine struct {
 	serving   bool
 	failed    int // consecutive terms that ended before serving
 
-	rejections int // terms that have ended before a leader accepted this server's standalone data
+	rejections int // roles that ended before a leader accepted this server's standalone data
 	rejectedBy wire.ServerID
 
 	needSnapshot bool   // the tree may be wrong
@@ -62,7 +62,7 @@ func New(o Options) *Machine {
 			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool)}}
 }
 
-// Leader returns the leader of this term, or wire.Nobody between terms.
+// Leader returns the current leader, or wire.Nobody during an election.
 func (m *Machine) Leader() wire.ServerID { return m.leader }
 
 // Serves reports whether the leader or follower serves clients.
@@ -125,7 +125,7 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 
 // Serving reports that the leader or follower is ready for clients. A read-only role must stop first.
 func (m *Machine) Serving() []Effect {
-	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self { // the term is ending
+	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self { // the role is about to end
 		return nil
 	}
 	if m.reading = false; m.reader {
@@ -139,7 +139,7 @@ func (m *Machine) Serving() []Effect {
 	return []Effect{s}
 }
 
-// RoleEnded ends a term, and runs an election again unless this server must not.
+// RoleEnded handles the end of a leader or follower, and starts a new election unless this server is halted.
 func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 	if m.distrusts(o) || m.ready {
 		m.ready, out = false, append(out, EndReads{})

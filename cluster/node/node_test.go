@@ -12,7 +12,7 @@ import (
 
 const self, other = 9, 1
 
-// whole is a disk that has lost nothing.
+// whole is a disk with an intact log.
 var whole = zab.Disk{LogIntact: true, Last: 1, Ensemble: "e"}
 
 // server is a Machine under test.
@@ -33,13 +33,14 @@ func (s server) does(got []Effect, want ...Effect) {
 	}
 }
 
-// elect lets the server run an election, and find one.
+// elect runs an election that ends with the given leader.
 func (s server) elect(leader wire.ServerID) []Effect {
 	s.Flushed(whole)
 	return s.Elected(s.elections, leader)
 }
 
-// TestMachine_OnlyTheLastElectionCounts: only the last election counts, and clients are told of the end of a term only if they were served.
+// TestMachine_OnlyTheLastElectionCounts: stale election results are ignored, and clients are suspended at the end of a
+// role only if it has served them.
 func TestMachine_OnlyTheLastElectionCounts(t *testing.T) {
 	s := start(t, 0)
 	s.does(s.Flushed(whole), StartElection{Number: 1, Disk: whole})
@@ -57,7 +58,7 @@ func TestMachine_OnlyTheLastElectionCounts(t *testing.T) {
 	s.does(s.Elected(3, self), ResignLeadership{})
 }
 
-// TestMachine_BacksOffAfterFailedRoles: from the second failed term on there is a pause, and it grows up to maxPause.
+// TestMachine_BacksOffAfterFailedRoles: from the second failed role on there is a pause, which grows up to maxPause.
 func TestMachine_BacksOffAfterFailedRoles(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
@@ -71,7 +72,7 @@ func TestMachine_BacksOffAfterFailedRoles(t *testing.T) {
 	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, AwaitLog{})
 }
 
-// TestYield_StandsAgainIfNobodyTookOver: a leader that steps down stands for election again if no other has taken it.
+// TestYield_StandsAgainIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is elected.
 func TestYield_StandsAgainIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
@@ -88,7 +89,7 @@ func TestYield_StandsAgainIfNobodyTookOver(t *testing.T) {
 	s.does(s.RoleEnded(zab.RoleEnded{Yield: true}), Suspend{}, SuspendCandidacy{yieldTime}, AwaitLog{})
 }
 
-// TestShutdown_StopsTheRoleFirst: the term ends before the server leaves, which it does once.
+// TestShutdown_StopsTheRoleFirst: the role ends before the server closes its links, which it does only once.
 func TestShutdown_StopsTheRoleFirst(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
@@ -132,7 +133,8 @@ func TestEmptyServer_ResetsEpochsForOlderData(t *testing.T) {
 	s.does(s.Flushed(begun), ResetEpochs{}, StartElection{Number: 2, Disk: zab.Disk{Accepted: 1}})
 }
 
-// TestJoiners_AreHeldUntilThereIsALeader: the requests of other servers to join wait until there is a leader, unless their servers leave or are gone.
+// TestJoiners_AreHeldUntilThereIsALeader: join requests are queued until there is a leader, unless their senders
+// withdraw them or disconnect.
 func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	s := start(t, 0)
 	hears := func(from wire.ServerID, m peermsg.PeerMessage, pass, answer bool) {
@@ -145,8 +147,8 @@ func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	for id := range wire.ServerID(6) {
 		hears(id, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(id, self, first)}, false, false)
 	}
-	hears(1, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(1, self, second)}, false, false) // again
-	hears(1, &peermsg.Leave{JoinID: peermsg.NewJoinID(1, self, first)}, false, false)         // the first time
+	hears(1, &peermsg.FollowerInfo{JoinID: peermsg.NewJoinID(1, self, second)}, false, false) // a second join attempt
+	hears(1, &peermsg.Leave{JoinID: peermsg.NewJoinID(1, self, first)}, false, false)         // this Leave ends only the first attempt
 	hears(2, &peermsg.Leave{JoinID: peermsg.NewJoinID(2, self, first)}, false, false)
 	hears(5, &peermsg.Leave{JoinID: peermsg.NewJoinID(self, 5, second)}, false, false) // an answer to this server
 	s.PeerDisconnected(3)
@@ -165,7 +167,8 @@ func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	hears(2, &peermsg.FollowerInfo{JoinID: 50}, false, true)
 }
 
-// TestReads_NeedCompleteCommittedData: reads are served once the disk has been read, if no data was lost and all of it was committed.
+// TestReads_NeedCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost and all
+// of them are committed.
 func TestReads_NeedCompleteCommittedData(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(s server)
@@ -192,7 +195,8 @@ func TestReads_NeedCompleteCommittedData(t *testing.T) {
 	}
 }
 
-// TestReads_EndBeforeARoleServes: reads go on over a term that is unavailable, unless the tree may be wrong. They end before a leader or follower serves.
+// TestReads_EndBeforeARoleServes: read-only mode outlasts a role that fails before serving, unless the tree may be
+// wrong. It ends before a leader or follower serves.
 func TestReads_EndBeforeARoleServes(t *testing.T) {
 	reading := func() server {
 		s := start(t, time.Second)

@@ -32,7 +32,7 @@ func ListenTime(probeInterval time.Duration) time.Duration { return 2*probeInter
 
 // prober is the state of the probes of servers to which there is no link.
 type prober struct {
-	uptime       time.Duration // as of the last Tick
+	uptime       time.Duration // the server's uptime at the last Tick
 	nextDiscover time.Duration
 	discovering  bool
 	listening    bool                     // this server is a quorum by itself, and still waits out ListenTime
@@ -40,7 +40,7 @@ type prober struct {
 	suspects     map[string]time.Duration // addresses of a conflicting group's members, and until when they are probed
 	inFlight     map[string]bool
 
-	conflict      *peermsg.Lineage // as reported; nil if there is none
+	conflict      *peermsg.Lineage // the peer lineage of the reported split brain; nil if there is none
 	conflictUntil time.Duration
 	// excludedSince and excludedUntil span the time in which a serving ensemble has answered without linking: see excluded.
 	excludedSince, excludedUntil time.Duration
@@ -50,17 +50,18 @@ type prober struct {
 	identical  map[wire.ServerID]bool // servers with the same standalone data
 }
 
-// Start is the first event.
+// Start starts the state machine. It must be the first event.
 func (m *Machine) Start(f Facts) []Effect {
 	if m.o.ProbeInterval == 0 {
 		return []Effect{AwaitLog{}}
 	}
-	// Only a disk that has been in use can be out of date. An empty self-managed one has listened before its bootstrap.
+	// Only a disk that has been in use can be out of date. An empty self-managed server has already waited for probes
+	// before its bootstrap.
 	m.listening = m.o.Reconfig && alone(m.o.Self, f.Config) && f.LogIntact
 	return append([]Effect{AwaitLog{}}, m.probe(f)...)
 }
 
-// Tick is the timer of the probes.
+// Tick is the timer event that drives probing.
 func (m *Machine) Tick(f Facts) (out []Effect) {
 	if m.retired {
 		return nil
