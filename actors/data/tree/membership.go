@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// Membership queries that the tree accepts.
+// Messages that the tree accepts about the membership.
 type (
 	// Servers asks for the ensemble's membership, and whether a client with these identities may reconfigure it. Sent
 	// by the leader; answered by ServerList.
