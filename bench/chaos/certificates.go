@@ -26,7 +26,7 @@ type ca struct {
 	cert *x509.Certificate
 	text []byte // the certificate as PEM
 	key  *ecdsa.PrivateKey
-	last int64 // serial number
+	last int64 // serial number of the last certificate issued
 }
 
 // validity is how long certificates are valid, before and after now.

@@ -139,7 +139,7 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 	if o.Binary, err = binaryPath(o.Binary); err != nil {
 		return err
 	}
-	if o.Dir, err = os.MkdirTemp(o.Dir, "troupe-chaos-"); err != nil { // it is not removed
+	if o.Dir, err = os.MkdirTemp(o.Dir, "troupe-chaos-"); err != nil { // kept after the run, since it holds the report
 		return err
 	}
 	if o.Dir, err = filepath.Abs(o.Dir); err != nil {

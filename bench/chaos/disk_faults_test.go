@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// TestNewestJournal_FindsLatestWALFile finds it in any directory of the log, and ignores files of checkpoints.
+// TestNewestJournal_FindsLatestWALFile: the newest journal file is found in any directory of the log, and checkpoint
+// files are ignored.
 func TestNewestJournal_FindsLatestWALFile(t *testing.T) {
 	dir := t.TempDir()
 	if name, err := newestJournal(dir); err == nil {

@@ -39,12 +39,12 @@ func sendCommand(server *servers.Server, command string) error {
 	select {
 	case <-server.Exited():
 		return nil
-	case <-time.After(time.Second): // the server may be about to end
+	case <-time.After(time.Second): // give a server that is about to exit time to do so
 		return err
 	}
 }
 
-// awaitOrStart waits until a server serves. If the server ends before, it starts it again.
+// awaitOrStart waits until a server serves clients. If the server exits first, awaitOrStart restarts it.
 func (s *injector) awaitOrStart(v int) error {
 	err := s.Servers[v].WaitServing(s.ctx)
 	if err == nil || s.Servers[v].Running() {

@@ -59,9 +59,9 @@ func TestGap_IsLongestWriteOutage(t *testing.T) {
 		{Kind: history.Write, Ended: 100, Outcome: history.Done},
 		{Kind: history.Read, Ended: 150, Outcome: history.Done},
 		{Kind: history.Write, Ended: 180, Outcome: history.Unknown},
-		{Kind: history.Create, Ended: 300, Outcome: history.Done}, // 200 since the last
+		{Kind: history.Create, Ended: 300, Outcome: history.Done}, // 200 after the previous write
 		{Kind: history.CompareAndSet, Ended: 350, Outcome: history.Refused},
-		{Kind: history.Write, Ended: 700, Outcome: history.Done}, // 400, which ends after the span has
+		{Kind: history.Write, Ended: 700, Outcome: history.Done}, // a gap of 400 that ends after the interval
 		{Kind: history.Write, Ended: 2000, Outcome: history.Done},
 	}
 	if got := gap(ops, 200, 500); got != 400 {

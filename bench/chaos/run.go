@@ -38,8 +38,8 @@ type Options struct {
 	Config            []string      // further lines of every zoo.cfg
 	Heap              string        // -Xmx of the JVM
 	Binary            string        // the troupe program
-	Dir               string        // absolute; gets the servers' files and the report
-	Progress          io.Writer     // gets a line for each fault
+	Dir               string        // absolute path of the directory for the servers' files and the report
+	Progress          io.Writer     // receives one line per fault
 }
 
 // Defaults are the options of the command.
@@ -109,7 +109,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
 		spec.Binary = o.Binary
 	}
-	if o.LinearizableReads { // first, so that --config can switch it off to show that the check notices
+	if o.LinearizableReads { // added first, so that --config can turn the setting off and show that the check notices
 		spec.Config = append([]string{"linearizableReads=true"}, spec.Config...)
 	}
 	if o.TLS {

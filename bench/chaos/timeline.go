@@ -16,9 +16,9 @@ import (
 // and the leader. Coloured bars behind them show the faults.
 
 const (
-	slot      = 200 * time.Millisecond // between two points of a line
+	slot      = 200 * time.Millisecond // time between two points of a line
 	wide      = 1200.0                 // width of the charts, in pixels
-	margin    = 70.0                   // on the left, for the labels of the axes
+	margin    = 70.0                   // width of the left margin, for the axis labels
 	chartHigh = 120.0
 	laneHigh  = 14.0
 )
@@ -26,7 +26,7 @@ const (
 // chart is a chart of lines over time.
 type chart struct {
 	Title string
-	Top   float64  // its y coordinate
+	Top   float64  // y coordinate of the chart
 	Max   string   // label of the highest value
 	Lines []string // points of SVG polylines
 }
@@ -45,7 +45,7 @@ type timeline struct {
 	Left    float64 // x coordinate of the charts
 	High    float64 // height of a chart
 	Charts  []chart
-	Faults  []bar   // over the height of all charts
+	Faults  []bar   // bars that span the height of all charts
 	Leaders []bar   // when each server led
 	Lanes   []chart // labels of the servers in the chart of leaders
 	Seconds []bar   // labels of the time axis

@@ -125,7 +125,7 @@ func checkFiles(t *testing.T, c *Chart) {
 func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
 	r := madeUp([]string{load.Connected}, []int{3}, []int{50})
 	charts := FromSweep(r)
-	if len(charts) != 2 { // none of CPU times, and none over ensemble sizes
+	if len(charts) != 2 { // no CPU time charts, and no charts by ensemble size
 		t.Errorf("got %d charts; want 2", len(charts))
 	}
 	r.Sizes[0].Rows[0].Targets[0].Median = load.Sample{} // nothing was answered

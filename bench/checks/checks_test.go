@@ -50,11 +50,11 @@ func sampleLog() (a clients.RequestLog, truth clients.Tree) {
 	answered(create("/w/refused", "", 0), nil, wire.InvalidACL)
 	sent(next("9"))
 	sent(pair("/w/m10"))
-	sent(next("11")) // never happens, nor does the next
+	sent(next("11")) // this request and the next are never applied
 	sent(next("12"))
 	conn++
 	answered(next("13"), &wire.PathReply{Path: "/w/s-13"}, wire.OK)
-	sent(&wire.SetData{Path: "/w/counter", Data: []byte("14"), Version: 2}) // never happens
+	sent(&wire.SetData{Path: "/w/counter", Data: []byte("14"), Version: 2}) // never applied
 	return a, clients.Tree{
 		"/other": {}, "/w": znode("", 100, 100, 0), "/w/counter": znode("7", 101, 107, 2),
 		"/w/alive": {Stat: wire.Stat{Czxid: 102, Mzxid: 102, EphemeralOwner: session}},
@@ -125,8 +125,8 @@ func TestWrites_DetectsEveryInjectedError(t *testing.T) {
 	}
 }
 
-// TestWrites_MatchesLogAsOfRestorePoint: a tree as it was after request 3 is true to the account of a moment before request 4 was
-// answered, and to a restore; not to anything later or earlier.
+// TestWrites_MatchesLogAsOfRestorePoint: the tree as of request 3 matches the request log as of any moment before
+// request 4 was answered, and as of a restore to that point. It matches no earlier or later point.
 func TestWrites_MatchesLogAsOfRestorePoint(t *testing.T) {
 	a, truth := sampleLog()
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}

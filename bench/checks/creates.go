@@ -119,7 +119,7 @@ func checkCreatedOnce(e *RunRecord) (found []Violation) {
 func commitOrder(e *RunRecord) (found []Violation) {
 	var tree clients.Tree
 	for _, t := range e.Trees {
-		tree = t // any of them: another check compares the trees
+		tree = t // any server's tree will do: another check verifies that the trees are equal
 	}
 	sent, cleared := make(map[int][]history.Op), clearOutcomes(e.Ops)
 	for _, o := range e.Ops {

@@ -30,7 +30,7 @@ func good() *RunRecord {
 			{Session: 2, Kind: history.CompareAndSet, Path: "/r", Value: "z", If: 1, Begun: 10, Ended: 12, Outcome: history.Refused},
 			{Session: 1, Kind: history.Write, Path: "/r", Value: "lost", Begun: 12, Ended: 20, Outcome: history.Unknown},
 			{Session: 2, Kind: history.Read, Path: "/r", Begun: 21, Ended: 22, Outcome: history.Done, Got: "y", Version: 2, Zxid: 2},
-			{Session: 3, Kind: history.Read, Path: "/r", Begun: 23, Ended: 24, Outcome: history.Done, Got: "lost", Version: 3, Zxid: 3}, // only now
+			{Session: 3, Kind: history.Read, Path: "/r", Begun: 23, Ended: 24, Outcome: history.Done, Got: "lost", Version: 3, Zxid: 3}, // the write with the unknown outcome becomes visible only now
 			{Session: 3, Kind: history.Write, Path: "/r", Value: "never", Begun: 25, Ended: 26, Outcome: history.NotDone},
 			{Session: 1, Kind: history.Create, Path: "/chaos/made/1.1", Begun: 30, Ended: 31, Outcome: history.Done, Zxid: 7},
 			{Session: 1, Kind: history.Create, Path: "/chaos/made/of unknown end", Begun: 32, Ended: 33, Outcome: history.Unknown},
@@ -174,7 +174,7 @@ func lived(e *RunRecord, _ clients.Tree) {
 		see("/l/60", 15*s, 0, "closed"),
 		history.Op{Session: 61, Kind: history.CreateEphemeral, Path: "/l/61", Timeout: 4 * s, Begun: 15 * s, Ended: 15 * s, Outcome: history.Done, Zxid: 81},
 		history.Op{Session: 61, Kind: history.DropConnection, Begun: 16 * s, Ended: 16 * s, Outcome: history.Done},
-		see("/l/61", 28*s, 81, "left"), // 12 s after, but 7 s after a new leader
+		see("/l/61", 28*s, 81, "left"), // 12 s after the disconnect, but only 7 s after a leader change
 		see("/l/61", 31*s, 0, "gone"),
 		history.Op{Session: 62, Kind: history.CreateEphemeral, Path: "/l/62", Timeout: 4 * s, Begun: 31 * s, Ended: 31 * s, Outcome: history.Done, Zxid: 82},
 		see("/l/62", 32*s, 82, "alive"),

@@ -39,7 +39,7 @@ type Violation struct {
 type Check struct {
 	Name, Holds string
 	find        func(*RunRecord) []Violation
-	AtEnd       bool // it needs the final trees
+	AtEnd       bool // the check needs the final trees
 }
 
 // All are the checks of a run.

@@ -17,7 +17,7 @@ const Tick = 2 * time.Second
 // sessionLife is what is known about a session's lifetime. Times are from the start of the run, and 0 if the event has
 // not happened.
 type sessionLife struct {
-	path    string // of its ephemeral
+	path    string // path of the session's ephemeral znode
 	timeout time.Duration
 	made    time.Duration // when the create of the ephemeral was acknowledged
 	heard   time.Duration // when the session sent the last request that was answered

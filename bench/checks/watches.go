@@ -182,7 +182,7 @@ func (y *watcher) sees(o *history.Op) (wrong string) {
 		case g.made == now.made:
 			changes = int(now.version - g.version)
 		default:
-			changes = 1 // or more
+			changes = 1 // at least one change
 		}
 		if g.events < changes {
 			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events", o.Path, g.version, g.made, now.version, now.made, g.events)

@@ -37,7 +37,7 @@ func CheckWrites(accounts map[string]clients.RequestLog, tree clients.Tree) (com
 type logChecker struct {
 	account    clients.RequestLog
 	rest       clients.Tree // the znodes that no write has explained yet
-	fates      []outcome    // of each entry
+	fates      []outcome    // outcome of each log entry
 	complaints []string
 }
 
@@ -106,7 +106,7 @@ func (j *logChecker) znodes() {
 
 // sequential checks a sequential create by finding the znodes that have its data.
 func (j *logChecker) sequential(w write, found []string) {
-	path := w.req.(*wire.Create).Path // which no znode has
+	path := w.req.(*wire.Create).Path // placeholder path that no znode has
 	switch reply := w.reply.(type) {
 	case *wire.PathReply:
 		path = reply.Path
@@ -127,7 +127,7 @@ func (j *logChecker) sequential(w write, found []string) {
 func (j *logChecker) znode(path string, writes []write) {
 	n, there := j.rest[path]
 	delete(j.rest, path)
-	sure := -1 // stands for the time before the first write
+	sure := -1 // -1 stands for the state before the first write
 	for k, w := range writes {
 		if j.account[w.entry].Answered {
 			sure = k

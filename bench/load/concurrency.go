@@ -17,7 +17,7 @@ var Shapes = []Shape{{1, 1}, {50, 1}, {10, 40}}
 
 const (
 	maxSessions    = 10000
-	maxOutstanding = 1000 // of a session; servers do not read more requests than that ahead
+	maxOutstanding = 1000 // per session; servers do not read further ahead than this
 )
 
 // ParseShape parses a shape such as 10x40: 10 sessions with 40 outstanding requests each.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limit restricts the processes that are started after a call of enter to some CPUs. A whole number pins them to this
+// limit restricts the processes that are started after a call of the returned enter function to some CPUs. A whole number pins them to this
 // process's first CPUs, which this process then avoids; a fraction is a shared cgroup quota. Call undo after they have
 // exited.
 func limit(processors float64) (enter, undo func() error, err error) {

@@ -17,7 +17,7 @@ const multiSets = 4 // operations in a multi
 // run.
 type dataset struct {
 	root    string
-	paths   []string // of the keys, which are the znodes that get and set choose from
+	paths   []string // paths of the keys: the znodes that get and set choose from
 	keys    *loadgen.Keys
 	gets    []wire.Request // one per key; requests are immutable, so all sessions share them
 	exists  []wire.Request // one per key

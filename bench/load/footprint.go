@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	stopTimeout = 30 * time.Second // after SIGTERM; then the server is killed
+	stopTimeout = 30 * time.Second // how long a server may take to exit after SIGTERM before it is killed
 	fillData    = 100              // bytes of each znode
 	// Memory is stable when this many readings in a row differ by at most this share.
 	stableReadings = 8
@@ -37,8 +37,8 @@ type TargetFootprint struct {
 	Restarted  int64     `json:"restartedBytes"` // after a clean restart
 	FillRate   float64   `json:"fillRate"`       // creates per second
 	StartEmpty []float64 `json:"startEmptyMillis"`
-	StartClean []float64 `json:"startCleanMillis"` // filled, after SIGTERM
-	StartKill  []float64 `json:"startKillMillis"`  // filled, after SIGKILL
+	StartClean []float64 `json:"startCleanMillis"` // startup times with a full tree, after SIGTERM
+	StartKill  []float64 `json:"startKillMillis"`  // startup times with a full tree, after SIGKILL
 }
 
 // PerZnode is the growth of resident memory per znode, in bytes.

@@ -19,7 +19,7 @@ const Production Workload = "production"
 const (
 	productionGroups   = 1242
 	productionSessions = 226
-	productionReads    = 30_000 // per second
+	productionReads    = 30_000 // reads per second
 	productionWrites   = 15_000 // multis a second
 	productionLasting  = 3_600  // multis per second that leave a new znode
 	groupLists         = 3

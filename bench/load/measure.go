@@ -70,7 +70,7 @@ type run struct {
 	Workload
 	Shape
 	rate       float64       // requests a second in an open loop; 0 is a closed one
-	burst      time.Duration // between two bursts; 0 is a steady load
+	burst      time.Duration // interval between bursts; 0 for a steady load
 	lead, long time.Duration // durations of the warm-up and of the measurement
 }
 
@@ -80,7 +80,7 @@ func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 	if slices.Contains(ClickHouse, r.Workload) {
 		return t.measureClickHouse(ctx, r)
 	}
-	if r.Workload == Delete { // it needs znodes to delete
+	if r.Workload == Delete { // the delete workload needs znodes to delete
 		stock := run{Workload: Create, Shape: r.Shape, long: stockShare * r.long}
 		r.lead = 0 // the sessions are already warm
 		if _, err := t.play(ctx, stock); err != nil {

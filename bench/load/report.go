@@ -17,18 +17,18 @@ type Report struct {
 
 // Settings are the options that affect the results.
 type Settings struct {
-	Servers      int     `json:"servers"` // of each target
+	Servers      int     `json:"servers"` // number of servers per target
 	Rounds       int     `json:"rounds"`
 	Seconds      float64 `json:"seconds"`
 	LeadSeconds  float64 `json:"leadSeconds"`
 	WarmSeconds  float64 `json:"warmSeconds"`
 	Value        int     `json:"valueBytes"`
 	Keys         int     `json:"keys"`
-	Skew         float64 `json:"skew"`                   // of the choice of keys; 0 is none
+	Skew         float64 `json:"skew"`                   // Zipf exponent of the key distribution; 0 is uniform
 	Rate         float64 `json:"rate"`                   // requests per second in an open loop; 0 is a closed loop
-	BurstSeconds float64 `json:"burstSeconds,omitempty"` // between two bursts; 0 is a steady load
+	BurstSeconds float64 `json:"burstSeconds,omitempty"` // interval between bursts; 0 for a steady load
 	Processors   float64 `json:"processors,omitempty"`   // CPUs that a target's servers share; 0 is all
-	Scale        float64 `json:"scale,omitempty"`        // of the workload Production
+	Scale        float64 `json:"scale,omitempty"`        // scale of the Production workload
 	Heap         string  `json:"heap"`
 	Procs        int     `json:"procs"` // cores that a troupe server uses; 0 is all
 	TLS          bool    `json:"tls,omitempty"`
@@ -40,7 +40,7 @@ func settings(o *Options) Settings {
 		BurstSeconds: o.Burst.Seconds(), Processors: o.CPUs, Scale: o.Scale}
 }
 
-// Row holds the results of one workload at one concurrency, forevery target.
+// Row holds the results of one workload at one concurrency, for every target.
 type Row struct {
 	Workload Workload `json:"workload"`
 	Shape    Shape    `json:"shape"`

@@ -38,7 +38,7 @@ var Targets = []string{Troupe, Apache, Ceiling}
 type target struct {
 	name   string
 	addrs  []string     // where clients connect
-	pids   []int        // of the servers' processes; none for Connected
+	pids   []int        // process ids of the servers; none for Connected
 	stop   func() error // ends all processes; never nil
 	data   *dataset
 	groups int            // number of znode groups of the Production workload that exist

@@ -35,7 +35,8 @@ func TestOpenAll_SpreadsClientsOverServers(t *testing.T) {
 	}
 }
 
-// TestOpenAll_ReturnsOpenClientsOnFailure together with an error, so that they can be closed.
+// TestOpenAll_ReturnsOpenClientsOnFailure: the open clients are returned together with the error, so that the caller
+// can close them.
 func TestOpenAll_ReturnsOpenClientsOnFailure(t *testing.T) {
 	full := errors.New("full")
 	all, err := OpenAll(5, []string{"a"}, func(i int, addrs []string) (*fake, error) {

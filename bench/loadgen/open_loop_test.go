@@ -49,7 +49,7 @@ func serveGated(t *testing.T) *gated {
 	g, served := &gated{Listener: l}, make(chan struct{})
 	go func() {
 		defer close(served)
-		_ = s.Serve(g) // until it is closed
+		_ = s.Serve(g) // returns when the listener is closed
 	}()
 	t.Cleanup(func() { l.Close(); <-served })
 	return g
@@ -85,7 +85,7 @@ func TestPace_LatencyCountsFromWhenARequestWasDue(t *testing.T) {
 			t.Fatal("requests do not become due")
 		}
 	}
-	c.stop() // first, so that all requests have become due while the server stood still
+	c.stop() // stop first, so that all requests become due while the server is stalled
 	g.gate.Unlock()
 	if err := c.wait(ctx); err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func TestPace_BurstsAreEvenAcrossSessions(t *testing.T) {
 			t.Fatal("requests do not become due")
 		}
 	}
-	c.stop() // first, so that all requests have become due while the server stood still
+	c.stop() // stop first, so that all requests become due while the server is stalled
 	g.gate.Unlock()
 	if err := c.wait(ctx); err != nil {
 		t.Fatal(err)
@@ -139,7 +139,7 @@ func TestPace_BurstsAreEvenAcrossSessions(t *testing.T) {
 	}
 }
 
-// TestPace_EndsWithTheScript, and with an error if the connection is lost.
+// TestPace_EndsWithTheScript: a session ends when its script does, or with an error if its connection is lost.
 func TestPace_EndsWithTheScript(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

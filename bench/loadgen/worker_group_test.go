@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestWorkerGroup_StopsAtTheFirstFailure: End returns the first client's error, which also cancels the others. Without
-// one it returns nil.
+// TestWorkerGroup_StopsAtTheFirstFailure: the first failure cancels the other workers, and Stop returns it. Without a
+// failure, Stop returns nil.
 func TestWorkerGroup_StopsAtTheFirstFailure(t *testing.T) {
 	for _, want := range []error{nil, errors.New("broken")} {
 		ready := make(chan struct{}, 3)

@@ -97,7 +97,7 @@ const (
 type workers struct {
 	sessions []*session
 	phase    atomic.Int32
-	from     time.Time     // when measuring began; set before phase is
+	from     time.Time     // when measuring began; written before phase changes
 	ended    chan error    // each session sends its error, or nil, when it ends
 	over     int           // number of sessions that have been received from ended
 	pacer    *pacer        // nil in a closed loop, and after stop
@@ -306,7 +306,7 @@ func (c *workers) closeSessions(ctx context.Context) error {
 	c.stop()
 	var conns []*client.Conn
 	for _, s := range c.sessions {
-		if c.errors != nil && s.conn.Err() != nil { // it has been counted
+		if c.errors != nil && s.conn.Err() != nil { // the lost session was already counted as an error
 			s.conn.Abandon()
 			continue
 		}

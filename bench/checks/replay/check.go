@@ -12,8 +12,8 @@ import (
 
 // History is what one worker did between two restarts.
 type History struct {
-	Root    string // of the worker's part of the tree
-	Base    *State // of that part after the previous restart
+	Root    string // root of the worker's subtree
+	Base    *State // state of that subtree after the previous restart
 	Account clients.RequestLog
 	Session wire.SessionID // 0 if there is none
 	Resumed bool           // the session could be resumed after the restart
@@ -21,14 +21,14 @@ type History struct {
 
 // Observation is a server's tree as it was read after a restart.
 type Observation struct {
-	Zxid wire.Zxid // of the last transaction that the server knows
+	Zxid wire.Zxid // zxid of the server's last transaction
 	Tree clients.Tree
 }
 
 // Round is all that happened between two restarts.
 type Round struct {
 	Before, After *Observation
-	Parent        string // of the shared sequential nodes
+	Parent        string // parent of the shared sequential znodes
 	Histories     []*History
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	maxNodes   = 60  // with more nodes a worker mostly deletes
+	maxNodes   = 60  // above this many znodes, a worker mostly deletes
 	maxPadding = 200 // bytes
 )
 
@@ -20,7 +20,7 @@ const (
 type Generator struct {
 	rng    *rand.Rand
 	root   string // the worker's part of the tree
-	parent string // of the shared sequential nodes
+	parent string // parent of the shared sequential znodes
 	guess  *State // the tree if all requests are carried out
 	made   int    // number of tokens so far
 }

@@ -76,7 +76,7 @@ var falsifications = map[string]falsification{
 	},
 }
 
-// TestCheck_DetectsEveryInjectedError: the judge complains about each error, in several rounds.
+// TestCheck_DetectsEveryInjectedError: Check reports each injected error, in several simulated rounds.
 func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 	t.Parallel()
 	want := uint64(2)

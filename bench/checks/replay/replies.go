@@ -13,8 +13,8 @@ type mark struct {
 	data    string
 	set     bool // a set of the contended node; otherwise a sequential create
 	zxid    wire.Zxid
-	path    string // of the node created, if the reply is known
-	version int32  // after the set, if the reply is known
+	path    string // path of the created znode, if the reply is known
+	version int32  // version after the set, if the reply is known
 	mzxid   wire.Zxid
 }
 

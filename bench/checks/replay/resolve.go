@@ -36,7 +36,7 @@ const unknownZxid wire.Zxid = 1 << 63
 func (j *checker) resolve(h *History) (found *State) {
 	s := h.Base.clone()
 	unknown := j.applyAcknowledged(h, s)
-	var least []difference // of the k that comes closest
+	var least []difference // differences for the k that comes closest
 	var hidden []mark      // writes after the first k requests, which a larger k would include
 	for k := 0; ; k++ {
 		t := &trial{checker: j, History: h, model: s, unknown: unknown, k: k}
@@ -124,10 +124,10 @@ func show(body wire.Body) string {
 type trial struct {
 	*checker
 	*History
-	model   *State // of the worker's part of the tree after these requests
+	model   *State // model of the worker's subtree after these k requests
 	unknown clients.RequestLog
 	k       int
-	zxids   []wire.Zxid // of the first k unknown requests, as found in the tree; 0 if not found yet
+	zxids   []wire.Zxid // zxids of the first k unknown requests, as found in the tree; 0 if not found yet
 	all     []difference
 }
 

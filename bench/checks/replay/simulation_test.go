@@ -15,7 +15,7 @@ import (
 // simulation plays the server in a made-up round, so that the right verdict is known.
 type simulation struct {
 	rng    *rand.Rand
-	zxid   wire.Zxid    // of the last transaction
+	zxid   wire.Zxid    // zxid of the last transaction
 	shared clients.Tree // the shared part of the tree, and the nodes that no worker writes to
 	round  *Round
 	truth  []*State // by worker: its part of the tree
@@ -140,7 +140,8 @@ func (w *simulation) observation() *Observation {
 	return o
 }
 
-// TestCheck_AcceptsCorrectRounds: the judge has no violations, and finds the true state of every worker's part.
+// TestCheck_AcceptsCorrectRounds: Check reports no violations for a correct round, and finds the true state of each
+// worker's subtree.
 func TestCheck_AcceptsCorrectRounds(t *testing.T) {
 	t.Parallel()
 	carriedOut := 0

@@ -155,7 +155,7 @@ func check(servers []string) error {
 
 // millis returns the time at which a znode was written, which is its name.
 func millis(name string) (t int64) {
-	_, _ = fmt.Sscan(name, &t) // write has formatted it
+	_, _ = fmt.Sscan(name, &t) // cannot fail: write formatted the name
 	return t
 }
 

@@ -17,7 +17,7 @@ const JournalSize = 64 << 20
 // syncs for all. The file is preallocated with zeros and reused circularly, so that an fsync never writes metadata.
 type journal struct {
 	file  *os.File
-	size  int64  // of the file, in bytes
+	size  int64  // file size in bytes
 	end   int64  // offset of the next write; only the goroutine that syncs uses it
 	peers *peers // replicas of the journal; nil for a standalone server
 

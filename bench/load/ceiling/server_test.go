@@ -43,7 +43,7 @@ func dial(t *testing.T, valueSize int) (c *client.Conn, dir string) {
 	return c, dir
 }
 
-// TestServer_AnswersHaveTheSizeOfRealOnes, and every write is in the journal when it is answered.
+// TestServer_AnswersHaveTheSizeOfRealOnes also checks that a write is in the journal by the time it is answered.
 func TestServer_AnswersHaveTheSizeOfRealOnes(t *testing.T) {
 	t.Parallel()
 	c, dir := dial(t, 1000)
@@ -74,7 +74,7 @@ func TestServer_AnswersHaveTheSizeOfRealOnes(t *testing.T) {
 	}
 }
 
-// TestServer_WatchesFireOnce, and only those on the path that was set.
+// TestServer_WatchesFireOnce also checks that only watches on the written path fire.
 func TestServer_WatchesFireOnce(t *testing.T) {
 	t.Parallel()
 	s, err := Open(t.TempDir(), journalSize, 10)
