@@ -12,11 +12,11 @@ import (
 	"troupe/bench/sweep"
 )
 
-// truth is the costs that the made-up sweeps follow.
+// truth holds the costs from which the synthetic sweeps are generated.
 var truth = Costs{Target: load.Troupe, Read: 10, Write: 40, WritePeer: 8, Follow: 20, FollowClient: 15,
 	ReadBytes: 1200, WriteBytes: 1300, PeerBytes: 1500}
 
-// made is a made-up sweep on two cores that follows the costs exactly, with 5 us of the clients' CPU time per
+// made returns a synthetic sweep on two cores that follows the costs exactly, with 5 us of client CPU time per
 // operation.
 func made(c Costs, sizes ...int) *sweep.Report {
 	r := &sweep.Report{Header: report.Header{Machine: report.Machine{Cores: 2}}}

@@ -4,10 +4,10 @@ import "time"
 
 // Machine is the hardware of each server.
 type Machine struct {
-	Cores     float64       // as fast as those of the sweep
+	Cores     float64       // number of cores, each as fast as those of the sweep's machine
 	Bytes     float64       // network bandwidth, in bytes per second
 	Sync      time.Duration // the time of a disk sync
-	RoundTrip time.Duration // between two servers
+	RoundTrip time.Duration // network round trip between two servers
 }
 
 // ReferenceMachine is the hardware of the published predictions: two cores and gigabit Ethernet, as in the ZooKeeper
@@ -53,7 +53,7 @@ func (c *Costs) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
 		least(m.Cores*micros/(w*(c.Follow+c.FollowClient/servers)+r*c.Read), Others)
 	}
 	least(m.Bytes/(w*(c.WriteBytes/servers+c.PeerBytes*others)+r*c.ReadBytes), Network)
-	if wait := w * (m.Sync + 2*m.RoundTrip).Seconds(); wait > 0 && others > 0 { // from the client's server to the leader and back, from the leader to the others and back
+	if wait := w * (m.Sync + 2*m.RoundTrip).Seconds(); wait > 0 && others > 0 { // a write takes one fsync and two round trips: follower to leader, and leader to quorum
 		least(float64(e.Outstanding)/wait, Waiting)
 	} else if wait := w * m.Sync.Seconds(); wait > 0 {
 		least(float64(e.Outstanding)/wait, Waiting)

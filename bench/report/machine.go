@@ -21,11 +21,11 @@ type Machine struct {
 	Cores      int    `json:"cores"`
 	Processor  string `json:"processor"`
 	Kernel     string `json:"kernel"`
-	FileSystem string `json:"fileSystem"` // of the servers' data
+	FileSystem string `json:"fileSystem"` // type of the file system that holds the servers' data
 	Go         string `json:"go"`
 	Java       string `json:"java,omitempty"`
-	Version    string `json:"version"`  // of troupe
-	Revision   string `json:"revision"` // of its source
+	Version    string `json:"version"`  // troupe's version
+	Revision   string `json:"revision"` // the commit that troupe was built from
 	// Servers is the version that each target's servers report.
 	Servers map[string]string `json:"servers,omitempty"`
 	// Load averages over a minute show how busy the machine was with other work.

@@ -21,8 +21,8 @@ type Options struct {
 	ClassPath string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
 	Binary    string    // path of the troupe binary to measure
 	Self      string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
-	Dir       string    // absolute; the servers' data goes below it
-	Progress  io.Writer // gets a line for each step
+	Dir       string    // absolute path of the directory for the servers' data
+	Progress  io.Writer // receives one progress line per step
 }
 
 // Defaults returns the default options for the given targets and number of rounds.

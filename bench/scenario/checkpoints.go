@@ -53,7 +53,7 @@ func rejoin(ctx context.Context, w *Env) (results []Result, err error) {
 		return nil, errors.New("no server follows")
 	}
 	victim := w.Servers[followers[0]]
-	var addrs []string // of all other servers
+	var addrs []string // client addresses of the servers that stay up
 	for _, s := range w.Servers {
 		if s != victim {
 			addrs = append(addrs, s.Addr)

@@ -67,7 +67,7 @@ func (l *lock) count(ctx context.Context, long time.Duration) (handed int64, dur
 // contender is a client that takes the lock again and again.
 type contender struct {
 	*client.Conn
-	told chan struct{} // gets a value when a watch fires
+	told chan struct{} // receives a value when a watch fires
 }
 
 func (c *contender) event(wire.WatchEvent) {

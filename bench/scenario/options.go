@@ -24,7 +24,7 @@ type Options struct {
 
 	Watchers   []int         // fan-out: numbers of sessions that watch
 	Sessions   int           // sessions: how many are idle
-	Loads      []string      // overload: of LoadNames; none stands for all of them
+	Loads      []string      // overload: a subset of LoadNames; empty for all
 	Contenders int           // locks: how many clients want the lock
 	Znodes     []int         // trees, writes, checkpoints: sizes of the tree, in ascending order
 	Rate       float64       // checkpoints, rejoin: writes a second; 0 is half of what Apache ZooKeeper reaches

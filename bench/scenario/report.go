@@ -12,7 +12,7 @@ import (
 // Report is the results of one call of Run.
 type Report struct {
 	report.Header
-	Ensemble int    `json:"servers"` // of each target
+	Ensemble int    `json:"servers"` // number of servers per target
 	Rounds   int    `json:"rounds"`
 	Heap     string `json:"heap"`
 	Rows     []Row  `json:"rows"`

@@ -15,7 +15,7 @@ type Scenario struct {
 	Description string // one line
 	least, most int    // supported ensemble sizes
 	ceiling     bool   // the no-op baseline takes part
-	collector   bool   // its servers log the work of their garbage collector
+	collector   bool   // the servers log their garbage collections
 	run         func(context.Context, *Env) ([]Result, error)
 }
 
@@ -31,7 +31,7 @@ var Scenarios = []Scenario{
 	{"rejoin", "how soon a restarted follower serves again under load", 3, maxServers, false, false, rejoin},
 }
 
-const maxServers = 9 // of an ensemble
+const maxServers = 9 // the largest supported ensemble
 
 // find returns the scenario with a name; false if there is none.
 func find(name string) (Scenario, bool) {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	idleTimeout  = 10 * time.Second // of the sessions; their clients ping on their own
+	idleTimeout  = 10 * time.Second // session timeout; the clients ping automatically
 	idleTimeouts = 3                // for how many timeouts the sessions are left idle
 )
 

@@ -27,7 +27,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	}
 	for _, target := range targets {
 		if target == load.Connected {
-			continue // the CPU time of its servers is not known
+			continue // the CPU time of external servers is unknown
 		}
 		r.pivot(&b, target+", server CPU us/op", func(s *Size, percent int) string {
 			return figure(s.Series(percent, target), "%.1f", func(m *load.Sample) float64 { return m.ServerCPU })

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	sessionTimeout = 30_000 // ms; no connection pings
+	sessionTimeout = 30_000 // in milliseconds; long, because these connections never ping
 	dialTimeout    = 20 * time.Second
 )
 

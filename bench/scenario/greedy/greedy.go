@@ -81,8 +81,8 @@ func multi(session int) wire.Request {
 type runner struct {
 	from    string
 	servers []string
-	started chan struct{} // gets a value from each session that has connected
-	begin   chan struct{} // is closed when all have
+	started chan struct{} // receives a value from each session that has connected
+	begin   chan struct{} // closed when all sessions have connected
 	done    atomic.Int64  // successful operations
 }
 
@@ -147,7 +147,7 @@ func pipeline(depth int, request func(session int) wire.Request) func(*runner, i
 		go func() { // writes and reads must not wait for each other: both directions may be full
 			for n := range free {
 				if _, err := c.Write(all[:n*len(one)]); err != nil {
-					return // reading fails, too
+					return // the reading goroutine fails too, and reports the error
 				}
 			}
 		}()

@@ -31,7 +31,8 @@ const keeperXML = `<clickhouse>
   </keeper_server>
 </clickhouse>`
 
-// TestConfig_EnsembleStartsFromKeeperFiles: three servers run by Keeper's XML, with the list of servers in YAML beside it and their ids in the environment.
+// TestConfig_EnsembleStartsFromKeeperFiles: three servers start from Keeper's XML configuration, with the server list
+// in a YAML file next to it and their ids in the environment.
 func TestConfig_EnsembleStartsFromKeeperFiles(t *testing.T) {
 	t.Parallel()
 	program := servertest.Program(t)
@@ -80,7 +81,7 @@ func TestConfig_EnsembleStartsFromKeeperFiles(t *testing.T) {
 	})
 }
 
-// has reports whether a page has a text.
+// has reports whether an HTTP page contains a text.
 func has(port int, path, want string) error {
 	r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d%s", port, path))
 	if err != nil {

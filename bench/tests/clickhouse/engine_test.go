@@ -23,8 +23,8 @@ import (
 
 const engineVersion = "26.11.1"
 
-// installed returns the directory with the engine's Python package. The package takes 550 MB, and is kept in the user's
-// cache.
+// installed returns the directory with the Python package of ClickHouse's engine. The package takes 550 MB, and is kept
+// in the user's cache.
 var installed = sync.OnceValues(func() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -56,7 +56,7 @@ func python(packages string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// needEngine begins a test with the engine.
+// needEngine skips the test unless ClickHouse's engine is available.
 func needEngine(t *testing.T) {
 	t.Helper()
 	servertest.Long(t)
@@ -66,13 +66,13 @@ func needEngine(t *testing.T) {
 	}
 }
 
-// program is a client that answers each line with a line of JSON.
+// program is a client process that answers each input line with a line of JSON.
 type program struct {
 	t       *testing.T
 	in, out *os.File
 	answers *bufio.Scanner
 	child   *subprocess.Child
-	log     *strings.Builder // its standard error; to be read once it has ended
+	log     *strings.Builder // the process's standard error; read it only after the process has exited
 }
 
 func run(t *testing.T, cmd *exec.Cmd) *program {
@@ -95,7 +95,7 @@ func run(t *testing.T, cmd *exec.Cmd) *program {
 	return &program{t, in, out, bufio.NewScanner(out), child, &log}
 }
 
-// ask returns the answer to a line, or the error that the program tells.
+// ask sends a line to the program, and returns its answer or the error that it reports.
 func (p *program) ask(line string) (string, error) {
 	p.t.Helper()
 	p.send(line)
@@ -122,8 +122,8 @@ func (p *program) answer() (string, error) {
 	return a.Result, nil
 }
 
-// play runs statements, one a line. Behind " => " stands the answer, with spaces for its tabs and line ends. Behind " ~> " stands one
-// that may take a while, since the engine learns it by a watch.
+// play runs SQL statements, one per line. The expected result follows " => ", with spaces for tabs and newlines. A
+// result after " ~> " is polled for, since ClickHouse learns of the change through a watch.
 func (p *program) play(script string) {
 	p.t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(script)) {
@@ -155,8 +155,8 @@ const engineConfig = `<clickhouse>
   <transaction_log><zookeeper_path>/clickhouse/transactions</zookeeper_path></transaction_log>
 </clickhouse>`
 
-// startEngine starts a ClickHouse with some options for its connection. Two on the same tree would end each other's sessions, since they
-// have the same id.
+// startEngine starts ClickHouse with the given connection options. Two engines on the same tree would end each other's
+// sessions, since they have the same id.
 func startEngine(t *testing.T, addrs string, options ...string) *program {
 	t.Helper()
 	return startEngineIn(t, t.TempDir(), addrs, options...)

@@ -15,7 +15,7 @@ import (
 	"troupe/wire/client"
 )
 
-// modelKeeper starts the model of Keeper, and returns its address.
+// modelKeeper starts a fake ClickHouse Keeper, and returns its address.
 func modelKeeper(t *testing.T) string {
 	t.Helper()
 	_, err := exec.LookPath("python3")
@@ -28,7 +28,8 @@ func modelKeeper(t *testing.T) string {
 	return addr
 }
 
-// migrate runs troupe migrate, and returns an error unless its output has a text and its exit status is as wanted.
+// migrate runs troupe migrate, and returns an error unless the output contains a text and the exit status is the
+// expected one.
 func migrate(t *testing.T, from, to string, succeeds bool, want string, flags ...string) error {
 	t.Helper()
 	out, err := exec.CommandContext(wait.Context(t), servertest.Program(t), append([]string{"migrate", "--from", from, "--to", to}, flags...)...).CombinedOutput()

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// node is a znode of the model. may is what the client may do with it.
+// node is a znode of the model. may holds the client's permissions on it.
 type node struct {
 	data      string
 	version   int32
@@ -18,12 +18,13 @@ type node struct {
 	may       wire.Perm
 }
 
-// model has the rules of Keeper's requests, written as plainly as possible. Its znodes are below top, which has a quota.
+// model is a plain reference implementation of Keeper's requests. Its znodes are below the znode top, which has a
+// quota.
 type model struct {
 	nodes  map[string]node
-	used   int      // znodes before the present request: a multi is judged by that
-	events []string // what a recursive watch has been told
-	audit  []string // the audit log's operations that have succeeded
+	used   int      // znode count before the current request, against which a multi's quota is checked
+	events []string // the events that a recursive watch should receive
+	audit  []string // the successful operations that the audit log should contain
 }
 
 const (
@@ -31,7 +32,7 @@ const (
 	quota = 9
 )
 
-// below returns the paths below one, sorted: all, or only those of its children.
+// below returns the sorted paths of a znode's descendants, or only of its children.
 func (m *model) below(of string, all bool) (paths []string) {
 	for _, p := range slices.Sorted(maps.Keys(m.nodes)) {
 		if strings.HasPrefix(p, of+"/") && (all || path.Dir(p) == of) {
@@ -50,7 +51,7 @@ func (m *model) stat(p string) wire.Stat {
 	return s
 }
 
-// need reports whether a znode is there, and allows something.
+// need checks that a znode exists and grants a permission.
 func (m *model) need(p string, perm wire.Perm) wire.ErrorCode {
 	switch n, there := m.nodes[p]; {
 	case !there:
@@ -171,7 +172,7 @@ func (m *model) set(q *wire.SetData) wire.ErrorCode {
 	return wire.OK
 }
 
-// remove removes a znode and all below it, if it is there and decide says so.
+// remove removes a znode and its descendants, if the znode exists and decide agrees.
 func (m *model) remove(p, operation string, decide func(family []string) (bool, wire.ErrorCode)) wire.ErrorCode {
 	if m.need(path.Dir(p), wire.PermDelete) == wire.NoAuth {
 		return wire.NoAuth
@@ -191,7 +192,7 @@ func (m *model) remove(p, operation string, decide func(family []string) (bool, 
 	return wire.OK
 }
 
-// forbids reports whether one of some znodes may not be deleted.
+// forbids reports whether the ACLs forbid deleting any of the given znodes.
 func (m *model) forbids(family []string) bool {
 	return slices.ContainsFunc(family, func(p string) bool { return m.need(p, wire.PermDelete) != wire.OK })
 }
@@ -226,7 +227,7 @@ func (m *model) list(q *wire.ListChildren) (wire.ErrorCode, wire.Body) {
 	return wire.OK, r
 }
 
-// visible returns the paths below one that the client may read, as far as it may read those between.
+// visible returns the descendants of a znode that the client may read, skipping subtrees below unreadable znodes.
 func (m *model) visible(of string) (paths []string) {
 	for _, p := range m.below(of, false) {
 		if m.need(p, wire.PermRead) == wire.OK {

@@ -18,7 +18,7 @@ import (
 	"troupe/wire/client"
 )
 
-// chooser makes random requests about a few paths.
+// chooser generates random requests on a small set of paths.
 type chooser struct {
 	*rand.Rand
 	m     *model
@@ -50,7 +50,7 @@ func (c chooser) write(startStandalone bool) wire.Request {
 		return &wire.TryRemove{Path: p, Version: c.version()}
 	case 5:
 		q := &wire.RemoveRecursive{Path: p, Limit: 100}
-		if startStandalone && !c.m.forbids(append(c.m.below(p, true), p)) { // which of two faults is found first is not promised
+		if startStandalone && !c.m.forbids(append(c.m.below(p, true), p)) { // if a request has two errors, it is unspecified which is reported
 			q.Limit = uint32(c.IntN(6))
 		}
 		return q
@@ -103,8 +103,8 @@ func (c chooser) request() wire.Request {
 	return c.write(true)
 }
 
-// TestModel_RandomKeeperRequestsMatch: random requests of Keeper, alone and in multis, have the answers of the model, under ACLs and a quota. Watches and the audit log
-// tell what the model has changed, and nothing else.
+// TestModel_RandomKeeperRequestsMatch: random Keeper requests, alone and in multis, get the same replies as from the
+// model, under ACLs and a quota. Watch events and the audit log report exactly the model's changes.
 func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
 	t.Parallel()
 	logs := t.TempDir()
@@ -115,7 +115,7 @@ func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
 	m := &model{nodes: map[string]node{top: {may: wire.PermAll}}}
 	choose := chooser{rand.New(rand.NewPCG(1, 2)), m, wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "super:xQJmxLMiHGwaqBvst5y6rkB6HQs="}}}
 	c := connect(t, s.Addr, nil)
-	_, _, err := c.Get(wait.Context(t), flagsPath, false) // as ClickHouse begins
+	_, _, err := c.Get(wait.Context(t), flagsPath, false) // ClickHouse reads the feature flags first
 	require.NoError(t, err)
 	requests, codes := 1000, map[string]int{}
 	if servertest.Thorough() {
@@ -123,7 +123,7 @@ func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
 	}
 	for i := range requests {
 		req, by := choose.request(), c
-		if i%50 == 49 { // or the tree fills with what the client may not delete
+		if i%50 == 49 { // otherwise the tree fills up with znodes that the client may not delete
 			req, by = &wire.RemoveRecursive{Path: top + "/" + string(rune('a'+i/50%2)), Limit: 100}, admin
 			for p, n := range m.nodes {
 				if strings.HasPrefix(p, wire.PathOf(req)) {
@@ -148,7 +148,7 @@ func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
 	audited(t, filepath.Join(logs, "zookeeper_audit.log"), m.audit)
 }
 
-// prepare creates the top with its quota, and watches all below it.
+// prepare creates the top znode with its quota, and sets a recursive watch on it.
 func prepare(t *testing.T, admin *client.Conn) {
 	ctx := wait.Context(t)
 	_, _, err := admin.Get(ctx, flagsPath, false)
@@ -188,7 +188,8 @@ func shown(req wire.Request) string {
 	return text
 }
 
-// agree checks the usage of the quota, and the events of the last request. They come before the answer about the usage.
+// agree compares the quota usage and the last request's watch events with the model. The events arrive before the reply
+// with the usage.
 func agree(t *testing.T, admin *client.Conn, m *model, events chan string) {
 	usage, _, err := admin.Get(t.Context(), "/zookeeper/quota"+top+"/zookeeper_stats", false)
 	require.NoError(t, err)

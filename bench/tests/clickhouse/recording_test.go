@@ -44,10 +44,10 @@ func writeFrame(w io.Writer, frame []byte) error {
 	return err
 }
 
-// special reports whether a frame behind the handshake is a ping or a watch event.
+// special reports whether a frame after the handshake is a ping or a watch event.
 func special(frame []byte) bool { return int32(binary.BigEndian.Uint32(frame)) < 0 }
 
-// recorder passes one connection on to a server, and keeps its frames.
+// recorder proxies one connection to a server, and records its frames.
 type recorder struct {
 	addr   string
 	lock   sync.Mutex
@@ -68,7 +68,7 @@ func newRecorder(t *testing.T, server string) *recorder {
 		}
 		to, err := net.Dial("tcp", server)
 		if err != nil {
-			from.Close() // so the engine fails
+			from.Close() // close the connection, so that ClickHouse sees the failure
 			return
 		}
 		go r.pass(from, to, 0)
@@ -98,7 +98,7 @@ func (r *recorder) pass(from, to net.Conn, direction int) {
 	}
 }
 
-// exchanges returns those that are complete. The connection must be open still.
+// exchanges returns the recorded requests that have their reply. The connection must still be open.
 func (r *recorder) exchanges(t *testing.T) (all []exchange) {
 	t.Helper()
 	r.lock.Lock()
@@ -110,7 +110,8 @@ func (r *recorder) exchanges(t *testing.T) (all []exchange) {
 	return all
 }
 
-// TestEngine_WorksWithDefaultOptions: everything works without options. With -record, the session is kept.
+// TestEngine_WorksWithDefaultOptions: all test statements work with the default connection options. With -record, the
+// session is saved as the recording.
 func TestEngine_WorksWithDefaultOptions(t *testing.T) {
 	needEngine(t)
 	s := startStandalone(t)
@@ -156,7 +157,7 @@ func TestRecording_RepliesMatchRecordedSession(t *testing.T) {
 			got, err = readFrame(c)
 		}
 		require.NoError(t, err)
-		if i == 0 { // the version and the timeout, before the session's id and password
+		if i == 0 { // compare only the version and the timeout, which precede the session id and password
 			if len(got) != len(want) || !bytes.Equal(got[:8], want[:8]) {
 				t.Fatalf("the handshake is answered with %x, want %x", got, want)
 			}
@@ -178,7 +179,7 @@ func TestRecording_RepliesMatchRecordedSession(t *testing.T) {
 	stored(t, s.Addr)
 }
 
-// operations returns the operation of a request, and those of its parts.
+// operations returns the opcode of a request and, for a multi, those of its operations.
 func operations(t *testing.T, op wire.OpCode, body []byte) []wire.OpCode {
 	req, err := wire.DecodeRequest(op, body)
 	require.NoError(t, err)
@@ -196,8 +197,8 @@ func operations(t *testing.T, op wire.OpCode, body []byte) []wire.OpCode {
 	return all
 }
 
-// meaning returns a reply without what differs from run to run: zxids, times, sessions, and the order of children. Its length tells the two
-// forms of a failed part apart.
+// meaning returns a reply without the fields that differ from run to run: zxids, times, sessions, and the order of
+// children. The reply's length distinguishes the two encodings of a failed operation.
 func meaning(t *testing.T, op wire.OpCode, frame []byte) string {
 	d := wire.NewDecoder(frame)
 	h := d.ReplyHeader()
@@ -210,7 +211,7 @@ func meaning(t *testing.T, op wire.OpCode, frame []byte) string {
 	return fmt.Sprintf("xid %d, %d bytes: %s", h.Xid, len(frame), said(h.Err, body))
 }
 
-// said returns an answer as text.
+// said formats a reply as text.
 func said(code wire.ErrorCode, body wire.Body) string {
 	if code != wire.OK {
 		return code.Error()

@@ -199,7 +199,7 @@ func TestEngine_ConnectsToLocalhostAndNamesErrors(t *testing.T) {
 		}
 		return nil
 	})
-	e := startEngine(t, full.addr) // it cannot register its session
+	e := startEngine(t, full.addr) // ClickHouse cannot register its session
 	select {
 	case <-e.child.Exited():
 	case <-wait.Context(t).Done():

@@ -67,7 +67,8 @@ func connect(t *testing.T, addr string, onEvent func(wire.WatchEvent)) (c *clien
 	return c
 }
 
-// awaitFeatures waits until a server announces the features. They come with the first write after all servers serve; a new session is one.
+// awaitFeatures waits until a server announces Keeper's feature flags. They appear with the first write after all
+// servers serve, and opening a session is such a write.
 func awaitFeatures(t *testing.T, addr string) {
 	t.Helper()
 	wait.Succeeds(t, "the features are announced", func() error {

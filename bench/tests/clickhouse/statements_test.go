@@ -14,7 +14,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// ten takes some 4,900 requests on a plain ZooKeeper.
+// ten is a list of statements that takes about 4,900 requests on a plain ZooKeeper.
 const ten = `
 create database d engine=Atomic
 create table d.k (k UInt64, v String) engine=KeeperMap('/k') primary key k
@@ -27,7 +27,8 @@ create table d.t (a UInt64, s String) engine=ReplicatedMergeTree('/clickhouse/t'
 drop table d.t sync
 drop table d.k sync`
 
-// everything uses each kind of data that the engine keeps in a Keeper, and leaves one of each.
+// everything is a list of statements that uses each kind of data that ClickHouse stores in Keeper, and leaves one of
+// each.
 const everything = `
 create database d engine=Atomic
 create table d.k (k UInt64, v String) engine=KeeperMap('/k') primary key k
@@ -62,7 +63,7 @@ insert into d.m values (2)
 rollback
 select * from d.m ~> 1`
 
-// stored checks that what everything leaves is in the tree of a server.
+// stored checks that a server's tree has the znodes that the statements in everything leave.
 func stored(t *testing.T, addr string) {
 	t.Helper()
 	c := connect(t, addr, nil)
@@ -90,7 +91,8 @@ func TestEngine_ExtensionsReduceRequestCount(t *testing.T) {
 	}
 }
 
-// TestEngine_WorksWithEachConnectionOption: everything works with each option of the connection, and with all of them.
+// TestEngine_WorksWithEachConnectionOption: all test statements work with each connection option, and with all options
+// together.
 func TestEngine_WorksWithEachConnectionOption(t *testing.T) {
 	needEngine(t)
 	const compression, xid64, tracing = "use_compression", "use_xid_64", "pass_opentelemetry_tracing_context"
@@ -107,8 +109,9 @@ func TestEngine_WorksWithEachConnectionOption(t *testing.T) {
 	}
 }
 
-// TestEngine_LosesNoRowWhenLeaderIsKilled: the leader of three is killed while ClickHouse inserts, beside clients of ZooKeeper. No acknowledged row is lost,
-// transactions go on, and the others keep their sessions and see nothing of Keeper's.
+// TestEngine_LosesNoRowWhenLeaderIsKilled: the leader of three servers is killed while ClickHouse inserts rows and
+// ZooKeeper clients are connected. No acknowledged row is lost, transactions continue, and the ZooKeeper clients keep
+// their sessions and see no Keeper extensions.
 func TestEngine_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
 	needEngine(t)
 	all := startEnsemble(t, servertest.Program(t))
@@ -166,7 +169,7 @@ func neighbours(t *testing.T, addrs string) []*program {
 	classes, err := servertest.CompileJava("testdata/java", servers.ClassPath)
 	servertest.Require(t, err)
 	both := []*program{
-		run(t, exec.Command("/usr/bin/python3", "testdata/neighbour.py", addrs)), // Debian's, which has its kazoo
+		run(t, exec.Command("/usr/bin/python3", "testdata/neighbour.py", addrs)), // Debian's Python, for which the kazoo package is installed
 		run(t, exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
 			"-cp", classes+":"+servers.ClassPath, "Neighbour", addrs)),
 	}

@@ -64,7 +64,7 @@ func TestUpgrade_FeaturesAppearAfterLastServer(t *testing.T) {
 	}
 }
 
-// missing returns an error unless an exists has found nothing.
+// missing returns an error unless an exists request found no znode.
 func missing(_ wire.Stat, err error) error {
 	if errors.Is(err, wire.NoNode) {
 		return nil
@@ -72,7 +72,7 @@ func missing(_ wire.Stat, err error) error {
 	return fmt.Errorf("want %v, got %v", wire.NoNode, err)
 }
 
-// open begins a session that moves from server to server.
+// open opens a session that fails over between the servers.
 func open(t *testing.T, addrs string, onEvent func(wire.WatchEvent)) *client.Session {
 	s, err := client.Open(client.Options{Servers: strings.Split(addrs, ","), SessionTimeout: 40 * time.Second, OnEvent: onEvent}, func(client.State) {})
 	require.NoError(t, err)

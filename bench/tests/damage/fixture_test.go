@@ -11,7 +11,7 @@ import (
 	"troupe/bench/servers"
 )
 
-// history is what the servers of a cell have done before the fault.
+// history describes what the servers of a test case did before the fault.
 type history struct {
 	victim  string
 	kill    bool
@@ -28,9 +28,9 @@ type version struct {
 	file   string
 }
 
-// fixture is a stopped cluster with a copy of its files. The cells with the same history share one, in turn.
+// fixture is a stopped cluster with a copy of its files. Test cases with the same history take turns using one fixture.
 type fixture struct {
-	stopped  *cluster             // the last leader is its first server
+	stopped  *cluster             // its first server is the last leader
 	versions map[version][][]byte // earlier contents, oldest first
 }
 
@@ -39,7 +39,7 @@ func newFixture(t *testing.T, h history) *fixture {
 	f := &fixture{stopped: c, versions: make(map[version][][]byte)}
 	c.write(c.servers[0], 50)
 	f.rememberVersions(h)
-	c.stop(false, c.servers...) // the next start makes tables of the journals
+	c.stop(false, c.servers...) // the next start flushes the storage engine's journals to tables
 	c.start(c.servers...)
 	if h.padding > 0 {
 		c.pad(c.servers[0], h.padding)

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(servertest.Run(m))
 }
 
-const timeout = 3 * time.Minute // for one test
+const timeout = 3 * time.Minute // limit for one test
 
 // cluster is one server or three, with the writes that they have acknowledged.
 type cluster struct {
@@ -33,7 +33,7 @@ type cluster struct {
 	ctx     context.Context
 	binary  string
 	servers []*servers.Server
-	acked   int // the znodes /0 up to this one, exclusive
+	acked   int // number of acknowledged znodes, named /0, /1 and so on
 }
 
 func newCluster(t *testing.T, size int, config ...string) *cluster {
@@ -53,7 +53,7 @@ func newCluster(t *testing.T, size int, config ...string) *cluster {
 	return c
 }
 
-// adopt adds a server, which ends with the test.
+// adopt adds a server to the cluster, and kills it when the test ends.
 func (c *cluster) adopt(s *servers.Server) {
 	c.servers = append(c.servers, s)
 	c.Cleanup(func() {
@@ -82,7 +82,7 @@ func (c *cluster) until(what string, done func() bool) {
 	}
 }
 
-// start starts the processes, and waits for nothing.
+// start starts the server processes without waiting for them to serve.
 func (c *cluster) start(all ...*servers.Server) {
 	c.Helper()
 	for _, s := range all {
@@ -113,7 +113,7 @@ func (c *cluster) serves(s *servers.Server) bool {
 	return err == nil && mode != ""
 }
 
-// with calls do with a session, again whenever that fails: on a stalled machine, leaders change.
+// with calls do with a new session, and retries on failure, since leaders change on a stalled machine.
 func (c *cluster) with(s *servers.Server, do func(*client.Conn) error) {
 	c.Helper()
 	var err error
@@ -160,7 +160,8 @@ func (c *cluster) pad(s *servers.Server, mebibytes int) {
 	})
 }
 
-// missing returns how many acknowledged writes a server lacks. They must be the last ones, and all others must be right.
+// missing returns how many acknowledged writes a server lacks. Only the most recent writes may be missing, and all
+// others must be intact.
 func (c *cluster) missing(s *servers.Server) (n int) {
 	c.Helper()
 	c.with(s, func(conn *client.Conn) error {
@@ -228,11 +229,11 @@ func (c *cluster) logOf(s *servers.Server) string {
 	return string(b)
 }
 
-// awaitStatus waits until 'troupe status' says something.
+// awaitStatus waits until the output of 'troupe status' contains a text.
 func (c *cluster) awaitStatus(s *servers.Server, text string) {
 	c.Helper()
 	c.until("the status says "+text, func() bool {
-		out, _ := c.troupe("status", configOf(s)) // it fails while the server does not serve
+		out, _ := c.troupe("status", configOf(s)) // the command fails while the server is not serving
 		if !s.Running() {
 			c.Fatalf("%s has exited, want it to say %q", s.Dir, text)
 		}
@@ -246,7 +247,7 @@ func (c *cluster) repairs(s *servers.Server) int {
 
 // metric returns a value of mntr, "" while the server does not serve.
 func (c *cluster) metric(s *servers.Server, name string) string {
-	text, _ := s.FourLetterWord(c.ctx, "mntr") // an error leaves it empty
+	text, _ := s.FourLetterWord(c.ctx, "mntr") // on an error the text is empty, and so is the result
 	_, rest, _ := strings.Cut(text, "zk_"+name+"\t")
 	v, _, _ := strings.Cut(rest, "\n")
 	return v

@@ -22,11 +22,11 @@ var (
 	cells = flag.Int("cells", -1, "how many cells of the matrix to run; 0 for all")
 )
 
-// file is a kind of file. Of several, the newest counts.
+// file is a kind of file to damage. If several files match, the newest is used.
 type file struct {
 	name, pattern string
-	padding       int    // MiB of log that it takes to have one
-	faults        string // the only faults that it can have; "" for all
+	padding       int    // MiB of log that must be written before such a file exists
+	faults        string // the only faults that apply to this file; "" for all
 }
 
 var files = []file{
@@ -40,12 +40,13 @@ var files = []file{
 	{name: "state table", pattern: "state*/*.ldb"},
 	{name: "state manifest", pattern: "state*/MANIFEST-*"},
 	{name: "state CURRENT", pattern: "state*/CURRENT"},
-	{name: "state journal", pattern: "state*/*.log", faults: "deletion"}, // it is empty
+	{name: "state journal", pattern: "state*/*.log", faults: "deletion"}, // the file is empty
 	{name: "watermark", pattern: "high-watermark"},
 	{name: "side file", pattern: "voters", faults: "bit flip, zeroed block, zeroed tail, truncation, empty, deletion"},
 }
 
-// fault changes the content of a file, of which used bytes come before the preallocated zeros. nil deletes the file.
+// fault changes the content of a file, whose first used bytes are data and the rest preallocated zeros. Returning nil
+// deletes the file.
 type fault struct {
 	name   string
 	change func(r *rand.Rand, b []byte, used int, older []byte) []byte
@@ -76,7 +77,7 @@ type cell struct {
 
 func (c cell) history() history { return history{c.victim, c.kill, c.file.padding} }
 
-// regressions are cells that have found a bug. Every sample includes them.
+// regressions are test cases that once found a bug. Every random sample includes them.
 var regressions = []cell{
 	{files[0], faults[3], "one of two copies", false},
 	{files[0], faults[2], "standalone", true},
@@ -173,7 +174,7 @@ func (cell cell) run(c *cluster, f *fixture) {
 
 var namedCommand = regexp.MustCompile(`'troupe (repair [^']*)'`)
 
-// recoverStandalone starts the server and, if it refuses, runs the command that it names.
+// recoverStandalone starts the server and, if it refuses to start, runs the command that its error suggests.
 func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	c.start(s)
 	if p.OK {
@@ -209,7 +210,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 		}
 	}
 	switch {
-	case victim == "one of two copies": // the other copy is away, and the third server is behind
+	case victim == "one of two copies": // the server with the other copy is down, and the third server is behind
 		c.start(order[0], order[2])
 		if len(waiting) > 0 {
 			c.awaitStatus(order[0], "disk_damaged")
@@ -232,7 +233,7 @@ func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predic
 		c.start(order...)
 	}
 	for s, p := range predicted {
-		if p.Outcome == "repair" || p.Damage != "" && victim != "two servers" { // the scrub finds what a start does not read
+		if p.Outcome == "repair" || p.Damage != "" && victim != "two servers" { // the scrub finds damage in data that startup does not read
 			c.until("the server has repaired itself", func() bool { return c.repairs(s) > 0 || !s.Running() })
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// wantRefusal starts a server, which must exit as check predicts, and say something.
+// wantRefusal starts a server, which must exit as 'troupe check' predicts, and log the given text.
 func (c *cluster) wantRefusal(s *servers.Server, text string) {
 	c.Helper()
 	p := c.check(s)
@@ -85,7 +85,7 @@ func TestRepair_WaitsWhilePeersAreAnotherCluster(t *testing.T) {
 		c.must(os.RemoveAll(dataOf(wiped)))
 	}
 	c.start(c.servers[1:]...)
-	c.write(c.servers[1], 1) // they have bootstrapped a new cluster
+	c.write(c.servers[1], 1) // the servers have bootstrapped a new cluster
 	c.start(s)
 	c.awaitStatus(s, "another cluster")
 	if n := c.repairs(s); n > 0 {

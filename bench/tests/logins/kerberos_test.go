@@ -47,7 +47,7 @@ func startKDC(t *testing.T, realm string, principals ...string) *center {
 // configure writes the files of a KDC that will listen on a free port.
 func (k *center) configure(t *testing.T) (addr string) {
 	t.Helper()
-	ports, err := servers.FreePorts(1) // which holds the port for UDP, so the KDC listens by TCP only
+	ports, err := servers.FreePorts(1) // the reservation holds the UDP port, so the KDC listens on TCP only
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func (k *center) configure(t *testing.T) (addr string) {
 	return addr
 }
 
-// serve starts the KDC of the files that were written last.
+// serve starts a KDC with the most recently written configuration.
 func (k *center) serve(t *testing.T, addr string) {
 	t.Helper()
 	kdc, err := subprocess.Spawn(k.command("krb5kdc", "-n"))
@@ -137,7 +137,7 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 	answers := map[servers.Kind]string{}
 	for _, kind := range kinds() {
 		s := start(t, kind, properties...)
-		s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1) // which the server's principal names
+		s.Addr = strings.Replace(s.Addr, "127.0.0.1", "localhost", 1) // the host name in the server's principal
 		answers[kind] = java(t, properties, s.Addr, "Alice", "Kafka", "Alice,zookeeper.server.principal=zookeeper/elsewhere",
 			"Alice,zookeeper.server.principal=zookeeper/nowhere")
 		if got := outcome(t, options(t, s, file, "Alice", properties...), ""); got != "works" {

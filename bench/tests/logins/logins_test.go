@@ -74,7 +74,7 @@ func outcome(t *testing.T, o client.Options, auth string) string {
 	return err.Error()
 }
 
-// TestNoDigest_RejectsDigestACLs: where the scheme digest is off, no ACL may name it.
+// TestNoDigest_RejectsDigestACLs: if the digest scheme is disabled, ACLs that use it are rejected.
 func TestNoDigest_RejectsDigestACLs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")
@@ -140,14 +140,15 @@ func TestFailures_DoNotDelayOtherClients(t *testing.T) {
 	file := write(t, "jaas.conf", jaas)
 	s := start(t, servers.Troupe, "-Djava.security.auth.login.config="+file, "-Dzookeeper.maxClientCnxns=0",
 		"-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=")
-	for end := time.Now().Add(time.Minute); loginsBesideGuesses(t, s, file) < 2; { // on a busy machine, one login may take as long
+	for end := time.Now().Add(time.Minute); loginsBesideGuesses(t, s, file) < 2; { // repeat, since on a busy machine a single login may outlast all the guesses
 		if time.Now().After(end) {
 			t.Fatal("another client never logs in twice in the time of one wrong guess")
 		}
 	}
 }
 
-// loginsBesideGuesses has many clients give a wrong password at once, and counts the logins of another one until all are answered.
+// loginsBesideGuesses has many clients send a wrong password at once, and counts how often another client logs in until
+// they are all answered.
 func loginsBesideGuesses(t *testing.T, s *servers.Server, file string) (others int) {
 	const guessers = 200
 	done := make(chan time.Duration, guessers)

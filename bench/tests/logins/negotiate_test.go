@@ -17,8 +17,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestKerberos_AuthenticatesToAdminServerAndBackup: a user whose tickets open the clients' port uses the admin commands, the console and 'troupe backup' with them,
-// while all data are closed to others.
+// TestKerberos_AuthenticatesToAdminServerAndBackup: a user's Kerberos ticket for the client port also works for the
+// admin commands, the console and 'troupe backup', while ACLs hide all data from other users.
 func TestKerberos_AuthenticatesToAdminServerAndBackup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a realm")
@@ -74,7 +74,7 @@ func (k *center) cache(t *testing.T, user string) string {
 	return path
 }
 
-// curl asks as a user with a ticket, or as nobody.
+// curl sends an HTTP request with a user's ticket, or anonymously.
 func (k *center) curl(t *testing.T, user string, args ...string) string {
 	t.Helper()
 	cmd := k.command("curl", append([]string{"-s", "-m", "60"}, args...)...)
@@ -98,11 +98,12 @@ func (k *center) backUp(t *testing.T, s *servers.Server) {
 	const uid = 12345
 	dir := t.TempDir()
 	program, keys, cache, config := filepath.Join(dir, "troupe"), filepath.Join(dir, "keytab"), filepath.Join(dir, "tickets"), filepath.Join(dir, "zoo.cfg")
-	// A program that this process has written can't be run while another test's child, just forked, still has the descriptor.
+	// Copy with install: a binary that this process wrote can't be executed (ETXTBSY) while another test's forked child
+	// still holds the descriptor.
 	k.run(t, "install", "-m", "755", servertest.Program(t), program)
 	for to, from := range map[string]string{keys: k.keys(), cache: k.cache(t, "alice"), config: filepath.Join(s.Dir, "zoo.cfg"), filepath.Join(dir, "krb5.conf"): k.conf} {
 		data, err := os.ReadFile(from)
-		if to == config { // the line needs the server's JAAS file
+		if to == config { // this command line needs the server's JAAS file
 			data = bytes.Replace(data, []byte("sessionRequireClientSASLAuth=true"), nil, 1)
 		}
 		if err := errors.Join(err, os.WriteFile(to, data, 0o700), os.Chown(to, uid, uid)); err != nil {

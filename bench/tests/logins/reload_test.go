@@ -19,7 +19,7 @@ type secured struct {
 	dir string
 }
 
-// store writes a store in place, as an operator does who copies a file over the old one.
+// store overwrites a key store in place, as an operator's cp would.
 func (s *secured) store(t *testing.T, name string, data []byte) {
 	t.Helper()
 	certtest.Write(t, s.dir, map[string][]byte{name: data})
@@ -31,7 +31,7 @@ func (s *secured) said(t *testing.T, what string, times int) {
 	said(t, s.Server, what, times, func() { _, _ = s.dial(t, nil, nil) })
 }
 
-// connect connects a client that trusts one authority. serial is the number of the server's certificate.
+// connect connects a client that trusts one CA. serial is the serial number of the server's certificate.
 func (s *secured) connect(t *testing.T, trust, own *certtest.Identity) (c *client.Conn, serial string, err error) {
 	t.Helper()
 	settings := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
@@ -58,8 +58,8 @@ func (s *secured) dial(t *testing.T, trust, own *certtest.Identity) (serial stri
 	return serial, err
 }
 
-// TestReload_ReplacesCertificatesWithoutDisconnecting: a running server takes new certificates and a new trust store. A damaged or half-written
-// file changes nothing, and clients that are connected stay.
+// TestReload_ReplacesCertificatesWithoutDisconnecting: a running server loads new certificates and a new trust store.
+// It ignores a damaged or half-written file, and connected clients stay connected.
 func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a server")

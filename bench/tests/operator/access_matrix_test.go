@@ -34,7 +34,7 @@ var update = flag.Bool("update", false, "regenerate the access matrix in the man
 
 // principal is a client, with the credentials that it presents to an endpoint.
 type principal struct {
-	auth        string // for the clients' protocol, and with a space in place of the first colon for the admin server
+	auth        string // credentials for the client protocol; for the admin server, a space replaces the first colon
 	certificate *tls.Certificate
 }
 
@@ -168,7 +168,7 @@ func (p *securitySetup) createZnodes(t *testing.T, alice wire.ID, hide bool) *cl
 }
 
 var (
-	alicesDigest = wire.ID{Scheme: "digest", ID: "alice:V55/p2T0OpjQ+low3NVAH4aLvm0="} // of alice:pw
+	alicesDigest = wire.ID{Scheme: "digest", ID: "alice:V55/p2T0OpjQ+low3NVAH4aLvm0="} // digest of alice:pw
 	byDigest     = [4]principal{{}, {auth: "digest:eve:x"}, {auth: "digest:alice:pw"}, {auth: "digest:super:test"}}
 )
 
@@ -313,7 +313,7 @@ func (p *securitySetup) tryWords(t *testing.T, rows *table, column int) {
 			if with := p.tls(v); with != nil {
 				conn = tls.Client(conn, with)
 			}
-			if _, err := io.WriteString(conn, word+strings.Repeat("x", 8*strings.Count(word, "stmk"))); err != nil { // the server waits for the mask
+			if _, err := io.WriteString(conn, word+strings.Repeat("x", 8*strings.Count(word, "stmk"))); err != nil { // the server waits for the trace mask that follows stmk
 				return false
 			}
 			answer, err := io.ReadAll(conn)
@@ -374,7 +374,7 @@ func (p *securitySetup) tryCommands(t *testing.T, rows *table, column int) {
 		if status, _ := p.fetch(t, principal{}, method, path, "", nil); status == http.StatusMethodNotAllowed {
 			method = "POST"
 		}
-		paths := false // the answer has paths of znodes
+		paths := false // whether the response contains znode paths
 		ask := func(v principal) bool {
 			status, text := p.fetch(t, v, method, path, "{}", nil)
 			paths = paths || strings.Contains(text, pathHidden+`"`) && name[1] != "znode"
@@ -400,7 +400,7 @@ func (p *securitySetup) tryCommands(t *testing.T, rows *table, column int) {
 	for _, path := range []string{"/livez", "/readyz", "/ready", "/health", "/metrics", "/debug/pprof/heap", "/debug/config"} {
 		rows.set("admin server: `"+path+"`", column, p.allowed(t, path, func(v principal) bool {
 			var status int
-			wait.Until(t, "the server is well", func() bool { // a slow disk makes it unready for a while
+			wait.Until(t, "the server is well", func() bool { // a slow disk can make the server unready for a while
 				status, _ = p.fetch(t, v, "GET", path, "", nil)
 				return status != http.StatusServiceUnavailable
 			})

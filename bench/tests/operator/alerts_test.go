@@ -48,7 +48,7 @@ func TestAlerts(t *testing.T) {
 			}
 		}
 	}
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(8 << 20)) // less than the heap has
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(8 << 20)) // a limit below the current heap size triggers the memory alert
 	await(t, address, want, "ZooKeeper server is down", "a leader election happens")
 	all[leader].Stop()
 	all[leader].admin.Close()
@@ -58,14 +58,14 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("with two of three servers, there is no majority: %s", state)
 	}
 	served.Stop()
-	for deadline := time.Now().Add(time.Minute); alerts(t, address)["ZooKeeperNoMajority"] != "pending"; time.Sleep(200 * time.Millisecond) { // it fires a minute later
+	for deadline := time.Now().Add(time.Minute); alerts(t, address)["ZooKeeperNoMajority"] != "pending"; time.Sleep(200 * time.Millisecond) { // this alert fires only a minute later
 		if time.Now().After(deadline) {
 			t.Fatalf("with one of three servers, there is still a majority: %q", alerts(t, address))
 		}
 	}
 }
 
-// prometheus starts one that reads all servers each half second, and returns its address.
+// prometheus starts a Prometheus that scrapes all servers every half second, and returns its address.
 func prometheus(t *testing.T, program string, all []*server) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -101,7 +101,7 @@ func prometheus(t *testing.T, program string, all []*server) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // Prometheus may have exited already
 		_ = cmd.Wait()
 		servers.ReleasePorts(ports...)
 		if said, err := os.ReadFile(log.Name()); err == nil && t.Failed() {
@@ -127,7 +127,7 @@ func expected(t *testing.T) (names []string) {
 	return names
 }
 
-// firing returns the alerts that fire, once Prometheus has read all servers.
+// firing returns the alerts that fire, once Prometheus has scraped all servers.
 func firing(t *testing.T, address string) (names []string) {
 	t.Helper()
 	for name, state := range alerts(t, address) {
@@ -138,7 +138,7 @@ func firing(t *testing.T, address string) (names []string) {
 	return names
 }
 
-// alerts returns the state of each alert that fires, or would if its cause lasted.
+// alerts returns the state of each alert that is firing or pending.
 func alerts(t *testing.T, address string) map[string]string {
 	t.Helper()
 	var answer struct {
@@ -154,7 +154,7 @@ func alerts(t *testing.T, address string) map[string]string {
 		if err == nil {
 			err = json.Unmarshal(out, &answer)
 		}
-		if err == nil && len(answer.Data.Alerts) > 0 { // some always fire: a latency is more than nothing
+		if err == nil && len(answer.Data.Alerts) > 0 { // the latency alerts always fire, since their threshold in this test is zero
 			break
 		}
 		if time.Now().After(deadline) {
@@ -168,7 +168,7 @@ func alerts(t *testing.T, address string) map[string]string {
 	return states
 }
 
-// await waits until all alerts fire but some.
+// await waits until all alerts fire, except the given ones.
 func await(t *testing.T, address string, want []string, but ...string) {
 	t.Helper()
 	var missing []string

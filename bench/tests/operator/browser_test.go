@@ -31,7 +31,7 @@ type answer struct {
 	Error  *struct{ Message string }
 }
 
-// browse starts a browser that reaches this machine only, and ends with the test.
+// browse starts a browser that can reach only this machine, and stops it when the test ends.
 func browse(t *testing.T, language string) *browser {
 	t.Helper()
 	program, err := exec.LookPath("chromium")
@@ -49,15 +49,15 @@ func browse(t *testing.T, language string) *browser {
 	dir := t.TempDir()
 	cmd := exec.Command(program, "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--no-first-run", "--remote-debugging-pipe",
 		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir="+dir, "--accept-lang="+language, "about:blank")
-	cmd.ExtraFiles = []*os.File{theirIn, theirOut} // it reads from 3 and writes to 4
+	cmd.ExtraFiles = []*os.File{theirIn, theirOut} // Chromium reads commands from descriptor 3 and writes to descriptor 4
 	child, err := subprocess.Spawn(cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _ = theirIn.Close(), theirOut.Close() // the browser has them
+	_, _ = theirIn.Close(), theirOut.Close() // the browser has its own copies of these descriptors
 	b := &browser{t: t, in: in, answers: make(chan answer, 1)}
 	t.Cleanup(func() {
-		_, _ = b.call("Browser.close", nil) // it may end before it answers
+		_, _ = b.call("Browser.close", nil) // the browser may exit before it answers
 		select {
 		case <-child.Exited():
 		case <-time.After(time.Minute):
@@ -76,7 +76,7 @@ func browse(t *testing.T, language string) *browser {
 	return b
 }
 
-// read passes on the answers to calls; events are not needed.
+// read forwards the replies to DevTools calls, and discards events.
 func (b *browser) read(out io.Reader) {
 	defer close(b.answers)
 	for r := bufio.NewReader(out); ; {
@@ -91,7 +91,7 @@ func (b *browser) read(out io.Reader) {
 	}
 }
 
-// call calls a method of the browser, and returns its result.
+// call calls a DevTools method, and returns its result.
 func (b *browser) call(method string, with any) (json.RawMessage, error) {
 	b.calls++
 	call := map[string]any{"id": b.calls, "method": method, "params": with}
@@ -131,7 +131,7 @@ func (b *browser) do(method string, with, result any) {
 	}
 }
 
-// open goes to an address, and waits until its page is loaded.
+// open navigates to a URL, and waits until the page has loaded.
 func (b *browser) open(url string) {
 	b.t.Helper()
 	b.do("Page.navigate", map[string]any{"url": url}, nil)
@@ -164,7 +164,7 @@ func (b *browser) run(script string) string {
 	return text
 }
 
-// await waits until a condition holds in the page. While one page gives way to the next, it may fail.
+// await waits until a condition holds in the page. It ignores errors, since evaluation can fail during navigation.
 func (b *browser) await(condition string) {
 	b.t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
@@ -208,7 +208,7 @@ func (b *browser) press(keys ...string) {
 	}
 }
 
-// screen sets the size of the page and whether it is dark.
+// screen sets the viewport size and the dark color scheme.
 func (b *browser) screen(width, height int, dark bool) {
 	b.t.Helper()
 	b.do("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600}, nil)

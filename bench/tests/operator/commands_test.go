@@ -37,7 +37,8 @@ func load(t *testing.T, all []*server) {
 	}
 }
 
-// TestCommands_HaveZooKeepersFields: every command has the fields that Apache ZooKeeper 3.9.6 gives it, of their types.
+// TestCommands_HaveZooKeepersFields: every admin command returns the same fields, with the same types, as on Apache
+// ZooKeeper 3.9.6.
 func TestCommands_HaveZooKeepersFields(t *testing.T) {
 	data, err := os.ReadFile("testdata/fields.tsv")
 	if err != nil {
@@ -53,7 +54,7 @@ func TestCommands_HaveZooKeepersFields(t *testing.T) {
 		t.Fatalf("only %d answers to compare", len(want))
 	}
 	alone, ensemble := start(t, 1, resetting), start(t, 3, resetting)
-	shows(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`) // that of its start
+	shows(t, alone[0].commands+"/commands/last_snapshot", http.StatusOK, `"zxid" : "0",\s+"timestamp" : 1[0-9]{9},`) // wait for the snapshot that the server takes at startup
 	load(t, alone)
 	load(t, ensemble)
 	end := time.Now().Add(time.Minute) // some fields appear only once the server has a first sample
@@ -73,7 +74,7 @@ func TestCommands_HaveZooKeepersFields(t *testing.T) {
 	}
 }
 
-// hasFields returns an error unless a command's answer has some fields, each of its type.
+// hasFields returns an error unless a command's response has the given fields with their types.
 func (s *server) hasFields(t *testing.T, command string, fields [][2]string) (wrong error) {
 	t.Helper()
 	_, text, header := fetch(t, "GET", s.commands+"/commands/"+command, "", "")
@@ -91,10 +92,10 @@ func (s *server) hasFields(t *testing.T, command string, fields [][2]string) (wr
 	return wrong
 }
 
-// variable is a key of a map by session, server or path.
+// variable matches JSON keys that vary between runs: session ids, server ids and paths.
 var variable = regexp.MustCompile(`^(\d+|/.*)$`)
 
-// flatten gives the type of each field, by its path.
+// flatten records the type of each JSON field under its path.
 func flatten(path string, v any, to map[string]string, number func(name string) string) {
 	put := func(kind string) {
 		if path != "" {
@@ -127,7 +128,7 @@ func flatten(path string, v any, to map[string]string, number func(name string) 
 	}
 }
 
-// numbers tells by an answer's text which fields have a decimal point.
+// numbers finds the fields that have a decimal point in a response's text.
 func numbers(text string) func(name string) string {
 	return func(name string) string {
 		if regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `" : -?\d+\.`).MatchString(text) {

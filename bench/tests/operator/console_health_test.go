@@ -90,7 +90,7 @@ func TestConsole_ShowsLearnerThatIsNoMember(t *testing.T) {
 	}
 }
 
-// TestServers_LagIsKnownOnEachServer: the leader tells the others how far each server is.
+// TestServers_LagIsKnownOnEachServer: the leader reports each server's replication lag to all other servers.
 func TestServers_LagIsKnownOnEachServer(t *testing.T) {
 	all := start(t, 3, nil)
 	c := connect(t, all[0])

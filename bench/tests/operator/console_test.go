@@ -34,7 +34,7 @@ func TestConsole(t *testing.T) {
 	b.screen(1100, 900, false)
 	shows := func(text string) string { return fmt.Sprintf("document.body?.innerText.includes(%q)", text) }
 	b.open(s.commands + "/console/")
-	b.await(shows("Znodes") + "&&" + shows("A standalone server") + "&& /0x[1-9a-f]/.test(document.getElementById('figures').textContent)") // its last zxid
+	b.await(shows("Znodes") + "&&" + shows("A standalone server") + "&& /0x[1-9a-f]/.test(document.getElementById('figures').textContent)") // wait for the page to show the server's last zxid
 	b.picture("ensemble")
 	if lines := b.run(linesOf("#servers li")); lines != "1" {
 		t.Errorf("that the server is alone takes %s lines", lines)
@@ -132,7 +132,7 @@ func linesOf(selector string) string {
 	return fmt.Sprintf("Math.max(...[...document.querySelectorAll(%q)].map((e) => { const r = document.createRange(); r.selectNodeContents(e); return r.getClientRects().length; }))", selector)
 }
 
-// fitsAPhone looks at each page in both languages on the smallest screens: nothing is wider, and no number is broken into two lines.
+// fitsAPhone checks each page in both languages on the smallest screens: nothing overflows, and no number wraps.
 func fitsAPhone(t *testing.T, b *browser) {
 	t.Helper()
 	b.screen(320, 640, true)
@@ -170,7 +170,7 @@ func TestConsole_Picture(t *testing.T) {
 		clients.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				if _, err := c.Set(ctx, path, make([]byte, 100), -1); err != nil {
-					return // the test ends
+					return // the test is ending
 				}
 				time.Sleep(time.Duration(20+15*math.Sin(float64(n)/100+float64(i)/3)) * time.Millisecond)
 			}
@@ -182,7 +182,7 @@ func TestConsole_Picture(t *testing.T) {
 	b.open(all[0].commands + "/console/")
 	const points = "document.querySelector('polyline')?.getAttribute('points').split(' ').length"
 	for b.run("Boolean(document.querySelectorAll('#servers .good').length === 2 && "+points+" > 70)") != "true" {
-		time.Sleep(time.Second) // each point takes two
+		time.Sleep(time.Second) // each point of a chart takes two seconds
 	}
 	b.picture("console")
 }

@@ -1,3 +1,4 @@
-// Package operator has tests of what operators use, on servers that serve clients: the HTTP commands, beside
-// what Apache ZooKeeper's answer, the probes, and Prometheus with the alert rules of Apache's manual.
+// Package operator tests the operator's interfaces on servers that serve clients: the admin commands, compared with
+// Apache ZooKeeper's responses, the health probes, the console, and Prometheus with the alert rules from ZooKeeper's
+// manual.
 package operator

@@ -20,10 +20,10 @@ import (
 	"troupe/wire"
 )
 
-// floods is the first argument of a process that floods a server. Its URL follows, and how many requests to send.
+// floods is the first argument of the child process that floods a server. The URL and the number of requests follow.
 const floods = "flood"
 
-// TestMain has a process of its own send the flood, so that its work does not count as the server's.
+// TestMain sends the flood from a child process, so that the sender's work is not counted as the server's.
 func TestMain(m *testing.M) {
 	if len(os.Args) != 4 || os.Args[1] != floods {
 		os.Exit(m.Run())
@@ -38,9 +38,9 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// TestFlood_DoesNotStarveClientsOrProbes has many requests come to the admin port at once, slow ones among them. Each of the others is answered, if
-// only by a word to come back, and clients of the ensemble and health checks are served meanwhile. TROUPE_FLOOD=10000
-// sends so many.
+// TestFlood_DoesNotStarveClientsOrProbes sends many concurrent requests to the admin port, some of which never
+// complete. Every complete request gets a response, if only "try again later", and ZooKeeper clients and health probes
+// are served meanwhile. TROUPE_FLOOD sets the number of requests.
 func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 	many := 1000
 	if _, err := fmt.Sscan(os.Getenv("TROUPE_FLOOD"), &many); err != nil && os.Getenv("TROUPE_FLOOD") != "" {
@@ -83,7 +83,7 @@ func TestFlood_DoesNotStarveClientsOrProbes(t *testing.T) {
 	}
 }
 
-// flood sends many requests at once, every tenth of which never ends, and counts how the others end.
+// flood sends many requests at once, every tenth of which never completes, and counts the outcomes of the others.
 func flood(url string, many int) map[string]int {
 	quick, end := context.WithCancel(context.Background())
 	var mu sync.Mutex
@@ -107,7 +107,7 @@ func flood(url string, many int) map[string]int {
 	return ends
 }
 
-// ask sends a request, as i says which, and returns the answer's status, or else what went wrong.
+// ask sends request number i, and returns the response's status or the error.
 func ask(url string, i int) string {
 	paths := []string{"/commands/monitor", "/metrics", "/commands/stats", "/livez", "/console/", "/commands/watches", "/readyz", "/commands/leader"}
 	c := http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
@@ -120,7 +120,7 @@ func ask(url string, i int) string {
 		return fmt.Sprint(a.StatusCode)
 	}
 	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
-		err = next // without the addresses
+		err = next // unwrap the error to drop the addresses
 	}
 	return err.Error()
 }
@@ -134,14 +134,14 @@ func dawdle(ctx context.Context, url string) {
 		}
 		stop := context.AfterFunc(ctx, func() { c.Close() })
 		if _, err = io.WriteString(c, "GET /metrics HTTP/1.1\r\n"); err == nil {
-			_, _ = io.Copy(io.Discard, c) // until the server or the test ends it
+			_, _ = io.Copy(io.Discard, c) // blocks until the server or the test closes the connection
 		}
 		stop()
-		_ = c.Close() // it may be closed already
+		_ = c.Close() // the connection may be closed already
 	}
 }
 
-// steady has a client write and read for a while, and returns how long each pair took.
+// steady has a client write and read for a while, and returns the latency of each write-read pair.
 func steady(t *testing.T, s *server, during time.Duration) (took []time.Duration) {
 	t.Helper()
 	c := connect(t, s)

@@ -17,7 +17,8 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// TestHTTPS_HonoursUnificationAndClientAuth: the port takes HTTPS beside HTTP or alone, and clients with a certificate alone if it has to.
+// TestHTTPS_HonoursUnificationAndClientAuth: the admin port accepts HTTPS, with port unification also HTTP, and can
+// require client certificates.
 func TestHTTPS_HonoursUnificationAndClientAuth(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	own, operator := ca.Issue(t, certtest.Named("zk1", "127.0.0.1")), ca.Issue(t, certtest.Named("operator"))
@@ -44,7 +45,7 @@ func TestHTTPS_HonoursUnificationAndClientAuth(t *testing.T) {
 	}
 	for _, c := range []struct {
 		only, need            bool
-		plain, anonymous, own int // what each gets
+		plain, anonymous, own int // the status that each kind of client gets
 	}{{false, false, 200, 200, 200}, {false, true, 200, 0, 200}, {true, false, 400, 200, 200}, {true, true, 400, 0, 200}} {
 		s := start(t, 1, func(cfg *config.Config) {
 			cfg.Admin.HTTPS = &tlsserver.HTTPS{Only: c.only, NeedCert: c.need, KeyStore: tlsstore.Store{Path: key, Password: certtest.Password},

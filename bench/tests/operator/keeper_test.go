@@ -64,7 +64,8 @@ func TestKeeper_WordsSnapshotAndTransferLeadership(t *testing.T) {
 	}
 }
 
-// TestKeeper_ReadyHasKeepersFormat: probes find what they look for in Keeper's answer.
+// TestKeeper_ReadyHasKeepersFormat: the readiness endpoint responds in ClickHouse Keeper's format, which existing
+// probes parse.
 func TestKeeper_ReadyHasKeepersFormat(t *testing.T) {
 	all := start(t, 2, nil)
 	wait.Until(t, "both servers are ready", func() bool {

@@ -44,7 +44,7 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	b.press("Enter")
 	b.await("location.hash === '#tree' && document.querySelectorAll('#children a').length === 2")
 	b.run("document.getElementById('path').focus()")
-	reached := map[string]bool{} // by Tab, until it leaves the page
+	reached := map[string]bool{} // elements that Tab reaches before the focus leaves the page
 	for range 30 {
 		b.press("Tab")
 		here := b.run(at)
@@ -66,14 +66,14 @@ func TestConsole_WorksByKeyboardAlone(t *testing.T) {
 	focus("deep")
 	b.press("ArrowRight")
 	b.await("location.hash === '#tree/app/b/deep'")
-	focus("deep")                     // which has no children
-	b.press("ArrowLeft", "ArrowLeft") // as fast as a key repeats
+	focus("deep")                     // a znode without children
+	b.press("ArrowLeft", "ArrowLeft") // as fast as keyboard auto-repeat
 	focus("b")
 	b.press("End")
 	focus("c")
 	const rightAndLeft = `for (const key of ['ArrowRight', 'ArrowLeft']) document.activeElement.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
 		location.hash`
-	if got := b.run(rightAndLeft); got != "#tree/app" { // before the page has learned of the first key
+	if got := b.run(rightAndLeft); got != "#tree/app" { // the second key arrives before the page has handled the first
 		t.Errorf("two quick keys, there and back, lead to %s", got)
 	}
 	if unnamed := b.run(`[...document.querySelectorAll('input, textarea, button, a, nav, [role]')].filter((e) =>

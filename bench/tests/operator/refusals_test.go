@@ -40,7 +40,7 @@ func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 		{"POST", shed, "", none, 401, "Auth info is missing for the command"},
 		{"POST", shed, "nosuch a:b", none, 401, "Not authenticated"},
 		{"POST", shed, "digest a b", none, 401, "Not authenticated"},
-		{"POST", shed, "digest any:body", none, 200, `"connections_shed" : 0`}, // the root is open to all
+		{"POST", shed, "digest any:body", none, 200, `"connections_shed" : 0`}, // the root's ACL is open to all
 		{"POST", shed, "ip", none, 200, `"error" : null`},
 		{"POST", shed, "ip", `{"percentage": 101}`, 400, "between 0 and 100"},
 		{"POST", shed, "ip", `{`, 400, "Invalid JSON"},
@@ -48,7 +48,7 @@ func TestCommands_ErrorsMatchZooKeeper(t *testing.T) {
 		{"GET", znode + "/", "ip", "", 200, `"children" : [ "secret", "zookeeper" ]`},
 		{"GET", znode + "/a/", "ip", "", 400, "invalid znode path"},
 		{"GET", znode + "/nosuch", "ip", "", 404, "there is no znode /nosuch"},
-		{"GET", znode + "/secret", "ip", "", 403, "Not authorized to read /secret"}, // by its own ACL
+		{"GET", znode + "/secret", "ip", "", 403, "Not authorized to read /secret"}, // refused by the znode's own ACL
 		{"GET", znode + "/secret", "digest super:test", "", 200, `"data" : "eA=="`},
 		{"close", "", "", "", 0, ""},
 		{"GET", znode + "/zookeeper", "digest guest:pw", "", 403, "Not authorized"},

@@ -29,13 +29,13 @@ import (
 	"troupe/wire/client"
 )
 
-// server is one that runs in this process, with its HTTP ports.
+// server is an in-process server with its HTTP ports.
 type server struct {
 	*actors.Server
 	facts            *monitor.ServerInfo
 	admin            *httpapi.Server
 	commands, export string       // URLs
-	described        atomic.Int64 // questions to the tree
+	described        atomic.Int64 // number of queries that the admin server has sent to the tree
 	adminEvents      chan audit.AdminEvent
 }
 
@@ -93,7 +93,7 @@ func in(t *testing.T, all []*server, mode string) *server {
 	return all[i]
 }
 
-// shows waits until a page has a status, and a text that matches a regular expression. It returns the text.
+// shows waits until a page has the given status and matches a regular expression. It returns the page's text.
 func shows(t *testing.T, url string, status int, pattern string) string {
 	t.Helper()
 	want := regexp.MustCompile(pattern)
@@ -160,7 +160,7 @@ func connect(t *testing.T, s *server) *client.Conn {
 	return c
 }
 
-// fetch asks by HTTP.
+// fetch sends an HTTP request.
 func fetch(t *testing.T, method, url, authorization, body string) (status int, answer string, header http.Header) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -48,8 +48,8 @@ func (u *user) ask(method, path, body string) (status int, answer map[string]any
 	return a.StatusCode, answer
 }
 
-// hasToWait checks the backoff: after three wrong passwords, each further one delays the correct one, first by a second
-// and then twice as long. It repeats until the test outruns a delay.
+// hasToWait checks the login backoff: after three wrong passwords, each further one delays even the correct password,
+// first by a second and then twice as long. It repeats until a login attempt falls within a delay.
 func (u *user) hasToWait(login string) {
 	u.t.Helper()
 	for delay := time.Second; ; delay *= 2 {
@@ -88,7 +88,7 @@ func TestUsers_EditOnlyWhatACLsAllow(t *testing.T) {
 	foreign.Set("Origin", "http://127.0.0.1:1")
 	for _, one := range []struct {
 		method, path, body string
-		header             http.Header // nil for the usual
+		header             http.Header // nil for the default headers
 		status             int
 		reason             string
 	}{

@@ -59,7 +59,7 @@ func carryOut(t *testing.T, commands string, programs map[string]string) string 
 	for name, text := range programs {
 		write(filepath.Join("bin", name), text)
 	}
-	_ = exec.Command("cp", "-a", "/etc/.", filepath.Join(dir, "etc")).Run() // it fails for files that this user may not read, which the commands don't need
+	_ = exec.Command("cp", "-a", "/etc/.", filepath.Join(dir, "etc")).Run() // cp fails for unreadable files, which the commands don't need
 	write("setup", setup)
 	write("commands", commands)
 

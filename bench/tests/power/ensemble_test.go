@@ -27,8 +27,8 @@ func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 	s.try(trial{few: 1, judge: s.recovers})
 }
 
-// TestElection_SurvivesPowerLoss: the leader is killed, and comes back as a follower. After the cut, any two of the
-// servers have all that was acknowledged, and the third joins them.
+// TestElection_SurvivesPowerLoss: the leader is killed, and comes back as a follower. After the power loss, any two
+// servers have all acknowledged writes, and the third joins them.
 func TestElection_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 3, "snapCount=50")
 	s.mount()
@@ -80,7 +80,7 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 		if err := s.launch(s.all()...); err != nil {
 			return err
 		}
-		stays := (leader + 1) % 3 // is in all lists
+		stays := (leader + 1) % 3 // this server is a member throughout
 		tree, err := s.tree(stays)
 		if err != nil {
 			return err
@@ -95,9 +95,9 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 	}})
 }
 
-// TestReconfig_RecoversWithDynamicFileAheadOfLog: the first change of a list removes a server. The others may have
-// written the new list to their dynamicConfigFile before their logs say that it is committed. The test writes these
-// files itself, at the first moment when both have logged the change.
+// TestReconfig_RecoversWithDynamicFileAheadOfLog: the first reconfig removes a server. The other two may write the new
+// membership to their dynamicConfigFile before their logs record its commit. The test writes these files itself, as
+// soon as both servers have logged the change.
 func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	s := newSite(t, 3, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=")
 	s.list(s.all(), s.all()...)
@@ -143,7 +143,7 @@ func (s *site) list(members []int, which ...int) {
 	}
 }
 
-// members returns the servers in a list.
+// members returns the servers in a membership.
 func (s *site) members(list string) []int {
 	return slices.DeleteFunc(s.all(), func(i int) bool {
 		return !strings.Contains(list, fmt.Sprintf("server.%d=", i+1))

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	waitTimeout = time.Minute // for anything
+	waitTimeout = time.Minute // limit for every wait
 	interval    = 5 * time.Millisecond
 )
 
@@ -33,14 +33,14 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 type site struct {
 	*testing.T
 	dir, program string
-	ports        [][]int    // of each server: for clients, the quorum, elections and the admin server
-	config       [][]string // of each server
+	ports        [][]int    // per server: the client, quorum, election and admin ports
+	config       [][]string // per server: extra lines of its zoo.cfg
 	running      []*servers.Server
-	disk         *disk.Disk // nil unless it is mounted
+	disk         *disk.Disk // nil while the recording disk is not mounted
 	load         *clients.Load
 }
 
-// newSite chooses ports and directories for servers. Several are an ensemble.
+// newSite chooses ports and directories for servers. More than one server form an ensemble.
 func newSite(t *testing.T, size int, config ...string) *site {
 	t.Helper()
 	if testing.Short() {
@@ -54,7 +54,7 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	for i := range size {
 		s.must(os.MkdirAll(s.path(i), 0o755))
 		s.config = append(s.config, []string{"dataDir=" + s.path(i, "data"), fmt.Sprint("clientPort=", s.ports[i][0]), "maxSessionTimeout=120000",
-			"admin.enableServer=false", "initLimit=10", "syncLimit=5", "peerTimeout=10000"}) // a server that waits for a CPU is not dead
+			"admin.enableServer=false", "initLimit=10", "syncLimit=5", "peerTimeout=10000"}) // long limits, so that a server starved of CPU is not considered dead
 		if size > 1 {
 			s.must(os.Mkdir(s.path(i, "data"), 0o755))
 			s.must(os.WriteFile(s.path(i, "data", "myid"), fmt.Appendln(nil, i+1), 0o644))
@@ -127,7 +127,7 @@ func (s *site) lines(which ...int) (lines []string) {
 // set sets lines of a server's zoo.cfg, from its next start on.
 func (s *site) set(i int, lines ...string) { s.config[i] = servers.MergeConfig(s.config[i], lines) }
 
-// mount begins the recording. The files that are there are durable.
+// mount mounts the recording disk. Files that already exist count as durable.
 func (s *site) mount() {
 	s.Helper()
 	d, err := disk.Mount(s.root())
@@ -148,7 +148,7 @@ func (s *site) unmount() *disk.Recording {
 	return r
 }
 
-// enter moves a thread that starts a process to the disk, while that is mounted.
+// enter moves the thread that starts a server into the recording disk's mount namespace, if the disk is mounted.
 func (s *site) enter() error {
 	if s.disk == nil {
 		return nil

@@ -21,7 +21,7 @@ import (
 
 const variable = "TROUPE_POWER"
 
-// long skips a test that takes long by itself.
+// long skips a slow test unless long tests are enabled.
 func long(t *testing.T) {
 	t.Helper()
 	if os.Getenv(variable) == "" {
@@ -40,7 +40,7 @@ type cut struct {
 type trial struct {
 	from   int      // earlier steps are setup, and get no cuts
 	few    int      // number of random cuts in the short form; thorough tests try three times as many
-	always string   // a regular expression: the steps after which there is a cut in all forms
+	always string   // regular expression for the steps that always get a cut, also in the short form
 	after  []int    // numbers of steps after which there is a cut that loses everything unsynced
 	spared []string // directories on the disk that lose nothing
 	// judge starts servers on the surviving files, and returns any violation.

@@ -17,7 +17,7 @@ import (
 	"troupe/wire"
 )
 
-// withBackups returns a server that can be asked for backups, and the directory for them.
+// withBackups returns a server with backups enabled, and the backup directory.
 func withBackups(t *testing.T) (*site, string) {
 	t.Helper()
 	s := newSite(t, 1, "admin.enableServer=true", "admin.serverAddress=127.0.0.1")
@@ -33,7 +33,7 @@ func (s *site) backUp(to string, more ...string) {
 
 var restoredZxid = regexp.MustCompile(`has the backup of zxid (0x[0-9a-f]+)`)
 
-// restore replaces the server's data, and returns the zxid that they have then.
+// restore replaces the server's data with a backup, and returns the restored zxid.
 func (s *site) restore(from string) (wire.Zxid, error) {
 	out, err := s.troupe("restore", s.zooCfg(0), "--from", from, "--replace")
 	m := restoredZxid.FindStringSubmatch(out)
@@ -44,8 +44,8 @@ func (s *site) restore(from string) (wire.Zxid, error) {
 	return wire.Zxid(zxid), err
 }
 
-// TestBackup_SurvivesPowerLoss: a first backup, one that adds to it, and one that copies all data again. After the cut,
-// the directory has the last backup that was complete, or the next.
+// TestBackup_SurvivesPowerLoss takes a full backup, an incremental one, and another full one. After the power loss, the
+// directory holds the last completed backup, or the next.
 func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	s, to := withBackups(t)
 	s.mount()
@@ -53,7 +53,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	s.write(0)
 	var from int
 	var ended []time.Time
-	var least []wire.Zxid // that each backup has
+	var least []wire.Zxid // the minimum zxid of each backup
 	for i, more := range [][]string{nil, nil, {"--whole"}} {
 		s.more(3)
 		least = append(least, s.load.Writers[0].RequestLog().Last())
@@ -131,8 +131,7 @@ func (s *site) goesBack() error {
 	return s.have(s.load.Restored(math.MaxInt64), 0)
 }
 
-// TestExport_SurvivesPowerLoss: once the command has ended, no power loss changes what it has written for Apache
-// ZooKeeper.
+// TestExport_SurvivesPowerLoss: once 'troupe export' has returned, the ZooKeeper files that it wrote are durable.
 func TestExport_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.must(s.start(0))

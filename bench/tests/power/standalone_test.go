@@ -67,7 +67,7 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 // kill, and the judge misses them after a power loss.
 func TestFindsMissingSync(t *testing.T) {
 	s := newSite(t, 1)
-	s.must(s.start(0)) // so that the files are there, and only the writes can be missing
+	s.must(s.start(0)) // start once, so that the files exist and only the writes can be lost
 	s.must(s.running[0].Stop(s.within()))
 	s.set(0, "forceSync=no")
 	s.mount()

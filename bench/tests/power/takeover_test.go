@@ -45,8 +45,8 @@ func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
 	s.try(trial{few: 2, judge: s.recovers})
 }
 
-// TestTakeover_FromOneServersFilesSurvivesPowerLoss: one of three servers has such files, and the others receive its
-// state.
+// TestTakeover_FromOneServersFilesSurvivesPowerLoss: one of three servers starts on Apache ZooKeeper's files, and the
+// others receive its state.
 func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
 	servertest.Long(t)
 	s := newSite(t, 3)
@@ -61,7 +61,7 @@ func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
 type old struct {
 	*site
 	classes string
-	ports   []int // for clients, the quorum and elections
+	ports   []int // the client, quorum and election ports
 }
 
 func newOld(s *site) *old {
@@ -88,9 +88,9 @@ func (o *old) run() *subprocess.Child {
 	return child
 }
 
-// TestTakeover_OfRunningEnsembleSurvivesPowerLoss: three servers follow Apache ZooKeeper, and take over from it by a
-// reconfiguration. At the cut the old server is killed, and loses nothing. When all are back, the server that was asked
-// says how the takeover has ended, and it can be repeated if nothing has changed.
+// TestTakeover_OfRunningEnsembleSurvivesPowerLoss: three servers follow an Apache ZooKeeper, and take over by a
+// reconfig. At the power loss, the Apache server is killed but loses no data. After the restart, the server that ran
+// the takeover reports its outcome, and a takeover that changed nothing can be repeated.
 func TestTakeover_OfRunningEnsembleSurvivesPowerLoss(t *testing.T) {
 	long(t)
 	s := newSite(t, 3)
@@ -149,10 +149,10 @@ func (o *old) interrupted() error {
 	}); err != nil {
 		return err
 	}
-	if !apache.Running() { // it knows that it has handed over, and tells nobody
+	if !apache.Running() { // Apache ZooKeeper knows that it was removed, and exits without telling anyone
 		return o.trust()
 	}
-	if unlogged { // it activates the new membership without a transaction, and commits nothing more
+	if unlogged { // Apache ZooKeeper activates the new membership without logging it, and commits nothing more
 		for _, server := range o.running {
 			if err := server.WaitServing(o.within()); err != nil {
 				return err
@@ -174,7 +174,7 @@ func (o *old) interrupted() error {
 	})
 }
 
-// mentions reports whether one of the old server's files has the list of the new servers.
+// mentions reports whether one of the Apache server's files contains the new membership.
 func (o *old) mentions(pattern string) bool {
 	o.Helper()
 	names, err := filepath.Glob(o.file(pattern))
@@ -186,7 +186,7 @@ func (o *old) mentions(pattern string) bool {
 	})
 }
 
-// trust restarts the new servers so that they continue with what they have copied.
+// trust restarts the new servers, telling them to continue with the data that they have copied.
 func (o *old) trust() error {
 	defer func(was [][]string) { o.config = was }(slices.Clone(o.config))
 	o.kill(0, 1, 2)
