@@ -154,7 +154,7 @@ func alerts(t *testing.T, address string) map[string]string {
 		if err == nil {
 			err = json.Unmarshal(out, &answer)
 		}
-		if err == nil && len(answer.Data.Alerts) > 0 { // the latency alerts always fire, since their threshold in this test is zero
+		if err == nil && len(answer.Data.Alerts) > 0 { // the latency alerts always fire, since any latency exceeds their threshold
 			break
 		}
 		if time.Now().After(deadline) {
