@@ -21,7 +21,7 @@ import (
 
 const (
 	saslUsers = `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_super="adminsecret" user_bob="bobsecret"; };`
-	testSuper = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // super:test
+	testSuper = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // digest of super:test
 )
 
 // jaasLines returns the lines of a zoo.cfg for servers with SASL users.

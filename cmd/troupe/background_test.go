@@ -147,7 +147,7 @@ func TestCrash_ReportIsLoggedAtNextStart(t *testing.T) {
 	expect(t, 0, "STARTED\n", "start", cfg)
 	pid := holder(t, data)
 	signalTo(t, pid, syscall.SIGABRT)
-	awaitExit(t, pid) // only then its output is complete
+	awaitExit(t, pid) // the crash output is complete only after the process has exited
 	expect(t, 1, "the last one crashed, and "+daemon.OutFilePath(daemon.LogFilePath(data))+" says why", "status", cfg)
 	expect(t, 0, "STARTED\n", "start", cfg)
 	waitLogged(t, daemon.LogFilePath(data), "output of a server", "SIGABRT: abort")

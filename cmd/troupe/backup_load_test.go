@@ -61,7 +61,7 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 		if err := errors.Join(cut.Process.Kill(), victim.Kill()); err != nil {
 			t.Fatal(err)
 		}
-		_ = cut.Wait() // it was killed, or had just ended
+		_ = cut.Wait() // the backup was killed, or had just finished
 		backUp(t, from, to)
 		restartEnded(t, e)
 	}

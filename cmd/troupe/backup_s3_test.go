@@ -87,7 +87,7 @@ func startWriter(t *testing.T, url, log string, args ...string) *writer {
 	if w.Child, err = subprocess.Spawn(cmd); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = w.Kill() }) // it may have ended
+	t.Cleanup(func() { _ = w.Kill() }) // the process may have exited already
 	return w
 }
 
@@ -215,7 +215,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 			t.Errorf("%s was acknowledged %v, and the backup ends at %v", name, account.Last(), r.Replay.Zxid)
 		}
 	}
-	text, _ := os.ReadFile(log) // it was read before
+	text, _ := os.ReadFile(log) // cannot fail: the log was read before
 	noCredentials(t, text)
 	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.Failed.Load(), bytes.Count(text, []byte("backup published")), objects)
 }

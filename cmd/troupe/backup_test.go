@@ -196,7 +196,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 	if names, err := os.ReadDir(filepath.Join(s.Dir, "data")); err != nil || len(names) != 1 || names[0].Name() != "troupe" {
 		t.Errorf("the data directory has %v, %v", names, err)
 	}
-	left := filepath.Join(s.Dir, "data", "troupe.restoring") // as a killed restore leaves it
+	left := filepath.Join(s.Dir, "data", "troupe.restoring") // the directory that a killed restore leaves behind
 	if err := errors.Join(os.MkdirAll(filepath.Join(left, "troupe", "state"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
@@ -229,7 +229,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
 	missing := add(s, "/b")
 	add(s, "/c")
-	expect(t, 0, "has all data", "backup", configOf(s), "--to", to+"2") // the server writes a checkpoint for it
+	expect(t, 0, "has all data", "backup", configOf(s), "--to", to+"2") // the backup makes the server write a checkpoint
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -301,7 +301,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 	last := add("/c")
 	for i, s := range e.Servers[:2] {
 		settled(t, e)
-		expectBackup(t, "has all data", configOf(s), "--to", fmt.Sprint(to, i)) // the server writes a checkpoint for it
+		expectBackup(t, "has all data", configOf(s), "--to", fmt.Sprint(to, i)) // the backup makes the server write a checkpoint
 		trimTo(t, s, last)
 	}
 	add("/d")

@@ -27,14 +27,14 @@ func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		closed := regexp.MustCompile(`(?m)^(dataDir|.*keyStore.location)=.*`).ReplaceAllString(string(text), "$0.closed") // root could read them whatever their modes are
+		closed := regexp.MustCompile(`(?m)^(dataDir|.*keyStore.location)=.*`).ReplaceAllString(string(text), "$0.closed") // point the zoo.cfg at missing paths, since root could read the files regardless of their modes
 		for _, c := range []struct{ key, trusted, want string }{
 			{"user.pem", "ca.pem", "has all data"}, {"stranger.pem", "ca.pem", "Not authorized"}, {"user.pem", "stranger.pem", "does not answer"},
 		} {
 			cmd := exec.CommandContext(within(t), binary(t), "backup", write(t, closed), "--to", filepath.Join(t.TempDir(), "backup"))
 			cmd.Env = append(os.Environ(), "CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location="+filepath.Join(dir, c.key)+
 				" -Dzookeeper.ssl.trustStore.location="+filepath.Join(dir, c.trusted))
-			out, _ := cmd.CombinedOutput() // what it prints reports whether it has failed
+			out, _ := cmd.CombinedOutput() // the output shows whether the command failed
 			if !strings.Contains(string(out), c.want) {
 				t.Errorf("%s: want %+v, got %s", https, c, out)
 			}

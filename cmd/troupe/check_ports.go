@@ -90,7 +90,7 @@ func inUse(ctx context.Context, a listenAddress) bool {
 	defer cancel()
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(a.host, strconv.Itoa(a.port)))
 	if err == nil {
-		_ = l.Close() // it has accepted nothing
+		_ = l.Close() // the listener has accepted no connection
 	}
 	return errors.Is(err, syscall.EADDRINUSE)
 }

@@ -40,7 +40,7 @@ func TestCredentials_ComeFromFileEnvironmentOrPrompt(t *testing.T) {
 		if c.typed != "" {
 			cmd.Stdin = terminalWithInput(t, c.typed)
 		}
-		out, _ := cmd.CombinedOutput() // what it prints reports whether it has failed
+		out, _ := cmd.CombinedOutput() // the output shows whether the command failed
 		if !strings.Contains(string(out), c.want) || strings.Contains(string(out), "adminsecret") || c.typed != "" && !strings.Contains(string(out), "Password of super: ") {
 			t.Errorf("want %+v and no password in the output, got %s", c, out)
 		}
@@ -144,7 +144,7 @@ func TestBackup_WorksWithoutServerSecretFiles(t *testing.T) {
 	lines := jaasLines(t, "admin.serverAddress=127.0.0.1", adminPort(t), "sessionRequireClientSASLAuth=true", "superUser=super")
 	s := foreground(t, lines...)
 	_, jaas, _ := strings.Cut(lines[0], "=")
-	if err := os.Remove(jaas); err != nil { // root could read it whatever its mode is
+	if err := os.Remove(jaas); err != nil { // remove the file, since root could read it regardless of its mode
 		t.Fatal(err)
 	}
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", filepath.Join(t.TempDir(), "backup"), "--auth", "sasl:super:adminsecret")

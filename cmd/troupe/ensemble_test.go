@@ -41,7 +41,7 @@ func freeBase(t *testing.T) int {
 type localEnsemble struct {
 	t     *testing.T
 	child *subprocess.Child
-	lines chan string // of its standard output
+	lines chan string // lines of the command's standard output
 	base  int
 	dir   string
 	pids  [3]int

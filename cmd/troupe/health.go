@@ -47,7 +47,7 @@ type healthResult struct {
 	health.Report
 	SafeToStop *bool `json:"safe_to_stop,omitempty"`
 
-	err     error         // what Result describes
+	err     error         // the error that Result describes
 	stopped wire.ServerID // the server that SafeToStop is about
 }
 

@@ -81,7 +81,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	}
 	got, _ = changes(t, "/a", configOf(s))
 	same(t, got, "create ok", "delete Directory not empty")
-	aside := filepath.Join(s.Dir, "data", "troupe.before-20260301T120000Z") // as a restore renames it
+	aside := filepath.Join(s.Dir, "data", "troupe.before-20260301T120000Z") // rename the directory as a restore does
 	if err := os.Rename(filepath.Join(s.Dir, "data", "troupe"), aside); err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 		create(t, c, fmt.Sprintf("/n%d", i), wire.ModePersistent)
 	}
 	data := filepath.Join(s.Dir, "data")
-	for ctx := within(t); ; { // until the checkpoint is there
+	for ctx := within(t); ; { // repeat until the checkpoint is written
 		state, log, _, err := persistence.Open(data, data, unlocked.New().Options())
 		if err == nil {
 			zxid, _ := state.Applied()

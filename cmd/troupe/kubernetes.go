@@ -32,9 +32,9 @@ const sizeCheckInterval = 10 * time.Second
 // chartPod is the start of a server in a pod of the Helm chart.
 type chartPod struct {
 	*script
-	name   string // of the StatefulSet
+	name   string // name of the StatefulSet
 	set    *kube.StatefulSet
-	apiErr error // why set is not known
+	apiErr error // why the StatefulSet could not be read
 }
 
 // openChartPod overrides the variables that only the Kubernetes API knows. It returns nil outside the chart's pods.
@@ -101,7 +101,7 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 		}
 		report, err := localHealth(ctx, configPath)
 		if err != nil {
-			continue // it is still loading its data
+			continue // the server is still loading its data
 		}
 		if _, member := report.Member(report.ReportedBy); member {
 			return

@@ -111,7 +111,7 @@ func TestServer_RefusesInvalidConfiguration(t *testing.T) {
 	for _, command := range []string{"server", "start", "stop", "restart", "status"} {
 		path := write(t, "dataDir="+dir, "clientPort=lots", "tickTime=0")
 		status, _, errs := do(command, "--config", path)
-		if command == "stop" || command == "status" { // they look only at the settings with which they find the server
+		if command == "stop" || command == "status" { // these commands read only the settings that they need to find the server
 			if strings.Contains(errs, "tickTime") {
 				t.Errorf("%s: status %d, errors %q", command, status, errs)
 			}

@@ -231,8 +231,8 @@ func killAtEnd(t *testing.T, dataDir string) {
 		if pid, running, err := daemon.LockHolder(dataDir); err != nil {
 			t.Error(err)
 		} else if running {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // fails if it has just ended
-			awaitExit(t, pid)                      // or it may still write into a directory that is being removed
+			_ = syscall.Kill(pid, syscall.SIGKILL) // fails if the server has just exited
+			awaitExit(t, pid)                      // otherwise the server may still write to the directory that is being removed
 		}
 	})
 }

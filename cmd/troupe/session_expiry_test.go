@@ -22,7 +22,7 @@ import (
 // replies and keep their connections. The long form adds a session with a million ephemerals: reads do not wait for
 // their removal, and writes do.
 func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
-	const slowest = time.Second // for an answer, by the workClock
+	const slowest = time.Second // limit for a reply, measured by the workClock
 	sessions, each, slowestWrite, longest := 20, 5000, slowest, 2*time.Minute
 	if servertest.Thorough() {
 		sessions, slowestWrite, longest = 100, 8*time.Minute, 8*time.Minute
@@ -31,7 +31,7 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	defer cancel()
 	observer := dial(t, optionsOf(s.Addr))
-	counts := slices.Repeat([]int{each}, sessions) // of ephemerals
+	counts := slices.Repeat([]int{each}, sessions) // number of ephemerals per session
 	if servertest.Thorough() {
 		counts = append(counts, 1_000_000)
 	}
@@ -85,7 +85,7 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 // if a session's ephemerals are ever partly removed.
 func watchExpiries(ctx context.Context, t *testing.T, c *client.Conn, counts []int) (states int) {
 	t.Helper()
-	var seen, ends []wire.Zxid // of the replies, and of the sessions' ends
+	var seen, ends []wire.Zxid // zxids of the replies, and of the sessions' expiries
 	for len(ends) < len(counts) {
 		ends = nil
 		for i, all := range counts {

@@ -44,7 +44,7 @@ type target struct {
 	// Set by open.
 	id      *remote.Identity
 	cfg     *config.Config // nil with --server or --admin
-	servers []string       // of --server
+	servers []string       // the addresses from --server
 }
 
 func (t *target) bind(cmd *cobra.Command) {
@@ -98,7 +98,7 @@ func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
 		return nil, err
 	}
 	m, _ := r.Member(r.ReportedBy)
-	if r.Standalone { // it does not know by which name it is reached
+	if r.Standalone { // a standalone server does not know the address at which clients reach it
 		m.Host, _, _ = net.SplitHostPort(t.servers[0])
 	}
 	return t.adminOf(m)
@@ -256,7 +256,7 @@ func listWithClientPorts(cfg *config.Config) serverlist.List {
 		s := &list.Servers[i]
 		if host, port, err := net.SplitHostPort(monitor.ClientAddress(cfg, *s)); err == nil {
 			s.ClientAddress = host
-			s.ClientPort, _ = strconv.Atoi(port) // it was formatted from a number
+			s.ClientPort, _ = strconv.Atoi(port) // cannot fail: the port was formatted from a number
 		}
 	}
 	return list

@@ -201,7 +201,7 @@ func TestParse_AcceptsCommonZxidTimeAndDurationFormats(t *testing.T) {
 func TestSource_ExplainsConcurrentSnapshot(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusTooManyRequests)
-		_, _ = w.Write([]byte(`{"command": "snapshot", "error": null}`)) // the test fails if this does
+		_, _ = w.Write([]byte(`{"command": "snapshot", "error": null}`)) // a failed write makes the test's request fail
 	}))
 	defer server.Close()
 	s := &source{url: server.URL}

@@ -11,7 +11,7 @@ import (
 
 // secret is something that the server's own user can read, and prove to know.
 type secret struct {
-	user string // of SASL; "" for the quorum secret
+	user string // the SASL user; "" for the quorum secret
 	key  []byte
 }
 

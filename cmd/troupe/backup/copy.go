@@ -118,8 +118,8 @@ func (t *run) fetchTxnID(ctx context.Context, at Zxid) *TxnID {
 // serverLog is a server's response with a part of its WAL.
 type serverLog struct {
 	io.ReadCloser
-	upto   Zxid   // its last transaction
-	digest string // at upto
+	upto   Zxid   // zxid of the last transaction in the response
+	digest string // data digest at upto
 }
 
 // transactions requests the log from one zxid to another, or to its end if to is 0.

@@ -61,7 +61,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 			answer = last
 			w.Header().Set("Content-Type", "application/octet-stream")
 		}
-		_, _ = w.Write(answer) // the test fails if this does
+		_, _ = w.Write(answer) // a failed write makes the test's request fail
 	}))
 	t.Cleanup(server.Close)
 	cfg := &config.Config{ClientPort: 2181, Admin: config.Admin{Enabled: true, Snapshot: true, Address: "127.0.0.1", CommandURL: "/commands"}}

@@ -34,7 +34,7 @@ type ExtractedSubtree struct {
 	// Nodes have their paths below Selection.As. Their counters are above all values that the znodes have had since.
 	Nodes            []subtree.Node
 	Zxid             wire.Zxid
-	Time             time.Time // of the last transaction
+	Time             time.Time // time of the last transaction
 	EndsBeforeTarget bool      // the requested time is after the last transaction that is known
 	ClockJump        *ClockJump
 	// Gaps describes the parts of the log since the moment that were not available.

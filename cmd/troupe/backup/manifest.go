@@ -34,7 +34,7 @@ const (
 type Manifest struct {
 	Format int       `json:"format"`
 	Time   time.Time `json:"time"` // the backup has every write acknowledged before this time
-	Zxid   Zxid      `json:"zxid"` // of the newest transaction
+	Zxid   Zxid      `json:"zxid"` // zxid of the newest transaction
 	// Ensemble maps the voters' server ids to their addresses. It is empty for a standalone server.
 	Ensemble map[string]string `json:"ensemble"`
 	// Membership is the data of /zookeeper/config if a reconfig has changed it. Releases up to 2588b20 ignore this
@@ -81,7 +81,7 @@ type Log struct {
 	Last         Zxid      `json:"last"`
 	MaxTxnMillis int64     `json:"newest"`            // the latest time of a transaction in it
 	Time         time.Time `json:"time"`              // no transaction after Last was committed before this time
-	Digest       string    `json:"digest,omitempty"`  // at Last; see Snapshot.Digest
+	Digest       string    `json:"digest,omitempty"`  // data digest at Last; see Snapshot.Digest
 	Level        int       `json:"level,omitempty"`   // how often its transactions were merged
 	Damaged      bool      `json:"damaged,omitempty"` // a merge has found that it does not match its checksum
 }

@@ -22,7 +22,7 @@ import (
 // RestoreResult describes what Restore has done.
 type RestoreResult struct {
 	Zxid  wire.Zxid
-	Time  time.Time // of the last transaction or, if that is not known, of the snapshot
+	Time  time.Time // time of the last transaction or, if that is unknown, of the snapshot
 	Nodes int
 	// EndsBeforeTarget means that the backup ends before the requested time.
 	EndsBeforeTarget bool

@@ -39,7 +39,7 @@ type source struct {
 
 	nonce        string // the server's latest challenge
 	nonceTime    time.Time
-	secretsTried int // of secretsOf(cfg); the last of them answers challenges
+	secretsTried int // how many of secretsOf(cfg) were tried; the last of them answers challenges
 
 	checkTimeout time.Duration // 0 for the default
 

@@ -41,7 +41,7 @@ type Options struct {
 
 // Result is the result of Take.
 type Result struct {
-	Zxid           Zxid // of the last transaction in the backup
+	Zxid           Zxid // zxid of the last transaction in the backup
 	Bytes          int64
 	Records        int    // transactions that were added
 	CopiedSnapshot bool   // a snapshot was copied

@@ -23,7 +23,7 @@ type Point struct {
 type Range struct {
 	From Point  `json:"from"`
 	To   Point  `json:"to"`
-	Why  string `json:"why,omitempty"` // of a gap
+	Why  string `json:"why,omitempty"` // for a gap: why it cannot be restored
 }
 
 // Report says what can be restored from a backup.

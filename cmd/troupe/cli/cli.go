@@ -153,7 +153,7 @@ func Flags(args []string) []string {
 			fallthrough
 		case "--server", "--timeout", "--client-configuration", "-s":
 			if !is {
-				i++ // its value
+				i++ // skip the flag's value
 			}
 		default:
 			if !is && slices.Contains(remote.WithValue, strings.TrimPrefix(name, "--")) {

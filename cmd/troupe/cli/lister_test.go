@@ -65,7 +65,7 @@ func TestLister_KeeperRequestsGiveTheSameResultsWithFewerRequests(t *testing.T) 
 	for _, c := range []struct {
 		settings
 		chroot, script, want string
-		maxRequests          int // requests with Keeper's
+		maxRequests          int // request limit with Keeper's extensions
 	}{
 		{script: "ls -R /wide", want: "/wide/9/98\n", maxRequests: 5},
 		{script: "ls -R /wide/3/7", want: "/wide/3/7\n", maxRequests: 4},

@@ -34,7 +34,7 @@ type shell struct {
 	out         *printer
 	interactive bool
 	session     *client.Session // nil after close
-	state       atomic.Int32    // of the session, a client.State
+	state       atomic.Int32    // the session's client.State
 	chroot      string
 	printEvents atomic.Bool
 	onState     func() // called after each change of the session's state
@@ -44,7 +44,7 @@ type shell struct {
 	authenticated bool                   // the session has the credentials of --auth
 	hasWatch      bool                   // a command has left a watch on the session
 	expired       chan struct{}          // has an element after the session has expired
-	stream        atomic.Pointer[stream] // of the command watch, while it runs
+	stream        atomic.Pointer[stream] // the stream of the watch command, while that runs
 }
 
 func newShell(s settings, out *printer, interactive bool) *shell {

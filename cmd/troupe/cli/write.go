@@ -265,7 +265,7 @@ const batchBytes = 900 << 10
 
 // batches splits paths into transactions of a limited number of deletes.
 func batches(paths []string, maxDeletes int) (all [][]string) {
-	const header = 17 // of a delete in a multi
+	const header = 17 // bytes that a delete in a multi takes besides its path
 	begin, bytes := 0, 0
 	for i, p := range paths {
 		if bytes += header + len(p); i > begin && (i-begin == maxDeletes || bytes > batchBytes) {

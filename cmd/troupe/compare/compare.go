@@ -54,7 +54,7 @@ func (t *Tree) hideVirtual() {
 // Difference is a difference between two trees.
 type Difference struct {
 	Path  string `json:"path"`
-	Field string `json:"field"` // of the znode; "znode" if one of the trees lacks it
+	Field string `json:"field"` // the field that differs; "znode" if one of the trees lacks the znode
 	A     string `json:"a"`
 	B     string `json:"b"`
 }

@@ -105,7 +105,7 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 	}
 	for _, c := range []struct {
 		env   map[string]string
-		lines string // that the zoo.cfg has
+		lines string // lines that the zoo.cfg must contain
 	}{
 		{with("ZOO_SERVERS", ""), "clientPort=2181 initLimit=10 syncLimit=5 dataDir=/data"},
 		{with("ZOO_PORT_NUMBER", "2182"), "clientPort=2182"},

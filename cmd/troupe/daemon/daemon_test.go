@@ -230,7 +230,7 @@ func TestAwait_HandlesEveryNoticeSequence(t *testing.T) {
 		told  string
 		wait  time.Duration
 		ready bool
-		err   string // a part of it
+		err   string // a substring of the expected error
 	}{
 		"ready":           {`{"holds":true}{"ready":true}`, long, true, ""},
 		"goes on":         {`{"holds":true}...`, short, false, ""},

@@ -17,8 +17,8 @@ import (
 
 const (
 	probeTimeout    = 5 * time.Second
-	maxSrvrReply    = 64 << 10 // of srvr, whose answer has some hundred bytes
-	maxConnectReply = 256      // of a connect response, which has 41 bytes at most
+	maxSrvrReply    = 64 << 10 // size limit for the reply to srvr, which has a few hundred bytes
+	maxConnectReply = 256      // size limit for a connect response, which has at most 41 bytes
 )
 
 // noSession is a session id that cannot exist: no server has the id 255.

@@ -13,7 +13,7 @@ type Change struct {
 	Zxid      string    `json:"zxid"`
 	Session   string    `json:"session"`   // "" for the server itself
 	Identity  []string  `json:"identity"`  // scheme:name of each identity of the client
-	Operation string    `json:"operation"` // ZooKeeper's name of it
+	Operation string    `json:"operation"` // ZooKeeper's name for the operation
 	Path      string    `json:"path"`
 	Result    string    `json:"result"`    // "ok", Unknown, RolledBack, or ZooKeeper's name of the error
 	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
