@@ -25,7 +25,7 @@ func SyncDir(dir string) error {
 
 // MkdirAll is os.MkdirAll, and syncs the name of each directory that it creates.
 func MkdirAll(dir string, mode fs.FileMode) error {
-	var parents []string // of the missing directories
+	var parents []string // parents of the missing directories
 	for at := filepath.Clean(dir); at != filepath.Dir(at); at = filepath.Dir(at) {
 		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) {
 			break

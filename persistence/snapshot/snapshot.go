@@ -39,7 +39,7 @@ type Snapshot struct {
 // Checkpoint is an incremental update of a Snapshot: the changes between its zxid and a later one.
 type Checkpoint struct {
 	Zxid           wire.Zxid
-	Digest         uint64 // of the whole tree at Zxid
+	Digest         uint64 // digest of the whole tree at Zxid
 	ClusterVersion uint8  // the cluster version of the record at Zxid
 	LiveBytes      int64  // approximate size of the live keys and values; what the tables hold beyond that is garbage
 	// Nodes yields paths with their stored values; a nil value deletes the znode. A value may be reused once the next

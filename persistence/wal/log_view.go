@@ -21,7 +21,7 @@ type view struct {
 type segmentView struct {
 	segment
 	from   wire.Zxid
-	end    position // of the segment's last record
+	end    position // position of the segment's last record
 	within *util.Range
 	ended  []wire.Zxid // a copy of store.ended from when the view was taken
 	whole  bool

@@ -31,7 +31,7 @@ type remains struct {
 	next               map[wire.Zxid]record // by predecessor
 	metas              map[string]version
 	highest, committed wire.Zxid
-	seq                uint64 // of the operation being read
+	seq                uint64 // sequence number of the operation being read
 }
 
 // version is a value of a meta key, nil for a deletion, with LevelDB's sequence number.

@@ -33,7 +33,7 @@ const (
 // segment is a part of the log in its own LevelDB directory, so that it can be deleted whole. Segment 0 is the base
 // database, which is never deleted.
 type segment struct {
-	number uint32   // in the directory's name; 0: the log's base database
+	number uint32   // the number in the directory's name; 0 for the log's base database
 	low    position // the record before the segment's first; the zero position for the log's base database
 	*store
 }

@@ -30,12 +30,12 @@ import (
 // Watermark is the content of the file.
 type Watermark struct {
 	Magic      [4]byte
-	Generation uint32 // of the snapshot and log
+	Generation uint32 // generation of the snapshot and the log
 	// NextManifest is 1 + the number of the log's manifest, which every opening raises. A higher one on disk shows that a
 	// release without watermarks has had the log since, and may have truncated it. 0 binds whatever the manifest: it
 	// is stored until the log has been verified, so that a refused start is refused again.
 	NextManifest      int64
-	File              fileID // of the watermark itself; a copy has another
+	File              fileID // identity of the watermark file itself; a copy of the file has a different one
 	Clean             bool   // the log was closed, so the files could not change while they were copied
 	Member            bool   // a membership file has been seen beside these data
 	Last, Committed   wire.Zxid

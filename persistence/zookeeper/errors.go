@@ -16,7 +16,7 @@ var ErrUnusable = errors.New("the data of Apache ZooKeeper cannot be imported")
 // FileError is an error in one of Apache ZooKeeper's files, with its location and remedy.
 type FileError struct {
 	File    string // the file or directory
-	Offset  int64  // in the file, or in its uncompressed content; -1: none
+	Offset  int64  // offset in the file, or in its uncompressed content; -1 if unknown
 	Problem string // what is wrong
 	Remedy  string // what the operator can do
 	cause   error

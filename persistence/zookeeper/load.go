@@ -21,7 +21,7 @@ type Progress struct {
 
 // Loaded describes what Load has found.
 type Loaded struct {
-	Zxid              wire.Zxid // of the last transaction
+	Zxid              wire.Zxid // zxid of the last transaction
 	Snapshot          string    // path of the snapshot that was read; "": there was none
 	Skipped           []error   // why newer snapshots were skipped
 	Nodes             int       // znodes in the snapshot

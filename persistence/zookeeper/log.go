@@ -113,7 +113,7 @@ func (l *logFile) next() (*Txn, error) {
 // is corrupt rather than finished, and end returns an error.
 func (l *logFile) end(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errChanged(l.name) // it has become shorter
+		return errChanged(l.name) // the file has shrunk
 	}
 	if err != nil {
 		return reading(l.name, err)

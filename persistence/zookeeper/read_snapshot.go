@@ -9,7 +9,7 @@ import (
 // SnapshotInfo describes a snapshot that was read without logs.
 type SnapshotInfo struct {
 	Zxid  wire.Zxid // the last transaction that it may contain; 0 if it does not say
-	Exact bool      // its digest shows that it is exactly the tree at Zxid
+	Exact bool      // the snapshot's digest shows that it is exactly the tree at Zxid
 }
 
 // ReadSnapshot reads one snapshot into an empty tree, up to its end.

@@ -63,7 +63,7 @@ func (s *stream) fill(n int) {
 		s.base += int64(s.next)
 		s.end, s.next, s.summed = s.end-s.next, 0, 0
 	}
-	if s.end == len(s.buf) { // it is too small for n bytes
+	if s.end == len(s.buf) { // the buffer is too small for n bytes
 		s.buf = append(s.buf, make([]byte, min(n, 2*len(s.buf))-len(s.buf))...)
 	}
 	got, err := s.r.Read(s.buf[s.end:])

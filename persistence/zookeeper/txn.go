@@ -16,9 +16,9 @@ type Txn struct {
 	Zxid    wire.Zxid
 	Time    int64
 	Type    wire.OpCode
-	Timeout int32  // of a new session, in milliseconds
+	Timeout int32  // timeout of a new session, in milliseconds
 	Ops     []Op   // the changes of the tree, in order
-	Digest  uint64 // of the whole tree after the transaction
+	Digest  uint64 // digest of the whole tree after the transaction
 	// HasDigest reports whether Digest is set. Versions before 3.6 write none, and some errors have none.
 	HasDigest bool
 }

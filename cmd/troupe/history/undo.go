@@ -11,7 +11,7 @@ import (
 // Undo is the latest deletion that a query has found, and the state from which it can be restored.
 type Undo struct {
 	Path string `json:"path"` // the lowest znode that all deleted ones are at or below
-	Zxid string `json:"zxid"` // of the last transaction before the first of the deletes
+	Zxid string `json:"zxid"` // zxid of the last transaction before the first delete
 	// Command restores the subtree. The caller sets it.
 	Command string `json:"command"`
 }

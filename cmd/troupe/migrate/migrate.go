@@ -30,7 +30,7 @@ type Options struct {
 
 // Result describes a migration.
 type Result struct {
-	Znodes    int   `json:"znodes"` // that Troupe is to have, with the root
+	Znodes    int   `json:"znodes"` // number of znodes to copy, including the root
 	Bytes     int64 `json:"bytes"`
 	Ephemeral int   `json:"ephemeral_skipped"`
 	Created   int   `json:"created"`
@@ -40,7 +40,7 @@ type Result struct {
 // tree is what has been read of a Keeper.
 type tree struct {
 	nodes     []subtree.Node
-	stats     []wire.Stat    // of nodes
+	stats     []wire.Stat    // the Stat of each element of nodes
 	index     map[string]int // into nodes, by path
 	ephemeral []string
 }

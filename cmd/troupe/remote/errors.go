@@ -28,7 +28,7 @@ const (
 	NoAuth        Code = "NoAuth"        // the identity lacks a permission
 	Refused       Code = "Refused"       // a precondition does not hold, and nothing was changed
 	Timeout       Code = "Timeout"       // the outcome is unknown
-	Interrupted   Code = "Interrupted"   // by a signal
+	Interrupted   Code = "Interrupted"   // a signal ended the command
 	Failed        Code = "Failed"        // any other cause
 )
 

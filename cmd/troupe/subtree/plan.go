@@ -129,9 +129,9 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 
 // parent is what the plan of a znode means for its children.
 type parent struct {
-	step    *step // that creates it or raises its counter; may be nil
+	step    *step // the step that creates the znode or raises its counter; may be nil
 	missing bool
-	blocked bool // it will not exist, or cannot have children
+	blocked bool // the znode will not exist, or cannot have children
 }
 
 // add plans one znode.

@@ -32,7 +32,7 @@ func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e
 
 type reader struct {
 	nodes  []Node
-	lines  map[string]int // of each path
+	lines  map[string]int // line number of each path
 	offset int            // lines before the current chunk
 }
 

@@ -31,9 +31,9 @@ type Options struct {
 	OnLock func(storage.Storage) error
 
 	// Sizes that tests override; 0 means the default.
-	WriteBuffer   int   // at which LevelDB starts a new journal
-	SegmentBytes  int64 // at which a log starts a new segment
-	ManifestBytes int64 // at which a snapshot replaces its manifest
+	WriteBuffer   int   // size at which LevelDB starts a new journal
+	SegmentBytes  int64 // size at which a log starts a new segment
+	ManifestBytes int64 // size at which a snapshot replaces its manifest
 }
 
 // Format is the latest disk format that this package reads. A database is written in the oldest format that can express
