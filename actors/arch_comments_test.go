@@ -39,7 +39,7 @@ func TestArch_CommentsNameTheirSubject(t *testing.T) {
 		return nil
 	})
 	if err != nil || looked < 1000 {
-		t.Errorf("%d comments, %v", looked, err)
+		t.Errorf("checked %d comments, error %v; want at least 1000", looked, err)
 	}
 }
 

@@ -36,6 +36,6 @@ func TestArch_FunctionsAreShort(t *testing.T) {
 		return nil
 	})
 	if err != nil || looked < 1000 {
-		t.Errorf("%d functions, %v", looked, err)
+		t.Errorf("checked %d functions, error %v; want at least 1000", looked, err)
 	}
 }

@@ -122,6 +122,6 @@ func TestArch_FilesAreShort(t *testing.T) {
 		return err
 	})
 	if err != nil || looked < 50 {
-		t.Errorf("%d files, %v", looked, err)
+		t.Errorf("checked %d files, error %v; want at least 50", looked, err)
 	}
 }

@@ -96,7 +96,7 @@ func TestArch_ImportsRunOneWay(t *testing.T) {
 		seen[p.top()] = true
 		for _, i := range p.Imports {
 			if dep := all[i]; dep != nil && dep.top() != "" && !slices.Contains(allowed, dep.top()) {
-				t.Errorf("%s imports %s", p.ImportPath, i)
+				t.Errorf("%s must not import %s", p.ImportPath, i)
 			}
 		}
 	})
@@ -139,12 +139,12 @@ func TestArch_WireHasNoDependencies(t *testing.T) {
 	all := module(t)
 	for _, i := range all["troupe/wire"].Imports {
 		if !all[i].Standard {
-			t.Errorf("wire imports %s", i)
+			t.Errorf("wire may import only the standard library, not %s", i)
 		}
 	}
 	for _, banned := range []string{"net", "os", "time"} {
 		if slices.Contains(all["troupe/wire"].Imports, banned) {
-			t.Errorf("wire imports %s", banned)
+			t.Errorf("wire must not import %s", banned)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func TestArch_OnlyPersistenceImportsLevelDB(t *testing.T) {
 		for _, i := range p.Imports {
 			for library, who := range owners {
 				if strings.HasPrefix(i, library) && !slices.Contains(who, p.top()) {
-					t.Errorf("%s imports %s", p.ImportPath, i)
+					t.Errorf("%s must not import %s", p.ImportPath, i)
 				}
 			}
 		}
@@ -217,18 +217,18 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 			case !all[i].Standard && i != "github.com/cespare/xxhash/v2",
 				slices.Contains([]string{"net", "os", "io/fs", "syscall", "sync", "math/rand", "math/rand/v2", "crypto/rand", "context", "log", "log/slog"}, i),
 				strings.HasPrefix(i, "net/") && i != "net/netip", strings.HasPrefix(i, "os/"):
-				t.Errorf("%s imports %s", p.ImportPath, i)
+				t.Errorf("the pure package %s must not import %s", p.ImportPath, i)
 			}
 		}
 		for _, file := range parse(t, p) {
 			ast.Inspect(file, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.GoStmt:
-					t.Errorf("%s starts a goroutine", p.ImportPath)
+					t.Errorf("the pure package %s must not start a goroutine", p.ImportPath)
 				case *ast.SelectorExpr:
 					if x, ok := n.X.(*ast.Ident); ok && x.Name == "time" && slices.Contains([]string{"Now", "Since", "Until", "After",
 						"AfterFunc", "NewTimer", "NewTicker", "Tick", "Sleep"}, n.Sel.Name) {
-						t.Errorf("%s uses time.%s", p.ImportPath, n.Sel.Name)
+						t.Errorf("the pure package %s must not use time.%s", p.ImportPath, n.Sel.Name)
 					}
 				}
 				return true
@@ -236,7 +236,7 @@ func TestArch_PurePackagesHaveNoSideEffects(t *testing.T) {
 		}
 	})
 	if looked < 5 {
-		t.Errorf("%d pure packages", looked)
+		t.Errorf("checked %d pure packages, want at least 5", looked)
 	}
 }
 

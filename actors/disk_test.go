@@ -132,7 +132,7 @@ func wantStopped(t *testing.T, s *Server, why error) {
 		t.Fatal("the server is still running, want it stopped")
 	}
 	if !errors.Is(s.Err(), why) {
-		t.Errorf("ended with %v", s.Err())
+		t.Errorf("the server ended with %v, want %v", s.Err(), why)
 	}
 }
 

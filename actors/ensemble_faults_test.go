@@ -112,7 +112,7 @@ func TestEnsemble_WipedServerDoesNotCountForQuorum(t *testing.T) {
 		select {
 		case <-time.After(time.Millisecond):
 			if m := e.mode(wiped) + e.mode(kept); m != "" {
-				t.Fatalf("they serve: %s", m)
+				t.Fatalf("the two servers serve as %s, want them to wait", m)
 			}
 			continue
 		case <-over:

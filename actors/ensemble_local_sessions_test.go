@@ -60,7 +60,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 		until(t, "the session counts as local unless it is upgraded", func() bool { return e.roles[i].Ensemble.LocalSessions.Load() == local })
 		if want == wire.OK {
 			if d := dial(t, other, elsewhere); d.SessionID() != c.SessionID() {
-				t.Errorf("session %v became %v", c.SessionID(), d.SessionID())
+				t.Errorf("resuming session %v gave session %v", c.SessionID(), d.SessionID())
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 		t.Errorf("the session that pings reads %q: %v", data, err)
 	}
 	if _, err := reader.Set(ctx, "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
-		t.Errorf("a write: %v", err)
+		t.Errorf("write on a read-only server = %v, want NotReadOnly", err)
 	}
 
 	e.start(others...)

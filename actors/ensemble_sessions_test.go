@@ -51,7 +51,7 @@ func TestEnsemble_NewSessionResumesOnAnyServer(t *testing.T) {
 		c := e.dial(l)
 		d := dial(t, e.servers[(l+1)%3], client.Options{Session: c.SessionID(), Password: c.Password()})
 		if d.SessionID() != c.SessionID() {
-			t.Fatalf("%v became %v", c.SessionID(), d.SessionID())
+			t.Fatalf("resuming session %v gave session %v", c.SessionID(), d.SessionID())
 		}
 		d.Abandon()
 	}

@@ -195,7 +195,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 					t.Fatal(err)
 				}
 				if s.Mzxid <= last || s.Mzxid.Counter() == 0 {
-					t.Fatalf("zxid %v after %v", s.Mzxid, last)
+					t.Fatalf("got zxid %v after %v, want a later one with a nonzero counter", s.Mzxid, last)
 				}
 				last = s.Mzxid
 			}
@@ -203,7 +203,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 				t.Errorf("after 400 writes the epoch is %d", last.Epoch())
 			}
 			if now := e.roles[0].Ensemble.Elections.Load(); now != elections {
-				t.Errorf("%d elections", now-elections)
+				t.Errorf("got %d elections, want none", now-elections)
 			}
 			e.awaitEqualTrees()
 			for i := range n { // the data on disk has to be consistent, too
@@ -231,7 +231,7 @@ func TestEnsemble_ObserverReplicatesButDoesNotVote(t *testing.T) {
 	e.startAll()
 	l := e.leader()
 	if m := e.mode(3); m != "observer" {
-		t.Fatalf("mode %q", m)
+		t.Fatalf("mode = %q, want observer", m)
 	}
 	ctx := wait.Context(t)
 	c := e.dial(3)

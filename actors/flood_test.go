@@ -167,7 +167,7 @@ func TestFlood_PipelinedLargeReadsAreNotMaterializedAtOnce(t *testing.T) {
 	r.send(packet)
 	for i := range reads {
 		if h, n := r.skip(); h.Xid != wire.Xid(i) || h.Err != wire.OK || n != 4+1_000_000+wire.StatSize {
-			t.Fatalf("reply %d: %+v, %d bytes", i, h, n)
+			t.Fatalf("reply %d = %+v with %d bytes, want OK, in order, with all data", i, h, n)
 		}
 	}
 	if peak := heap(); peak > 300<<20 { // building all replies at once would take half a gigabyte
@@ -217,7 +217,7 @@ func TestFlood_BackpressureHoldsRequestsAtTheClient(t *testing.T) {
 	beside.check(t)
 	for i := range sent {
 		if h, d := r.reply(); h.Xid != wire.Xid(i) || h.Err != wire.OK || len(d.Buffer()) != 10_000 {
-			t.Fatalf("reply %d of %d: %+v", i, sent, h)
+			t.Fatalf("reply %d of %d = %+v, want OK, in order, with all data", i, sent, h)
 		}
 	}
 }
@@ -338,7 +338,7 @@ func TestFlood_SmallOutstandingLimitStarvesNoClient(t *testing.T) {
 		r.handshake()
 		r.send(requestBytes(1, &wire.Exists{Path: fmt.Sprintf("/c%d", i)}))
 		if _, d := r.reply(); d.Stat().Version != each {
-			t.Errorf("client %d", i)
+			t.Errorf("client %d: the znode's version is not the number of its writes", i)
 		}
 	}
 }

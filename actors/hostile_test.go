@@ -157,7 +157,7 @@ func TestHostile_IncompleteHandshakeTimesOut(t *testing.T) {
 	}()
 	mute.wantClosed("a client that says nothing")
 	if d := time.Since(begin); d < shortTimeout {
-		t.Errorf("dropped after %v", d)
+		t.Errorf("the connection was dropped after %v, want at least %v", d, shortTimeout)
 	}
 	slow.wantClosed("a client that takes too long to say it")
 	<-done
@@ -206,7 +206,7 @@ func TestHandshake_ToleratesFragmentation(t *testing.T) {
 			r.send(rest[:min(piece, len(rest))])
 		}
 		if h := r.readConnectResponse(); h == nil || h.Session == 0 || !h.HasReadOnly {
-			t.Fatalf("pieces of %d: %+v", piece, h)
+			t.Fatalf("connect request in pieces of %d bytes: got %+v, want a session", piece, h)
 		}
 		var last wire.Zxid
 		for i, xid := range []wire.Xid{1, 2, 3, wire.XidPing, 5} {
@@ -364,7 +364,7 @@ func TestSession_AuthAppliesInRequestOrder(t *testing.T) {
 	r.send(stream)
 	for i, want := range []wire.ErrorCode{wire.InvalidACL, wire.OK, wire.OK, wire.OK, wire.OK} {
 		if h, _ := r.reply(); h.Xid != wire.Xid(i) || h.Err != want {
-			t.Errorf("reply %d: %+v", i, h)
+			t.Errorf("reply %d = %+v, want error %v", i, h, want)
 		}
 	}
 	other := dialRaw(t, s)
@@ -384,7 +384,7 @@ func TestSession_AcceptsFramesUpToTheLimit(t *testing.T) {
 		r.ask(1, rawCreate("/a", data), wire.OK)
 		r.send(requestBytes(2, &wire.GetData{Path: "/a"}))
 		if h, d := r.reply(); h.Err != wire.OK || !bytes.Equal(d.Buffer(), data) {
-			t.Errorf("limit %d: %+v", limit, h)
+			t.Errorf("limit %d: got reply %+v, want OK with all data", limit, h)
 		}
 		_, _ = r.TCPConn.Write(requestBytes(3, rawCreate("/b", append(data, 'x')))) // the server may close the connection before the write completes
 		r.wantClosed("a frame over the limit")

@@ -57,7 +57,7 @@ func TestServer_InProcessClientHasItsGivenIdentity(t *testing.T) {
 		t.Errorf("/a = %+v, %v, want it owned by alice", found, err)
 	}
 	if known, err := s.Known("/", []wire.ID{alice}, stopTimeout); err != nil || !known {
-		t.Errorf("alice: %v, %v", known, err)
+		t.Errorf("Known(alice) = %v, %v; want true", known, err)
 	}
 	if known, err := s.Known("/", []wire.ID{{Scheme: "digest", ID: "alice:y"}}, stopTimeout); err != nil || known {
 		t.Errorf("somebody with another password: %v, %v", known, err)

@@ -75,7 +75,7 @@ func TestPanic_AboveTheReplicaStopsTheServer(t *testing.T) {
 				t.Fatal("the server is still running, want it stopped")
 			}
 			if s.Err() == nil || !strings.Contains(s.Err().Error(), kind) || !strings.Contains(s.Err().Error(), "a bug") {
-				t.Fatalf("ended with %v", s.Err())
+				t.Fatalf("the server ended with %v, want the panic of actor %s", s.Err(), kind)
 			}
 		})
 	}
@@ -98,7 +98,7 @@ func TestPanic_InTheGatewayDoesNotWait(t *testing.T) {
 		t.Fatal("the server waits")
 	}
 	if suspended != 1 {
-		t.Errorf("%d replicas", suspended)
+		t.Errorf("%d replicas were suspended, want 1", suspended)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestPanic_TooManyReplicaRestartsStopTheServer(t *testing.T) {
 		select {
 		case <-s.Done():
 			if s.Err() == nil || !strings.Contains(s.Err().Error(), "failed") {
-				t.Fatalf("ended with %v", s.Err())
+				t.Fatalf("the server ended with %v, want a failure", s.Err())
 			}
 			return
 		case <-deadline:
@@ -160,6 +160,6 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 	e.awaitEqualTrees()
 	names, _, err := e.dial(0).Children(ctx, "/", false)
 	if err != nil || len(names) != made+1 {
-		t.Errorf("%d made, %v, %v", made, names, err)
+		t.Errorf("after %d creates, the children are %v, error %v", made, names, err)
 	}
 }

@@ -97,7 +97,7 @@ func isClosed(err error) bool {
 func (r *rawClient) wantClosed(what string) {
 	r.Helper()
 	if b := r.frame(); b != nil {
-		r.Errorf("%s: %d bytes come: %x", what, len(b), b)
+		r.Errorf("%s: got an unexpected frame of %d bytes: %x", what, len(b), b)
 	}
 }
 
@@ -133,7 +133,7 @@ func (r *rawClient) handshake() *wire.ConnectResponse {
 	r.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, Password: make([]byte, 16)}))
 	h := r.readConnectResponse()
 	if h == nil || h.Session == 0 {
-		r.Fatalf("no session: %+v", h)
+		r.Fatalf("got connect response %+v, want a session", h)
 	}
 	return h
 }

@@ -120,7 +120,7 @@ func TestServer_SessionExpires(t *testing.T) {
 	select {
 	case e := <-watcher:
 		if e.Type != wire.EventNodeDeleted || time.Since(begin) < 250*time.Millisecond {
-			t.Fatalf("%+v after %v", e, time.Since(begin))
+			t.Fatalf("got event %+v after %v, want NodeDeleted after at least 250ms", e, time.Since(begin))
 		}
 	case <-time.After(dead.SessionTimeout() / 2):
 		t.Fatal("the ephemeral outlives its session")

@@ -62,6 +62,6 @@ func TestSlowLink_LargeRequestMayOutlastTheSessionTimeout(t *testing.T) {
 		}
 	}
 	if created != 1 {
-		t.Errorf("created %d times", created)
+		t.Errorf("the znode was created %d times, want once", created)
 	}
 }

@@ -78,7 +78,7 @@ func readGolden(t *testing.T, dir string, format int) {
 	}
 	if r.Tail != ldb.TailClean || r.Created || r.Records != 35 ||
 		r.Last != records[39].Zxid || r.Committed != records[38].Zxid {
-		t.Errorf("recovery: %+v", r)
+		t.Errorf("got recovery %+v, want the last record logged and the one before it committed", r)
 	}
 	s := mustOpenState(t, stateDir, Options{})
 	gotNodes, gotSessions, _ := disktest.Load(t, s)

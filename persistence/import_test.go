@@ -76,7 +76,7 @@ func TestImport_IsAtomicUnderCrashes(t *testing.T) {
 				}
 				outcomes[there]++
 				if names, err := now.ReadDir("data/troupe"); err != nil || there && slices.Contains(names, importMarkerFile) {
-					t.Errorf("step %d: %v left, %v", step, names, err)
+					t.Errorf("step %d: files %v, error %v; want no import marker after a completed import", step, names, err)
 				}
 			}
 		})

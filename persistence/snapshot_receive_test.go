@@ -172,7 +172,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 		}
 		state, log, _ := strings.Cut(want, " ")
 		if d, err := Locate(data, logs, Options{}); err != nil || d != (Directories{filepath.Join(data, metadata.DirName, state), filepath.Join(logs, metadata.DirName, log)}) {
-			t.Errorf("in use: %v, %v", d, err)
+			t.Errorf("Locate = %v, %v; want the directories %s and %s", d, err, state, log)
 		}
 		check(true)
 		there("current " + state + " high-watermark " + log)
@@ -229,7 +229,7 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 		outcomes[fmt.Sprint(how, " ", renewed)]++
 		names, err := d.ReadDir("data/troupe")
 		if err != nil || len(slices.DeleteFunc(names, func(n string) bool { return n == currentFile })) != 1 {
-			t.Fatalf("step %d, %s: %v left, %v", step, how, names, err)
+			t.Fatalf("step %d, %s: files %v, error %v; want only one generation left", step, how, names, err)
 		}
 		return renewed
 	}

@@ -65,7 +65,7 @@ func TestChunks_WeightReflectsMemory(t *testing.T) {
 	for _, p := range []ChunkedBody{&DataReply{Data: make([]byte, 1000)}, &NamesReply{Names: strings.Split(strings.Repeat("x,", 100), ",")},
 		&MultiReadReply{MultiReply: MultiReply{make([]Result, 10)}}, &ChildrenReply{Stats: make([]Stat, 20)}, paths} {
 		if p.Weight() < 1000 {
-			t.Errorf("%T weighs %d", p, p.Weight())
+			t.Errorf("%T has weight %d, want at least 1000", p, p.Weight())
 		}
 	}
 }

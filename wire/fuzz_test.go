@@ -26,7 +26,7 @@ func FuzzDecodeRequest(f *testing.F) {
 		wiretest.CheckAllocation(t, OpCode(op).String(), func(b []byte) { _, _ = DecodeRequest(OpCode(op), b) }, body)
 		r, err := DecodeRequest(OpCode(op), body)
 		if (r == nil) != (err != nil) {
-			t.Fatalf("%+v and %v", r, err)
+			t.Fatalf("got %+v and error %v, want exactly one of them", r, err)
 		}
 		if err != nil {
 			return
@@ -94,7 +94,7 @@ func FuzzValidPath(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, p string) {
 		if ValidPath(p) != oracleValidPath(p) {
-			t.Fatalf("%q: %v, the oracle %v", p, ValidPath(p), oracleValidPath(p))
+			t.Fatalf("ValidPath(%q) = %v, but the reference implementation says %v", p, ValidPath(p), oracleValidPath(p))
 		}
 		if ValidPath(p) && p != "/" {
 			if parent, name := SplitPath(p); !ValidPath(parent) || !ValidPath("/"+name) {

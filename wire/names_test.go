@@ -13,7 +13,7 @@ func TestOpCode_NamesAndWrites(t *testing.T) {
 	names := map[string]OpCode{}
 	allOps(func(op OpCode) {
 		if op.IsWrite() != writes[op] {
-			t.Errorf("%v is a write: %v", op, op.IsWrite())
+			t.Errorf("%v.IsWrite() = %v, want the opposite", op, op.IsWrite())
 		}
 		if op.row().request != nil && strings.HasPrefix(op.String(), "op") {
 			t.Errorf("%d has no name", op)
@@ -24,7 +24,7 @@ func TestOpCode_NamesAndWrites(t *testing.T) {
 		names[op.String()] = op
 	})
 	if OpCode(999).String() != "op999" {
-		t.Errorf("999 is %v", OpCode(999))
+		t.Errorf("OpCode(999) prints as %v, want op999", OpCode(999))
 	}
 }
 
@@ -41,7 +41,7 @@ func TestOpCode_TableRowsAreComplete(t *testing.T) {
 			return
 		}
 		if cost := Cost(q); cost < 0 || cost == 0 && !strings.HasPrefix(op.String(), "multi") && !strings.HasPrefix(op.String(), "setWatches") {
-			t.Errorf("%v costs %d", op, cost)
+			t.Errorf("Cost(%v) = %d, want a positive cost", op, cost)
 		}
 		if op.IsWrite() && op.Access() == AccessGranted && op.Audited() == "" && unaudited[op] == "" {
 			t.Errorf("%v changes the tree and is not in the audit log", op)
@@ -56,7 +56,7 @@ func TestErrorCode_EveryCodeHasAName(t *testing.T) {
 	seen := map[string]bool{}
 	for code := range errorNames {
 		if s := code.Error(); s == "" || seen[s] {
-			t.Errorf("%d is %q", code, s)
+			t.Errorf("error code %d has the empty or duplicate text %q", code, s)
 		} else {
 			seen[s] = true
 		}

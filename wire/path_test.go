@@ -28,12 +28,12 @@ func TestValidPath_AcceptsAndRejectsExamples(t *testing.T) {
 		"/\ufffd", "/\uffff", "/\U0001F600", "/a\xff", "/\xed\xa0\x80", "/\n"}
 	for _, p := range valid {
 		if !ValidPath(p) || !oracleValidPath(p) {
-			t.Errorf("%q: %v, the oracle %v", p, ValidPath(p), oracleValidPath(p))
+			t.Errorf("ValidPath(%q) = %v, the reference implementation says %v; want true", p, ValidPath(p), oracleValidPath(p))
 		}
 	}
 	for _, p := range invalid {
 		if ValidPath(p) || oracleValidPath(p) {
-			t.Errorf("%q: %v, the oracle %v", p, ValidPath(p), oracleValidPath(p))
+			t.Errorf("ValidPath(%q) = %v, the reference implementation says %v; want false", p, ValidPath(p), oracleValidPath(p))
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestValidPath_MatchesReferenceRegexp(t *testing.T) {
 			p += pieces[rnd.Intn(len(pieces))]
 		}
 		if ValidPath(p) != oracleValidPath(p) {
-			t.Fatalf("%q: %v, the oracle %v", p, ValidPath(p), oracleValidPath(p))
+			t.Fatalf("ValidPath(%q) = %v, but the reference implementation says %v", p, ValidPath(p), oracleValidPath(p))
 		}
 	}
 }

@@ -25,7 +25,7 @@ func TestReply_RoundTrip(t *testing.T) {
 		}
 		for n := range b {
 			if got, err := DecodeReply(s.op, NewDecoder(b[:n])); !errors.Is(err, ErrShort) {
-				t.Errorf("%v: %d of %d bytes: %+v, %v", s.op, n, len(b), got, err)
+				t.Errorf("%v reply cut to %d of %d bytes: got %+v, %v; want ErrShort", s.op, n, len(b), got, err)
 			}
 		}
 	}

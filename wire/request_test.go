@@ -41,7 +41,7 @@ func TestRequest_RoundTrip(t *testing.T) {
 		}
 		for n := range body {
 			if _, err := DecodeRequest(want.Op(), body[:n]); !errors.Is(err, ErrShort) {
-				t.Errorf("%v: %d of %d bytes: %v", want.Op(), n, len(body), err)
+				t.Errorf("%v request cut to %d of %d bytes: got %v, want ErrShort", want.Op(), n, len(body), err)
 			}
 		}
 	}
@@ -72,10 +72,10 @@ func TestWithPaths_ReachesEveryPath(t *testing.T) {
 		before, paths := fmt.Sprintf("%q", encodeRequest(q)), 0
 		changed := WithPaths(q, func(string) string { paths++; return "|" })
 		if got := string(encodeRequest(changed)); path.MatchString(got) || strings.Count(got, "|") != paths || changed.Op() != q.Op() {
-			t.Errorf("%v: %q with %d paths", q.Op(), got, paths)
+			t.Errorf("%v: got %q, want all %d paths rewritten", q.Op(), got, paths)
 		}
 		if after := fmt.Sprintf("%q", encodeRequest(q)); after != before {
-			t.Errorf("%v was %s, is %s", q.Op(), before, after)
+			t.Errorf("the original %v request changed from %s to %s", q.Op(), before, after)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestDecodeRequest_NullACLAfterAnotherError(t *testing.T) {
 		}
 		body := append(e.Bytes(), unhex(t, "00000001 00 ffffffff 00000002 2f61 00000000 ffffffff 00000000 ffffffff 01 ffffffff")...)
 		if _, err := DecodeRequest(OpMulti, body); errors.Is(err, ErrNullACL) != c.first {
-			t.Errorf("behind %+v: %v", c.before, err)
+			t.Errorf("null ACL after %+v: got %v, want ErrNullACL = %t", c.before, err, c.first)
 		}
 	}
 }
@@ -282,7 +282,7 @@ func TestDecoder_FirstErrorSticks(t *testing.T) {
 	first := d.Err()
 	if first == nil || d.Int32() != 0 || d.Int64() != 0 || d.Bool() || d.String() != "" || d.Strings() != nil ||
 		d.Count(1) != 0 || d.Err() != first || d.Left() != 0 || len(d.Rest()) != 0 {
-		t.Errorf("%v, then %v", first, d.Err())
+		t.Errorf("the decoder's first error %v became %v, or it kept reading", first, d.Err())
 	}
 }
 

@@ -27,7 +27,7 @@ Keytab { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; }
 	properties := ClientFlags(dir)
 	login, err := ClientSASL(properties)
 	if err != nil || login == nil {
-		t.Fatalf("%v, with %v", err, properties)
+		t.Fatalf("got error %v for properties %v, want a login", err, properties)
 	}
 	client, err := login("host:2181")
 	if err != nil {

@@ -83,7 +83,7 @@ func TestLoad_UnlistedServerWithOneLineIsStandalone(t *testing.T) {
 			files["data/myid"] = c.myid
 		}
 		if got, _, problem := load(t, files); problem != c.problem || got.ClientPort != c.port {
-			t.Errorf("%s: port %d, %s", c.name, got.ClientPort, problem)
+			t.Errorf("%s: got port %d, problem %q; want %d, %q", c.name, got.ClientPort, problem, c.port, c.problem)
 		}
 	}
 }
@@ -168,11 +168,11 @@ func TestLoad_QuorumSecretSourcesMustAgree(t *testing.T) {
 			}
 			got, warnings, problems := load(t, files)
 			if string(got.QuorumSecret) != c.want || shortened(problems) != c.problem {
-				t.Errorf("secret %q, problems\n%s", string(got.QuorumSecret), problems)
+				t.Errorf("got secret %q and problems\n%s\nwant %q and\n%s", string(got.QuorumSecret), problems, c.want, c.problem)
 			}
 			if open := c.want == "" && c.problem == ""; open != strings.Contains(warnings, "only by the addresses") ||
 				open != (problems == "" && got.QuorumUnauthenticated()) {
-				t.Errorf("warnings %s", warnings)
+				t.Errorf("the warning about an unauthenticated quorum does not match the configuration: %s", warnings)
 			}
 			if said := warnings + problems + fmt.Sprintf("%v %+v %s", got, got, got.QuorumSecret); strings.Contains(said, aSecret) {
 				t.Errorf("the secret is shown: %s", said)
@@ -220,6 +220,6 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 	}
 	_, _, problems := load(t, map[string]string{"zoo.cfg": threeServers + lines, "data/myid": "1"})
 	if strings.Count(problems, "no such file") != 2 {
-		t.Errorf("missing files: %s", problems)
+		t.Errorf("want two errors about missing files, got: %s", problems)
 	}
 }

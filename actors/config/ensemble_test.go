@@ -55,7 +55,7 @@ func TestConfig_DerivesVotersAndObservers(t *testing.T) {
 	}
 	want := []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 4}, {ID: 10, Voter: true}}
 	if got := mustParse(t, three, 1).Members(); !slices.Equal(got, want) {
-		t.Errorf("members %v", got)
+		t.Errorf("Members() = %v, want %v", got, want)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestMatchesConfigVersion_AcceptsVersionOfFile(t *testing.T) {
 		{firstVersion, firstVersion, true}, {0, firstVersion, true}, {1, firstVersion, false},
 	} {
 		if got := MatchesConfigVersion(c.asked, c.inForce); got != c.want {
-			t.Errorf("%x, in force %v: %v", c.asked, c.inForce, got)
+			t.Errorf("MatchesConfigVersion(%x, %v) = %v, want %v", c.asked, c.inForce, got, c.want)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestParse_SeveralAddressesNeedMultiAddress(t *testing.T) {
 	}
 	s := c.Servers[0]
 	if got, want := s.Line(), "a:2889:3889|b:2888:3888:participant;0.0.0.0:2181"; got != want {
-		t.Errorf("%s, not %s", got, want)
+		t.Errorf("Line() = %s, want %s", got, want)
 	}
 	if got, want := s.QuorumAddress(), "b:2888|a:2889"; got != want {
 		t.Errorf("it is reached at %s, not %s", got, want)

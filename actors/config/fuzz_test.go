@@ -27,7 +27,7 @@ func FuzzParse(f *testing.F) {
 		c, warnings, err := Parse(bytes.NewReader(data), "zoo.cfg")
 		for _, w := range warnings {
 			if strings.ContainsAny(w.String(), "\n\r") || w.Line < 1 || w.Line > len(data)+1 {
-				t.Errorf("warning %q at %d", w, w.Line)
+				t.Errorf("warning %q has several lines, or the invalid line number %d", w, w.Line)
 			}
 		}
 		if err != nil {
@@ -36,17 +36,17 @@ func FuzzParse(f *testing.F) {
 		}
 		switch {
 		case c.DataDir == "" || c.DataLogDir == "":
-			t.Errorf("no directory: %+v", c)
+			t.Errorf("accepted a configuration without a data directory: %+v", c)
 		case c.ClientPort < 0 || c.ClientPort > 65535:
-			t.Errorf("port %d", c.ClientPort)
+			t.Errorf("accepted the invalid client port %d", c.ClientPort)
 		case c.TickTime <= 0 || c.MinSessionTimeout <= 0 || c.MinSessionTimeout > c.MaxSessionTimeout:
-			t.Errorf("times: %+v", c)
+			t.Errorf("accepted an invalid tickTime or session timeouts: %+v", c)
 		case c.MaxSessionTimeout > (1<<31-1)*time.Millisecond:
 			t.Errorf("a session timeout that the protocol cannot say: %v", c.MaxSessionTimeout)
 		case c.MaxClientCnxns < 0 || c.MaxCnxns < 0 || c.GlobalOutstandingLimit < 1 || c.JuteMaxBuffer < 1 || c.SnapCount < 2:
-			t.Errorf("limits: %+v", c)
+			t.Errorf("accepted invalid limits: %+v", c)
 		case len(c.Servers) > 0 && len(c.Voters()) == 0:
-			t.Errorf("nobody votes: %+v", c.Servers)
+			t.Errorf("accepted a membership without voters: %+v", c.Servers)
 		case c.Ensemble() && (c.InitLimit < 1 || c.SyncLimit < 1 || c.PeerTimeout > time.Duration(c.SyncLimit)*c.TickTime):
 			t.Errorf("limits of an ensemble: %+v", c)
 		case c.Ensemble() && c.QuorumTLS != nil && len(c.QuorumSecret) > 0:
@@ -68,7 +68,7 @@ func checkRefusal(t *testing.T, err error) {
 	}
 	for _, p := range problems {
 		if s := p.String(); p.Reason == "" || strings.ContainsAny(s, "\n\r") || !strings.HasPrefix(s, "zoo.cfg:") {
-			t.Errorf("problem %q", s)
+			t.Errorf("problem %q is not one line with a position and a reason", s)
 		}
 	}
 }

@@ -38,6 +38,6 @@ func TestLoad_JavaOptionsOverrideOtherFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.SnapCount != 6 {
-		t.Errorf("snapCount is %d", c.SnapCount)
+		t.Errorf("snapCount = %d, want 6", c.SnapCount)
 	}
 }

@@ -220,7 +220,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 		t.Fatalf("got %q, %+v; want mutual TLS 1.3 for clients and between servers", refused, c)
 	}
 	if keys, err := c.QuorumTLS.KeyStore.Keys(); err != nil || len(keys) != 1 {
-		t.Errorf("%d keys, %v", len(keys), err)
+		t.Errorf("the quorum key store has %d keys, error %v; want 1", len(keys), err)
 	}
 	// Keeper finds the CAs of other servers in openSSL.client.
 	for client, trusted := range map[string]string{"<caConfig>$DIR/ca.crt</caConfig>": "ca.crt", "<verificationMode>none</verificationMode>": "c.crt"} {
@@ -232,7 +232,7 @@ func TestKeeperFile_TranslatesOpenSSLSections(t *testing.T) {
 		}
 	}
 	if c, refused = load("", ""); refused != "" || c.Secure.ClientAuth != tls.NoClientCert || c.QuorumTLS != nil {
-		t.Errorf("without authorities: %s%+v", refused, c)
+		t.Errorf("without CAs: got %s%+v, want no client authentication and no quorum TLS", refused, c)
 	}
 	for _, c := range [][3]string{{strict, "", "caConfig: not set"}, {"", "<secure>1</secure>", "caConfig: not set"}, {"<cipherList>HIGH</cipherList>", "", "cipherList: Troupe does not support"}} {
 		if _, refused := load(c[0], c[1]); !strings.Contains(refused, c[2]) || strings.Contains(refused, "\n") {

@@ -33,7 +33,7 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 		got, warnings, err := parseString(enough + line + "\n")
 		got.Admin.Address = base.Admin.Address // any admin key makes the admin server listen on all interfaces
 		if err != nil || len(warnings) > 0 {
-			t.Errorf("%s, the default: %v, %v", line, warnings, err)
+			t.Errorf("the default %s gives warnings %v, error %v; want none", line, warnings, err)
 		} else if d := describe(got, base); d != "" {
 			t.Errorf("%s is not the default:\n%s", line, d)
 		}

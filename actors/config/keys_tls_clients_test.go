@@ -76,7 +76,7 @@ func TestSecure_TLSPortSufficesWithoutClientPort(t *testing.T) {
 			t.Errorf("%s: got %+v, %v; want TLS only, on port 2281", line, c.Secure, err)
 		}
 		if conf := c.Conf(0, 0); !strings.HasPrefix(conf, "clientPort=-1\nsecureClientPort=2281\n") {
-			t.Errorf("conf says %s", conf)
+			t.Errorf("Conf() = %s, want clientPort=-1 and secureClientPort=2281 first", conf)
 		}
 	}
 }
@@ -124,15 +124,15 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 		return c(host).VerifyConnection(shown)
 	}
 	if check("localhost", server) != nil || check("elsewhere", server) == nil || check("localhost", untrusted) == nil {
-		t.Errorf("a server's certificate: %v, %v, %v", check("localhost", server), check("elsewhere", server), check("localhost", untrusted))
+		t.Errorf("right host, wrong host and untrusted certificate gave %v, %v, %v; want only the first accepted", check("localhost", server), check("elsewhere", server), check("localhost", untrusted))
 	}
 	properties["zookeeper.ssl.hostnameVerification"] = "false"
 	if check("elsewhere", server) != nil || check("elsewhere", untrusted) == nil {
-		t.Errorf("any name: %v, %v", check("elsewhere", server), check("elsewhere", untrusted))
+		t.Errorf("without host verification, trusted and untrusted certificates gave %v, %v; want only the first accepted", check("elsewhere", server), check("elsewhere", untrusted))
 	}
 	properties["zookeeper.ssl.keyStore.password"] = "hunter2"
 	if _, err := ClientTLS(properties); err == nil || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("a wrong password: %v", err)
+		t.Errorf("wrong password: got %v, want an error that does not reveal it", err)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestExplainPermission_NamesOwnerAndUser(t *testing.T) {
 		t.Errorf("%v\nwant %s", once, want)
 	}
 	if twice := ExplainPermission(fmt.Errorf("start: %w", once)); twice.Error() != "start: "+want {
-		t.Errorf("said twice: %v", twice)
+		t.Errorf("ExplainPermission added its explanation twice: %v", twice)
 	}
 	if other := errors.New("other"); ExplainPermission(other) != other || ExplainPermission(nil) != nil {
 		t.Error("another error is changed")

@@ -50,6 +50,6 @@ my.jwt=hunter2.a.b
  ! backup.pwd = hunter2
 `}) + "/zoo.cfg")
 	if err != nil || strings.Contains(shown, "hunter2") || !strings.HasPrefix(shown, open) {
-		t.Errorf("%v; shown is\n%s", err, shown)
+		t.Errorf("got error %v and this text, want the password redacted:\n%s", err, shown)
 	}
 }

@@ -27,7 +27,7 @@ func TestSharedSettings_RevealNoPassword(t *testing.T) {
 			t.Errorf("%s shows a password's hash", s.Key)
 		}
 		if s.Key == superDigestKey && (len(s.Value) != 2 || len(keyed[i].Value) != 16) {
-			t.Errorf("fingerprints %q and %q", s.Value, keyed[i].Value)
+			t.Errorf("got fingerprints %q and %q, want 2 characters without a secret and 16 with one", s.Value, keyed[i].Value)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func TestDelay_LastsOneSecond(t *testing.T) {
 		require.NoError(t, Delay("tree", by))
 		begun := time.Now()
 		if got := received(t, "tree", "a", "b"); len(got) != 2 || time.Since(begun) != 2*by {
-			t.Errorf("%v after %v", got, time.Since(begun))
+			t.Errorf("got %v after %v, want 2 messages after %v", got, time.Since(begun), 2*by)
 		}
 		time.Sleep(delayFor)
 		begun = time.Now()
@@ -103,7 +103,7 @@ func TestKnown_IsTheSupervisionTree(t *testing.T) {
 func TestKnown_RefusesUnknownKinds(t *testing.T) {
 	for _, err := range []error{Known("nobody"), Delay("nobody", 1), Drop("nobody", 1)} {
 		if err == nil || !strings.Contains(err.Error(), "elector, follower, frame") {
-			t.Errorf("error %v", err)
+			t.Errorf("got error %v, want one that lists the actor kinds", err)
 		}
 	}
 }

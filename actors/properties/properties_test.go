@@ -40,7 +40,7 @@ func TestProperties_MatchJavaParser(t *testing.T) {
 		}
 	}
 	if err := lines.Err(); err != nil || n < 250 {
-		t.Fatalf("%d cases read: %v", n, err)
+		t.Fatalf("read %d cases, error %v; want at least 250", n, err)
 	}
 }
 

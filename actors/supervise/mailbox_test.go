@@ -70,7 +70,7 @@ func (s *steps) InvokeUserMessage(m any) {
 func (s *steps) run(t *testing.T) (handled []any) {
 	t.Helper()
 	if len(s.due) > 1 {
-		t.Fatalf("scheduled %d times", len(s.due))
+		t.Fatalf("the actor was scheduled %d times, want at most once", len(s.due))
 	}
 	for _, fn := range s.due {
 		s.due = nil

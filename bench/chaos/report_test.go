@@ -30,7 +30,7 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 		if s.With != "" {
 			together++
 			if s.With == s.Fault || s.With.info().has(exclusive) || s.Fault.info().has(exclusive) {
-				t.Errorf("at once: %+v", s)
+				t.Errorf("step %+v combines faults that must not overlap", s)
 			}
 		}
 		if s.Calm < shortestCalm || s.Calm > longestCalm || s.Lasts < shortest || s.Lasts > longestPause || s.Lasts > longest && !s.Fault.info().has(pauses|silent) {
@@ -105,7 +105,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	}
 	want := []span{{0, 4, 2}, {4, 6, 0}, {6, last, 3}}
 	if got := spans(leaders, r.Lasted); !slices.Equal(got, want) {
-		t.Errorf("leaders %+v", got)
+		t.Errorf("spans = %+v, want %+v", got, want)
 	}
 	for i, want := range []string{"holds", "not checked: not all servers served at the end"} {
 		if got := r.verdict(checks.Check{AtEnd: i == 1}, 0); got != want {
@@ -137,7 +137,7 @@ func TestComparison_ShowsMedianAndMax(t *testing.T) {
 	}
 	want := []string{"kill-leader", "3", "20", "/", "30", "200", "/", "300", "700", "/", "700", "7000", "/", "7000"}
 	if line := strings.Fields(strings.Split(text.String(), "\n")[2]); !slices.Equal(line, want) {
-		t.Errorf("%q in\n%s", line, text.String())
+		t.Errorf("got line %q in\n%s\nwant %q", line, text.String(), want)
 	}
 	if c.Violated() {
 		t.Error("violated, though no run has a violation")
@@ -159,7 +159,7 @@ func TestOptions_InvalidOnesAreRefused(t *testing.T) {
 	} {
 		o := Defaults()
 		if spoil(&o); o.check() == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: the invalid options were accepted", name)
 		}
 	}
 	if o := Defaults(); o.check() != nil {

@@ -132,12 +132,12 @@ func TestWrites_MatchesLogAsOfRestorePoint(t *testing.T) {
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}
 	for ms, fits := range map[time.Duration]bool{2900: false, 3100: true, 4400: true, 4600: false} {
 		if got := judged(a.At(outset.Add(ms*time.Millisecond)), then); (got == "") != fits {
-			t.Errorf("after %d ms: %q", ms, got)
+			t.Errorf("log as of %d ms: got violations %q, want a match: %t", ms, got, fits)
 		}
 	}
 	for zxid, fits := range map[wire.Zxid]bool{102: false, 103: true, 104: false} {
 		if got := judged(a.Restored(zxid), altered(then, nil, "/w/alive")); (got == "") != fits {
-			t.Errorf("restored to %v: %q", zxid, got)
+			t.Errorf("log restored to %v: got violations %q, want a match: %t", zxid, got, fits)
 		}
 	}
 }

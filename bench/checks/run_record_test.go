@@ -218,7 +218,7 @@ func TestCheck_DetectsEveryMutation(t *testing.T) {
 			}
 			for _, v := range found {
 				if v.Check != c.check {
-					t.Errorf("found by %s: %s", v.Check, v.What)
+					t.Errorf("check %s reported %s, want only check %s", v.Check, v.What, c.check)
 				}
 				if v.Picture != nil {
 					drawn(t, v)
@@ -233,7 +233,7 @@ func drawn(t *testing.T, v Violation) {
 	t.Helper()
 	var page strings.Builder
 	if err := v.Picture(&page); err != nil || page.Len() == 0 {
-		t.Errorf("no picture: %v", err)
+		t.Errorf("Picture wrote nothing, error %v", err)
 	}
 }
 

@@ -108,7 +108,7 @@ func TestMasks_HideValuesThatMayDiffer(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if got := m.show(&wire.NamesReply{Names: []string{"b", "a"}}); got != `["a" "b"]` {
-		t.Errorf("names %s", got)
+		t.Errorf("names are shown as %s, want them sorted", got)
 	}
 	// A reply with trailing bytes that package wire does not decode is rendered in hex.
 	var e wire.Encoder
@@ -160,10 +160,10 @@ func TestCompare_ReportsUnexplainedDifferences(t *testing.T) {
 	}
 	differences, explained := Compare(recorded, played, false)
 	if len(differences) != 1 || differences[0].Step != "a ping" || differences[0].Troupe[0] != "a ping ok @4" {
-		t.Errorf("differences %v", differences)
+		t.Errorf("got differences %v, want only the ping", differences)
 	}
 	if len(explained) != 1 {
-		t.Errorf("explained %v", explained)
+		t.Errorf("got explained differences %v, want one", explained)
 	}
 }
 

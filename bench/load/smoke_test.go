@@ -110,7 +110,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 		t.Fatal(err)
 	}
 	if !r.Began.Equal(again.Began) {
-		t.Errorf("began %v, read %v", r.Began, again.Began)
+		t.Errorf("Began is %v, but %v after a JSON round trip", r.Began, again.Began)
 	}
 	again.Began = r.Began // JSON leaves out the monotonic clock
 	if !reflect.DeepEqual(r, again) {
@@ -197,7 +197,7 @@ func TestRun_SupportsAFixedRate(t *testing.T) {
 	for _, row := range report.Rows {
 		for _, s := range row.Targets[0].Samples {
 			if row.Workload != load.Connect && float64(s.Ops) > o.Rate*s.Seconds+1 { // connects have no rate
-				t.Errorf("%s: %d requests in %v s", row.Workload, s.Ops, s.Seconds)
+				t.Errorf("%s: %d requests in %v s exceed the fixed rate", row.Workload, s.Ops, s.Seconds)
 			}
 		}
 	}

@@ -59,7 +59,7 @@ func TestFit_FindsTheCosts(t *testing.T) {
 	}
 	all[3].Rate *= 2
 	if !near(all[3].RelativeError(), 1) {
-		t.Errorf("off by %v", all[3].RelativeError())
+		t.Errorf("RelativeError() = %v, want 1", all[3].RelativeError())
 	}
 }
 

@@ -56,7 +56,7 @@ func TestLock_CountWaitsForTheFirstAcquisition(t *testing.T) {
 		var l lock
 		time.AfterFunc(3*time.Second, func() { l.handed.Add(2) })
 		if handed, during := l.count(t.Context(), time.Second); handed != 2 || during != 3*time.Second {
-			t.Errorf("%d times in %v", handed, during)
+			t.Errorf("counted %d acquisitions in %v, want 2 in 3s", handed, during)
 		}
 		if handed, during := l.count(t.Context(), time.Second); handed != 0 || during != lockTimeout {
 			t.Errorf("a lock that nobody takes: %d times in %v", handed, during)

@@ -14,10 +14,10 @@ gc 22 @12.1s 0%: 0.5+8.2+0.005 ms clock, 1+2/2/7.1+0 ms cpu, 64->65->16 MB, 67 M
 [3.2s][info][gc,cpu] GC(7) User=0.01s Sys=0.02s Real=0.02s
 `
 	if got := spent(collections(goCollection, log)); math.Abs(got-3*5.3) > 1e-9 {
-		t.Errorf("Go's: %v ms", got)
+		t.Errorf("Go's collections took %v ms, want 15.9", got)
 	}
 	if got := spent(collections(javaCollection, log)); math.Abs(got-30) > 1e-9 {
-		t.Errorf("Java's: %v ms", got)
+		t.Errorf("Java's collections took %v ms, want 30", got)
 	}
 	if spent(nil) != 0 {
 		t.Error("no collections have taken time")

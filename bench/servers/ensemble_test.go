@@ -41,7 +41,7 @@ func TestEnsemble_RestartsStoppedServers(t *testing.T) {
 		t.Fatalf("leader %d, %v; want no error, leader = 1", leader, err)
 	}
 	if f := e.Followers(t.Context()); !slices.Equal(f, []int{0, 2}) {
-		t.Fatalf("followers %v", f)
+		t.Fatalf("Followers() = %v, want [0 2]", f)
 	}
 	if mode, err := e.Servers[3].Mode(t.Context()); err != nil || mode != "observer" {
 		t.Fatalf("server.4 is %s, %v; want no error, mode = 'observer'", mode, err)

@@ -51,7 +51,7 @@ func TestRun_Smoke(t *testing.T) {
 	for _, size := range report.Sizes {
 		for _, percent := range report.Reads() {
 			if s := size.Series(percent, load.Troupe); s == nil || len(s.Samples) != 2 || s.Median.Seconds <= 0 {
-				t.Errorf("%d servers, %d %% reads: %+v", size.Servers, percent, s)
+				t.Errorf("%d servers, %d %% reads: got %+v, want 2 measured samples", size.Servers, percent, s)
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 	}
 	o.Load.Connect = "a:1,b:2,c:3"
 	if n := o.connected(); n != 3 {
-		t.Errorf("%d servers of %s", n, o.Load.Connect)
+		t.Errorf("counted %d servers in %s, want 3", n, o.Load.Connect)
 	}
 }
 
@@ -99,7 +99,7 @@ func checkJSON(t *testing.T, found *Report) {
 		t.Fatal(err)
 	}
 	if !found.Began.Equal(again.Began) {
-		t.Errorf("began %v, read %v", found.Began, again.Began)
+		t.Errorf("Began is %v, but %v after a JSON round trip", found.Began, again.Began)
 	}
 	again.Began = found.Began // JSON leaves out the monotonic clock
 	if !reflect.DeepEqual(found, again) {

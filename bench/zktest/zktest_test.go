@@ -244,11 +244,11 @@ func TestCluster_AdvanceExpiresOnlyWhatIsDue(t *testing.T) {
 	ensemble.Advance(time.Hour)
 	want("patient")
 	if _, stat, err := patient.Get("/patient"); err != nil || time.Until(time.UnixMilli(stat.Ctime)) > 0 {
-		t.Errorf("created at %v, %v", stat, err)
+		t.Errorf("got Stat %v, error %v; want a ctime before the clock was advanced", stat, err)
 	}
 	create(t, patient, "/now", 0)
 	if _, stat, err := patient.Get("/now"); err != nil || time.Until(time.UnixMilli(stat.Ctime)).Round(time.Minute) != 2*time.Hour {
-		t.Errorf("created at %v, %v", stat, err)
+		t.Errorf("got Stat %v, error %v; want a ctime two hours ahead", stat, err)
 	}
 }
 

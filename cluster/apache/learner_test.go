@@ -304,7 +304,7 @@ func TestLearner_MarksWrites(t *testing.T) {
 	d.Int64()
 	sent := wire.Xid(d.Int32())
 	if sent == 5 || sent&^passedOn != 5 {
-		t.Errorf("sent as %d", sent)
+		t.Errorf("the request was forwarded with xid %d, want 5 with the forwarding bit set", sent)
 	}
 	s.Step(txn(peermsg.PacketInform, sets(z+6, 7, sent)))
 	for _, x := range s.Step(Logged{z + 6}) {

@@ -124,7 +124,7 @@ func TestAutopilot_PromotesNewServersToAnOddCount(t *testing.T) {
 		}
 		e.pass(5 * time.Second)
 		if got := e.join(disk, n); got != n {
-			t.Fatalf("server %d got %d", n, got)
+			t.Fatalf("joining server %d was assigned id %d", n, got)
 		}
 		e.pass(time.Minute)
 		e.is(map[wire.ServerID]string{2: "1 / 2", 3: "1 2 3", 4: "1 2 3 / 4", 5: "1 2 3 4 5", 6: "1 2 3 4 5 / 6", 7: "1 2 3 4 5 6 7", 8: "1 2 3 4 5 6 7 / 8", 9: "1 2 3 4 5 6 7 / 8 9"}[n])

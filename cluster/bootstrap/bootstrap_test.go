@@ -130,7 +130,7 @@ func TestBootstrapper_AllServersAgreeOnOneCluster(t *testing.T) {
 		w.rounds(60 * n)
 		for i, s := range w.servers {
 			if s.disk.begun == nil || s.disk.begun.Number != wire.ServerID(i+1) || s.disk.begun.Servers != w.servers[0].disk.begun.Servers {
-				t.Fatalf("%d servers: %s has %+v", n, s.name, s.disk.begun)
+				t.Fatalf("%d servers: %s bootstrapped with the wrong id or membership: %+v", n, s.name, s.disk.begun)
 			}
 		}
 		voters := strings.Count(w.servers[0].disk.begun.Servers, ":participant;")
@@ -265,7 +265,7 @@ func TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter(t *testing.T) {
 		emptied := (&MemberState{Disk: "c", Met: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 2}, trustEmpty)
 		step := emptied.Step(Round{Server: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: observer}}})
 		if wait, _ := step.(Wait); wait.For != OnlyObserverHasData {
-			t.Errorf("with trustEmpty %t: %+v", trustEmpty, step)
+			t.Errorf("trustEmpty = %t: got %+v, want a wait for OnlyObserverHasData", trustEmpty, step)
 		}
 	}
 }
@@ -305,7 +305,7 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 		last.f.info.Imported = true
 		w.rounds(60 * n)
 		if b := last.disk.begun; b == nil || b.Number != 1 || len(w.begun()) != 1 {
-			t.Errorf("of %d servers: %+v", n, b)
+			t.Errorf("%d servers: got %+v, want exactly one bootstrap, as server 1", n, b)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestBootstrap_WaitsForAbsentVoter(t *testing.T) {
 		t.Fatalf("another wait is over, and %d is elected", got)
 	}
 	if got := elected(e.Step(Expired{await}, nil)); got != 2 {
-		t.Fatalf("elected %d", got)
+		t.Fatalf("elected server %d, want 2", got)
 	}
 	if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing}, nil)); got != 2 {
 		t.Errorf("elected %d after a term that did not begin", got)
@@ -75,7 +75,7 @@ func TestBootstrap_WaitsForVoterWithData(t *testing.T) {
 			e, await := empty(t, StartElection{LogPosition: mine})
 			learn(e)
 			if got := elected(e.Step(Expired{await}, nil)); got != wire.Nobody {
-				t.Errorf("%s, %+v: elected %d", name, mine, got)
+				t.Errorf("%s, %+v: elected server %d, want none", name, mine, got)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func TestBootstrap_DoesNotWaitAgainAfterServing(t *testing.T) {
 	e.Step(PeerConnected{1}, nil)
 	e.Step(StartElection{Config: three, LogPosition: served, Served: true}, nil)
 	if got := elected(e.Step(Received{1, looking(2, served)}, nil)); got != 2 {
-		t.Errorf("elected %d", got)
+		t.Errorf("elected server %d, want 2", got)
 	}
 	empty(t, StartElection{LogPosition: served}) // but not after a restart of all
 }
@@ -159,11 +159,11 @@ func TestBootstrap_StopsForOlderData(t *testing.T) {
 		e, _ := empty(t, StartElection{LogPosition: peermsg.LogPosition{Current: 1, LogIntact: true}})
 		for _, ev := range []Event{PeerProbeResult{Peer: 3, Listening: true, HasData: true, Older: true}, PositionChanged{nothing}} {
 			if got := elected(e.Step(ev, nil)); got != wire.Nobody {
-				t.Errorf("%+v: elected %d", ev, got)
+				t.Errorf("after %+v: elected server %d, want none", ev, got)
 			}
 		}
 		if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing, Served: served}, nil)); got != wire.Nobody {
-			t.Errorf("served %v: elected %d", served, got)
+			t.Errorf("served = %v: elected server %d, want none", served, got)
 		}
 		if got := elected(e.Step(Received{1, follows}, nil)); got != wire.Nobody {
 			t.Errorf("served %v: elected %d, which server 1 follows", served, got)

@@ -57,7 +57,7 @@ func TestElector_UnverifiedImportVotesForVerifiedPeer(t *testing.T) {
 		t.Error("nobody can lead servers that were all restored")
 	}
 	if got := elected(e.Step(Received{2, looking(2, has(1, 5))}, nil)); got != 2 {
-		t.Errorf("%d leads", got)
+		t.Errorf("elected server %d, want 2", got)
 	}
 	if e.State().Electable {
 		t.Error("it still stands for election")
@@ -98,7 +98,7 @@ func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
 	}
 	said, ok := find[Send](e.Step(SteppedDown{}, nil))
 	if !ok || said.What.State == peermsg.Leading {
-		t.Fatalf("it tells %+v", said.What)
+		t.Fatalf("the server announces %+v, want a state other than Leading", said.What)
 	}
 	other := New(3, three)
 	other.Step(PeerConnected{2}, nil)
@@ -136,7 +136,7 @@ func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 		t.Fatalf("all have voted: %v", out)
 	}
 	if out = e.Step(Expired{wait.Number}, nil); len(out) != 0 {
-		t.Fatalf("decided twice: %v", out)
+		t.Fatalf("the election was decided a second time: %v", out)
 	}
 }
 
@@ -173,7 +173,7 @@ func TestElector_FormerLeaderVotesForLongerLog(t *testing.T) {
 		e.Step(Received{id, &peermsg.Notification{State: peermsg.Following, Voter: true, Leader: 2, LogPosition: c, Electable: true}}, nil)
 	}
 	if out := e.Step(StartElection{Config: three, LogPosition: has(1, 5)}, nil); elected(out) != wire.Nobody || e.State().Leader != 3 {
-		t.Fatalf("%v, votes for %d", out, e.State().Leader)
+		t.Fatalf("got %v and a vote for %d, want no decision and a vote for 3", out, e.State().Leader)
 	}
 }
 
@@ -197,7 +197,7 @@ func TestElector_ReportsLeaderThatStepsDown(t *testing.T) {
 	e := candidate(has(1, 5))
 	leads := &peermsg.Notification{State: peermsg.Leading, Voter: true, Leader: 3, LogPosition: has(1, 5), Electable: true}
 	if got := elected(e.Step(Received{3, leads}, nil)); got != 3 {
-		t.Fatalf("elected %d", got)
+		t.Fatalf("elected server %d, want 3", got)
 	}
 	if out := e.Step(Received{3, leads}, nil); len(out) != 0 {
 		t.Fatalf("it still leads: %v", out)
@@ -213,7 +213,7 @@ func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 	e := candidate(has(1, 6))
 	e.Step(Received{1, looking(2, has(1, 5))}, nil)
 	if got := elected(e.Step(Received{3, looking(2, has(1, 5))}, nil)); got != 2 {
-		t.Fatalf("elected %d", got)
+		t.Fatalf("elected server %d, want 2", got)
 	}
 	tells := func(id, leader wire.ServerID, s peermsg.PeerState) []Effect {
 		return e.Step(Received{id, &peermsg.Notification{State: s, Voter: true, Leader: leader, LogPosition: has(1, 5), Electable: true}}, nil)

@@ -52,7 +52,7 @@ func TestTracker_ReportsRemainingTime(t *testing.T) {
 	tr.EachRemaining(tick, func(id wire.SessionID, left time.Duration) { told[id] = tick + left })
 	over := run(tr, tick, 2*time.Second, nil)
 	if len(told) != 3 || told[3] != told[2]+tick {
-		t.Errorf("told %v", told)
+		t.Errorf("expiry times = %v, want three, the last two one tick apart", told)
 	}
 	for id, at := range over {
 		if at < told[id] || at > told[id]+tick {
@@ -85,7 +85,7 @@ func TestTracker_Pause_ExpiresNoSession(t *testing.T) {
 	}
 	at, ok := run(tr, time.Minute, time.Minute+time.Second, nil)[1]
 	if !ok || at < time.Minute+300*time.Millisecond {
-		t.Errorf("over at %v (%v)", at, ok)
+		t.Errorf("the session expired at %v (%v), want 1m0.3s or later", at, ok)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestTracker_LateTickExpiresNothing(t *testing.T) {
 		t.Fatalf("it was heard of, and is over: %v", over)
 	}
 	if over := append(tr.Tick(3*tick+tick/2), tr.Tick(4*tick+tick/2)...); len(over) != 1 {
-		t.Fatalf("not over: %v", over)
+		t.Fatalf("expired sessions = %v, want one", over)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestTracker_ResumeMayShortenTheTimeout(t *testing.T) {
 	tr.Add(1, time.Hour, 0)
 	tr.Add(1, 3*tick, tick)
 	if at := run(tr, 0, 20*tick, nil)[1]; at < 4*tick || at > 6*tick {
-		t.Errorf("over at %v", at)
+		t.Errorf("the session expired at %v, want after 4 to 6 ticks", at)
 	}
 	if tr.Len() != 0 || len(tr.buckets) != 0 {
 		t.Errorf("%d sessions, %d buckets are left", tr.Len(), len(tr.buckets))
@@ -185,11 +185,11 @@ func TestTracker_AdvanceAccumulates(t *testing.T) {
 		tr.Add(id, timeout, 0)
 	}
 	if over := tr.Advance(40*time.Second, 0); len(over) != 0 {
-		t.Errorf("over after 40 s: %v", over)
+		t.Errorf("sessions %v expired after 40 s, want none", over)
 	}
 	tr.Touch(3, 0)
 	if over := tr.Advance(40*time.Second, 0); !slices.Equal(over, []wire.SessionID{1}) {
-		t.Errorf("over after 80 s: %v", over)
+		t.Errorf("sessions %v expired after 80 s, want session 1", over)
 	}
 	if over := tr.Advance(58*time.Minute, time.Minute); !slices.Equal(over, []wire.SessionID{2, 3}) {
 		t.Errorf("over within a minute of 59 minutes: %v", over)

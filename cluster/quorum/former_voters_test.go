@@ -101,7 +101,7 @@ func TestConfig_ChangedFileKeepsBothRules(t *testing.T) {
 		"the new file again": {[]string{same.Rule(), heavy.Rule()}, []string{same.Rule(), heavy.Rule()}, 1},
 	} {
 		if counted, store, err := heavy.CountBy(c.used); err != nil || len(counted.Former) != c.former || !slices.Equal(store, c.store) {
-			t.Errorf("%s: %+v, stores %q, %v", name, counted, store, err)
+			t.Errorf("%s: CountBy = %+v, %q, %v; want %d former configurations and %q", name, counted, store, err, c.former, c.store)
 		}
 	}
 	if _, _, err := heavy.CountBy([]string{"group.1=x"}); err == nil {

@@ -36,7 +36,7 @@ func TestMajority_BruteForce(t *testing.T) {
 			}
 		}
 		if got := m.Won(votes); got != (2*yes > n) {
-			t.Fatalf("%d of %d: won %v", yes, n, got)
+			t.Fatalf("Won with %d of %d votes = %v", yes, n, got)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func TestCompare_OrdersByEpochThenZxid(t *testing.T) {
 	for i, a := range order {
 		for j, b := range order {
 			if got := Compare(a, b); got != cmp.Compare(i, j) {
-				t.Errorf("%+v and %+v: %d", a, b, got)
+				t.Errorf("Compare(%+v, %+v) = %d, want %d", a, b, got, cmp.Compare(i, j))
 			}
 		}
 	}

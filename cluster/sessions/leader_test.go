@@ -147,7 +147,7 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 	a.Touch(6)
 	a.Touch(8)
 	if m := a.Touched(); !reflect.DeepEqual(m, &peermsg.TouchRequest{JoinID: 20, Sessions: []wire.SessionID{8, 6}}) || a.Touched() != nil {
-		t.Errorf("%+v, and again", m)
+		t.Errorf("Touched() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }
 

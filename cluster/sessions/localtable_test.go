@@ -27,7 +27,7 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 	}
 	first, second, third := admit(0, "a", 0), admit(0, "b", 0), admit(0, "", 0)
 	if first>>56 != 3 || first == second || second == third {
-		t.Errorf("sessions %v, %v and %v", first, second, third)
+		t.Errorf("got session ids %v, %v and %v; want distinct ids of server 3", first, second, third)
 	}
 	for _, c := range []struct {
 		what     string

@@ -89,7 +89,7 @@ func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
 	} {
 		a, ok := r.Admit(&Admit{Timeout: 1000, Password: []byte("a")}, 0).(Attach)
 		if !ok || local.Len() != 0 {
-			t.Errorf("%s: %+v, %d local sessions", what, a, local.Len())
+			t.Errorf("%s: got %+v and %d local sessions, want an Attach and no local session", what, a, local.Len())
 		}
 		if over := append(r.Tick(time.Second), r.Tick(2*time.Second)...); len(over) != 1 || over[0] != a.Session {
 			t.Errorf("%s: %v are over, not %v", what, over, a.Session)

@@ -34,7 +34,7 @@ func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 				for _, at := range servers {
 					id, generation := table.Admit(at, 0, 4000, 0, wall)
 					if given[id] || uint64(id)>>56 == 255 {
-						t.Fatalf("%v at %d: %v", servers, at, id)
+						t.Fatalf("servers %v at time %d: session id %v is a duplicate or reserved", servers, at, id)
 					}
 					given[id] = true
 					table.FilterWrites(&schema.Record{Op: wire.OpCloseSession, Session: id, Generation: generation})
@@ -55,14 +55,14 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 		t.Error("an earlier connection may write, or the present one may not")
 	}
 	if g, ok := table.Report(peermsg.Attachment{Session: 7, Generation: first}, 0); ok || g != second {
-		t.Errorf("reported %x, %v", g, ok)
+		t.Errorf("Report of an old generation = %x, %v; want %x, false", g, ok, second)
 	}
 	if _, ok := table.Report(peermsg.Attachment{Session: 8, Generation: 1}, 0); !ok || len(table.present) != 1 {
 		t.Errorf("a connection whose session has ended: %v, %d sessions have connections", ok, len(table.present))
 	}
 	table.EnterEpoch(9)
 	if _, g := table.Admit(1, 7, 4000, 0, 0); uint64(g)>>32 != 9 {
-		t.Errorf("%x in epoch 9", g)
+		t.Errorf("generation %x does not belong to epoch 9", g)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestTable_RefusesEndedSessions(t *testing.T) {
 		over = append(over, table.Tick(now)...)
 	}
 	if len(over) != 1 || over[0] != 5 {
-		t.Errorf("over: %v", over)
+		t.Errorf("expired sessions = %v, want [5]", over)
 	}
 	for _, id := range []wire.SessionID{5, 6, 7} {
 		if got, g := table.Admit(1, id, 50, 200*time.Millisecond, 0); got != 0 || g != 0 {

@@ -57,7 +57,7 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 		t.Fatalf("the others are not told: %v", r.out)
 	}
 	if r.step(Logged{z}); said[Commit](r.out) != nil {
-		t.Fatalf("applied twice: %v", r.out)
+		t.Fatalf("the record was committed twice: %v", r.out)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestLeader_Sync_AsksALearnerThatJoinsAgain(t *testing.T) {
 		t.Fatalf("not asked again: %v", r.out)
 	}
 	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: c.Round}); said[SyncPoint](r.out) == nil {
-		t.Fatalf("not answered: %v", r.out)
+		t.Fatalf("the sync was not answered after a quorum confirmed the leader: %v", r.out)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
 			out = append(out, r.heard(3, &peermsg.Digest{JoinID: 3, Zxid: p.Last, Value: c.third}).out...)
 			over := said[RoleEnded](out)
 			if (over != nil) != c.over || over != nil && (over.Halt != c.halt || over.NeedSnapshot == c.halt) {
-				t.Fatalf("over: %+v", over)
+				t.Fatalf("RoleEnded = %+v, want ended = %t, halt = %t", over, c.over, c.halt)
 			}
 			if _, ok := told[*peermsg.DigestMismatch](out, c.expelled); c.expelled != 0 && !ok {
 				t.Fatalf("effects = %v, want a DigestMismatch for server %v", out, c.expelled)

@@ -127,7 +127,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	}
 	r.step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{})
 	if m, got := told[*peermsg.Propose](r.out, 4); got {
-		t.Errorf("it gets %v", m)
+		t.Errorf("server 4 was sent %v, want no proposal", m)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestVersion_IsRaisedOnStandaloneServer(t *testing.T) {
 	}
 	r.step(Logged{r.l.pipeline.proposed})
 	if m := said[ClusterVersionChanged](r.out); m == nil || m.To != schema.MaxClusterVersion || r.l.CarryOver().ClusterVersion != schema.MaxClusterVersion {
-		t.Errorf("%v, leaves %+v", r.out, r.l.CarryOver())
+		t.Errorf("got %v and carry-over %+v, want the latest cluster version in both", r.out, r.l.CarryOver())
 	}
 }
 

@@ -104,7 +104,7 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 		t.Fatalf("the first of many does not wait for the others: %v", r.out)
 	}
 	if r.step(submit(1)).step(Flush{now + e.Delay/2}); said[FlushWithin](r.out) != nil || said[Append](r.out) != nil {
-		t.Fatalf("the second: %v", r.out)
+		t.Fatalf("the second write caused %v, want it to wait for the pending flush", r.out)
 	}
 	if r.step(Flush{now + e.Delay}); said[Append](r.out) == nil {
 		t.Fatalf("it waits for longer than it has said: %v", r.out)

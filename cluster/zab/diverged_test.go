@@ -24,7 +24,7 @@ func TestPosition_ReportsWhenItMayHoldTheOnlyCopy(t *testing.T) {
 		"was never alone, and differs": {Position{EpochEnds: []wire.Zxid{later}, Ensemble: "e", NeedSnapshot: true}, true},
 	} {
 		if got := c.MayHoldOnlyCopy(); got != c.want {
-			t.Errorf("a server that %s: %t", name, got)
+			t.Errorf("MayHoldOnlyCopy() of a server that %s = %t, want %t", name, got, c.want)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: begun})
 		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		if _, told := told[*peermsg.LogDiverged](r.out, 3); told != forked {
-			t.Errorf("with %d records: %v", applied, r.out)
+			t.Errorf("with %d records: got %v, want LogDiverged = %t", applied, r.out, forked)
 		}
 	}
 }

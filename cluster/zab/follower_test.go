@@ -71,7 +71,7 @@ func TestFollower_NewLeader_AcknowledgesWhatIsOnDisk(t *testing.T) {
 	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 2}))
 	step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: records(wire.MakeZxid(2, 1), 1).Entries})) // arrives after SetCurrentEpoch
 	if ack, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{2}), 1); !ok || ack.Zxid != wire.MakeZxid(1, 7) {
-		t.Fatalf("acknowledged %v", ack)
+		t.Fatalf("got ack %v, want AckNewLeader for 0x100000007", ack)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestFollower_ReportsThatItDoesNotLead(t *testing.T) {
 	for _, from := range []wire.ServerID{1, 3} {
 		out := f.Step(Received{From: from, Message: &peermsg.FollowerInfo{JoinID: 7}}, nil)
 		if no, told := told[*peermsg.Leave](out, from); !told || no.JoinID != 7 {
-			t.Errorf("to %d: %+v", from, out)
+			t.Errorf("want a Leave with join id 7 for server %d, got %+v", from, out)
 		}
 	}
 }

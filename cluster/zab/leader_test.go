@@ -180,7 +180,7 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	}
 	r.step(submit(9)) // epoch 1 has too few zxids left for these
 	if r.l.pipeline.proposed != last+1 {
-		t.Fatalf("proposed %v", r.l.pipeline.proposed)
+		t.Fatalf("last proposed zxid = %v, want %v", r.l.pipeline.proposed, last+1)
 	}
 	r.step(AcceptedEpochStored{2})
 	if want := wire.MakeZxid(2, 9); r.l.pipeline.proposed != want || said[Serve](r.out) == nil {
@@ -196,7 +196,7 @@ func TestLeader_EpochCountsFromOne(t *testing.T) {
 	r.step(submit(2)).step(Flush{})
 	p, ok := told[*peermsg.Propose](r.out, 2)
 	if !ok || p.Entries[0].Zxid != wire.MakeZxid(2, 1) || len(p.Entries) != 2 {
-		t.Fatalf("proposed %v", r.out)
+		t.Fatalf("got %v, want a proposal of 2 records from 0x200000001", r.out)
 	}
 }
 
@@ -257,7 +257,7 @@ func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 		}
 		r.step(Tick{Now: now})
 		if over := said[RoleEnded](r.out) != nil; over != (now > 2*time.Second) {
-			t.Fatalf("over after %v: %v", now, over)
+			t.Fatalf("after %v: role ended = %v, want that only after 2s", now, over)
 		} else if over {
 			return
 		}
@@ -410,7 +410,7 @@ func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
 	}
 	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || said[RoleEnded](r.out) != nil {
-		t.Errorf("epoch %d: %v", r.l.Epoch(), r.out)
+		t.Errorf("got epoch %d and %v, want the leader to continue in epoch 3", r.l.Epoch(), r.out)
 	}
 }
 

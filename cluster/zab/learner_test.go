@@ -28,11 +28,11 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 		}
 	}
 	if len(sent) != 1 || len(sent[0].Entries) != 60 {
-		t.Fatalf("%d messages: %v", len(sent), r.out)
+		t.Fatalf("got %d proposals, want one with 60 records: %v", len(sent), r.out)
 	}
 	for i, e := range sent[0].Entries {
 		if e.Zxid != wire.MakeZxid(2, uint32(i+1)) {
-			t.Errorf("record %d is %v", i, e.Zxid)
+			t.Errorf("record %d has zxid %v, want consecutive zxids of epoch 2", i, e.Zxid)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)
 		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.Own != own.Committed || f.Last != r.l.pipeline.proposed) {
-			t.Errorf("%s: %v", name, r.out)
+			t.Errorf("%s: got %v, want LogDiverged and a snapshot: %t", name, r.out, c.forked)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 		}
 		if _, leaves := told[*peermsg.Leave](r.out, 3); leaves {
 			if now < time.Second {
-				t.Fatalf("after %v", now)
+				t.Fatalf("the learner was dropped after %v, want at least 1s", now)
 			}
 			return
 		}

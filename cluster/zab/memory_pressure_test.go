@@ -68,7 +68,7 @@ func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
 		r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 		r.heard(3, &peermsg.MemoryReport{JoinID: 3, Percent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
 		if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
-			t.Errorf("at %d percent: %+v", percent, a)
+			t.Errorf("at %d percent: got %+v, want FlagMemoryLow = %t", percent, a, want)
 		}
 	}
 }

@@ -130,7 +130,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		}
 		r.step(Tick{r.l.now + wait})
 		if judged := r.l.reconfig.change != nil && r.l.reconfig.change.asked; judged != c.judge {
-			t.Errorf("%s: judged: %v", name, judged)
+			t.Errorf("%s: the change was dry-run = %v, want %v", name, judged, c.judge)
 		}
 		if last := said[Append](r.out); !c.judge && (last == nil || last.Batch.Records[0].Op != wire.OpReconfig || len(last.Batch.Records) != 2) {
 			t.Errorf("%s: the request is not refused: %+v", name, r.out)
@@ -161,7 +161,7 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 		records := r.l.pipeline.pendingBatch.Records
 		answer, err := schema.DecodeReconfigured(records[len(records)-1].Body)
 		if err != nil || answer.Err != c.want || r.l.reconfig.change != nil || r.l.config.Next != nil {
-			t.Errorf("%s: %v, %v", name, answer.Err, err)
+			t.Errorf("%s: got %v, %v; want %v and no pending change", name, answer.Err, err, c.want)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 		r := &term{t: t, l: NewLeader(Options{Self: 1, Changed: changed}, p)}
 		r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
 		if next := r.l.pipeline.proposed.Epoch() > p.Last.Epoch(); next != changed {
-			t.Errorf("changed %v: %v follows %v", changed, r.l.pipeline.proposed, p.Last)
+			t.Errorf("changed = %v: proposed %v after %v, want a new epoch only after a change", changed, r.l.pipeline.proposed, p.Last)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func TestLeader_QuorumByOwnWeightStartsNewEpoch(t *testing.T) {
 	r := &term{t: t, l: NewLeader(Options{Self: 1}, p)}
 	r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
 	if r.l.pipeline.proposed.Epoch() <= p.Last.Epoch() {
-		t.Errorf("%v follows %v", r.l.pipeline.proposed, p.Last)
+		t.Errorf("proposed %v after %v, want a new epoch", r.l.pipeline.proposed, p.Last)
 	}
 }
 

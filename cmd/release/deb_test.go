@@ -33,7 +33,7 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	}
 	m.run(`grep -q 'Mozilla Public License' /usr/share/doc/troupe/copyright; bash -c '. /usr/share/bash-completion/completions/troupe; complete -p troupe'`)
 	if said := m.run(`systemd-analyze verify --man=no /usr/lib/systemd/system/troupe.service /usr/lib/systemd/system/troupe-backup.service 2>&1`); strings.Contains(said, "troupe") {
-		t.Errorf("the units: %s", said)
+		t.Errorf("systemd-analyze complains about the units: %s", said)
 	}
 	if got := m.run(`dpkg-query --show --showformat '${Depends}' troupe`); !strings.Contains(got, "procps") {
 		t.Errorf("Depends = %q, want procps, for the unit's /bin/kill", got)
@@ -58,7 +58,7 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	m.run(`dpkg --remove troupe; test -e /var/lib/troupe/myid -o -d /var/lib/troupe/troupe; test -e /etc/troupe/zoo.cfg; ! test -e /usr/bin/zkServer.sh`)
 	m.run(`dpkg --purge troupe; ! getent passwd troupe; ! getent group troupe`)
 	if left := m.run(`find /etc /usr /var -xdev -name '*troupe*'`); left != "" {
-		t.Errorf("left behind: %s", left)
+		t.Errorf("purging the package left files behind: %s", left)
 	}
 }
 

@@ -120,7 +120,7 @@ func TestImage_RunsStandaloneByDefault(t *testing.T) {
 	}
 	for _, name := range []string{"data/myid", "datalog/troupe"} {
 		if owner := output(t, exec.Command("stat", "-c", "%u", filepath.Join(c.root, name))); owner != fmt.Sprint(imageUser) {
-			t.Errorf("%s belongs to %s", name, owner)
+			t.Errorf("%s belongs to user %s, want %d", name, owner, imageUser)
 		}
 	}
 	stop()
@@ -141,7 +141,7 @@ func TestImage_ContainersFormAnEnsemble(t *testing.T) {
 		modes[c.mode(t)]++
 	}
 	if modes["leader"] != 1 || modes["follower"] != 2 {
-		t.Errorf("modes %v", modes)
+		t.Errorf("modes = %v, want one leader and two followers", modes)
 	}
 	output(t, all[0].command("/usr/bin/zkCli.sh", "-server", "127.0.0.1:2181", "create", "/shared", "value"))
 	if got := output(t, all[2].command("/usr/bin/zkCli.sh", "-server", "127.0.0.3:2181", "-waitforconnection", "get", "/shared")); !strings.HasSuffix(got, "value") {

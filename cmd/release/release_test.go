@@ -72,7 +72,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	sums := exec.Command("sha256sum", "--check", "--strict", "SHA256SUMS")
 	sums.Dir = filepath.Dir(archive)
 	if checked := output(t, sums); strings.Count(checked, ": OK") != 7 {
-		t.Errorf("checked %s", checked)
+		t.Errorf("sha256sum printed %s, want 7 files OK", checked)
 	}
 	home := t.TempDir()
 	output(t, exec.Command("tar", "-xzf", archive, "-C", home, "--strip-components=1"))
@@ -107,7 +107,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 		}
 	}
 	if shown < 4 {
-		t.Errorf("%d pictures", shown)
+		t.Errorf("found %d pictures, want at least 4", shown)
 	}
 	if bill, err := os.ReadFile(released(t, "*.cdx.json")); err != nil || !strings.Contains(string(bill), `"pkg:golang/github.com/syndtr/goleveldb@`) ||
 		!strings.Contains(string(bill), `"pkg:golang/stdlib@1.`) {

@@ -68,7 +68,7 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	}
 	for auth, shown := range map[string]bool{"": false, "digest eve:x": false, basic: true, "sasl super:adminsecret": true} {
 		if _, answer := ask(t, port, "GET", "dump", auth, ""); strings.Contains(answer, "/secret") != shown {
-			t.Errorf("dump by %q: %s", auth, answer)
+			t.Errorf("dump with credentials %q = %s, want /secret shown: %t", auth, answer, shown)
 		}
 	}
 	if status, answer := ask(t, port, "POST", "shed_connections", "sasl bob:bobsecret", `{"percentage": 0}`); status != 200 {

@@ -137,7 +137,7 @@ func TestScripts_HonourPidFileAndLogDirVariables(t *testing.T) {
 		t.Errorf("%q, %v; want %s", got, err, pid)
 	}
 	if found, err := filepath.Glob(filepath.Join(logs, "zookeeper-zk-server-*.log")); err != nil || len(found) != 1 {
-		t.Errorf("logs %q, %v", found, err)
+		t.Errorf("got log files %q, error %v; want one", found, err)
 	}
 	if status, out := runScript(t, home, "zkServer.sh stop"); status != 0 {
 		t.Errorf("stop: status %d, want 0: %s", status, out)
@@ -165,7 +165,7 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 			t.Fatal(err)
 		}
 		if status, out := runScript(t, home, "zkServer.sh restart"); status != 1 || out != "Starting zookeeper ... FAILED TO START\n" {
-			t.Errorf("%sstatus %d, %q", line, status, out)
+			t.Errorf("%srestart = status %d, %q; want 1 and FAILED TO START", line, status, out)
 		}
 		if now := holder(t, filepath.Join(home, "data")); now != pid {
 			t.Errorf("%sprocess %d serves, not %d", line, now, pid)
@@ -188,7 +188,7 @@ func TestScripts_ForegroundKeepsPidAndShowsConfig(t *testing.T) {
 	}
 	out, err := exec.Command("ps", "-o", "args=", "-p", strconv.Itoa(cmd.Process.Pid)).Output()
 	if err != nil || !strings.Contains(string(out), filepath.Join(home, "conf", "zoo.cfg")) {
-		t.Errorf("ps: %s %v", out, err)
+		t.Errorf("ps printed %s, error %v; want the path of the zoo.cfg", out, err)
 	}
 	if err := errors.Join(cmd.Process.Signal(os.Interrupt), cmd.Wait()); err != nil {
 		t.Error(err)

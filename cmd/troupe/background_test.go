@@ -83,7 +83,7 @@ func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 		if status != 1 || out != "Starting troupe ... FAILED TO START\n" || !strings.Contains(errs, port+": bind: address already in use") ||
 			!strings.Contains(errs, fmt.Sprintf("port %s is taken by process %d (troupe); for another one: clientPort=", port, other.Pid())) ||
 			strings.Count(errs, "troupe: ") != 1 {
-			t.Errorf("status %d, %q, %q", status, out, errs)
+			t.Errorf("got status %d, output %q, errors %q; want exactly one error message", status, out, errs)
 		}
 		log := logLines(t, daemon.LogFilePath(dir))
 		if last := log[len(log)-1]; last.Level != "error" || !strings.Contains(last.Error, "address already in use") {

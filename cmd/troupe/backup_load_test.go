@@ -94,7 +94,7 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 		status, out, errs := command(t, append([]string{"restore", configOf(s), "--from", from, "--replace"}, more...)...)
 		_, zxid, _ := strings.Cut(out, "has the backup of zxid ")
 		if _, err := fmt.Sscanf(zxid, "0x%x", &at); status != 0 || err != nil {
-			t.Fatalf("status %d, %v: %s%s", status, err, out, errs)
+			t.Fatalf("restore = status %d, %v: %s%s; want success and a zxid", status, err, out, errs)
 		}
 	}
 	restartEnded(t, e)

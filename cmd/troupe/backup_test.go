@@ -72,7 +72,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 		case status == 0 && strings.Contains(out, "has all data at zxid") && errs == "":
 			taken++
 		case !strings.Contains(errs, "is the admin server of a different server"):
-			t.Errorf("status %d, %s%s", status, out, errs)
+			t.Errorf("got status %d, %s%s; want success, or an error about another server's admin port", status, out, errs)
 		}
 	}
 	if taken != 1 {
@@ -87,7 +87,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 			t.Errorf("without --replace: status %d, %s%s", status, out, errs)
 		}
 		if status, out, errs := command(t, "restore", configOf(s), "--from", to, "--replace"); status != 0 || errs != "" {
-			t.Fatalf("status %d, %s%s", status, out, errs)
+			t.Fatalf("restore = status %d, %s%s; want success without warnings", status, out, errs)
 		}
 	}
 	restartEnded(t, e)
@@ -259,7 +259,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 			break
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("out %q, errors %q", out, errs)
+			t.Fatalf("timed out; last output %q, errors %q", out, errs)
 		}
 	}
 	_, h := changes(t, "/", "--below", "--data", to)

@@ -83,7 +83,7 @@ func TestSnapshotDisabled_BlocksAllDataExport(t *testing.T) {
 	for _, command := range []string{"snapshot", "transactions?from=1", "znode?path=/"} {
 		for _, auth := range []string{"ip", "digest super:test"} {
 			if status, answer := ask(t, port, "GET", command, auth, ""); status != 503 || strings.Contains(answer, "data\"") {
-				t.Errorf("%s by %s: %d %.300s", command, auth, status, answer)
+				t.Errorf("%s with credentials %s = %d %.300s; want 503 and no data", command, auth, status, answer)
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func TestExport_IsNotWorldReadable(t *testing.T) {
 		return nil
 	})
 	if err != nil || files == 0 {
-		t.Errorf("%d files, %v", files, err)
+		t.Errorf("checked %d files, error %v; want at least one", files, err)
 	}
 }
 

@@ -22,12 +22,12 @@ func TestDigest_MatchesApacheHashes(t *testing.T) {
 	} {
 		t.Setenv(remote.AuthVariable, c.auth)
 		if status, out, errs := do(append([]string{"digest"}, c.args...)...); status != 0 || !strings.HasPrefix(out, c.want) {
-			t.Errorf("%s %q: status %d, %s%s", c.auth, c.args, status, out, errs)
+			t.Errorf("digest %s %q = status %d, %s%s; want %s", c.auth, c.args, status, out, errs, c.want)
 		}
 	}
 	t.Setenv(remote.AuthVariable, "sasl:super:test")
 	if status, out, errs := do("digest"); status != 2 || out != "" || strings.Contains(errs, "test") {
-		t.Errorf("status %d, %s%s", status, out, errs)
+		t.Errorf("got status %d, %s%s; want a usage error that does not echo the password", status, out, errs)
 	}
 }
 
@@ -46,7 +46,7 @@ func TestDigest_ReadsAuthFileInAnyEncoding(t *testing.T) {
 		}
 		status, out, errs := do("digest", "--auth-file", path)
 		if refusal == "" && (status != 0 || out != line) || refusal != "" && (status != 2 || out != "" || !strings.Contains(errs, refusal) || strings.Contains(errs, "hunter2")) {
-			t.Errorf("%q: status %d, %s%s", text, status, out, errs)
+			t.Errorf("auth file %q: got status %d, %s%s; want refusal %q", text, status, out, errs, refusal)
 		}
 	}
 }

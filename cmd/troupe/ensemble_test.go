@@ -146,7 +146,7 @@ func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
 		t.Fatal("it does not end")
 	}
 	if e.child.ExitCode() != 0 {
-		t.Errorf("exit status %d", e.child.ExitCode())
+		t.Errorf("exit status = %d, want 0", e.child.ExitCode())
 	}
 	for _, pid := range e.pids {
 		awaitExit(t, pid)
@@ -188,7 +188,7 @@ func TestEnsemble_RestoredServersRejoin(t *testing.T) {
 		t.Fatal("it does not end")
 	}
 	if e.child.ExitCode() != 0 {
-		t.Errorf("exit status %d", e.child.ExitCode())
+		t.Errorf("exit status = %d, want 0", e.child.ExitCode())
 	}
 }
 

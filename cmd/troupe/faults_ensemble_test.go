@@ -181,7 +181,7 @@ func TestFaults_AreSurvived(t *testing.T) {
 			}
 			begun := time.Now()
 			if e.write(); time.Since(begun) < 200*time.Millisecond {
-				e.Errorf("acknowledged after %v", time.Since(begun))
+				e.Errorf("the write was acknowledged after %v, want at least 200ms", time.Since(begun))
 			}
 			for _, v := range []int{leader, a, b} {
 				e.inject(v, "disk ok")
@@ -241,7 +241,7 @@ func TestFaults_AreSurvived(t *testing.T) {
 		}
 	}
 	if err := e.Servers[0].Inject("rain"); err == nil || !strings.Contains(err.Error(), `"rain"`) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one that names the unknown command", err)
 	}
 }
 
@@ -249,10 +249,10 @@ func TestFaults_AreSurvived(t *testing.T) {
 func TestFaults_AbsentWithoutBuildTag(t *testing.T) {
 	t.Parallel()
 	if err := servers.Injectable(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one that mentions -tags faults", err)
 	}
 	s := foreground(t)
 	if err := s.Inject("disk ok"); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("error %v", err)
+		t.Errorf("Inject = %v, want ErrNotExist", err)
 	}
 }

@@ -21,7 +21,7 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 		}
 	}
 	if status, _, errs := do("start", "-config", "/nowhere/zoo.cfg"); status != 1 || !strings.Contains(errs, "open /nowhere/zoo.cfg") {
-		t.Errorf("status %d, errors %q", status, errs)
+		t.Errorf("got status %d, errors %q; want 1 and an error about /nowhere/zoo.cfg", status, errs)
 	}
 }
 
@@ -32,7 +32,7 @@ func TestWarnings_ArePrintedToStderr(t *testing.T) {
 	for _, name := range []string{"start", "restart"} {
 		status, _, errs := command(t, name, cfg)
 		if status != 0 || strings.Count(errs, warning) != 1 || !strings.HasPrefix(errs, "warning: ") {
-			t.Errorf("%s: status %d, errors %q", name, status, errs)
+			t.Errorf("%s: got status %d, errors %q; want 0 and one warning", name, status, errs)
 		}
 	}
 	expect(t, 0, "STOPPED\n", "stop", cfg)

@@ -37,7 +37,7 @@ func TestHelp_ListsSectionsAndSettingsOrFails(t *testing.T) {
 	for _, words := range []string{"xyzzy", "start xyzzy", "tasks xyzzy", "disk xyzzy"} {
 		status, out, errs := do(append([]string{"help"}, strings.Fields(words)...)...)
 		if status != 1 || out != "" || !strings.Contains(errs, "has nothing about \""+words+"\"") {
-			t.Errorf("help %s: status %d, %s%s", words, status, out, errs)
+			t.Errorf("help %s = status %d, %s%s; want 1 and \"has nothing about\"", words, status, out, errs)
 		}
 	}
 }

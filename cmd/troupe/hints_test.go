@@ -60,6 +60,6 @@ func TestHints_RestoreSaysToStopTheServer(t *testing.T) {
 	cfg := configOf(foreground(t))
 	status, _, errs := do("restore", cfg, "--from", t.TempDir(), "--replace")
 	if status != 1 || !strings.Contains(errs, "'troupe stop "+cfg+"'") || strings.Contains(errs, "its own dataDir") {
-		t.Errorf("status %d, %s", status, errs)
+		t.Errorf("got status %d, %s; want 1 and the hint to run troupe stop", status, errs)
 	}
 }

@@ -23,7 +23,7 @@ func changes(t *testing.T, args ...string) (list []string, h history.History) {
 	t.Helper()
 	status, out, errs := command(t, append([]string{"log", "--json"}, args...)...)
 	if err := json.Unmarshal([]byte(out), &h); err != nil || status != 0 || errs != "" {
-		t.Fatalf("status %d, %v, %s%s", status, err, out, errs)
+		t.Fatalf("troupe log = status %d, %v, %s%s; want success and JSON", status, err, out, errs)
 	}
 	for _, c := range h.Changes {
 		list = append(list, c.Operation+" "+c.Result)
@@ -74,7 +74,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	same(t, got, "create ok", "closeSession ok")
 	if status, out, _ := command(t, "log", "/a", configOf(s), "--below"); status != 0 || strings.Contains(out, "\x1b") || strings.Count(out, "\n") != 10 || !strings.HasSuffix(out, "--path /a/b --zxid 0x6\n") ||
 		!strings.Contains(out, `"/a/\"한 글"`) || !strings.Contains(out, `digest:bob "digest:\x1b[31m\n"`) {
-		t.Errorf("status %d\n%s", status, out)
+		t.Errorf("got status %d and this output, want quoted paths and identities:\n%s", status, out)
 	}
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)

@@ -58,14 +58,14 @@ func TestEnsembleFlags_AcceptChrootAndDefaultPort(t *testing.T) {
 func TestRun_ReadsLogLevelFromEnvironment(t *testing.T) {
 	t.Setenv(levelVariable, "loud")
 	if status, _, errs := do("server"); status != 2 || !strings.Contains(errs, levelVariable+` is "loud"`) {
-		t.Errorf("status %d, errors %q", status, errs)
+		t.Errorf("got status %d, errors %q; want 2 and the invalid log level", status, errs)
 	}
 }
 
 func TestRun_EveryCommandHasHelp(t *testing.T) {
 	status, out, _ := do()
 	if status != 0 {
-		t.Fatalf("status %d", status)
+		t.Fatalf("exit status = %d, want 0", status)
 	}
 	for _, cmd := range newRoot().Commands() {
 		name := cmd.Name()
@@ -84,7 +84,7 @@ func TestRun_EveryCommandHasHelp(t *testing.T) {
 		}
 		status, help, _ := do(name, "--help")
 		if status != 0 || !strings.Contains(help, "  troupe "+name) || strings.Count(help, "\n") < 8 {
-			t.Errorf("%s --help: status %d\n%s", name, status, help)
+			t.Errorf("%s --help = status %d, want 0 and a usage text:\n%s", name, status, help)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestRun_EveryCommandHasHelp(t *testing.T) {
 func TestRun_PrintsVersion(t *testing.T) {
 	status, out, _ := do("version")
 	if status != 0 || !strings.HasPrefix(out, "troupe "+version.Number+" (") || !strings.HasSuffix(out, "ZooKeeper 3.9.6\n") {
-		t.Errorf("status %d, %q", status, out)
+		t.Errorf("got status %d, %q; want 0 and the version line", status, out)
 	}
 }
 
@@ -113,14 +113,14 @@ func TestServer_RefusesInvalidConfiguration(t *testing.T) {
 		status, _, errs := do(command, "--config", path)
 		if command == "stop" || command == "status" { // these commands read only the settings that they need to find the server
 			if strings.Contains(errs, "tickTime") {
-				t.Errorf("%s: status %d, errors %q", command, status, errs)
+				t.Errorf("%s: got status %d, errors %q; want tickTime ignored", command, status, errs)
 			}
 		} else if status != 1 || !strings.Contains(errs, "troupe: "+path+":2: clientPort=lots: ") ||
 			!strings.Contains(errs, "troupe: "+path+":3: tickTime=0: ") {
-			t.Errorf("%s: status %d, errors %q", command, status, errs)
+			t.Errorf("%s: got status %d, errors %q; want an error about line 3", command, status, errs)
 		}
 		if status, _, errs := do(command, "/nowhere/zoo.cfg"); status != 1 || !strings.Contains(errs, "/nowhere/zoo.cfg") {
-			t.Errorf("%s: status %d, errors %q", command, status, errs)
+			t.Errorf("%s: got status %d, errors %q; want 1 and the missing file's path", command, status, errs)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func TestTakeover_ReportsUnreadablePidFile(t *testing.T) {
 	}
 	status, _, errs := do("takeover", write(t, "dataDir="+dir, "clientPort=2181"), "--reconfigure")
 	if status != 1 || !strings.Contains(errs, pidFile) || strings.Contains(errs, "no server runs") {
-		t.Errorf("status %d, errors %q", status, errs)
+		t.Errorf("got status %d, errors %q; want 1 and an error about the pid file", status, errs)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestServer_RefusesForeignData(t *testing.T) {
 	}
 	status, _, errs := do("server", write(t, "dataDir="+dir, "clientPort=0", "clientPortAddress=127.0.0.1"))
 	if status != 1 || !strings.Contains(errs, "troupe: ") || !strings.Contains(errs, "snapshot.0") {
-		t.Errorf("status %d, errors %q", status, errs)
+		t.Errorf("got status %d, errors %q; want 1 and an error about snapshot.0", status, errs)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestServer_RefusesAMissingDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "mount")
 	path := write(t, "dataDir="+dir, "clientPort=0", "clientPortAddress=127.0.0.1", "datadir.autocreate=false")
 	if status, _, errs := do("server", path); status != 1 || !strings.Contains(errs, "datadir.autocreate=false") {
-		t.Errorf("status %d, errors %q", status, errs)
+		t.Errorf("got status %d, errors %q; want 1 and a mention of datadir.autocreate=false", status, errs)
 	}
 	if _, err := os.Stat(dir); err == nil {
 		t.Errorf("%s was created", dir)

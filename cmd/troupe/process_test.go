@@ -94,7 +94,7 @@ func TestServer_SignalsStopItCleanly(t *testing.T) {
 		}
 		exited(t, s)
 		if s.ExitCode() != 0 {
-			t.Fatalf("%v: exit status %d", sig, s.ExitCode())
+			t.Fatalf("after %v: exit status = %d, want 0", sig, s.ExitCode())
 		}
 		if _, err := os.Stat(pidFile); !errors.Is(err, os.ErrNotExist) {
 			t.Fatalf("%v leaves the pid file: %v", sig, err)
@@ -178,11 +178,11 @@ func TestServer_LogIsJSONWithoutTerminal(t *testing.T) {
 		said[fmt.Sprint(fields["message"])] = fields
 	}
 	if f := said["troupe starts"]; f["mode"] != "standalone" || f["dataDir"] != filepath.Join(s.Dir, "data") {
-		t.Errorf("start: %v", f)
+		t.Errorf("the startup log line is %v, want the mode and the dataDir", f)
 	}
 	// Package process writes five lines before this one.
 	if f := said["configuration"]; f["key"] != "nosuchkey" || f["level"] != "warn" || f["line"] != 6.0 {
-		t.Errorf("warning: %v", f)
+		t.Errorf("the configuration log line is %v, want a warning about nosuchkey in line 6", f)
 	}
 	if f := said["serving clients"]; f["address"] != s.Addr {
 		t.Errorf("serving: %v, want address %s", f, s.Addr)
@@ -207,7 +207,7 @@ func TestStatusAndStop_WorkForForegroundServer(t *testing.T) {
 	expect(t, 0, "STOPPED\n", "stop", cfg)
 	exited(t, s)
 	if s.ExitCode() != 0 {
-		t.Fatalf("exit status %d", s.ExitCode())
+		t.Fatalf("exit status = %d, want 0", s.ExitCode())
 	}
 	expect(t, 1, "no server runs on", "status", cfg)
 }
@@ -242,7 +242,7 @@ func holder(t *testing.T, dataDir string) int {
 	t.Helper()
 	pid, running, err := daemon.LockHolder(dataDir)
 	if err != nil || !running {
-		t.Fatalf("no server: %v", err)
+		t.Fatalf("no server holds the data directory: %v", err)
 	}
 	return pid
 }

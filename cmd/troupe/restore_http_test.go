@@ -53,7 +53,7 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 		{"ip", "", 500, "the snapshot is not complete"}, // a failed restore does not count for the rate limit
 	} {
 		if status, answer := ask(t, port, "POST", "restore", q.auth, q.body); status != q.status || !strings.Contains(answer, q.want) {
-			t.Errorf("%q, %d bytes: %d %s", q.auth, len(q.body), status, answer)
+			t.Errorf("restore with credentials %q and %d bytes = %d %s, want %d %s", q.auth, len(q.body), status, answer, q.status, q.want)
 		}
 	}
 	if _, _, err := c.Get(within(t), "/later", false); err != nil {

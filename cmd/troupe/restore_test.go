@@ -59,7 +59,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	for when, want := range map[time.Time]int{time.Now(): writes, between: writes / 2} {
 		status, out, errs := command(t, "restore", configOf(s), "--from", to, "--replace", "--time", when.Format("2006-01-02 15:04:05.000"))
 		if status != 0 || !strings.Contains(errs, "the leader's clock had jumped") {
-			t.Fatalf("status %d, %s%s", status, out, errs)
+			t.Fatalf("got status %d, %s%s; want 0 and a warning about the clock jump", status, out, errs)
 		}
 		restart(t, s)
 		names, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Children(within(t), "/", false)
@@ -109,7 +109,7 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 			status, out, errs := command(t, "restore", configOf(s), "--from", from[i], "--replace")
 			back := regexp.MustCompile(` --from (\S+) --replace\n`).FindStringSubmatch(out)
 			if status != 0 || back == nil || (i < 2) != strings.Contains(out, "Add to zoo.cfg:\nserver.3=") {
-				t.Fatalf("status %d, %s%s", status, out, errs)
+				t.Fatalf("got status %d, %s%s; want 0, an undo command, and server.3 listed where the zoo.cfg lacks it", status, out, errs)
 			}
 			from[i] = back[1]
 		}

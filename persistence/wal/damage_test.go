@@ -91,7 +91,7 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 				t.Errorf("got %d records of %d; want the expected entries", len(got), len(want))
 			}
 			if r.Tail != c.tail || r.Records != uint64(len(want)) || (r.Dropped == 0) != (c.tail == ldb.TailClean) {
-				t.Errorf("recovery: %+v", r)
+				t.Errorf("got recovery %+v, want tail %v and %d records", r, c.tail, len(want))
 			}
 			disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2000}}, 0)
 			l.Close()
@@ -125,7 +125,7 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 			c.edit(b)
 			got, e, err := walkAll(append(b, make([]byte, 2*ldb.PreallocateBytes)...))
 			if err != nil || len(got) != c.records || e.Tail != c.tail || (e.Dropped == 0) != (c.tail == ldb.TailClean) {
-				t.Errorf("%d records, %+v, %v", len(got), e, err)
+				t.Errorf("got %d records, %+v, %v; want %d records and tail %v", len(got), e, err, c.records, c.tail)
 			}
 			if want := []int{third, len(whole)}[c.records-2]; c.tail == ldb.TailClean && e.Size != int64(want) {
 				t.Errorf("ends at %d, not at %d", e.Size, want)

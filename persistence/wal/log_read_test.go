@@ -34,7 +34,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 					t.Fatalf("Read(%s, %d) = %d records, %v; want the next appended records", from, maxBytes, len(es), err)
 				}
 				if size := len(es) * (len(es[0].Data) + recordHeader + recordKeyLen); len(es) > 1 && size-10000 > maxBytes {
-					t.Fatalf("read %d bytes, not %d", size, maxBytes)
+					t.Fatalf("read %d bytes, want %d", size, maxBytes)
 				}
 				next += len(es)
 			}
@@ -146,7 +146,7 @@ func TestLog_PinPreventsTrim(t *testing.T) {
 			c.release()
 		}
 		if err := l.Trim(80); err != nil || l.TrimmedZxid() != c.low {
-			t.Errorf("trimmed to %s, not %s: %v", l.TrimmedZxid(), c.low, err)
+			t.Errorf("trimmed to %s, want %s: %v", l.TrimmedZxid(), c.low, err)
 		}
 	}
 	l.Pin(math.MaxUint64)
@@ -239,7 +239,7 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 			l.Close()
 			l, _ = mustOpenLog(t, dir, o)
 			if l.Committed() != old[19].Zxid {
-				t.Fatalf("committed %s, not %s", l.Committed(), old[19].Zxid)
+				t.Fatalf("committed %s, want %s", l.Committed(), old[19].Zxid)
 			}
 		}
 		reopen()

@@ -72,7 +72,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 		l, r = mustOpenLog(t, dir, o)
 		check()
 		if r.Created || r.Records != 151 || r.Tail != ldb.TailClean || r.Last != l.Last() || r.Bytes != l.Size() || r.Bytes < 30000 {
-			t.Fatalf("recovery: %+v", r)
+			t.Fatalf("got recovery %+v, want an existing log of 151 records with a clean tail", r)
 		}
 	})
 }

@@ -141,7 +141,7 @@ func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
 	}
 	v.release()
 	if got, err := l.EpochEnds(0); err != nil || !slices.Equal(got, epochEnds(all)) {
-		t.Fatalf("%v, not %v: %v", got, epochEnds(all), err)
+		t.Fatalf("%v, want %v: %v", got, epochEnds(all), err)
 	}
 }
 
@@ -279,7 +279,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 	}
 	l, _ := mustOpenLog(t, dir, o)
 	if got := segmentDirs(t, dir); strings.Join(got, " ") != strings.Join(there, " ") {
-		t.Errorf("there is %v, not %v", got, there)
+		t.Errorf("there is %v, want %v", got, there)
 	}
 	if v, err := l.db.Get(ldb.KeyFormat); err != nil || v[4] != segmentFormat {
 		t.Errorf("format = %x, %v; want the segmented format", v, err)

@@ -41,7 +41,7 @@ func TestLoad_FuzzySnapshotPlusLogsGivesServersTree(t *testing.T) {
 			t.Errorf("seed %d: %+v, the last transaction was %v", seed, l, a.last)
 		}
 		if sameTree(t, tree, a.tree, a.old); t.Failed() {
-			t.Fatalf("seed %d", seed)
+			t.Fatalf("seed %d: the loaded tree differs from the model", seed)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 		case errors.Is(err, ErrUnusable) && strings.Contains(err.Error(), log):
 			refused++
 		case err != nil || l.Zxid < a.last-1 || digestOf(tree) != a.digests[l.Zxid]:
-			t.Errorf("byte %d of %d: %+v, %v", i, len(whole), l, err)
+			t.Errorf("byte %d of %d damaged: Load = %+v, %v; want at most the last transaction lost", i, len(whole), l, err)
 		}
 	}
 	if refused < tried*3/4 {
@@ -207,7 +207,7 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 		a.must(os.WriteFile(newest, whole[:n], 0o600))
 		tree, l, err := a.load()
 		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.FirstMismatch != 0 {
-			t.Fatalf("%d of %d bytes: %+v, %v", n, len(whole), l, err)
+			t.Fatalf("snapshot cut to %d of %d bytes: Load = %+v, %v; want a fallback to the earlier snapshot", n, len(whole), l, err)
 		}
 		sameTree(t, tree, a.tree, false)
 	}

@@ -417,7 +417,7 @@ func sameTree(t *testing.T, got, want *plainTree, old bool) {
 			continue
 		}
 		if !bytes.Equal(g.Data, w.Data) || !slices.Equal(*g.ACL, *w.ACL) {
-			t.Errorf("%s: %q %v, not %q %v", path, g.Data, *g.ACL, w.Data, *w.ACL)
+			t.Errorf("%s: %q %v, want %q %v", path, g.Data, *g.ACL, w.Data, *w.ACL)
 		}
 		a, b := *g, *w
 		if a.Data, a.ACL, b.Data, b.ACL = nil, nil, nil, nil; old {
@@ -425,7 +425,7 @@ func sameTree(t *testing.T, got, want *plainTree, old bool) {
 			b.Pzxid = a.Pzxid
 		}
 		if fmt.Sprint(a) != fmt.Sprint(b) {
-			t.Errorf("%s: %+v, not %+v", path, a, b)
+			t.Errorf("%s: %+v, want %+v", path, a, b)
 		}
 	}
 	for path := range got.nodes {

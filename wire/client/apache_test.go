@@ -130,7 +130,7 @@ func resume(t *testing.T, server *servers.Server) {
 	again := Options{Servers: []string{server.Addr}, Session: first.SessionID(), Password: first.Password(), LastZxidSeen: first.LastZxid(), SessionTimeout: longSession}
 	second := mustDial(t, again)
 	if mine, err := second.Ephemerals(ctx, "/"); err != nil || !slices.Equal(mine, []string{"/mine"}) {
-		t.Fatalf("ephemerals %q, %v", mine, err)
+		t.Fatalf("Ephemerals = %q, %v; want /mine", mine, err)
 	}
 	if err := second.Close(ctx); err != nil {
 		t.Fatal(err)
@@ -163,6 +163,6 @@ func overRestart(t *testing.T, server *servers.Server) {
 		t.Fatal(err)
 	}
 	if e := <-events; e.Type != wire.EventNodeDataChanged || e.Path != "/kept" {
-		t.Fatalf("event %+v", e)
+		t.Fatalf("got event %+v, want NodeDataChanged for /kept", e)
 	}
 }

@@ -42,7 +42,7 @@ func TestConn_PipelinedRepliesInOrder(t *testing.T) {
 		}
 	}
 	if c.LastZxid() != 7 {
-		t.Errorf("last zxid %v", c.LastZxid())
+		t.Errorf("LastZxid() = %v, want 7", c.LastZxid())
 	}
 	if reads := s.conns[0].reads.Load(); reads > n/2 {
 		t.Errorf("%d calls came in %d reads: nothing was batched", n, reads)
@@ -58,7 +58,7 @@ func TestConn_SynchronousFromManyGoroutines(t *testing.T) {
 			for i := range 200 {
 				path := fmt.Sprintf("/%d/%d", g, i)
 				if data, _, err := c.Get(wait.Context(t), path, false); err != nil || string(data) != path {
-					t.Errorf("get %s: %q, %v", path, data, err)
+					t.Errorf("Get(%s) = %q, %v; want the path as data", path, data, err)
 					return
 				}
 			}
@@ -182,7 +182,7 @@ func TestConn_AuthReplyMayComeOutOfOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.AddAuth(wait.Context(t), "digest", []byte("a:b")); !errors.Is(err, wire.AuthFailed) {
-		t.Fatalf("auth: %v", err)
+		t.Fatalf("AddAuth = %v, want AuthFailed", err)
 	}
 	if err := <-first; err != nil {
 		t.Fatalf("delete: %v", err)
@@ -196,7 +196,7 @@ func TestConn_FrameLimit(t *testing.T) {
 	})
 	c := mustDial(t, Options{Servers: []string{s.addr()}})
 	if data, _, err := c.Get(wait.Context(t), "/x", false); err != nil || !bytes.Equal(data, big) {
-		t.Fatalf("got %d bytes, %v", len(data), err)
+		t.Fatalf("got %d bytes, error %v; want %d", len(data), err, len(big))
 	}
 	c = mustDial(t, Options{Servers: []string{s.addr()}, MaxFrame: 100 << 10})
 	if _, _, err := c.Get(wait.Context(t), "/x", false); !errors.Is(err, ErrProtocol) {
@@ -214,10 +214,10 @@ func TestDial_Handshake(t *testing.T) {
 	}
 	c := mustDial(t, Options{Servers: []string{s.addr()}, SessionTimeout: 4 * time.Second})
 	if c.SessionID() != 0x77 || string(c.Password()) != "0123456789abcdef" || c.SessionTimeout() != 30*time.Second || c.Server() != s.addr() {
-		t.Errorf("session %v %q %v at %s", c.SessionID(), c.Password(), c.SessionTimeout(), c.Server())
+		t.Errorf("got session %v, password %q, timeout %v at %s; want those of the connect response", c.SessionID(), c.Password(), c.SessionTimeout(), c.Server())
 	}
 	if h := s.lastHello(); h.Timeout != 4000 || !h.HasReadOnly || h.ReadOnly || h.Session != 0 || len(h.Password) != wire.PasswordSize {
-		t.Errorf("sent %+v", h)
+		t.Errorf("sent the connect request %+v, want a new session with a timeout of 4000 ms", h)
 	}
 	mustDial(t, Options{Servers: []string{s.addr()}, OldHello: true})
 	if s.lastHello().HasReadOnly {
@@ -249,7 +249,7 @@ func TestDial_FailsOverToNextServer(t *testing.T) {
 		}
 		c := mustDial(t, Options{ConnectTimeout: 50 * time.Millisecond, Servers: []string{"closed", "mute", "good"}, Dial: dial})
 		if c.Server() != "good" {
-			t.Fatalf("connected to %s", c.Server())
+			t.Fatalf("connected to %s, want the good server", c.Server())
 		}
 	})
 }
@@ -265,10 +265,10 @@ func TestConn_CloseAndAbandon(t *testing.T) {
 		t.Fatal(err)
 	}
 	if op := <-ops; op != wire.OpCloseSession {
-		t.Fatalf("close sent %v", op)
+		t.Fatalf("Close sent %v, want closeSession", op)
 	}
 	if !errors.Is(c.Err(), ErrClosed) {
-		t.Errorf("ended by %v", c.Err())
+		t.Errorf("Err() = %v, want ErrClosed", c.Err())
 	}
 	c = mustDial(t, Options{Servers: []string{s.addr()}})
 	c.Abandon()

@@ -48,7 +48,7 @@ func TestListRecursive_OversizedReplyKeepsConnection(t *testing.T) {
 	})
 	c := mustDial(t, Options{Servers: []string{s.addr()}, Chroot: "/app", MaxFrame: 100})
 	if _, err := c.ListRecursive(wait.Context(t), "/a", 3*readBuffer); !errors.Is(err, ErrTooLong) {
-		t.Errorf("a long list: %v", err)
+		t.Errorf("ListRecursive with a reply that is too long = %v, want ErrTooLong", err)
 	}
 	if paths, err := c.ListRecursive(wait.Context(t), "/a", 2); err != nil || len(paths) != 1 || paths[0] != "/a/xx" {
 		t.Errorf("the next list: %q, %v", paths, err)

@@ -86,7 +86,7 @@ func TestSession_ReconnectsAndRestores(t *testing.T) {
 		}
 	}
 	if e := <-events; e.Path != "/fired" {
-		t.Fatalf("event %+v", e)
+		t.Fatalf("got event %+v, want one for /fired", e)
 	}
 	<-events
 	for path, want := range map[string]WatchSet{"/fired": {}, "/data": {Data: true}, "/missing": {Data: true},
@@ -105,7 +105,7 @@ func TestSession_ReconnectsAndRestores(t *testing.T) {
 	}
 	h := second.lastHello()
 	if h.Session != 0x77 || string(h.Password) != "0123456789abcdef" || h.LastZxidSeen != 42 {
-		t.Errorf("resumed with %+v", h)
+		t.Errorf("resumed with %+v, want the session's id, password and last zxid", h)
 	}
 	set := asked.of(wire.OpSetWatches2)[0].(*wire.SetWatches)
 	got := fmt.Sprint(set.Relative, set.Data, set.Exist, set.Child, set.Persistent, set.Recursive)
@@ -113,7 +113,7 @@ func TestSession_ReconnectsAndRestores(t *testing.T) {
 		t.Errorf("armed %s, want %s", got, want)
 	}
 	if n := len(asked.of(wire.OpAuth)); n != 2 {
-		t.Errorf("authenticated %d times", n)
+		t.Errorf("authenticated %d times, want 2", n)
 	}
 }
 
@@ -238,7 +238,7 @@ func TestSession_NothingIsSentTwice(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	if deletes != 1 {
-		t.Errorf("sent %d times", deletes)
+		t.Errorf("the delete was sent %d times, want once", deletes)
 	}
 }
 
@@ -320,7 +320,7 @@ func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	passed := wait.Clock(t)
 	for n := range attempts {
 		if wait.For(t, tried); passed() > 4*time.Second {
-			t.Fatalf("only %d attempts; %v", n, s.Failure())
+			t.Fatalf("made only %d connection attempts in 4s; last failure: %v", n, s.Failure())
 		}
 	}
 }
@@ -377,10 +377,10 @@ func TestSession_AbandonSendsNoClose(t *testing.T) {
 		t.Error("the session was closed")
 	}
 	if err := session.Sync(wait.Context(t), "/"); !errors.Is(err, ErrClosed) {
-		t.Errorf("sync: %v", err)
+		t.Errorf("Sync after Close = %v, want ErrClosed", err)
 	}
 	if err := session.Go(&wire.Sync{Path: "/"}, func(Reply) {}); !errors.Is(err, ErrNotSent) {
-		t.Errorf("go: %v", err)
+		t.Errorf("Go after Close = %v, want ErrNotSent", err)
 	}
 }
 

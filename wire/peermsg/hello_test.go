@@ -82,7 +82,7 @@ func TestHello_RejectsMalformedInput(t *testing.T) {
 		"a long string": {0x9e, 1, 1, 1, 0xdb, 0xff, 0xff, 0xff, 0xff},
 	} {
 		if _, err := UnpackHello(bad); err == nil {
-			t.Errorf("%s is taken", name)
+			t.Errorf("UnpackHello accepted the malformed input %s", name)
 		}
 	}
 	if _, err := UnpackHello([]byte{0x9e, 1, 1, 1, 0xdb, 0xff, 0xff, 0xff, 0xff}); !errors.Is(err, wire.ErrShort) {
@@ -98,7 +98,7 @@ func TestVersions_CommonIsHighestSharedVersion(t *testing.T) {
 	}{{Versions{1, 1}, Versions{1, 1}, 1, true}, {Versions{1, 3}, Versions{2, 5}, 3, true}, {Versions{2, 5}, Versions{1, 3}, 3, true},
 		{Versions{1, 2}, Versions{3, 4}, 2, false}, {Versions{3, 4}, Versions{1, 2}, 2, false}} {
 		if v, ok := c.a.Common(c.b); ok != c.ok || ok && v != c.want {
-			t.Errorf("%v and %v: %d, %v", c.a, c.b, v, ok)
+			t.Errorf("%v.Common(%v) = %d, %v; want %d, %v", c.a, c.b, v, ok, c.want, c.ok)
 		}
 	}
 	if (Versions{1, 1}).String() != "1" || (Versions{1, 3}).String() != "1 to 3" {

@@ -42,7 +42,7 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	h := Hello{Server: 254, Incarnation: 5, Ensemble: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
 		Link: Versions{1, 1}, Record: Versions{1, 1}, ClusterVersions: Versions{1, 1}, MaxMessage: 9, ID: 7, Echo: 8, Groups: GroupsUnknown}
 	if got := p.Hello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
-		t.Errorf("%x has not %x", got, first[1:])
+		t.Errorf("the packed hello %x does not contain the released encoding %x", got, first[1:])
 	}
 	if got, err := UnpackHello(first); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
@@ -59,11 +59,11 @@ func TestJoinID_EncodesDirection(t *testing.T) {
 			}
 			first := NewJoinID(a, b, 1<<40)
 			if !first.Is(a, b) || first.Is(b, a) {
-				t.Errorf("%#x of %d, joining %d", first, a, b)
+				t.Errorf("join id %#x does not identify the pair of servers %d and %d", first, a, b)
 			}
 			for _, c := range all {
 				if later := NewJoinID(a, c, first+1<<8); later <= first {
-					t.Errorf("%#x, then %#x", first, later)
+					t.Errorf("join id %#x was followed by %#x, want a higher one", first, later)
 				}
 			}
 		}

@@ -86,7 +86,7 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 		}
 	}
 	if kinds != 36 {
-		t.Errorf("%d kinds", kinds)
+		t.Errorf("got %d message kinds, want 36", kinds)
 	}
 }
 

@@ -66,7 +66,7 @@ func TestUnpack_RejectsTruncatedAndTrailingBytes(t *testing.T) {
 		}
 		for n := range b {
 			if v, err := unpack(b[:n]); err == nil {
-				t.Errorf("%s: %d of %d bytes: %+v", kind, n, len(b), v)
+				t.Errorf("%s cut to %d of %d bytes: got %+v, want an error", kind, n, len(b), v)
 			}
 		}
 		if _, err := unpack(append(bytes.Clone(b), 0)); err == nil {

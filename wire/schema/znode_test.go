@@ -40,10 +40,10 @@ func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 		known := pack.Cache[*[]wire.ACL]{Value: &acl, Packed: packedACL(&acl)}
 		var got Znode
 		if quick := got.unpackFast(b, &known); quick != c.quick || quick && !reflect.DeepEqual(&got, c.z) {
-			t.Errorf("%s: quick %t: %+v, not %+v", name, quick, got, c.z)
+			t.Errorf("%s: quick %t: %+v, want %+v", name, quick, got, c.z)
 		}
 		if err := got.Unpack(b); err != nil || !reflect.DeepEqual(&got, c.z) {
-			t.Errorf("%s: %v, %+v, not %+v", name, err, got, c.z)
+			t.Errorf("%s: %v, %+v, want %+v", name, err, got, c.z)
 		}
 		for n := range min(len(b), 300) {
 			if got.unpackFast(b[:n], &known) {

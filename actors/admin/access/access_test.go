@@ -39,7 +39,7 @@ func TestDeny_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
 	} {
 		for i, caller := range callers {
 			if why := c.rules.Deny(caller, c.right); (why == "") != (c.may[i] == 'y') {
-				t.Errorf("%s, right %d, caller %d: %q", c.name, c.right, i, why)
+				t.Errorf("%s: Deny(right %d, caller %d) = %q, want allowed = %c", c.name, c.right, i, why, c.may[i])
 			}
 		}
 	}

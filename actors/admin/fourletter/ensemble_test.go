@@ -38,7 +38,7 @@ func has(t *testing.T, what, answer string, wanted, unwanted []string) {
 	}
 	for _, line := range unwanted {
 		if strings.Contains(answer, line) {
-			t.Errorf("%s: %q is in\n%s", what, line, answer)
+			t.Errorf("%s: the answer must not contain %q:\n%s", what, line, answer)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func TestAnswer_MatchesZooKeeperInEachRole(t *testing.T) {
 		has(t, c.role+" stat", string(w.Answer("stat", nil, d)), c.srvr, c.notSrvr)
 		has(t, c.role+" mntr", string(w.Answer("mntr", nil, d)), c.mntr, c.notMntr)
 		if got := string(w.Answer("isro", nil, d)); got != "rw" {
-			t.Errorf("%s: isro %q", c.role, got)
+			t.Errorf("%s: isro = %q, want rw", c.role, got)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestAnswer_MatchesZooKeeperInReadOnlyMode(t *testing.T) {
 	has(t, "stat", string(w.Answer("stat", nil, d)), []string{title + "Clients:\n", "Mode: read-only\nNode count: 153\n"}, nil)
 	has(t, "mntr", string(w.Answer("mntr", nil, d)), []string{"zk_server_state\tread-only\n"}, []string{"peer_state", "quorum_size", "learners"})
 	if got := string(w.Answer("isro", nil, d)); got != "ro" {
-		t.Errorf("isro %q", got)
+		t.Errorf("isro = %q, want ro", got)
 	}
 	w.Metrics.SetRole(monitor.Follower)
 	has(t, "a leader is found: srvr", string(w.Answer("srvr", nil, d)), []string{"Mode: follower\n"}, []string{"READ-ONLY"})
@@ -106,12 +106,12 @@ func TestAnswer_MemberWithoutALeader(t *testing.T) {
 		}
 	}
 	if got := string(w.Answer("isro", nil, d)); got != "null" {
-		t.Errorf("isro: %q", got)
+		t.Errorf("isro = %q, want null", got)
 	}
 	conf := string(w.Answer("conf", nil, d))
 	if !strings.Contains(conf, "\nserverId=1\ninitLimit=10\n") || !strings.HasSuffix(conf, "\nserver.4=d:2888:3889:observer\nversion=0") ||
 		strings.Contains(conf, "horse") {
-		t.Errorf("conf:\n%s", conf)
+		t.Errorf("conf reveals the quorum secret:\n%s", conf)
 	}
 	w.Metrics.Ensemble.Membership.Store(&metrics.Membership{Servers: "server.1=a:1:2:participant\nserver.2=b:1:2:participant\n", Version: 0x100000002})
 	if conf := string(w.Answer("conf", nil, d)); !strings.HasSuffix(conf, "\nserver.2=b:1:2:participant\nversion=100000002") {

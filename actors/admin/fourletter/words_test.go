@@ -184,7 +184,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 		switch want := name + " is not executed because it is not in the whitelist.\n"; {
 		case name == "ruok":
 			if got != "imok" {
-				t.Errorf("ruok answers %q", got)
+				t.Errorf("ruok = %q, want imok", got)
 			}
 		case got != want:
 			t.Errorf("%s answers %q, want %q", name, got, want)
@@ -201,7 +201,7 @@ func TestAnswer_UnknownWordsGetNothing(t *testing.T) {
 	w, d := fixture(t)
 	for _, name := range []string{"abcd", "kill", "", "RUOK"} {
 		if got := w.Answer(name, nil, d); len(got) != 0 {
-			t.Errorf("%q answers %q", name, got)
+			t.Errorf("%q = %q, want no answer", name, got)
 		}
 	}
 }
@@ -211,7 +211,7 @@ func TestAnswer_StmkSetsTheMaskThatGtmkReturns(t *testing.T) {
 	for mask, want := range map[int64]string{511: "511", -1: "-1", 306: "306"} {
 		arg := binary.BigEndian.AppendUint64(nil, uint64(mask))
 		if got := string(w.Answer("stmk", arg, d)); got != want {
-			t.Errorf("stmk %d answers %q", mask, got)
+			t.Errorf("stmk %d = %q, want %q", mask, got, want)
 		}
 		if got := string(w.Answer("gtmk", nil, d)); got != want {
 			t.Errorf("gtmk after stmk %d answers %q", mask, got)
@@ -226,11 +226,11 @@ func TestAnswer_SrstAndCrstResetStatistics(t *testing.T) {
 	w, d := fixture(t)
 	w.Answer("srst", nil, d)
 	if got := string(w.Answer("srvr", nil, d)); !strings.Contains(got, "Latency min/avg/max: 0/0.0/0\nReceived: 0\nSent: 0\n") {
-		t.Errorf("after srst: %s", got)
+		t.Errorf("srvr after srst does not show zeroed counters: %s", got)
 	}
 	w.Answer("crst", nil, d)
 	if got := string(w.Answer("cons", nil, d)); !strings.Contains(got, "recved=0,sent=0,sid=") || !strings.Contains(got, "maxlat=0)") {
-		t.Errorf("after crst: %s", got)
+		t.Errorf("cons after crst does not show zeroed counters: %s", got)
 	}
 }
 
@@ -259,7 +259,7 @@ func TestAnswer_ReportsRealHostStatistics(t *testing.T) {
 	mntr := string(w.Answer("mntr", nil, d))
 	for line := range strings.Lines(mntr) {
 		if !regexp.MustCompile(`^zk_[a-z0-9_]+\t\S.*\n$`).MatchString(line) {
-			t.Errorf("mntr line %q", line)
+			t.Errorf("mntr line %q is not a zk_ key, a tab and a value", line)
 		}
 	}
 }

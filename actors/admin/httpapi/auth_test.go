@@ -136,7 +136,7 @@ func TestAuthorize_LogsAGuessOnce(t *testing.T) {
 		now = now.Add(firstDelay)
 	}
 	if lines := strings.Count(log.String(), "wrong password"); lines != 1 {
-		t.Errorf("%d lines", lines)
+		t.Errorf("the wrong password was logged %d times, want once", lines)
 	}
 	if strings.Contains(log.String(), "old") {
 		t.Errorf("the log has the password: %s", log.String())

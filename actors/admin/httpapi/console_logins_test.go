@@ -41,7 +41,7 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 		l.begin("", nil)
 	}
 	if len(l.all) != maxLogins || l.of(with(first)) != nil {
-		t.Errorf("%d logins", len(l.all))
+		t.Errorf("got %d logins, want %d, without the oldest", len(l.all), maxLogins)
 	}
 }
 

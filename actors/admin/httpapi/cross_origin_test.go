@@ -55,7 +55,7 @@ func TestCrossOrigin_BrowserRequestsAreRefused(t *testing.T) {
 			r.Header.Set(c.headers[i], c.headers[i+1])
 		}
 		if got := s.origins.crossOriginError(r) != ""; got != c.want {
-			t.Errorf("at %v, Host %s, %v: %v", c.at, c.host, c.headers, got)
+			t.Errorf("listening at %v, Host %s, headers %v: refused = %v, want %v", c.at, c.host, c.headers, got, c.want)
 		}
 	}
 }
@@ -131,7 +131,7 @@ func TestDNSRebinding_GetsOnlyWhatAPasswordAllows(t *testing.T) {
 			r.Header.Set(c.headers[i], c.headers[i+1])
 		}
 		if got, why := s.auth.authorize(&query{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}); got != c.want {
-			t.Errorf("Host %s, %s, %v: %d %s", c.host, c.login, c.headers, got, why)
+			t.Errorf("Host %s, login %s, headers %v: authorize = %d %s, want %d", c.host, c.login, c.headers, got, why, c.want)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestWarnIfOpen_WarnsWhenReachableWithOpenRootACL(t *testing.T) {
 			}})
 		s.WarnIfOpen(&net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
 		if (log.Len() > 0) != c.want {
-			t.Errorf("at %s with %v: %q", c.at, c.acl, log.String())
+			t.Errorf("listening at %s with ACL %v: logged %q, want a warning: %t", c.at, c.acl, log.String(), c.want)
 		}
 	}
 }

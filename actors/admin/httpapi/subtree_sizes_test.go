@@ -11,6 +11,6 @@ func TestSizeScanner_ReportsFailureToAllWaiters(t *testing.T) {
 	close(w.done)
 	s := &sizeScanner{running: w}
 	if _, err := s.subtrees(); !errors.Is(err, w.err) {
-		t.Errorf("got %v", err)
+		t.Errorf("subtrees() = %v, want %v", err, w.err)
 	}
 }

@@ -109,7 +109,7 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	}
 	want := "0001-01-01 00:00:00,000 INFO" + logger + "session=0x100005e45ec0000\tuser=zk\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode=/p/e\tresult=success\n"
 	if string(got) != want {
-		t.Errorf("%q, not %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestLog_CompleteModeLosesNoEventOnASlowFile(t *testing.T) {
 	}
 	if len(f.lines) != most+2 || !strings.HasSuffix(f.lines[0], " INFO o.a.z.a.Slf4jAuditLogger: user=zk\toperation=serverStart\tresult=success\n") ||
 		!strings.HasSuffix(f.lines[most+1], "operation=serverStop\tresult=invoked\n") {
-		t.Errorf("%d lines, from %.200q", len(f.lines), f.lines[0])
+		t.Errorf("got %d lines, starting with %.200q; want serverStop last", len(f.lines), f.lines[0])
 	}
 }
 

@@ -133,7 +133,7 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 		}
 	}
 	if len(o.next) > maxPendingOutput+len(chunk) {
-		t.Errorf("%d bytes wait", len(o.next))
+		t.Errorf("%d bytes are pending, want at most maxPendingOutput and one chunk", len(o.next))
 	}
 	for o.draining {
 		if err := o.drained(wait.For(t, drained).Err); err != nil {

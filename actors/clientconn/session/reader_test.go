@@ -90,7 +90,7 @@ func TestReader_ReassemblesFramesFromAnyFragments(t *testing.T) {
 		for _, m := range told[1 : len(told)-1] {
 			batch := m.(*Frames).Frames
 			if len(batch) == 0 || len(batch) > maxBatch {
-				t.Fatalf("a batch of %d", len(batch))
+				t.Fatalf("got a batch of %d requests, want 1 to %d", len(batch), maxBatch)
 			}
 			for _, f := range batch {
 				q := f.Request.(*wire.SetData)

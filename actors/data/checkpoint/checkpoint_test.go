@@ -87,7 +87,7 @@ func TestWriter_SavesThenTrims(t *testing.T) {
 		}
 	}
 	if !slices.Equal(paths, []string{"/a", "/gone"}) {
-		t.Errorf("nodes %q", paths)
+		t.Errorf("the checkpoint has znodes %q, want /a and /gone", paths)
 	}
 	for _, v := range c.Sessions {
 		if v.ID == 2 {

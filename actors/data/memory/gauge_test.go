@@ -28,6 +28,6 @@ func TestGauge_LevelsHaveHysteresis(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(held()))
 	g.FullAt = RefuseAt
 	if _, isFull := g.Sample(); !isFull || !strings.Contains(log.String(), "memory.fullAt") || strings.Count(log.String(), "\n") != 1 {
-		t.Errorf("full: %v, log %s", isFull, &log)
+		t.Errorf("full = %v, log %s; want full, and one line that names memory.fullAt", isFull, &log)
 	}
 }

@@ -189,7 +189,7 @@ func TestTree_DryRunReplyPrecedesAnsweredRequestCount(t *testing.T) {
 			t.Fatalf("the trial that waits for record %d is not answered first", waits)
 		}
 		if m, ok := wait.For(t, got).(*responder.AnsweredCount); !ok || m.Answered != uint64(waits) {
-			t.Errorf("%+v, not %d answers", m, waits)
+			t.Errorf("got %+v, want a count of %d answers", m, waits)
 		}
 	}
 }

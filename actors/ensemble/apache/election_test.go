@@ -36,7 +36,7 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 		}
 		d := wire.NewDecoder(head)
 		if version, id := d.Int64(), d.Int64(); version != electionVersion || id != 201 {
-			t.Errorf("version %d, server %d", version, id)
+			t.Errorf("got protocol version %d from server %d, want %d from 201", version, id, electionVersion)
 		}
 		if _, err := io.ReadFull(conn, make([]byte, d.Int32())); err != nil {
 			t.Error(err)

@@ -158,7 +158,7 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(1, 9, 1), newRequest(1, 9, 2), newRequest(2, 9, 3)}})
 	first, committed := b.records()
 	if len(first) != 3 || committed != wire.MakeZxid(4, 10) {
-		t.Fatalf("%d records, committed %v", len(first), committed)
+		t.Fatalf("got %d records, committed %v; want 3, committed 0x40000000a", len(first), committed)
 	}
 	for i, r := range first {
 		want := newRequest(wire.SessionID(1+i/2), 9, wire.Xid(1+i))

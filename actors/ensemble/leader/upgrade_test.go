@@ -20,7 +20,7 @@ func TestLeader_LogsWhatAnUpgradeWaitsFor(t *testing.T) {
 	l.zab.Step(zab.Start{}, nil)
 	l.watchUpgrade()
 	if log.Len() > 0 {
-		t.Errorf("at once: %s", &log)
+		t.Errorf("the leader logged too early: %s", &log)
 	}
 	for range 3 {
 		l.started = l.started.Add(-restartTime)

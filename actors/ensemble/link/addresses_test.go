@@ -46,7 +46,7 @@ func TestLink_UsesAnyWorkingAddress(t *testing.T) {
 	eventually(t, "a dial succeeds in time", func() bool { c, err = from.dial(t.Context(), nameOf(1)); return err == nil })
 	defer c.Close()
 	if got := c.RemoteAddr().String(); got != "127.0.0.3:"+ports[1] {
-		t.Errorf("connected to %s", got)
+		t.Errorf("connected to %s, want 127.0.0.3:%s", got, ports[1])
 	}
 }
 

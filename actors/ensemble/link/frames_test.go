@@ -22,7 +22,7 @@ func FuzzFrames(f *testing.F) {
 		}
 		if h, err := readHeartbeat(payload); err == nil {
 			if again, err := readHeartbeat(h.append(nil)); err != nil || again != h {
-				t.Errorf("heartbeat %x", payload)
+				t.Errorf("heartbeat %x does not survive a round trip", payload)
 			}
 		}
 		_ = isBytesValue(b)
@@ -37,7 +37,7 @@ func TestReassembly_EnforcesSizeLimit(t *testing.T) {
 		}
 	}
 	if m := p.join(); len(m) != 100 || p.size != 0 {
-		t.Errorf("%d bytes, %d left", len(m), p.size)
+		t.Errorf("join returned %d bytes and left %d, want 100 and 0", len(m), p.size)
 	}
 	if err := p.add(make([]byte, 101), 100); err == nil {
 		t.Error("a message over the limit is accepted")
@@ -50,7 +50,7 @@ func TestReassembly_EnforcesSizeLimit(t *testing.T) {
 func TestUvarintSize_MatchesEncoding(t *testing.T) {
 	for n, want := range map[uint64]int{0: 1, 127: 1, 128: 2, 1<<14 - 1: 2, 1 << 14: 3, fragmentSize: 3} {
 		if got := uvarintSize(n); got != want {
-			t.Errorf("%d takes %d", n, got)
+			t.Errorf("uvarintSize(%d) = %d, want %d", n, got, want)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestCompare_CountsDifferingVoters(t *testing.T) {
 		{nil, nil, 0, ""},
 	} {
 		if voters, got := CompareMemberships(c.mine, c.theirs); voters != c.voters || !strings.HasPrefix(got, c.differences) || c.differences == "" && got != "" {
-			t.Errorf("%v and %v: %d, %q", c.mine, c.theirs, voters, got)
+			t.Errorf("CompareMemberships(%v, %v) = %d, %q; want %d, %q", c.mine, c.theirs, voters, got, c.voters, c.differences)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func TestLink_WarnsIfMembershipDiffersByOneVoter(t *testing.T) {
 	for _, s := range []*testServer{a, b} {
 		s.log.has(t, "server 3 is", `"level":"warn"`)
 		if n := strings.Count(s.log.String(), "server 3 is"); n != 1 {
-			t.Errorf("warned %d times", n)
+			t.Errorf("warned %d times about server 3, want once", n)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestLink_OwnerCanRejectPeer(t *testing.T) {
 	a.log.has(t, "ensemble X is not", `"level":"warn"`)
 	b.log.has(t, "ensemble X is not", "rejected_by_peer", `"level":"warn"`)
 	if n := strings.Count(a.log.String(), "ensemble X is not"); n != 1 {
-		t.Errorf("logged %d times", n)
+		t.Errorf("logged the cluster id mismatch %d times, want once", n)
 	}
 	if e.isUp.Load() {
 		t.Error("up")

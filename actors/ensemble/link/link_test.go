@@ -64,7 +64,7 @@ func TestLink_DeliversAnyLength(t *testing.T) {
 	}
 	for i, want := range sent {
 		if m := receive(t, "a message", b.links[1].got); !bytes.Equal(m, want) {
-			t.Fatalf("%d: %d bytes of %d", i, len(m), len(want))
+			t.Fatalf("message %d differs: got %d bytes, want %d", i, len(m), len(want))
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestLink_BreaksOnATooLongMessage(t *testing.T) {
 	again(t, a, b)
 	a.send(2, one(make([]byte, 1<<20)))
 	if m := receive(t, "a message", b.links[1].got); len(m) != 1<<20 {
-		t.Fatalf("%d bytes", len(m))
+		t.Fatalf("got a message of %d bytes, want 1 MiB", len(m))
 	}
 	a.send(2, one(make([]byte, 1<<20+1)))
 	if err := receive(t, "down", a.links[2].downs); !strings.Contains(err.Error(), "1048577 bytes") {
@@ -120,7 +120,7 @@ func TestLink_DropsOldMessagesAfterReconnect(t *testing.T) {
 		again(t, a, b)
 		for len(b.links[1].got) > 0 {
 			if m := <-b.links[1].got; !bytes.Equal(m, number(round)) {
-				t.Fatalf("round %d: %x", round, m)
+				t.Fatalf("round %d: got message %x, want the round's number", round, m)
 			}
 		}
 		exchange(t, a, b)
@@ -151,7 +151,7 @@ func TestLink_BreaksWhenDeliverFails(t *testing.T) {
 	receive(t, "down", a.links[2].downs)
 	meet(t, a, b)
 	if taken != 3 {
-		t.Errorf("%d were delivered", taken)
+		t.Errorf("%d messages were delivered, want 3", taken)
 	}
 }
 

@@ -81,7 +81,7 @@ func TestPeer_ResetsEpochsOnlyForStandalonePeer(t *testing.T) {
 		})
 		s.Tell(&asked{peer: 3, hasData: true, alone: alone})
 		if m := actortest.Next[*elector.PeerProbeResult](electing); !m.HasData || m.Older != alone {
-			t.Errorf("alone: %v; %+v", alone, m)
+			t.Errorf("formerly standalone = %v: got %+v, want data that is older only in that case", alone, m)
 		}
 		if alone {
 			actortest.Next[*txlog.ResetEpochs](log)

@@ -18,7 +18,7 @@ func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
 	current := root.Spawn(actor.PropsFromFunc(func(c actor.Context) { got <- c.Message() }))
 	p := New(Options{})
 	if d := p.lost(root, 2, new(atomic.Int32)); d.peer != 2 || d.told != nil {
-		t.Errorf("without a role: %+v", d)
+		t.Errorf("without a role: got %+v, want peer 2 and nobody to tell", d)
 	}
 	p.route.Store(current)
 	if d := p.lost(root, 2, new(atomic.Int32)); d.told != current {

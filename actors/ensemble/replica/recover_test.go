@@ -140,7 +140,7 @@ func TestRecover_FromTheLogAlone(t *testing.T) {
 		t.Fatalf("recovered %+v, %v; want the tree at zxid 20, without a checkpoint", r, err)
 	}
 	if got := r.tree.Ephemerals(7); len(got) != 19 {
-		t.Errorf("%d ephemerals", len(got))
+		t.Errorf("session 7 has %d ephemerals, want 19", len(got))
 	}
 }
 
@@ -154,7 +154,7 @@ func TestRecover_FromCheckpointAndLog(t *testing.T) {
 		r, err := d.recover()
 		if err != nil || r.tree.Applied() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != at || r.tree.Counts() != want.Counts() ||
 			r.tree.ClusterVersion() != schema.MaxClusterVersion {
-			t.Errorf("checkpoint at %v: %+v, %v", at, r, err)
+			t.Errorf("checkpoint at %v: recovered %+v, %v; want the latest cluster version", at, r, err)
 		}
 	}
 }

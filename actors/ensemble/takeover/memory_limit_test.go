@@ -21,7 +21,7 @@ func TestLimitByMemory_FailsBeforeMemoryRunsOut(t *testing.T) {
 	b.room = func() int64 { return all - 2*b.read } // simulate two bytes of memory per byte read
 	n, err := io.Copy(io.Discard, b)
 	if !errors.Is(err, zookeeper.ErrOutOfMemory) || n < all/4 || n > all/2 {
-		t.Errorf("%d bytes, %v", n, err)
+		t.Errorf("read %d bytes, error %v; want ErrOutOfMemory after a quarter to a half of the input", n, err)
 	}
 }
 

@@ -20,7 +20,7 @@ func TestAuthenticate_DigestHashesMatchZooKeeper(t *testing.T) {
 		a := Settings{DigestAlg: c.alg}
 		ids, verdict := a.Authenticate("digest", []byte(c.credentials))
 		if want := []wire.ID{{Scheme: "digest", ID: c.want}}; verdict != Authenticated || !reflect.DeepEqual(ids, want) {
-			t.Errorf("%s of %q: %v, %v", c.alg, c.credentials, ids, verdict)
+			t.Errorf("%s digest of %q = %v, %v; want %v", c.alg, c.credentials, ids, verdict, want)
 		}
 	}
 	a, b, c := Settings{DigestAlg: "SHA1"}, Settings{DigestAlg: "SHA-256"}, Settings{DigestAlg: "SHA3-256"}

@@ -20,7 +20,7 @@ func TestKeys_ReadsKeytoolAndOpenSSLStores(t *testing.T) {
 	for _, name := range []string{"keytool-rsa.jks", "keytool-ec.p12", "openssl.p12", "openssl.pem"} {
 		keys, err := Keys(read(t, name), certtest.Password)
 		if err != nil || len(keys) != 1 || len(keys[0].Certificate) != 2 || keys[0].Leaf.Subject.CommonName != "zk1.example" {
-			t.Errorf("%s: %d keys, %v", name, len(keys), err)
+			t.Errorf("%s: got %d keys, error %v; want one key for zk1.example with a chain of 2", name, len(keys), err)
 		}
 	}
 	for _, name := range []string{"keytool-trust.jks", "keytool-trust.p12", "openssl-trust.pem"} {
@@ -118,7 +118,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 		}
 		slices.Sort(names)
 		if got := strings.Join(names, " "); err != nil || got != c.trusted {
-			t.Errorf("%s trusts %s, %v", c.name, got, err)
+			t.Errorf("%s trusts %s, error %v; want %s", c.name, got, err, c.trusted)
 		}
 		if _, err := Authorities(c.data, "hunter2"); err == nil || !strings.Contains(err.Error(), "the password is wrong") {
 			t.Errorf("%s with a wrong password: %v", c.name, err)

@@ -159,7 +159,7 @@ func TestCheck_RejectsRevokedIntermediate(t *testing.T) {
 	chain := []*x509.Certificate{leaf.Certificate, between.Certificate, r.ca.Certificate}
 	c := New(Methods{CRL: true})
 	if err := c.check(t.Context(), chain[1:]); !errors.Is(err, ErrRevoked) {
-		t.Errorf("got %v", err)
+		t.Errorf("check = %v, want ErrRevoked", err)
 	}
 	if err := c.CheckAny(t.Context(), [][]*x509.Certificate{chain[1:], {leaf.Certificate, r.ca.Certificate}}); err != nil {
 		t.Errorf("another chain is good: %v", err)

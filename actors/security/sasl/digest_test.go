@@ -27,7 +27,7 @@ func TestDigest_AcceptsTokensRecordedFromZooKeeper(t *testing.T) {
 		s := &digestServer{passwords: onePassword(bob), nonce: r.nonce}
 		a, err := s.Step([]byte(r.token))
 		if err != nil || !a.Done || a.User != "bob" || string(a.Token) != r.proof {
-			t.Errorf("%s: %+v %v, not %s", r.client, a, err, r.proof)
+			t.Errorf("%s: %+v %v, want %s", r.client, a, err, r.proof)
 		}
 		for _, c := range []struct {
 			old, new string
@@ -110,7 +110,7 @@ func TestDigest_ServerHasToKnowThePassword(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, done, err := c.Step([]byte("rspauth=00000000000000000000000000000000")); err == nil || done {
-		t.Errorf("done %t, %v", done, err)
+		t.Errorf("wrong server proof: done = %t, error %v; want an error", done, err)
 	}
 }
 
@@ -121,7 +121,7 @@ func FuzzDigest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, token []byte) {
 		s := &digestServer{passwords: onePassword(bob), nonce: "drawn anew"}
 		if a, err := s.Step(token); err == nil {
-			t.Errorf("%q logs in: %+v", token, a)
+			t.Errorf("the invalid token %q was accepted: %+v", token, a)
 		}
 	})
 }

@@ -142,7 +142,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			_ = server.Close()
 		}()
 		if got, err = io.ReadAll(client); err != nil || !bytes.Equal(got, sent) {
-			t.Errorf("%s: %d bytes back, %v", tls.VersionName(version), len(got), err)
+			t.Errorf("%s: the echo has %d bytes, error %v; want what was sent", tls.VersionName(version), len(got), err)
 		}
 	}
 }
@@ -226,7 +226,7 @@ func TestListener_UnifiedPortAcceptsTLSAndPlaintext(t *testing.T) {
 	}
 	word := make([]byte, 4)
 	if _, err := io.ReadFull(p.accept(), word); err != nil || string(word) != "ruok" {
-		t.Errorf("got %q, %v", word, err)
+		t.Errorf("read %q, %v; want ruok", word, err)
 	}
 }
 
@@ -335,7 +335,7 @@ func TestListener_ClosesSilentConnection(t *testing.T) {
 	}
 	defer c.Close()
 	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("got %v", err)
+		t.Errorf("Read = %v, want EOF", err)
 	}
 }
 

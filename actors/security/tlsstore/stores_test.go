@@ -33,7 +33,7 @@ func TestReadSecret_IgnoresEncodingAndLineEnds(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := ReadSecret(path); got != c.want || err != nil {
-			t.Errorf("%s: got %q, %v", c.name, got, err)
+			t.Errorf("%s: ReadSecret = %q, %v; want %q", c.name, got, err, c.want)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func TestReadPEM_NormalizesEncodingAndIndentation(t *testing.T) {
 			t.Fatal(err)
 		}
 		if block, _ := pem.Decode(got); block == nil || string(pem.EncodeToMemory(block)) != plain {
-			t.Errorf("%s: got %q", name, got)
+			t.Errorf("%s: got %q, want the decrypted PEM block", name, got)
 		}
 	}
 }

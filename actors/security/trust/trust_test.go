@@ -91,7 +91,7 @@ func TestVerifyHost_MatchesAltNamesOrCommonName(t *testing.T) {
 		{certtest.Named(""), "localhost", false},
 	} {
 		if err := VerifyHost(certtest.SelfSigned(t, c.template).Certificate, c.host); (err == nil) != c.ok {
-			t.Errorf("%s %v for %s: %v", c.template.Subject, c.template.Hosts, c.host, err)
+			t.Errorf("VerifyHost(%s %v, %s) = %v, want accepted = %t", c.template.Subject, c.template.Hosts, c.host, err, c.ok)
 		}
 	}
 }

@@ -104,10 +104,10 @@ func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
 		l.Add(from(fmt.Sprintf("2001:db8::%x:%x", i>>8, i&0xff), 1), NewError(Reason([]string{"too long", "malformed"}[i%2])))
 	}
 	if n := len(l.kept); n > maxKept+2 {
-		t.Errorf("%d are kept", n)
+		t.Errorf("%d entries are kept, want at most %d", n, maxKept+2)
 	}
 	if n := len(out.read()); n > maxKept+2 {
-		t.Errorf("%d lines", n)
+		t.Errorf("%d lines were logged, want at most %d", n, maxKept+2)
 	}
 	l.Close()
 	told := 0

@@ -12,7 +12,7 @@ import (
 func TestLatency_TracksMinAvgMax(t *testing.T) {
 	var l Latency
 	if f := l.Stats(); f != (LatencyStats{}) {
-		t.Errorf("of nothing: %+v", f)
+		t.Errorf("Stats() without samples = %+v, want zero", f)
 	}
 	l.Observe(3*time.Millisecond, 2)
 	l.Observe(9*time.Millisecond, 1)
@@ -26,7 +26,7 @@ func TestLatency_TracksMinAvgMax(t *testing.T) {
 		t.Errorf("statistics = %+v, want min 0 and max 9ms", f)
 	}
 	if l.Reset(); l.Stats() != (LatencyStats{}) {
-		t.Errorf("after a reset: %+v", l.Stats())
+		t.Errorf("Stats() after Reset = %+v, want zero", l.Stats())
 	}
 }
 
@@ -87,7 +87,7 @@ func TestRegistry_TracksCurrentRole(t *testing.T) {
 	before := time.Now()
 	r.SetRole("leader")
 	if r.Role() != "leader" || r.RoleSince().Before(before) {
-		t.Errorf("then: %q since %v", r.Role(), r.RoleSince())
+		t.Errorf("got role %q since %v, want leader since the change", r.Role(), r.RoleSince())
 	}
 }
 
@@ -98,13 +98,13 @@ func TestSize_TracksLastMinMax(t *testing.T) {
 	}
 	var s Size
 	if got := stats(&s); got != [3]int64{-1, -1, -1} {
-		t.Errorf("of nothing: %v", got)
+		t.Errorf("stats without samples = %v, want -1 for each", got)
 	}
 	for _, n := range []int{48, 0, 200, 100} {
 		s.Observe(n)
 	}
 	if got := stats(&s); got != [3]int64{100, 0, 200} {
-		t.Errorf("got %v", got)
+		t.Errorf("stats = %v, want [100 0 200]", got)
 	}
 	r := NewRegistry()
 	r.Ensemble.ProposalSize.Observe(5)

@@ -9,7 +9,7 @@ import (
 func TestSummary_ComputesTotalsAndQuantiles(t *testing.T) {
 	var s Summary
 	if got := s.Totals(); got != (Totals{}) || !math.IsNaN(s.Quantiles(0.5)[0]) {
-		t.Errorf("of nothing: %+v", got)
+		t.Errorf("Totals() without samples = %+v, want zero and NaN quantiles", got)
 	}
 	s.EnableQuantiles()
 	for v := range int64(1000) {
@@ -24,7 +24,7 @@ func TestSummary_ComputesTotalsAndQuantiles(t *testing.T) {
 		}
 	}
 	if s.Reset(); s.Totals() != (Totals{}) || !math.IsNaN(s.Quantiles(0.5)[0]) {
-		t.Errorf("after a reset: %+v, %v", s.Totals(), s.Quantiles(0.5))
+		t.Errorf("after Reset: got %+v, %v; want zero and NaN quantiles", s.Totals(), s.Quantiles(0.5))
 	}
 }
 

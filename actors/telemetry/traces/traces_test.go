@@ -64,6 +64,6 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 		}
 	}
 	if len(spans) != 4 {
-		t.Errorf("%d spans", len(spans))
+		t.Errorf("got %d spans, want 4", len(spans))
 	}
 }

@@ -37,7 +37,7 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 	h := History{began: time.Now()}
 	if ops, all := h.Since(0); len(ops) != 0 || all != 0 {
-		t.Errorf("%d of %d", len(ops), all)
+		t.Errorf("an empty history returned %d of %d operations", len(ops), all)
 	}
 	var times []time.Duration
 	for range 5*partSize + 7 {
@@ -46,13 +46,13 @@ func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 		times = append(times, o.Ended)
 	}
 	if got := h.All(); len(got) != len(times) || got[len(got)-1].Ended != times[len(times)-1] {
-		t.Errorf("%d operations of %d", len(got), len(times))
+		t.Errorf("got %d operations, want %d in order", len(got), len(times))
 	}
 	for _, since := range []int{0, 1, partSize, 3*partSize + 5, 5 * partSize, len(times) - 1} {
 		ops, all := h.Since(times[since])
 		before := len(ops) - (len(times) - since)
 		if all != len(times) || ops[before].Ended != times[since] || before < min(since, partSize) || before > 3*partSize {
-			t.Errorf("since %d: %d of %d", since, len(ops), all)
+			t.Errorf("Since(%d) returned %d of %d operations, which is the wrong range", since, len(ops), all)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 	same(t, "logins by Kerberos", answers)
 	if a := answers[servers.Troupe]; !strings.Contains(a, "sasl:alice@EXAMPLE.COM] owns") || !strings.Contains(a, "sasl:kafka@EXAMPLE.COM] owns") ||
 		strings.Count(a, ": AuthFailed\n") != 2 {
-		t.Errorf("Troupe:\n%s", a)
+		t.Errorf("want two AuthFailed, Troupe's client got:\n%s", a)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
 	same(t, "logins by DIGEST-MD5", answers)
 	if a := answers[servers.Troupe]; !strings.Contains(a, "Bob: SaslAuthenticated [ip:127.0.0.1, sasl:bob] owns sasl:bob, reads /bobs\n") ||
 		!strings.Contains(a, "Ann: SaslAuthenticated [ip:127.0.0.1, sasl:ann] owns sasl:ann, NOAUTH\n") || !strings.Contains(a, "Wrong: AuthFailed") {
-		t.Errorf("Troupe:\n%s", a)
+		t.Errorf("want Ann accepted and Wrong refused, Troupe's client got:\n%s", a)
 	}
 }
 

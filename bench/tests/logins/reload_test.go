@@ -74,7 +74,7 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	want := func(what string, trust, own *certtest.Identity, serial fmt.Stringer) {
 		t.Helper()
 		if got, err := s.dial(t, trust, own); err != nil || got != serial.String() {
-			t.Errorf("%s: certificate %s, %v", what, got, err)
+			t.Errorf("%s: got certificate %s, error %v; want %s", what, got, err, serial.String())
 		}
 	}
 	want("at the start", old, oldClient, first.Certificate.SerialNumber)

@@ -45,7 +45,7 @@ func TestAccessControl_CannotBeBypassed(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _ = a.Body.Close(); a.StatusCode < 400 {
-			t.Errorf("%s %s by %q: %s", one.method, one.path, one.headers, a.Status)
+			t.Errorf("%s %s with headers %q = %s, want a refusal", one.method, one.path, one.headers, a.Status)
 		}
 	}
 	if status, _, _ := fetch(t, "GET", s.commands+"/commands/snapshot", "digest super:test", ""); status != http.StatusOK {

@@ -367,7 +367,7 @@ func (p *securitySetup) tryCommands(t *testing.T, rows *table, column int) {
 	_, page := p.fetch(t, principal{}, "GET", "/commands", "", nil)
 	names := regexp.MustCompile(`/commands/(\w+)"`).FindAllStringSubmatch(page, -1)
 	if len(names) < 30 {
-		t.Fatalf("only %d commands", len(names))
+		t.Fatalf("found only %d admin commands, want at least 30", len(names))
 	}
 	for _, name := range names {
 		method, path := "GET", "/commands/"+name[1]+arguments[name[1]]

@@ -46,7 +46,7 @@ func TestKeeper_WordsSnapshotAndTransferLeadership(t *testing.T) {
 	for _, next := range all {
 		wait.Until(t, "the server has a leader to ask", func() bool { return next.facts.Mode() != "" })
 		if got := next.say(t, "rqld"); got != "Sent leadership request to leader." {
-			t.Fatalf("rqld: %q", got)
+			t.Fatalf("rqld = %q, want Keeper's confirmation", got)
 		}
 		wait.Until(t, "the server that asked for it leads", func() bool { return next.facts.Mode() == monitor.Leader })
 		wait.Until(t, "it has both followers", func() bool {
@@ -56,7 +56,7 @@ func TestKeeper_WordsSnapshotAndTransferLeadership(t *testing.T) {
 	}
 	last := all[2]
 	if got := last.say(t, "ydld"); got != "Sent yield leadership request to leader." {
-		t.Fatalf("ydld: %q", got)
+		t.Fatalf("ydld = %q, want Keeper's confirmation", got)
 	}
 	wait.Until(t, "another server leads", func() bool { return last.facts.Mode() == monitor.Follower })
 	if _, err := c.Create(t.Context(), "/b", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {

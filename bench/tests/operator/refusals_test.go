@@ -93,7 +93,7 @@ func TestHealth_LeaderlessMemberIsLiveButNotReady(t *testing.T) {
 	shows(t, s.commands+"/readyz", http.StatusServiceUnavailable, `\[-\] leader: `)
 	shows(t, s.commands+"/livez", http.StatusOK, "")
 	if _, text, _ := fetch(t, "GET", s.commands+"/commands/ruok", "", ""); !strings.Contains(text, "not currently serving") {
-		t.Errorf("ruok: %s", text)
+		t.Errorf("ruok = %s, want \"not currently serving\"", text)
 	}
 	if text := shows(t, s.export, http.StatusOK, "\nlooking_count "); strings.Contains(text, "\nznode_count ") {
 		t.Errorf("without a leader Prometheus gets %s", text)

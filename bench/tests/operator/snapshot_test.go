@@ -27,7 +27,7 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 	status, body, header := fetch(t, "GET", s.commands+"/commands/snap", "digest root:pw", "")
 	zxid, whole := strings.CutPrefix(header.Get("last_zxid"), "0x")
 	if status != 200 || !whole || header.Get("snapshot_size") != fmt.Sprint(len(body)) || header.Get("Content-Type") != "application/octet-stream" {
-		t.Fatalf("%d, %d bytes, %v", status, len(body), header)
+		t.Fatalf("got status %d, %d bytes, headers %v; want 200 and a complete snapshot", status, len(body), header)
 	}
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "version-2"), 0o755); err != nil {
@@ -41,6 +41,6 @@ func TestSnapshot_IsAValidZooKeeperSnapshot(t *testing.T) {
 		t.Errorf("the last znode written before: %q, %v", data, err)
 	}
 	if status, text, header := fetch(t, "GET", s.commands+"/commands/snapshot?streaming=false", "ip", ""); status != 200 || header.Get("last_zxid") == "" || !strings.Contains(text, `"error" : null`) {
-		t.Errorf("without streaming: %d %s", status, text)
+		t.Errorf("without streaming: got %d %s, want 200 with last_zxid and no error", status, text)
 	}
 }

@@ -41,7 +41,7 @@ func (u *user) ask(method, path, body string) (status int, answer map[string]any
 	}
 	if given, _, ok := strings.Cut(a.Header.Get("Set-Cookie"), ";"); ok {
 		if u.cookie = given; !strings.Contains(a.Header.Get("Set-Cookie"), "; HttpOnly; SameSite=Strict") {
-			u.t.Errorf("cookie: %s", a.Header.Get("Set-Cookie"))
+			u.t.Errorf("got cookie %s, want HttpOnly and SameSite=Strict", a.Header.Get("Set-Cookie"))
 		}
 	}
 	_ = json.Unmarshal(text, &answer) // a refusal may be plain text
@@ -55,7 +55,7 @@ func (u *user) hasToWait(login string) {
 	for delay := time.Second; ; delay *= 2 {
 		began := time.Now()
 		if status, answer := u.ask("POST", "login", strings.Replace(login, "pw", delay.String(), 1)); status != 401 || answer["reason"] != "unknown" {
-			u.t.Fatalf("a wrong password: %d %v", status, answer)
+			u.t.Fatalf("wrong password: got %d %v, want 401", status, answer)
 		}
 		status, answer := u.ask("POST", "login", login)
 		if status == 429 && answer["reason"] == "wait" {

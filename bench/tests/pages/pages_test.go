@@ -72,7 +72,7 @@ func TestTroubleshooting_ListedFilesAreSafeToDelete(t *testing.T) {
 	t.Parallel()
 	rows := regexp.MustCompile("(?m)^\\| (`.*`) \\|").FindAllStringSubmatch(below(t, "troubleshooting", "## The disk is full"), -1)
 	if len(rows) < 3 {
-		t.Fatalf("%d rows", len(rows))
+		t.Fatalf("found %d table rows, want at least 3", len(rows))
 	}
 	var files []string
 	for _, row := range rows {

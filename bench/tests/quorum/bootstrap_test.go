@@ -68,7 +68,7 @@ func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 		e.inAnyOrder(0, 1, 2)
 		e.up()
 		if tree := e.agree(); tree[mark].Data != mark {
-			t.Fatalf("%s is %+v", mark, tree[mark])
+			t.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	e.inAnyOrder(0, 1, 2)
 	e.up()
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Fatalf("%s is %+v", mark, tree[mark])
+		t.Fatalf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 
 	// One server loses its disk, and the stored membership with it.
@@ -185,7 +185,7 @@ func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
 	trusting, limit = true, waiting
 	e.up(0, 1, 2)
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 

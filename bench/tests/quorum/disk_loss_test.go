@@ -109,7 +109,7 @@ func TestFirstStart_MajorityBootstraps(t *testing.T) {
 	e.put(0, mark)
 	e.up(2)
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -141,7 +141,7 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 	e.says(2, "ensemble")
 	e.says(0, "refused")
 	if tree := e.agree(0, 1); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 

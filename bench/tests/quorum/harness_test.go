@@ -205,7 +205,7 @@ func (e *ensemble) never(what string, d time.Duration, happens func() bool) {
 	e.Helper()
 	for deadline := time.Now().Add(d); time.Now().Before(deadline); time.Sleep(interval) {
 		if happens() {
-			e.Fatalf("it happened: %s", what)
+			e.Fatalf("this must not happen: %s", what)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestMyID_InvalidFileFailsStartup(t *testing.T) {
 				t.Fatal("it started")
 			}
 			if text := err.Error(); !strings.Contains(text, c.says) || !strings.Contains(text, "ended with status") {
-				t.Errorf("it says: %s", text)
+				t.Errorf("got error %s, want an exit with %q", text, c.says)
 			}
 		})
 	}
@@ -103,7 +103,7 @@ func TestMembership_OneExtraVoterWarns(t *testing.T) {
 	e.says(0, "membership differs from this server's")
 	e.put(2, mark)
 	if tree := e.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -228,7 +228,7 @@ func TestObserver_ServesButDoesNotVote(t *testing.T) {
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}})
 	const observer = 3
 	if mode := e.mode(observer); mode != "observer" {
-		t.Errorf("Mode: %s", mode)
+		t.Errorf("mode = %s, want observer", mode)
 	}
 	l := e.load(4, 10)
 	l.more(200)

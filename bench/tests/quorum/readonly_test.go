@@ -32,7 +32,7 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 		t.Errorf("read-only %v, it reads %q: %v", reader.ReadOnly(), data, err)
 	}
 	if _, err := reader.Set(e.within(waitTimeout), "/a", nil, client.AnyVersion); !errors.Is(err, wire.NotReadOnly) {
-		t.Errorf("a write: %v", err)
+		t.Errorf("write on a read-only server = %v, want NotReadOnly", err)
 	}
 	if _, err := e.dial(cut, client.Options{ReadOnly: true, Session: lasting.SessionID(), Password: lasting.Password()}); err == nil {
 		t.Error("a session of the ensemble goes on without a leader")

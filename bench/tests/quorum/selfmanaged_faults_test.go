@@ -35,7 +35,7 @@ func TestSelfManaged_NewServersWaitForFirstOne(t *testing.T) {
 	g.up(0)
 	g.has(0, 3, 0)
 	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -86,7 +86,7 @@ func TestSelfManaged_FormerMembersFormNoQuorum(t *testing.T) {
 	g.up(0)
 	g.has(0, 5, 0)
 	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -111,7 +111,7 @@ func TestSelfManaged_WipedMajorityWaitsForOperator(t *testing.T) {
 	g.more = nil
 	g.up()
 	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -224,7 +224,7 @@ func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	g.up()
 	g.has(0, 5, 0)
 	if tree := g.agree(); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 

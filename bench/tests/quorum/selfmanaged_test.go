@@ -41,7 +41,7 @@ func TestSelfManaged_BootstrapsOnceAllAnswer(t *testing.T) {
 	g.show()
 	g.up(0, 2)
 	if tree := g.agree(0, 2); tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }
 
@@ -116,6 +116,6 @@ func TestSelfManaged_GrowsShrinksAndRejoins(t *testing.T) {
 	tree := g.agree()
 	l.account(tree)
 	if tree[mark].Data != mark {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}
 }

@@ -61,7 +61,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	moved, err := e.resume(conn, to)
 	e.must(err)
 	if moved.SessionID() != conn.SessionID() {
-		t.Errorf("resumed %v as %v", conn.SessionID(), moved.SessionID())
+		t.Errorf("resuming session %v gave session %v", conn.SessionID(), moved.SessionID())
 	}
 	select {
 	case <-conn.Done():
@@ -70,7 +70,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	}
 	paths, err := moved.Ephemerals(e.within(waitTimeout), "/")
 	if err != nil || !slices.Equal(paths, []string{ephemeral}) {
-		t.Errorf("ephemerals %q, %v", paths, err)
+		t.Errorf("ephemerals = %q, %v; want %s", paths, err, ephemeral)
 	}
 	_, err = e.dial(leader, client.Options{Session: conn.SessionID(), Password: make([]byte, wire.PasswordSize)})
 	if !errors.Is(err, client.ErrSessionExpired) {
@@ -143,7 +143,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	select {
 	case w := <-events:
 		if w.Type != wire.EventNodeCreated || w.Path != "/news" {
-			t.Errorf("event %+v", w)
+			t.Errorf("got event %+v, want NodeCreated for /news", w)
 		}
 	case <-time.After(waitTimeout):
 		t.Error("no event")
@@ -268,6 +268,6 @@ func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	e.Heal()
 	e.up()
 	if tree := e.agree(); !strings.HasPrefix(tree[mark].Data, "new") {
-		t.Errorf("%s is %+v", mark, tree[mark])
+		t.Errorf("%s = %+v, want the newer data", mark, tree[mark])
 	}
 }

@@ -30,7 +30,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 		}
 		zooCfg := filepath.Join(e.Dir(0), "zoo.cfg")
 		if out, err := exec.Command(spec.Binary, "check", zooCfg).CombinedOutput(); err == nil || !strings.Contains(string(out), "1 2 3") {
-			t.Errorf("troupe check: %v, %s", err, out)
+			t.Errorf("troupe check = %v, %s; want an error that lists servers 1 2 3", err, out)
 		}
 	}
 	growing := filepath.Join(t.TempDir(), "zoo.cfg")

@@ -43,7 +43,7 @@ func goZkResume(t *testing.T, f form) {
 	p.refuse(false)
 	z.awaitState(zk.StateHasSession, 2)
 	if z.SessionID() != id {
-		t.Errorf("session %x, was %x", z.SessionID(), id)
+		t.Errorf("got session %x after the reconnect, want %x", z.SessionID(), id)
 	}
 	// The order among catch-up events follows the client's own list of watches.
 	wait.Until(t, "catch-up events", func() bool {
@@ -52,7 +52,7 @@ func goZkResume(t *testing.T, f form) {
 	})
 	other.catchUp()
 	if _, stat := other.mustGet("/gozk-resume/eph"); stat.EphemeralOwner != id {
-		t.Errorf("owner %x, session %x", stat.EphemeralOwner, id)
+		t.Errorf("ephemeralOwner = %x, want %x", stat.EphemeralOwner, id)
 	}
 	if data, _ := z.mustGet("/gozk-resume/joe"); data != "joe's" {
 		t.Errorf("data = %q, want joe's", data)
@@ -73,7 +73,7 @@ func goZkExpired(t *testing.T, f form) {
 	z.mustCreateWith("/gozk-expired", "", zk.FlagEphemeral, worldACL)
 	other.catchUp()
 	if there, _, _, err := other.ExistsW("/gozk-expired"); err != nil || !there {
-		t.Fatalf("ephemeral node: %t, %v", there, err)
+		t.Fatalf("ExistsW = %t, %v; want the ephemeral to exist", there, err)
 	}
 	id := z.SessionID()
 	p.endSession()
@@ -81,7 +81,7 @@ func goZkExpired(t *testing.T, f form) {
 	z.awaitState(zk.StateExpired, 1)
 	z.awaitState(zk.StateHasSession, 2)
 	if z.SessionID() == id {
-		t.Errorf("session %x again", id)
+		t.Errorf("the expired session %x was resumed", id)
 	}
 }
 
@@ -97,7 +97,7 @@ func goZkSilent(t *testing.T, f form) {
 	z.mustCreateWith("/gozk-silent", "", zk.FlagEphemeral, worldACL)
 	other.catchUp()
 	if there, _, _, err := other.ExistsW("/gozk-silent"); err != nil || !there {
-		t.Fatalf("ephemeral node: %t, %v", there, err)
+		t.Fatalf("ExistsW = %t, %v; want the ephemeral to exist", there, err)
 	}
 	last := time.Now()
 	if _, err := z.Sync("/"); err != nil { // this request is the session's last heartbeat
@@ -136,6 +136,6 @@ func goZkPipelined(t *testing.T, f form) {
 	wg.Wait()
 	_, stat := z.mustGet("/gozk-pipe")
 	if stat.NumChildren != writers*each || stat.Cversion != writers*each || stat.Pzxid < stat.Czxid+writers*each {
-		t.Errorf("after %d creates: %+v", writers*each, stat)
+		t.Errorf("after %d creates, the parent's Stat is wrong: %+v", writers*each, stat)
 	}
 }

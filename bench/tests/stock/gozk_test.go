@@ -31,7 +31,7 @@ func goZkData(t *testing.T, f form) {
 		Czxid: born.Czxid, Mzxid: born.Czxid, Pzxid: born.Czxid, Ctime: born.Ctime, Mtime: born.Ctime, DataLength: 3,
 	}
 	if data != "one" || born != want || born.Czxid <= 0 || born.Ctime < before || born.Ctime > time.Now().UnixMilli() {
-		t.Fatalf("after create: %q %+v", data, born)
+		t.Fatalf("the new znode has the wrong data or Stat: %q %+v", data, born)
 	}
 
 	set := z.mustSet("/gozk-data", "three")
@@ -65,7 +65,7 @@ func goZkData(t *testing.T, f form) {
 	_, _, err = z.Children("/gozk-nothing")
 	wantErr(t, "children of nothing", err, zk.ErrNoNode)
 	if path, err := z.Sync("/gozk-data"); err != nil || path != "/gozk-data" {
-		t.Errorf("sync: %q, %v", path, err)
+		t.Errorf("Sync = %q, %v; want /gozk-data", path, err)
 	}
 	if data, stat := z.mustGet("/gozk-data"); data != "three" || stat != want {
 		t.Errorf("after all that was refused: %q %+v, want %+v", data, stat, want)
@@ -98,24 +98,24 @@ func goZkKinds(t *testing.T, f form) {
 	z.mustCreateWith("/gozk-kinds/eph", "", zk.FlagEphemeral, worldACL)
 	other.catchUp()
 	if _, stat := other.mustGet("/gozk-kinds/eph"); stat.EphemeralOwner != z.SessionID() {
-		t.Errorf("owner %x, session %x", stat.EphemeralOwner, z.SessionID())
+		t.Errorf("ephemeralOwner = %x, want %x", stat.EphemeralOwner, z.SessionID())
 	}
 	_, err := z.Create("/gozk-kinds/eph/child", nil, 0, worldACL)
 	wantErr(t, "child of an ephemeral", err, zk.ErrNoChildrenForEphemerals)
 
 	name, err := z.CreateContainer("/gozk-kinds/box", []byte("b"), zk.FlagContainer, worldACL)
 	if err != nil || name != "/gozk-kinds/box" {
-		t.Fatalf("container: %q, %v", name, err)
+		t.Fatalf("creating a container = %q, %v; want /gozk-kinds/box", name, err)
 	}
 	name, err = z.CreateTTL("/gozk-kinds/ttl", []byte("t"), zk.FlagTTL, worldACL, 300*time.Millisecond)
 	if err != nil || name != "/gozk-kinds/ttl" {
-		t.Fatalf("TTL node: %q, %v", name, err)
+		t.Fatalf("creating a TTL node = %q, %v; want /gozk-kinds/ttl", name, err)
 	}
 	_, err = z.CreateTTL("/gozk-kinds/never", nil, zk.FlagTTL, worldACL, -time.Second)
 	wantErr(t, "negative TTL", err, zk.ErrBadArguments)
 	z.mustCreate("/gozk-kinds/box/kid", "")
 	if data, stat := z.mustGet("/gozk-kinds/box"); data != "b" || stat.EphemeralOwner != 0 {
-		t.Errorf("container: %q %+v", data, stat)
+		t.Errorf("the container is %q %+v, want data b and no owner", data, stat)
 	}
 	z.mustDelete("/gozk-kinds/box/kid")
 	wait.Until(t, "emptied container gone", func() bool { return !z.exists("/gozk-kinds/box") })
@@ -194,7 +194,7 @@ func goZkMulti(t *testing.T, f form) {
 		&zk.DeleteRequest{Path: "/gozk-multi/s-0000000000", Version: 0},
 	)
 	if err != nil || len(got) != 5 || got[0].String != "/gozk-multi/s-0000000000" || got[1].String != "/gozk-multi/a" {
-		t.Fatalf("multi: %+v, %v", got, err)
+		t.Fatalf("Multi = %+v, %v; want 5 results with the created paths", got, err)
 	}
 	_, a := z.mustGet("/gozk-multi/a")
 	_, parent := z.mustGet("/gozk-multi")
@@ -219,7 +219,7 @@ func goZkMulti(t *testing.T, f form) {
 		t.Errorf("a failed multi moved the counter: %s", name)
 	}
 	if got, err := z.Multi(); err != nil || len(got) != 0 {
-		t.Errorf("empty multi: %+v, %v", got, err)
+		t.Errorf("empty Multi = %+v, %v; want no results", got, err)
 	}
 }
 
@@ -237,7 +237,7 @@ func goZkACL(t *testing.T, f form) {
 	z.mustCreateWith("/gozk-acl/mine", "secret", 0, zk.AuthACL(zk.PermAll))
 	acl, stat, err := z.GetACL("/gozk-acl/mine")
 	if err != nil || !slices.Equal(acl, zk.DigestACL(zk.PermAll, "ann", "pass")) || stat.Aversion != 0 {
-		t.Errorf("ACL %+v %+v, %v", acl, stat, err)
+		t.Errorf("GetACL = %+v %+v, %v; want ann's digest ACL at aversion 0", acl, stat, err)
 	}
 
 	other.catchUp()
@@ -263,7 +263,7 @@ func goZkACL(t *testing.T, f form) {
 
 	read := append(zk.WorldACL(zk.PermRead), zk.DigestACL(zk.PermAdmin|zk.PermWrite, "ann", "pass")...)
 	if stat, err := z.SetACL("/gozk-acl/mine", read, 0); err != nil || stat.Aversion != 1 || stat.Version != 0 {
-		t.Fatalf("setACL: %+v, %v", stat, err)
+		t.Fatalf("SetACL = %+v, %v; want aversion 1 and version 0", stat, err)
 	}
 	_, err = z.SetACL("/gozk-acl/mine", worldACL, 0)
 	wantErr(t, "setACL of an old version", err, zk.ErrBadVersion)
@@ -321,6 +321,6 @@ func goZkLock(t *testing.T, f form) {
 	}
 	last := connect(t, at.here).mustCreateWith("/gozk-lock/n-", "", zk.FlagSequence, worldACL)
 	if last != sequenceName("/gozk-lock/n-", contenders*rounds) {
-		t.Errorf("%s after %d locks", last, contenders*rounds)
+		t.Errorf("the next sequential name is %s, want the number %d", last, contenders*rounds)
 	}
 }

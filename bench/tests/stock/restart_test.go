@@ -161,7 +161,7 @@ func (s *survivor) goesOn(t *testing.T, z *conn) {
 func (s *survivor) owns(t *testing.T, z *conn) {
 	t.Helper()
 	if _, stat := z.mustGet("/restart/" + s.name + "-eph"); stat.EphemeralOwner != s.owner {
-		t.Errorf("%s: owner %x, was %x", s.name, stat.EphemeralOwner, s.owner)
+		t.Errorf("%s: ephemeralOwner = %x after the restart, want %x", s.name, stat.EphemeralOwner, s.owner)
 	}
 }
 
@@ -227,7 +227,7 @@ func (k *kept) check(t *testing.T, z *conn) {
 	t.Helper()
 	for path, want := range k.stat {
 		if data, stat := z.mustGet(path); data != k.data[path] || stat != want {
-			t.Errorf("%s: %q %+v, was %q %+v", path, data, stat, k.data[path], want)
+			t.Errorf("%s = %q %+v after the restart, want %q %+v", path, data, stat, k.data[path], want)
 		}
 	}
 	_, _, err := z.Get("/restart/kept/secret")

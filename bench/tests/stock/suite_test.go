@@ -58,7 +58,7 @@ func runSuite(t *testing.T, f form, cmd *exec.Cmd) {
 	case hung:
 		t.Errorf("still running after %s, %d cases done", suiteTime, cases)
 	case child.ExitCode() != 0:
-		t.Errorf("exit status %d", child.ExitCode())
+		t.Errorf("exit status = %d, want 0", child.ExitCode())
 	case cases == 0 || announced != fmt.Sprint(cases):
 		t.Errorf("%d cases told, %q announced", cases, announced)
 	}

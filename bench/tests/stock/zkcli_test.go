@@ -57,6 +57,6 @@ func zkCliShell(t *testing.T, f form) {
 	c.say("quit")
 	c.end() // whether it still prints its last event, Closed, is a race in zkCli
 	if code := c.child.ExitCode(); code != 0 {
-		t.Errorf("exit status %d", code)
+		t.Errorf("exit status = %d, want 0", code)
 	}
 }

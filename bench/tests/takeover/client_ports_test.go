@@ -99,7 +99,7 @@ func TestFollow_CopyWithoutTakeoverDoesNotServe(t *testing.T) {
 	h.unfollow()
 	h.begin(servers.Troupe, 0, 1, 2)
 	if out, err := exec.Command(binary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
-		t.Errorf("troupe check: %s, %v", out, err)
+		t.Errorf("troupe check = %s, %v; want a mention of trustCopiedData", out, err)
 	}
 	for _, s := range h.sites {
 		if why := s.waits("has not handed over"); !strings.Contains(why, "trustCopiedData=true") {

@@ -46,7 +46,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	back := newSite(s.T, s.config...)
 	out := s.export(back)
 	if !strings.Contains(out, "znodes and") || strings.Contains(out, lost) || newer != strings.Contains(out, "extendedTypesEnabled") {
-		f.Errorf("it says %s", out)
+		f.Errorf("unexpected output of troupe export: %s", out)
 	}
 	back.config = s.config // ZooKeeper uses Troupe's client port, so that clients reconnect to it
 	back.apache(version, saslProvider)
@@ -54,7 +54,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	f.checkImported(was, id)
 	again := back.dial(client.Options{Session: begun.SessionID(), Password: begun.Password()})
 	if _, err := again.Set(back.within(), "/begun", []byte("mine"), -1); err != nil || again.SessionID() != begun.SessionID() {
-		f.Errorf("%v, session %v was %v", err, again.SessionID(), begun.SessionID())
+		f.Errorf("write after the export: error %v, session %v; want session %v", err, again.SessionID(), begun.SessionID())
 	}
 	if !servertest.Thorough() {
 		return
@@ -80,7 +80,7 @@ func TestExport_ReportsSessionsThatCannotResume(t *testing.T) {
 	}
 	s.must(s.Kill())
 	if out := s.export(back); !strings.Contains(out, "1 "+lost) || strings.Contains(out, "myid") {
-		t.Errorf("it says %s", out)
+		t.Errorf("troupe export printed %s, want 1 %s and no mention of myid", out, lost)
 	}
 }
 

@@ -51,7 +51,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 			}
 			f.checkImported(s.dump(), id)
 			if now := s.sums(); !maps.Equal(files, now) {
-				t.Errorf("the old server's files have changed: %v, not %v", now, files)
+				t.Errorf("the old server's files have changed: %v, want %v", now, files)
 			}
 			if v.there {
 				f.rollsBack(v.version, id)
@@ -132,7 +132,7 @@ func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
 			}
 			log := s.log()
 			if len(told) < 100 || strings.Contains(log, "digest mismatch") || !strings.Contains(log, "digests_compared") {
-				t.Errorf("%d writes; %s", len(told), log)
+				t.Errorf("got %d writes, want at least 100 and matching digests in the log: %s", len(told), log)
 			}
 		})
 	}

@@ -62,7 +62,7 @@ func startExternalClient(t *testing.T, name string, cmd *exec.Cmd) thirdPartyCli
 	}()
 	f := thirdPartyClient{name, said}
 	if line := f.next(t, "begins"); line != "ready" {
-		t.Fatalf("%s says %q", name, line)
+		t.Fatalf("%s printed %q, want ready", name, line)
 	}
 	return f
 }

@@ -75,7 +75,7 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, _, err := m.rebuild(directory(dir), 12); err == nil || !strings.Contains(err.Error(), name) {
-				t.Fatalf("%s, byte %d: %v", name, i, err)
+				t.Fatalf("%s with byte %d changed: got %v, want an error that names the file", name, i, err)
 			}
 			whole[i] ^= 1
 		}
@@ -83,7 +83,7 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, _, err := m.rebuild(directory(dir), 12); err == nil || !strings.Contains(err.Error(), name+" is missing") {
-			t.Errorf("%s is missing: %v", name, err)
+			t.Errorf("without %s: got %v, want an error that says it is missing", name, err)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestRead_RefusesTruncatedManifest(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := read(directory(dir)); err == nil || !strings.Contains(err.Error(), "is damaged") {
-			t.Fatalf("%d bytes: %v", n, err)
+			t.Fatalf("manifest cut to %d bytes: got %v, want an error that says it is damaged", n, err)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 	for _, r := range at[1:] {
 		f, err := m.resolve(directory(dir), RecoveryTarget{Time: time.UnixMilli(r.Time - 1)})
 		if err != nil || f.late || f.zxid >= Zxid(r.Zxid) || f.zxid < 9 {
-			t.Errorf("just before %v: %+v, %v", r.Zxid, f, err)
+			t.Errorf("time just before %v resolved to %+v, %v; want an earlier zxid", r.Zxid, f, err)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 	}
 	_ = r.Body.Close()
 	if asked != 2 {
-		t.Errorf("asked %d times", asked)
+		t.Errorf("sent %d requests, want 2", asked)
 	}
 }
 
@@ -308,7 +308,7 @@ func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
 		m.Snapshots = append(m.Snapshots, s)
 		err = (&run{Options: Options{To: dir}, dir: directory(dir), m: m}).sameEnsemble()
 		if same != (err == nil) || err != nil && !strings.Contains(err.Error(), "belongs to another ensemble") {
-			t.Errorf("created at %v: %v", next.Czxid, err)
+			t.Errorf("znode created at %v: got %v, want the same ensemble: %t", next.Czxid, err, same)
 		}
 		_ = whole.Close()
 	}

@@ -50,7 +50,7 @@ func TestFinishSwitch_ResumesAfterDiskFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if aside, err := FinishSwitch(cfg); err != nil || len(aside) != 2 || SwitchInProgress(cfg) {
-		t.Fatalf("without it: %v, %v", aside, err)
+		t.Fatalf("FinishSwitch without the obstacle = %v, %v; want 2 directories moved aside", aside, err)
 	}
 	for _, dir := range dataDirs(cfg) {
 		if !exists(filepath.Join(dir, "troupe", "new")) || !exists(filepath.Join(dir, "troupe.before-1", "old")) {

@@ -111,7 +111,7 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 	for i, want := range []string{"is the admin server of a different server", ""} {
 		all[i].url = fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":%d,"client_port":0,"data_dir":"/data/other","error":null}`, i+1)}).url
 		if err := all[i].check(t.Context()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("server %d: %v", i+1, err)
+			t.Errorf("server %d: check = %v, want %q", i+1, err, want)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestCheck_LearnsServerIDWithoutMyid(t *testing.T) {
 		s := fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":2,"client_port":%d,"error":null}`, port)})
 		s.cfg = &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "zk1", ClientPort: 2181}, {ID: 2, Host: "zk2", ClientPort: 2182}}}
 		if err := s.check(t.Context()); (err == nil) != right || s.cfg.MyID != 2 {
-			t.Errorf("port %d: server %d, %v", port, s.cfg.MyID, err)
+			t.Errorf("port %d: got server id %d, error %v; want id 2, and success = %t", port, s.cfg.MyID, err, right)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 		return &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}}, Admin: config.Admin{Enabled: true, Snapshot: true, Port: port}}
 	}
 	if all, err := newSources(at(8081), &Options{Others: []*config.Config{at(8082)}}); err != nil || len(all) != 2 {
-		t.Errorf("%d servers, %v", len(all), err)
+		t.Errorf("got %d sources, error %v; want 2", len(all), err)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestPrinter_JSONIsSafeForTerminals(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s := strings.TrimSuffix(out.String(), "\n"); plain(s) != s {
-		t.Errorf("a terminal gets %q", s)
+		t.Errorf("the JSON %q has characters that control a terminal", s)
 	}
 	var back map[string]string
 	if err := json.Unmarshal(out.Bytes(), &back); err != nil || back["data"] != strings.ToValidUTF8(hostile, string(utf8.RuneError)) {
@@ -63,6 +63,6 @@ func TestReadJavaConfig_ParsesSettingsAndRefusesBadOnes(t *testing.T) {
 	}
 	write("\n\njute.maxbuffer=1MB\n")
 	if _, err := readJavaConfig(name); err == nil || !strings.Contains(err.Error(), `line 3: jute.maxbuffer is "1MB"`) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one about jute.maxbuffer in line 3", err)
 	}
 }

@@ -164,7 +164,7 @@ func TestDecodeKey_WaitsForIncompleteSequences(t *testing.T) {
 		}
 	}
 	if text, _, n := decodeKey([]byte("a\xffb\x01")); text != "ab" || n != 3 {
-		t.Errorf("%q of %d bytes", text, n)
+		t.Errorf("decodeKey = %q, %d bytes; want \"ab\", 3", text, n)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestPrinter_EscapesOnlyOnATerminal(t *testing.T) {
 	printer.text(hostile + "\n")
 	printer.complain(explain(wire.NoNode, "/"+hostile).Error())
 	if err := printer.flush(); err != nil || out.String() != hostile+"\n" {
-		t.Errorf("printed %q, %v", out.String(), err)
+		t.Errorf("printed %q, error %v; want the text unescaped", out.String(), err)
 	}
 	p.expect(plain("Node does not exist: /" + hostile))
 }

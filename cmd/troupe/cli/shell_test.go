@@ -45,7 +45,7 @@ func TestShell_JSONMatchesGoldenFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got != string(want) {
-				t.Errorf("differs:\n%s", diff(string(want), got))
+				t.Errorf("the output differs from the golden file:\n%s", diff(string(want), got))
 			}
 			checkObjects(t, got)
 		})
@@ -110,7 +110,7 @@ func TestShell_ReportsAnUnreachableServer(t *testing.T) {
 	l := startSmallServer(t)
 	l.Close()
 	if out, errs := runWithoutServer(t, l.Addr().String(), "no connection to a server: connect to 127.0.0.1", "ls /\nversion\n"); out != "" {
-		t.Errorf("printed %q and %q", out, errs)
+		t.Errorf("printed %q and errors %q, want no output", out, errs)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestNew_FlagsBelongToTheCommand(t *testing.T) {
 		cmd := New()
 		cmd.SetArgs(args)
 		if err := cmd.Execute(); err == nil || errors.Is(err, ErrFailed) {
-			t.Errorf("%q ended with %v", args, err)
+			t.Errorf("%q returned %v, want a usage error", args, err)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func TestSplitWords_HonorsQuotes(t *testing.T) {
 	}
 	for _, line := range []string{`"`, `"a b`, `set /a 'x`, `set /a "x y" "`, `set /a "it's`} {
 		if got, err := splitWords(line); err == nil {
-			t.Errorf("%q is %q", line, got)
+			t.Errorf("splitWords(%q) = %q, want an error", line, got)
 		}
 	}
 }
@@ -239,7 +239,7 @@ func TestExplain_UsesZkCliMessages(t *testing.T) {
 func TestClientConfig_ListsClientAddresses(t *testing.T) {
 	text := "server.1=h1:2888:3888:participant;0.0.0.0:2181\nserver.2=h2:2888:3888:participant;2182\nserver.3=h3:1:2\nversion=100000000\n"
 	if got := clientConfig(text); got != "100000000 0.0.0.0:2181,0.0.0.0:2182" {
-		t.Errorf("got %q", got)
+		t.Errorf("clientConfig = %q, want the version and two client addresses", got)
 	}
 }
 
@@ -253,7 +253,7 @@ func TestHistory_BoundedAndPrivate(t *testing.T) {
 		h.Add(line)
 	}
 	if h.Len() != 3 || h.At(0) != "b" || h.At(2) != "a" {
-		t.Errorf("%d lines: %q", h.Len(), h.lines)
+		t.Errorf("the history has %d lines, want 3 from a to b: %q", h.Len(), h.lines)
 	}
 	for i := range 3 * maxHistoryLines {
 		h.Add(strings.Repeat("x", i%7+1))
@@ -270,7 +270,7 @@ func TestHistory_BoundedAndPrivate(t *testing.T) {
 	}
 	info, err := os.Stat(name)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("the history file has mode %v, error %v; want 0600", info.Mode(), err)
 	}
 	text, err := os.ReadFile(name)
 	if err != nil || strings.Contains(string(text), "addauth") || strings.Count(string(text), "\n") != maxHistoryLines {

@@ -111,7 +111,7 @@ func TestCheck_WarnsAboutSwappedMyidFiles(t *testing.T) {
 		var out strings.Builder
 		Check(t.Context(), "", &cfg, lookup, &out)
 		if !strings.Contains(out.String(), c.want) || c.want == "" && out.Len() > 0 {
-			t.Errorf("server %d: %q", c.self, out.String())
+			t.Errorf("server %d: got warnings %q, want %q", c.self, out.String(), c.want)
 		}
 	}
 }

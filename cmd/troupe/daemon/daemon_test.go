@@ -89,7 +89,7 @@ func TestLockDataDir_AdmitsOneProcessAtATime(t *testing.T) {
 	other, end := startHolder(t, dir)
 	wantHolder(t, dir, other.Pid())
 	if _, err := LockDataDir(dir); !errors.Is(err, ErrRunning) || !strings.Contains(err.Error(), fmt.Sprint(other.Pid())) {
-		t.Fatalf("a second hold: %v", err)
+		t.Fatalf("second LockDataDir = %v, want ErrRunning with the holder's pid", err)
 	}
 	wantHolder(t, dir, other.Pid())
 	end()
@@ -121,7 +121,7 @@ func TestLockDataDir_IgnoresStalePidFile(t *testing.T) {
 func TestTerminate_WaitsForExit(t *testing.T) {
 	dir := t.TempDir()
 	if pid, err := Terminate(t.Context(), dir); pid != 0 || err != nil {
-		t.Fatalf("nobody there: %d, %v", pid, err)
+		t.Fatalf("Terminate without a server = %d, %v; want 0, nil", pid, err)
 	}
 	other, _ := startHolder(t, dir)
 	if pid, err := Terminate(t.Context(), dir); pid != other.Pid() || err != nil {
@@ -212,14 +212,14 @@ func TestDrainOutput_ReturnsOutputOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		if Crashed(log) != (step.want != "") {
-			t.Errorf("after %q: crashed %t", step.printed, Crashed(log))
+			t.Errorf("after output %q: Crashed = %t, want the opposite", step.printed, Crashed(log))
 		}
 		if got, err := DrainOutput(log); got != step.want || err != nil {
 			t.Errorf("after %q: %q, %v; want %q", step.printed, got, err, step.want)
 		}
 	}
 	if got, err := DrainOutput(filepath.Join(t.TempDir(), "none.log")); got != "" || err != nil {
-		t.Errorf("without a file: %q, %v", got, err)
+		t.Errorf("DrainOutput without a file = %q, %v; want nothing", got, err)
 	}
 }
 
@@ -270,7 +270,7 @@ func TestExitReason_SetOnlyByFailedServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := ExitReason(dir); got != step.want {
-			t.Errorf("after %q: %q", step.why, got)
+			t.Errorf("after %q: ExitReason = %q, want %q", step.why, got, step.want)
 		}
 		if ExitReasonLost(dir) {
 			t.Errorf("after %q: it could not say why", step.why)
@@ -304,7 +304,7 @@ func TestWaitAndLock_ErrorNamesRunningServer(t *testing.T) {
 	_, err := WaitAndLock(t.Context(), dir, func(int) {})
 	var running *RunningError
 	if !errors.As(err, &running) || running.Pid != other.Pid() || time.Since(begun) < stoppingTimeout {
-		t.Errorf("%v after %v", err, time.Since(begun))
+		t.Errorf("got %v after %v, want a RunningError after stoppingTimeout", err, time.Since(begun))
 	}
 }
 
@@ -376,7 +376,7 @@ func TestNotifier_SendsStateToSystemd(t *testing.T) {
 		return asked == 2 && within == 10*time.Millisecond
 	})
 	if err != nil || asked < 3 { // the next tick may be there when the context ends
-		t.Errorf("asked %d times, %v", asked, err)
+		t.Errorf("the watchdog checked %d times, error %v; want at least 3", asked, err)
 	}
 	want("WATCHDOG=1")
 	n.Stopping()
@@ -386,7 +386,7 @@ func TestNotifier_SendsStateToSystemd(t *testing.T) {
 func TestNotifier_RefusesDescriptorThatIsNoPipe(t *testing.T) {
 	for _, descriptor := range []int{0, 1000} {
 		if _, err := NewNotifier(descriptor); (err == nil) != (descriptor == 0) {
-			t.Errorf("descriptor %d: %v", descriptor, err)
+			t.Errorf("NewNotifier(%d) = %v, want success only for descriptor 0", descriptor, err)
 		}
 	}
 }

@@ -186,7 +186,7 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 		addr := fmt.Sprintf("127.0.0.1:%d", plan.BasePort+i)
 		if !regexp.MustCompile(fmt.Sprintf(`(?m)^server\.%d  process \d+: clients %s, servers port %d, log /.*server\.log$`, i+1, addr, plan.BasePort+100+i)).MatchString(out) ||
 			!strings.Contains(out, fmt.Sprintf("server.%d  %s  %s\n", i+1, addr, role)) {
-			t.Errorf("server.%d, %s:\n%s", i+1, role, out)
+			t.Errorf("the output does not list server.%d as %s:\n%s", i+1, role, out)
 		}
 	}
 	if strings.Contains(errs, "all is well") {
@@ -202,7 +202,7 @@ func TestRun_ReportsRolesAndStopsLeaderLast(t *testing.T) {
 	}
 	log, err := os.ReadFile(filepath.Join(plan.Dir, "server.1", "server.log"))
 	if err != nil || !strings.Contains(string(log), "all is well") || !strings.Contains(string(log), "look here") {
-		t.Errorf("log %q, %v", log, err)
+		t.Errorf("got log %q, error %v; want both of the server's lines", log, err)
 	}
 }
 
@@ -271,7 +271,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 		t.Fatalf("Load = %+v, %v, %v; want an observer with a 64-byte quorum secret, and no warnings", cfg, warnings, err)
 	}
 	if info, err := os.Stat(filepath.Join(plan.Dir, secretName)); err != nil || info.Mode() != 0o600 {
-		t.Fatalf("secret %v, %v", info.Mode(), err)
+		t.Fatalf("the secret file has mode %v, error %v; want 0600", info.Mode(), err)
 	}
 	f, err := os.OpenFile(all[2].config(), os.O_APPEND|os.O_WRONLY, 0)
 	if err != nil {
@@ -285,7 +285,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 	}
 	before := read()
 	if err := prepare(all); err != nil || read() != before {
-		t.Fatalf("%v; before\n%s\nafter\n%s", err, before, read())
+		t.Fatalf("a second prepare returned %v or changed the files; before\n%s\nafter\n%s", err, before, read())
 	}
 	for name, other := range map[string]Plan{
 		"ports":     {Dir: plan.Dir, Servers: 2, Observers: 1, BasePort: plan.BasePort + 1},
@@ -297,7 +297,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := prepare(list); err == nil || !strings.Contains(err.Error(), "belongs to a different ensemble") {
-			t.Errorf("other %s: %v", name, err)
+			t.Errorf("plan with other %s: got %v, want an error about a different ensemble", name, err)
 		}
 	}
 	if err := os.WriteFile(all[1].myIDFile(), []byte("1\n"), 0o644); err != nil {
@@ -331,7 +331,7 @@ func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%s was made: %v", dir, err)
+		t.Errorf("%s was created (Stat: %v), want no directory", dir, err)
 	}
 }
 

@@ -33,7 +33,7 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 		t.Error("a pause of 300 ms is taken for quiet")
 	}
 	if n := look(300, large, 0); n == 0 || n > 8 || s.percent != largeGC {
-		t.Errorf("quiet: %d changes, %d", n, s.percent)
+		t.Errorf("when idle: got %d changes and GOGC %d, want 1 to 8 changes and %d", n, s.percent, largeGC)
 	}
 	if n := look(300, large, 1000); n != 0 {
 		t.Errorf("and goes on: %d changes", n)
@@ -49,7 +49,7 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 	}
 	s.burst = startBurst
 	if look(1, 60<<20, busy); s.percent != 20 {
-		t.Errorf("a start: %d", s.percent)
+		t.Errorf("during startup: GOGC = %d, want 20", s.percent)
 	}
 }
 

@@ -48,6 +48,6 @@ func TestPrint_LongPathDoesNotWidenOtherRows(t *testing.T) {
 	}
 	var out strings.Builder
 	if err := h.Print(&out); err != nil || out.Len() > 400_000 {
-		t.Errorf("%d bytes, %v", out.Len(), err)
+		t.Errorf("printed %d bytes, error %v; want at most 400,000", out.Len(), err)
 	}
 }

@@ -107,12 +107,12 @@ func TestFile_RotatesAtMaxSize(t *testing.T) {
 			break
 		}
 		if time.Now().After(end) {
-			t.Fatalf("there are %q", names)
+			t.Fatalf("timed out waiting for the rotated files; got %q", names)
 		}
 	}
 	last := lines(t, unzipped(t, filepath.Join(dir, names[MaxBackups-1])))
 	if next := lines(t, read(t, path)); last[len(last)-1]+1 != next[0] || next[len(next)-1] != 999 {
-		t.Errorf("lines %v, then %v", last, next)
+		t.Errorf("lines were lost in the rotation: %v, then %v", last, next)
 	}
 }
 

@@ -49,7 +49,7 @@ func TestTroubleshooting_QuotesRealMessages(t *testing.T) {
 	said := sources(t, "actors", "persistence", "cluster", "cmd/troupe")
 	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(textUnder(t, "troubleshooting", "The server does not start")+textUnder(t, "troubleshooting", "Backup failures"), -1)
 	if len(rows) < 5 {
-		t.Fatalf("%d messages", len(rows))
+		t.Fatalf("found %d messages in the manual, want at least 5", len(rows))
 	}
 	for _, row := range rows {
 		for part := range strings.SplitSeq(row[1], "…") {
@@ -86,7 +86,7 @@ func TestMonitoring_NamesRealMetrics(t *testing.T) {
 	there := sources(t, "actors/admin/monitor")
 	names := regexp.MustCompile(`\b[a-z]+(?:_[a-z]+)+\b`).FindAllString(textUnder(t, "monitoring", "Metrics"), -1)
 	if len(names) < 10 {
-		t.Fatalf("%d names", len(names))
+		t.Fatalf("found %d names in the manual, want at least 10", len(names))
 	}
 	for _, name := range names {
 		if name = strings.TrimSuffix(name, "_count"); !strings.Contains(there, `"`+name) {
@@ -98,7 +98,7 @@ func TestMonitoring_NamesRealMetrics(t *testing.T) {
 func TestMessages_ReferToRealPagesAndHeadings(t *testing.T) {
 	named := regexp.MustCompile(`(?:see ([A-Z][a-z ]+) in )?'troupe help ([a-z-]+)'`).FindAllStringSubmatch(sources(t, "actors", "persistence", "cluster", "cmd/troupe"), -1)
 	if len(named) < 3 {
-		t.Fatalf("%d places", len(named))
+		t.Fatalf("found %d source locations in the manual, want at least 3", len(named))
 	}
 	for _, m := range named {
 		if !slices.ContainsFunc(Pages, func(p Page) bool { return p.Name == m[2] }) {
@@ -146,7 +146,7 @@ func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
 		return err
 	})
 	if err != nil || len(read) < len(private) {
-		t.Fatalf("%d variables, %v", len(read), err)
+		t.Fatalf("found %d environment variables in the source, error %v; want more", len(read), err)
 	}
 	for name := range read {
 		if !listed[name] && !slices.Contains(private, name) {
@@ -163,7 +163,7 @@ func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
 func TestMembership_FailureToleranceMatchesTheQuorumRule(t *testing.T) {
 	rows := regexp.MustCompile(`(?m)^\| (\d) \| (\d) \|`).FindAllStringSubmatch(textUnder(t, "membership", "How many servers"), -1)
 	if len(rows) < 5 {
-		t.Fatalf("%d rows", len(rows))
+		t.Fatalf("found %d table rows, want at least 5", len(rows))
 	}
 	for _, row := range rows {
 		var voters []wire.ServerID
@@ -176,7 +176,7 @@ func TestMembership_FailureToleranceMatchesTheQuorumRule(t *testing.T) {
 				runs[id] = true
 			}
 			if works := (quorum.Majority{Voters: voters}).Won(runs); works != (more == 0) {
-				t.Errorf("%s voters, %d run: %v", row[1], len(runs), works)
+				t.Errorf("with %s voters and %d running, quorum = %v, which contradicts the manual", row[1], len(runs), works)
 			}
 		}
 	}

@@ -168,7 +168,7 @@ func TestFormat_RemovesMarkupAndWraps(t *testing.T) {
 			}
 			words := strings.Fields(line)
 			if !strings.HasPrefix(line, "    ") && len(words) > 1 && len([]rune(line)) > 81 {
-				t.Errorf("%s: %d long: %q", p.Name, len([]rune(line)), line)
+				t.Errorf("%s has a line of %d characters, want at most 81: %q", p.Name, len([]rune(line)), line)
 			}
 		}
 	}

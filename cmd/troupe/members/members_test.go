@@ -44,7 +44,7 @@ func TestAskOne_FallsBackToSecondAddress(t *testing.T) {
 	}
 	passed := wait.Clock(t)
 	if s := new(Ensemble).askOne(context.Background(), servers[0]); s.Err != nil || s.Mode != "follower" || s.Zxid != "0x7" || passed() > 2*time.Second {
-		t.Errorf("after %v: %+v", passed(), s)
+		t.Errorf("after %v: got %+v, want a follower at 0x7 within 2s", passed(), s)
 	}
 	if got := clientAddresses(serverlist.Server{Host: "a", ClientAddress: "b", ClientPort: 9}); strings.Join(got, " ") != "b:9" {
 		t.Errorf("with an address for clients: %v", got)

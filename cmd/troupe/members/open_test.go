@@ -25,6 +25,6 @@ func TestOpen_DoesNotRetryFailedAuthentication(t *testing.T) {
 	}
 	_, err := Open(ctx, client.Options{Servers: []string{"127.0.0.1:1"}, Dial: dial}, nil)
 	if !errors.Is(err, client.ErrLogin) || attempts != 2 {
-		t.Errorf("after %d attempts: %v", attempts, err)
+		t.Errorf("after %d attempts: got %v, want ErrLogin after 2", attempts, err)
 	}
 }

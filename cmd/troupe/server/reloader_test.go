@@ -45,6 +45,6 @@ func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 	}
 	b, _ := load()
 	if got := needRestart(a, b, values, values); !slices.Equal(got, []string{"myid"}) {
-		t.Errorf("another myid: %q", got)
+		t.Errorf("needRestart after a change of myid = %q, want [myid]", got)
 	}
 }

@@ -36,7 +36,7 @@ func TestRun_PrintsPortsAndAnswersCommands(t *testing.T) {
 	}
 	ports := strings.Fields(read())
 	if len(ports) != 3 {
-		t.Fatalf("ports %v", ports)
+		t.Fatalf("got ports %v, want 3", ports)
 	}
 	connect := func(port string) *zk.Conn {
 		conn, _, err := zk.Connect([]string{"127.0.0.1:" + port}, 10*time.Second, zk.WithLogInfo(false))
@@ -84,7 +84,7 @@ func TestRun_ReportsStartFailure(t *testing.T) {
 func TestParseSession_AcceptsHexAndDecimal(t *testing.T) {
 	for text, want := range map[string]int64{"0x10a": 0x10a, "266": 266, "-2": -2, "0xfffffffffffffffe": -2} {
 		if got, err := parseSession(text); got != want || err != nil {
-			t.Errorf("%s is %d, %v", text, got, err)
+			t.Errorf("parseSession(%s) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	servers = strings.ReplaceAll(servers, "'", "’")
 	known := regexp.MustCompile(`(?m)^ +'([^']+)':`).FindAllStringSubmatch(said, -1)
 	if len(known) < 15 {
-		t.Fatalf("only %d translations", len(known))
+		t.Fatalf("found only %d translations, want at least 15", len(known))
 	}
 	system := regexp.MustCompile(`^\{\}: (no space|read-only|permission|input)`) // messages that come from the operating system
 	for _, k := range known {

@@ -23,14 +23,14 @@ func TestStream_RoundTripsCompressedBlocks(t *testing.T) {
 	}
 	for name, from := range map[string]io.Reader{"whole": bytes.NewReader(stream), "halves": iotest.HalfReader(bytes.NewReader(stream))} {
 		if got, err := io.ReadAll(NewReader(from)); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%s: %d of %d bytes, %v", name, len(got), len(want), err)
+			t.Errorf("%s: read %d of %d bytes, error %v", name, len(got), len(want), err)
 		}
 	}
 	for _, at := range []int{0, 5, sumSize, sumSize + 1, sumSize + 4, sumSize + 5, sumSize + 8, sumSize + headSize, 200} {
 		damaged := bytes.Clone(stream[:5000])
 		damaged[at] ^= 0xff
 		if _, err := io.ReadAll(NewReader(bytes.NewReader(damaged))); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("damage at %d: %v", at, err)
+			t.Errorf("byte %d damaged: got %v, want ErrCorrupt", at, err)
 		}
 	}
 }

@@ -30,6 +30,6 @@ func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 		r.Apply(&schema.Record{Zxid: wire.Zxid(i + 1), ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q})
 	}
 	if told != len(requests) {
-		t.Errorf("told %d times", told)
+		t.Errorf("got %d digests, want %d", told, len(requests))
 	}
 }

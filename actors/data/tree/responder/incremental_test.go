@@ -58,7 +58,7 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 				}
 			}
 			if a, b := whole.tree, sliced.tree; a.Digest() != b.Digest() || a.Counts() != b.Counts() || a.Applied() != b.Applied() {
-				t.Fatalf("seed %d, %v: %x %+v, not %x %+v", seed, rec.Request, b.Digest(), b.Counts(), a.Digest(), a.Counts())
+				t.Fatalf("seed %d, %v: %x %+v, want %x %+v", seed, rec.Request, b.Digest(), b.Counts(), a.Digest(), a.Counts())
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
 	var e wire.Encoder
 	e.ReplyFrame(&reply)
 	if n := 4 + wire.ReplyHeaderSize + m.Size(); e.Len() != n {
-		t.Errorf("%d bytes, not %d", e.Len(), n)
+		t.Errorf("%d bytes, want %d", e.Len(), n)
 	}
 }
 

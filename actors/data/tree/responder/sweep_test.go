@@ -26,6 +26,6 @@ func TestSweep_UnusedContainersAreDeletedAfterNeverUsed(t *testing.T) {
 		}
 	}
 	if got := r.Sweep(&Sweep{Now: 1 << 40, Max: 9}); len(got.Nodes) != 1 {
-		t.Errorf("switched off: %+v", got.Nodes)
+		t.Errorf("with TTL znodes disabled, got %+v; want one znode", got.Nodes)
 	}
 }

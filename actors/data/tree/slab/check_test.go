@@ -45,13 +45,13 @@ func checkDirectories(t testing.TB, s *Store) {
 		last, count := Node(0), uint32(0)
 		for n := d.first; n != 0; n = s.entry(n).next {
 			if e := s.entry(n); e.parent != i || last != 0 && e.before != last {
-				t.Fatalf("node %d is in directory %d, not %d, or not behind %d", n, e.parent, i, last)
+				t.Fatalf("node %d is in directory %d, want %d, or not behind %d", n, e.parent, i, last)
 			}
 			last = n
 			count++
 		}
 		if count != d.count || last != 0 && s.entry(d.first).before != last {
-			t.Fatalf("directory %d has %d nodes, not %d, and %d is the last", i, count, d.count, last)
+			t.Fatalf("directory %d has %d nodes, want %d, and %d is the last", i, count, d.count, last)
 		}
 		seen += int(count)
 	}
@@ -75,7 +75,7 @@ func checkPages(t testing.TB, s *Store) {
 	}
 	for i, uses := range lists {
 		if l := s.acls.lists[i]; l.uses != uses || (uses > 0) != (l.list != nil) || uses > 0 && int(s.acls.byKey[l.key]) != i {
-			t.Fatalf("the ACL %d is used by %d nodes, not %d", i, uses, l.uses)
+			t.Fatalf("the ACL %d is used by %d nodes, want %d", i, uses, l.uses)
 		}
 	}
 	size, all := int64(0), int64(0)
@@ -105,7 +105,7 @@ func checkOwned(t testing.TB, s *Store) {
 			n++
 		}
 		if n == 0 || n != int(list.count) {
-			t.Fatalf("%v has %d nodes, not %d", by, n, list.count)
+			t.Fatalf("%v has %d nodes, want %d", by, n, list.count)
 		}
 		count += n
 	}

@@ -155,7 +155,7 @@ func (m *model) compare(t testing.TB) {
 	t.Helper()
 	check(t, m.Store)
 	if m.Len() != len(m.nodes) {
-		t.Fatalf("%d nodes, not %d", m.Len(), len(m.nodes))
+		t.Fatalf("%d nodes, want %d", m.Len(), len(m.nodes))
 	}
 	below := make(map[string][]string)
 	for path, want := range m.nodes {

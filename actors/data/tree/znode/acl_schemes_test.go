@@ -20,7 +20,7 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 		{"digest", "a:b", true}, {"digest", "a", false},
 	} {
 		if got := both.valid(id(c.scheme, c.id)); got != c.want {
-			t.Errorf("%s:%s is valid: %t", c.scheme, c.id, got)
+			t.Errorf("valid(%s:%s) = %t, want %t", c.scheme, c.id, got, c.want)
 		}
 		if schemes(schema.FlagNoDigest).valid(id(c.scheme, c.id)) {
 			t.Errorf("%s:%s is valid without the scheme", c.scheme, c.id)
@@ -41,7 +41,7 @@ func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	w.ok(createACL("/a", bob), createACL("/b", mine), set("/a", "x"))
 	w.fails(wire.InvalidACL, createACL("/c", wire.ACL{Perms: 31, ID: id("x509", "CN=bob")}))
 	if z, _ := w.tree.Lookup("/b"); len(*z.ACL) != 1 || (*z.ACL)[0] != bob {
-		t.Errorf("auth is %v", *z.ACL)
+		t.Errorf("the auth scheme expanded to %v, want %v", *z.ACL, bob)
 	}
 	w.auth = []wire.ID{id("sasl", "ann")}
 	w.fails(wire.NoAuth, set("/a", "x"))

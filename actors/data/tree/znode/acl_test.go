@@ -62,7 +62,7 @@ func TestFixACL_ExpandsAuthAndDropsDuplicates(t *testing.T) {
 	}
 	for _, who := range [][]wire.ID{nil, me[:1], me[:2]} {
 		if got, code := fixACL([]wire.ACL{anyone(31), auth(31, "")}, who, 0); code != wire.InvalidACL {
-			t.Errorf("auth of %+v: %+v, %v", who, got, code)
+			t.Errorf("fixACL with identities %+v = %+v, %v; want InvalidACL", who, got, code)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func TestFixACL_CostIsLinear(t *testing.T) {
 			got, code := fixACL(slices.Concat(acl, acl), nil, 0)
 			least = min(least, cpuTime(t)-begin)
 			if code != wire.OK || !slices.Equal(got, acl) {
-				t.Fatalf("%d entries, %v", len(got), code)
+				t.Fatalf("fixACL returned %d entries, %v; want the ACL unchanged", len(got), code)
 			}
 		}
 		return least
@@ -125,7 +125,7 @@ func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {
 		{[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fe80:0:0:0:a:b:c:d")}, true}, {[]wire.ACL{ip(1, "fe80::/10")}, []wire.ID{id("ip", "fec0:0:0:0:a:b:c:d")}, false},
 	} {
 		if got := Permitted(c.acl, wire.PermRead, c.auth); got != c.want {
-			t.Errorf("%+v for %+v: %v", c.acl, c.auth, got)
+			t.Errorf("Permitted(%+v, %+v) = %v, want %v", c.acl, c.auth, got, c.want)
 		}
 	}
 	if !Permitted([]wire.ACL{anyone(wire.PermAdmin)}, wire.PermRead|wire.PermAdmin, nil) {
@@ -137,7 +137,7 @@ func TestMaskACL_HidesDigestHashes(t *testing.T) {
 	in := []wire.ACL{digest(31, "jo:hash"), digest(1, ":b"), anyone(1), ip(1, "1.2.3.4")}
 	want := []wire.ACL{digest(31, "jo:x"), digest(1, ":x"), anyone(1), ip(1, "1.2.3.4")}
 	if got := MaskACL(in); !reflect.DeepEqual(got, want) || in[0].ID.ID != "jo:hash" {
-		t.Errorf("%+v, from %+v", got, in)
+		t.Errorf("MaskACL = %+v with its input now %+v; want %+v and the input unchanged", got, in, want)
 	}
 }
 

@@ -102,7 +102,7 @@ func TestNew_BuiltInNodesMatchApache(t *testing.T) {
 		}
 	}
 	if n, _ := w.tree.Descendants("/"); n != 3 {
-		t.Errorf("%d descendants", n)
+		t.Errorf("got %d descendants, want 3", n)
 	}
 	w.fails(wire.NoAuth, set("/zookeeper/config", "x"))
 	w.fails(wire.NoAuth, create("/zookeeper/config/x"))
@@ -122,7 +122,7 @@ func TestCreate_SequenceCountsCreates(t *testing.T) {
 	w.fails(wire.NodeExists, create("/p"))
 	for _, c := range [][2]string{{"/p/x-", "/p/x-0000000002"}, {"/p/", "/p/0000000003"}, {"/p/.", "/p/.0000000004"}} {
 		if p := seq(c[0]); p != c[1] {
-			t.Errorf("%s became %s", c[0], p)
+			t.Errorf("sequential create of %s gave %s, want %s", c[0], p, c[1])
 		}
 	}
 	if p := w.ok(createMode("/p/e", wire.ModeEphemeralSequential)).(*wire.PathReply).Path; p != "/p/e0000000005" {
@@ -150,7 +150,7 @@ func TestCreate_SequenceIsASigned32BitCounter(t *testing.T) {
 		z.Creates = c.creates
 		w.tree.replace(n, "/p", &z)
 		if p := w.ok(createMode("/p/s", wire.ModePersistentSequential)).(*wire.PathReply).Path; p != c.want {
-			t.Errorf("after %d: %s", c.creates, p)
+			t.Errorf("after %d creates: got path %s, want %s", c.creates, p, c.want)
 		}
 	}
 }
@@ -185,12 +185,12 @@ func TestCreate_ModeSelectsZnodeKind(t *testing.T) {
 			}
 		case *wire.PathStatReply:
 			if path = b.Path; c.op == wire.OpCreate || b.Stat != w.stat(path) {
-				t.Errorf("%v answers %+v", c.op, b)
+				t.Errorf("%v got the wrong kind of reply, or a wrong Stat: %+v", c.op, b)
 			}
 		}
 		z, _ := w.tree.Lookup(path)
 		if z.Kind != c.kind || z.Owner != c.owner || w.stat(path).EphemeralOwner != c.eo || z.Data != nil {
-			t.Errorf("%v with mode %d: %+v", c.op, c.mode, z)
+			t.Errorf("%v with mode %d created a znode with the wrong kind, owner or data: %+v", c.op, c.mode, z)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestKeeper_CheckNotExistsAndCheckStat(t *testing.T) {
 		"length": func(s *wire.Stat) { s.DataLength = 0 }, "children": func(s *wire.Stat) { s.NumChildren = 0 },
 	} {
 		if out := w.do(check(change)); out.Err != wire.BadVersion {
-			t.Errorf("another %s: %v", name, out.Err)
+			t.Errorf("check with a different %s = %v, want BadVersion", name, out.Err)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestKeeper_CreateIfNotExists(t *testing.T) {
 		}
 	}
 	if w.data("/a") != "old" || w.data("/b") != "new" {
-		t.Errorf("%q and %q", w.data("/a"), w.data("/b"))
+		t.Errorf("got data %q and %q, want old and new", w.data("/a"), w.data("/b"))
 	}
 	w.fails(wire.BadArguments, maybe("/s", wire.ModePersistentSequential))
 	w.fails(wire.NoNode, maybe("/none/c", wire.ModePersistent))
@@ -137,11 +137,11 @@ func TestKeeper_RecreatedZnodeHasNoOldChildren(t *testing.T) {
 	view := &countingView{Tree: w.tree}
 	txn, out := Evaluate(view, w.record(m))
 	if failed(out) || view.lookups > 200_000 {
-		t.Fatalf("%v, %d look-ups", out.Err, view.lookups)
+		t.Fatalf("got %v after %d lookups, want success within 200,000", out.Err, view.lookups)
 	}
 	w.tree.Perform(w.record(m), &txn, nil)
 	if names, _ := w.tree.Children("/a"); len(names) != 1 {
-		t.Errorf("%d children", len(names))
+		t.Errorf("got %d children, want 1", len(names))
 	}
 }
 
@@ -211,6 +211,6 @@ func TestKeeper_ListRecursiveChunksAreBounded(t *testing.T) {
 		return true
 	})
 	if names != 100 {
-		t.Errorf("%d names", names)
+		t.Errorf("got %d names, want 100", names)
 	}
 }

@@ -145,7 +145,7 @@ func TestSession_CloseRemovesItsEphemerals(t *testing.T) {
 		t.Errorf("events = %q, want the deletes of all three ephemerals in path order", got)
 	}
 	if s := w.stat("/p"); s.Pzxid != w.zxid || s.Cversion != before.Cversion+2 || s.NumChildren != 1 || w.tree.HasSession(testSession) {
-		t.Errorf("%+v, then %+v", before, s)
+		t.Errorf("the parent's Stat went from %+v to %+v, want two children deleted and the session gone", before, s)
 	}
 	w.fails(wire.SessionExpired, create("/late"))
 	w.fails(wire.SessionExpired, multi(create("/late")))
@@ -251,7 +251,7 @@ func TestEvaluate_PanicIsSystemError(t *testing.T) {
 			}
 			panics++
 			if out.Err != wire.SystemError || out.Body != nil || txn.Changes != nil || txn.Open != nil || txn.Close {
-				t.Errorf("%v, look-up %d: %+v, %+v", q.Op(), n, txn, out)
+				t.Errorf("%v with a panic at lookup %d: got %+v, %+v; want SystemError and no changes", q.Op(), n, txn, out)
 			}
 			w.tree.Perform(r, &txn, nil)
 		}
@@ -295,7 +295,7 @@ func TestVersions_SkipMinusOne(t *testing.T) {
 			w.tree.perform(&Change{Put, "/a", &next}, nil)
 			w.ok(&wire.SetData{Path: "/a", Version: c.from}, &wire.SetACL{Path: "/a", ACL: wire.OpenACL, Version: c.from})
 			if s := w.stat("/a"); s.Version != c.to || s.Aversion != c.to {
-				t.Errorf("evaluation version %d: %d is followed by %d and %d, not %d", eval, c.from, s.Version, s.Aversion, c.to)
+				t.Errorf("evaluation version %d: %d is followed by %d and %d, want %d", eval, c.from, s.Version, s.Aversion, c.to)
 			}
 		}
 	}

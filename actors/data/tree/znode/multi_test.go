@@ -65,7 +65,7 @@ func TestMulti_FailureUndoesEverything(t *testing.T) {
 				code = wire.RuntimeInconsistency
 			}
 			if r.Op != wire.OpError || r.Err != code || r.Body != nil {
-				t.Errorf("%v: result %d is %+v", want, i, r)
+				t.Errorf("want errors %v, but result %d is %+v", want, i, r)
 			}
 		}
 	}
@@ -110,7 +110,7 @@ func TestMulti_SeesEarlierChangesToRoot(t *testing.T) {
 	}
 	s := w.stat("/")
 	if s.NumChildren != before.NumChildren+4 || s.Cversion != before.Cversion+6 || s.Version != before.Version+1 || w.data("/") != "x" {
-		t.Errorf("%+v, then %+v", before, s)
+		t.Errorf("the parent's Stat went from %+v to %+v, want 4 more children, 6 child changes and 1 set", before, s)
 	}
 }
 

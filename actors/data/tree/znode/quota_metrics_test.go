@@ -12,7 +12,7 @@ import (
 func TestQuotas_SummedByNamespace(t *testing.T) {
 	w := newFixture(t)
 	if q := w.tree.Quotas(); q != nil {
-		t.Errorf("without quotas: %v", q)
+		t.Errorf("Quotas() = %v, want nil without quotas", q)
 	}
 	for _, path := range []string{"/app", "/app/a", "/app/b", "/other"} {
 		w.ok(createData(path, "12345"))

@@ -191,7 +191,7 @@ func TestParseUsage_MatchesZooKeeperFormat(t *testing.T) {
 			t.Errorf("%q = %+v, %v, want %+v", data, got, ok, want)
 		}
 		if again, ok := parseUsage(got.encode()); !ok || again != want {
-			t.Errorf("%q: %q reads as %+v", data, got.encode(), again)
+			t.Errorf("usage %q was encoded as %q, which parses as %+v; want %+v", data, got.encode(), again, want)
 		}
 	}
 	for _, bad := range []string{"count", "count=x", "junk", "count=3 ", "bytes=9223372036854775808"} {

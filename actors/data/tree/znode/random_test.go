@@ -170,14 +170,14 @@ func TestRandom_SameRecordsSameTrees(t *testing.T) {
 			events, out := apply(a, r)
 			events2, out2 := apply(b, again)
 			if out.Panic != nil {
-				t.Fatalf("seed %d, %v %v: %v", seed, r.Zxid, r.Op, out.Panic)
+				t.Fatalf("seed %d: record %v (%v) panicked: %v", seed, r.Zxid, r.Op, out.Panic)
 			}
 			if a.Digest() != b.Digest() || !reflect.DeepEqual(out, out2) || eventNames(events) != eventNames(events2) {
 				t.Fatalf("seed %d, %v %v: %x, %+v, %v and %x, %+v, %v", seed, r.Zxid, r.Op, a.Digest(), out, eventNames(events),
 					b.Digest(), out2, eventNames(events2))
 			}
 			if checkTree(t, a); t.Failed() {
-				t.Fatalf("seed %d, %v %v", seed, r.Zxid, r.Op)
+				t.Fatalf("seed %d: the tree is inconsistent after record %v (%v)", seed, r.Zxid, r.Op)
 			}
 			if !failed(out) {
 				succeeded++
@@ -305,14 +305,14 @@ func TestRandom_SnapshotsAreExact(t *testing.T) {
 				}
 			}
 			if _, out := apply(tree, g.next(tree)); out.Panic != nil {
-				t.Fatalf("seed %d: %v", seed, out.Panic)
+				t.Fatalf("seed %d: a record panicked: %v", seed, out.Panic)
 			}
 			if checkTree(t, tree); t.Failed() {
-				t.Fatalf("seed %d", seed)
+				t.Fatalf("seed %d: the tree is inconsistent", seed)
 			}
 		}
 		if taken < 2 {
-			t.Errorf("seed %d: %d snapshots", seed, taken)
+			t.Errorf("seed %d: took %d snapshots, want at least 2", seed, taken)
 		}
 	}
 }
@@ -349,7 +349,7 @@ func TestLoader_LoadedTreeAppliesRecordsLikeOriginal(t *testing.T) {
 			_, out := apply(tree, r)
 			_, out2 := apply(loaded, copyOf(t, r))
 			if tree.Digest() != loaded.Digest() || !reflect.DeepEqual(out, out2) {
-				t.Fatalf("seed %d, %v %v: %+v and %+v", seed, r.Zxid, r.Op, out, out2)
+				t.Fatalf("seed %d, record %v (%v): the original and the reloaded tree diverge: %+v and %+v", seed, r.Zxid, r.Op, out, out2)
 			}
 		}
 		// A checkpoint of the loaded tree brings the image up to date.
@@ -411,7 +411,7 @@ func TestSnapshot_ValuesDoNotChange(t *testing.T) {
 	before := schema.NewPacker().Znode(nil, nodes["/a"])
 	w.ok(set("/a", "new"), create("/a/x"), setACL("/a", anyone(1)), del("/b"))
 	if after := schema.NewPacker().Znode(nil, nodes["/a"]); !bytes.Equal(before, after) {
-		t.Errorf("%x became %x", before, after)
+		t.Errorf("the snapshot's znode changed from %x to %x", before, after)
 	}
 	if nodes["/b"] == nil || s.Sessions[testSession] == nil || w.tree.changed() == 0 {
 		t.Errorf("snapshot = %+v, want /b and the session as they were when it began", s)

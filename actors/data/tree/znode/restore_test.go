@@ -48,7 +48,7 @@ func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 		tree.replace(tree.find(ConfigPath), ConfigPath, &config)
 		got := r.Tree(tree.Applied(), config.Data)
 		if got.Digest() != tree.Digest() || got.Counts() != tree.Counts() || got.changed() != 0 {
-			t.Fatalf("seed %d: %+v, not %+v", seed, got.Counts(), tree.Counts())
+			t.Fatalf("seed %d: %+v, want %+v", seed, got.Counts(), tree.Counts())
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestTree_AllIteratesInByteOrder(t *testing.T) {
 		put(t, r, p, schema.Znode{})
 	}
 	if got := slices.Collect(maps.Keys(maps.Collect(r.t.All()))); len(got) != len(paths) {
-		t.Errorf("%d paths", len(got))
+		t.Errorf("got %d paths, want %d", len(got), len(paths))
 	}
 	var got []string
 	for p := range r.t.All() {
@@ -85,7 +85,7 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	put(t, r, "/a/b", schema.Znode{Kind: wire.Ephemeral, Owner: 8})
 	put(t, r, "/a/c", schema.Znode{Kind: wire.Ephemeral, Owner: 7})
 	if missing := r.MissingOwners(); !slices.Equal(missing, []wire.SessionID{7, 8}) {
-		t.Errorf("without sessions: %v", missing)
+		t.Errorf("MissingOwners() = %v, want 7 and 8", missing)
 	}
 	r.Open(7, 4000)
 	r.Open(8, 4000)
@@ -124,6 +124,6 @@ func TestRestorer_RecountsQuotaUsage(t *testing.T) {
 		t.Errorf("got %d znodes with the schemes %q, want 1 with sasl", n, schemes)
 	}
 	if z, _ := tree.Lookup(ConfigPath); string(z.Data) != "version=1" || tree.Applied() != 5 {
-		t.Errorf("%s at %v", z.Data, tree.Applied())
+		t.Errorf("got config %s at zxid %v, want version=1 at 5", z.Data, tree.Applied())
 	}
 }

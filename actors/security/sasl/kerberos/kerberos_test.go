@@ -189,7 +189,7 @@ func FuzzAcceptor(f *testing.F) {
 			a := &acceptor{service: s, state: state, context: context{acceptor: true, key: types.EncryptionKey{KeyType: 18, KeyValue: make([]byte, 32)}}}
 			for _, token := range [][]byte{first, second} {
 				if answer, err := a.Step(token); err == nil && answer.Done {
-					t.Fatalf("%x %x logs in", first, second)
+					t.Fatalf("the invalid tokens %x and %x were accepted", first, second)
 				}
 			}
 		}

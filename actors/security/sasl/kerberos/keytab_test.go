@@ -33,7 +33,7 @@ func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 			}
 			refused++
 			if text := err.Error(); strings.Contains(text, string(keys.Entries[0].Key.KeyValue)) || !strings.Contains(text, path) {
-				t.Fatalf("%d of %d bytes: %q", size, len(whole), text)
+				t.Fatalf("keytab cut to %d of %d bytes: got error %q, want the path and no key", size, len(whole), text)
 			}
 		}
 	}
