@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"io"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/admin/fourletter"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
@@ -16,29 +16,13 @@ import (
 	"troupe/wire"
 )
 
-// logBuffer is a log that a test can read while the server writes to it.
-type logBuffer struct {
-	mu    sync.Mutex
-	lines []string
-}
-
-func (j *logBuffer) Write(b []byte) (int, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.lines = append(j.lines, string(b))
-	return len(b), nil
-}
+// logBuffer is a server's log, with queries for the lines about one client.
+type logBuffer struct{ logtest.Buffer }
 
 // about returns the log lines that contain a client's address.
 func (j *logBuffer) about(t *testing.T, client string) (lines []map[string]any) {
 	t.Helper()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for _, l := range j.lines {
-		var line map[string]any
-		if err := json.Unmarshal([]byte(l), &line); err != nil {
-			t.Fatalf("log line %q is not JSON: %v", l, err)
-		}
+	for _, line := range j.Entries(t) {
 		if line["client"] == client {
 			lines = append(lines, line)
 		}

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/actors/config/serverlist"
@@ -116,7 +116,7 @@ func TestEnsemble_WipedSeedYieldsToTheEnsemble(t *testing.T) {
 // report the split brain.
 func TestEnsemble_WipedSeedWithNewWritesIsFenced(t *testing.T) {
 	e, ctx := withWipedSeed(t), wait.Context(t)
-	var log [3]syncBuffer
+	var log [3]logtest.Buffer
 	for i := range log {
 		e.logs = append(e.logs, &log[i])
 	}
@@ -129,30 +129,12 @@ func TestEnsemble_WipedSeedWithNewWritesIsFenced(t *testing.T) {
 	e.start(1, 2)
 	until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	for i := range log {
-		until(t, "the log says what is wrong", func() bool { return log[i].has(`"code":"split_brain"`) })
+		until(t, "the log says what is wrong", func() bool { return log[i].Contains(`"code":"split_brain"`) })
 	}
 	until(t, "the first server is fenced", func() bool { return e.mode(0) == "" })
 	if _, err := e.dial(1).Create(ctx, "/new", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Errorf("create on the established ensemble: %v, want success", err)
 	}
-}
-
-// syncBuffer is a log that can be read while it is written.
-type syncBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (w *syncBuffer) Write(b []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.text.Write(b)
-}
-
-func (w *syncBuffer) has(what string) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return strings.Contains(w.text.String(), what)
 }
 
 // TestEnsemble_MemberDataIsRefusedInAStandaloneConfig covers a server whose zoo.cfg lists only itself while its data

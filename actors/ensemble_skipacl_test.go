@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
@@ -12,7 +13,7 @@ import (
 // any server lacks the setting, and both sides log the mismatch.
 func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 	e := newEnsemble(t, 3)
-	var logs [3]syncBuffer
+	var logs [3]logtest.Buffer
 	for i := range logs {
 		e.logs = append(e.logs, &logs[i])
 	}
@@ -48,7 +49,7 @@ func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 		}
 	}
 	for i := range logs {
-		until(t, "both sides log the difference", func() bool { return logs[i].has("skipACL is ") })
+		until(t, "both sides log the difference", func() bool { return logs[i].Contains("skipACL is ") })
 	}
 	skip(2, true)
 	until(t, "ACLs protect nothing once all have skipACL", func() bool { return open(0) && open(1) && open(2) })

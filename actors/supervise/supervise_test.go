@@ -1,7 +1,6 @@
 package supervise
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,26 +13,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 )
-
-// locked is an output buffer that is safe for concurrent use.
-type locked struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *locked) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *locked) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
 
 // bug is a message that makes an actor panic with a runtime error.
 type bug string
@@ -42,7 +24,7 @@ type bug string
 // restarted nor resumed. Its parent is told, and its sibling goes on. The log has the stack of the panic,
 // unless an actor has given up on purpose, with an error.
 func TestProps_APanicStopsTheChild(t *testing.T) {
-	var out locked
+	var out logtest.Buffer
 	log := zerolog.New(&out)
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(LoggerFactory(log)))
 	failed, handled := make(chan *Failed, 10), make(chan string, 10)
@@ -116,7 +98,7 @@ func TestKindOf_StripsInstanceNumbers(t *testing.T) {
 // TestLoggerFactory_OmitsMessageContents: warnings are logged with the actor and the error, but without
 // the message, which may contain clients' data.
 func TestLoggerFactory_OmitsMessageContents(t *testing.T) {
-	var out locked
+	var out logtest.Buffer
 	l := LoggerFactory(zerolog.New(&out))(nil)
 	l.Info("chatter")
 	l.Warn("lost", slog.Any("pid", actor.NewPID("nonhost", "server/x")), slog.Any("error", errors.New("why")),

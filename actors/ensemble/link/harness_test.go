@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/supervise"
 	"troupe/wire"
@@ -35,25 +35,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// logged is a log that tests can read.
-type logged struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
+// logged is a log that tests can read, and that go test -v also prints.
+type logged struct{ logtest.Buffer }
 
 func (l *logged) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if testing.Verbose() {
 		_, _ = os.Stderr.Write(p)
 	}
-	return l.b.Write(p)
-}
-
-func (l *logged) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
+	return l.Buffer.Write(p)
 }
 
 // has waits until there is a line that contains all of the words.

@@ -1,41 +1,16 @@
 package disconnects
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"net/netip"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/logtest"
 	"troupe/actors/actortest/wait"
 )
-
-// lines collects the lines of a log. A test may read them while they are written.
-type lines struct {
-	mu  sync.Mutex
-	all []map[string]any
-}
-
-func (l *lines) Write(b []byte) (int, error) {
-	var line map[string]any
-	if err := json.Unmarshal(bytes.TrimSpace(b), &line); err != nil {
-		return 0, err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.all = append(l.all, line)
-	return len(b), nil
-}
-
-func (l *lines) read() []map[string]any {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return append([]map[string]any(nil), l.all...)
-}
 
 func from(address string, port int) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port))
@@ -43,33 +18,33 @@ func from(address string, port int) netip.AddrPort {
 
 // TestLog_OneLineForEachAddressAndReason: the first event of an interval has a line, and the next line counts the others.
 func TestLog_OneLineForEachAddressAndReason(t *testing.T) {
-	var out lines
+	var out logtest.Buffer
 	l := New(zerolog.New(&out))
 	for i := range 5 {
 		l.Add(from("10.0.0.1", 100+i), NewError("too long", "bytes", i))
 		l.Add(from("::ffff:10.0.0.2", 100+i), NewError("too long", "bytes", i))
 	}
 	l.Add(from("10.0.0.1", 200), NewError("wrong password"))
-	got := out.read()
+	got := out.Entries(t)
 	if len(got) != 3 || got[0]["client"] != "10.0.0.1:100" || got[0]["bytes"] != 0.0 || got[0]["message"] != "too long" ||
 		got[1]["client"] != "10.0.0.2:100" || got[2]["message"] != "wrong password" {
 		t.Fatalf("lines = %v, want one per address and reason", got)
 	}
 	one := key{netip.MustParseAddr("10.0.0.1"), "too long"}
 	l.expire(one)
-	got = out.read()
+	got = out.Entries(t)
 	if last := got[len(got)-1]; len(got) != 4 || last["client"] != "10.0.0.1:104" || last["bytes"] != 4.0 || last["more_from_this_address"] != 3.0 {
 		t.Fatalf("lines = %v, want a fourth that counts 3 more events", got)
 	}
 	l.Add(from("10.0.0.1", 300), NewError("too long"))
-	if l.expire(one); len(out.read()) != 5 || l.kept[one] == nil {
-		t.Errorf("after a line that stands for one event: %v", out.read()[4:])
+	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] == nil {
+		t.Errorf("after a line that stands for one event: %v", out.Entries(t)[4:])
 	}
-	if l.expire(one); len(out.read()) != 5 || l.kept[one] != nil {
+	if l.expire(one); len(out.Entries(t)) != 5 || l.kept[one] != nil {
 		t.Error("after an interval without events there is a line, or the address is not forgotten")
 	}
 	l.Close()
-	if got = out.read(); len(got) != 6 || got[5]["client"] != "10.0.0.2:104" {
+	if got = out.Entries(t); len(got) != 6 || got[5]["client"] != "10.0.0.2:104" {
 		t.Errorf("at the end: %v", got[5:])
 	}
 }
@@ -77,7 +52,7 @@ func TestLog_OneLineForEachAddressAndReason(t *testing.T) {
 // TestLog_FlushesAtEndOfInterval checks that suppressed events are logged when the interval ends, even if no further
 // event arrives.
 func TestLog_FlushesAtEndOfInterval(t *testing.T) {
-	var out lines
+	var out logtest.Buffer
 	l := New(zerolog.New(&out))
 	l.interval = 20 * time.Millisecond
 	for range 10 {
@@ -85,7 +60,7 @@ func TestLog_FlushesAtEndOfInterval(t *testing.T) {
 	}
 	wait.Until(t, "all ten are told of, and forgotten", func() bool {
 		told := 0
-		for _, line := range out.read() {
+		for _, line := range out.Entries(t) {
 			more, _ := line["more_from_this_address"].(float64)
 			told += 1 + int(more)
 		}
@@ -97,7 +72,7 @@ func TestLog_FlushesAtEndOfInterval(t *testing.T) {
 
 // TestLog_IsBoundedWithManyAddresses: memory and the number of lines are limited.
 func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
-	var out lines
+	var out logtest.Buffer
 	l := New(zerolog.New(&out))
 	const many = 20_000
 	for i := range many {
@@ -106,12 +81,12 @@ func TestLog_IsBoundedWithManyAddresses(t *testing.T) {
 	if n := len(l.kept); n > maxKept+2 {
 		t.Errorf("%d entries are kept, want at most %d", n, maxKept+2)
 	}
-	if n := len(out.read()); n > maxKept+2 {
+	if n := len(out.Entries(t)); n > maxKept+2 {
 		t.Errorf("%d lines were logged, want at most %d", n, maxKept+2)
 	}
 	l.Close()
 	told := 0
-	for _, line := range out.read() {
+	for _, line := range out.Entries(t) {
 		more, _ := line["more_from_any_address"].(float64)
 		told += 1 + int(more)
 	}
