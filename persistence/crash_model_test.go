@@ -28,7 +28,7 @@ type program struct {
 	// came into use.
 	switching bool
 	switched  int
-	segments  int // the highest number in a log
+	segments  int // the highest segment number that any log has reached
 	// acked has the effects of all acknowledged requests, and wanted also those of the
 	// request in progress. After a crash, one or the other must be there.
 	acked, wanted content
@@ -37,7 +37,7 @@ type program struct {
 // content is the content of a log and a snapshot. Its maps and slices are never
 // changed.
 type content struct {
-	records           []schema.Entry // from the first of the generation on
+	records           []schema.Entry // all records since the start of the generation
 	low               wire.Zxid
 	committed         wire.Zxid
 	accepted, current wire.Epoch

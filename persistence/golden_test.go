@@ -98,7 +98,7 @@ func readGolden(t *testing.T, dir string, format int) {
 	goOn(t, logDir, records)
 }
 
-// goOn appends records to a log of another version, until the original ones are trimmed.
+// goOn appends records to a log that another release wrote, until the original records are trimmed.
 func goOn(t *testing.T, logDir string, records []schema.Entry) {
 	t.Helper()
 	o := quick()
@@ -132,7 +132,7 @@ func writeGolden(t *testing.T, to string) {
 		t.Fatal(err)
 	}
 	stateDir, logDir := dataDirs.Snapshot, dataDirs.Log
-	o := Options{segment: 3 << 10} // a few, which format 2 has
+	o := Options{segment: 3 << 10} // small segments, so that the sample has several, as format 2 allows
 	l, _ := mustOpenLog(t, logDir, o)
 	disktest.MustAppend(t, l, records[:20], 0)
 	if err := errors.Join(l.SetAcceptedEpoch(4), l.SetCurrentEpoch(3), l.SetEnsembleID("golden"), l.Trim(records[goldenLow].Zxid)); err != nil {
@@ -148,7 +148,7 @@ func writeGolden(t *testing.T, to string) {
 	mustCommit(t, s, &snapshot.Checkpoint{Zxid: records[30].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/gone", Value: []byte("x")}, disktest.Node{Path: "/a", Value: []byte("old")})})
 	s.Close()
 	s = mustOpenState(t, stateDir, Options{})
-	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7} // which format 4 has
+	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7} // a checkpoint that needs format 4
 	list := []disktest.Node{{Path: "/gone", Value: nil}}
 	for path, v := range nodes {
 		list = append(list, disktest.Node{Path: path, Value: []byte(v)})
@@ -232,5 +232,5 @@ func writeSwitched(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	copyGolden(t, dir, goldenSwitched) // with what the next Open removes
+	copyGolden(t, dir, goldenSwitched) // includes the files that the next Open removes
 }

@@ -30,7 +30,7 @@ func adopt(o Options) error {
 // an error if there are some.
 func allImported(o Options) (bool, error) {
 	before, err := Inspect("data", "logs", o)
-	if err == nil && !before.HasData { // the next Import begins with this, too
+	if err == nil && !before.HasData { // the next Import starts with this cleanup, too
 		err = DiscardPartialImport("data", "logs", o)
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ func SetAside(dataDir, logDir string, o Options) (string, error) {
 		return "", nil
 	}
 	suffix := UnusedAsideSuffix(time.Now(), filepath.Dir(h.data), filepath.Dir(h.log))
-	if err := h.removeWatermark(0); err != nil { // or a crash in between would look like an unmounted dataDir
+	if err := h.removeWatermark(0); err != nil { // remove the watermark first, or a crash in between would look like an unmounted dataDir
 		return "", err
 	}
 	for _, dir := range slices.Compact([]string{h.data, h.log}) {

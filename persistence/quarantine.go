@@ -137,7 +137,7 @@ func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
 		}
 	}
 	if _, err := Inspect(filepath.Dir(h.data), filepath.Dir(h.log), Options{}); errors.Is(err, diskerr.ErrDamaged) {
-		names = append(names, importedFile) // all else that Inspect reads is new
+		names = append(names, importedFile) // every other file that Inspect reads is newly written
 	}
 	if byOperator {
 		names = append(names, metadata.RepairsFile.Name)
@@ -160,7 +160,7 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 	var held []*os.File
 	unlock = func() {
 		for _, f := range held {
-			_ = f.Close() // only read
+			_ = f.Close() // the file was only read
 		}
 	}
 	if err := errors.Join(durable.MakeDir(h.data), durable.MakeDir(h.log)); err != nil {

@@ -271,7 +271,8 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 	}
 }
 
-// TestReceive_IsAtomicUnderIOErrors is like the test before, with operations that fail in place of crashes.
+// TestReceive_IsAtomicUnderIOErrors is like TestReceive_IsAtomicUnderCrashes, with failing operations instead of
+// crashes.
 func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()

@@ -26,7 +26,7 @@ func TestLosePower_OnRealFiles(t *testing.T) {
 		must(t, w.Sync())
 		_, err = w.Write([]byte("cd"))
 		must(t, err)
-		create(t, s, table, "t") // its name is not synced
+		create(t, s, table, "t") // the file's directory entry is not synced
 		must(t, d.LosePower())
 		if _, err := w.Write([]byte("e")); !errors.Is(err, faultfs.ErrCrashed) {
 			t.Fatalf("write to a crashed disk: %v", err)
@@ -48,7 +48,7 @@ func TestLosePower_OnRealFiles(t *testing.T) {
 	}
 }
 
-// TestLosePower_OfAClosedDirectory checks that its files do not change.
+// TestLosePower_OfAClosedDirectory checks that a power loss does not change the files of a closed directory.
 func TestLosePower_OfAClosedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, persistence.OpenFiles)

@@ -45,7 +45,7 @@ func LoadMigrationState(dataDir string, files durable.FileSystem) (f MigrationSt
 	return f, err
 }
 
-// SaveMigrationState durably stores the migration snapshot. The data directory must exist.
+// SaveMigrationState durably stores the migration state. The data directory must exist.
 func SaveMigrationState(dataDir string, files durable.FileSystem, f MigrationState) error {
 	var b strings.Builder
 	for _, address := range f.ElectionAddresses {

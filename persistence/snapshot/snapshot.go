@@ -167,7 +167,7 @@ func (s *Snapshot) each(fn func(key, value []byte) error) error {
 		if n%closedEvery == 0 && s.db.IsClosed() {
 			return diskerr.ErrClosed
 		}
-		if !bytes.Equal(c.Key, key) { // else this is an older value
+		if !bytes.Equal(c.Key, key) { // otherwise this is an older value of the same key
 			key = append(key[:0], c.Key...)
 			if deleted := c.Seq&0xff == 0; !deleted {
 				if err := fn(key, c.It.Value()); err != nil {

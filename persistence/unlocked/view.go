@@ -15,7 +15,7 @@ import (
 type View struct {
 	mu      sync.Mutex
 	removed []string         // directories that the view does not show, since they were removed through it
-	written map[string]int64 // by directory
+	written map[string]int64 // bytes written through the view, by directory
 }
 
 // New returns a View in which nothing was removed.

@@ -72,7 +72,7 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 		{"cut in the last record", disktest.Cut(50), ldb.TailTorn, 1},
 		{"cut in the last header", disktest.Cut(recordBytes - 4), ldb.TailTorn, 1},
 		{"cut in the last but one", disktest.Cut(recordBytes + 1), ldb.TailTorn, 2},
-		{"cut between records", disktest.Cut(recordBytes), ldb.TailClean, 1}, // this cannot be recognized
+		{"cut between records", disktest.Cut(recordBytes), ldb.TailClean, 1}, // a cut exactly between records looks like a clean end
 		{"zeros appended", func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, ldb.TailClean, 0},
 		{"a few zeros appended", func(b []byte) []byte { return append(b, 0, 0, 0) }, ldb.TailClean, 0},
 		{"zeros in the last record", func(b []byte) []byte { clear(b[len(b)-200:]); return b }, ldb.TailTorn, 1},
@@ -264,7 +264,7 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	if err := l.db.LevelDB.CompactRange(util.Range{}); err == nil {
 		t.Fatal("the compaction did not notice the damage")
 	}
-	for e := wire.Epoch(1); err == nil && e < 1e6; e++ { // it takes LevelDB a moment to stop
+	for e := wire.Epoch(1); err == nil && e < 1e6; e++ { // LevelDB takes a moment to stop
 		err = l.SetAcceptedEpoch(e)
 	}
 	if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, diskerr.ErrDamaged) || !strings.Contains(err.Error(), "is damaged") {

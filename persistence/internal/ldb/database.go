@@ -275,7 +275,7 @@ func (d *DB) Iterate(r *util.Range) iterator.Iterator {
 	return d.LevelDB.NewIterator(r, &opt.ReadOptions{DontFillCache: true})
 }
 
-// Snapshot returns a LevelDB snapshot. Call it between enter and leave. release may be called more than once.
+// Snapshot returns a LevelDB snapshot. Call it between Enter and Leave. release may be called more than once.
 func (d *DB) Snapshot() (snap *leveldb.Snapshot, release func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -317,7 +317,7 @@ func (d *DB) TableBytes() int64 {
 	return sizes.Sum()
 }
 
-// Enter registers an operation that Close must wait for; leave unregisters it.
+// Enter registers an operation that Close must wait for; Leave unregisters it.
 func (d *DB) Enter() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -344,7 +344,7 @@ func (d *DB) IsClosed() bool {
 	return d.closed
 }
 
-// Close closes the database. Long reads poll isClosed, and stop.
+// Close closes the database. Long reads poll IsClosed, and stop.
 func (d *DB) Close() error {
 	if err := d.Shut(); err != nil {
 		return err
@@ -366,7 +366,7 @@ func (d *DB) Shut() error {
 	return nil
 }
 
-// Release closes LevelDB and unlocks the directory, after shut.
+// Release closes LevelDB and unlocks the directory, after Shut.
 func (d *DB) Release() error {
 	var err error
 	d.mu.Lock()

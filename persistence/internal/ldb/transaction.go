@@ -48,8 +48,8 @@ func (t *transaction) Write(b *leveldb.Batch) error {
 	return nil
 }
 
-// Commit makes the transaction durable. If that fails LevelDB retries for seconds; commit returns
-// as soon as writing has ended.
+// Commit makes the transaction durable. If that fails, LevelDB retries for seconds, but Commit returns as soon as
+// writing has stopped.
 func (t *transaction) Commit() error {
 	done := make(chan error, 1)
 	go func() { done <- t.tr.Commit() }()
