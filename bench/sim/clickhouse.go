@@ -120,7 +120,7 @@ func (w *world) checkBuilt(r *schema.Record, out znode.Outcome) {
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
 	case r.ClusterVersion < schema.ClusterVersionKeeper && got == wire.OK:
-		w.fail(Versions, "%v %v is carried out, and has evaluation version %d", r.Zxid, r.Op, r.ClusterVersion)
+		w.fail(Versions, "%v %v is carried out, and has cluster version %d", r.Zxid, r.Op, r.ClusterVersion)
 	case r.ClusterVersion < schema.ClusterVersionKeeper:
 		w.result.Early++
 	case got != want:

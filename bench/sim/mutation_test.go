@@ -196,7 +196,7 @@ func search(t *testing.T, m Mutation) (Options, error) {
 	for seed := range 3000 {
 		o := runFor(m, seed)
 		if _, err := Run(o); err != nil {
-			t.Logf("for shownBy, so that the next run is quicker: mutation %d, seed %d, scene %d", m, seed, o.Scenario)
+			t.Logf("for shownBy, so that the next run is quicker: mutation %d, seed %d, scenario %d", m, seed, o.Scenario)
 			return o, err
 		}
 	}

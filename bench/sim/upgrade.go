@@ -85,7 +85,7 @@ func (n *node) byProgram(r *schema.Record) *schema.Record {
 		return r
 	}
 	if n.w.o.Mutation != RaiseEarly { // this mutation must be detected by the comparison of trees
-		n.w.fail(Versions, "%v applies %v of evaluation version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.program)
+		n.w.fail(Versions, "%v applies %v of cluster version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.program)
 	}
 	old := *r
 	old.ClusterVersion = n.program
@@ -106,7 +106,7 @@ func (w *world) checkVersion() {
 	}
 	for _, n := range w.nodes {
 		if n.tree.ClusterVersion() != want {
-			w.fail(Versions, "%v has records of evaluation version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
+			w.fail(Versions, "%v has records of cluster version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func Outdated(id wire.ServerID, reads, eval uint8) string {
 		return ""
 	}
 	return fmt.Sprintf("server %d runs an earlier version of Troupe, which cannot read what the ensemble writes since all its servers were upgraded "+
-		"(evaluation version %d; it reads up to %d): install the version of the others on it; its data can stay", id, eval, max(reads, schema.ClusterVersionFirst))
+		"(cluster version %d; it reads up to %d): install the version of the others on it; its data can stay", id, eval, max(reads, schema.ClusterVersionFirst))
 }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.

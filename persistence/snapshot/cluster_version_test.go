@@ -18,7 +18,7 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 	check := func(s *Snapshot, eval uint8, format byte) {
 		t.Helper()
 		if v, err := s.db.Get(ldb.KeyFormat); err != nil || s.ClusterVersion() != eval || v[4] != format {
-			t.Errorf("evaluation version %d, format %v, %v: want %d and %d", s.ClusterVersion(), v, err, eval, format)
+			t.Errorf("cluster version %d, format %v, %v: want %d and %d", s.ClusterVersion(), v, err, eval, format)
 		}
 	}
 	if _, err := decodeChunk(exportAll(t, s, 0)[0]); err != nil {

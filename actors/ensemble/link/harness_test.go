@@ -406,9 +406,7 @@ func (s *wiretap) dialer(next func(context.Context, wire.ServerID, string) (net.
 }
 
 func (s *wiretap) keep(b []byte) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.b.Write(b)
+	_, _ = s.Buffer.Write(b) // cannot fail
 }
 
 func (c *tapped) Write(b []byte) (int, error) {

@@ -21,7 +21,7 @@ func Decode(e schema.Entry) (*schema.Record, error) {
 	case r.Zxid != e.Zxid:
 		return nil, fmt.Errorf("%w: record %v contains the zxid %v", errDamaged, e.Zxid, r.Zxid)
 	case r.ClusterVersion > schema.MaxClusterVersion:
-		return nil, fmt.Errorf("%w: record %v is of evaluation version %d", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
+		return nil, fmt.Errorf("%w: record %v is of cluster version %d", persistence.ErrNewerFormat, e.Zxid, r.ClusterVersion)
 	}
 	return r, nil
 }

@@ -20,7 +20,7 @@ func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
 		want error
 	}{
 		"a record":                   {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion}), nil},
-		"a later evaluation version": {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion + 1}), persistence.ErrNewerFormat},
+		"a later cluster version": {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion + 1}), persistence.ErrNewerFormat},
 		"a later format":             {later, persistence.ErrNewerFormat},
 		"half a record":              {later[:3], persistence.ErrDamaged},
 		"rubbish":                    {[]byte("x"), persistence.ErrDamaged},

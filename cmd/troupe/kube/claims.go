@@ -121,7 +121,7 @@ func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 	}
 	set.Spec["volumeClaimTemplates"] = r.Claims
 	if _, kept := findClaim(want, optionalClaim); !kept && unmount(set.Spec, optionalClaim) {
-		// No pod is to restart for this interim template. Helm applies the final one next, with the usual strategy.
+		// No pod is to restart for this temporary template. Helm applies the final one next, with the usual strategy.
 		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
 	}
 	replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}

@@ -295,7 +295,7 @@ func TestVersions_SkipMinusOne(t *testing.T) {
 			w.tree.perform(&Change{Put, "/a", &next}, nil)
 			w.ok(&wire.SetData{Path: "/a", Version: c.from}, &wire.SetACL{Path: "/a", ACL: wire.OpenACL, Version: c.from})
 			if s := w.stat("/a"); s.Version != c.to || s.Aversion != c.to {
-				t.Errorf("evaluation version %d: %d is followed by %d and %d, want %d", eval, c.from, s.Version, s.Aversion, c.to)
+				t.Errorf("cluster version %d: %d is followed by %d and %d, want %d", eval, c.from, s.Version, s.Aversion, c.to)
 			}
 		}
 	}
