@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/actors/security/sasl"
 	"troupe/wire"
@@ -75,7 +76,7 @@ func TestCounters_EachRejectionHasAMetric(t *testing.T) {
 	r.wantClosed("a frame over the limit")
 	for _, name := range []string{"sessionless_connections_expired", "ensemble_auth_success", "ensemble_auth_skip", "ensemble_auth_fail",
 		"connection_revalidate_count", "large_requests_rejected", "cnt_dbinittime", "cnt_startup_txns_load_time"} {
-		until(t, name, func() bool { return strings.Contains(ask(t, s, "mntr"), "zk_"+name+"\t1\n") })
+		wait.Until(t, name, func() bool { return strings.Contains(ask(t, s, "mntr"), "zk_"+name+"\t1\n") })
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/logtest"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/admin/fourletter"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
@@ -88,7 +89,7 @@ func TestDisconnect_IsLoggedWithItsReason(t *testing.T) {
 func (j *logBuffer) has(t *testing.T, client, want string) {
 	t.Helper()
 	reason, fields, _ := strings.Cut(want, "|")
-	until(t, want, func() bool { return len(j.about(t, client)) > 0 })
+	wait.Until(t, want, func() bool { return len(j.about(t, client)) > 0 })
 	line := j.about(t, client)[0]
 	if m, _ := line["message"].(string); !strings.Contains(m, reason) || line["level"] != "warn" {
 		t.Errorf("want a warning with %s, got %v", want, line)
@@ -117,7 +118,7 @@ func TestDisconnect_NormalCloseIsNotLogged(t *testing.T) {
 		}
 		clients = append(clients, r.LocalAddr().String())
 	}
-	until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
+	wait.Until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
 	r := dialRaw(t, s)
 	r.handshake()
 	s.Stop() // a graceful shutdown

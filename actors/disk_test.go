@@ -105,7 +105,7 @@ func TestDisk_PersistentFailureStopsTheServer(t *testing.T) {
 	s, _ := startWith(t, cfg, options)
 	a := &acknowledged{nodes: map[string]string{}}
 	ended, _ := a.startWriters(t, s, 2, "w")
-	until(t, "something is acknowledged", func() bool {
+	wait.Until(t, "something is acknowledged", func() bool {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		return len(a.nodes) > 10

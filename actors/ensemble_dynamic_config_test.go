@@ -37,7 +37,7 @@ func TestEnsemble_EachConfigVersionGetsADynamicConfigFile(t *testing.T) {
 	servers, version, _ := strings.Cut(list, "\nversion=")
 	has := func(id int) {
 		t.Helper()
-		until(t, "the new list has a file", func() bool {
+		wait.Until(t, "the new list has a file", func() bool {
 			got, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("%d.dynamic.%s", id, version)))
 			named, errNamed := os.ReadFile(filepath.Join(dir, fmt.Sprintf("%d.list", id)))
 			return err == nil && errNamed == nil && string(got) == servers && string(named) == servers

@@ -44,7 +44,7 @@ func (e *ensemble) describe(i int) *responder.TreeStats {
 // awaitEqualTrees waits until all servers have the same tree.
 func (e *ensemble) awaitEqualTrees() {
 	e.Helper()
-	until(e.T, "all trees are the same", func() bool {
+	wait.Until(e.T, "all trees are the same", func() bool {
 		var first *responder.TreeStats
 		for i, s := range e.servers {
 			if s == nil {

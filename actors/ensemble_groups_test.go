@@ -67,21 +67,21 @@ func TestEnsemble_NewGroupsApplyOnlyAfterTheOldQuorumHasThem(t *testing.T) {
 	}
 	write(0, "/first") // a server that stops with an empty log would count as having lost its data
 	renew(0)
-	until(t, "the first server says what it lacks", func() bool {
+	wait.Until(t, "the first server says what it lacks", func() bool {
 		return strings.Contains(e.roles[0].UnavailableReason().Text, "the reachable voters are not a quorum of the previous configuration")
 	})
-	until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	write(1, "/by-the-others")
 	renew(1)
-	until(t, "two with the new files serve", func() bool { return e.mode(0) != "" && e.mode(1) != "" })
+	wait.Until(t, "two with the new files serve", func() bool { return e.mode(0) != "" && e.mode(1) != "" })
 	if _, _, err := e.dial(0).Get(ctx, "/by-the-others", false); err != nil {
 		t.Error(err)
 	}
-	until(t, "the one with the old file does not serve", func() bool { return e.mode(2) == "" })
+	wait.Until(t, "the one with the old file does not serve", func() bool { return e.mode(2) == "" })
 	renew(2)
 	e.leader()
 	e.stop(1)
 	e.stop(2)
-	until(t, "the first server leads alone", func() bool { return e.mode(0) == "leader" })
+	wait.Until(t, "the first server leads alone", func() bool { return e.mode(0) == "leader" })
 	write(0, "/alone")
 }

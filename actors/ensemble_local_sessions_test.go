@@ -17,7 +17,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 	e := newEnsemble(t, 3, func(c *config.Config) { c.LocalSessions, c.UpgradeSessions = true, c.MyID != 1 })
 	e.startAll()
 	l := e.leader()
-	until(t, "all servers can read the writes of local sessions", func() bool {
+	wait.Until(t, "all servers can read the writes of local sessions", func() bool {
 		for _, r := range e.roles {
 			if r.AppliedZxid.Load() == 0 {
 				return false
@@ -29,7 +29,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 	conns := make([]*client.Conn, 3)
 	for i := range conns {
 		conns[i] = e.dial(i)
-		until(t, "the server has one local session", func() bool { return e.roles[i].Ensemble.LocalSessions.Load() == 1 })
+		wait.Until(t, "the server has one local session", func() bool { return e.roles[i].Ensemble.LocalSessions.Load() == 1 })
 	}
 	e.stop(l)
 	e.leader()
@@ -39,7 +39,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 		}
 		other := e.servers[3-l-i]
 		elsewhere := client.Options{Servers: []string{other.Addr().String()}, Session: c.SessionID(), Password: c.Password()}
-		until(t, "another server refuses the local session", func() bool { // retry, because the server may not accept clients yet
+		wait.Until(t, "another server refuses the local session", func() bool { // retry, because the server may not accept clients yet
 			_, err := client.Dial(ctx, elsewhere)
 			if err == nil {
 				t.Fatal("another server accepts a local session")
@@ -57,7 +57,7 @@ func TestEnsemble_LocalSessionsSurviveElectionsAndUpgrade(t *testing.T) {
 		if want == wire.OK && err != nil || want != wire.OK && !errors.Is(err, want) {
 			t.Errorf("an ephemeral at server %d: %v, want %v", i+1, err, want)
 		}
-		until(t, "the session counts as local unless it is upgraded", func() bool { return e.roles[i].Ensemble.LocalSessions.Load() == local })
+		wait.Until(t, "the session counts as local unless it is upgraded", func() bool { return e.roles[i].Ensemble.LocalSessions.Load() == local })
 		if want == wire.OK {
 			if d := dial(t, other, elsewhere); d.SessionID() != c.SessionID() {
 				t.Errorf("resuming session %v gave session %v", c.SessionID(), d.SessionID())
@@ -74,18 +74,18 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 	e.startAll()
 	i := (e.leader() + 1) % 3
 	others := []int{(i + 1) % 3, (i + 2) % 3}
-	until(t, "sessions are local", func() bool { return e.roles[i].AppliedZxid.Load() != 0 })
+	wait.Until(t, "sessions are local", func() bool { return e.roles[i].AppliedZxid.Load() != 0 })
 	ctx := wait.Context(t)
 	writer, reader, silent := e.dial(i), e.dial(i), e.dial(i)
 	if _, err := writer.Create(ctx, "/a", []byte("x"), wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatal(err)
 	}
 	local := func() int64 { return e.roles[i].Ensemble.LocalSessions.Load() }
-	until(t, "there are three local sessions", func() bool { return local() == 3 })
+	wait.Until(t, "there are three local sessions", func() bool { return local() == 3 })
 	for _, o := range others {
 		e.stop(o)
 	}
-	until(t, "reads are served", func() bool { return e.mode(i) == "read-only" })
+	wait.Until(t, "reads are served", func() bool { return e.mode(i) == "read-only" })
 
 	again := func(c *client.Conn, readOnly bool) *client.Conn {
 		t.Helper()
@@ -101,7 +101,7 @@ func TestEnsemble_LocalSessionsSurviveReadOnlyMode(t *testing.T) {
 		t.Errorf("without its password, the session is given: %v", err)
 	}
 	again(silent, true).Abandon()
-	until(t, "the silent client's session is over", func() bool { return local() == 2 })
+	wait.Until(t, "the silent client's session is over", func() bool { return local() == 2 })
 	if data, _, err := reader.Get(ctx, "/a", false); err != nil || string(data) != "x" {
 		t.Errorf("the session that pings reads %q: %v", data, err)
 	}

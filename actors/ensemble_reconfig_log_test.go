@@ -105,11 +105,11 @@ func TestEnsemble_WipedSeedYieldsToTheEnsemble(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.start(1, 2)
-	until(t, "a leader and a follower with data", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "a leader and a follower with data", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	if data, _, err := e.dial(1).Get(ctx, "/zookeeper/config", false); err != nil || strings.Count(string(data), "participant") != 3 {
 		t.Errorf("the list is %q, %v", data, err)
 	}
-	until(t, "the first does not serve an empty tree", func() bool { return e.mode(0) == "" })
+	wait.Until(t, "the first does not serve an empty tree", func() bool { return e.mode(0) == "" })
 }
 
 // TestEnsemble_WipedSeedWithNewWritesIsFenced checks that server 1 is fenced once the others serve again, and that all
@@ -127,11 +127,11 @@ func TestEnsemble_WipedSeedWithNewWritesIsFenced(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.start(1, 2)
-	until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
+	wait.Until(t, "the others serve", func() bool { return e.mode(1) != "" && e.mode(2) != "" })
 	for i := range log {
-		until(t, "the log says what is wrong", func() bool { return log[i].Contains(`"code":"split_brain"`) })
+		wait.Until(t, "the log says what is wrong", func() bool { return log[i].Contains(`"code":"split_brain"`) })
 	}
-	until(t, "the first server is fenced", func() bool { return e.mode(0) == "" })
+	wait.Until(t, "the first server is fenced", func() bool { return e.mode(0) == "" })
 	if _, err := e.dial(1).Create(ctx, "/new", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Errorf("create on the established ensemble: %v, want success", err)
 	}

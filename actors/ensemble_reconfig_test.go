@@ -65,7 +65,7 @@ func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 		t.Fatalf("the new list is %q", list)
 	}
 	for i := range 4 {
-		until(t, "operators see the new list", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).Members().Voters()) == 4 })
+		wait.Until(t, "operators see the new list", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).Members().Voters()) == 4 })
 	}
 	c := e.dial(3)
 	if _, err := c.Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {

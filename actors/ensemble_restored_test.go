@@ -34,7 +34,7 @@ func TestEnsemble_FirstLeaderAfterRestoreRejoins(t *testing.T) {
 		e.restore(i, wire.MakeZxid(1, 5))
 	}
 	e.start(1, 2)
-	until(t, "the first leader", func() bool { return e.mode(2) == "leader" || e.mode(1) == "leader" })
+	wait.Until(t, "the first leader", func() bool { return e.mode(2) == "leader" || e.mode(1) == "leader" })
 	first := 2
 	if e.mode(1) == "leader" {
 		first = 1
@@ -62,7 +62,7 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 	if _, err := c.Create(wait.Context(t), "/e", nil, wire.OpenACL, wire.ModeEphemeral); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the end of the session that came with the backup", func() bool {
+	wait.Until(t, "the end of the session that came with the backup", func() bool {
 		_, err := c.Exists(wait.Context(t), "/e", false)
 		return err == nil && c.LastZxid().Counter() == 3
 	})
@@ -70,7 +70,7 @@ func TestEnsemble_SingleRestoredServerDoesNotLead(t *testing.T) {
 	e.stop(0)
 	e.stop(1)
 	e.start(1, 2)
-	until(t, "a leader", func() bool { return e.mode(1) == "leader" || e.mode(2) == "leader" })
+	wait.Until(t, "a leader", func() bool { return e.mode(1) == "leader" || e.mode(2) == "leader" })
 	if e.mode(2) == "leader" {
 		t.Error("the restored server leads")
 	}

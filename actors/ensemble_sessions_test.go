@@ -83,7 +83,7 @@ func TestEnsemble_DeadSessionsExpireAndLiveOnesDoNot(t *testing.T) {
 	e.stop(l)
 	e.leader()
 	c := e.dial((l + 1) % 3)
-	until(t, "the dead sessions' ephemerals are gone", func() bool {
+	wait.Until(t, "the dead sessions' ephemerals are gone", func() bool {
 		for i := range 3 {
 			if i != l {
 				if _, err := c.Exists(ctx, fmt.Sprintf("/dead%d", i), false); !errors.Is(err, wire.NoNode) {
@@ -177,7 +177,7 @@ func TestEnsemble_CloseAfterLargeWriteAppliesWithoutTheClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, ctx := e.dial(follower), wait.Context(t)
-	until(t, "the end of its session", func() bool {
+	wait.Until(t, "the end of its session", func() bool {
 		_, err := c.Exists(ctx, "/mine", false)
 		return errors.Is(err, wire.NoNode)
 	})

@@ -49,12 +49,12 @@ func TestEnsemble_SkipACLAppliesOnlyWhenAllServersHaveIt(t *testing.T) {
 		}
 	}
 	for i := range logs {
-		until(t, "both sides log the difference", func() bool { return logs[i].Contains("skipACL is ") })
+		wait.Until(t, "both sides log the difference", func() bool { return logs[i].Contains("skipACL is ") })
 	}
 	skip(2, true)
-	until(t, "ACLs protect nothing once all have skipACL", func() bool { return open(0) && open(1) && open(2) })
+	wait.Until(t, "ACLs protect nothing once all have skipACL", func() bool { return open(0) && open(1) && open(2) })
 	skip(0, false)
 	for k := range e.servers {
-		until(t, "one server without skipACL is enough for protection", func() bool { return !open(k) })
+		wait.Until(t, "one server without skipACL is enough for protection", func() bool { return !open(k) })
 	}
 }

@@ -25,7 +25,7 @@ func TestEnsemble_EmptyServerGetsSnapshotThenLog(t *testing.T) {
 	e.awaitEqualTrees() // a lagging server cannot catch up without a quorum
 	const emptied = 0
 	for i, r := range e.roles {
-		until(t, "the server has a checkpoint", func() bool { last, _, ok := r.Checkpoint.Last(); return ok && last > 0 })
+		wait.Until(t, "the server has a checkpoint", func() bool { last, _, ok := r.Checkpoint.Last(); return ok && last > 0 })
 		e.stop(i) // the next leader has no records in memory
 	}
 	if err := os.RemoveAll(filepath.Join(e.configs[emptied].DataDir, "troupe")); err != nil {
@@ -34,5 +34,5 @@ func TestEnsemble_EmptyServerGetsSnapshotThenLog(t *testing.T) {
 	e.startAll()
 	e.awaitEqualTrees()
 	leader := e.roles[e.leader()]
-	until(t, "the leader has sent a state", func() bool { return leader.Ensemble.SnapshotsSent.Load() > 0 })
+	wait.Until(t, "the leader has sent a state", func() bool { return leader.Ensemble.SnapshotsSent.Load() > 0 })
 }

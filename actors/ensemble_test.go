@@ -95,7 +95,7 @@ func (e *ensemble) mode(i int) string { return e.roles[i].Role() }
 func (e *ensemble) leader() int {
 	e.Helper()
 	leader := -1
-	until(e.T, "a leader that all follow", func() bool {
+	wait.Until(e.T, "a leader that all follow", func() bool {
 		leader = -1
 		for i, s := range e.servers {
 			if s == nil {
@@ -212,7 +212,7 @@ func TestEnsemble_EpochRolloverNeedsNoElection(t *testing.T) {
 			for i := range n {
 				e.start(i)
 			}
-			until(t, "all serve again", func() bool {
+			wait.Until(t, "all serve again", func() bool {
 				for i := range n {
 					if e.mode(i) == "" {
 						return false
@@ -254,5 +254,5 @@ func TestEnsemble_ObserverReplicatesButDoesNotVote(t *testing.T) {
 			e.stop(i)
 		}
 	}
-	until(t, "nobody serves", func() bool { return e.mode(l) == "" && e.mode(3) == "" })
+	wait.Until(t, "nobody serves", func() bool { return e.mode(l) == "" && e.mode(3) == "" })
 }

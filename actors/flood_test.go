@@ -108,8 +108,8 @@ func TestFlood_NonReadingClientHasBoundedMemory(t *testing.T) {
 	for i := range 400 {
 		r.send(requestBytes(wire.Xid(i), &wire.GetData{Path: "/large"}))
 	}
-	until(t, "some requests are taken", func() bool { return received(registry, r) >= 5 })
-	until(t, "those are worked off", func() bool { return registry.Outstanding() <= 1 })
+	wait.Until(t, "some requests are taken", func() bool { return received(registry, r) >= 5 })
+	wait.Until(t, "those are worked off", func() bool { return registry.Outstanding() <= 1 })
 	if peak := heap(); peak > 200<<20 {
 		t.Errorf("the heap grew to %d MB", peak>>20)
 	}
@@ -240,7 +240,7 @@ func TestFlood_RequestsAfterABadOneBlockNobody(t *testing.T) {
 		r.handshake()
 		r.send(packet)
 	}
-	until(t, "all have failed", func() bool { return registry.AuthFailed.Load() == 10 })
+	wait.Until(t, "all have failed", func() bool { return registry.AuthFailed.Load() == 10 })
 	if _, err := dial(t, s, client.Options{}).Set(wait.Context(t), "/large", nil, -1); err != nil {
 		t.Error(err)
 	}
@@ -273,7 +273,7 @@ func TestFlood_LargeWriteOfNonReadingClientReleasesCapacity(t *testing.T) {
 				packet = append(append(packet, requestBytes(20, &wire.CloseSession{})...), write[:100]...)
 			}
 			r.send(packet)
-			until(t, "its reads are worked off", func() bool { return received(registry, r) >= int64(c.reads) })
+			wait.Until(t, "its reads are worked off", func() bool { return received(registry, r) >= int64(c.reads) })
 			if !c.close {
 				go r.TCPConn.Write(write) // in a goroutine, because the server may not read the request
 			}

@@ -65,7 +65,7 @@ func TestHostile_GarbageBeforeHandshakeClosesTheConnection(t *testing.T) {
 		r.wantClosed(name)
 	}
 	stillServes(t, s)
-	until(t, "all connections are gone", func() bool { return len(registry.Connections()) == 0 })
+	wait.Until(t, "all connections are gone", func() bool { return len(registry.Connections()) == 0 })
 	if n := registry.BadFrames.Load(); n < 10 {
 		t.Errorf("%d bad frames are counted", n)
 	}
@@ -161,7 +161,7 @@ func TestHostile_IncompleteHandshakeTimesOut(t *testing.T) {
 	}
 	slow.wantClosed("a client that takes too long to say it")
 	<-done
-	until(t, "both are gone", func() bool { return len(registry.Connections()) == 1 })
+	wait.Until(t, "both are gone", func() bool { return len(registry.Connections()) == 1 })
 	good.ask(1, &wire.Exists{Path: "/"}, wire.OK)
 }
 
@@ -177,7 +177,7 @@ func TestHostile_MaxClientCnxnsIsEnforced(t *testing.T) {
 	for range 3 {
 		dialRaw(t, s).wantClosed("one too many")
 	}
-	until(t, "three rejections are counted", func() bool { return registry.Rejected.Load() == 3 })
+	wait.Until(t, "three rejections are counted", func() bool { return registry.Rejected.Load() == 3 })
 	a.ask(1, &wire.Exists{Path: "/"}, wire.OK)
 	for i := range 100 {
 		b.ask(1, &wire.CloseSession{}, wire.OK)
@@ -416,16 +416,16 @@ func TestHostile_ClosedConnectionsLeakNothing(t *testing.T) {
 		}
 		r.Close()
 	}
-	until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
+	wait.Until(t, "all are gone", func() bool { return len(registry.Connections()) == 0 })
 	readers := func() int {
 		var b strings.Builder
 		_ = pprof.Lookup("goroutine").WriteTo(&b, 2) // writing to a strings.Builder cannot fail
 		return strings.Count(b.String(), "session.(*reader).run")
 	}
-	until(t, "no reader is left", func() bool { return readers() == 0 })
+	wait.Until(t, "no reader is left", func() bool { return readers() == 0 })
 	c := dial(t, s, client.Options{})
 	ctx := wait.Context(t)
-	until(t, "all sessions have expired", func() bool {
+	wait.Until(t, "all sessions have expired", func() bool {
 		if _, err := c.Exists(ctx, "/", false); err != nil {
 			t.Fatal(err)
 		}

@@ -153,8 +153,8 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 			}
 			continue
 		}
-		until(t, "a new incarnation after a panic in "+kind, func() bool { return e.roles[victim].Incarnations.Load() == incarnations+1 })
-		until(t, "it serves again after a panic in "+kind, func() bool { return e.mode(victim) != "" })
+		wait.Until(t, "a new incarnation after a panic in "+kind, func() bool { return e.roles[victim].Incarnations.Load() == incarnations+1 })
+		wait.Until(t, "it serves again after a panic in "+kind, func() bool { return e.mode(victim) != "" })
 	}
 	e.leader()
 	e.awaitEqualTrees()

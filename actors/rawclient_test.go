@@ -38,9 +38,6 @@ func startWith(t *testing.T, cfg *config.Config, disk persistence.Options) (*Ser
 	return s, registry
 }
 
-// until polls a condition.
-var until = wait.Until
-
 // rawClient is a client that can send arbitrary bytes.
 type rawClient struct {
 	*testing.T
@@ -143,7 +140,7 @@ func (r *rawClient) handshake() *wire.ConnectResponse {
 func openSession(t *testing.T, s *Server) *rawClient {
 	t.Helper()
 	var r *rawClient
-	until(t, "the server serves clients", func() bool {
+	wait.Until(t, "the server serves clients", func() bool {
 		r = dialRaw(t, s)
 		r.send(connectBytes(wire.ConnectRequest{Timeout: 60_000, Password: make([]byte, 16)}))
 		h := r.readConnectResponse()

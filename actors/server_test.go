@@ -6,6 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"troupe/actors/actortest/clienttest"
 	"troupe/actors/actortest/wait"
 	"troupe/actors/clientconn/session"
 	"troupe/actors/config"
@@ -65,21 +66,8 @@ func launch(t *testing.T, cfg *config.Config, o Options) *Server {
 // dial connects, and retries while the replica restarts.
 func dial(t *testing.T, s *Server, o client.Options) *client.Conn {
 	t.Helper()
-	ctx := wait.Context(t)
 	o.Servers = []string{s.Addr().String()}
-	if o.SessionTimeout == 0 {
-		o.SessionTimeout = time.Minute
-	}
-	for {
-		c, err := client.Dial(ctx, o)
-		if err == nil {
-			t.Cleanup(c.Abandon)
-			return c
-		}
-		if ctx.Err() != nil {
-			t.Fatal(err)
-		}
-	}
+	return clienttest.Dial(t, o)
 }
 
 func TestServer_DataSurvivesARestart(t *testing.T) {

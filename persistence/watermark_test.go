@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/persistence/internal/diskerr"
 	"troupe/persistence/internal/disktest"
 	"troupe/persistence/metadata"
@@ -36,8 +37,8 @@ func newMarked(t *testing.T, segments bool) *marked {
 	if segments {
 		m.o.segment = 8 << 10
 	}
-	m.must(m.open())
-	m.must(errors.Join(m.log.SetAcceptedEpoch(1), m.log.EnterEpoch(1, "ours")))
+	require.NoError(m, m.open())
+	require.NoError(m, errors.Join(m.log.SetAcceptedEpoch(1), m.log.EnterEpoch(1, "ours")))
 	for i, e := range m.records {
 		disktest.MustAppend(t, m.log, []schema.Entry{e}, e.Zxid-1)
 		if i == 49 {
@@ -47,16 +48,9 @@ func newMarked(t *testing.T, segments bool) *marked {
 	return m
 }
 
-func (m *marked) must(err error) {
-	m.Helper()
-	if err != nil {
-		m.Fatal(err)
-	}
-}
-
 func (m *marked) read(path string) []byte {
 	b, err := os.ReadFile(path)
-	m.must(err)
+	require.NoError(m, err)
 	return b
 }
 
@@ -71,14 +65,14 @@ func (m *marked) open() (err error) {
 
 func (m *marked) close() {
 	m.journal()
-	m.must(errors.Join(m.state.Close(), m.log.Close()))
+	require.NoError(m, errors.Join(m.state.Close(), m.log.Close()))
 }
 
 // kill leaves the watermark as kill -9 does.
 func (m *marked) kill() {
 	running := m.read(m.mark())
 	m.close()
-	m.must(os.WriteFile(m.mark(), running, 0o640))
+	require.NoError(m, os.WriteFile(m.mark(), running, 0o640))
 }
 
 func (m *marked) journal() string {
@@ -125,31 +119,31 @@ func TestWatermark_IsNoFalseAlarm(t *testing.T) {
 			before := m.read(m.mark())
 			disktest.MustAppend(m.T, m.log, []schema.Entry{{Zxid: wire.MakeZxid(2, 0), Data: make([]byte, 100)}}, 0)
 			m.kill()
-			m.must(os.WriteFile(m.mark(), before, 0o640))
+			require.NoError(m, os.WriteFile(m.mark(), before, 0o640))
 			disktest.Edit(m.T, m.journal(), disktest.Cut(10))
 		},
-		"a truncation by the leader": func(m *marked) { m.must(m.log.TruncateAfter(m.records[58].Zxid)); m.kill() },
+		"a truncation by the leader": func(m *marked) { require.NoError(m, m.log.TruncateAfter(m.records[58].Zxid)); m.kill() },
 		"a truncation under a release without watermarks": func(m *marked) {
 			m.close()
 			l, _ := mustOpenLog(m.T, m.log.Dir(), m.o)
-			m.must(errors.Join(l.TruncateAfter(m.records[58].Zxid), l.Close()))
+			require.NoError(m, errors.Join(l.TruncateAfter(m.records[58].Zxid), l.Close()))
 		},
 		"a snapshot that ends before the log": func(m *marked) {
 			in, err := ReceiveSnapshot(m.dir, "", m.o, 5, 0)
-			m.must(err)
-			m.must(errors.Join(in.Fill(&snapshot.Checkpoint{Zxid: 5}), in.Finish(1, 1, "ours", false)))
+			require.NoError(m, err)
+			require.NoError(m, errors.Join(in.Fill(&snapshot.Checkpoint{Zxid: 5}), in.Finish(1, 1, "ours", false)))
 			m.kill()
 		},
 		"a damaged watermark": func(m *marked) { m.close(); disktest.Edit(m.T, m.mark(), disktest.Flip(func(int) int { return 34 })) },
-		"a missing watermark": func(m *marked) { m.close(); m.must(os.Remove(m.mark())) },
+		"a missing watermark": func(m *marked) { m.close(); require.NoError(m, os.Remove(m.mark())) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := newMarked(t, true)
 			event(m)
-			m.must(m.open())
+			require.NoError(m, m.open())
 			m.kill()
-			m.must(m.open())
+			require.NoError(m, m.open())
 		})
 	}
 }
@@ -157,9 +151,9 @@ func TestWatermark_IsNoFalseAlarm(t *testing.T) {
 // copyWithOlderJournal copies the files, with an earlier version of the journal that was last modified at a given time.
 func (m *marked) copyWithOlderJournal(modified time.Time) (dir string) {
 	dir = m.TempDir()
-	m.must(os.CopyFS(dir, os.DirFS(m.dir)))
+	require.NoError(m, os.CopyFS(dir, os.DirFS(m.dir)))
 	journal := filepath.Join(dir, metadata.DirName, logName, filepath.Base(m.journal()))
-	m.must(errors.Join(os.WriteFile(journal, m.older, 0o640), os.Chtimes(journal, modified, modified)))
+	require.NoError(m, errors.Join(os.WriteFile(journal, m.older, 0o640), os.Chtimes(journal, modified, modified)))
 	return dir
 }
 
@@ -167,7 +161,7 @@ func TestWatermark_CopyOfARunningMemberOpensWithoutAVote(t *testing.T) {
 	m := newMarked(t, false)
 	to := m.copyWithOlderJournal(time.Now().Add(-time.Hour))
 	state, log, found, err := Open(to, "", m.o)
-	m.must(err)
+	require.NoError(m, err)
 	defer state.Close()
 	defer log.Close()
 	if found.CopiedUpTo != m.records[59].Zxid || found.Last != m.records[49].Zxid || log.IsIntact() {
@@ -180,20 +174,20 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 	m.close()
 	plan := func() *Salvage {
 		s, err := PlanSalvage(m.dir, "", func(string) (wire.Zxid, error) { return 0, diskerr.ErrDamaged })
-		m.must(err)
+		require.NoError(m, err)
 		return s
 	}
 	if s := plan(); !s.Complete || s.End != m.records[59].Zxid {
 		t.Errorf("of an intact log: complete = %v, end = %v; want all records", s.Complete, s.End)
 	}
-	m.must(os.WriteFile(m.journal(), m.older, 0o640))
+	require.NoError(m, os.WriteFile(m.journal(), m.older, 0o640))
 	s := plan()
 	if s.Complete || s.Logged != m.records[59].Zxid || s.End >= s.Logged || s.End < m.records[49].Zxid {
 		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.Complete, s.End, s.Logged)
 	}
 	kept, err := s.Apply(true, time.Now())
-	m.must(err)
-	m.must(m.open())
+	require.NoError(m, err)
+	require.NoError(m, m.open())
 	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.End.Counter()]; !disktest.SameEntries(got, want) || m.log.EnsembleID() != "ours" || !m.log.IsIntact() {
 		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.EnsembleID(), len(want))
 	}
@@ -207,11 +201,11 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 	}
 	m.close()
 	byOperator, err := Quarantine(m.dir, "", QuarantineOptions{Now: now})
-	m.must(err)
+	require.NoError(m, err)
 	var last string
 	for i := range 3 {
 		last, err = Quarantine(m.dir, "", QuarantineOptions{Confirmed: true, Now: now.Add(time.Duration(i) * time.Second)})
-		m.must(err)
+		require.NoError(m, err)
 	}
 	kept := func(want ...string) {
 		t.Helper()
@@ -224,9 +218,9 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 		t.Errorf("repairs = %v, %v; want 3", times, err)
 	}
 	_, err = TrimQuarantine(m.dir, "", now.Add(2*QuarantineRetention))
-	m.must(err)
+	require.NoError(m, err)
 	kept(byOperator)
-	if m.must(m.open()); m.log.Last() != 0 || m.log.IsIntact() {
+	if require.NoError(m, m.open()); m.log.Last() != 0 || m.log.IsIntact() {
 		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.Last(), m.log.IsIntact())
 	}
 }
@@ -234,10 +228,10 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 	m := newMarked(t, true)
 	m.close()
-	m.must(errors.Join(m.open(), metadata.SetQuorumRules(m.dir, nil, []string{"1\n"})))
+	require.NoError(m, errors.Join(m.open(), metadata.SetQuorumRules(m.dir, nil, []string{"1\n"})))
 	mustCommit(t, m.state, &snapshot.Checkpoint{Zxid: m.records[0].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("root")})})
 	scrub := func() error { return Scrub(m.dir, m.state, m.log, func(int) error { return nil }) }
-	m.must(scrub())
+	require.NoError(m, scrub())
 	for _, pattern := range []string{"voters", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*", "log/segment.1/*.log", "log/segment.2/*.log"} {
 		file := disktest.LastFile(t, filepath.Join(m.dir, metadata.DirName), pattern)
 		intact := m.read(file)
@@ -246,10 +240,10 @@ func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 			if err := scrub(); !errors.Is(err, diskerr.ErrDamaged) {
 				t.Errorf("%s %s: %v, want ErrDamaged", pattern, name, err)
 			}
-			m.must(os.WriteFile(file, intact, 0o640))
+			require.NoError(m, os.WriteFile(file, intact, 0o640))
 		}
 	}
-	m.must(scrub())
+	require.NoError(m, scrub())
 }
 
 func TestScrub_IgnoresFilesThatComeAndGo(t *testing.T) {
@@ -270,5 +264,5 @@ func TestScrub_IgnoresFilesThatComeAndGo(t *testing.T) {
 			break
 		}
 	}
-	m.must(<-done)
+	require.NoError(m, <-done)
 }

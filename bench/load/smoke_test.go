@@ -2,7 +2,6 @@ package load_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"math"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/command"
 	"troupe/bench/load"
 	"troupe/bench/report"
@@ -55,7 +55,7 @@ func TestRun_Smoke(t *testing.T) {
 	o.Binary, o.Workloads = servertest.Program(t), all
 	var progress bytes.Buffer
 	o.Progress = &progress
-	report, err := load.Run(within(t), o)
+	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &progress)
 	}
@@ -148,7 +148,7 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 	})
 	o := brief(t)
 	o.Connect, o.Rounds, o.Workloads, o.Skew = server.Addr, 1, all, 1
-	report, err := load.Run(within(t), o)
+	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestRunClickHouse_Smoke(t *testing.T) {
 	o := brief(t, load.Troupe)
 	o.Binary, o.Workloads, o.Shapes = servertest.Program(t), load.ClickHouse, []load.Shape{{Sessions: 6, Outstanding: 2}}
 	o.Rounds, o.Duration, o.Scale, o.Znodes = 1, 50*time.Millisecond, 0.005, 0
-	report, err := load.RunClickHouse(within(t), o)
+	report, err := load.RunClickHouse(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func TestRun_SupportsAFixedRate(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Ceiling)
 	o.Rate, o.Workloads, o.Servers = 2000, all, 3
-	report, err := load.Run(within(t), o)
+	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -209,7 +209,7 @@ func TestRun_SupportsBursts(t *testing.T) {
 	o := brief(t, load.Troupe)
 	o.Binary, o.Workloads, o.Shapes = servertest.Program(t), []load.Workload{load.Set}, []load.Shape{{Sessions: 20, Outstanding: 5}}
 	o.Duration, o.Burst, o.Slow, o.Znodes = 100*time.Millisecond, 20*time.Millisecond, 1, 0
-	for ctx, told := within(t), false; !told; o.Value *= 2 { // until one of 100 sets at once has taken a millisecond
+	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.Value *= 2 { // until one of 100 sets at once has taken a millisecond
 		o.Dir = t.TempDir()
 		report, err := load.Run(ctx, o)
 		if err != nil {
@@ -254,13 +254,7 @@ func TestRun_UnreachableServerIsNamedInTheError(t *testing.T) {
 	t.Parallel()
 	o := brief(t)
 	o.Connect = "127.0.0.1:1"
-	if _, err := load.Run(within(t), o); err == nil || !strings.Contains(err.Error(), "127.0.0.1:1") {
+	if _, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o); err == nil || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Fatalf("got %v; want an error that names the unreachable address", err)
 	}
-}
-
-func within(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	t.Cleanup(cancel)
-	return ctx
 }

@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"reflect"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/load"
 	"troupe/bench/report"
 	"troupe/bench/servers"
@@ -29,18 +29,12 @@ func brief(t *testing.T) Options {
 	return o
 }
 
-func within(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	t.Cleanup(cancel)
-	return ctx
-}
-
 // TestRun_Smoke runs a short sweep. It makes no assertion about timings.
 func TestRun_Smoke(t *testing.T) {
 	t.Parallel()
 	o := brief(t)
 	o.Load.Binary = servertest.Program(t)
-	report, err := Run(within(t), o)
+	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +69,7 @@ func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 	})
 	o := brief(t)
 	o.Load.Connect = server.Addr
-	report, err := Run(within(t), o)
+	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}

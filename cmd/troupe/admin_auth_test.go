@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/config"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/memberauth"
@@ -47,7 +48,7 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	}
 	bob := dial(t, client.Options{Servers: []string{s.Addr}, Login: login})
 	own := []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: "bob"}}}
-	if _, err := bob.Create(within(t), "/secret", []byte("of bob"), own, wire.ModeEphemeral); err != nil {
+	if _, err := bob.Create(wait.WithTimeout(t, testTimeout), "/secret", []byte("of bob"), own, wire.ModeEphemeral); err != nil {
 		t.Fatal(err)
 	}
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("bob:bobsecret"))
@@ -77,7 +78,7 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	editInConsole(t, port)
 	for _, want := range []string{"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=restore\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=shedConnections\tresult=success\n",
 		"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=shedConnections\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=setData\tznode=/secret\tresult=success\n"} {
-		until(t, func() error { // an answer does not wait for the audit log
+		wait.NoError(t, func() error { // an answer does not wait for the audit log
 			log, err := os.ReadFile(filepath.Join(s.Dir, "data", "zookeeper_audit.log"))
 			if err == nil && !strings.Contains(string(log), want) {
 				err = fmt.Errorf("the audit log lacks %q:\n%s", want, log)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 )
 
@@ -109,7 +110,7 @@ func runScript(t *testing.T, home, line string) (status int, out string) {
 	}
 	server := "127.0.0.1:" + regexp.MustCompile(`clientPort=(\d+)`).FindStringSubmatch(string(cfg))[1]
 	words := strings.Fields(strings.ReplaceAll(line, "SERVER", server))
-	cmd := exec.CommandContext(within(t), filepath.Join(home, "bin", words[0]), words[1:]...)
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), filepath.Join(home, "bin", words[0]), words[1:]...)
 	var o, e bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &o, &e
 	err = cmd.Run()
@@ -177,7 +178,7 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 func TestScripts_ForegroundKeepsPidAndShowsConfig(t *testing.T) {
 	t.Parallel()
 	home := install(t)
-	cmd := exec.CommandContext(within(t), filepath.Join(home, "bin", "zkServer.sh"), "--config", filepath.Join(home, "conf"), "start-foreground")
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), filepath.Join(home, "bin", "zkServer.sh"), "--config", filepath.Join(home, "conf"), "start-foreground")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

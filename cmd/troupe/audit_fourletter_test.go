@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 )
 
@@ -16,11 +17,11 @@ func TestAudit_RecordsControllingFourLetterWords(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "audit.log")
 	s := startServer(t, servers.Spec{Binary: binary(t), Config: []string{"audit.enable=true", "auditlog.file=" + file}})
 	for _, word := range []string{"srvr", "ydld"} {
-		if _, err := s.FourLetterWord(within(t), word); err != nil {
+		if _, err := s.FourLetterWord(wait.WithTimeout(t, testTimeout), word); err != nil {
 			t.Fatal(err)
 		}
 	}
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		text, err := os.ReadFile(file)
 		if !regexp.MustCompile(`ip=127.0.0.1\s+operation=ydld\s+result=success`).Match(text) || regexp.MustCompile("srvr").Match(text) {
 			return fmt.Errorf("%q, %v", text, err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/daemon"
 )
@@ -177,7 +178,7 @@ func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 	}()
 	heard := func(want string) {
 		t.Helper()
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			if _, is := said.Load(want); !is {
 				return errors.New("the server has not said " + want)
 			}
@@ -188,7 +189,7 @@ func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 	heard("READY=1")
 	heard("WATCHDOG=1")
 	heard("STATUS=serves clients as standalone")
-	if err := s.Stop(within(t)); err != nil {
+	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	heard("STOPPING=1")

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
 
@@ -14,7 +15,7 @@ func TestBackup_ContinuesAfterRestoreWithOnlyNewZnodes(t *testing.T) {
 	c := dial(t, optionsOf(s.Addr))
 	create(t, c, "/old", wire.ModePersistent)
 	expect(t, 0, "has all data", "backup", configOf(s), "--to", to)
-	if err := c.Delete(within(t), "/old", -1); err != nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/old", -1); err != nil {
 		t.Fatal(err)
 	}
 	create(t, c, "/new", wire.ModePersistent)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -65,7 +66,7 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 		backUp(t, from, to)
 		restartEnded(t, e)
 	}
-	if err := l.AwaitWritesEach(within(t), 1); err != nil {
+	if err := l.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 1); err != nil {
 		t.Fatal(err)
 	}
 	var some wire.Zxid // a zxid inside the backup, neither its first nor its last
@@ -105,7 +106,7 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 // backUp takes a backup, and tries again while there is no leader. The test fails if the backup copies all data again.
 func backUp(t *testing.T, s *servers.Server, to string) {
 	t.Helper()
-	for ctx := within(t); ; time.Sleep(100 * time.Millisecond) {
+	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(100 * time.Millisecond) {
 		status, out, errs := caughtUp(t, configOf(s), "--to", to)
 		if strings.Contains(out, "new snapshot was copied") {
 			t.Errorf("got %q, want an incremental backup", out)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
@@ -31,7 +32,7 @@ import (
 // withS3 runs the binary against the store at a URL. The test fails if it prints a credential.
 func withS3(t *testing.T, url string, args ...string) (status int, output string) {
 	t.Helper()
-	cmd := exec.CommandContext(within(t), binary(t), args...)
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
 	cmd.Env = append(os.Environ(), s3test.Env(url)...)
 	out, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
@@ -94,7 +95,7 @@ func startWriter(t *testing.T, url, log string, args ...string) *writer {
 // metric returns the value of troupe_backup_NAME.
 func (w *writer) metric(t *testing.T, name string) (value float64) {
 	t.Helper()
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		r, err := http.Get("http://" + w.metrics + "/metrics")
 		if err != nil {
 			return err
@@ -114,7 +115,7 @@ func (w *writer) metric(t *testing.T, name string) (value float64) {
 func (w *writer) awaitIncrease(t *testing.T, name string) {
 	t.Helper()
 	before := w.metric(t, name)
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if now := w.metric(t, name); now <= before {
 			return fmt.Errorf("%s = %v, want more than %v", name, now, before)
 		}
@@ -149,7 +150,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	}
 	logged := func(pattern string, times int) {
 		t.Helper()
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			text, err := os.ReadFile(log)
 			if n := len(regexp.MustCompile(pattern).FindAll(text, -1)); n < times {
 				return fmt.Errorf("%s is logged %d times, want %d: %v\n%s", pattern, n, times, err, text[max(0, len(text)-3000):])
@@ -167,7 +168,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 		writers[i] = start(i)
 		verified(t, store.URL, location)
 	}
-	leader, err := e.Leader(within(t))
+	leader, err := e.Leader(wait.WithTimeout(t, testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -226,7 +227,7 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	s := foreground(t, adminPort(t), "admin.serverAddress=127.0.0.1")
 	c, proxy := dial(t, optionsOf(s.Addr)), store.Proxy(t)
 	for i := range 18 {
-		if _, err := c.Create(within(t), fmt.Sprint("/n", i), bytes.Repeat([]byte{byte(i)}, 1e6), wire.OpenACL, wire.ModePersistent); err != nil {
+		if _, err := c.Create(wait.WithTimeout(t, testTimeout), fmt.Sprint("/n", i), bytes.Repeat([]byte{byte(i)}, 1e6), wire.OpenACL, wire.ModePersistent); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -235,13 +236,13 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	expectS3(t, store.URL, 1, "is not overwritten", "backup", configOf(s), "--to", "s3://"+s3test.Bucket)
 	expectS3(t, store.URL, 1, "is not a backup", "backup", "list", location)
 	expectS3(t, store.URL, 0, `"snapshot"`, "backup", configOf(s), "--to", location, "--json")
-	if err := c.Delete(within(t), "/n3", -1); err != nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/n3", -1); err != nil {
 		t.Fatal(err)
 	}
 	expectS3(t, store.URL, 0, "1 transactions were added", "backup", configOf(s), "--to", location)
 	proxy.IgnoreConditions.Store(false)
 	proxy.FailPercent.Store(40)
-	until(t, func() error { // a failed request is an error, and never damage
+	wait.NoError(t, func() error { // a failed request is an error, and never damage
 		status, out := withS3(t, proxy.URL, "backup", "verify", location)
 		if strings.Contains(out, "amaged") {
 			t.Fatalf("the output reports damage, want none:\n%s", out)
@@ -269,7 +270,7 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 	s := startServer(t, servers.Spec{Binary: released, Config: []string{adminPort(t), "admin.serverAddress=127.0.0.1"}})
 	for _, path := range []string{"/a", "/b"} {
 		create(t, dial(t, optionsOf(s.Addr)), path, wire.ModePersistent)
-		if out, err := exec.CommandContext(within(t), released, "backup", configOf(s), "--to", dir).CombinedOutput(); err != nil {
+		if out, err := exec.CommandContext(wait.WithTimeout(t, testTimeout), released, "backup", configOf(s), "--to", dir).CombinedOutput(); err != nil {
 			t.Fatalf("backup with the released binary: %v: %s", err, out)
 		}
 	}
@@ -281,7 +282,7 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.Stop(within(t)); err != nil {
+	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	s.Install(binary(t))

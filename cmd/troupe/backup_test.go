@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/clienttest"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/persistence"
@@ -19,17 +21,12 @@ import (
 func dial(t *testing.T, o client.Options) *client.Conn {
 	t.Helper()
 	o.SessionTimeout, o.ConnectTimeout = longSession, testTimeout
-	c, err := client.Dial(within(t), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Abandon)
-	return c
+	return clienttest.Dial(t, o)
 }
 
 func create(t *testing.T, c *client.Conn, path string, mode wire.CreateMode) {
 	t.Helper()
-	if _, err := c.Create(within(t), path, []byte("of "+path), wire.OpenACL, mode); err != nil {
+	if _, err := c.Create(wait.WithTimeout(t, testTimeout), path, []byte("of "+path), wire.OpenACL, mode); err != nil {
 		t.Fatalf("create %s: %v", path, err)
 	}
 }
@@ -94,11 +91,11 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	c = reconnectWithZxid(t, servers, seen)
 	for i := range acknowledged {
 		path := fmt.Sprintf("/n%d", i)
-		if data, _, err := c.Get(within(t), path, false); err != nil || string(data) != "of "+path {
+		if data, _, err := c.Get(wait.WithTimeout(t, testTimeout), path, false); err != nil || string(data) != "of "+path {
 			t.Errorf("%s = %q, %v, want its data from before the backup", path, data, err)
 		}
 	}
-	if _, _, err := c.Get(within(t), "/later", false); !errors.Is(err, wire.NoNode) {
+	if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/later", false); !errors.Is(err, wire.NoNode) {
 		t.Errorf("a znode from after the backup: %v", err)
 	}
 	create(t, c, "/next", wire.ModePersistent)
@@ -115,14 +112,14 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	if err := e.Servers[0].Spawn(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if _, out, errs := command(t, "status", configOf(e.Servers[0])); !strings.Contains(out+errs, "is serving with a quorum. Nothing is replaced") {
 			return fmt.Errorf("status of the restored server: %s%s, want the restore conflict", out, errs)
 		}
 		return nil
 	})
 	for _, s := range e.Servers[1:] {
-		if _, _, err := reconnectWithZxid(t, []string{s.Addr}, c.LastZxid()).Get(within(t), "/next", false); err != nil {
+		if _, _, err := reconnectWithZxid(t, []string{s.Addr}, c.LastZxid()).Get(wait.WithTimeout(t, testTimeout), "/next", false); err != nil {
 			t.Errorf("%s lacks an acknowledged znode: %v", s.Addr, err)
 		}
 	}
@@ -133,7 +130,7 @@ func reconnectWithZxid(t *testing.T, servers []string, seen wire.Zxid) *client.C
 	t.Helper()
 	o := optionsOf(servers...)
 	o.LastZxidSeen = seen
-	for ctx := within(t); ; time.Sleep(50 * time.Millisecond) {
+	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(50 * time.Millisecond) {
 		c, err := client.Dial(ctx, o)
 		if err == nil {
 			t.Cleanup(c.Abandon)
@@ -157,7 +154,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 	expect(t, 1, "is not overwritten", "backup", configOf(s), "--to", filepath.Dir(to))
 	expect(t, 1, "a server runs on this data directory", "restore", configOf(s), "--from", to, "--replace")
 	c := dial(t, client.Options{Servers: []string{s.Addr}})
-	if err := c.Delete(within(t), "/a", -1); err != nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a", -1); err != nil {
 		t.Fatal(err)
 	}
 	create(t, c, "/a", wire.ModePersistent)
@@ -201,7 +198,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	restart(t, s)
-	if _, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Get(within(t), "/a", false); err != nil {
+	if _, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Get(wait.WithTimeout(t, testTimeout), "/a", false); err != nil {
 		t.Errorf("the server's data after the refused restores: %v", err)
 	}
 	if _, err := os.Stat(left); !os.IsNotExist(err) {
@@ -219,7 +216,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 		c := dial(t, client.Options{Servers: []string{s.Addr}})
 		create(t, c, path, wire.ModePersistent)
 		z := c.LastZxid()
-		if err := c.Close(within(t)); err != nil {
+		if err := c.Close(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		return z
@@ -253,7 +250,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	restart(t, s)
 	add(s, "/e")
 	expect(t, 0, "A new snapshot was copied", "backup", configOf(s), "--to", to)
-	for ctx := within(t); ; { // a session that ends is a transaction, too
+	for ctx := wait.WithTimeout(t, testTimeout); ; { // a session that ends is a transaction, too
 		_, out, errs := command(t, "backup", configOf(s), "--to", to)
 		if strings.Contains(out, "nothing was written since") {
 			break

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 )
 
@@ -31,7 +32,7 @@ func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 		for _, c := range []struct{ key, trusted, want string }{
 			{"user.pem", "ca.pem", "has all data"}, {"stranger.pem", "ca.pem", "Not authorized"}, {"user.pem", "stranger.pem", "does not answer"},
 		} {
-			cmd := exec.CommandContext(within(t), binary(t), "backup", write(t, closed), "--to", filepath.Join(t.TempDir(), "backup"))
+			cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), "backup", write(t, closed), "--to", filepath.Join(t.TempDir(), "backup"))
 			cmd.Env = append(os.Environ(), "CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location="+filepath.Join(dir, c.key)+
 				" -Dzookeeper.ssl.trustStore.location="+filepath.Join(dir, c.trusted))
 			out, _ := cmd.CombinedOutput() // the output shows whether the command failed

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/remote"
 )
@@ -33,7 +34,7 @@ func TestCLI_CreateParentsAndDu(t *testing.T) {
 	cli(1, `"code":"NoNode"`, "--json", "get", "/missing")
 	expect(t, 1, `"code":"Unreachable"`, "cli", "--server", closingPort(t, ""), "--timeout", "200", "--json", "get", "/a")
 
-	cmd := exec.CommandContext(within(t), binary(t), "cli", "--server", s.Addr, "get", "/a/private")
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), "cli", "--server", s.Addr, "get", "/a/private")
 	cmd.Env = append(os.Environ(), remote.AuthVariable+"=digest:ann:secret")
 	if out, err := cmd.Output(); err != nil || string(out) != "123\n" {
 		t.Errorf("get with $%s = %q, %v; want the data", remote.AuthVariable, out, err)
@@ -43,7 +44,7 @@ func TestCLI_CreateParentsAndDu(t *testing.T) {
 // streaming starts a command, and returns a function that reads its output and errors up to a text.
 func streaming(t *testing.T, stdin io.Reader, args ...string) (cmd *exec.Cmd, await func(text string)) {
 	t.Helper()
-	cmd = exec.CommandContext(within(t), binary(t), args...)
+	cmd = exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
 	out, err := cmd.StdoutPipe()
 	if cmd.Stderr, cmd.Stdin = cmd.Stdout, stdin; err == nil {
 		err = cmd.Start()
@@ -106,7 +107,7 @@ func TestCredentials_InterruptAtThePromptRestoresEcho(t *testing.T) {
 	}
 	cmd, await := streaming(t, terminal, "digest")
 	await("Password of super: ")
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if echoes() {
 			return os.ErrDeadlineExceeded
 		}

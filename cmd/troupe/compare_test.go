@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -17,7 +18,7 @@ import (
 func TestCompare_PipelinesReads(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")
-	c, ctx := dial(t, optionsOf(s.Addr)), within(t)
+	c, ctx := dial(t, optionsOf(s.Addr)), wait.WithTimeout(t, testTimeout)
 	var err error
 	const parents, kids = 5, 999
 	for p := range parents {

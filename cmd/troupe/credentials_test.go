@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"troupe/actors/actortest/wait"
 	"troupe/cmd/troupe/remote"
 )
 
@@ -32,7 +33,7 @@ func TestCredentials_ComeFromFileEnvironmentOrPrompt(t *testing.T) {
 		{"--auth", "sasl:super", "", "adminsecret\n", done}, {"--auth", "sasl:super", "", "wrong\n", refused}, {"", "", "sasl:super", "adminsecret\n", done},
 		{"--auth", "sasl:super", "", "", "there is no terminal to ask for it"},
 	} {
-		cmd := exec.CommandContext(within(t), binary(t), "backup", configOf(s), "--to", filepath.Join(t.TempDir(), "backup"))
+		cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), "backup", configOf(s), "--to", filepath.Join(t.TempDir(), "backup"))
 		if c.flag != "" {
 			cmd.Args = append(cmd.Args, c.flag, c.value)
 		}

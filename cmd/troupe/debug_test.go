@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/remote"
@@ -132,7 +133,7 @@ func TestLogLevel_ChangesAtRunTime(t *testing.T) {
 	defer admin.Close()
 	wantStatus := func(path string, want int) {
 		t.Helper()
-		if got, body, err := admin.Public(within(t), path); got != want {
+		if got, body, err := admin.Public(wait.WithTimeout(t, testTimeout), path); got != want {
 			t.Errorf("%s = %d %.200s (%v), want %d", path, got, body, err, want)
 		}
 	}

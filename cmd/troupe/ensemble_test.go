@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/servers"
 )
@@ -230,7 +231,7 @@ func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {
 	}
 	killAtEnd(t, dir)
 	expect(t, 0, fmt.Sprintf("listens on 127.0.0.1:%d, ", base), "start", cfg)
-	until(t, func() error { // the status is a little behind /readyz
+	wait.NoError(t, func() error { // the status is a little behind /readyz
 		_, _, errs := command(t, "status", cfg)
 		_, why, _ := strings.Cut(strings.TrimSpace(errs), "runs, but does not serve clients: ")
 		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: connection refused at 127.0.0.1:%d; ", base+101)) || !strings.Contains(why, "(unreachable: 2; ") {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 )
 
@@ -69,7 +70,7 @@ func (p *pod) command(ctx context.Context, name string, args ...string) *exec.Cm
 // awaitOutput runs a command in the container until its output contains want.
 func (p *pod) awaitOutput(want, name string, args ...string) {
 	p.t.Helper()
-	ctx := within(p.t)
+	ctx := wait.WithTimeout(p.t, testTimeout)
 	for {
 		out, err := p.command(ctx, name, args...).CombinedOutput()
 		if strings.Contains(string(out), want) {

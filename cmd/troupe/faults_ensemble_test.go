@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
@@ -50,7 +51,7 @@ func startHurt(t *testing.T) *faultyEnsemble {
 // create sends a create with data of its own. The test fails if it is refused.
 func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.Entry {
 	e.Helper()
-	entry, err := e.writer.Do(within(e.T), &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})
+	entry, err := e.writer.Do(wait.WithTimeout(e.T, testTimeout), &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})
 	if err != nil || entry.Answered && !entry.Acknowledged() {
 		e.Fatal(errors.Join(err, entry.Err()))
 	}
@@ -60,7 +61,7 @@ func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.Entr
 // write creates znodes until one is acknowledged, and returns its path.
 func (e *faultyEnsemble) write() string {
 	e.Helper()
-	for ctx := within(e.T); ctx.Err() == nil; {
+	for ctx := wait.WithTimeout(e.T, testTimeout); ctx.Err() == nil; {
 		if entry := e.create("/w/n", wire.ModePersistentSequential); entry.Acknowledged() {
 			return entry.Body.(*wire.PathReply).Path
 		}
@@ -111,7 +112,7 @@ func (e *faultyEnsemble) awaitFailure(server int, why string) {
 // roles waits for a leader, and returns the indexes of the leader and of the other two servers.
 func (e *faultyEnsemble) roles() (leader, one, other int) {
 	e.Helper()
-	leader, err := e.Leader(within(e.T))
+	leader, err := e.Leader(wait.WithTimeout(e.T, testTimeout))
 	if err != nil {
 		e.Fatal(err)
 	}
@@ -121,7 +122,7 @@ func (e *faultyEnsemble) roles() (leader, one, other int) {
 // recoverAll restarts servers that have exited, waits until all serve, and checks the data of each.
 func (e *faultyEnsemble) recoverAll() {
 	e.Helper()
-	ctx := within(e.T)
+	ctx := wait.WithTimeout(e.T, testTimeout)
 	if err := e.Restart(ctx); err != nil {
 		e.Fatal(err)
 	}
@@ -192,7 +193,7 @@ func TestFaults_AreSurvived(t *testing.T) {
 				e.inject(v, "disk lose")
 			}
 			for _, s := range e.Servers {
-				if err := s.WaitExited(within(e.T)); err != nil {
+				if err := s.WaitExited(wait.WithTimeout(e.T, testTimeout)); err != nil {
 					e.Fatal(err)
 				}
 			}
@@ -200,7 +201,7 @@ func TestFaults_AreSurvived(t *testing.T) {
 		{"clock", func(e *faultyEnsemble) {
 			leader, _, _ := e.roles()
 			e.inject(leader, "clock +24h")
-			stat, err := e.writer.Session.Exists(within(e.T), e.write(), false)
+			stat, err := e.writer.Session.Exists(wait.WithTimeout(e.T, testTimeout), e.write(), false)
 			if ahead := time.Until(time.UnixMilli(stat.Ctime)); err != nil || ahead < 23*time.Hour {
 				e.Errorf("made %v from now, %v", ahead, err)
 			}

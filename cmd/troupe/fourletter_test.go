@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -16,7 +17,7 @@ import (
 func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "maxSessionTimeout=600000") // so that no ping is counted
-	ctx, o := within(t), optionsOf(s.Addr)
+	ctx, o := wait.WithTimeout(t, testTimeout), optionsOf(s.Addr)
 	o.SessionTimeout = 10 * time.Minute
 	c, err := client.Dial(ctx, o)
 	if err != nil {
@@ -49,7 +50,7 @@ func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 		"gtmk": `^306$`,
 		"none": `^$`,
 	} {
-		until(t, func() error { // a reply may be counted after the client has got it
+		wait.NoError(t, func() error { // a reply may be counted after the client has got it
 			if answer, err := s.FourLetterWord(ctx, word); err != nil || !regexp.MustCompile(pattern).MatchString(answer) {
 				return fmt.Errorf("%s: %v\n%s\nwant %s", word, err, answer, pattern)
 			}
@@ -71,7 +72,7 @@ func TestServer_RefusesFourLetterWordsOutsideWhitelist(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "4lw.commands.whitelist=srvr,ruok")
 	for word, want := range map[string]string{"ruok": "imok", "dump": "dump is not executed because it is not in the whitelist.\n"} {
-		if answer, err := s.FourLetterWord(within(t), word); err != nil || answer != want {
+		if answer, err := s.FourLetterWord(wait.WithTimeout(t, testTimeout), word); err != nil || answer != want {
 			t.Errorf("%s = %q, %v, want %q", word, answer, err, want)
 		}
 	}

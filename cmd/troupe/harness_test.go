@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/history"
 	"troupe/wire/client"
@@ -24,25 +25,11 @@ const (
 	longPeerTimeout = "peerTimeout=10000"
 )
 
-// until waits until look returns no error. Otherwise the test fails with the last one.
-func until(t *testing.T, look func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); ; time.Sleep(10 * time.Millisecond) {
-		err := look()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %v: %v", testTimeout, err)
-		}
-	}
-}
-
 // startServer starts a server, which is killed at the end of the test, and waits until it is ready.
 func startServer(t *testing.T, spec servers.Spec) *servers.Server {
 	t.Helper()
 	spec.Kind, spec.Dir = servers.Troupe, t.TempDir()
-	s, err := servers.Start(within(t), spec)
+	s, err := servers.Start(wait.WithTimeout(t, testTimeout), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +46,7 @@ func startServer(t *testing.T, spec servers.Spec) *servers.Server {
 func startEnsemble(t *testing.T, spec servers.EnsembleSpec) *servers.Ensemble {
 	t.Helper()
 	spec.Kind, spec.Dir, spec.Config = servers.Troupe, t.TempDir(), append(spec.Config, longPeerTimeout)
-	e, err := servers.StartEnsemble(within(t), spec)
+	e, err := servers.StartEnsemble(wait.WithTimeout(t, testTimeout), spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +62,7 @@ func startEnsemble(t *testing.T, spec servers.EnsembleSpec) *servers.Ensemble {
 // restart starts a server again, and waits until it is ready.
 func restart(t *testing.T, s *servers.Server) {
 	t.Helper()
-	if err := s.Restart(within(t)); err != nil {
+	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	ready(t, s)
@@ -84,7 +71,7 @@ func restart(t *testing.T, s *servers.Server) {
 // restartEnded starts the servers of an ensemble that do not run, and waits until all are ready.
 func restartEnded(t *testing.T, e *servers.Ensemble) {
 	t.Helper()
-	if err := e.Restart(within(t)); err != nil {
+	if err := e.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	ready(t, e.Servers...)
@@ -95,7 +82,7 @@ func restartEnded(t *testing.T, e *servers.Ensemble) {
 func ready(t *testing.T, all ...*servers.Server) {
 	t.Helper()
 	for _, s := range all {
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			log, err := os.ReadFile(s.LogPath)
 			if err == nil && bytes.LastIndex(log, []byte(`"serving clients"`)) <= bytes.LastIndex(log, []byte(`"troupe starts"`)) {
 				err = errors.New("the server is not ready:\n" + string(s.LogTail()))
@@ -113,7 +100,7 @@ func settled(t *testing.T, e *servers.Ensemble) {
 		if !s.Running() {
 			continue
 		}
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			c, err := client.Dial(t.Context(), optionsOf(s.Addr))
 			if err != nil {
 				return err
@@ -129,7 +116,7 @@ func awaitOnAllDisks(t *testing.T, e *servers.Ensemble, path string) {
 	t.Helper()
 	for _, s := range e.Servers {
 		data := filepath.Join(s.Dir, "data")
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			h, err := history.Read(data, data, history.Query{Path: path})
 			if err == nil && len(h.Changes) == 0 {
 				err = errors.New("the log in " + data + " lacks " + path)
@@ -161,7 +148,7 @@ func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 // caughtUp runs 'troupe backup' until it does not warn that the server was too slow to catch up with its leader.
 func caughtUp(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if status, out, errs = command(t, append([]string{"backup"}, args...)...); strings.Contains(errs, "may lack the latest writes") {
 			return errors.New(errs)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/cluster/health"
@@ -25,17 +26,17 @@ func commandJSON[T any](t *testing.T, wantStatus int, args ...string) (result T)
 func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})
-	wait := testTimeout.String()
-	expect(t, 0, "healthy: 3 of 3 voters healthy, failure tolerance 1", "ensemble", "health", "--server", e.Addrs(), "--wait", wait)
+	timeout := testTimeout.String()
+	expect(t, 0, "healthy: 3 of 3 voters healthy, failure tolerance 1", "ensemble", "health", "--server", e.Addrs(), "--wait", timeout)
 
 	load := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 2})
-	followers := e.Followers(within(t))
+	followers := e.Followers(wait.WithTimeout(t, testTimeout))
 	asked, next := e.Servers[followers[0]], followers[1]
-	expect(t, 0, "healthy", "ensemble", "health", configOf(asked), "--wait", wait)
+	expect(t, 0, "healthy", "ensemble", "health", configOf(asked), "--wait", timeout)
 	expect(t, 1, "server 9 is not a member", "ensemble", "transfer-leadership", configOf(asked), "--to", "9")
-	expect(t, 0, fmt.Sprint("to server ", next+1), "ensemble", "transfer-leadership", configOf(asked), "--to", fmt.Sprint(next+1), "--wait", wait)
-	expect(t, 0, "healthy", "ensemble", "health", configOf(asked), "--wait", wait)
-	if err := load.AwaitWritesEach(within(t), 10); err != nil {
+	expect(t, 0, fmt.Sprint("to server ", next+1), "ensemble", "transfer-leadership", configOf(asked), "--to", fmt.Sprint(next+1), "--wait", timeout)
+	expect(t, 0, "healthy", "ensemble", "health", configOf(asked), "--wait", timeout)
+	if err := load.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 10); err != nil {
 		t.Fatal(err)
 	}
 	stopLoad(t, load)
@@ -43,7 +44,7 @@ func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 
 	third := 3 - followers[0] - next
 	expect(t, 0, "STOPPED", "stop", configOf(e.Servers[third]), "--keep-quorum")
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if status, out, _ := command(t, "ensemble", "health", configOf(asked)); status != 3 || !strings.Contains(out, fmt.Sprintf("server %d is down", third+1)) {
 			return fmt.Errorf("status %d, output %q; want status 3 and a server that is down", status, out)
 		}
@@ -64,7 +65,7 @@ func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 	expect(t, 1, "the server is not stopped", "restart", configOf(asked), "--keep-quorum")
 
 	expect(t, 0, "warning: stopping this server makes the ensemble unavailable", "stop", configOf(asked))
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if status, out, _ := command(t, "ensemble", "health", configOf(e.Servers[next])); status != 1 || !strings.HasPrefix(out, "unavailable") {
 			return fmt.Errorf("status %d, output %q; want status 1 and unavailable", status, out)
 		}
@@ -88,7 +89,7 @@ func TestHealth_RouteAnswersByStatus(t *testing.T) {
 	}
 	defer admin.Close()
 	for query, want := range map[string]int{"": 200, "?require=healthy": 200, "?can_stop=self": 503, "?can_stop=7": 503, "?can_stop=x": 400, "?canstop=1": 400} {
-		if got, body, err := admin.Public(within(t), "/health"+query); got != want || !json.Valid(body) {
+		if got, body, err := admin.Public(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
 			t.Errorf("/health%s = %d %s (%v), want status %d and JSON", query, got, body, err, want)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
+
+	"troupe/actors/actortest/wait"
 )
 
 func TestHelp_ListsSectionsAndSettingsOrFails(t *testing.T) {
@@ -96,7 +98,7 @@ func TestHelp_UsesThePagerOnlyForLongTextOnATerminal(t *testing.T) {
 		{terminal, "install", "INSTALLATION\n"}, {terminal, "oraclePath", ""}, {nil, "install", ""},
 	} {
 		paged := filepath.Join(t.TempDir(), "paged")
-		cmd := exec.CommandContext(within(t), program, append([]string{"help"}, strings.Fields(c.words)...)...)
+		cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, append([]string{"help"}, strings.Fields(c.words)...)...)
 		cmd.Env = append(os.Environ(), "PAGER=cp /dev/stdin "+paged)
 		if c.out != nil {
 			cmd.Stdout = c.out

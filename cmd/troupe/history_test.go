@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/history"
 	"troupe/persistence"
@@ -47,7 +48,7 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	s := foreground(t, "admin.enableServer=false")
 	c := dial(t, client.Options{Servers: []string{s.Addr}})
 	for _, user := range []string{"bob:secret", "\x1b[31m\n:secret"} {
-		if err := c.AddAuth(within(t), "digest", []byte(user)); err != nil {
+		if err := c.AddAuth(wait.WithTimeout(t, testTimeout), "digest", []byte(user)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,13 +57,13 @@ func TestLog_ShowsWhoDeletedAZnode(t *testing.T) {
 	create(t, c, "/a/b", wire.ModePersistent)
 	create(t, c, "/a/e", wire.ModeEphemeral)
 	create(t, c, odd, wire.ModePersistent)
-	if err := c.Delete(within(t), "/a", -1); err == nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a", -1); err == nil {
 		t.Error("a znode with children was deleted")
 	}
-	if err := c.Delete(within(t), "/a/b", -1); err != nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/a/b", -1); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Close(within(t)); err != nil {
+	if err := c.Close(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	got, h := changes(t, "/a/b", configOf(s))
@@ -124,7 +125,7 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 	create(t, c, "/e", wire.ModeEphemeral)
 	abandon(t, c, 200*time.Millisecond)
 	data := filepath.Join(s.Dir, "data")
-	for ctx := within(t); ; {
+	for ctx := wait.WithTimeout(t, testTimeout); ; {
 		h, err := history.Read(data, data, history.Query{Path: "/e"})
 		if err != nil || ctx.Err() != nil {
 			t.Fatalf("got %+v, %v, want the session's expiry", h, err)
@@ -147,17 +148,17 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 	create(t, c, "/first", wire.ModePersistent)
 	create(t, c, "/gone", wire.ModePersistent)
 	create(t, c, "/kept", wire.ModePersistent)
-	if err := c.Delete(within(t), "/kept", 7); err == nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/kept", 7); err == nil {
 		t.Error("another version was deleted")
 	}
-	if err := c.Delete(within(t), "/gone", -1); err != nil {
+	if err := c.Delete(wait.WithTimeout(t, testTimeout), "/gone", -1); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 50 {
 		create(t, c, fmt.Sprintf("/n%d", i), wire.ModePersistent)
 	}
 	data := filepath.Join(s.Dir, "data")
-	for ctx := within(t); ; { // repeat until the checkpoint is written
+	for ctx := wait.WithTimeout(t, testTimeout); ; { // repeat until the checkpoint is written
 		state, log, _, err := persistence.Open(data, data, unlocked.New().Options())
 		if err == nil {
 			zxid, _ := state.Applied()

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 	"troupe/wire"
@@ -17,7 +18,7 @@ var laterACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip",
 func startLoad(t *testing.T, o clients.Options) *clients.Load {
 	t.Helper()
 	o.Root, o.ThinkTime = "/w", time.Millisecond // leaves some CPU time for starting servers
-	l, err := clients.Start(within(t), o)
+	l, err := clients.Start(wait.WithTimeout(t, testTimeout), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func newACLCreates(w *clients.Writer) (n int) {
 // hasWrites checks a server's tree against the clients' recorded histories.
 func hasWrites(t *testing.T, server string, accounts map[string]clients.RequestLog) {
 	t.Helper()
-	ctx := within(t)
+	ctx := wait.WithTimeout(t, testTimeout)
 	c, err := client.Dial(ctx, optionsOf(server))
 	if err != nil {
 		t.Fatal(err)

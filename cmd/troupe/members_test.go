@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 )
 
@@ -28,7 +29,7 @@ func TestMembers_ListRemoveAddAndReplace(t *testing.T) {
 	third := regexp.MustCompile(`server\.(3=[^;\n]*)`).FindStringSubmatch(config())[1] + ";" + port
 
 	expect(t, 0, "leader", "ensemble", "members", "--server", one) // the leader knows the state of servers whose port is not known
-	until(t, func() error {                                        // the command does not wait long for a server's answer
+	wait.NoError(t, func() error {                                 // the command does not wait long for a server's answer
 		status, out, errs := command(t, "ensemble", "members", "--server", strings.Join(all, ","))
 		if status != 0 || strings.Count(out, "follower") != 2 || strings.Count(out, "leader") != 1 {
 			return fmt.Errorf("status %d, %s%s", status, out, errs)
@@ -55,10 +56,10 @@ func TestMembers_ListRemoveAddAndReplace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wait := time.Second
-	until(t, func() error { // the time may be over before the command looks for the server
-		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]), "--server", one, "--wait", wait.String())
-		if wait += time.Second; status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
+	delay := time.Second
+	wait.NoError(t, func() error { // the time may be over before the command looks for the server
+		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]), "--server", one, "--wait", delay.String())
+		if delay += time.Second; status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
 			return fmt.Errorf("status %d, %s%s", status, out, errs)
 		}
 		return nil

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/daemon"
@@ -36,12 +36,6 @@ func binary(t *testing.T) string {
 	return servertest.Program(t)
 }
 
-func within(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	t.Cleanup(cancel)
-	return ctx
-}
-
 // foreground starts "troupe server" and waits until it is ready.
 func foreground(t *testing.T, lines ...string) *servers.Server {
 	t.Helper()
@@ -52,7 +46,7 @@ func foreground(t *testing.T, lines ...string) *servers.Server {
 func command(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
 	program := binary(t)
-	cmd := exec.CommandContext(within(t), program, args...)
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, args...)
 	var o, e bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &o, &e
 	err := cmd.Run()
@@ -99,7 +93,7 @@ func TestServer_SignalsStopItCleanly(t *testing.T) {
 		if _, err := os.Stat(pidFile); !errors.Is(err, os.ErrNotExist) {
 			t.Fatalf("%v leaves the pid file: %v", sig, err)
 		}
-		if err := s.Restart(within(t)); err != nil {
+		if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -109,7 +103,7 @@ func TestServer_SignalsStopItCleanly(t *testing.T) {
 func TestServer_ListensOnPortFlag(t *testing.T) {
 	t.Parallel()
 	program, port := binary(t), freeBase(t) // the first call builds it, which may take longer than within allows
-	cmd := exec.CommandContext(within(t), program, "server", "--port", strconv.Itoa(port))
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, "server", "--port", strconv.Itoa(port))
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "JVMFLAGS=-Dzookeeper.admin.serverPort=0 -Dzookeeper.admin.serverAddress=127.0.0.1")
 	log, err := cmd.StderrPipe()
 	if err != nil {
@@ -153,7 +147,7 @@ func TestServer_StartsAgainAfterKill(t *testing.T) {
 		if err := s.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Restart(within(t)); err != nil {
+		if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -162,7 +156,7 @@ func TestServer_StartsAgainAfterKill(t *testing.T) {
 func TestServer_LogIsJSONWithoutTerminal(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "nosuchkey=1")
-	if err := s.Stop(within(t)); err != nil {
+	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	log, err := os.ReadFile(s.LogPath)
@@ -194,7 +188,7 @@ func TestServer_RefusesToShareADataDirectory(t *testing.T) {
 	s := foreground(t)
 	path := write(t, "dataDir="+filepath.Join(s.Dir, "data"), "clientPort=0", "clientPortAddress=127.0.0.1")
 	expect(t, 1, fmt.Sprintf("process %d: stop that one", s.Pid()), "server", path)
-	if err := s.WaitServing(within(t)); err != nil {
+	if err := s.WaitServing(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -217,7 +211,7 @@ func TestStatusAndStop_WorkForForegroundServer(t *testing.T) {
 func backgroundConfig(t *testing.T, lines ...string) (cfg, dataDir string) {
 	t.Helper()
 	s := foreground(t, lines...) // chooses a free port, and shows that the server starts
-	if err := s.Stop(within(t)); err != nil {
+	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	dataDir = filepath.Join(s.Dir, "data")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -15,7 +16,7 @@ import (
 // ask sends an HTTP request to a server's admin port, and returns the status and the answer.
 func ask(t *testing.T, port, method, command, auth, body string) (status int, answer string) {
 	t.Helper()
-	q, err := http.NewRequestWithContext(within(t), method, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/"+command, strings.NewReader(body))
+	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), method, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/"+command, strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +57,7 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 			t.Errorf("restore with credentials %q and %d bytes = %d %s, want %d %s", q.auth, len(q.body), status, answer, q.status, q.want)
 		}
 	}
-	if _, _, err := c.Get(within(t), "/later", false); err != nil {
+	if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/later", false); err != nil {
 		t.Errorf("an existing znode after a failed restore: %v", err)
 	}
 	if status, answer := ask(t, port, "POST", "rest", "ip", snapshot); status != 200 || !strings.Contains(answer, `"last_zxid" : 4294967296`) {
@@ -67,19 +68,19 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 	}
 	for _, killed := range []bool{false, true} {
 		if killed {
-			if err := errors.Join(s.Kill(), s.Restart(within(t))); err != nil {
+			if err := errors.Join(s.Kill(), s.Restart(wait.WithTimeout(t, testTimeout))); err != nil {
 				t.Fatal(err)
 			}
 		}
 		c = reconnectWithZxid(t, []string{s.Addr}, seen)
-		if _, _, err := c.Get(within(t), "/a", false); err != nil {
+		if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/a", false); err != nil {
 			t.Errorf("killed %v: %v", killed, err)
 		}
-		if _, _, err := c.Get(within(t), "/later", false); !errors.Is(err, wire.NoNode) {
+		if _, _, err := c.Get(wait.WithTimeout(t, testTimeout), "/later", false); !errors.Is(err, wire.NoNode) {
 			t.Errorf("killed %v: a znode from after the snapshot: %v", killed, err)
 		}
 		create(t, c, "/next", wire.ModeEphemeral)
-		if err := c.Close(within(t)); err != nil {
+		if err := c.Close(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Error(err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -47,7 +48,7 @@ const sampleExport = "subtree/testdata/sample.yaml"
 func TestRestoreSubtree_UndoesTheDeletionThatTheLogNames(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, jaasLines(t, adminPort(t), "admin.serverAddress=127.0.0.1", "extendedTypesEnabled=true", testSuper)...)
-	cfg, dir, ctx, c := configOf(s), filepath.Join(t.TempDir(), "backup"), within(t), dial(t, optionsOf(s.Addr))
+	cfg, dir, ctx, c := configOf(s), filepath.Join(t.TempDir(), "backup"), wait.WithTimeout(t, testTimeout), dial(t, optionsOf(s.Addr))
 	const super = "--auth=digest:super:test"
 	expect(t, 0, "Applied: 5 created", "import", sampleExport, cfg, super)
 	expect(t, 0, "has all data", "backup", cfg, "--to", dir)
@@ -123,7 +124,7 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	servertest.Long(t)
 	servertest.Require(t, servers.Available(servers.Apache))
 	t.Parallel()
-	apache, err := servers.Start(within(t), servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
+	apache, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +159,7 @@ func TestBackup_WithTLSAndRequiredSASL(t *testing.T) {
 	if err := e.Servers[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if status, out, errs := command(t, "backup", cfg, "--to", dir); status != 0 || errs != "" {
 			return errors.New(out + errs)
 		}
@@ -191,12 +192,12 @@ func TestBackup_AsUnprivilegedUser(t *testing.T) {
 		return cmd
 	}
 	var server *exec.Cmd
-	until(t, func() error { // the copy is busy while a fork of another test has it open
+	wait.NoError(t, func() error { // the copy is busy while a fork of another test has it open
 		server = as("server", "zoo.cfg")
 		return server.Start()
 	})
 	defer func() { _ = errors.Join(server.Process.Kill(), server.Wait()) }()
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if out, err := as("backup", "zoo.cfg", "--to", "backup").CombinedOutput(); err != nil {
 			return errors.New(string(out))
 		}

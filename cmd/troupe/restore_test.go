@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
@@ -42,7 +43,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	var between time.Time
 	for i := range writes {
 		if i == writes/2 {
-			_, stat, err := c.Get(within(t), fmt.Sprintf("/n%d", i-1), false)
+			_, stat, err := c.Get(wait.WithTimeout(t, testTimeout), fmt.Sprintf("/n%d", i-1), false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -62,7 +63,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 			t.Fatalf("got status %d, %s%s; want 0 and a warning about the clock jump", status, out, errs)
 		}
 		restart(t, s)
-		names, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Children(within(t), "/", false)
+		names, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Children(wait.WithTimeout(t, testTimeout), "/", false)
 		if err != nil || len(names) != want+3 { // with zookeeper, a and jumped
 			t.Errorf("at %v there are %d of %d znodes, %v", when, len(names)-3, want, err)
 		}
@@ -115,7 +116,7 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 		}
 		restartEnded(t, e)
 		expect(t, 0, want, "cli", "--server", first.Addr, "ls", "/")
-		list, stat, err := dial(t, client.Options{Servers: []string{third.Addr}}).Get(within(t), "/zookeeper/config", false)
+		list, stat, err := dial(t, client.Options{Servers: []string{third.Addr}}).Get(wait.WithTimeout(t, testTimeout), "/zookeeper/config", false)
 		if err != nil || strings.Count(string(list), "server.") != 3 || time.Since(time.UnixMilli(stat.Mtime)) > time.Hour {
 			t.Errorf("after the restore the list is of %v:\n%s, %v", time.UnixMilli(stat.Mtime), list, err)
 		}
@@ -145,7 +146,7 @@ func TestRestore_UnrestoredServerStaysOut(t *testing.T) {
 	awaitOnAllDisks(t, e, "/later")
 	restore(e.Servers[:2])
 	says := func(s *servers.Server, serving bool, want string) {
-		until(t, func() error {
+		wait.NoError(t, func() error {
 			if status, out, errs := command(t, "status", configOf(s)); serving != (status == 0) || !strings.Contains(out+errs, want) {
 				return fmt.Errorf("the status is %d, %q, %q", status, out, errs)
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -31,7 +32,7 @@ func (u *upgrade) rollAll(program string) {
 func (u *upgrade) wantClusterVersion(want int) {
 	u.Helper()
 	for i := range u.Servers {
-		until(u.T, func() error {
+		wait.NoError(u.T, func() error {
 			if line := fmt.Sprintf("zk_evaluation_version\t%d\n", want); !strings.Contains(u.monitor(i), line) {
 				return fmt.Errorf("mntr of server %d lacks %q", i+1, line)
 			}
@@ -67,7 +68,7 @@ func TestUpgrade_HeldRollsBackWithAllWritesUntilFinalized(t *testing.T) {
 	u.wantClusterVersion(schema.ClusterVersionPrevious)
 	u.rollAll(u.new)
 	expect(t, 0, "healthy", "ensemble", "health", configOf(u.Servers[1]), "--wait", testTimeout.String())
-	follower := u.Followers(within(t))[0]
+	follower := u.Followers(wait.WithTimeout(t, testTimeout))[0]
 	expect(t, 0, "the upgrade is finalized", "ensemble", "finalize", configOf(u.Servers[follower]))
 	u.wantClusterVersion(schema.MaxClusterVersion)
 	u.awaitProgress()
@@ -85,7 +86,7 @@ func (u *upgrade) downgrade() {
 	expect(t, 0, "Created", "cli", "--server", u.Addrs(), "create", "/after-finalize", "kept")
 	awaitOnAllDisks(t, u.Ensemble, "/after-finalize")
 	before := filepath.Join(t.TempDir(), "export")
-	if err := u.Stop(within(t)); err != nil {
+	if err := u.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, 0, "znodes", "export", configOf(u.Servers[0]), "--to", before)
@@ -121,7 +122,7 @@ func TestUpgrade_HeldStandaloneRollsBackUntilFinalized(t *testing.T) {
 		expect(t, 0, fmt.Sprint("cluster version ", schema.MaxClusterVersion), "ensemble", "finalize", configOf(s))
 	}
 	s.Install(old)
-	if err := s.Restart(within(t)); err == nil || !strings.Contains(err.Error(), "newer") {
+	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("start of the previous release after finalize = %v, want a refusal of newer data", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
@@ -37,7 +38,7 @@ func logsAfter(t *testing.T, s *servers.Server, text string, change func()) {
 	t.Helper()
 	before := countInLog(t, s, text)
 	change()
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		if countInLog(t, s, text) == before {
 			return fmt.Errorf("the log lacks %q:\n%s", text, s.LogTail())
 		}
@@ -83,7 +84,7 @@ func TestRotation_QuorumSecretInThreeSteps(t *testing.T) {
 			}
 		}
 	}
-	if err := load.AwaitWritesEach(within(t), 10); err != nil {
+	if err := load.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 10); err != nil {
 		t.Fatal(err)
 	}
 	stopLoad(t, load)
@@ -94,7 +95,7 @@ func TestRotation_QuorumSecretInThreeSteps(t *testing.T) {
 		}
 	}
 	stale := e.Servers[2]
-	if err := stale.Stop(within(t)); err != nil {
+	if err := stale.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	set(stale, old, next)
@@ -152,8 +153,8 @@ func TestRotation_PasswordsAreReloaded(t *testing.T) {
 
 func awaitMetric(t *testing.T, s *servers.Server, line string) {
 	t.Helper()
-	until(t, func() error {
-		answer, err := s.FourLetterWord(within(t), "mntr")
+	wait.NoError(t, func() error {
+		answer, err := s.FourLetterWord(wait.WithTimeout(t, testTimeout), "mntr")
 		if err == nil && !strings.Contains(answer, line+"\n") {
 			err = fmt.Errorf("mntr lacks %q", line)
 		}

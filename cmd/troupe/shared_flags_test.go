@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/cmd/troupe/remote"
@@ -56,7 +57,7 @@ func TestConfigVariable_IsTheDefaultOfEveryOperatorCommand(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")
 	for _, args := range [][]string{{"log-level"}, {"reload"}, {"ensemble", "health"}, {"ensemble", "health", "--server", s.Addr}} {
-		cmd := exec.CommandContext(within(t), binary(t), args...)
+		cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
 		cmd.Env = append(os.Environ(), "TROUPE_CONFIG="+configOf(s))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("troupe %q: %v, want success: %s", args, err, out)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/persistence/zookeeper"
 	"troupe/wire"
@@ -42,7 +43,7 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 	create(t, dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	r, w := io.Pipe()
 	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server ends the request before that
-	q, err := http.NewRequestWithContext(within(t), http.MethodPost, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/restore", r)
+	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), http.MethodPost, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/restore", r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +56,7 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 		}
 	}
 	_ = r.Close()
-	if _, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Get(within(t), "/a", false); err != nil {
+	if _, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Get(wait.WithTimeout(t, testTimeout), "/a", false); err != nil {
 		t.Errorf("the server's own data after that: %v", err)
 	}
 

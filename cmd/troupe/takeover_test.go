@@ -35,7 +35,7 @@ func TestTakeover_InterruptWhileAwaitingLeaderReportsState(t *testing.T) {
 	}
 	defer l.Close()
 	cfg := write(t, "dataDir="+dir, "clientPortAddress=127.0.0.1", fmt.Sprint("clientPort=", l.Addr().(*net.TCPAddr).Port))
-	cmd := exec.CommandContext(within(t), program, "takeover", cfg, "--result")
+	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, "takeover", cfg, "--result")
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
 	if err := cmd.Start(); err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -39,7 +40,7 @@ func startReleased(t *testing.T, voters, observers int) *upgrade {
 func (u *upgrade) awaitProgress() {
 	u.Helper()
 	settled(u.T, u.Ensemble)
-	if err := u.load.AwaitWritesEach(within(u.T), 30); err != nil {
+	if err := u.load.AwaitWritesEach(wait.WithTimeout(u.T, testTimeout), 30); err != nil {
 		u.Fatal(err)
 	}
 }
@@ -57,7 +58,7 @@ const (
 func (u *upgrade) run(server int, program string, how stopMode) {
 	u.Helper()
 	s := u.Servers[server]
-	end := func() error { return s.Stop(within(u.T)) }
+	end := func() error { return s.Stop(wait.WithTimeout(u.T, testTimeout)) }
 	if how == killed {
 		end = s.Kill
 	}
@@ -68,7 +69,7 @@ func (u *upgrade) run(server int, program string, how stopMode) {
 		u.empty(server)
 	}
 	s.Install(program)
-	if err := s.Restart(within(u.T)); err != nil {
+	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatalf("server.%d: %v", server+1, err)
 	}
 	u.awaitProgress()
@@ -96,7 +97,7 @@ func (u *upgrade) has(server int, text string) bool {
 
 func (u *upgrade) monitor(server int) string {
 	u.Helper()
-	answer, err := u.Servers[server].FourLetterWord(within(u.T), "mntr")
+	answer, err := u.Servers[server].FourLetterWord(wait.WithTimeout(u.T, testTimeout), "mntr")
 	if err != nil {
 		u.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func (u *upgrade) monitor(server int) string {
 // applied returns the last zxid that a server has applied, and the digest of its tree.
 func (u *upgrade) applied(server int) (zxid wire.Zxid, digest int64) {
 	u.Helper()
-	answer, err := u.Servers[server].FourLetterWord(within(u.T), "hash")
+	answer, err := u.Servers[server].FourLetterWord(wait.WithTimeout(u.T, testTimeout), "hash")
 	if err != nil {
 		u.Fatal(err)
 	}
@@ -119,7 +120,7 @@ func (u *upgrade) applied(server int) (zxid wire.Zxid, digest int64) {
 // equal waits until all servers have the same tree. No client may write any more.
 func (u *upgrade) equal() {
 	u.Helper()
-	ctx := within(u.T)
+	ctx := wait.WithTimeout(u.T, testTimeout)
 	for {
 		zxid, digest := u.applied(0)
 		same := true
@@ -182,7 +183,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
 			t.Parallel()
 			u := startReleased(t, 3, observers)
-			first, err := u.Leader(within(t))
+			first, err := u.Leader(wait.WithTimeout(t, testTimeout))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -210,7 +211,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			before, _ := u.applied(last)
 			u.run(last, u.new, killed)
 			for i := range u.Servers {
-				for ctx := within(t); !u.has(i, finalizedLog) || !strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
+				for ctx := wait.WithTimeout(t, testTimeout); !u.has(i, finalizedLog) || !strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
 					if err := servers.Pause(ctx, 10*time.Millisecond); err != nil {
 						t.Fatalf("server.%d does not use the later version", i+1)
 					}
@@ -228,13 +229,13 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			for i := range u.Servers {
 				hasWrites(t, u.Servers[i].Addr, u.load.RequestLogs())
 			}
-			if err := errors.Join(u.Kill(), u.Restart(within(t))); err != nil {
+			if err := errors.Join(u.Kill(), u.Restart(wait.WithTimeout(t, testTimeout))); err != nil {
 				t.Fatal(err)
 			}
 			if m := u.monitor(first); !strings.Contains(m, fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)) {
 				t.Errorf("after a restart of all: %s", m)
 			}
-			if err := u.Stop(within(t)); err != nil {
+			if err := u.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 				t.Fatal(err)
 			}
 			u.checkVersions(first, before)
@@ -247,15 +248,15 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 func (u *upgrade) refusesReleased(server int) {
 	u.Helper()
 	s := u.Servers[server]
-	if err := s.Stop(within(u.T)); err != nil {
+	if err := s.Stop(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatal(err)
 	}
 	s.Install(u.old)
-	if err := s.Restart(within(u.T)); err == nil || !strings.Contains(err.Error(), "newer") {
+	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		u.Fatalf("the released program starts with later data: %v", err)
 	}
 	u.empty(server)
-	ctx, cancel := context.WithCancel(within(u.T))
+	ctx, cancel := context.WithCancel(wait.WithTimeout(u.T, testTimeout))
 	ended := make(chan error, 1)
 	go func() { ended <- s.Restart(ctx) }()
 	why := fmt.Sprintf("server %d runs an earlier version of Troupe", server+1)
@@ -267,7 +268,7 @@ func (u *upgrade) refusesReleased(server int) {
 		u.Errorf("the other servers accept the released program: %v", err)
 	}
 	s.Install(u.new)
-	if err := s.Restart(within(u.T)); err != nil {
+	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatal(err)
 	}
 	u.awaitProgress()
@@ -282,13 +283,13 @@ func TestUpgrade_StandaloneFinalizesAtFirstWrite(t *testing.T) {
 	stopLoad(t, l)
 	for _, program := range []string{binary(t), old, binary(t)} {
 		s.Install(program)
-		if err := s.Restart(within(t)); err != nil {
+		if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	hasWrites(t, s.Addr, l.RequestLogs()) // begins a session, which is a write
 	s.Install(old)
-	if err := s.Restart(within(t)); err == nil || !strings.Contains(err.Error(), "newer") {
+	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("the released program starts with later data: %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 
+	"troupe/actors/actortest/require"
 	"troupe/persistence/faultfs"
 )
 
@@ -41,13 +42,6 @@ func create(t *testing.T, s storage.Storage, fd storage.FileDesc, content string
 	return w
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // read returns a file's content, "-" if there is none.
 func read(t *testing.T, s storage.Storage, fd storage.FileDesc) string {
 	t.Helper()
@@ -56,13 +50,13 @@ func read(t *testing.T, s storage.Storage, fd storage.FileDesc) string {
 		return "-"
 	}
 	b, err := io.ReadAll(r)
-	must(t, errors.Join(err, r.Close()))
+	require.NoError(t, errors.Join(err, r.Close()))
 	return string(b)
 }
 
 func syncDir(t *testing.T, s storage.Storage) {
 	t.Helper()
-	must(t, s.(interface{ SyncDir() error }).SyncDir())
+	require.NoError(t, s.(interface{ SyncDir() error }).SyncDir())
 }
 
 // outcomes runs many seeds, and counts the contents that a file has after a power loss.
@@ -73,7 +67,7 @@ func outcomes(t *testing.T, fd storage.FileDesc, run func(d *faultfs.Disk, s sto
 		d := faultfs.New(seed, nil)
 		run(d, open(t, d))
 		left, err := d.PowerLoss()
-		must(t, err)
+		require.NoError(t, err)
 		all[read(t, open(t, left), fd)]++
 	}
 	return all
@@ -97,44 +91,44 @@ func TestPowerLoss_KeepsSyncedData(t *testing.T) {
 	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) {
 		w := create(t, s, journal, "ab")
 		syncDir(t, s)
-		must(t, w.Sync())
+		require.NoError(t, w.Sync())
 		_, err := w.Write([]byte("cd"))
-		must(t, err)
+		require.NoError(t, err)
 	}), "ab", "abc", "abcd", "ab\x00\x00")
 
 	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the name is not synced
-		must(t, create(t, s, journal, "ab").Sync())
+		require.NoError(t, create(t, s, journal, "ab").Sync())
 	}), "ab", "-")
 
 	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the sync of a manifest syncs the name
-		must(t, create(t, s, journal, "ab").Sync())
-		must(t, create(t, s, manifest, "m").Sync())
+		require.NoError(t, create(t, s, journal, "ab").Sync())
+		require.NoError(t, create(t, s, manifest, "m").Sync())
 	}), "ab")
 
 	only(t, outcomes(t, journal, func(d *faultfs.Disk, s storage.Storage) {
 		d.IgnoreSyncDir()
 		w := create(t, s, journal, "ab")
 		syncDir(t, s)
-		must(t, w.Sync())
+		require.NoError(t, w.Sync())
 	}), "ab", "-")
 
 	only(t, outcomes(t, journal, func(d *faultfs.Disk, s storage.Storage) {
 		d.IgnoreSync()
 		w := create(t, s, journal, "a")
 		syncDir(t, s)
-		must(t, w.Sync())
+		require.NoError(t, w.Sync())
 	}), "a", "\x00", "")
 
 	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the removal is not synced
 		w := create(t, s, journal, "ab")
 		syncDir(t, s)
-		must(t, w.Sync())
-		must(t, s.Remove(journal))
+		require.NoError(t, w.Sync())
+		require.NoError(t, s.Remove(journal))
 	}), "ab", "-")
 
 	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) {
-		must(t, create(t, s, journal, "ab").Sync())
-		must(t, s.Remove(journal))
+		require.NoError(t, create(t, s, journal, "ab").Sync())
+		require.NoError(t, s.Remove(journal))
 		syncDir(t, s)
 	}), "-")
 }
@@ -143,9 +137,9 @@ func TestSync_FailureLosesDataPermanently(t *testing.T) {
 	only(t, outcomes(t, journal, func(d *faultfs.Disk, s storage.Storage) {
 		w := create(t, s, journal, "a")
 		syncDir(t, s)
-		must(t, w.Sync())
+		require.NoError(t, w.Sync())
 		_, err := w.Write([]byte("b"))
-		must(t, err)
+		require.NoError(t, err)
 		d.Fail(faultfs.Sync, 1, syscall.EIO)
 		if err := w.Sync(); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("sync: %v; want syscall.EIO", err)
@@ -154,7 +148,7 @@ func TestSync_FailureLosesDataPermanently(t *testing.T) {
 			t.Fatalf("reads back %q; want got = 'ab'", got)
 		}
 		_, err = w.Write([]byte("c"))
-		must(t, errors.Join(err, w.Sync()))
+		require.NoError(t, errors.Join(err, w.Sync()))
 	}), "a\x00c")
 }
 
@@ -165,7 +159,7 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 		t.Errorf("second Open: %v, want EAGAIN", err)
 	}
 	next, err := d.Kill()
-	must(t, err)
+	require.NoError(t, err)
 	if got := read(t, open(t, next), journal); got != "ab" {
 		t.Errorf("left %q; want got = 'ab'", got)
 	}
@@ -178,9 +172,9 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 		d := faultfs.New(seed, nil)
 		create(t, open(t, d), journal, "ab")
 		next, err := d.Kill()
-		must(t, err)
+		require.NoError(t, err)
 		left, err := next.PowerLoss()
-		must(t, err)
+		require.NoError(t, err)
 		if read(t, open(t, left), journal) != "ab" {
 			lost++
 		}
@@ -198,7 +192,7 @@ func TestQuota_FailsWritesBeyondLimit(t *testing.T) {
 	if n, err := w.Write([]byte("def")); n != 2 || !errors.Is(err, syscall.ENOSPC) || d.Used() != 5 {
 		t.Errorf("Write = %d, %v with %d bytes used; want 2, ENOSPC with 5 used", n, err, d.Used())
 	}
-	must(t, s.Remove(journal))
+	require.NoError(t, s.Remove(journal))
 	create(t, s, table, "abcde")
 	if d.Used() != 5 {
 		t.Errorf("used bytes = %d, want 5", d.Used())
@@ -218,14 +212,14 @@ func TestFail_HitsTheChosenOperation(t *testing.T) {
 		t.Errorf("operations = %d, want 5", d.Ops())
 	}
 	d.CrashAt(2)
-	must(t, w.Sync())
+	require.NoError(t, w.Sync())
 	if _, err := w.Write([]byte("b")); !errors.Is(err, faultfs.ErrCrashed) || !d.Crashed() {
 		t.Errorf("Write: %v, want ErrCrashed and a crashed disk", err)
 	}
 	if err := w.Sync(); !errors.Is(err, faultfs.ErrCrashed) {
 		t.Errorf("after the crash: %v; want faultfs.ErrCrashed", err)
 	}
-	must(t, s.Close())
+	require.NoError(t, s.Close())
 }
 
 func TestSlowSync_DelaysSyncs(t *testing.T) {
@@ -233,7 +227,7 @@ func TestSlowSync_DelaysSyncs(t *testing.T) {
 	w := create(t, open(t, d), journal, "a")
 	d.SlowSync(20 * time.Millisecond)
 	began := time.Now()
-	must(t, w.Sync())
+	require.NoError(t, w.Sync())
 	if took := time.Since(began); took < 20*time.Millisecond {
 		t.Errorf("slow sync took %v, want at least 20ms", took)
 	}
@@ -247,21 +241,21 @@ func TestDisk_WrapsRealFiles(t *testing.T) {
 	for i := range byte(3) {
 		s := open(t, d)
 		db, err := leveldb.Open(s, nil)
-		must(t, err)
-		must(t, db.Put([]byte{i}, value, nil))
+		require.NoError(t, err)
+		require.NoError(t, db.Put([]byte{i}, value, nil))
 		for j := range i + 1 {
 			got, err := db.Get([]byte{j}, nil)
 			if err != nil || !bytes.Equal(got, value) {
 				t.Fatalf("key %d: %v; want no error, got equal to value", j, err)
 			}
 		}
-		must(t, errors.Join(db.Close(), s.Close()))
+		require.NoError(t, errors.Join(db.Close(), s.Close()))
 	}
 	s := open(t, d)
 	left, err := d.Kill()
-	must(t, errors.Join(err, s.Close()))
+	require.NoError(t, errors.Join(err, s.Close()))
 	db, err := leveldb.Open(open(t, left), nil)
-	must(t, err)
+	require.NoError(t, err)
 	defer db.Close()
 	if _, err := db.Get([]byte{2}, nil); err != nil {
 		t.Error(err)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/persistence/faultfs"
 )
 
@@ -22,13 +23,13 @@ func leaves(t *testing.T, run func(d *faultfs.Disk), kill bool) map[string]int {
 		var err error
 		if kill {
 			d, err = d.Kill()
-			must(t, err)
+			require.NoError(t, err)
 		}
 		if d, err = d.PowerLoss(); err != nil {
 			t.Fatal(err)
 		}
 		names, err := d.ReadDir("dir")
-		must(t, err)
+		require.NoError(t, err)
 		var found []string
 		for _, name := range names {
 			b, err := d.ReadFile("dir/" + name)
@@ -46,24 +47,24 @@ func TestPlainFiles_SurvivePowerLossOnlyOnceSynced(t *testing.T) {
 	for _, kill := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed before ", kill), func(t *testing.T) {
 			only(t, leaves(t, func(d *faultfs.Disk) {
-				must(t, d.WriteFile("dir/a", []byte("1")))
+				require.NoError(t, d.WriteFile("dir/a", []byte("1")))
 			}, kill), "", "a=1")
 			only(t, leaves(t, func(d *faultfs.Disk) {
-				must(t, d.WriteFile("dir/a", []byte("1")))
-				must(t, d.SyncDir("dir"))
-				must(t, d.WriteFile("dir/b", []byte("2")))
-				must(t, d.RenameFile("dir/b", "dir/a"))
+				require.NoError(t, d.WriteFile("dir/a", []byte("1")))
+				require.NoError(t, d.SyncDir("dir"))
+				require.NoError(t, d.WriteFile("dir/b", []byte("2")))
+				require.NoError(t, d.RenameFile("dir/b", "dir/a"))
 			}, kill), "a=1", "a=2")
 			only(t, leaves(t, func(d *faultfs.Disk) {
-				must(t, d.WriteFile("dir/a", []byte("1")))
-				must(t, d.SyncDir("dir"))
-				must(t, d.WriteFile("dir/b", []byte("2")))
-				must(t, d.RenameFile("dir/b", "dir/a"))
-				must(t, d.SyncDir("dir"))
+				require.NoError(t, d.WriteFile("dir/a", []byte("1")))
+				require.NoError(t, d.SyncDir("dir"))
+				require.NoError(t, d.WriteFile("dir/b", []byte("2")))
+				require.NoError(t, d.RenameFile("dir/b", "dir/a"))
+				require.NoError(t, d.SyncDir("dir"))
 			}, kill), "a=2")
 			only(t, leaves(t, func(d *faultfs.Disk) {
-				must(t, d.WriteFile("dir/a", nil))
-				must(t, d.SyncDir("dir"))
+				require.NoError(t, d.WriteFile("dir/a", nil))
+				require.NoError(t, d.SyncDir("dir"))
 				d.Fail(faultfs.Sync, 1, syscall.EIO)
 				if err := d.WriteFile("dir/a", []byte("12")); !errors.Is(err, syscall.EIO) {
 					t.Fatal(err)
@@ -71,19 +72,19 @@ func TestPlainFiles_SurvivePowerLossOnlyOnceSynced(t *testing.T) {
 			}, kill), "a=", "a=1", "a=12")
 			only(t, leaves(t, func(d *faultfs.Disk) {
 				d.IgnoreSyncDir()
-				must(t, d.WriteFile("dir/a", []byte("1")))
-				must(t, d.SyncDir("dir"))
+				require.NoError(t, d.WriteFile("dir/a", []byte("1")))
+				require.NoError(t, d.SyncDir("dir"))
 			}, kill), "", "a=1")
 			only(t, leaves(t, func(d *faultfs.Disk) {
 				s, err := d.Open("dir/sub")
-				must(t, err)
+				require.NoError(t, err)
 				syncDir(t, s)
-				must(t, s.Close())
-				must(t, d.RemoveAll("dir/sub"))
+				require.NoError(t, s.Close())
+				require.NoError(t, d.RemoveAll("dir/sub"))
 			}, kill), "", "sub=directory")
 			only(t, leaves(t, func(d *faultfs.Disk) {
 				s, err := d.Open("dir/sub")
-				must(t, errors.Join(err, s.Close(), d.RemoveAll("dir/sub"), d.SyncDir("dir"), d.RemoveAll("dir/none")))
+				require.NoError(t, errors.Join(err, s.Close(), d.RemoveAll("dir/sub"), d.SyncDir("dir"), d.RemoveAll("dir/none")))
 			}, kill), "")
 		})
 	}
@@ -92,17 +93,17 @@ func TestPlainFiles_SurvivePowerLossOnlyOnceSynced(t *testing.T) {
 func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 	d := faultfs.New(1, nil)
 	s, err := d.Open("dir/sub")
-	must(t, err)
-	must(t, create(t, s, journal, "12345").Close())
+	require.NoError(t, err)
+	require.NoError(t, create(t, s, journal, "12345").Close())
 	if err := d.RemoveAll("dir/sub"); !errors.Is(err, syscall.EBUSY) {
 		t.Errorf("removed a directory that is open: %v", err)
 	}
-	must(t, errors.Join(s.Close(), d.RemoveAll("dir/sub")))
+	require.NoError(t, errors.Join(s.Close(), d.RemoveAll("dir/sub")))
 	if names, err := d.ReadDir("dir"); err != nil || len(names) != 0 || d.Used() != 0 {
 		t.Errorf("remaining files = %v with %d bytes, %v; want none", names, d.Used(), err)
 	}
-	must(t, d.WriteFile("dir/b", nil))
-	must(t, d.WriteFile("dir/a", nil))
+	require.NoError(t, d.WriteFile("dir/b", nil))
+	require.NoError(t, d.WriteFile("dir/a", nil))
 	if names, err := d.ReadDir("dir/"); err != nil || !slices.Equal(names, []string{"a", "b"}) {
 		t.Errorf("ReadDir = %v, %v; want a and b", names, err)
 	}

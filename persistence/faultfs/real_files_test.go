@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/persistence"
 	"troupe/persistence/faultfs"
 )
@@ -20,20 +21,20 @@ func TestLosePower_OnRealFiles(t *testing.T) {
 		dir := t.TempDir()
 		d := faultfs.New(seed, persistence.OpenFiles)
 		s, err := d.Open(dir)
-		must(t, err)
+		require.NoError(t, err)
 		w := create(t, s, journal, "ab")
 		syncDir(t, s)
-		must(t, w.Sync())
+		require.NoError(t, w.Sync())
 		_, err = w.Write([]byte("cd"))
-		must(t, err)
+		require.NoError(t, err)
 		create(t, s, table, "t") // the file's directory entry is not synced
-		must(t, d.LosePower())
+		require.NoError(t, d.LosePower())
 		if _, err := w.Write([]byte("e")); !errors.Is(err, faultfs.ErrCrashed) {
 			t.Fatalf("write to a crashed disk: %v", err)
 		}
-		must(t, s.Close())
+		require.NoError(t, s.Close())
 		b, err := os.ReadFile(filepath.Join(dir, "000001.log"))
-		must(t, err)
+		require.NoError(t, err)
 		_, err = os.Stat(filepath.Join(dir, "000002.ldb"))
 		if !strings.HasPrefix(string(b), "ab") {
 			t.Fatalf("synced data are lost: %q is left", b)
@@ -53,9 +54,9 @@ func TestLosePower_OfAClosedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, persistence.OpenFiles)
 	s, err := d.Open(dir)
-	must(t, err)
-	must(t, errors.Join(create(t, s, journal, "ab").Close(), s.Close()))
-	must(t, d.LosePower())
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(create(t, s, journal, "ab").Close(), s.Close()))
+	require.NoError(t, d.LosePower())
 	if b, err := os.ReadFile(filepath.Join(dir, "000001.log")); err != nil || string(b) != "ab" {
 		t.Errorf("file content = %q, %v; want \"ab\"", b, err)
 	}
@@ -71,5 +72,5 @@ func TestBreak_FailsEveryOperationOfAKind(t *testing.T) {
 		}
 	}
 	d.Break(faultfs.Sync, nil)
-	must(t, w.Sync())
+	require.NoError(t, w.Sync())
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -50,7 +51,7 @@ func TestLoad_FuzzySnapshotPlusLogsGivesServersTree(t *testing.T) {
 func (a *apache) files(kind string) []string {
 	a.Helper()
 	f, err := Find(filepath.Dir(a.dir), "")
-	a.must(err)
+	require.NoError(a, err)
 	list := f.logs
 	if kind == "snapshot" {
 		list = slices.Clone(f.snapshots)
@@ -93,16 +94,16 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 	a.steps(10)
 	log := a.files("log")[0]
 	whole, err := os.ReadFile(log)
-	a.must(err)
+	require.NoError(a, err)
 	before := a.last
 	for a.last == before {
 		a.step()
 	}
 	longer, err := os.ReadFile(log)
-	a.must(err)
+	require.NoError(a, err)
 	for n := len(whole); n < len(longer); n++ {
 		for _, zeros := range []int{0, 100, 300 << 10} {
-			a.must(os.WriteFile(log, append(longer[:n:n], make([]byte, zeros)...), 0o600))
+			require.NoError(a, os.WriteFile(log, append(longer[:n:n], make([]byte, zeros)...), 0o600))
 			tree, l, err := a.load()
 			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstMismatch != 0 {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
@@ -123,7 +124,7 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 	last := a.last
 	log := filepath.Join(a.dir, fmt.Sprintf("log.%x", uint64(last+1)))
 	for n := range headBytes + 1 {
-		a.must(os.WriteFile(log, []byte(logMagic + "\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00")[:n], 0o600))
+		require.NoError(a, os.WriteFile(log, []byte(logMagic + "\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00")[:n], 0o600))
 		_, l, err := a.load()
 		if err != nil || l.Zxid != last {
 			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
@@ -143,14 +144,14 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 	a.steps(8)
 	log := a.files("log")[0]
 	whole, err := os.ReadFile(log)
-	a.must(err)
+	require.NoError(a, err)
 	refused := 0
 	tried := 0
 	for i := 0; i < len(whole); i += 1 + i%3 {
 		tried++
 		b := []byte(string(whole))
 		b[i] ^= 1 << (i % 8)
-		a.must(os.WriteFile(log, b, 0o600))
+		require.NoError(a, os.WriteFile(log, b, 0o600))
 		tree, l, err := a.load()
 		switch {
 		case errors.Is(err, ErrUnusable) && strings.Contains(err.Error(), log):
@@ -162,13 +163,13 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 	if refused < tried*3/4 {
 		t.Errorf("changes of %d of %d bytes were not noticed", tried-refused, tried)
 	}
-	a.must(os.WriteFile(log, append(whole[:len(whole)/2:len(whole)/2], make([]byte, 512)...), 0o600))
+	require.NoError(a, os.WriteFile(log, append(whole[:len(whole)/2:len(whole)/2], make([]byte, 512)...), 0o600))
 	if _, l, err := a.load(); err != nil || l.Torn != log { // a full disk leaves such a log
 		t.Errorf("Load = %+v, %v; want %s reported as torn", l, err, log)
 	}
 	sector := append(make([]byte, 0, len(whole)), whole...)
 	clear(sector[len(whole)/2 : len(whole)/2+64])
-	a.must(os.WriteFile(log, sector, 0o600))
+	require.NoError(a, os.WriteFile(log, sector, 0o600))
 	a.refused(log, "offset", "truncate -s")
 }
 
@@ -182,13 +183,13 @@ func TestLoad_RefusesMissingLog(t *testing.T) {
 		a.steps(10)
 	}
 	logs := a.files("log")
-	a.must(os.Rename(logs[2], logs[2]+".away"))
+	require.NoError(a, os.Rename(logs[2], logs[2]+".away"))
 	if n := len(a.files("log")); n != len(logs) { // a log stays one when a suffix is added to its name
 		t.Fatalf("got %d logs, want %d", n, len(logs))
 	}
-	a.must(os.Remove(logs[2] + ".away"))
+	require.NoError(a, os.Remove(logs[2]+".away"))
 	a.refused(logs[3], logs[1], "missing")
-	a.must(os.Remove(logs[1]))
+	require.NoError(a, os.Remove(logs[1]))
 	a.refused(logs[3], "missing")
 }
 
@@ -202,9 +203,9 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 	newest := a.snapshot(0)
 	a.steps(5)
 	whole, err := os.ReadFile(newest)
-	a.must(err)
+	require.NoError(a, err)
 	for n := 0; n < len(whole); n += 1 + n/20 {
-		a.must(os.WriteFile(newest, whole[:n], 0o600))
+		require.NoError(a, os.WriteFile(newest, whole[:n], 0o600))
 		tree, l, err := a.load()
 		if err != nil || l.Snapshot == newest && n < len(whole)-60 || l.FirstMismatch != 0 {
 			t.Fatalf("snapshot cut to %d of %d bytes: Load = %+v, %v; want a fallback to the earlier snapshot", n, len(whole), l, err)
@@ -214,13 +215,13 @@ func TestLoad_FallsBackToOlderSnapshot(t *testing.T) {
 	for i := 0; i < len(whole); i += 31 {
 		b := []byte(string(whole))
 		b[i] ^= 0x10
-		a.must(os.WriteFile(newest, b, 0o600))
+		require.NoError(a, os.WriteFile(newest, b, 0o600))
 		if tree, l, err := a.load(); err != nil || digestOf(tree) != a.digest() {
 			t.Fatalf("snapshot corrupt at byte %d: Load = %+v, %v; want the server's tree", i, l, err)
 		}
 	}
-	a.must(os.Remove(a.files("snapshot")[0]))
-	a.must(os.WriteFile(newest, nil, 0o600))
+	require.NoError(a, os.Remove(a.files("snapshot")[0]))
+	require.NoError(a, os.WriteFile(newest, nil, 0o600))
 	a.refused(newest, "snapshot is incomplete", "backup")
 }
 
@@ -231,23 +232,23 @@ func TestLoad_ReadsCompressedSnapshots(t *testing.T) {
 		a.steps(300)
 		name := a.snapshot(2)
 		b, err := os.ReadFile(name)
-		a.must(err)
+		require.NoError(a, err)
 		f, err := os.Create(name + kind)
-		a.must(err)
+		require.NoError(a, err)
 		if kind == ".gz" {
 			w := gzip.NewWriter(f)
 			_, err = w.Write(b)
-			a.must(errors.Join(err, w.Close()))
+			require.NoError(a, errors.Join(err, w.Close()))
 		} else {
-			a.must(pack(f, b))
+			require.NoError(a, pack(f, b))
 		}
-		a.must(errors.Join(f.Close(), os.Remove(name)))
+		require.NoError(a, errors.Join(f.Close(), os.Remove(name)))
 		tree, l, err := a.load()
 		if err != nil || l.Snapshot != name+kind {
 			t.Fatalf("Load = %+v, %v; want the snapshot %s", l, err, name+kind)
 		}
 		sameTree(t, tree, a.tree, false)
-		a.must(os.Truncate(name+kind, 300))
+		require.NoError(a, os.Truncate(name+kind, 300))
 		a.refused(name + kind)
 	}
 }
@@ -266,7 +267,7 @@ func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	}
 	sameTree(t, tree, a.tree, true)
 	logs := a.files("log")
-	a.must(os.Remove(logs[0]))
+	require.NoError(a, os.Remove(logs[0]))
 	a.refused(logs[1], "missing", "there is no snapshot")
 
 	a = newApache(t, 6, true)
@@ -274,7 +275,7 @@ func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	a.restart(false)
 	a.steps(30)
 	logs = a.files("log")
-	a.must(os.Remove(logs[0]))
+	require.NoError(a, os.Remove(logs[0]))
 	a.refused(logs[1], "missing", "there is no snapshot")
 }
 
@@ -286,16 +287,16 @@ func TestLoad_RefusesSnapshotsWithoutLogs(t *testing.T) {
 	a.steps(30)
 	other := filepath.Join(t.TempDir(), "logs")
 	log := a.files("log")[0]
-	a.must(errors.Join(os.MkdirAll(filepath.Join(other, versionDir), 0o755), os.Rename(log, filepath.Join(other, versionDir, filepath.Base(log)))))
+	require.NoError(a, errors.Join(os.MkdirAll(filepath.Join(other, versionDir), 0o755), os.Rename(log, filepath.Join(other, versionDir, filepath.Base(log)))))
 	a.refused(a.dir, "dataLogDir")
 	f, err := Find(filepath.Dir(a.dir), other)
-	a.must(err)
+	require.NoError(a, err)
 	tree := newPlainTree()
 	if _, err := f.Load(func() Tree { return tree }, func(Progress) {}); err != nil {
 		t.Fatal(err)
 	}
 	sameTree(t, tree, a.tree, false)
-	a.must(os.Remove(a.files("snapshot")[0]))
+	require.NoError(a, os.Remove(a.files("snapshot")[0]))
 	a.snapshot(0)
 	tree, l, err := a.load()
 	if err != nil || !l.NoLog {
@@ -312,10 +313,10 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 		a.snapshot(0)
 		a.steps(3)
 		for _, name := range append(a.files("log"), a.files("snapshot")...) {
-			a.must(os.Chtimes(name, time.Time{}, time.Now().Add(-time.Minute)))
+			require.NoError(a, os.Chtimes(name, time.Time{}, time.Now().Add(-time.Minute)))
 		}
 		f, err := Find(filepath.Dir(a.dir), "")
-		a.must(err)
+		require.NoError(a, err)
 		_, err = f.Load(func() Tree { change(a); return newPlainTree() }, func(Progress) {})
 		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "is still running") {
 			t.Errorf("got %v; want ErrUnusable, an error that mentions 'still runs'", err)
@@ -331,8 +332,8 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	a := newApache(t, 9, false)
 	a.steps(20)
 	base := filepath.Dir(a.dir)
-	a.must(os.WriteFile(filepath.Join(a.dir, "acceptedEpoch"), []byte("7\n"), 0o600))
-	a.must(os.WriteFile(filepath.Join(a.dir, "currentEpoch"), []byte("6"), 0o600))
+	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "acceptedEpoch"), []byte("7\n"), 0o600))
+	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), []byte("6"), 0o600))
 	f, err := Find(base, base+"/.")
 	if err != nil || f.Accepted != 7 || f.Current != 6 || len(f.logs) != 1 {
 		t.Errorf("Find = %+v, %v; want accepted epoch 7, current epoch 6 and one log", f, err)
@@ -344,16 +345,16 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	a.restart(false)
 	a.steps(10)
 	f, err = Find(base, "")
-	a.must(err)
+	require.NoError(a, err)
 	if later, err := f.LogAfter(last); later != a.files("log")[1] || err != nil {
 		t.Errorf("LogAfter = %q, %v; want the second log", later, err)
 	}
-	a.must(os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
+	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
 	if _, err = Find(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
 		t.Errorf("got %v; want ErrUnusable, an error that mentions 'currentEpoch'", err)
 	}
-	a.must(os.Remove(filepath.Join(a.dir, "currentEpoch")))
-	a.must(os.Mkdir(filepath.Join(a.dir, "log.5"), 0o700))
+	require.NoError(a, os.Remove(filepath.Join(a.dir, "currentEpoch")))
+	require.NoError(a, os.Mkdir(filepath.Join(a.dir, "log.5"), 0o700))
 	if _, _, err := a.load(); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "log.5") {
 		t.Errorf("got %v; want ErrUnusable, an error that mentions 'log.5'", err)
 	}

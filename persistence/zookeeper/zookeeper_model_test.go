@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/wire"
 	"troupe/wire/schema"
 )
@@ -47,17 +48,10 @@ func newApache(t *testing.T, seed uint64, old bool) *apache {
 	return a
 }
 
-func (a *apache) must(err error) {
-	a.Helper()
-	if err != nil {
-		a.Fatal(err)
-	}
-}
-
 // restart closes the log, so that the next transaction begins another, and may begin an epoch.
 func (a *apache) restart(epoch bool) {
 	if a.log != nil {
-		a.must(a.log.Close())
+		require.NoError(a, a.log.Close())
 		a.log = nil
 	}
 	if epoch {
@@ -69,13 +63,13 @@ func (a *apache) restart(epoch bool) {
 func (a *apache) append(kind wire.OpCode, session wire.SessionID, body []byte) {
 	if a.log == nil {
 		f, err := os.Create(filepath.Join(a.dir, fmt.Sprintf("log.%x", uint64(a.last))))
-		a.must(err)
+		require.NoError(a, err)
 		_, err = f.WriteString(logMagic + "\x00\x00\x00\x02" + strings.Repeat("\x00", 8))
-		a.must(err)
+		require.NoError(a, err)
 		a.log = f
 	}
 	_, err := a.log.Write(record(a.last, a.now, kind, session, body, a.old, a.digest()))
-	a.must(err)
+	require.NoError(a, err)
 	a.digests[a.last] = a.digest()
 }
 
@@ -326,7 +320,7 @@ func (a *apache) close() {
 func (a *apache) snapshot(busy int) string {
 	name := filepath.Join(a.dir, fmt.Sprintf("snapshot.%x", uint64(a.last)))
 	f, err := os.Create(name)
-	a.must(err)
+	require.NoError(a, err)
 	defer f.Close()
 	w := &writer{sum: adler32.New()}
 	w.out = bufio.NewWriter(&summed{f, w.sum})
@@ -354,8 +348,8 @@ func (a *apache) snapshot(busy int) string {
 		w.int64(int64(a.last))
 		w.seal()
 	}
-	a.must(w.err)
-	a.must(w.out.Flush())
+	require.NoError(a, w.err)
+	require.NoError(a, w.out.Flush())
 	return name
 }
 

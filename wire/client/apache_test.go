@@ -158,7 +158,7 @@ func overRestart(t *testing.T, server *servers.Server) {
 	if err := server.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the session has a new connection", func() bool { return s.Sync(ctx, "/") == nil })
+	wait.Until(t, "the session has a new connection", func() bool { return s.Sync(ctx, "/") == nil })
 	if _, err := s.Set(ctx, "/kept", []byte("x"), 0); err != nil {
 		t.Fatal(err)
 	}

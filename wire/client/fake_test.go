@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
 
@@ -218,6 +217,3 @@ func mustDial(t *testing.T, opts Options) *Conn {
 	t.Cleanup(c.Abandon)
 	return c
 }
-
-// eventually waits for a condition that another goroutine brings about.
-var eventually = wait.Until

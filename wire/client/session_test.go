@@ -97,7 +97,7 @@ func TestSession_ReconnectsAndRestores(t *testing.T) {
 	}
 
 	first.drop()
-	eventually(t, "watches are armed again", func() bool { return len(asked.of(wire.OpSetWatches2)) == 1 })
+	wait.Until(t, "watches are armed again", func() bool { return len(asked.of(wire.OpSetWatches2)) == 1 })
 	for _, want := range []State{Connected, Connecting, Connected} {
 		if got := <-states; got != want {
 			t.Fatalf("state %v, want %v", got, want)
@@ -270,7 +270,7 @@ func TestSession_WaitEndsWithContext(t *testing.T) {
 	s := startFake(t, echo)
 	s.hello = func(wire.ConnectRequest, *wire.ConnectResponse) bool { return false }
 	session := mustOpen(t, Options{Servers: []string{s.addr()}}, nil)
-	eventually(t, "an attempt fails", func() bool { return session.Failure() != nil })
+	wait.Until(t, "an attempt fails", func() bool { return session.Failure() != nil })
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	err := session.Sync(ctx, "/")
@@ -419,5 +419,5 @@ func TestSession_LeavesAReadOnlyServer(t *testing.T) {
 	if h := whole.lastHello(); h.Session != 0 || !h.ReadOnly || h.LastZxidSeen != 42 {
 		t.Errorf("it connects with %+v", h)
 	}
-	eventually(t, "the watch is armed again", func() bool { return len(asked.of(wire.OpSetWatches2)) == 1 })
+	wait.Until(t, "the watch is armed again", func() bool { return len(asked.of(wire.OpSetWatches2)) == 1 })
 }

@@ -18,7 +18,7 @@ func For[T any](t testing.TB, from <-chan T) T {
 	case v := <-from:
 		return v
 	case <-time.After(Timeout):
-		t.Fatalf("the channel has no value within %v", Timeout)
+		t.Fatalf("timed out after %v waiting for a value from the channel", Timeout)
 		panic("not reached")
 	}
 }
@@ -28,7 +28,7 @@ func Until(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for end := time.Now().Add(Timeout); !holds(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", Timeout, what)
+			t.Fatalf("timed out after %v waiting until %s", Timeout, what)
 		}
 	}
 }
@@ -57,6 +57,19 @@ func Context(t testing.TB) context.Context {
 	return ctx
 }
 
+// WithTimeout returns a context that ends after a timeout, or before the test's cleanup begins.
+func WithTimeout(t testing.TB, timeout time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// NoError is like Succeeds, for an operation whose errors need no further description.
+func NoError(t testing.TB, try func() error) {
+	t.Helper()
+	Succeeds(t, "the operation succeeds", try)
+}
+
 // Succeeds retries an operation until it returns nil. After a timeout it ends the test with the last error.
 func Succeeds(t testing.TB, what string, try func() error) {
 	t.Helper()
@@ -66,7 +79,7 @@ func Succeeds(t testing.TB, what string, try func() error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s: %v", processTimeout, what, err)
+			t.Fatalf("timed out after %v waiting until %s; last error: %v", processTimeout, what, err)
 		}
 	}
 }

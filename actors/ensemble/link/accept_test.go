@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/grpc/credentials/insecure"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/resolver"
 	"troupe/wire"
 )
@@ -91,14 +92,14 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	for range maxUnknownHosts + 50 {
 		all = append(all, raw(t, a))
 	}
-	eventually(t, "the connections over the limit are refused", func() bool { return a.net.Counters().RejectedConns.Load() == 50 })
+	wait.Until(t, "the connections over the limit are refused", func() bool { return a.net.Counters().RejectedConns.Load() == 50 })
 	a.log.has(t, "too many unauthenticated connections", "connection refused")
 	if waiting := a.net.connLimiter.count(0); waiting != maxUnknownHosts {
 		t.Errorf("connections from unknown hosts = %d, want %d", waiting, maxUnknownHosts)
 	}
 	f.setAddress(3, closedPort(t)) // now 127.0.0.1 is a server's address
 	b := f.listen(t, 3, []wire.ServerID{1}, o)
-	eventually(t, "its address is known", func() bool {
+	wait.Until(t, "its address is known", func() bool {
 		c := raw(t, a)
 		defer c.Close()
 		return a.net.connLimiter.count(1) > 0
@@ -111,7 +112,7 @@ func TestAdmit_LimitsUnknownHosts(t *testing.T) {
 	for _, c := range all {
 		_ = c.Close()
 	}
-	eventually(t, "the ends of all connections are noticed", func() bool { return a.net.connLimiter.count(0) == 0 && a.net.connLimiter.count(1) == 0 })
+	wait.Until(t, "the ends of all connections are noticed", func() bool { return a.net.connLimiter.count(0) == 0 && a.net.connLimiter.count(1) == 0 })
 }
 
 // count returns the number of connections without a valid Hello.
@@ -195,7 +196,7 @@ func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	}
 	_ = l.Close()
 	p := a.net.peers.get(2)
-	eventually(t, "the stream has ended", func() bool { return p.current() == idle })
+	wait.Until(t, "the stream has ended", func() bool { return p.current() == idle })
 	if p.dial(1, []byte{kindHello}); p.current() != idle {
 		t.Error("a link dials after Close")
 	}
@@ -307,9 +308,9 @@ func TestAdmit_DoesNotLogCanceledDials(t *testing.T) {
 		a.publish()
 		for range 3 {
 			c := raw(t, a)
-			eventually(t, "the connection is counted", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 1 })
+			wait.Until(t, "the connection is counted", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 1 })
 			_ = c.Close()
-			eventually(t, "its end is noticed", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 0 })
+			wait.Until(t, "its end is noticed", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 0 })
 		}
 		if _, err := raw(t, a).Write([]byte("stat")); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 )
 
@@ -43,7 +44,7 @@ func TestLink_UsesAnyWorkingAddress(t *testing.T) {
 	}
 	defer from.Close()
 	var c net.Conn
-	eventually(t, "a dial succeeds in time", func() bool { c, err = from.dial(t.Context(), nameOf(1)); return err == nil })
+	wait.Until(t, "a dial succeeds in time", func() bool { c, err = from.dial(t.Context(), nameOf(1)); return err == nil })
 	defer c.Close()
 	if got := c.RemoteAddr().String(); got != "127.0.0.3:"+ports[1] {
 		t.Errorf("connected to %s, want 127.0.0.3:%s", got, ports[1])
@@ -73,7 +74,7 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 	dial := func(want string) {
 		t.Helper()
 		earlier := p.dials
-		eventually(t, "a dial takes only one attempt", func() bool { // the next one begins with another address
+		wait.Until(t, "a dial takes only one attempt", func() bool { // the next one begins with another address
 			p.dials = earlier
 			began := time.Now()
 			c, err := n.dial(t.Context(), nameOf(2))

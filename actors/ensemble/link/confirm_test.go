@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -47,7 +48,7 @@ func TestConfirm_AcceptsPeersBehindNAT(t *testing.T) {
 				receive(t, "down there", b.links[1].downs)
 			}
 			meet(t, a, b)
-			eventually(t, "all connections are confirmed", func() bool { return a.net.connLimiter.count(0)+b.net.connLimiter.count(0) == 0 })
+			wait.Until(t, "all connections are confirmed", func() bool { return a.net.connLimiter.count(0)+b.net.connLimiter.count(0) == 0 })
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/inject"
 )
 
@@ -14,7 +15,7 @@ import (
 func TestPanic_ActorIsReplaced(t *testing.T) {
 	_, a, b := pair(t, setup{})
 	a.system.Root.Send(a.links[2].pid, &inject.Crash{Reason: "a test"})
-	eventually(t, "the failure is logged", func() bool { return strings.Contains(a.log.String(), "actor failed") })
+	wait.Until(t, "the failure is logged", func() bool { return strings.Contains(a.log.String(), "actor failed") })
 	a.system.Root.Stop(a.links[2].pid)
 	receive(t, "down there", b.links[1].downs)
 	a.link(2, setup{})

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -98,7 +99,7 @@ func TestLink_LogsRefusalsOnce(t *testing.T) {
 	t.Parallel()
 	a, b := twoWith(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.Versions{Low: 7, High: 7} })
 	for _, s := range []*testServer{a, b} {
-		eventually(t, "three refusals", func() bool { return s.net.Counters().Refused.Load() >= 3 })
+		wait.Until(t, "three refusals", func() bool { return s.net.Counters().Refused.Load() >= 3 })
 		for _, line := range []string{"peer_rejected", "rejected_by_peer"} {
 			if n := strings.Count(s.log.String(), line); n > 1 {
 				t.Errorf("server %d logs this %d times: %s", s.id, n, line)
@@ -138,7 +139,7 @@ func TestLink_OwnerCanRejectPeer(t *testing.T) {
 	e := a.link(2, setup{})
 	e.check.Store(&no)
 	b.link(1, setup{}) // only this says hello
-	eventually(t, "asked again", func() bool { return asked.Load() >= 2 })
+	wait.Until(t, "asked again", func() bool { return asked.Load() >= 2 })
 	a.log.has(t, "ensemble X is not", `"level":"warn"`)
 	b.log.has(t, "ensemble X is not", "rejected_by_peer", `"level":"warn"`)
 	if n := strings.Count(a.log.String(), "ensemble X is not"); n != 1 {

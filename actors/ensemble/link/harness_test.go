@@ -17,6 +17,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"troupe/actors/actortest/logtest"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/role"
 	"troupe/actors/supervise"
 	"troupe/wire"
@@ -48,7 +49,7 @@ func (l *logged) Write(p []byte) (int, error) {
 // has waits until there is a line that contains all of the words.
 func (l *logged) has(t testing.TB, words ...string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("a log line with %q", words), func() bool {
+	wait.Until(t, fmt.Sprintf("a log line with %q", words), func() bool {
 		for line := range strings.Lines(l.String()) {
 			all := true
 			for _, w := range words {
@@ -60,16 +61,6 @@ func (l *logged) has(t testing.TB, words ...string) {
 		}
 		return false
 	})
-}
-
-// eventually waits for a condition.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(waitTimeout); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", waitTimeout, what)
-		}
-	}
 }
 
 func receive[T any](t testing.TB, what string, from <-chan T) T {

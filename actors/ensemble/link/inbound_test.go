@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/peermsg"
 )
@@ -185,7 +186,7 @@ func TestGuard_RefusesAllButFrames(t *testing.T) {
 	}
 	exchange(t, a, b)
 	a.system.Root.Send(victim, "alive?")
-	eventually(t, "the actor answers", func() bool { return reached.Load() > 0 })
+	wait.Until(t, "the actor answers", func() bool { return reached.Load() > 0 })
 	if n := reached.Load(); n != 1 {
 		t.Errorf("%d messages reached the actor, want only this test's own", n)
 	}

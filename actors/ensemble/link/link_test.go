@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/ensemble/role"
 	"troupe/wire"
 	"troupe/wire/peermsg"
@@ -263,7 +264,7 @@ func TestLink_HeartbeatsKeepIdleLinkUp(t *testing.T) {
 	for n := range uint64(3 * heartbeatsPerTimeout) { // three times PeerTimeout
 		a.tick(2)
 		b.tick(1)
-		eventually(t, "both heartbeats arrive", func() bool {
+		wait.Until(t, "both heartbeats arrive", func() bool {
 			return a.inbound(2).received.Load() > n && b.inbound(1).received.Load() > n
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise"
 	"troupe/wire"
 )
@@ -58,7 +59,7 @@ func TestQuorum_AppliesBackpressure(t *testing.T) {
 	}
 	process, _ := slow.system.ProcessRegistry.GetLocal(quorumID)
 	waiting := func() int { return new(supervise.MailboxProbe).Waiting(process) }
-	eventually(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
+	wait.Until(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
 	if n, frames := written.Load(), waiting(); n > flowWindow+maxBatch || frames != 1 {
 		t.Errorf("%d bytes were sent, and %d frames are in the mailbox", n, frames)
 	}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"troupe/actors/actortest/wait"
 	"troupe/actors/security/tlsstore"
 	"troupe/wire"
 )
@@ -151,7 +152,7 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 			b.log.has(t, append(c.inB, `"warn"`, `"from":"127.0.0.1`, "address of server 1")...)
 			a.log.has(t, `"peer":2`, `"address":"127.0.0.1:`, "cannot be reached")
 			b.log.has(t, `"peer":1`, `"address":"127.0.0.1:`, "server") // cannot be reached, or refuses this one
-			eventually(t, "many attempts", func() bool {
+			wait.Until(t, "many attempts", func() bool {
 				return a.net.Counters().DialFailures.Load() > 3 && b.net.Counters().RejectedConns.Load() > 3
 			})
 			for _, s := range []*testServer{a, b} {
@@ -184,7 +185,7 @@ func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 					t.Error("the link has got its hello")
 				}
 			}
-			eventually(t, "the connection is counted", func() bool { return a.net.Counters().RejectedConns.Load() > splitAtField })
+			wait.Until(t, "the connection is counted", func() bool { return a.net.Counters().RejectedConns.Load() > splitAtField })
 			exchange(t, a, b)
 		})
 	}
@@ -227,15 +228,15 @@ func TestSecurity_IdentifiesPeersByCurrentAddress(t *testing.T) {
 	unlisted := func() bool {
 		c := raw(t, a)
 		defer c.Close()
-		eventually(t, "the connection is counted", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) > 0 })
+		wait.Until(t, "the connection is counted", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) > 0 })
 		unknown := a.net.connLimiter.count(0) > 0
 		_ = c.Close()
-		eventually(t, "its end is noticed", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 0 })
+		wait.Until(t, "its end is noticed", func() bool { return a.net.connLimiter.count(0)+a.net.connLimiter.count(1) == 0 })
 		return unknown
 	}
 	if unlisted() {
 		t.Error("a connection from the address of server 2 counts as one from an unknown host")
 	}
 	f.setAddress(2, "192.0.2.8:1")
-	eventually(t, "connections from its former address count as a stranger's", unlisted)
+	wait.Until(t, "connections from its former address count as a stranger's", unlisted)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 )
 
@@ -61,8 +62,8 @@ func newFixture(t *testing.T, h history) *fixture {
 		c.stop(h.kill, s)
 	}
 	for _, s := range c.servers {
-		c.must(os.CopyFS(filepath.Join(s.Dir, "saved"), os.DirFS(filepath.Dir(dataOf(s)))))
-		c.must(os.Link(watermarkOf(s), filepath.Join(s.Dir, "watermark")))
+		require.NoError(c.T, os.CopyFS(filepath.Join(s.Dir, "saved"), os.DirFS(filepath.Dir(dataOf(s)))))
+		require.NoError(c.T, os.Link(watermarkOf(s), filepath.Join(s.Dir, "watermark")))
 	}
 	return f
 }
@@ -89,17 +90,17 @@ func (f *fixture) reset(t *testing.T) *cluster {
 	c := &cluster{T: t, ctx: ctx, binary: f.stopped.binary, acked: f.stopped.acked}
 	for _, s := range f.stopped.servers {
 		c.adopt(s)
-		c.must(os.Truncate(s.LogPath, 0))
-		c.must(os.RemoveAll(filepath.Dir(dataOf(s))))
-		c.must(os.CopyFS(filepath.Dir(dataOf(s)), os.DirFS(filepath.Join(s.Dir, "saved"))))
+		require.NoError(c.T, os.Truncate(s.LogPath, 0))
+		require.NoError(c.T, os.RemoveAll(filepath.Dir(dataOf(s))))
+		require.NoError(c.T, os.CopyFS(filepath.Dir(dataOf(s)), os.DirFS(filepath.Join(s.Dir, "saved"))))
 
 		// The watermark gets its inode back, or the server would take the files for a copy.
 		original := filepath.Join(s.Dir, "watermark")
 		content, err := os.ReadFile(watermarkOf(s))
-		c.must(err)
-		c.must(os.WriteFile(original, content, 0o640))
-		c.must(os.Remove(watermarkOf(s)))
-		c.must(os.Link(original, watermarkOf(s)))
+		require.NoError(c.T, err)
+		require.NoError(c.T, os.WriteFile(original, content, 0o640))
+		require.NoError(c.T, os.Remove(watermarkOf(s)))
+		require.NoError(c.T, os.Link(original, watermarkOf(s)))
 	}
 	return c
 }

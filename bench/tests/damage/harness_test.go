@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
@@ -66,13 +67,6 @@ func (c *cluster) adopt(s *servers.Server) {
 	})
 }
 
-func (c *cluster) must(err error) {
-	c.Helper()
-	if err != nil {
-		c.Fatal(err)
-	}
-}
-
 func (c *cluster) until(what string, done func() bool) {
 	c.Helper()
 	for pause := 20 * time.Millisecond; !done(); pause = min(2*pause, 500*time.Millisecond) {
@@ -86,7 +80,7 @@ func (c *cluster) until(what string, done func() bool) {
 func (c *cluster) start(all ...*servers.Server) {
 	c.Helper()
 	for _, s := range all {
-		c.must(s.Spawn())
+		require.NoError(c.T, s.Spawn())
 	}
 }
 
@@ -94,9 +88,9 @@ func (c *cluster) stop(kill bool, all ...*servers.Server) {
 	c.Helper()
 	for _, s := range all {
 		if kill {
-			c.must(s.Kill())
+			require.NoError(c.T, s.Kill())
 		} else {
-			c.must(s.Stop(c.ctx))
+			require.NoError(c.T, s.Stop(c.ctx))
 		}
 	}
 }
@@ -104,7 +98,7 @@ func (c *cluster) stop(kill bool, all ...*servers.Server) {
 func (c *cluster) awaitServing(all ...*servers.Server) {
 	c.Helper()
 	for _, s := range all {
-		c.must(s.WaitServing(c.ctx))
+		require.NoError(c.T, s.WaitServing(c.ctx))
 	}
 }
 
@@ -225,7 +219,7 @@ func (c *cluster) check(s *servers.Server) (p prediction) {
 
 func (c *cluster) logOf(s *servers.Server) string {
 	b, err := os.ReadFile(s.LogPath)
-	c.must(err)
+	require.NoError(c.T, err)
 	return string(b)
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -147,9 +148,9 @@ func (c *cluster) damage(s *servers.Server, f file, fault fault, versions ...[]b
 	h := fnv.New64()
 	h.Write([]byte(c.Name()))
 	if b = fault.change(rand.New(rand.NewPCG(*seed, h.Sum64())), b, max(1, len(bytes.TrimRight(b, "\x00"))), older); b == nil {
-		c.must(os.Remove(path))
+		require.NoError(c.T, os.Remove(path))
 	} else {
-		c.must(os.WriteFile(path, b, 0o640))
+		require.NoError(c.T, os.WriteFile(path, b, 0o640))
 	}
 }
 
@@ -184,7 +185,7 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 		}
 		return
 	}
-	c.must(s.WaitExited(c.ctx))
+	require.NoError(c.T, s.WaitExited(c.ctx))
 	command := namedCommand.FindStringSubmatch(c.logOf(s))
 	if command == nil || !strings.Contains(c.logOf(s), p.Error) {
 		c.Fatalf("the start does not fail as check has said, with a command: %s", p.Error)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -15,7 +16,7 @@ func (c *cluster) wantRefusal(s *servers.Server, text string) {
 	c.Helper()
 	p := c.check(s)
 	c.start(s)
-	c.must(s.WaitExited(c.ctx))
+	require.NoError(c.T, s.WaitExited(c.ctx))
 	if p.OK || !strings.Contains(p.Error, text) || !strings.Contains(c.logOf(s), p.Error) {
 		c.Fatalf("check has said %+v, want the start's error with %q", p, text)
 	}
@@ -23,8 +24,8 @@ func (c *cluster) wantRefusal(s *servers.Server, text string) {
 
 func (c *cluster) configure(s *servers.Server, line string) {
 	b, err := os.ReadFile(configOf(s))
-	c.must(err)
-	c.must(os.WriteFile(configOf(s), append(b, "\n"+line+"\n"...), 0o600))
+	require.NoError(c.T, err)
+	require.NoError(c.T, os.WriteFile(configOf(s), append(b, "\n"+line+"\n"...), 0o600))
 }
 
 func (c *cluster) repairByHand(s *servers.Server) {
@@ -82,7 +83,7 @@ func TestRepair_WaitsWhilePeersAreAnotherCluster(t *testing.T) {
 	c.stop(false, c.servers...)
 	c.damage(s, files[0], faults[4])
 	for _, wiped := range c.servers[1:] {
-		c.must(os.RemoveAll(dataOf(wiped)))
+		require.NoError(c.T, os.RemoveAll(dataOf(wiped)))
 	}
 	c.start(c.servers[1:]...)
 	c.write(c.servers[1], 1) // the servers have bootstrapped a new cluster
@@ -103,10 +104,10 @@ func TestScrub_LeaderKeepsServingUntilAQuorumCanDoWithoutIt(t *testing.T) {
 	c.stop(false, away)
 	path, _ := c.newest(s, files[0])
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	c.must(err)
+	require.NoError(c.T, err)
 	_, err = f.WriteAt([]byte("rot"), 100)
-	c.must(err)
-	c.must(f.Close())
+	require.NoError(c.T, err)
+	require.NoError(c.T, f.Close())
 	c.awaitStatus(s, "the scrub has found")
 	c.write(s, 20)
 	c.until("the metric shows the damage", func() bool { return c.metric(s, "disk_damaged") == "1" })
@@ -129,9 +130,9 @@ func TestCheck_AgreesOnUnmountedDirectoriesAndPorts(t *testing.T) {
 	}
 	c.stop(false, s)
 	for key, dir := range map[string]string{"dataLogDir": filepath.Join(logs, "troupe"), "dataDir": dataOf(s)} {
-		c.must(os.Rename(dir, dir+"-away"))
+		require.NoError(c.T, os.Rename(dir, dir+"-away"))
 		c.wantRefusal(s, key+" "+filepath.Dir(dir))
-		c.must(os.Rename(dir+"-away", dir))
+		require.NoError(c.T, os.Rename(dir+"-away", dir))
 	}
 	c.start(s)
 	c.wantAllWrites(s)

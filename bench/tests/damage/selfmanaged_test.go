@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -20,7 +21,7 @@ func newSelfManaged(t *testing.T) *cluster {
 	c.ctx, cancel = context.WithTimeout(t.Context(), timeout)
 	t.Cleanup(cancel)
 	ports, err := servers.FreePorts(3)
-	c.must(err)
+	require.NoError(c.T, err)
 	var addresses []string
 	for _, port := range ports {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
@@ -28,7 +29,7 @@ func newSelfManaged(t *testing.T) *cluster {
 	for _, own := range addresses {
 		s, err := servers.Start(c.ctx, servers.Spec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), ListenOnly: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
 			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}})
-		c.must(err)
+		require.NoError(c.T, err)
 		c.adopt(s)
 	}
 	c.awaitServing(c.servers...)
@@ -68,7 +69,7 @@ func TestRepair_WaitingMemberWithoutAnIDContinuesAfterManualRepair(t *testing.T)
 	s := c.servers[0]
 	c.write(s, 5)
 	c.stop(false, s)
-	c.must(filepath.WalkDir(dataOf(s), func(path string, e fs.DirEntry, err error) error {
+	require.NoError(c.T, filepath.WalkDir(dataOf(s), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}

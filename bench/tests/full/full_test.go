@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"troupe/actors/actortest/clienttest"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -95,12 +96,7 @@ func TestFull_RefusesNewDataAndRecovers(t *testing.T) {
 
 func dial(t *testing.T, addresses string) *client.Conn {
 	t.Helper()
-	c, err := client.Dial(t.Context(), client.Options{Servers: strings.Split(addresses, ","), SessionTimeout: waitTimeout, ConnectTimeout: waitTimeout})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Abandon)
-	return c
+	return clienttest.Dial(t, client.Options{Servers: strings.Split(addresses, ","), SessionTimeout: waitTimeout, ConnectTimeout: waitTimeout})
 }
 
 // fill creates znodes below a path until a create is refused or the maximum is reached, and returns their number.

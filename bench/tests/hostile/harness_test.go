@@ -97,22 +97,6 @@ func dial(ctx context.Context, addr string) (*client.Conn, error) {
 	}
 }
 
-// until polls a condition until it returns no error.
-func until(t *testing.T, condition func() error) {
-	t.Helper()
-	ctx := wait.Context(t)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if servers.Pause(ctx, 10*time.Millisecond) != nil {
-			t.Errorf("not within %v: %v", waitTimeout, err)
-			return
-		}
-	}
-}
-
 // peak returns the peak resident memory of a process since forgetPeak, in MiB.
 func peak(t *testing.T, pid int) int64 {
 	t.Helper()

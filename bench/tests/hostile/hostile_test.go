@@ -118,7 +118,7 @@ var connectionsLine = regexp.MustCompile(`(?m)^zk_num_alive_connections\t(\d+)$`
 // nothingIsLeft waits until only two connections remain: the well-behaved client's and the monitoring one.
 func nothingIsLeft(t *testing.T, s *servers.Server, before servers.Usage) {
 	t.Helper()
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		answer, err := s.FourLetterWord(wait.Context(t), "mntr")
 		if err != nil {
 			return err
@@ -133,7 +133,7 @@ func nothingIsLeft(t *testing.T, s *servers.Server, before servers.Usage) {
 // usage returns the server's resource usage. Of the descriptors, only sockets are counted.
 func usage(t *testing.T, s *servers.Server) (u servers.Usage) {
 	t.Helper()
-	until(t, func() (err error) { // retry: a short handshake timeout may close the connection first
+	wait.NoError(t, func() (err error) { // retry: a short handshake timeout may close the connection first
 		u, err = s.Usage(wait.Context(t))
 		return err
 	})

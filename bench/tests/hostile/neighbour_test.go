@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -63,7 +64,7 @@ func (n *neighbour) order(t *testing.T, word string) (a neighbourReport) {
 func (n *neighbour) check(t *testing.T) {
 	t.Helper()
 	was := n.order(t, tell).Rounds
-	until(t, func() error {
+	wait.NoError(t, func() error {
 		a := n.order(t, tell)
 		if a.Err != "" {
 			t.Errorf("the well-behaved client beside it has ended after %d rounds: %s", a.Rounds, a.Err)

@@ -88,7 +88,7 @@ func TestQuorumPort_SurvivesAllAttackersAtOnce(t *testing.T) {
 	if most > quorumMemory {
 		t.Errorf("the leader took %d MiB, and may take %d", most, quorumMemory)
 	}
-	until(t, func() error { return more(t, leader, before) })
+	wait.NoError(t, func() error { return more(t, leader, before) })
 	n.check(t)
 	if now, err := e.Leader(wait.Context(t)); err != nil || now != led {
 		t.Errorf("server %d led, and now %d does: %v", led+1, now+1, err)

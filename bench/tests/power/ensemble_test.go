@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers/disk"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -21,7 +22,7 @@ const listPath = "/zookeeper/config"
 func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 3)
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2)
 	s.more(2)
 	s.try(trial{few: 1, judge: s.recovers})
@@ -32,15 +33,15 @@ func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 func TestElection_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 3, "snapCount=50")
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2)
 	from := s.steps()
 	s.more(3)
 	leader, err := s.leader()
-	s.must(err)
+	require.NoError(s.T, err)
 	s.kill(leader)
 	s.more(8)
-	s.must(s.start(leader))
+	require.NoError(s.T, s.start(leader))
 	s.more(3)
 	s.try(trial{from: from, few: 1, judge: func(c cut) error {
 		late := (c.steps + int(c.loss)) % 3
@@ -63,15 +64,15 @@ func TestReconfig_SurvivesPowerLoss(t *testing.T) {
 	s.list(lists[0], 0, 1, 2)
 	s.list(lists[1], 3)
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1, 2, 3)
 	from := s.steps()
-	s.must(s.launch(3))
+	require.NoError(s.T, s.launch(3))
 	s.change(&wire.Reconfig{Joining: s.lines(3)[0], ConfigID: -1}, lists[1])
 	changed := []time.Time{time.Now()}
 	s.more(2)
 	leader, err := s.leader()
-	s.must(err)
+	require.NoError(s.T, err)
 	lists = append(lists, slices.Delete(s.all(), leader, leader+1))
 	s.change(&wire.Reconfig{Leaving: fmt.Sprint(leader + 1), ConfigID: -1}, lists[2])
 	changed = append(changed, time.Now())
@@ -102,16 +103,16 @@ func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	s := newSite(t, 3, "reconfigEnabled=true", "skipACL=yes", "server.1=", "server.2=", "server.3=")
 	s.list(s.all(), s.all()...)
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.write(0, 1)
-	s.must(s.load.Stop())
+	require.NoError(s.T, s.load.Stop())
 	s.change(&wire.Reconfig{Leaving: "3", ConfigID: -1}, []int{0, 1})
 	s.happens(0, "rename .* to 1/servers")
 	s.happens(0, "rename .* to 2/servers")
 	r := s.unmount()
 	for steps := 1; steps <= len(r.Steps); steps++ {
 		if image := r.After(steps, disk.LoseNothing); logsList(image, "1/") && logsList(image, "2/") {
-			s.must(s.after(image, cutAfter(r, steps, disk.LoseNothing), func(c cut) error {
+			require.NoError(s.T, s.after(image, cutAfter(r, steps, disk.LoseNothing), func(c cut) error {
 				s.list([]int{0, 1}, 0, 1)
 				if err := s.start(0, 1); err != nil {
 					return err
@@ -139,7 +140,7 @@ func (s *site) list(members []int, which ...int) {
 	s.Helper()
 	for _, i := range which {
 		s.set(i, "dynamicConfigFile="+s.path(i, "servers"))
-		s.must(os.WriteFile(s.path(i, "servers"), []byte(strings.Join(s.lines(members...), "\n")), 0o644))
+		require.NoError(s.T, os.WriteFile(s.path(i, "servers"), []byte(strings.Join(s.lines(members...), "\n")), 0o644))
 	}
 }
 
@@ -153,7 +154,7 @@ func (s *site) members(list string) []int {
 // change retries a reconfig until it is acknowledged, or a server shows the new membership.
 func (s *site) change(req *wire.Reconfig, want []int) {
 	s.Helper()
-	s.must(s.until(func(ctx context.Context) error {
+	require.NoError(s.T, s.until(func(ctx context.Context) error {
 		conn, err := client.Dial(ctx, client.Options{Servers: []string{s.addr(want[0])}, SessionTimeout: waitTimeout})
 		if err != nil {
 			return err

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
@@ -49,15 +51,15 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	t.Parallel()
 	s := &site{T: t, dir: t.TempDir(), program: servertest.Program(t), running: make([]*servers.Server, size)}
 	ports, err := servers.FreePorts(4 * size)
-	s.must(err)
+	require.NoError(s.T, err)
 	s.ports = slices.Collect(slices.Chunk(ports, 4))
 	for i := range size {
-		s.must(os.MkdirAll(s.path(i), 0o755))
+		require.NoError(s.T, os.MkdirAll(s.path(i), 0o755))
 		s.config = append(s.config, []string{"dataDir=" + s.path(i, "data"), fmt.Sprint("clientPort=", s.ports[i][0]), "maxSessionTimeout=120000",
 			"admin.enableServer=false", "initLimit=10", "syncLimit=5", "peerTimeout=10000"}) // long limits, so that a server starved of CPU is not considered dead
 		if size > 1 {
-			s.must(os.Mkdir(s.path(i, "data"), 0o755))
-			s.must(os.WriteFile(s.path(i, "data", "myid"), fmt.Appendln(nil, i+1), 0o644))
+			require.NoError(s.T, os.Mkdir(s.path(i, "data"), 0o755))
+			require.NoError(s.T, os.WriteFile(s.path(i, "data", "myid"), fmt.Appendln(nil, i+1), 0o644))
 			s.set(i, s.lines(s.all()...)...)
 		}
 		s.set(i, config...)
@@ -74,23 +76,9 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	return s
 }
 
-func (s *site) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
-// within returns a context for something that must not take long.
-func (s *site) within() context.Context {
-	ctx, cancel := context.WithTimeout(s.Context(), waitTimeout)
-	s.Cleanup(cancel)
-	return ctx
-}
-
 // until waits until try succeeds.
 func (s *site) until(try func(context.Context) error) error {
-	for ctx := s.within(); ; {
+	for ctx := wait.WithTimeout(s.T, waitTimeout); ; {
 		err := try(ctx)
 		if err == nil || servers.Pause(ctx, interval) != nil {
 			return err
@@ -134,7 +122,7 @@ func (s *site) mount() {
 	if errors.Is(err, disk.ErrUnavailable) && os.Getenv(variable) == "" {
 		s.Skip(err)
 	}
-	s.must(err)
+	require.NoError(s.T, err)
 	s.disk = d
 }
 
@@ -144,7 +132,7 @@ func (s *site) unmount() *disk.Recording {
 	s.halt()
 	r, err := s.disk.Unmount()
 	s.disk = nil
-	s.must(err)
+	require.NoError(s.T, err)
 	return r
 }
 
@@ -159,7 +147,7 @@ func (s *site) enter() error {
 // launch starts servers, and waits until each accepts connections.
 func (s *site) launch(which ...int) error {
 	for _, i := range which {
-		server, err := servers.Start(s.within(), servers.Spec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
+		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
 			ListenOnly: true, Enter: s.enter})
 		if err != nil {
 			return fmt.Errorf("server.%d: %w", i+1, err)
@@ -174,7 +162,7 @@ func (s *site) start(which ...int) error {
 	err := s.launch(which...)
 	for _, i := range which {
 		if err == nil {
-			err = s.running[i].WaitServing(s.within())
+			err = s.running[i].WaitServing(wait.WithTimeout(s.T, waitTimeout))
 		}
 	}
 	return err
@@ -184,7 +172,7 @@ func (s *site) kill(which ...int) {
 	s.Helper()
 	for _, i := range which {
 		if s.running[i] != nil {
-			s.must(s.running[i].Kill())
+			require.NoError(s.T, s.running[i].Kill())
 		}
 	}
 }
@@ -214,7 +202,7 @@ func (s *site) leader() (leader int, err error) {
 // troupe runs a command of the program, and returns its output.
 func (s *site) troupe(args ...string) (string, error) {
 	var out bytes.Buffer
-	cmd := exec.CommandContext(s.within(), s.program, args...)
+	cmd := exec.CommandContext(wait.WithTimeout(s.T, waitTimeout), s.program, args...)
 	cmd.Stdout, cmd.Stderr = &out, &out
 	child, err := subprocess.SpawnFrom(s.enter, cmd)
 	if err != nil {
@@ -239,15 +227,15 @@ func (s *site) write(which ...int) {
 func (s *site) writeAs(o clients.Options) {
 	s.Helper()
 	o.Root, o.ThinkTime = "/w", max(o.ThinkTime, 10*time.Millisecond)
-	l, err := clients.Start(s.within(), o)
-	s.must(err)
+	l, err := clients.Start(wait.WithTimeout(s.T, waitTimeout), o)
+	require.NoError(s.T, err)
 	s.load = l
 }
 
 // more waits until some more writes are acknowledged to each client.
 func (s *site) more(n int64) {
 	s.Helper()
-	s.must(s.load.AwaitWritesEach(s.within(), n))
+	require.NoError(s.T, s.load.AwaitWritesEach(wait.WithTimeout(s.T, waitTimeout), n))
 }
 
 // told returns the clients' histories as of a point in time.

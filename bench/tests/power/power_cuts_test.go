@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers/disk"
 	"troupe/bench/servers/servertest"
 )
@@ -55,7 +56,7 @@ func (s *site) budget(few int) int {
 		return math.MaxInt
 	case value != "":
 		n, err := strconv.Atoi(value)
-		s.must(err)
+		require.NoError(s.T, err)
 		return n
 	case servertest.Thorough():
 		return 3 * few
@@ -115,7 +116,7 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 // try ends the recording, and judges its cuts.
 func (s *site) try(t trial) {
 	s.Helper()
-	s.must(s.load.Stop())
+	require.NoError(s.T, s.load.Stop())
 	r := s.unmount()
 	cuts, failed := t.cuts(r, s.budget(t.few)), 0
 	for _, c := range cuts {
@@ -140,9 +141,9 @@ func (s *site) try(t trial) {
 // after restores the files that a cut has left, runs the check, and stops the servers.
 func (s *site) after(image disk.Image, c cut, judge func(cut) error) error {
 	s.Helper()
-	s.must(image.Write(s.root()))
+	require.NoError(s.T, image.Write(s.root()))
 	for i := range s.running {
-		s.must(os.RemoveAll(filepath.Join(s.home(i), "server.log")))
+		require.NoError(s.T, os.RemoveAll(filepath.Join(s.home(i), "server.log")))
 	}
 	defer s.halt()
 	return judge(c)
@@ -163,7 +164,7 @@ func (s *site) steps() int { return len(s.disk.Steps()) }
 func (s *site) happens(from int, pattern string) {
 	s.Helper()
 	want := regexp.MustCompile(pattern)
-	s.must(s.until(func(context.Context) error {
+	require.NoError(s.T, s.until(func(context.Context) error {
 		for _, step := range s.disk.Steps()[from:] {
 			if from++; want.MatchString(step.String()) {
 				return nil

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/disk"
 	"troupe/wire"
 )
@@ -28,7 +30,7 @@ func withBackups(t *testing.T) (*site, string) {
 func (s *site) backUp(to string, more ...string) {
 	s.Helper()
 	_, err := s.troupe(append([]string{"backup", s.zooCfg(0), "--to", to}, more...)...)
-	s.must(err)
+	require.NoError(s.T, err)
 }
 
 var restoredZxid = regexp.MustCompile(`has the backup of zxid (0x[0-9a-f]+)`)
@@ -49,7 +51,7 @@ func (s *site) restore(from string) (wire.Zxid, error) {
 func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	s, to := withBackups(t)
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.write(0)
 	var from int
 	var ended []time.Time
@@ -64,7 +66,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	}
 	s.more(1)
 	s.try(trial{from: from, few: 1, judge: func(c cut) error {
-		s.must(os.RemoveAll(s.path(0, "data")))
+		require.NoError(s.T, os.RemoveAll(s.path(0, "data")))
 		zxid, err := s.restore(to)
 		if err == nil {
 			err = s.start(0)
@@ -90,19 +92,19 @@ func TestRestore_SurvivesPowerLossWithSeparateLogDir(t *testing.T) { testRestore
 func testRestore(t *testing.T, logDir string) {
 	s, backup := withBackups(t)
 	s.set(0, "dataLogDir="+s.path(0, logDir))
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.write(0)
 	s.more(3)
 	s.backUp(backup)
 	s.more(3)
-	s.must(s.load.Stop())
+	require.NoError(s.T, s.load.Stop())
 	s.halt()
 	s.mount()
 	zxid, err := s.restore(backup)
-	s.must(err)
+	require.NoError(s.T, err)
 	ended := time.Now()
-	s.must(s.start(0))
-	s.must(s.have(s.load.Restored(zxid), 0))
+	require.NoError(s.T, s.start(0))
+	require.NoError(s.T, s.have(s.load.Restored(zxid), 0))
 	s.try(trial{few: 1, always: "^rename troupe ", judge: func(c cut) error {
 		err := s.start(0)
 		if err != nil || c.at.Before(ended) && s.have(s.load.RequestLogs(), 0) == nil {
@@ -134,11 +136,11 @@ func (s *site) goesBack() error {
 // TestExport_SurvivesPowerLoss: once 'troupe export' has returned, the ZooKeeper files that it wrote are durable.
 func TestExport_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
-	s.must(s.start(0))
-	s.must(s.running[0].Stop(s.within()))
+	require.NoError(s.T, s.start(0))
+	require.NoError(s.T, s.running[0].Stop(wait.WithTimeout(s.T, waitTimeout)))
 	s.mount()
 	_, err := s.troupe("export", s.zooCfg(0), "--to", filepath.Join(s.root(), "old/data"))
-	s.must(err)
+	require.NoError(s.T, err)
 	r := s.unmount()
 	written, left := r.After(len(r.Steps), disk.LoseNothing), r.After(len(r.Steps), disk.LoseAll)
 	if _, there := written["old/data/version-2/currentEpoch"]; !there {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -34,17 +36,17 @@ func TestSlowDisk_FollowerServesAheadOfItsLog(t *testing.T) {
 // transfers leadership.
 func TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown(t *testing.T) {
 	s, slow := startForSlowDisk(t)
-	conn, err := client.Dial(s.within(), client.Options{Servers: []string{s.addr(slow)}, SessionTimeout: waitTimeout})
-	s.must(err)
+	conn, err := client.Dial(wait.WithTimeout(s.T, waitTimeout), client.Options{Servers: []string{s.addr(slow)}, SessionTimeout: waitTimeout})
+	require.NoError(s.T, err)
 	defer conn.Abandon()
 	from, release := s.steps(), s.stallLog(slow)
-	_, err = conn.Create(s.within(), "/ahead", nil, wire.OpenACL, wire.ModePersistent)
-	s.must(err)
+	_, err = conn.Create(wait.WithTimeout(s.T, waitTimeout), "/ahead", nil, wire.OpenACL, wire.ModePersistent)
+	require.NoError(s.T, err)
 	s.write((slow+1)%3, (slow+2)%3)
 	s.more(20)
-	s.must(s.load.Stop())
+	require.NoError(s.T, s.load.Stop())
 	leading := s.steps()
-	s.must(s.until(func(context.Context) error {
+	require.NoError(s.T, s.until(func(context.Context) error {
 		if leader, err := s.leader(); err != nil || leader == slow {
 			return fmt.Errorf("leader = server.%d (%v), want another", leader+1, err)
 		}
@@ -54,8 +56,8 @@ func TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown(t *testing.T) {
 		t.Error("the former leader's log lacks the code leader_disk_slow")
 	}
 	release()
-	s.must(s.running[slow].WaitServing(s.within()))
-	s.must(s.have(s.load.RequestLogs(), s.all()...))
+	require.NoError(s.T, s.running[slow].WaitServing(wait.WithTimeout(s.T, waitTimeout)))
+	require.NoError(s.T, s.have(s.load.RequestLogs(), s.all()...))
 	s.try(trial{from: from, after: []int{leading}, judge: s.recoversWith(slow)})
 }
 
@@ -63,9 +65,9 @@ func TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown(t *testing.T) {
 func startForSlowDisk(t *testing.T) (s *site, leader int) {
 	s = newSite(t, 3, slowDiskConfig...)
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	leader, err := s.leader()
-	s.must(err)
+	require.NoError(s.T, err)
 	return s, leader
 }
 

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/clients"
 	"troupe/bench/servers/disk"
 )
@@ -16,7 +18,7 @@ func TestFirstStart_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.set(0, "dataDir="+s.path(0, "var/lib/data"), "dataLogDir="+s.path(0, "fast/lib/log"))
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.write(0)
 	s.more(5)
 	s.try(trial{few: 2, judge: s.recovers})
@@ -27,7 +29,7 @@ func TestFirstStart_SurvivesPowerLoss(t *testing.T) {
 func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1, "snapCount=20")
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	from := s.steps()
 	s.write(0)
 	work := func() {
@@ -39,9 +41,9 @@ func TestCheckpoint_SurvivesPowerLoss(t *testing.T) {
 	}
 	work()
 	s.kill(0)
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	work()
-	s.must(s.running[0].Restart(s.within()))
+	require.NoError(s.T, s.running[0].Restart(wait.WithTimeout(s.T, waitTimeout)))
 	work()
 	s.try(trial{from: from, few: 5, judge: s.recovers})
 }
@@ -52,13 +54,13 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	long(t)
 	s := newSite(t, 1)
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.writeAs(clients.Options{Servers: []string{s.addr(0)}, Writers: 1, Padding: 200 << 10})
 	from := s.steps()
 	s.happens(from, `^write \d+ bytes at [1-9]\d* of .*/segment.1/\d+.log`)
 	s.more(15)
 	s.kill(0)
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.more(3)
 	s.try(trial{from: from, judge: s.recovers})
 }
@@ -67,14 +69,14 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 // kill, and the judge misses them after a power loss.
 func TestFindsMissingSync(t *testing.T) {
 	s := newSite(t, 1)
-	s.must(s.start(0)) // start once, so that the files exist and only the writes can be lost
-	s.must(s.running[0].Stop(s.within()))
+	require.NoError(s.T, s.start(0)) // start once, so that the files exist and only the writes can be lost
+	require.NoError(s.T, s.running[0].Stop(wait.WithTimeout(s.T, waitTimeout)))
 	s.set(0, "forceSync=no")
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.write(0)
 	s.more(5)
-	s.must(s.load.Stop())
+	require.NoError(s.T, s.load.Stop())
 	r := s.unmount()
 	judged := func(loss disk.Loss) error {
 		return s.after(r.After(len(r.Steps), loss), cutAfter(r, len(r.Steps), loss), s.recovers)

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/clients"
 	"troupe/bench/servers"
@@ -26,9 +28,9 @@ var frugal = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 func (s *site) inherit() {
 	s.Helper()
 	servertest.Require(s.T, servers.Available(servers.Apache))
-	old, err := servers.Start(s.within(), servers.Spec{Kind: servers.Apache, Dir: s.home(0), Heap: "128m", Args: frugal,
+	old, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.Spec{Kind: servers.Apache, Dir: s.home(0), Heap: "128m", Args: frugal,
 		Config: []string{"dataDir=" + s.path(0, "data"), fmt.Sprint("clientPort=", s.ports[0][0]), "maxSessionTimeout=120000"}})
-	s.must(err)
+	require.NoError(s.T, err)
 	s.running[0] = old
 	s.write(0)
 	s.more(10)
@@ -40,7 +42,7 @@ func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.inherit()
 	s.mount()
-	s.must(s.start(0))
+	require.NoError(s.T, s.start(0))
 	s.more(2)
 	s.try(trial{few: 2, judge: s.recovers})
 }
@@ -52,7 +54,7 @@ func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 3)
 	s.inherit()
 	s.mount()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.more(2)
 	s.try(trial{few: 1, judge: s.recovers})
 }
@@ -67,11 +69,11 @@ type old struct {
 func newOld(s *site) *old {
 	s.Helper()
 	ports, err := servers.FreePorts(3)
-	s.must(err)
+	require.NoError(s.T, err)
 	o := &old{s, servertest.ClassPath(s.T), ports}
-	s.must(os.Mkdir(o.file(""), 0o755))
-	s.must(os.WriteFile(o.file("myid"), []byte("1"), 0o644))
-	s.must(os.WriteFile(o.file("zoo.cfg"), fmt.Appendf(nil, "dataDir=%s\ntickTime=500\ninitLimit=20\nsyncLimit=10\nmaxSessionTimeout=120000\n"+
+	require.NoError(s.T, os.Mkdir(o.file(""), 0o755))
+	require.NoError(s.T, os.WriteFile(o.file("myid"), []byte("1"), 0o644))
+	require.NoError(s.T, os.WriteFile(o.file("zoo.cfg"), fmt.Appendf(nil, "dataDir=%s\ntickTime=500\ninitLimit=20\nsyncLimit=10\nmaxSessionTimeout=120000\n"+
 		"admin.enableServer=false\nreconfigEnabled=true\nstandaloneEnabled=false\nserver.1=127.0.0.1:%d:%d;127.0.0.1:%d\n", o.file(""), ports[1], ports[2], ports[0]), 0o644))
 	return o
 }
@@ -83,8 +85,8 @@ func (o *old) run() *subprocess.Child {
 	o.Helper()
 	cmd := exec.Command("java", append(frugal[:2:2], "-Xmx128m", "-cp", o.classes, "org.apache.zookeeper.server.quorum.QuorumPeerMain", o.file("zoo.cfg"))...)
 	child, err := subprocess.SpawnFrom(o.enter, cmd)
-	o.must(err)
-	o.Cleanup(func() { o.must(child.Kill()) })
+	require.NoError(o.T, err)
+	o.Cleanup(func() { require.NoError(o.T, child.Kill()) })
 	return child
 }
 
@@ -100,15 +102,15 @@ func TestTakeover_OfRunningEnsembleSurvivesPowerLoss(t *testing.T) {
 	}
 	s.mount()
 	apache := o.run()
-	s.must(s.start(0, 1, 2))
+	require.NoError(s.T, s.start(0, 1, 2))
 	s.writeAs(clients.Options{Servers: []string{s.addr(0), s.addr(1)}, Writers: 2, Padding: 600, ThinkTime: 50 * time.Millisecond})
 	s.more(2)
 	from := s.steps()
 	_, err := s.troupe("takeover", s.zooCfg(0), "--reconfigure")
-	s.must(err)
+	require.NoError(s.T, err)
 	ended := time.Now()
 	s.more(2)
-	s.must(apache.Kill())
+	require.NoError(s.T, apache.Kill())
 	s.try(trial{from: from, always: "^rename zoo.cfg.dynamic", spared: []string{"old"}, judge: func(c cut) error {
 		back := o.handedOver
 		if c.at.Before(ended) {
@@ -137,7 +139,7 @@ func (o *old) handedOver() error {
 func (o *old) interrupted() error {
 	unlogged := o.mentions("zoo.cfg.dynamic.next") && !o.mentions("version-2/log.*")
 	apache := o.run()
-	defer func() { o.must(apache.Kill()) }()
+	defer func() { require.NoError(o.T, apache.Kill()) }()
 	if err := o.launch(0, 1, 2); err != nil {
 		return err
 	}
@@ -154,18 +156,18 @@ func (o *old) interrupted() error {
 	}
 	if unlogged { // Apache ZooKeeper activates the new membership without logging it, and commits nothing more
 		for _, server := range o.running {
-			if err := server.WaitServing(o.within()); err != nil {
+			if err := server.WaitServing(wait.WithTimeout(o.T, waitTimeout)); err != nil {
 				return err
 			}
 		}
-		o.must(apache.Kill())
+		require.NoError(o.T, apache.Kill())
 		return o.trust()
 	}
 	result := o.result()
 	if result == nil || !strings.Contains(result.Error(), "nothing has changed") {
 		return result
 	}
-	if len(servers.InMode(o.within(), o.running, "leader")) > 0 {
+	if len(servers.InMode(wait.WithTimeout(o.T, waitTimeout), o.running, "leader")) > 0 {
 		return errors.Join(errors.New("a new server leads"), result)
 	}
 	return o.until(func(context.Context) error {
@@ -178,10 +180,10 @@ func (o *old) interrupted() error {
 func (o *old) mentions(pattern string) bool {
 	o.Helper()
 	names, err := filepath.Glob(o.file(pattern))
-	o.must(err)
+	require.NoError(o.T, err)
 	return slices.ContainsFunc(names, func(name string) bool {
 		b, err := os.ReadFile(name)
-		o.must(err)
+		require.NoError(o.T, err)
 		return bytes.Contains(b, fmt.Appendf(nil, "=127.0.0.1:%d:", o.site.ports[0][1]))
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -108,14 +109,14 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	}})
 	_, port, _ := strings.Cut(e.Addr(0), ":")
 	alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
-	e.must(err)
+	require.NoError(e.T, err)
 	e.put(0, mark)
 	e.begin(1, 2)
 	e.never("empty servers serve while the one with the data runs alone", beyond, func() bool { return e.serves(1) || e.serves(2) })
 	e.says(1, "server 1 may have data, but runs standalone")
 
 	// The standalone server stays down until the others have bootstrapped without it.
-	e.must(alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
 	e.kill(1, 2)
 	limit = hasty
 	e.up(1, 2)
@@ -139,11 +140,11 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	e.stop(0)
 	e.wipe(0)
 	alone, err = servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
-	e.must(err)
+	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
 		e.says(i, "server 1 runs standalone")
 	}
-	e.must(alone.Kill())
+	require.NoError(e.T, alone.Kill())
 }
 
 // clusterIDMismatch matches the message about two ensembles that both have data.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -166,7 +167,7 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 		l.more(20)
 		m.stop(i)
 		m.static[i] = false
-		m.must(os.Remove(filepath.Join(m.Dir(i), "data", "myid")))
+		require.NoError(m.T, os.Remove(filepath.Join(m.Dir(i), "data", "myid")))
 		m.up(i)
 	}
 	m.up(3)
@@ -186,11 +187,11 @@ func TestUpgrade_SelfManagedFromRelease(t *testing.T) {
 		m.lines = func(int) []string { return lines }
 		for i := range 3 {
 			m.stop(i)
-			m.must(m.startWith(i, program))
+			require.NoError(m.T, m.startWith(i, program))
 			l.more(30)
 		}
 	}
-	m.must(inParallel(3, func(i int) error { return m.startWith(i, released) }))
+	require.NoError(m.T, inParallel(3, func(i int) error { return m.startWith(i, released) }))
 	m.put(0, mark)
 	backup := filepath.Join(t.TempDir(), "backup")
 	if out, err := exec.CommandContext(m.ctx, released, "backup", "--to", backup, filepath.Join(m.Dir(0), "zoo.cfg")).CombinedOutput(); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire"
@@ -24,16 +25,16 @@ func (e *ensemble) puts(server int, path string, n int) {
 	conn := e.session(server, waitTimeout)
 	for i := range n {
 		_, err := conn.Create(e.within(waitTimeout), fmt.Sprintf("%s/%d", path, i), nil, wire.OpenACL, wire.ModePersistent)
-		e.must(err)
+		require.NoError(e.T, err)
 	}
-	e.must(conn.Close(e.within(waitTimeout)))
+	require.NoError(e.T, conn.Close(e.within(waitTimeout)))
 }
 
 // aside returns the directories to which a server has moved replaced data.
 func (e *ensemble) aside(server int) []string {
 	e.Helper()
 	all, err := filepath.Glob(filepath.Join(e.data(server), "troupe.before-*"))
-	e.must(err)
+	require.NoError(e.T, err)
 	return all
 }
 
@@ -51,7 +52,7 @@ func (e *ensemble) hasKept(server int, path string, changes int) {
 	if err := json.Unmarshal(out, &kept); err != nil || len(kept.Changes) != changes {
 		e.Errorf("%d changes are kept: %v, %s", len(kept.Changes), err, out)
 	}
-	e.must(err)
+	require.NoError(e.T, err)
 }
 
 // TestHistory_MergedStandaloneKeepsCopy: two standalone servers are put into one ensemble. The zxids of the one with fewer writes look
@@ -62,10 +63,10 @@ func TestHistory_MergedStandaloneKeepsCopy(t *testing.T) {
 	for i, path := range []string{"/first", "/second"} {
 		_, port, _ := strings.Cut(e.Addr(i), ":")
 		alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
-		e.must(err)
+		require.NoError(e.T, err)
 		t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 		e.puts(i, path, 50-48*i)
-		e.must(alone.Stop(e.within(waitTimeout)))
+		require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
 	}
 	e.up(0, 2)
 	e.begin(1)
@@ -91,12 +92,12 @@ func TestHistory_DivergedServerKeepsCopy(t *testing.T) {
 			e.agree() // wait for replication, or a server might have no data at all
 			e.stop(e.others()...)
 			yesterday := filepath.Join(t.TempDir(), "data")
-			e.must(os.CopyFS(yesterday, os.DirFS(e.data(2))))
+			require.NoError(e.T, os.CopyFS(yesterday, os.DirFS(e.data(2))))
 			e.up(0, 2)
 			e.puts(0, "/today", 50)
 			e.stop(0, 2)
-			e.must(os.RemoveAll(e.data(2)))
-			e.must(os.Rename(yesterday, e.data(2)))
+			require.NoError(e.T, os.RemoveAll(e.data(2)))
+			require.NoError(e.T, os.Rename(yesterday, e.data(2)))
 			e.up(1, 2)
 			returns(e)
 			e.says(0, `"level":"warn".*which the ensemble lacks`)

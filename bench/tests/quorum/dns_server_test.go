@@ -12,6 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire/client"
@@ -141,6 +142,6 @@ func (e *ensemble) list(server int) string {
 func (g *selfManaged) empty(which ...int) {
 	g.Helper()
 	for _, i := range which {
-		g.must(os.RemoveAll(filepath.Join(g.Dir(i), "data")))
+		require.NoError(g.T, os.RemoveAll(filepath.Join(g.Dir(i), "data")))
 	}
 }

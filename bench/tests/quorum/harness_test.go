@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -125,12 +126,12 @@ func (e *ensemble) within(d time.Duration) context.Context {
 // up starts servers, all if none is named, and waits until each serves.
 func (e *ensemble) up(which ...int) {
 	e.Helper()
-	e.must(e.Start(e.within(waitTimeout), which...))
+	require.NoError(e.T, e.Start(e.within(waitTimeout), which...))
 	if len(which) == 0 {
 		which = e.others()
 	}
 	for _, i := range which { // a server that was already running may not be serving yet
-		e.must(e.Servers[i].WaitServing(e.within(waitTimeout)))
+		require.NoError(e.T, e.Servers[i].WaitServing(e.within(waitTimeout)))
 	}
 }
 
@@ -274,7 +275,7 @@ func (e *ensemble) persist(do func() error) {
 	e.until("it is done", waitTimeout, func() bool {
 		err := do()
 		if !lost(err) {
-			e.must(err)
+			require.NoError(e.T, err)
 		}
 		return err == nil
 	})
@@ -389,14 +390,6 @@ func unused(t *testing.T) string {
 	return fmt.Sprintf("127.0.0.1:%d:%d", ports[0], ports[1])
 }
 
-// must fails the test for an error.
-func (e *ensemble) must(err error) {
-	e.Helper()
-	if err != nil {
-		e.Fatal(err)
-	}
-}
-
 // inParallel runs n calls concurrently, and joins their errors.
 func inParallel(n int, do func(i int) error) error {
 	errs := make([]error, n)
@@ -411,12 +404,12 @@ func inParallel(n int, do func(i int) error) error {
 // begin starts servers without waiting for them to serve.
 func (e *ensemble) begin(which ...int) {
 	e.Helper()
-	e.must(e.Launch(e.within(waitTimeout), which...))
+	require.NoError(e.T, e.Launch(e.within(waitTimeout), which...))
 }
 
 // exchange replaces a server's data by that in another server's directory.
 func (e *ensemble) exchange(server int, dir string) {
 	e.Helper()
 	own := filepath.Join(e.Dir(server), "data")
-	e.must(errors.Join(os.RemoveAll(own), os.Rename(filepath.Join(dir, "data"), own)))
+	require.NoError(e.T, errors.Join(os.RemoveAll(own), os.Rename(filepath.Join(dir, "data"), own)))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/checks"
 	"troupe/bench/clients"
 )
@@ -40,7 +41,7 @@ func (l *load) more(n int64) {
 
 func (l *load) moreWithin(n int64, d time.Duration) {
 	l.e.Helper()
-	l.e.must(l.AwaitWrites(l.e.within(d), n))
+	require.NoError(l.e.T, l.AwaitWrites(l.e.within(d), n))
 }
 
 // end ends the load.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/security/certtest"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
@@ -28,7 +29,7 @@ func TestMyID_InvalidFileFailsStartup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := plan(t, mesh.Spec{})
-			e.must(c.write(filepath.Join(e.Dir(0), "data", "myid")))
+			require.NoError(e.T, c.write(filepath.Join(e.Dir(0), "data", "myid")))
 			err := e.Start(e.within(waitTimeout), 0)
 			if err == nil {
 				t.Fatal("it started")
@@ -69,7 +70,7 @@ func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
 func (e *ensemble) quorumLines(but int) (lines []string) {
 	e.Helper()
 	text, err := os.ReadFile(filepath.Join(e.Dir(but), "zoo.cfg"))
-	e.must(err)
+	require.NoError(e.T, err)
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, fmt.Sprintf("server.%d=", but+1)) {
@@ -85,7 +86,7 @@ func (e *ensemble) quorumLines(but int) (lines []string) {
 // exchangeID writes another id into a server's myid.
 func (e *ensemble) exchangeID(server, id int) {
 	e.Helper()
-	e.must(os.WriteFile(filepath.Join(e.Dir(server), "data", "myid"), fmt.Appendln(nil, id+1), 0o644))
+	require.NoError(e.T, os.WriteFile(filepath.Join(e.Dir(server), "data", "myid"), fmt.Appendln(nil, id+1), 0o644))
 }
 
 // TestMembership_OneExtraVoterWarns: a server whose list has one voter more than the others' warns and works.

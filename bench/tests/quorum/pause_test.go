@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -49,7 +50,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 		conn := e.session(leader, waitTimeout)
 		path := fmt.Sprintf("/flood%d", i)
 		_, err := conn.Create(e.within(waitTimeout), path, nil, wire.OpenACL, wire.ModePersistent)
-		e.must(err)
+		require.NoError(e.T, err)
 		var again func(client.Reply)
 		again = func(r client.Reply) {
 			if r.Err() == nil {
@@ -58,7 +59,7 @@ func (e *ensemble) flood(leader, bytes int) (sets *atomic.Int64) {
 			}
 		}
 		for range each {
-			e.must(conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again))
+			require.NoError(e.T, conn.Go(&wire.SetData{Path: path, Data: data, Version: client.AnyVersion}, again))
 		}
 	}
 	return sets
@@ -70,7 +71,7 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 	end := time.Now().Add(d)
 	e.until(what, d+waitTimeout, func() bool {
 		rss, err := e.Servers[server].RSS()
-		e.must(err)
+		require.NoError(e.T, err)
 		peak = max(peak, rss)
 		return time.Now().After(end) && done()
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers/mesh"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -27,7 +28,7 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 		t.Error("a client that does not ask for it is served")
 	}
 	reader, err := e.dial(cut, client.Options{ReadOnly: true})
-	e.must(err)
+	require.NoError(e.T, err)
 	if data, _, err := reader.Get(e.within(waitTimeout), "/a", false); !reader.ReadOnly() || err != nil || string(data) != "/a" {
 		t.Errorf("read-only %v, it reads %q: %v", reader.ReadOnly(), data, err)
 	}
@@ -44,7 +45,7 @@ func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	states := make(chan client.State, 10)
 	moving, err := client.Open(client.Options{Servers: e.Addrs(cut), ReadOnly: true, SessionTimeout: waitTimeout, ConnectTimeout: waitTimeout / 2},
 		func(s client.State) { states <- s })
-	e.must(err)
+	require.NoError(e.T, err)
 	for _, want := range []client.State{client.ConnectedReadOnly, client.Connecting, client.Connected} {
 		if got := <-states; got != want {
 			t.Fatalf("the session is %v, not %v", got, want)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/supervise/subprocess"
 	"troupe/bench/servers/servertest"
 )
@@ -53,13 +54,13 @@ func TestSelfManaged_KilledWhileLeavingRejoins(t *testing.T) {
 		var commands []*subprocess.Child
 		for _, i := range leaving {
 			cmd, err := subprocess.Spawn(exec.CommandContext(g.ctx, binary(t), "ensemble", "leave", filepath.Join(g.Dir(i), "zoo.cfg")))
-			g.must(err)
+			require.NoError(g.T, err)
 			commands = append(commands, cmd)
 		}
 		time.Sleep(time.Duration(rand.Intn(2500)) * time.Millisecond) // the outcome must not depend on the timing
 		g.kill(leaving...)
 		for _, cmd := range commands { // wait for the commands: a late one would reach the restarted server
-			g.must(cmd.Kill())
+			require.NoError(g.T, cmd.Kill())
 		}
 		g.up(leaving...)
 		g.has((leader+2)%3, 3, 0)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"troupe/actors/actortest/require"
 )
 
 // TestSelfManaged_BootstrapsOnceAllAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.
@@ -78,7 +80,7 @@ func (g *selfManaged) shows(server int, command, text string) {
 // leave has servers leave the ensemble permanently, all at once.
 func (g *selfManaged) leave(which ...int) {
 	g.Helper()
-	g.must(inParallel(len(which), func(i int) error {
+	require.NoError(g.T, inParallel(len(which), func(i int) error {
 		out, err := g.command(which[i], "ensemble", "leave")
 		if err != nil {
 			return fmt.Errorf("server.%d: %w: %s", which[i]+1, err, out)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/bench/servers/servertest"
@@ -59,7 +60,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	at, to := e.others(leader)[0], e.others(leader)[1]
 	conn := e.ephemeralOwner(at, ephemeral, 2*waitTimeout)
 	moved, err := e.resume(conn, to)
-	e.must(err)
+	require.NoError(e.T, err)
 	if moved.SessionID() != conn.SessionID() {
 		t.Errorf("resuming session %v gave session %v", conn.SessionID(), moved.SessionID())
 	}
@@ -76,7 +77,7 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 	if !errors.Is(err, client.ErrSessionExpired) {
 		t.Errorf("with a wrong password: %v", err)
 	}
-	e.must(moved.Close(e.within(waitTimeout)))
+	require.NoError(e.T, moved.Close(e.within(waitTimeout)))
 	for i := range e.Servers {
 		if e.there(i, ephemeral) {
 			t.Errorf("the ephemeral of a closed session is there on server.%d", i+1)
@@ -125,9 +126,9 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	at := e.others(leader)[0]
 	events := make(chan wire.WatchEvent, 10)
 	stays, err := e.dial(at, client.Options{OnEvent: func(w wire.WatchEvent) { events <- w }})
-	e.must(err)
+	require.NoError(e.T, err)
 	_, err = stays.Create(e.within(waitTimeout), "/stays", nil, wire.OpenACL, wire.ModeEphemeral)
-	e.must(err)
+	require.NoError(e.T, err)
 	if _, err := stays.Exists(e.within(waitTimeout), "/news", true); !errors.Is(err, wire.NoNode) {
 		t.Fatalf("got %v, want NoNode", err)
 	}
@@ -136,7 +137,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 	orphan := e.ephemeralOwner(leader, "/orphan", sessionTimeout) // this session's server is the one that gets killed
 	goes.Abandon()
 	e.kill(leader)
-	e.must(stays.Sync(e.within(waitTimeout), "/"))
+	require.NoError(e.T, stays.Sync(e.within(waitTimeout), "/"))
 	if _, err := stays.Create(e.within(waitTimeout), "/news", nil, wire.OpenACL, wire.ModePersistent); err != nil {
 		t.Fatalf("over the same connection: %v", err)
 	}
@@ -187,7 +188,7 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 			leader := e.leader()
 			at := e.others(leader)[0]
 			session, err := client.Open(client.Options{Servers: []string{e.Addr(at)}, SessionTimeout: sessionTimeout, RetryPause: interval}, nil)
-			e.must(err)
+			require.NoError(e.T, err)
 			defer session.Abandon()
 			create := e.creating(ephemeral, wire.ModeEphemeral)
 			e.persist(func() error { return create(session.API) })
@@ -214,7 +215,7 @@ func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 	var conns []*client.Session
 	for i := range e.Servers {
 		s, err := client.Open(client.Options{Servers: e.Addrs(i), SessionTimeout: waitTimeout, RetryPause: interval}, nil)
-		e.must(err)
+		require.NoError(e.T, err)
 		defer s.Close(context.WithoutCancel(e.ctx))
 		conns = append(conns, s)
 	}
@@ -254,7 +255,7 @@ func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	var err error
 	for range 20 {
 		stat, err = conn.Set(e.within(waitTimeout), mark, []byte("new"), client.AnyVersion)
-		e.must(err)
+		require.NoError(e.T, err)
 	}
 	ctx, cancel := context.WithTimeout(e.ctx, 700*time.Millisecond)
 	defer cancel()

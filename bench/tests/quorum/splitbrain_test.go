@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 )
@@ -24,7 +25,7 @@ func grown(t *testing.T) (g *selfManaged, snapshot string) {
 	g.up(0)
 	g.put(0, "/first")
 	g.stop(0)
-	g.must(os.CopyFS(filepath.Join(snapshot, "data"), os.DirFS(g.data(0))))
+	require.NoError(g.T, os.CopyFS(filepath.Join(snapshot, "data"), os.DirFS(g.data(0))))
 	g.up()
 	g.has(0, 3, 0)
 	g.put(0, mark)
@@ -43,10 +44,10 @@ func (e *ensemble) runStandalone(server int, use func()) {
 	e.Helper()
 	_, port, _ := strings.Cut(e.Addr(server), ":")
 	alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
-	e.must(err)
+	require.NoError(e.T, err)
 	e.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	use()
-	e.must(alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
 }
 
 // prints waits until 'troupe status' prints a text, whatever its exit status.
@@ -104,7 +105,7 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 			t.Parallel()
 			g, snapshot := grown(t)
 			ports, err := servers.FreePorts(2)
-			g.must(err)
+			require.NoError(g.T, err)
 			t.Cleanup(func() { servers.ReleasePorts(ports...) })
 			admin := fmt.Sprintf("http://127.0.0.1:%d", ports[0])
 			g.more = []string{"admin.enableServer=true", fmt.Sprintf("admin.serverPort=%d", ports[0]),
@@ -129,7 +130,7 @@ func TestSplitBrain_LoserIsFencedAndKeepsItsData(t *testing.T) {
 			g.put(1, "/later")
 
 			g.stop(0) // apply the advised remedy
-			g.must(os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
+			require.NoError(g.T, os.Rename(filepath.Join(g.data(0), "troupe"), filepath.Join(g.data(0), "troupe.before-remedy")))
 			if out, err := g.troupe("log", "/split", "--below", "--data", g.aside(0)[0]); err != nil || !strings.Contains(out, "/split/2") {
 				t.Errorf("the fenced server's data: %v, %s; want the creation of /split/2", err, out)
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/mesh"
 	"troupe/wire/client"
@@ -34,7 +35,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 		}
 	}
 	growing := filepath.Join(t.TempDir(), "zoo.cfg")
-	e.must(os.WriteFile(growing, []byte("dataDir="+e.data(0)+"\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"+
+	require.NoError(e.T, os.WriteFile(growing, []byte("dataDir="+e.data(0)+"\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"+
 		"standaloneEnabled=false\nreconfigEnabled=true\nserver.1=127.0.0.1:2888:3888\n"), 0o600))
 	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would be unavailable") {
 		t.Errorf("troupe check with standaloneEnabled=false: %v, %s", err, out)
@@ -44,26 +45,26 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 		t.Fatalf("%v: got %s, want no error", err, out)
 	}
 	alone, err := servers.Start(e.within(waitTimeout), own)
-	e.must(err)
+	require.NoError(e.T, err)
 	t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	conn, err := client.Dial(e.within(waitTimeout), client.Options{Servers: []string{alone.Addr}})
-	e.must(err)
+	require.NoError(e.T, err)
 	defer conn.Abandon()
 	stat, err := conn.Set(e.within(waitTimeout), mark, nil, client.AnyVersion)
-	e.must(err)
+	require.NoError(e.T, err)
 	if ahead := stat.Mzxid.Epoch(); ahead < 1<<20 {
 		t.Errorf("it writes in epoch %d", ahead)
 	}
-	e.must(alone.Stop(e.within(waitTimeout)))
+	require.NoError(e.T, alone.Stop(e.within(waitTimeout)))
 
 	// Returning to the ensemble deletes no data. The server can rejoin once its standalone data are moved away.
 	old := filepath.Join(e.data(0), "troupe")
-	e.must(os.RemoveAll(old))
-	e.must(os.Rename(filepath.Join(own.Dir, "data", "troupe"), old))
+	require.NoError(e.T, os.RemoveAll(old))
+	require.NoError(e.T, os.Rename(filepath.Join(own.Dir, "data", "troupe"), old))
 	e.begin(0)
 	e.says(0, "cluster id mismatch")
 	e.stop(0)
-	e.must(os.Rename(old, filepath.Join(own.Dir, "safe")))
+	require.NoError(e.T, os.Rename(old, filepath.Join(own.Dir, "safe")))
 	e.up(0)
 	if tree := e.agree(); tree[mark].Data != mark {
 		t.Errorf("the others have %+v", tree[mark])

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers/servertest"
 )
 
@@ -13,7 +14,7 @@ func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	m, released := manage(t, 3), servertest.Released(t, "a337e7b8")
-	m.must(inParallel(3, func(i int) error { return m.startWith(i, released) }))
+	require.NoError(m.T, inParallel(3, func(i int) error { return m.startWith(i, released) }))
 	m.put(0, mark)
 	for i := 2; i >= 0; i-- {
 		m.stop(i)

@@ -9,6 +9,7 @@ import (
 
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
 	"troupe/cmd/troupe/daemon"
 	"troupe/wire"
 )
@@ -98,7 +99,7 @@ func TestFollow_CopyWithoutTakeoverDoesNotServe(t *testing.T) {
 	h.kill(0, 1, 2)
 	h.unfollow()
 	h.begin(servers.Troupe, 0, 1, 2)
-	if out, err := exec.Command(binary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
+	if out, err := exec.Command(servertest.Program(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
 		t.Errorf("troupe check = %s, %v; want a mention of trustCopiedData", out, err)
 	}
 	for _, s := range h.sites {

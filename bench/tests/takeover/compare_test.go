@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers/servertest"
 )
 
@@ -19,12 +20,12 @@ func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 	s.apache(debian, saslProvider)
 	f := s.fill(true, true)
 	f.guest.Abandon()
-	s.must(s.Kill())
+	require.NoError(s.T, s.Kill())
 	oldEnsemble := filepath.Join(t.TempDir(), "old")
-	s.must(os.CopyFS(oldEnsemble, os.DirFS(filepath.Join(s.dir, "data"))))
+	require.NoError(s.T, os.CopyFS(oldEnsemble, os.DirFS(filepath.Join(s.dir, "data"))))
 	s.troupe()
 	compare := func(args ...string) (string, bool) {
-		out, err := exec.Command(binary(t), append([]string{"compare", oldEnsemble, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
+		out, err := exec.Command(servertest.Program(t), append([]string{"compare", oldEnsemble, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
 		return string(out), err == nil
 	}
 	if out, equal := compare(); !equal || !strings.HasPrefix(out, "Equal: ") {

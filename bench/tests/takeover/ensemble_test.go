@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -42,7 +43,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	for i := range n {
 		s := newSite(t, lines...)
 		data := filepath.Join(s.dir, "data")
-		s.must(errors.Join(os.MkdirAll(data, 0o755), os.WriteFile(filepath.Join(data, "myid"), fmt.Append(nil, i+1), 0o644)))
+		require.NoError(s.T, errors.Join(os.MkdirAll(data, 0o755), os.WriteFile(filepath.Join(data, "myid"), fmt.Append(nil, i+1), 0o644)))
 		c.sites = append(c.sites, s)
 	}
 	return c
@@ -54,7 +55,7 @@ func (c *cluster) begin(kind servers.Kind, which ...int) {
 	for _, i := range which {
 		spec := servers.Spec{Kind: kind, ListenOnly: true, Heap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
 		if kind == servers.Troupe {
-			spec.Binary, spec.Args = binary(c.T), nil
+			spec.Binary, spec.Args = servertest.Program(c.T), nil
 		} else {
 			servertest.Require(c.T, servers.Available(kind))
 		}
@@ -66,7 +67,7 @@ func (c *cluster) begin(kind servers.Kind, which ...int) {
 func (c *cluster) serve(which ...int) {
 	c.Helper()
 	for _, i := range which {
-		if err := c.sites[i].WaitServing(c.sites[i].within()); err != nil {
+		if err := c.sites[i].WaitServing(wait.WithTimeout(c.sites[i].T, waitTimeout)); err != nil {
 			c.Fatalf("server %d: %v", i+1, err)
 		}
 	}
@@ -75,7 +76,7 @@ func (c *cluster) serve(which ...int) {
 func (c *cluster) kill(which ...int) {
 	c.Helper()
 	for _, i := range which {
-		c.sites[i].must(c.sites[i].Kill())
+		require.NoError(c.sites[i].T, c.sites[i].Kill())
 	}
 }
 
@@ -89,7 +90,7 @@ func (s *site) put(path string) {
 	s.Helper()
 	lost := false // set once a connection is lost, after which the znode may already exist
 	s.use(func(conn *client.Conn) error {
-		_, err := conn.Create(s.within(), path, []byte(path), wire.OpenACL, wire.ModePersistent)
+		_, err := conn.Create(wait.WithTimeout(s.T, waitTimeout), path, []byte(path), wire.OpenACL, wire.ModePersistent)
 		if lost && errors.Is(err, wire.NodeExists) {
 			return nil
 		}
@@ -103,11 +104,11 @@ func (c *cluster) has(server int, paths ...string) {
 	c.Helper()
 	s := c.sites[server]
 	s.use(func(conn *client.Conn) error {
-		if err := conn.Sync(s.within(), "/"); err != nil {
+		if err := conn.Sync(wait.WithTimeout(s.T, waitTimeout), "/"); err != nil {
 			return err
 		}
 		for _, path := range paths {
-			if data, _, err := conn.Get(s.within(), path, false); err != nil || string(data) != path {
+			if data, _, err := conn.Get(wait.WithTimeout(s.T, waitTimeout), path, false); err != nil || string(data) != path {
 				return errors.Join(fmt.Errorf("server %d has %q at %s", server+1, data, path), err)
 			}
 		}
@@ -134,7 +135,7 @@ func (c *cluster) each(cases map[string]func(*cluster)) {
 	c.Helper()
 	kept := c.TempDir()
 	for i, s := range c.sites {
-		s.must(os.CopyFS(filepath.Join(kept, fmt.Sprint(i)), os.DirFS(filepath.Join(s.dir, "data"))))
+		require.NoError(s.T, os.CopyFS(filepath.Join(kept, fmt.Sprint(i)), os.DirFS(filepath.Join(s.dir, "data"))))
 	}
 	whole := c.T
 	for name, run := range cases {
@@ -143,7 +144,7 @@ func (c *cluster) each(cases map[string]func(*cluster)) {
 			defer c.as(whole)
 			for i, s := range c.sites {
 				data := filepath.Join(s.dir, "data")
-				s.must(errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(filepath.Join(kept, fmt.Sprint(i))))))
+				require.NoError(s.T, errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(filepath.Join(kept, fmt.Sprint(i))))))
 			}
 			run(c)
 			c.kill(0, 1, 2)
@@ -173,7 +174,7 @@ func TestEnsemble_ImportServesNewestData(t *testing.T) {
 	c.put(1, "/two")
 	guest := c.sites[1].dial(client.Options{SessionTimeout: 40 * time.Second})
 	_, err := guest.Create(c.Context(), "/ephemeral", nil, wire.OpenACL, wire.ModeEphemeral)
-	c.sites[1].must(err)
+	require.NoError(c.sites[1].T, err)
 	c.kill(1, 2)
 	cases := map[string]func(*cluster){"server.3 without data": (*cluster).withoutData}
 	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}} {
@@ -201,10 +202,10 @@ func (c *cluster) inOrder(order []int, guest *client.Conn) {
 	if again.SessionID() != guest.SessionID() {
 		c.Errorf("the session %v is now %v", guest.SessionID(), again.SessionID())
 	}
-	if stat, err := again.Exists(s.within(), "/new", false); err != nil || stat.Czxid.Epoch() <= epoch {
+	if stat, err := again.Exists(wait.WithTimeout(s.T, waitTimeout), "/new", false); err != nil || stat.Czxid.Epoch() <= epoch {
 		c.Errorf("%v, %v; the old ensemble had accepted epoch %d", stat.Czxid, err, epoch)
 	}
-	if _, err := again.Set(s.within(), "/ephemeral", nil, -1); err != nil {
+	if _, err := again.Set(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", nil, -1); err != nil {
 		c.Error(err)
 	}
 }
@@ -212,7 +213,7 @@ func (c *cluster) inOrder(order []int, guest *client.Conn) {
 func (c *cluster) withoutData() {
 	c.Helper()
 	s := c.sites[2]
-	s.must(os.RemoveAll(filepath.Join(s.dir, "data/version-2")))
+	require.NoError(s.T, os.RemoveAll(filepath.Join(s.dir, "data/version-2")))
 	c.begin(servers.Troupe, 2, 0)
 	c.never("the newest data are at server 2", 0, 2)
 	c.begin(servers.Troupe, 1)
@@ -226,10 +227,10 @@ func (c *cluster) withoutData() {
 func (s *site) epoch() wire.Epoch {
 	s.Helper()
 	b, err := os.ReadFile(filepath.Join(s.dir, "data/version-2/acceptedEpoch"))
-	s.must(err)
+	require.NoError(s.T, err)
 	var e wire.Epoch
 	_, err = fmt.Sscan(strings.TrimSpace(string(b)), &e)
-	s.must(err)
+	require.NoError(s.T, err)
 	return e
 }
 
@@ -261,7 +262,7 @@ func TestEnsemble_ImportConvergesOnUncommittedWrite(t *testing.T) {
 	others := []int{(l + 1) % 3, (l + 2) % 3}
 	guest := c.sites[l].dial(client.Options{SessionTimeout: 40 * time.Second})
 	for _, i := range others {
-		c.sites[i].must(c.sites[i].Signal(syscall.SIGSTOP))
+		require.NoError(c.sites[i].T, c.sites[i].Signal(syscall.SIGSTOP))
 	}
 	told := make(chan error, 1)
 	go func() {
@@ -302,12 +303,12 @@ func (c *cluster) exists(server int, path string) (there bool) {
 func (s *site) logged(path string) bool {
 	s.Helper()
 	names, err := filepath.Glob(filepath.Join(s.dir, "data/version-2/log.*"))
-	s.must(err)
+	require.NoError(s.T, err)
 	return slices.ContainsFunc(names, func(name string) bool {
 		f, err := os.Open(name)
-		s.must(err)
+		require.NoError(s.T, err)
 		head, err := io.ReadAll(io.LimitReader(f, 64<<10))
-		s.must(errors.Join(err, f.Close()))
+		require.NoError(s.T, errors.Join(err, f.Close()))
 		return bytes.Contains(head, []byte(path))
 	})
 }

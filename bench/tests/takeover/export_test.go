@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
 	"troupe/wire/client"
@@ -21,7 +23,7 @@ const lost = "sessions will expire"
 func (s *site) export(to *site) string {
 	s.Helper()
 	data := filepath.Join(to.dir, "data")
-	out, err := exec.Command(binary(s.T), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", data).CombinedOutput()
+	out, err := exec.Command(servertest.Program(s.T), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", data).CombinedOutput()
 	if err != nil {
 		s.Fatalf("got %v\n%s, want no error", err, out)
 	}
@@ -38,10 +40,10 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 		f.Fatal("the session did not last")
 	}
 	begun := s.dial(client.Options{SessionTimeout: 40 * time.Second})
-	_, err := begun.Create(s.within(), "/begun", nil, wire.OpenACL, wire.ModeEphemeral)
-	s.must(err)
+	_, err := begun.Create(wait.WithTimeout(s.T, waitTimeout), "/begun", nil, wire.OpenACL, wire.ModeEphemeral)
+	require.NoError(s.T, err)
 	was := s.dump()
-	s.must(s.Stop(s.within()))
+	require.NoError(s.T, s.Stop(wait.WithTimeout(s.T, waitTimeout)))
 
 	back := newSite(s.T, s.config...)
 	out := s.export(back)
@@ -53,13 +55,13 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	f.site = back
 	f.checkImported(was, id)
 	again := back.dial(client.Options{Session: begun.SessionID(), Password: begun.Password()})
-	if _, err := again.Set(back.within(), "/begun", []byte("mine"), -1); err != nil || again.SessionID() != begun.SessionID() {
+	if _, err := again.Set(wait.WithTimeout(back.T, waitTimeout), "/begun", []byte("mine"), -1); err != nil || again.SessionID() != begun.SessionID() {
 		f.Errorf("write after the export: error %v, session %v; want session %v", err, again.SessionID(), begun.SessionID())
 	}
 	if !servertest.Thorough() {
 		return
 	}
-	back.must(back.Kill())
+	require.NoError(back.T, back.Kill())
 	back.apache(version, saslProvider) // restart ZooKeeper, now from a snapshot and a log that it has written itself
 	if got := back.dump(); got["/new"].data != "/new" {
 		f.Errorf("/new after the rollback = %+v, want the data \"/new\"", got["/new"])
@@ -73,12 +75,12 @@ func TestExport_ReportsSessionsThatCannotResume(t *testing.T) {
 	s, back := newSite(t, settings...), newSite(t, settings...)
 	s.troupe()
 	c := s.dial(client.Options{SessionTimeout: 30 * time.Second})
-	_, err := c.Create(s.within(), "/e", nil, wire.OpenACL, wire.ModeEphemeral)
-	s.must(err)
-	if out, err := exec.Command(binary(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
+	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/e", nil, wire.OpenACL, wire.ModeEphemeral)
+	require.NoError(s.T, err)
+	if out, err := exec.Command(servertest.Program(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
 		t.Errorf("a server that runs is exported: %v, %s", err, out)
 	}
-	s.must(s.Kill())
+	require.NoError(s.T, s.Kill())
 	if out := s.export(back); !strings.Contains(out, "1 "+lost) || strings.Contains(out, "myid") {
 		t.Errorf("troupe export printed %s, want 1 %s and no mention of myid", out, lost)
 	}
@@ -89,17 +91,17 @@ func TestExport_WarnsOfMissingMyID(t *testing.T) {
 	realServers(t)
 	s := newSite(t, settings...)
 	s.troupe()
-	s.must(s.Stop(s.within()))
+	require.NoError(s.T, s.Stop(wait.WithTimeout(s.T, waitTimeout)))
 	f, err := os.OpenFile(filepath.Join(s.dir, "zoo.cfg"), os.O_APPEND|os.O_WRONLY, 0)
-	s.must(err)
+	require.NoError(s.T, err)
 	_, err = f.WriteString("\ninitLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:2888:3888\nserver.2=127.0.0.1:2889:3889\nserver.3=127.0.0.1:2890:3890\n")
-	s.must(errors.Join(err, f.Close(), os.WriteFile(filepath.Join(s.dir, "data", "myid"), []byte("1\n"), 0o600)))
+	require.NoError(s.T, errors.Join(err, f.Close(), os.WriteFile(filepath.Join(s.dir, "data", "myid"), []byte("1\n"), 0o600)))
 	for _, there := range []bool{false, true} {
 		back := newSite(t, settings...)
 		data := filepath.Join(back.dir, "data")
-		s.must(os.MkdirAll(data, 0o700))
+		require.NoError(s.T, os.MkdirAll(data, 0o700))
 		if there {
-			s.must(os.WriteFile(filepath.Join(data, "myid"), []byte("1\n"), 0o600))
+			require.NoError(s.T, os.WriteFile(filepath.Join(data, "myid"), []byte("1\n"), 0o600))
 		}
 		if out := s.export(back); strings.Contains(out, filepath.Join(data, "myid")) == there {
 			t.Errorf("with myid there: %v: it says %s", there, out)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
+	"troupe/actors/actortest/wait"
 	"troupe/wire"
 	"troupe/wire/client"
 )
@@ -31,8 +33,8 @@ func (s *site) fill(containers, ttl bool) *fixture {
 	c := s.dial(client.Options{})
 	create := func(path string, data []byte, acl []wire.ACL, mode wire.CreateMode) string {
 		s.Helper()
-		name, err := c.Create(s.within(), path, data, acl, mode)
-		s.must(err)
+		name, err := c.Create(wait.WithTimeout(s.T, waitTimeout), path, data, acl, mode)
+		require.NoError(s.T, err)
 		return name
 	}
 	mine := []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: superDigest}}, {Perms: wire.PermRead, ID: wire.ID{Scheme: "ip", ID: "10.0.0.1"}}}
@@ -41,25 +43,25 @@ func (s *site) fill(containers, ttl bool) *fixture {
 	for range 5 {
 		last = create("/seq/n-", []byte("x"), wire.OpenACL, wire.ModePersistentSequential)
 	}
-	s.must(c.Delete(s.within(), last, -1))
+	require.NoError(s.T, c.Delete(wait.WithTimeout(s.T, waitTimeout), last, -1))
 	f.next = "/seq/n-0000000005"
 	create("/large", bytes.Repeat([]byte("large "), 160_000), mine, wire.ModePersistent)
 	create("/sasl", []byte("kept"), []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "sasl", ID: "somebody"}}}, wire.ModePersistent)
 	for i := range 4 {
-		_, err := c.Set(s.within(), "/large", fmt.Appendf(nil, "now %d", i), int32(i))
-		s.must(err)
+		_, err := c.Set(wait.WithTimeout(s.T, waitTimeout), "/large", fmt.Appendf(nil, "now %d", i), int32(i))
+		require.NoError(s.T, err)
 	}
-	_, err := c.SetACL(s.within(), "/seq", mine, 0)
-	s.must(err)
+	_, err := c.SetACL(wait.WithTimeout(s.T, waitTimeout), "/seq", mine, 0)
+	require.NoError(s.T, err)
 	create("/quota", nil, wire.OpenACL, wire.ModePersistent)
 	create("/zookeeper/quota/quota", nil, wire.OpenACL, wire.ModePersistent)
 	create("/zookeeper/quota/quota/zookeeper_limits", []byte("count=5,bytes=1000"), wire.OpenACL, wire.ModePersistent)
 	create("/zookeeper/quota/quota/zookeeper_stats", []byte("count=0,bytes=0"), wire.OpenACL, wire.ModePersistent)
 	create("/quota/one", []byte("12345"), wire.OpenACL, wire.ModePersistent)
-	_, err = c.Multi(s.within(), &wire.Create{Kind: wire.OpCreate, Path: "/multi", ACL: wire.OpenACL}, &wire.Create{Kind: wire.OpCreate, Path: "/multi/a", ACL: wire.OpenACL},
+	_, err = c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/multi", ACL: wire.OpenACL}, &wire.Create{Kind: wire.OpCreate, Path: "/multi/a", ACL: wire.OpenACL},
 		&wire.SetData{Path: "/multi", Data: []byte("set"), Version: 0}, &wire.Delete{Path: "/multi/a", Version: -1})
-	s.must(err)
-	if _, err := c.Multi(s.within(), &wire.Create{Kind: wire.OpCreate, Path: "/never", ACL: wire.OpenACL}, &wire.Delete{Path: "/none", Version: -1}); err == nil {
+	require.NoError(s.T, err)
+	if _, err := c.Multi(wait.WithTimeout(s.T, waitTimeout), &wire.Create{Kind: wire.OpCreate, Path: "/never", ACL: wire.OpenACL}, &wire.Delete{Path: "/none", Version: -1}); err == nil {
 		s.Fatal("a multi that cannot be done is done")
 	}
 	if containers {
@@ -67,25 +69,25 @@ func (s *site) fill(containers, ttl bool) *fixture {
 		create("/container/child", nil, wire.OpenACL, wire.ModePersistent)
 	}
 	if ttl {
-		_, _, err := c.CreateTTL(s.within(), "/ttl", []byte("t"), wire.OpenACL, wire.ModeTTL, time.Hour)
-		s.must(err)
+		_, _, err := c.CreateTTL(wait.WithTimeout(s.T, waitTimeout), "/ttl", []byte("t"), wire.OpenACL, wire.ModeTTL, time.Hour)
+		require.NoError(s.T, err)
 	}
-	s.must(c.Close(s.within()))
+	require.NoError(s.T, c.Close(wait.WithTimeout(s.T, waitTimeout)))
 	// While Apache's server starts, it may accept a connection and never answer it.
 	f.guest, err = client.Open(client.Options{Servers: []string{s.Addr}, SessionTimeout: time.Minute, ConnectTimeout: 3 * time.Second,
 		RetryPause: 20 * time.Millisecond}, nil)
-	s.must(err)
+	require.NoError(s.T, err)
 	s.Cleanup(f.guest.Abandon)
-	_, err = f.guest.Create(s.within(), "/ephemeral", []byte("mine"), wire.OpenACL, wire.ModeEphemeral)
-	s.must(err)
+	_, err = f.guest.Create(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", []byte("mine"), wire.OpenACL, wire.ModeEphemeral)
+	require.NoError(s.T, err)
 	return f
 }
 
 // session returns the id of the fixture's long-lived session.
 func (f *fixture) session() wire.SessionID {
 	f.Helper()
-	conn, err := f.guest.Wait(f.within())
-	f.must(err)
+	conn, err := f.guest.Wait(wait.WithTimeout(f.T, waitTimeout))
+	require.NoError(f.T, err)
 	return conn.SessionID()
 }
 

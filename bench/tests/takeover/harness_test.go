@@ -2,7 +2,6 @@ package takeover
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -17,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/clienttest"
+	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
@@ -32,23 +33,11 @@ const debian = "3.8.0"
 
 func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 
-// binary returns the troupe binary, which is built once.
-func binary(t *testing.T) string { return servertest.Program(t) }
-
 // dial begins or resumes a session. It tries again while the servers elect a leader.
 func dial(t *testing.T, o client.Options) *client.Conn {
 	t.Helper()
 	o.SessionTimeout, o.ConnectTimeout = cmp.Or(o.SessionTimeout, timeoutOfLoad), waitTimeout/4
-	for end := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
-		c, err := client.Dial(t.Context(), o)
-		if err == nil {
-			t.Cleanup(c.Abandon)
-			return c
-		}
-		if errors.Is(err, client.ErrSessionExpired) || time.Now().After(end) {
-			t.Fatalf("got %v, want not errors.Is(err, client.ErrSessionExpired) and not time.Now().After(end)", err)
-		}
-	}
+	return clienttest.Dial(t, o)
 }
 
 // fetching keeps two runs of Maven from writing the same files.
@@ -111,22 +100,9 @@ func newSite(t *testing.T, config ...string) *site {
 		if t.Failed() {
 			t.Logf("%s", s.LogTail())
 		}
-		s.must(s.Kill())
+		require.NoError(s.T, s.Kill())
 	})
 	return s
-}
-
-func (s *site) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
-func (s *site) within() context.Context {
-	ctx, cancel := context.WithTimeout(s.Context(), waitTimeout)
-	s.Cleanup(cancel)
-	return ctx
 }
 
 // apache starts Apache ZooKeeper.
@@ -139,14 +115,14 @@ func (s *site) apache(version string, properties ...string) {
 // troupe starts Troupe.
 func (s *site) troupe() {
 	s.Helper()
-	s.start(servers.Spec{Kind: servers.Troupe, Binary: binary(s.T)})
+	s.start(servers.Spec{Kind: servers.Troupe, Binary: servertest.Program(s.T)})
 }
 
 func (s *site) start(spec servers.Spec) {
 	s.Helper()
 	spec.Dir, spec.Config = s.dir, s.config
-	server, err := servers.Start(s.within(), spec)
-	s.must(err)
+	server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), spec)
+	require.NoError(s.T, err)
 	s.Server = server
 }
 
@@ -154,7 +130,7 @@ func (s *site) dial(o client.Options) *client.Conn {
 	s.Helper()
 	o.Servers = []string{s.Addr}
 	c := dial(s.T, o)
-	s.must(c.AddAuth(s.within(), "digest", []byte("super:secret")))
+	require.NoError(s.T, c.AddAuth(wait.WithTimeout(s.T, waitTimeout), "digest", []byte("super:secret")))
 	return c
 }
 
@@ -163,11 +139,11 @@ func (s *site) use(do func(*client.Conn) error) {
 	s.Helper()
 	wait.Until(s.T, "a connection lasts", func() bool {
 		c := dial(s.T, client.Options{Servers: []string{s.Addr}})
-		err := errors.Join(do(c), c.Close(s.within()))
+		err := errors.Join(do(c), c.Close(wait.WithTimeout(s.T, waitTimeout)))
 		if errors.Is(err, client.ErrConnectionLost) || errors.Is(err, client.ErrNotSent) {
 			return false
 		}
-		s.must(err)
+		require.NoError(s.T, err)
 		return true
 	})
 }
@@ -176,7 +152,7 @@ func (s *site) use(do func(*client.Conn) error) {
 func (s *site) log() string {
 	s.Helper()
 	text, err := os.ReadFile(s.LogPath)
-	s.must(err)
+	require.NoError(s.T, err)
 	return string(text)
 }
 
@@ -196,12 +172,12 @@ func (s *site) dump() map[string]node {
 	c, all := s.dial(client.Options{}), make(map[string]node)
 	var visit func(path string)
 	visit = func(path string) {
-		data, stat, err := c.Get(s.within(), path, false)
-		s.must(err)
-		acl, _, err := c.GetACL(s.within(), path)
-		s.must(err)
-		children, _, err := c.Children(s.within(), path, false)
-		s.must(err)
+		data, stat, err := c.Get(wait.WithTimeout(s.T, waitTimeout), path, false)
+		require.NoError(s.T, err)
+		acl, _, err := c.GetACL(wait.WithTimeout(s.T, waitTimeout), path)
+		require.NoError(s.T, err)
+		children, _, err := c.Children(wait.WithTimeout(s.T, waitTimeout), path, false)
+		require.NoError(s.T, err)
 		if path != "/zookeeper/config" && path != "/zookeeper" {
 			all[path] = node{string(data), fmt.Sprint(acl), stat}
 		}
@@ -210,7 +186,7 @@ func (s *site) dump() map[string]node {
 		}
 	}
 	visit("/")
-	s.must(c.Close(s.within()))
+	require.NoError(s.T, c.Close(wait.WithTimeout(s.T, waitTimeout)))
 	return all
 }
 
@@ -236,7 +212,7 @@ func (s *site) sums() map[string]string {
 	s.Helper()
 	sums := make(map[string]string)
 	root := filepath.Join(s.dir, "data", "version-2")
-	s.must(filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	require.NoError(s.T, filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}

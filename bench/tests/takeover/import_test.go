@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/actors/actortest/wait"
 	"troupe/bench/servers/servertest"
 	"troupe/wire"
@@ -36,7 +37,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 			f := s.fill(v.containers, v.ttl)
 			was := s.dump()
 			id := f.session()
-			s.must(s.Kill())
+			require.NoError(s.T, s.Kill())
 			files := s.sums()
 			s.troupe()
 			f.checkImported(was, id)
@@ -44,7 +45,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 			if err := os.Remove(note); err != nil {
 				t.Errorf("jobs that copy the old files aren't warned: %v", err)
 			}
-			s.must(s.Kill())
+			require.NoError(s.T, s.Kill())
 			s.troupe()
 			if _, err := os.Stat(note); err != nil {
 				t.Errorf("they aren't after the upgrade of a release that wrote no such file: %v", err)
@@ -64,23 +65,23 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 func (f *fixture) checkImported(was map[string]node, id wire.SessionID) {
 	f.Helper()
 	f.same(f.dump(), was)
-	if _, err := f.guest.Set(f.within(), "/ephemeral", []byte("still mine"), -1); err != nil || f.session() != id {
+	if _, err := f.guest.Set(wait.WithTimeout(f.T, waitTimeout), "/ephemeral", []byte("still mine"), -1); err != nil || f.session() != id {
 		f.Errorf("the session %v of before: %v, now %v", id, err, f.session())
 	}
 	c := f.dial(client.Options{})
-	name, err := c.Create(f.within(), "/seq/n-", nil, wire.OpenACL, wire.ModePersistentSequential)
+	name, err := c.Create(wait.WithTimeout(f.T, waitTimeout), "/seq/n-", nil, wire.OpenACL, wire.ModePersistentSequential)
 	if err != nil || name != f.next && f.next != "" {
 		f.Errorf("%s, %v: the next is %s", name, err, f.next)
 	}
-	stat, err := c.Exists(f.within(), name, false)
-	f.must(err)
+	stat, err := c.Exists(wait.WithTimeout(f.T, waitTimeout), name, false)
+	require.NoError(f.T, err)
 	f.next = ""
 	for path, n := range was {
 		if n.stat.Pzxid >= stat.Czxid {
 			f.Errorf("%s has pzxid %v, and now it is %v", path, n.stat.Pzxid, stat.Czxid)
 		}
 	}
-	f.must(c.Close(f.within()))
+	require.NoError(f.T, c.Close(wait.WithTimeout(f.T, waitTimeout)))
 }
 
 // TestStart_ImportedSessionsExpire: an imported session whose client does not return expires after its full timeout, with its
@@ -89,20 +90,20 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 	servertest.Long(t)
 	t.Parallel()
 	s := newSite(t, append(settings, "datadir.autocreate=false")...)
-	s.must(os.MkdirAll(filepath.Join(s.dir, "data", "version-2"), 0o755))
+	require.NoError(s.T, os.MkdirAll(filepath.Join(s.dir, "data", "version-2"), 0o755))
 	s.apache(debian)
 	s.put("/first") // warm up the JVM, whose first write is slow
 	const timeout = 6 * time.Second
 	c := s.dial(client.Options{SessionTimeout: timeout})
-	_, err := c.Create(s.within(), "/ephemeral", nil, wire.OpenACL, wire.ModeEphemeral)
-	s.must(err)
-	s.must(s.Kill())
-	binary(t) // build first, so that the build time does not count towards the session timeout
+	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", nil, wire.OpenACL, wire.ModeEphemeral)
+	require.NoError(s.T, err)
+	require.NoError(s.T, s.Kill())
+	servertest.Program(t) // build first, so that the build time does not count towards the session timeout
 	began := time.Now()
 	s.troupe()
 	watcher := s.dial(client.Options{})
 	wait.Until(t, "the ephemeral goes", func() bool {
-		_, err = watcher.Exists(s.within(), "/ephemeral", false)
+		_, err = watcher.Exists(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", false)
 		return err != nil
 	})
 	if lived := time.Since(began); lived < timeout || !errors.Is(err, wire.NoNode) {
@@ -121,7 +122,7 @@ func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
 			s.apache("3.9.6", "-Dzookeeper.snapshot.compression.method="+kind, "-Dzookeeper.snapCount=400")
 			stop := s.load(4)
 			s.snapshots(3)
-			s.must(s.Kill())
+			require.NoError(s.T, s.Kill())
 			told := stop()
 			s.troupe()
 			got := s.dump()
@@ -143,7 +144,7 @@ func (s *site) snapshots(n int) {
 	s.Helper()
 	wait.Until(s.T, "the old server writes snapshots", func() bool {
 		names, err := filepath.Glob(filepath.Join(s.dir, "data/version-2/snapshot.*"))
-		s.must(err)
+		require.NoError(s.T, err)
 		return len(names) >= n
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"troupe/actors/actortest/require"
 	"troupe/bench/servers"
 	"troupe/bench/servers/servertest"
 )
@@ -35,7 +36,7 @@ func interrupt(t *testing.T, after time.Duration) {
 	h := startNewServers(o, 3)
 	h.begin(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
-	cmd := exec.CommandContext(t.Context(), binary(t), "takeover", filepath.Join(h.sites[0].dir, "zoo.cfg"), "--reconfigure")
+	cmd := exec.CommandContext(t.Context(), servertest.Program(t), "takeover", filepath.Join(h.sites[0].dir, "zoo.cfg"), "--reconfigure")
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	stdout, err := cmd.StdoutPipe()
@@ -50,7 +51,7 @@ func interrupt(t *testing.T, after time.Duration) {
 		t.Fatal(err)
 	}
 	time.Sleep(after)
-	h.sites[0].must(cmd.Process.Signal(os.Interrupt))
+	require.NoError(h.sites[0].T, cmd.Process.Signal(os.Interrupt))
 	rest, err := io.ReadAll(out)
 	if err != nil {
 		t.Fatal(err)

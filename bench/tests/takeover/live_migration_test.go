@@ -193,8 +193,8 @@ func (h *newServers) addresses() (all []string) {
 func (h *newServers) takeOver(i int, args ...string) (string, error) {
 	h.Helper()
 	args = append([]string{"takeover", filepath.Join(h.sites[i].dir, "zoo.cfg")}, args...)
-	for ctx := h.sites[i].within(); ; {
-		out, err := exec.CommandContext(ctx, binary(h.T), args...).CombinedOutput()
+	for ctx := wait.WithTimeout(h.sites[i].T, waitTimeout); ; {
+		out, err := exec.CommandContext(ctx, servertest.Program(h.T), args...).CombinedOutput()
 		h.Logf("%s", out)
 		if !strings.Contains(string(out), "try again when there is less load") || slices.Contains(args, "--result") {
 			return string(out), err
