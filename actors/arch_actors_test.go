@@ -138,7 +138,7 @@ func TestArch_SupervisionTreeMatchesDoc(t *testing.T) {
 			for _, id := range shard.Keys() {
 				var kinds []string
 				for part := range strings.SplitSeq(id, "/") {
-					kinds = append(kinds, supervise.KindOf(part))
+					kinds = append(kinds, supervise.ActorKind(part))
 				}
 				if kinds[0] == "server" {
 					spawned[strings.Join(kinds, "/")] = true

@@ -93,7 +93,7 @@ func certificateSecurity(q *config.QuorumTLS, log zerolog.Logger) (link.Security
 	}
 	const what = "certificates between servers"
 	own.Register(what, q.Reload, tlsserver.LogReload(log, what))
-	s := link.FromStores(own).CheckRevocation(q.TrustStore.Revocation)
+	s := link.AuthByCertificates(own).CheckRevocation(q.TrustStore.Revocation)
 	if q.AnyName {
 		s = s.SkipHostnameVerification()
 	}

@@ -27,13 +27,13 @@ func (s *Server) Shed(percent int) (connections int) {
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	all = all[:(len(all)*min(max(percent, 0), 100)+99)/100]
 	for _, pid := range all {
-		s.system.Root.Send(pid, &session.Close{Why: disconnects.NewError(shed)})
+		s.system.Root.Send(pid, &session.Close{Reason: disconnects.NewError(shed)})
 	}
 	return len(all)
 }
 
 // Yield makes this server step down if it is the leader. Clients stay connected, and wait for the next leader.
-func (s *Server) Yield() { s.tellPeer(&peer.Yield{}) }
+func (s *Server) Yield() { s.tellPeer(&peer.StepDown{}) }
 
 // RequestLead requests a leadership transfer to this server, which must be an up-to-date voter. Clients stay connected
 // meanwhile.
@@ -63,5 +63,5 @@ func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why st
 		return "", fmt.Errorf("the server has not answered within %v: %w", within, err)
 	}
 	a := answer.(*replica.MembershipReply)
-	return a.Why, a.Err
+	return a.PendingReason, a.Err
 }

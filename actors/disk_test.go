@@ -81,7 +81,7 @@ func TestDisk_FailedFsyncRestartsTheReplica(t *testing.T) {
 			a := &acknowledged{nodes: map[string]string{}}
 			for round := range 3 {
 				ended, conns := a.startWriters(t, s, 4, fmt.Sprint(round))
-				disk.Fail(op, 20, syscall.EIO)
+				disk.FailNth(op, 20, syscall.EIO)
 				ended.Wait()
 				for _, c := range conns {
 					again := dial(t, s, client.Options{Session: c.SessionID(), Password: c.Password(), LastZxidSeen: c.LastZxid()})
@@ -89,7 +89,7 @@ func TestDisk_FailedFsyncRestartsTheReplica(t *testing.T) {
 						t.Errorf("session %v came back as %v", c.SessionID(), again.SessionID())
 					}
 				}
-				if n := registry.Incarnations.Load(); n != int64(round+2) {
+				if n := registry.ReplicaStarts.Load(); n != int64(round+2) {
 					t.Errorf("%d incarnations after %d failures", n, round+1)
 				}
 			}
@@ -111,7 +111,7 @@ func TestDisk_PersistentFailureStopsTheServer(t *testing.T) {
 		return len(a.nodes) > 10
 	})
 	for n := 1; n < 200; n++ {
-		disk.Fail(faultfs.Sync, n, syscall.EIO)
+		disk.FailNth(faultfs.Sync, n, syscall.EIO)
 	}
 	wantStopped(t, s, syscall.EIO)
 	ended.Wait()
@@ -147,13 +147,13 @@ func TestDisk_FullStopsTheServerAndLosesNoWrite(t *testing.T) {
 		s, _ := startWith(t, cfg, options)
 		a := &acknowledged{nodes: map[string]string{}}
 		ended, _ := a.startWriters(t, s, 4, "w")
-		disk.Quota(disk.Used() + 60_000 + 10_000*seed)
+		disk.SetQuota(disk.UsedBytes() + 60_000 + 10_000*seed)
 		wantStopped(t, s, persistence.ErrFull)
 		ended.Wait()
 		if s.Err() != nil && !strings.Contains(s.Err().Error(), "space") {
 			t.Errorf("the operator is told: %v", s.Err())
 		}
-		disk.Quota(-1)
+		disk.SetQuota(-1)
 		again, _ := startWith(t, cfg, options)
 		a.check(t, again)
 		again.Stop()
@@ -195,7 +195,7 @@ func TestDisk_GroupCommitSharesSlowFsyncs(t *testing.T) {
 	}
 	disk.SlowSync(50 * time.Millisecond)
 	ctx := wait.Context(t)
-	before := disk.Ops()
+	before := disk.OpCount()
 	var wg sync.WaitGroup
 	for i, c := range conns {
 		wg.Go(func() {
@@ -207,14 +207,14 @@ func TestDisk_GroupCommitSharesSlowFsyncs(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if n := disk.Ops() - before; n < each || n > clients*each {
+	if n := disk.OpCount() - before; n < each || n > clients*each {
 		t.Errorf("%d requests took %d writes and syncs of the disk", clients*each, n)
 	}
 }
 
-// TestRestart_KeepsEverything restarts repeatedly with znodes of every kind, ACLs, sessions and quotas, from both
+// TestRestart_KeepsZnodesACLsSessionsAndQuotas restarts repeatedly with znodes of every kind, ACLs, sessions and quotas, from both
 // checkpoints and the WAL.
-func TestRestart_KeepsEverything(t *testing.T) {
+func TestRestart_KeepsZnodesACLsSessionsAndQuotas(t *testing.T) {
 	_, options := faultyDisk(40)
 	cfg := testConfig(t)
 	cfg.SnapCount = 7
@@ -237,7 +237,7 @@ func TestRestart_KeepsEverything(t *testing.T) {
 		before = treeStats(t, s)
 		c.Abandon()
 		s.Stop()
-		if err := s.Err(); err != nil || registry.Incarnations.Load() != 1 {
+		if err := s.Err(); err != nil || registry.ReplicaStarts.Load() != 1 {
 			t.Fatalf("round %d ended with %v", round, err)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 func (s *Server) find(kind string) *actor.PID {
 	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		for _, id := range shard.Keys() {
-			if supervise.KindOf(id) == kind {
+			if supervise.ActorKind(id) == kind {
 				return actor.NewPID(s.system.Address(), id)
 			}
 		}
@@ -34,7 +34,7 @@ func (e *ensemble) describe(i int) *responder.TreeStats {
 	if pid == nil {
 		return nil
 	}
-	d, err := e.servers[i].system.Root.RequestFuture(pid, &tree.Describe{}, time.Second).Result()
+	d, err := e.servers[i].system.Root.RequestFuture(pid, &tree.GetStats{}, time.Second).Result()
 	if err != nil {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (e *ensemble) awaitEqualTrees() {
 				return false
 			case first == nil:
 				first = d
-			case d.Applied != first.Applied || d.Digest != first.Digest:
+			case d.AppliedZxid != first.AppliedZxid || d.Digest != first.Digest:
 				return false
 			}
 		}

@@ -43,9 +43,9 @@ func TestEnsemble_HierarchicalQuorumObeysGroupsAndWeights(t *testing.T) {
 	}
 }
 
-// TestEnsemble_NewGroupsApplyOnlyAfterTheOldQuorumHasThem rolls out a configuration in which server 1 is a quorum by
+// TestEnsemble_NewQuorumGroupsNeedTheOldQuorum rolls out a configuration in which server 1 is a quorum by
 // itself.
-func TestEnsemble_NewGroupsApplyOnlyAfterTheOldQuorumHasThem(t *testing.T) {
+func TestEnsemble_NewQuorumGroupsNeedTheOldQuorum(t *testing.T) {
 	e := newEnsemble(t, 3)
 	renew := func(i int) {
 		e.stop(i)

@@ -23,14 +23,14 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 	for i := range e.servers {
 		e.stop(i)
 	}
-	lists := schema.ChangeServers{From: serverlist.Text(list[:3]), To: serverlist.Text(list)}
+	lists := schema.ChangeServers{OldMembership: serverlist.FormatServers(list[:3]), NewMembership: serverlist.FormatServers(list)}
 	for _, cfg := range e.configs[:3] {
 		state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := schema.Record{Zxid: wire.MakeZxid(9, 1), ClusterVersion: schema.ClusterVersionReconfig, Op: wire.OpChangeServers, Time: 1, Body: lists.Encode()}
-		if err := log.Append([]schema.Entry{{Zxid: r.Zxid, Data: schema.NewPacker().Record(nil, &r)}}, log.Committed()); err != nil {
+		if err := log.Append([]schema.Entry{{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, &r)}}, log.CommittedZxid()); err != nil {
 			t.Fatal(err)
 		}
 		if err := log.Close(); err != nil {
@@ -42,7 +42,7 @@ func TestEnsemble_RestartsWithAnUncommittedReconfig(t *testing.T) {
 	}
 	e.start(0, 1, 2)
 	e.leader()
-	if data, _, err := e.dial(0).Get(wait.Context(t), "/zookeeper/config", false); err != nil || string(data) != lists.To+"version=900000001" {
+	if data, _, err := e.dial(0).Get(wait.Context(t), "/zookeeper/config", false); err != nil || string(data) != lists.NewMembership+"version=900000001" {
 		t.Errorf("the list is %q, %v", data, err)
 	}
 }
@@ -82,7 +82,7 @@ func withWipedSeed(t *testing.T) *ensemble {
 		e.start(i)
 		if e.leader(); i > 0 {
 			all[i].ClientPort = 1
-			e.reconfig(ctx, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.Text(all[i : i+1])), ConfigID: -1})
+			e.reconfig(ctx, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers(all[i : i+1])), ConfigID: -1})
 		}
 	}
 	e.awaitEqualTrees()
@@ -94,9 +94,9 @@ func withWipedSeed(t *testing.T) *ensemble {
 	return e
 }
 
-// TestEnsemble_WipedSeedYieldsToTheEnsemble checks that the empty server 1 yields to the others, even if a client has
+// TestEnsemble_WipedFirstServerRejoinsTheEnsemble checks that the empty server 1 yields to the others, even if a client has
 // connected to it.
-func TestEnsemble_WipedSeedYieldsToTheEnsemble(t *testing.T) {
+func TestEnsemble_WipedFirstServerRejoinsTheEnsemble(t *testing.T) {
 	t.Parallel()
 	e, ctx := withWipedSeed(t), wait.Context(t)
 	e.start(0)
@@ -112,9 +112,9 @@ func TestEnsemble_WipedSeedYieldsToTheEnsemble(t *testing.T) {
 	wait.Until(t, "the first does not serve an empty tree", func() bool { return e.mode(0) == "" })
 }
 
-// TestEnsemble_WipedSeedWithNewWritesIsFenced checks that server 1 is fenced once the others serve again, and that all
+// TestEnsemble_WipedFirstServerWithNewWritesIsFenced checks that server 1 is fenced once the others serve again, and that all
 // report the split brain.
-func TestEnsemble_WipedSeedWithNewWritesIsFenced(t *testing.T) {
+func TestEnsemble_WipedFirstServerWithNewWritesIsFenced(t *testing.T) {
 	e, ctx := withWipedSeed(t), wait.Context(t)
 	var log [3]logtest.Buffer
 	for i := range log {

@@ -40,7 +40,7 @@ func reconfigurable(c *config.Config) {
 func (e *ensemble) joining(i int) string {
 	s := e.configs[3].Servers[i]
 	s.ClientPort = 1
-	return strings.TrimSpace(serverlist.Text([]serverlist.Server{s}))
+	return strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))
 }
 
 // reconfig sends a reconfig request to any server that answers, and returns the new configuration.
@@ -65,7 +65,7 @@ func TestEnsemble_ReconfigSurvivesRestarts(t *testing.T) {
 		t.Fatalf("the new list is %q", list)
 	}
 	for i := range 4 {
-		wait.Until(t, "operators see the new list", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).Members().Voters()) == 4 })
+		wait.Until(t, "operators see the new list", func() bool { return len(monitor.New(e.configs[i], e.roles[i]).ActiveConfig().Voters()) == 4 })
 	}
 	c := e.dial(3)
 	if _, err := c.Create(ctx, "/a", nil, wire.OpenACL, wire.ModePersistent); err != nil {

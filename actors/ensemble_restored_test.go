@@ -20,7 +20,7 @@ import (
 // restore gives a stopped server an empty backup that ends at a zxid.
 func (e *ensemble) restore(i int, at wire.Zxid) {
 	e.Helper()
-	r := takeover.Restored{Restorer: znode.NewRestorer(zookeeper.Password), At: at, Newest: at, Accepted: at.Epoch() + 5}
+	r := takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword), Zxid: at, NewestSeenZxid: at, AcceptedEpoch: at.Epoch() + 5}
 	if _, err := r.Store(e.configs[i], persistence.Options{}); err != nil {
 		e.Fatal(err)
 	}
@@ -103,8 +103,8 @@ func TestEnsemble_ServerRestoredTwiceRejoins(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.restore(0, wire.MakeZxid(1, 5))
-	if err := metadata.SetRetiredClusterIDs(e.configs[0].DataDir, nil, before.Ensembles); err != nil || len(before.Ensembles) != 1 {
-		t.Fatalf("cluster ids = %q, %v, want one", before.Ensembles, err)
+	if err := metadata.SetRetiredClusterIDs(e.configs[0].DataDir, nil, before.ClusterIDs); err != nil || len(before.ClusterIDs) != 1 {
+		t.Fatalf("cluster ids = %q, %v, want one", before.ClusterIDs, err)
 	}
 	e.start(0)
 	e.leader()

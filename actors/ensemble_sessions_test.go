@@ -164,9 +164,9 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 	}
 }
 
-// TestEnsemble_CloseAfterLargeWriteAppliesWithoutTheClient covers a client that sends closeSession and disconnects
+// TestEnsemble_CloseSessionAppliesAfterClientDisconnects covers a client that sends closeSession and disconnects
 // before any reply.
-func TestEnsemble_CloseAfterLargeWriteAppliesWithoutTheClient(t *testing.T) {
+func TestEnsemble_CloseSessionAppliesAfterClientDisconnects(t *testing.T) {
 	e := newEnsemble(t, 3)
 	e.startAll()
 	follower := (e.leader() + 1) % 3

@@ -222,9 +222,9 @@ func TestFlood_BackpressureHoldsRequestsAtTheClient(t *testing.T) {
 	}
 }
 
-// TestFlood_RequestsAfterABadOneBlockNobody checks that the requests after a malformed one are discarded, even while
+// TestFlood_RequestsAfterAMalformedOneDoNotBlockOthers checks that the requests after a malformed one are discarded, even while
 // their client does not read.
-func TestFlood_RequestsAfterABadOneBlockNobody(t *testing.T) {
+func TestFlood_RequestsAfterAMalformedOneDoNotBlockOthers(t *testing.T) {
 	s, registry := startWith(t, testConfig(t), persistence.Options{})
 	createLarge(t, s, "/large")
 	var packet []byte

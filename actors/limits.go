@@ -30,10 +30,10 @@ const (
 )
 
 func newAdmission(cfg *config.Config, log zerolog.Logger) *admission.Controller {
-	return admission.New(admission.Options{Outstanding: cfg.GlobalOutstandingLimit, LargeBytes: largeRequests, ArrivalBytes: arrivingRequests,
-		Policy: cfg.Fairness, FullAt: cfg.MemoryFullAt, Log: log,
-		Memory: func() admission.Memory {
-			return admission.Memory{Collections: memory.Collections(), Needed: memory.Needed(), Limit: memory.GoLimit()}
+	return admission.New(admission.Options{MaxOutstanding: cfg.GlobalOutstandingLimit, MaxLargeRequestBytes: largeRequests, MaxUploadBytes: arrivingRequests,
+		Policy: cfg.Fairness, MemoryFullPercent: cfg.MemoryFullAt, Log: log,
+		SampleMemory: func() admission.Memory {
+			return admission.Memory{GCCycles: memory.GCCycles(), UsedBytes: memory.UsedBytes(), LimitBytes: memory.GoMemoryLimit()}
 		}})
 }
 
@@ -68,9 +68,9 @@ func (s *Server) usageForPeers() json.RawMessage {
 	}
 	clients = admission.TopClients(clients, maxRows)
 	for n := maxRows; n > 0; n /= 2 {
-		paths.Fold(n)
+		paths.CollapseTo(n)
 		b, err := json.Marshal(admission.Usage{Clients: admission.TopClients(slices.Clone(clients), n), Paths: paths.Rows()})
-		if err == nil && len(b) <= peermsg.MaxNodeInfo-envelope {
+		if err == nil && len(b) <= peermsg.MaxNodeInfoBytes-envelope {
 			return b
 		}
 	}

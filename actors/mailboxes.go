@@ -18,8 +18,8 @@ func (s *Server) Mailboxes() map[string]metrics.Mailboxes {
 				return // an internal actor of Proto.Actor
 			}
 			if p, ok := v.(*actor.ActorProcess); ok {
-				kind := supervise.KindOf(id)
-				all[kind] = all[kind].With(count.Waiting(p))
+				kind := supervise.ActorKind(id)
+				all[kind] = all[kind].Add(count.QueueLength(p))
 			}
 		})
 	}

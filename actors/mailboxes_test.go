@@ -18,7 +18,7 @@ import (
 
 // TestServer_MailboxesCountQueuedMessages blocks actors and counts their backlog.
 func TestServer_MailboxesCountQueuedMessages(t *testing.T) {
-	world := new(inject.World)
+	world := new(inject.TestControl)
 	s := launch(t, testConfig(t), Options{Log: zerolog.Nop(), World: world})
 	dial(t, s, client.Options{})
 	world.Halt()
@@ -27,7 +27,7 @@ func TestServer_MailboxesCountQueuedMessages(t *testing.T) {
 		s.system.Root.Send(s.root, &gateway.Ping{})
 	}
 	all := s.Mailboxes()
-	if got := all["server"]; got.Actors != 1 || got.Waiting < 99 || got.Fullest != got.Waiting {
+	if got := all["server"]; got.Actors != 1 || got.QueuedMessages < 99 || got.MaxQueueLength != got.QueuedMessages {
 		t.Errorf("the server's is %+v", got)
 	}
 	for _, kind := range []string{"tree", "txlog", "checkpoint", "gateway", "session", "leader", "replica", "peer"} {

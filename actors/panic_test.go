@@ -63,8 +63,8 @@ func TestPanic_InASessionEndsOneConnection(t *testing.T) {
 	}
 }
 
-// TestPanic_AboveTheReplicaStopsTheServer covers the actors that no supervisor can rebuild.
-func TestPanic_AboveTheReplicaStopsTheServer(t *testing.T) {
+// TestPanic_InATopLevelActorStopsTheServer covers the actors that no supervisor can rebuild.
+func TestPanic_InATopLevelActorStopsTheServer(t *testing.T) {
 	for _, kind := range []string{"gateway", "replica", "server"} {
 		t.Run(kind, func(t *testing.T) {
 			s := start(t, testConfig(t))
@@ -81,8 +81,8 @@ func TestPanic_AboveTheReplicaStopsTheServer(t *testing.T) {
 	}
 }
 
-// TestPanic_InTheGatewayDoesNotWait checks that the shutdown does not wait for an unresponsive replica.
-func TestPanic_InTheGatewayDoesNotWait(t *testing.T) {
+// TestPanic_InTheGatewayStopsWithoutWaitingForTheReplica checks that the shutdown does not wait for an unresponsive replica.
+func TestPanic_InTheGatewayStopsWithoutWaitingForTheReplica(t *testing.T) {
 	s := start(t, testConfig(t))
 	suspended := 0
 	for _, pid := range s.pids("replica") {
@@ -139,7 +139,7 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 		if kind == "follower" {
 			victim = (victim + 1) % 3
 		}
-		incarnations := e.roles[victim].Incarnations.Load()
+		incarnations := e.roles[victim].ReplicaStarts.Load()
 		stays := e.dial(victim)
 		e.servers[victim].Crash(kind, "test")
 		if kind == "session" {
@@ -148,12 +148,12 @@ func TestPanic_InAnEnsembleLosesNoWrite(t *testing.T) {
 			case <-ctx.Done():
 				t.Fatal("its connection is still open")
 			}
-			if n := e.roles[victim].Incarnations.Load(); n != incarnations {
+			if n := e.roles[victim].ReplicaStarts.Load(); n != incarnations {
 				t.Errorf("a panic in a session made incarnation %d", n)
 			}
 			continue
 		}
-		wait.Until(t, "a new incarnation after a panic in "+kind, func() bool { return e.roles[victim].Incarnations.Load() == incarnations+1 })
+		wait.Until(t, "a new incarnation after a panic in "+kind, func() bool { return e.roles[victim].ReplicaStarts.Load() == incarnations+1 })
 		wait.Until(t, "it serves again after a panic in "+kind, func() bool { return e.mode(victim) != "" })
 	}
 	e.leader()

@@ -10,26 +10,26 @@ import (
 
 // Look reads a znode with the permissions of the identities in auth. It reads this server's tree, which may lag behind
 // the leader's.
-func (s *Server) Look(path string, auth []wire.ID, within time.Duration) (*responder.Inspected, error) {
-	return queryTree[*responder.Inspected](s, &responder.Inspect{Path: path, Auth: auth}, within)
+func (s *Server) Look(path string, auth []wire.ID, within time.Duration) (*responder.InspectResult, error) {
+	return queryTree[*responder.InspectResult](s, &responder.Inspect{Path: path, Auth: auth}, within)
 }
 
 // Known reports whether auth is the super user or is named in an ACL: either that of the znode at path, or one that
 // several znodes share.
 func (s *Server) Known(path string, auth []wire.ID, within time.Duration) (bool, error) {
-	found, err := queryTree[*responder.Inspected](s, &responder.Inspect{Path: path, Auth: auth, Known: true}, within)
-	return err == nil && found.Known, err
+	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: path, Auth: auth, CheckKnownUser: true}, within)
+	return err == nil && found.IsKnownUser, err
 }
 
 // Reads reports whether auth may read every znode.
 func (s *Server) Reads(auth []wire.ID, within time.Duration) (bool, error) {
-	found, err := queryTree[*responder.Inspected](s, &responder.Inspect{Path: "/", Auth: auth, All: true}, within)
-	return err == nil && found.All, err
+	found, err := queryTree[*responder.InspectResult](s, &responder.Inspect{Path: "/", Auth: auth, CheckReadAll: true}, within)
+	return err == nil && found.CanReadAll, err
 }
 
 // Measure returns the sizes of one page of znodes, so that a scan of the tree does not block other requests.
-func (s *Server) Measure(from uint32, limit int, within time.Duration) (*responder.Sizes, error) {
-	return queryTree[*responder.Sizes](s, &responder.MeasureSizes{From: from, Max: limit}, within)
+func (s *Server) Measure(from uint32, limit int, within time.Duration) (*responder.SubtreeSizes, error) {
+	return queryTree[*responder.SubtreeSizes](s, &responder.MeasureSizes{Cursor: from, Max: limit}, within)
 }
 
 // queryTree sends a query to the tree actor. While the server is not serving, the root actor echoes the query, which

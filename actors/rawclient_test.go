@@ -196,18 +196,18 @@ func rawCreate(path string, data []byte) *wire.Create {
 // statsWord answers the test-only four-letter word "figs" with the tree's statistics.
 type statsWord struct{}
 
-func (statsWord) Needs(word string) (bool, bool) { return word == "figs", false }
+func (statsWord) NeedsTreeStats(word string) (bool, bool) { return word == "figs", false }
 
 func (statsWord) AuditWord(_, _ string) {}
 
-func (statsWord) Known(string) (bool, bool) { return true, true }
+func (statsWord) Lookup(string) (bool, bool) { return true, true }
 
 func (statsWord) Answer(word string, _ []byte, d *responder.TreeStats) []byte {
 	if word != "figs" {
 		return nil
 	}
 	return fmt.Appendf(nil, "%d nodes, %d ephemerals, %d sessions, %d bytes, zxid %v, digest %x", d.Nodes, d.Ephemerals, d.Sessions,
-		d.DataSize, d.Applied, d.Digest)
+		d.DataSize, d.AppliedZxid, d.Digest)
 }
 
 func treeStats(t *testing.T, s *Server) string {

@@ -21,7 +21,7 @@ func secretSecurity(cfg *config.Config) (link.Security, error) {
 
 func secretKeys(cfg *config.Config) (link.Security, error) {
 	all := cfg.QuorumSecrets()
-	return link.FromSecret(all[0], all[1:]...)
+	return link.AuthBySecret(all[0], all[1:]...)
 }
 
 // ReloadCredentials replaces the passwords, super users and quorum secrets with those of next, and names what has

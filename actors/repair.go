@@ -75,7 +75,7 @@ func (r *root) startScrub(c actor.Context) {
 
 // onScrubbed shuts the replica down gracefully, so that a leader transfers its leadership first.
 func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
-	if m.task == r.task && !r.ending { // ignore a stale result: the replica has reopened its files since
+	if m.task == r.task && !r.stopping { // ignore a stale result: the replica has reopened its files since
 		r.damage = m.damage
 		c.Send(r.replicaPID, &replica.Close{})
 	}
@@ -84,12 +84,12 @@ func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
 // onReplicaEnded starts a repair if err is repairable corruption, and otherwise stops the server with err.
 func (r *root) onReplicaEnded(c actor.Context, err error) {
 	r.damage = nil
-	if err == nil || r.ending {
+	if err == nil || r.stopping {
 		r.beginShutdown(c, err)
 		r.finish(c)
 		return
 	}
-	if refused := repair.Refusal(r.replica.Config, err, time.Now()); refused != nil {
+	if refused := repair.CheckRepairable(r.replica.Config, err, time.Now()); refused != nil {
 		r.beginShutdown(c, refused)
 		r.finish(c)
 		return
@@ -104,7 +104,7 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 
 func (r *root) onRepaired(c actor.Context, m *repaired) {
 	switch {
-	case r.ending:
+	case r.stopping:
 	case m.err != nil:
 		r.beginShutdown(c, m.err)
 	case r.replica.Config.Gather.Enabled(): // the quarantined files include the server's id, so the configuration must be reloaded

@@ -22,7 +22,7 @@ import (
 type cost struct{ messages, allocations float64 }
 
 // measure repeats one request, and returns its mean cost.
-func (r *rawClient) measure(w *inject.World, request []byte, answer int) cost {
+func (r *rawClient) measure(w *inject.TestControl, request []byte, answer int) cost {
 	r.Helper()
 	const times = 3000
 	if err := r.SetDeadline(time.Now().Add(5 * testTimeout)); err != nil {
@@ -42,18 +42,18 @@ func (r *rawClient) measure(w *inject.World, request []byte, answer int) cost {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	sent := w.Sent()
+	sent := w.MessagesSent()
 	for range times {
 		ask()
 	}
-	sent = w.Sent() - sent
+	sent = w.MessagesSent() - sent
 	runtime.ReadMemStats(&after)
 	return cost{float64(sent) / times, float64(after.Mallocs-before.Mallocs) / times}
 }
 
 // TestCost_ReadsAndWritesStayWithinBudget limits the messages and allocations per request.
 func TestCost_ReadsAndWritesStayWithinBudget(t *testing.T) {
-	world := new(inject.World)
+	world := new(inject.TestControl)
 	cfg := testConfig(t)
 	cfg.TickTime = time.Minute // a long tick, so that few tick messages are counted even on a slow machine
 	s := launch(t, cfg, Options{Log: zerolog.Nop(), World: world})

@@ -27,7 +27,7 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	if state == nil {
 		return 0, ErrNotServing
 	}
-	r := &takeover.Restored{Restorer: znode.NewRestorer(zookeeper.Password)}
+	r := &takeover.RestoredTree{Restorer: znode.NewRestorer(zookeeper.SessionPassword)}
 	found, err := zookeeper.ReadSnapshot(takeover.LimitByMemory(snapshot), r.Restorer)
 	if errors.Is(err, zookeeper.ErrOutOfMemory) {
 		return 0, err
@@ -35,19 +35,19 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 	if err != nil {
 		return 0, fmt.Errorf("the snapshot is not complete: %w", err)
 	}
-	r.At = found.Zxid
-	for _, z := range r.Restorer.At(r.At).All() {
-		r.At = max(r.At, z.Czxid, z.Mzxid, z.Pzxid)
+	r.Zxid = found.Zxid
+	for _, z := range r.Restorer.TreeAt(r.Zxid).All() {
+		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
 	}
 	accepted, current := log.Epochs()
-	r.Newest = max(r.At, log.Last(), log.TrimmedZxid())
-	r.Accepted = max(accepted, current, r.Newest.Epoch())
+	r.NewestSeenZxid = max(r.Zxid, log.LastZxid(), log.TrimmedZxid())
+	r.AcceptedEpoch = max(accepted, current, r.NewestSeenZxid.Epoch())
 	at, finish, err := r.Replace(s.config, s.files)
 	if err != nil {
 		return 0, err
 	}
 	for _, pid := range s.pids("replica") {
-		s.system.Root.Send(pid, &peer.Rebuild{Finish: finish})
+		s.system.Root.Send(pid, &peer.RestartFromSnapshot{Finish: finish})
 	}
 	return at, s.awaitRestored(at)
 }
@@ -56,7 +56,7 @@ func (s *Server) Restore(snapshot io.Reader) (wire.Zxid, error) {
 func (s *Server) awaitRestored(at wire.Zxid) error {
 	for end := time.Now().Add(restoreTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		d, err := s.Describe(false, time.Second) // fails while the replica restarts
-		if err == nil && d != nil && d.Applied >= at {
+		if err == nil && d != nil && d.AppliedZxid >= at {
 			return nil
 		}
 	}

@@ -43,7 +43,7 @@ type Options struct {
 	// Audit, if not nil, receives the outcome of each applied transaction.
 	Audit responder.Audit
 	// World and Dial let tests replace the wall clock and the connections to peers. If nil, the real ones are used.
-	World *inject.World
+	World *inject.TestControl
 	Dial  func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error)
 	// Words creates the handler for four-letter words.
 	Words func(*config.Config, *metrics.Registry) session.FourLetterWords
@@ -76,7 +76,7 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 			actor.WithDeadLetterThrottleInterval(10*time.Millisecond), actor.WithDeadLetterRequestLogging(false),
 			actor.WithLoggerFactory(supervise.LoggerFactory(o.Log)))}
 	if o.Audit != nil {
-		s.system.Extensions.Register(&tree.Auditor{Tell: o.Audit})
+		s.system.Extensions.Register(&tree.Auditor{OnRecord: o.Audit})
 	}
 	control := newAdmission(cfg, o.Log)
 	s.system.Extensions.Register(control)
@@ -100,10 +100,10 @@ func Start(cfg *config.Config, o Options) (*Server, error) {
 	o.Persistence.NoSync = !cfg.ForceSync
 	s.config, s.files = &own, o.Persistence
 	registry := metrics.NewRegistry()
-	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.Logged, registry.Saved, s.opened
+	o.Persistence.OnAppend, o.Persistence.OnCheckpoint, o.Persistence.OnOpen = registry.ObserveLogged, registry.ObserveCheckpoint, s.opened
 	r := &root{server: s, log: o.Log, replica: replica.Options{Config: &own, Persistence: o.Persistence,
-		Metrics: registry, Log: o.Log, Network: network, Incarnation: rand.Uint64() | 1, LastCounter: o.LastCounter},
-		gateway: gateway.Options{Admission: control, Listener: ports.plain, Secure: ports.secure, TLS: ports.tlsPolicy, Config: &own, Words: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
+		Metrics: registry, Log: o.Log, Network: network, ProcessID: rand.Uint64() | 1, LastCounter: o.LastCounter},
+		gateway: gateway.Options{Admission: control, Listener: ports.plain, TLSListener: ports.secure, TLS: ports.tlsPolicy, Config: &own, FourLetterWords: o.Words(&own, registry), Metrics: registry, Log: o.Log}}
 	props := supervise.Props(o.Log, "server", func() actor.Actor { return r }).Configure(actor.WithGuardian(r))
 	shared.enter()
 	s.root, err = s.system.Root.SpawnNamed(props, "server")
@@ -128,13 +128,13 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 	}
 	self := cfg.Self()
 	o := link.NetworkOptions{System: system, Self: cfg.MyID, Security: security, Log: options.Log, PeerTimeout: cfg.PeerTimeout, Dial: options.Dial, SelfManaged: cfg.Gather.Enabled(),
-		Unassigned: cfg.Gather.Enabled() && cfg.MyID == 0, Bind: cfg.BindAddress(), IPv4Only: cfg.Keeper.RaftIPv4, Addresses: make(map[wire.ServerID]string)}
-	for _, s := range cfg.Others() {
+		NoServerID: cfg.Gather.Enabled() && cfg.MyID == 0, Bind: cfg.BindAddress(), IPv4Only: cfg.Keeper.RaftIPv4, Addresses: make(map[wire.ServerID]string)}
+	for _, s := range cfg.OtherServers() {
 		o.Addresses[s.ID] = s.QuorumAddress()
 	}
-	o.Resolver = resolver.New(resolver.Options{Server: cfg.Gather.DNS, Store: resolver.Disk{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
+	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
 	if o.SelfManaged { // the membership may have a former address of this server
-		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortVaries()
+		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortMayDiffer()
 		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
 	}
 	if ip := net.ParseIP(self.Host); ip != nil && !ip.IsUnspecified() && len(self.More) == 0 {
@@ -151,7 +151,7 @@ func security(cfg *config.Config, log zerolog.Logger) (link.Security, error) {
 	case len(cfg.QuorumSecret) > 0:
 		return secretSecurity(cfg)
 	}
-	return link.AddressesOnly(), nil
+	return link.AuthByAddress(), nil
 }
 
 // Addr returns the address of the client port.
@@ -198,7 +198,7 @@ func (s *Server) Lives(within time.Duration) bool {
 // Describe returns the tree's statistics, and also its session and watch lists if lists is set. The result is nil while
 // the server is not serving.
 func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStats, error) {
-	answer, err := s.system.Root.RequestFuture(s.root, &tree.Describe{Lists: lists}, within).Result()
+	answer, err := s.system.Root.RequestFuture(s.root, &tree.GetStats{IncludeLists: lists}, within).Result()
 	if err != nil {
 		return nil, fmt.Errorf("the server's state could not be read within %v: %w", within, err)
 	}
@@ -210,7 +210,7 @@ func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStat
 func (s *Server) pids(kind string) (pids []*actor.PID) {
 	for _, shard := range s.system.ProcessRegistry.LocalPIDs.LocalPIDs {
 		shard.IterCb(func(id string, _ any) {
-			if supervise.KindOf(id) == kind {
+			if supervise.ActorKind(id) == kind {
 				pids = append(pids, actor.NewPID(s.system.Address(), id))
 			}
 		})

@@ -20,9 +20,9 @@ import (
 type noWords struct{}
 
 func (noWords) Answer(string, []byte, *responder.TreeStats) []byte { return nil }
-func (noWords) Needs(string) (bool, bool)                          { return false, false }
+func (noWords) NeedsTreeStats(string) (bool, bool)                 { return false, false }
 func (noWords) AuditWord(_, _ string)                              {}
-func (noWords) Known(string) (bool, bool)                          { return true, true }
+func (noWords) Lookup(string) (bool, bool)                         { return true, true }
 
 func testConfig(t *testing.T) *config.Config {
 	cfg := config.Default()

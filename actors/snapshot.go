@@ -18,7 +18,7 @@ var ErrNotServing = errors.New("this server is not serving clients")
 // Snapshot returns a consistent snapshot of everything that this server has applied. The server keeps running while it
 // is read. The caller must close it.
 func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
-	answer, err := s.system.Root.RequestFuture(s.root, &tree.Save{}, within).Result()
+	answer, err := s.system.Root.RequestFuture(s.root, &tree.SaveCheckpoint{}, within).Result()
 	if err != nil {
 		return nil, fmt.Errorf("no checkpoint was written within %v: %w", within, err)
 	}
@@ -29,12 +29,12 @@ func (s *Server) Snapshot(within time.Duration) (*snapshot.Export, error) {
 }
 
 // Save requests a checkpoint of everything that this server has applied, and does not wait for it.
-func (s *Server) Save() { s.system.Root.RequestFuture(s.root, &tree.Save{}, time.Minute) }
+func (s *Server) Save() { s.system.Root.RequestFuture(s.root, &tree.SaveCheckpoint{}, time.Minute) }
 
 // Log returns the first and last zxid in this server's WAL. Both are 0 if it is empty.
 func (s *Server) Log() (first, last wire.Zxid) {
-	if l := s.txlog.Load(); l != nil && l.Last() != 0 {
-		return l.TrimmedZxid() + 1, l.Last()
+	if l := s.txlog.Load(); l != nil && l.LastZxid() != 0 {
+		return l.TrimmedZxid() + 1, l.LastZxid()
 	}
 	return 0, 0
 }

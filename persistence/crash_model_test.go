@@ -107,7 +107,7 @@ func wrong(format string, args ...any) error {
 
 // check compares what it finds with the acknowledged requests. Later requests build on it.
 func (p *program) check() error {
-	found := content{low: p.log.TrimmedZxid(), committed: p.log.Committed(), ensemble: p.log.EnsembleID(), integrity: p.log.StoredIntegrity()}
+	found := content{low: p.log.TrimmedZxid(), committed: p.log.CommittedZxid(), ensemble: p.log.ClusterID(), integrity: p.log.StoredIntegrity()}
 	found.accepted, found.current = p.log.Epochs()
 	if p.switching { // the active generation is the old or the new one
 		if found.low == p.wanted.low {
@@ -214,7 +214,7 @@ func (p *program) checkRecords(found *content) error {
 			}
 		}
 	}
-	return wrong("%d records behind %s to %s, not those to %s", len(got), found.low, p.log.Last(), p.acked.last())
+	return wrong("%d records behind %s to %s, not those to %s", len(got), found.low, p.log.LastZxid(), p.acked.last())
 }
 
 func (p *program) checkTree(found *tree) error {
@@ -248,7 +248,7 @@ func (p *program) act() (err error) {
 		// A segment stays until none of its records is needed.
 		if err = p.log.Trim(p.wanted.low + 1); err == nil {
 			p.wanted.low = min(p.wanted.low, p.log.TrimmedZxid())
-			p.wanted.committed = p.log.Committed()
+			p.wanted.committed = p.log.CommittedZxid()
 		}
 	case n < 88:
 		after := p.between(p.acked.committed, p.acked.last())
@@ -303,7 +303,7 @@ func (p *program) append() error {
 	if p.rnd.Intn(10) == 0 {
 		size = 5000
 	}
-	es := disktest.Entries(p.rnd, z, 1+p.rnd.Intn(20), p.rnd.Intn(size))
+	es := disktest.RandomEntries(p.rnd, z, 1+p.rnd.Intn(20), p.rnd.Intn(size))
 	committed := p.between(p.acked.committed, p.acked.last())
 	p.wanted.records = append(p.acked.records[:len(p.acked.records):len(p.acked.records)], es...)
 	p.wanted.committed = committed
@@ -335,7 +335,7 @@ func (p *program) receive() error {
 	}
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.Next(p.rnd.Intn(8000)); err != nil {
+		if chunk, done, err = e.NextChunk(p.rnd.Intn(8000)); err != nil {
 			return wrong("%v", err)
 		}
 		if err := in.Put(chunk); err != nil {

@@ -29,14 +29,14 @@ var (
 	ErrClosed = diskerr.ErrClosed
 )
 
-// CopyAdvice ends the message of an ErrDamaged.
-const CopyAdvice = diskerr.CopyAdvice
+// RestoreAdvice ends the message of an ErrDamaged.
+const RestoreAdvice = diskerr.RestoreAdvice
 
 // DamageFinding returns what an ErrDamaged says is damaged, without the remedy. It returns "" for an error that names no
 // damaged directory.
 func DamageFinding(err error) string {
 	if d, ok := errors.AsType[*diskerr.DamageError](err); ok {
-		return d.Finding()
+		return d.Description()
 	}
 	return ""
 }

@@ -29,7 +29,7 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	standing, err := Inspect(dir, dir, Options{})
-	if err != nil || standing != (Contents{HasData: true, ImportedZxid: adopted}) {
+	if err != nil || standing != (DirContents{HasData: true, ImportedZxid: adopted}) {
 		t.Errorf("Inspect = %+v, %v; want data imported at %v", standing, err, adopted)
 	}
 	check := func(still bool, epoch wire.Epoch) {
@@ -41,7 +41,7 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 		zxid, digest := s.Applied()
 		is, unverified := l.Imported()
 		accepted, current := l.Epochs()
-		found := fmt.Sprint(zxid, digest, is, unverified, accepted, current, l.Last(), l.Committed(), l.IsIntact())
+		found := fmt.Sprint(zxid, digest, is, unverified, accepted, current, l.LastZxid(), l.CommittedZxid(), l.IsIntact())
 		if want := fmt.Sprint(here, 7, still, still, 6, epoch, here+1, here+1, true); found != want {
 			t.Errorf("%s, not %s", found, want)
 		}
@@ -55,7 +55,7 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 
 func writeAdopted(t *testing.T) {
 	dir := t.TempDir()
-	a := &ImportedData{SourceZxid: adopted, Accepted: 6, Current: 5, UnverifiedImport: true,
+	a := &ImportedData{SourceZxid: adopted, AcceptedEpoch: 6, CurrentEpoch: 5, UnverifiedImport: true,
 		Checkpoint: &snapshot.Checkpoint{Zxid: here, Digest: 7, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("value")})}}
 	if err := Import(dir, dir, Options{}, a); err != nil {
 		t.Fatal(err)

@@ -70,14 +70,14 @@ func readGolden(t *testing.T, dir string, format int) {
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, records[goldenLow:]) {
 		t.Errorf("got %d records, want the %d untrimmed golden records", len(got), len(records[goldenLow:]))
 	}
-	if a, c := l.Epochs(); a != 4 || c != 3 || l.EnsembleID() != "golden" {
-		t.Errorf("epochs = %d, %d, cluster id = %q; want 4, 3, \"golden\"", a, c, l.EnsembleID())
+	if a, c := l.Epochs(); a != 4 || c != 3 || l.ClusterID() != "golden" {
+		t.Errorf("epochs = %d, %d, cluster id = %q; want 4, 3, \"golden\"", a, c, l.ClusterID())
 	}
 	if !l.IsIntact() {
 		t.Error("a log with records but no stored integrity flag must count as intact")
 	}
 	if r.Tail != ldb.TailClean || r.Created || r.Records != 35 ||
-		r.Last != records[39].Zxid || r.Committed != records[38].Zxid {
+		r.LastZxid != records[39].Zxid || r.CommittedZxid != records[38].Zxid {
 		t.Errorf("got recovery %+v, want the last record logged and the one before it committed", r)
 	}
 	s := mustOpenState(t, stateDir, Options{})
@@ -104,7 +104,7 @@ func goOn(t *testing.T, logDir string, records []schema.Entry) {
 	o := quick()
 	o.segment = 4 << 10
 	l, _ := mustOpenLog(t, logDir, o)
-	all := slices.Concat(records[goldenLow:], disktest.Entries(rand.New(rand.NewSource(1)), wire.MakeZxid(4, 1), 60, 300))
+	all := slices.Concat(records[goldenLow:], disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(4, 1), 60, 300))
 	for _, e := range all[len(records)-goldenLow:] {
 		disktest.MustAppend(t, l, []schema.Entry{e}, e.Zxid-1)
 	}
@@ -135,7 +135,7 @@ func writeGolden(t *testing.T, to string) {
 	o := Options{segment: 3 << 10} // small segments, so that the sample has several, as format 2 allows
 	l, _ := mustOpenLog(t, logDir, o)
 	disktest.MustAppend(t, l, records[:20], 0)
-	if err := errors.Join(l.SetAcceptedEpoch(4), l.SetCurrentEpoch(3), l.SetEnsembleID("golden"), l.Trim(records[goldenLow].Zxid)); err != nil {
+	if err := errors.Join(l.SetAcceptedEpoch(4), l.SetCurrentEpoch(3), l.SetClusterID("golden"), l.Trim(records[goldenLow].Zxid)); err != nil {
 		t.Fatal(err)
 	}
 	disktest.MustAppend(t, l, records[20:40-goldenJournal], records[19].Zxid)

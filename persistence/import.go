@@ -19,11 +19,11 @@ import (
 
 // ImportedData is the data of an Apache ZooKeeper server or of a backup, converted to a snapshot.
 type ImportedData struct {
-	*snapshot.Checkpoint                 // the complete tree and session table
-	SourceZxid           wire.Zxid       // last zxid of the original data; Checkpoint.Zxid may be higher
-	Accepted, Current    wire.Epoch      // the epochs that the server starts with
-	History              peermsg.History // epoch history that no other server shares; nil if other servers may import the same data
-	UnverifiedImport     bool            // another member may have a different tree at the same zxid
+	*snapshot.Checkpoint                        // the complete tree and session table
+	SourceZxid                  wire.Zxid       // last zxid of the original data; Checkpoint.Zxid may be higher
+	AcceptedEpoch, CurrentEpoch wire.Epoch      // the epochs that the server starts with
+	History                     peermsg.History // epoch history that no other server shares; nil if other servers may import the same data
+	UnverifiedImport            bool            // another member may have a different tree at the same zxid
 }
 
 // The marker file "adopting" exists while data are being imported or removed. After a crash, all files of that import
@@ -39,14 +39,14 @@ const (
 // being named in the file "current", so it cannot be activated atomically.
 const importGeneration = firstGeneration + 1
 
-// Contents describes Troupe's data in a server's data directories.
-type Contents struct {
+// DirContents describes Troupe's data in a server's data directories.
+type DirContents struct {
 	HasData      bool      // a log or a snapshot exists
 	ImportedZxid wire.Zxid // the last zxid of the imported data; 0 if nothing was imported
 }
 
 // Inspect reports what a server's data directories contain. It changes nothing.
-func Inspect(dataDir, dataLogDir string, o Options) (s Contents, err error) {
+func Inspect(dataDir, dataLogDir string, o Options) (s DirContents, err error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	if s.HasData, err = h.hasData(); err != nil || !s.HasData {
 		return s, err
@@ -61,7 +61,7 @@ func Inspect(dataDir, dataLogDir string, o Options) (s Contents, err error) {
 	digits, _ := strings.CutPrefix(strings.TrimSpace(string(b)), importedHeader+"0x")
 	z, err := strconv.ParseUint(digits, 16, 64)
 	if err != nil {
-		return s, diskerr.Damaged(h.data, diskerr.BadBytes("file %s holds %.60q", importedFile, b))
+		return s, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s holds %.60q", importedFile, b))
 	}
 	s.ImportedZxid = wire.Zxid(z)
 	return s, nil
@@ -114,7 +114,7 @@ func DiscardPartialImport(dataDir, dataLogDir string, o Options) error {
 }
 
 // Import atomically stores foreign data as the snapshot that the next Open activates, with an empty log. That Open
-// deletes the server's previous data, so the caller must know that there are none (Contents.HasData), or none worth
+// deletes the server's previous data, so the caller must know that there are none (DirContents.HasData), or none worth
 // keeping. It is unknown how much of the imported data was committed, so Log.Committed is 0.
 func Import(dataDir, dataLogDir string, o Options, a *ImportedData) error {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
@@ -169,7 +169,7 @@ func (h dataDirs) writeImport(o Options, a *ImportedData) error {
 	if err := errors.Join(s.Commit(a.Checkpoint), s.Close()); err != nil {
 		return err
 	}
-	begin := wal.Initial{Low: a.Zxid, Accepted: a.Accepted, Current: a.Current, Integrity: wal.LogIntact, ImportState: wal.ImportVerified, History: a.History}
+	begin := wal.InitialState{SnapshotZxid: a.Zxid, AcceptedEpoch: a.AcceptedEpoch, CurrentEpoch: a.CurrentEpoch, Integrity: wal.LogIntact, ImportState: wal.ImportVerified, History: a.History}
 	if a.UnverifiedImport {
 		begin.ImportState = wal.ImportUnverified
 	}

@@ -22,7 +22,7 @@ func adopt(o Options) error {
 	for i := range 10 {
 		list = append(list, disktest.Node{Path: fmt.Sprintf("/%d", i), Value: []byte("value")})
 	}
-	return Import("data", "logs", o, &ImportedData{SourceZxid: adopted, Accepted: 6, Current: 5,
+	return Import("data", "logs", o, &ImportedData{SourceZxid: adopted, AcceptedEpoch: 6, CurrentEpoch: 5,
 		Checkpoint: &snapshot.Checkpoint{Zxid: here, Digest: 7, Nodes: disktest.Znodes(list...), Sessions: []snapshot.SessionValue{{ID: 3, Value: []byte("session")}}}})
 }
 
@@ -45,7 +45,7 @@ func allImported(o Options) (bool, error) {
 	err = s.Load(func(string, []byte) error { nodes++; return nil }, func(int64, []byte) error { nodes++; return nil })
 	accepted, current := l.Epochs()
 	applied, _ := s.Applied()
-	found := fmt.Sprint(before.ImportedZxid, nodes, applied, l.TrimmedZxid(), l.Committed(), accepted, current, l.IsIntact())
+	found := fmt.Sprint(before.ImportedZxid, nodes, applied, l.TrimmedZxid(), l.CommittedZxid(), accepted, current, l.IsIntact())
 	switch {
 	case err != nil:
 	case !before.HasData && found == fmt.Sprint(wire.Zxid(0), 0, wire.Zxid(0), wire.Zxid(0), wire.Zxid(0), 0, 0, false):
@@ -91,7 +91,7 @@ func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 		for n := 1; n <= 12; n++ {
 			disk := faultfs.New(int64(n), nil)
 			o := onDisk(disk)
-			disk.Fail(op, n, os.ErrDeadlineExceeded)
+			disk.FailNth(op, n, os.ErrDeadlineExceeded)
 			failed := adopt(o)
 			disk.ClearFaults()
 			there, err := allImported(o)

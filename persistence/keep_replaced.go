@@ -47,10 +47,10 @@ func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
 	return suffix
 }
 
-// Keep arranges for the current data to be moved aside, not deleted, once Finish has replaced them, and returns their
+// QuarantineOldData arranges for the current data to be moved aside, not deleted, once Finish has replaced them, and returns their
 // future directory in dataDir. It fails if MaxSetAsideDirs such directories exist: they may hold last copies, so only
 // an operator may remove them.
-func (in *Incoming) Keep() (dir string, err error) {
+func (in *IncomingSnapshot) QuarantineOldData() (dir string, err error) {
 	data, log := filepath.Dir(in.home.data), filepath.Dir(in.home.log)
 	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
 	if err != nil {
@@ -64,7 +64,7 @@ func (in *Incoming) Keep() (dir string, err error) {
 }
 
 // noteAside durably records that the active generation is to be moved aside.
-func (in *Incoming) noteAside() error {
+func (in *IncomingSnapshot) noteAside() error {
 	if in.aside == "" {
 		return nil
 	}

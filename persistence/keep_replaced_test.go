@@ -32,7 +32,7 @@ func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if dir, err = in.Keep(); err != nil {
+	if dir, err = in.QuarantineOldData(); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range chunksOf(t, 10, 300) {
@@ -77,7 +77,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 	}
 }
 
-func TestKeep_MovesReplacedDataAside(t *testing.T) {
+func TestKeepReplacedData_MovesItAside(t *testing.T) {
 	for name, c := range map[string]struct{ apart, halfMoved bool }{
 		"one directory": {}, "two directories": {apart: true}, "after a crash": {halfMoved: true}, "two directories, after a crash": {true, true},
 	} {
@@ -100,15 +100,15 @@ func TestKeep_MovesReplacedDataAside(t *testing.T) {
 	}
 }
 
-// TestKeep_MovesNothingWithoutSwitch: the data in use stay where they are if a crash has come before the switch.
-func TestKeep_MovesNothingWithoutSwitch(t *testing.T) {
+// TestKeepReplacedData_MovesNothingIfTransferIsAborted: the data in use stay where they are if a crash has come before the switch.
+func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
 	in, err := ReceiveSnapshot(dir, dir, Options{}, received, 77)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.Keep(); err != nil {
+	if _, err := in.QuarantineOldData(); err != nil {
 		t.Fatal(err)
 	}
 	if err := in.noteAside(); err != nil {
@@ -122,9 +122,9 @@ func TestKeep_MovesNothingWithoutSwitch(t *testing.T) {
 	}
 }
 
-// TestKeep_RefusedWithTooManyAsideDirectories: a server does not fill its disk with replaced data, and removes none of
+// TestKeepReplacedData_IsRefusedWithTooManyCopies: a server does not fill its disk with replaced data, and removes none of
 // them by itself.
-func TestKeep_RefusedWithTooManyAsideDirectories(t *testing.T) {
+func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
 	for i := range MaxSetAsideDirs {
@@ -136,7 +136,7 @@ func TestKeep_RefusedWithTooManyAsideDirectories(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := in.Keep(); err == nil || !strings.Contains(err.Error(), "remove") {
+	if _, err := in.QuarantineOldData(); err == nil || !strings.Contains(err.Error(), "remove") {
 		t.Errorf("got %v; want an error, an error that mentions 'remove'", err)
 	}
 	if err := in.Abort(); err != nil {

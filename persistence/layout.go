@@ -67,7 +67,7 @@ func (h dataDirs) inUse() (p generation, named bool, err error) {
 	case errors.Is(err, diskerr.ErrNewerFormat):
 		return 0, true, diskerr.NewerFormat(h.data, err.Error())
 	case err != nil:
-		return 0, true, diskerr.Damaged(h.data, err)
+		return 0, true, diskerr.NewDamageError(h.data, err)
 	}
 	return p, true, h.checkNamed(p)
 }
@@ -77,7 +77,7 @@ func (h dataDirs) inUse() (p generation, named bool, err error) {
 func (h dataDirs) checkNamed(p generation) error {
 	return h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if !found[p] {
-			return diskerr.Damaged(dir, diskerr.BadBytes("%s is missing, although file %s names it as active", p.name(kind), h.current()))
+			return diskerr.NewDamageError(dir, diskerr.BadBytes("%s is missing, although file %s names it as active", p.name(kind), h.current()))
 		}
 		return nil
 	})
@@ -91,7 +91,7 @@ func (h dataDirs) checkUnnamed() error {
 	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
 		if kind == logName && begun && !found[firstGeneration] {
 			d := h.directories(firstGeneration)
-			return diskerr.Damaged(d.Log, diskerr.BadBytes("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
+			return diskerr.NewDamageError(d.Log, diskerr.BadBytes("it is missing, although %s exists (is that disk mounted?)", d.Snapshot))
 		}
 		begun = found[firstGeneration]
 		first = first && found[firstGeneration]
@@ -103,7 +103,7 @@ func (h dataDirs) checkUnnamed() error {
 		return nil
 	})
 	if err == nil && other != "" && !first {
-		return diskerr.Damaged(other, diskerr.BadBytes("file %s, which names the active snapshot and log, is missing", h.current()))
+		return diskerr.NewDamageError(other, diskerr.BadBytes("file %s, which names the active snapshot and log, is missing", h.current()))
 	}
 	return err
 }
@@ -147,7 +147,7 @@ func (h dataDirs) clear(p generation) error {
 	}
 	temporary := []string{currentTemp, importMarkerFile}
 	for _, f := range metadata.Files {
-		temporary = append(temporary, f.Temp())
+		temporary = append(temporary, f.TempName())
 	}
 	for _, left := range temporary {
 		if slices.Contains(names, left) {

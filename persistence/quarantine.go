@@ -41,9 +41,9 @@ const (
 	maxRepairsKept = 100
 )
 
-// Repairs returns the times of the automatic repairs since the last one by an operator, oldest first. A damaged file
+// RepairTimes returns the times of the automatic repairs since the last one by an operator, oldest first. A damaged file
 // counts as empty: it must not prevent a repair.
-func Repairs(dataDir string) (times []time.Time, err error) {
+func RepairTimes(dataDir string) (times []time.Time, err error) {
 	text, err := metadata.RepairsFile.Read(metadata.DirOf(dataDir, nil))
 	if errors.Is(err, diskerr.ErrDamaged) || errors.Is(err, diskerr.ErrNewerFormat) {
 		return nil, nil
@@ -58,9 +58,9 @@ func Repairs(dataDir string) (times []time.Time, err error) {
 
 // QuarantineOptions describe a repair.
 type QuarantineOptions struct {
-	// Confirmed says that a healthy quorum does not need the data. Such an automatic repair replaces the previous
-	// quarantine, and is counted in Repairs.
-	Confirmed bool
+	// ConfirmedByQuorum says that a healthy quorum does not need the data. Such an automatic repair replaces the previous
+	// quarantine, and is counted in RepairTimes.
+	ConfirmedByQuorum bool
 	// SelfManaged says that the server's id is in its membership file, and nowhere else.
 	SelfManaged bool
 	Now         time.Time
@@ -77,7 +77,7 @@ func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, er
 	}
 	defer unlock()
 	prefix := damagedPrefix
-	if o.Confirmed {
+	if o.ConfirmedByQuorum {
 		prefix = quarantinePrefix
 		if err := errors.Join(h.pruneQuarantine(func(string) bool { return true }), h.countRepair(o.Now)); err != nil {
 			return "", err
@@ -90,16 +90,16 @@ func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, er
 		if err != nil {
 			return err
 		}
-		return errors.Join(s.Close(), wal.Create(d.Log, ldb.Options{}, wal.Initial{Integrity: wal.LogIncomplete}))
+		return errors.Join(s.Close(), wal.Create(d.Log, ldb.Options{}, wal.InitialState{Integrity: wal.LogIncomplete}))
 	})
 	if err == nil {
 		err = h.removeNames(h.data, importedFile)
 	}
-	if err == nil && o.SelfManaged && stored.Number == 0 {
+	if err == nil && o.SelfManaged && stored.ServerID == 0 {
 		err = h.forgetIdentity()
 	}
 	if err == nil {
-		err = h.removeDamagedSideFiles(!o.Confirmed)
+		err = h.removeDamagedSideFiles(!o.ConfirmedByQuorum)
 	}
 	return dir, err
 }
@@ -113,11 +113,11 @@ func (h dataDirs) forgetIdentity() error {
 	if err := errors.Join(h.removeNames(h.log, p.name(logName)), h.removeNames(h.data, p.name(stateName), currentFile)); err != nil {
 		return err
 	}
-	return metadata.SetMembership(filepath.Dir(h.data), nil, metadata.Membership{Met: true})
+	return metadata.SetMembership(filepath.Dir(h.data), nil, metadata.Membership{SeenEnsemble: true})
 }
 
 func (h dataDirs) countRepair(now time.Time) error {
-	times, err := Repairs(filepath.Dir(h.data))
+	times, err := RepairTimes(filepath.Dir(h.data))
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (h dataDirs) countRepair(now time.Time) error {
 	return metadata.RepairsFile.Write(h.meta(), text.String())
 }
 
-// removeDamagedSideFiles removes the side files that fail their checksums. A repair by an operator also resets Repairs.
+// removeDamagedSideFiles removes the side files that fail their checksums. A repair by an operator also resets RepairTimes.
 func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
 	var names []string
 	for _, f := range metadata.Files {

@@ -11,9 +11,9 @@ import (
 
 // Provenance is what damaged files still tell about the data that they held.
 type Provenance struct {
-	Ensemble  string    // "" if the data are of no ensemble, or that is not known
-	Committed wire.Zxid // the last zxid known committed, as far as that is known
-	Empty     bool      // the log is known to have had no records
+	ClusterID     string    // "" if the data are of no ensemble, or that is not known
+	CommittedZxid wire.Zxid // the last zxid known committed, as far as that is known
+	Empty         bool      // the log is known to have had no records
 }
 
 // ProvenanceOf reads the watermark or, without one, the log's metadata. It changes nothing.
@@ -22,7 +22,7 @@ func ProvenanceOf(dataDir, dataLogDir string) Provenance {
 	p := h.likelyGeneration()
 	w := h.bindingWatermark(p)
 	ensemble, committed := wal.ReadIdentity(h.directories(p).Log, w)
-	return Provenance{Ensemble: ensemble, Committed: committed, Empty: w != nil && w.Last == 0 && w.Committed == 0}
+	return Provenance{ClusterID: ensemble, CommittedZxid: committed, Empty: w != nil && w.LastZxid == 0 && w.Committed == 0}
 }
 
 // Salvage is the longest history that can be rebuilt from a server's damaged files.
@@ -58,7 +58,7 @@ func (s *Salvage) Apply(member bool, now time.Time) (dir string, err error) {
 		return "", diskerr.InUse(h.data, errors.New("the data were replaced meanwhile"))
 	}
 	dir, err = h.replace(damagedPrefix, now, func(d Directories) error {
-		if s.Checkpoint != 0 {
+		if s.CheckpointZxid != 0 {
 			if err := linkTree(h.directories(s.generation).Snapshot, d.Snapshot); err != nil {
 				return err
 			}

@@ -10,10 +10,10 @@ import (
 	"troupe/wire"
 )
 
-// Incoming is a snapshot that is being received from another member, while the server's own stays active. It is not
+// IncomingSnapshot is a snapshot that is being received from another member, while the server's own stays active. It is not
 // safe for concurrent use, and relies on the lock that Open holds to exclude other processes. End it with Finish or
 // Abort; otherwise the next Open deletes it.
-type Incoming struct {
+type IncomingSnapshot struct {
 	home       dataDirs
 	generation generation
 	o          Options
@@ -27,7 +27,7 @@ type Incoming struct {
 }
 
 // ReceiveSnapshot begins to receive the snapshot at zxid. digest is that of its tree; it is stored unchecked.
-func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, digest uint64) (*Incoming, error) {
+func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, digest uint64) (*IncomingSnapshot, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, err := h.free()
 	if err != nil {
@@ -38,7 +38,7 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 	if err != nil {
 		return nil, err
 	}
-	return &Incoming{home: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
+	return &IncomingSnapshot{home: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
 }
 
 // free returns the next generation number that has no directories. It fails unless a generation is in use.
@@ -61,7 +61,7 @@ func (h dataDirs) free() (p generation, err error) {
 
 // Put stores the next chunk of an Export, which is synced when Put returns. The last chunk closes
 // the snapshot's database.
-func (in *Incoming) Put(chunk []byte) error {
+func (in *IncomingSnapshot) Put(chunk []byte) error {
 	complete, err := in.chunks.Put(chunk)
 	if err != nil {
 		return fmt.Errorf("receive a snapshot: %w", err)
@@ -77,8 +77,8 @@ func (in *Incoming) Put(chunk []byte) error {
 	return nil
 }
 
-// Fill stores a complete snapshot that this process has built, instead of received chunks.
-func (in *Incoming) Fill(c *snapshot.Checkpoint) error {
+// StoreCheckpoint stores a complete snapshot that this process has built, instead of received chunks.
+func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
 	err := in.state.Commit(c)
 	if err = errors.Join(err, in.closeState()); err != nil {
 		return fmt.Errorf("store a snapshot: %w", err)
@@ -87,19 +87,19 @@ func (in *Incoming) Fill(c *snapshot.Checkpoint) error {
 	return nil
 }
 
-// Received returns the number of bytes in the chunks received so far.
-func (in *Incoming) Received() int64 { return in.received }
+// ReceivedBytes returns the number of bytes in the chunks received so far.
+func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 
 // Finish atomically makes the received snapshot and a new, empty log the generation that the next Open activates. The
 // log begins after the snapshot's zxid, which counts as committed, and gets the given epochs, cluster id and integrity.
 //
 // Whatever Finish returns, nothing more may be acknowledged from the old log: after an error, only the next Open shows
 // which generation is active.
-func (in *Incoming) Finish(accepted, current wire.Epoch, ensemble string, intact bool) error {
+func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string, intact bool) error {
 	if !in.complete {
 		return errors.New("switch to a received snapshot: its last chunk is missing")
 	}
-	begin := wal.Initial{Low: in.zxid, Committed: in.zxid, Accepted: accepted, Current: current, Ensemble: ensemble, Integrity: wal.LogIncomplete}
+	begin := wal.InitialState{SnapshotZxid: in.zxid, Committed: in.zxid, AcceptedEpoch: accepted, CurrentEpoch: current, ClusterID: ensemble, Integrity: wal.LogIncomplete}
 	if intact {
 		begin.Integrity = wal.LogIntact
 	}
@@ -136,7 +136,7 @@ func (h dataDirs) use(p generation) error {
 	return h.files.SyncDir(h.data)
 }
 
-func (in *Incoming) closeState() error {
+func (in *IncomingSnapshot) closeState() error {
 	if in.state == nil {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (in *Incoming) closeState() error {
 
 // Abort removes what was received, unless Finish may already have switched to it: then the next
 // Open tells which generation is in use, and removes the other.
-func (in *Incoming) Abort() error {
+func (in *IncomingSnapshot) Abort() error {
 	if in.switched {
 		return nil
 	}

@@ -56,7 +56,7 @@ func exportAll(t testing.TB, s *snapshot.Snapshot, maxBytes int) (chunks [][]byt
 	defer e.Close()
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.Next(maxBytes); err != nil {
+		if chunk, done, err = e.NextChunk(maxBytes); err != nil {
 			t.Fatal(err)
 		}
 		chunks = append(chunks, chunk)
@@ -114,8 +114,8 @@ func whichPair(dataDir, dataLogDir string, o Options, then func(*wal.Log) error)
 		return false, err
 	}
 	a, c := l.Epochs()
-	found := fmt.Sprint(applied, digest, len(nodes), nodes["/old"], nodes["/new/0009"], sessions, l.TrimmedZxid(), l.Committed(),
-		a, c, l.EnsembleID(), l.IsIntact(), l.Records() >= 8)
+	found := fmt.Sprint(applied, digest, len(nodes), nodes["/old"], nodes["/new/0009"], sessions, l.TrimmedZxid(), l.CommittedZxid(),
+		a, c, l.ClusterID(), l.IsIntact(), l.RecordCount() >= 8)
 	switch found {
 	case fmt.Sprint(wire.Zxid(3), 0, 1, "old", "", map[int64]string{}, wire.Zxid(0), wire.Zxid(3), 2, 2, "old", true, true):
 	case fmt.Sprint(received, 77, 10, "", "value 9", map[int64]string{-3: "session"}, received, received, 6, 5, "new", true, false):
@@ -155,8 +155,8 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.Put(chunks[0]), in.Abort(), in.Abort()); err != nil || in.Received() != int64(len(chunks[0])) {
-		t.Fatalf("Abort: %v after %d bytes; want no error after %d", err, in.Received(), len(chunks[0]))
+	if err := errors.Join(in.Put(chunks[0]), in.Abort(), in.Abort()); err != nil || in.ReceivedBytes() != int64(len(chunks[0])) {
+		t.Fatalf("Abort: %v after %d bytes; want no error after %d", err, in.ReceivedBytes(), len(chunks[0]))
 	}
 	there("state high-watermark log")
 	check := func(want bool) {
@@ -178,7 +178,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 		there("current " + state + " high-watermark " + log)
 	}
 	s, l, r, err := Open(data, logs, Options{})
-	if err != nil || r.Created || l.Last() != 0 || firstOf(l) != 0 {
+	if err != nil || r.Created || l.LastZxid() != 0 || firstOf(l) != 0 {
 		t.Fatalf("recovery = %+v, %v; want an existing, empty log", r, err)
 	}
 	defer s.Close()
@@ -188,7 +188,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: received + 1}}, received)
 	l.Close()
 	l, _ = mustOpenLog(t, l.Dir(), Options{})
-	if es := disktest.Scan(t, l, received+1); len(es) != 1 || l.Records() != 1 {
+	if es := disktest.Scan(t, l, received+1); len(es) != 1 || l.RecordCount() != 1 {
 		t.Errorf("%d records behind the state", len(es))
 	}
 }
@@ -249,13 +249,13 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 				killed := must(d.Kill())
 				var last wire.Zxid
 				renewed := look(killed, step, "kill", func(l *wal.Log) error {
-					last = max(l.Last(), l.TrimmedZxid()) + 1
+					last = max(l.LastZxid(), l.TrimmedZxid()) + 1
 					return l.Append([]schema.Entry{{Zxid: last}}, 0)
 				})
 				for range rounds(1, 3) {
 					again := look(must(killed.PowerLoss()), step, "power loss after a kill", func(l *wal.Log) error {
-						if l.Last() != last {
-							return wrong("acknowledged %s, last %s", last, l.Last())
+						if l.LastZxid() != last {
+							return wrong("acknowledged %s, last %s", last, l.LastZxid())
 						}
 						return nil
 					})
@@ -283,7 +283,7 @@ func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 			disk := faultfs.New(int64(n), nil)
 			o := onDisk(disk)
 			oldPair(t, "data", "logs", o)
-			disk.Fail(op, n, os.ErrDeadlineExceeded)
+			disk.FailNth(op, n, os.ErrDeadlineExceeded)
 			err := replace("data", "logs", o, chunks)
 			if err != nil {
 				failed++
@@ -366,7 +366,7 @@ func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left.Quota(left.Used())
+	left.SetQuota(left.UsedBytes())
 	if renewed, err := whichPair("data", "logs", onDisk(left), nil); renewed || err != nil {
 		t.Errorf("the new pair is in use: %v, %v", renewed, err)
 	}

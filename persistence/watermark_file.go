@@ -41,13 +41,13 @@ func (h dataDirs) removeWatermark(p generation) error {
 	return errors.Join(h.files.RemoveAll(h.watermarkPath()), h.files.SyncDir(h.log))
 }
 
-// CheckMembershipKept is for data of an ensemble that have no membership beside them. It returns an ErrDamaged if they
+// CheckMembershipFileExists is for data of an ensemble that have no membership beside them. It returns an ErrDamaged if they
 // once had.
-func CheckMembershipKept(dataDir, dataLogDir string) error {
+func CheckMembershipFileExists(dataDir, dataLogDir string) error {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	w, err := h.readWatermark(0)
-	if w != nil && w.Member {
-		return diskerr.Damaged(h.data, diskerr.BadBytes("file %s is missing, or older than the data", metadata.MembershipFile.Name))
+	if w != nil && w.WasMember {
+		return diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s is missing, or older than the data", metadata.MembershipFile.Name))
 	}
 	return err
 }
@@ -74,6 +74,6 @@ func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.Watermarker, err
 		}
 	}
 	stored, _ := metadata.MembershipOf(filepath.Dir(h.data), o.Files) // damage in it is found elsewhere
-	next := wal.Watermark{Generation: uint32(p), Member: stored.Number != 0 || found != nil && found.Member}
+	next := wal.Watermark{Generation: uint32(p), WasMember: stored.ServerID != 0 || found != nil && found.WasMember}
 	return wal.NewWatermarker(h.watermarkPath(), o.storage(), found, next), err
 }

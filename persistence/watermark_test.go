@@ -33,7 +33,7 @@ type marked struct {
 
 // newMarked leaves the files open. With segments, the last records are in a segment that follows a full one.
 func newMarked(t *testing.T, segments bool) *marked {
-	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallBuffer}, records: disktest.Entries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
+	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
 	if segments {
 		m.o.segment = 8 << 10
 	}
@@ -85,7 +85,7 @@ func (m *marked) journal() string {
 
 func (m *marked) mark() string { return filepath.Join(m.dir, metadata.DirName, watermarkFile) }
 
-func TestWatermark_LostWritesAreDamageAtEveryOpening(t *testing.T) {
+func TestWatermark_DetectsLostWritesOnEveryOpen(t *testing.T) {
 	faults := map[string]func(m *marked, b []byte) []byte{
 		"short":       func(_ *marked, b []byte) []byte { return b[:len(b)/2] },
 		"last byte":   func(_ *marked, b []byte) []byte { return b[:len(b)-1] },
@@ -99,13 +99,13 @@ func TestWatermark_LostWritesAreDamageAtEveryOpening(t *testing.T) {
 				t.Parallel()
 				m := newMarked(t, (len(name)+i)%2 == 0)
 				stop(m)
-				disktest.Edit(t, m.journal(), func(b []byte) []byte { return fault(m, b) })
+				disktest.EditFile(t, m.journal(), func(b []byte) []byte { return fault(m, b) })
 				for range 2 {
 					if err := m.open(); !errors.Is(err, diskerr.ErrDamaged) {
 						t.Fatalf("Open = %v, want ErrDamaged", err)
 					}
 				}
-				if got := ProvenanceOf(m.dir, ""); got.Ensemble != "ours" || got.Committed != m.records[58].Zxid {
+				if got := ProvenanceOf(m.dir, ""); got.ClusterID != "ours" || got.CommittedZxid != m.records[58].Zxid {
 					t.Errorf("provenance = %+v, want ensemble ours, committed %v", got, m.records[58].Zxid)
 				}
 			})
@@ -113,14 +113,14 @@ func TestWatermark_LostWritesAreDamageAtEveryOpening(t *testing.T) {
 	}
 }
 
-func TestWatermark_IsNoFalseAlarm(t *testing.T) {
+func TestWatermark_RaisesNoFalseAlarm(t *testing.T) {
 	for name, event := range map[string]func(m *marked){
 		"a torn write that was not acknowledged": func(m *marked) {
 			before := m.read(m.mark())
 			disktest.MustAppend(m.T, m.log, []schema.Entry{{Zxid: wire.MakeZxid(2, 0), Data: make([]byte, 100)}}, 0)
 			m.kill()
 			require.NoError(m, os.WriteFile(m.mark(), before, 0o640))
-			disktest.Edit(m.T, m.journal(), disktest.Cut(10))
+			disktest.EditFile(m.T, m.journal(), disktest.TruncateBy(10))
 		},
 		"a truncation by the leader": func(m *marked) { require.NoError(m, m.log.TruncateAfter(m.records[58].Zxid)); m.kill() },
 		"a truncation under a release without watermarks": func(m *marked) {
@@ -131,10 +131,13 @@ func TestWatermark_IsNoFalseAlarm(t *testing.T) {
 		"a snapshot that ends before the log": func(m *marked) {
 			in, err := ReceiveSnapshot(m.dir, "", m.o, 5, 0)
 			require.NoError(m, err)
-			require.NoError(m, errors.Join(in.Fill(&snapshot.Checkpoint{Zxid: 5}), in.Finish(1, 1, "ours", false)))
+			require.NoError(m, errors.Join(in.StoreCheckpoint(&snapshot.Checkpoint{Zxid: 5}), in.Finish(1, 1, "ours", false)))
 			m.kill()
 		},
-		"a damaged watermark": func(m *marked) { m.close(); disktest.Edit(m.T, m.mark(), disktest.Flip(func(int) int { return 34 })) },
+		"a damaged watermark": func(m *marked) {
+			m.close()
+			disktest.EditFile(m.T, m.mark(), disktest.FlipBit(func(int) int { return 34 }))
+		},
 		"a missing watermark": func(m *marked) { m.close(); require.NoError(m, os.Remove(m.mark())) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -164,7 +167,7 @@ func TestWatermark_CopyOfARunningMemberOpensWithoutAVote(t *testing.T) {
 	require.NoError(m, err)
 	defer state.Close()
 	defer log.Close()
-	if found.CopiedUpTo != m.records[59].Zxid || found.Last != m.records[49].Zxid || log.IsIntact() {
+	if found.CopiedUpTo != m.records[59].Zxid || found.LastZxid != m.records[49].Zxid || log.IsIntact() {
 		t.Errorf("recovery = %+v, intact = %v; want a copy with 50 of 60 records that is not intact", found, log.IsIntact())
 	}
 }
@@ -177,26 +180,26 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 		require.NoError(m, err)
 		return s
 	}
-	if s := plan(); !s.Complete || s.End != m.records[59].Zxid {
-		t.Errorf("of an intact log: complete = %v, end = %v; want all records", s.Complete, s.End)
+	if s := plan(); !s.Complete || s.EndZxid != m.records[59].Zxid {
+		t.Errorf("of an intact log: complete = %v, end = %v; want all records", s.Complete, s.EndZxid)
 	}
 	require.NoError(m, os.WriteFile(m.journal(), m.older, 0o640))
 	s := plan()
-	if s.Complete || s.Logged != m.records[59].Zxid || s.End >= s.Logged || s.End < m.records[49].Zxid {
-		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.Complete, s.End, s.Logged)
+	if s.Complete || s.LoggedZxid != m.records[59].Zxid || s.EndZxid >= s.LoggedZxid || s.EndZxid < m.records[49].Zxid {
+		t.Fatalf("complete = %v, end = %v, logged = %v; want a loss after record 50", s.Complete, s.EndZxid, s.LoggedZxid)
 	}
 	kept, err := s.Apply(true, time.Now())
 	require.NoError(m, err)
 	require.NoError(m, m.open())
-	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.End.Counter()]; !disktest.SameEntries(got, want) || m.log.EnsembleID() != "ours" || !m.log.IsIntact() {
-		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.EnsembleID(), len(want))
+	if got, want := disktest.Scan(t, m.log, 0), m.records[:s.EndZxid.Counter()]; !disktest.SameEntries(got, want) || m.log.ClusterID() != "ours" || !m.log.IsIntact() {
+		t.Errorf("got %d records of cluster %q, want an intact log with %d records of \"ours\"", len(got), m.log.ClusterID(), len(want))
 	}
 	disktest.LastFile(t, filepath.Join(kept, logName), "segment.*")
 }
 
-func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
+func TestQuarantine_IsBoundedAndCountsRepairs(t *testing.T) {
 	m, now := newMarked(t, false), time.Now()
-	if _, err := Quarantine(m.dir, "", QuarantineOptions{Confirmed: true, Now: now}); !errors.Is(err, diskerr.ErrInUse) {
+	if _, err := Quarantine(m.dir, "", QuarantineOptions{ConfirmedByQuorum: true, Now: now}); !errors.Is(err, diskerr.ErrInUse) {
 		t.Fatalf("with open files: %v, want ErrInUse", err)
 	}
 	m.close()
@@ -204,7 +207,7 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 	require.NoError(m, err)
 	var last string
 	for i := range 3 {
-		last, err = Quarantine(m.dir, "", QuarantineOptions{Confirmed: true, Now: now.Add(time.Duration(i) * time.Second)})
+		last, err = Quarantine(m.dir, "", QuarantineOptions{ConfirmedByQuorum: true, Now: now.Add(time.Duration(i) * time.Second)})
 		require.NoError(m, err)
 	}
 	kept := func(want ...string) {
@@ -214,14 +217,14 @@ func TestQuarantine_IsBoundedAndCounted(t *testing.T) {
 		}
 	}
 	kept(byOperator, last)
-	if times, err := Repairs(m.dir); len(times) != 3 || err != nil {
+	if times, err := RepairTimes(m.dir); len(times) != 3 || err != nil {
 		t.Errorf("repairs = %v, %v; want 3", times, err)
 	}
 	_, err = TrimQuarantine(m.dir, "", now.Add(2*QuarantineRetention))
 	require.NoError(m, err)
 	kept(byOperator)
-	if require.NoError(m, m.open()); m.log.Last() != 0 || m.log.IsIntact() {
-		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.Last(), m.log.IsIntact())
+	if require.NoError(m, m.open()); m.log.LastZxid() != 0 || m.log.IsIntact() {
+		t.Errorf("last zxid = %v, intact = %v; want an empty log that is not intact", m.log.LastZxid(), m.log.IsIntact())
 	}
 }
 
@@ -235,8 +238,8 @@ func TestScrub_FindsDamageInEveryFile(t *testing.T) {
 	for _, pattern := range []string{"voters", "state/*.ldb", "state/MANIFEST-*", "state/CURRENT", "log/*.ldb", "log/MANIFEST-*", "log/segment.1/*.log", "log/segment.2/*.log"} {
 		file := disktest.LastFile(t, filepath.Join(m.dir, metadata.DirName), pattern)
 		intact := m.read(file)
-		for name, fault := range map[string]func([]byte) []byte{"flipped": disktest.Flip(func(int) int { return 12 }), "cut": func(b []byte) []byte { return b[:10] }} {
-			disktest.Edit(t, file, fault)
+		for name, fault := range map[string]func([]byte) []byte{"flipped": disktest.FlipBit(func(int) int { return 12 }), "cut": func(b []byte) []byte { return b[:10] }} {
+			disktest.EditFile(t, file, fault)
 			if err := scrub(); !errors.Is(err, diskerr.ErrDamaged) {
 				t.Errorf("%s %s: %v, want ErrDamaged", pattern, name, err)
 			}
@@ -251,7 +254,7 @@ func TestScrub_IgnoresFilesThatComeAndGo(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		for i, e := range disktest.Entries(rand.New(rand.NewSource(2)), wire.MakeZxid(2, 1), 300, 1000) {
+		for i, e := range disktest.RandomEntries(rand.New(rand.NewSource(2)), wire.MakeZxid(2, 1), 300, 1000) {
 			if err = errors.Join(err, m.log.Append([]schema.Entry{e}, e.Zxid-1)); i%20 == 19 {
 				err = errors.Join(err, m.state.Commit(&snapshot.Checkpoint{Zxid: e.Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: e.Data})}), m.log.Trim(e.Zxid))
 			}

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestChunks_ConcatenateToWholeBody: the concatenated chunks equal the body encoded at once, their total length is Size, and no
+// TestChunkedBody_ChunksConcatenateToWholeBody: the concatenated chunks equal the body encoded at once, their total length is Size, and no
 // chunk is much larger than ChunkSize.
-func TestChunks_ConcatenateToWholeBody(t *testing.T) {
+func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 	names := func(n int) (v []string) {
 		for i := range n {
 			v = append(v, fmt.Sprintf("%0*d", i%90, i))
@@ -58,8 +58,8 @@ func TestChunks_ConcatenateToWholeBody(t *testing.T) {
 	}
 }
 
-// TestChunks_WeightReflectsMemory: a body that takes much memory has a high Weight.
-func TestChunks_WeightReflectsMemory(t *testing.T) {
+// TestChunkedBody_WeightReflectsMemoryUse: a body that takes much memory has a high Weight.
+func TestChunkedBody_WeightReflectsMemoryUse(t *testing.T) {
 	paths := &PathsReply{}
 	paths.Add(PathList{"/", make([]string, 100)})
 	for _, p := range []ChunkedBody{&DataReply{Data: make([]byte, 1000)}, &NamesReply{Names: strings.Split(strings.Repeat("x,", 100), ",")},

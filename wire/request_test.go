@@ -47,8 +47,8 @@ func TestRequest_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestRequest_SamplesHaveEveryOperation: there is a sample for every operation that has a request.
-func TestRequest_SamplesHaveEveryOperation(t *testing.T) {
+// TestSampleRequests_CoverEveryOperation: there is a sample for every operation that has a request.
+func TestSampleRequests_CoverEveryOperation(t *testing.T) {
 	seen := map[OpCode]bool{}
 	for _, r := range sampleRequests() {
 		seen[r.Op()] = true
@@ -142,7 +142,7 @@ func TestRequest_BytesOnTheWire(t *testing.T) {
 	}
 }
 
-func TestDecodeRequest_UnknownOperations(t *testing.T) {
+func TestDecodeRequest_RejectsUnknownOperations(t *testing.T) {
 	for _, op := range []OpCode{OpNotification, 10, 50, 127, 128, 499, 508, 1000, -1, -2, -14, -15, -16, -100, 1<<31 - 1, -1 << 31} {
 		r, err := DecodeRequest(op, make([]byte, 64))
 		var unknown UnknownOp
@@ -152,7 +152,7 @@ func TestDecodeRequest_UnknownOperations(t *testing.T) {
 	}
 }
 
-func TestDecodeRequest_NullPaths(t *testing.T) {
+func TestDecodeRequest_HandlesNullPathsLikeZooKeeper(t *testing.T) {
 	null := "ffffffff"
 	for _, c := range []struct {
 		op        OpCode
@@ -180,9 +180,9 @@ func TestDecodeRequest_NullPaths(t *testing.T) {
 	}
 }
 
-// TestDecodeRequest_MultiWithoutACL: in a multi, the ACL of a create may be empty, but not null. That of a
+// TestDecodeRequest_RejectsNullACLInMulti: in a multi, the ACL of a create may be empty, but not null. That of a
 // createTTL may be null.
-func TestDecodeRequest_MultiWithoutACL(t *testing.T) {
+func TestDecodeRequest_RejectsNullACLInMulti(t *testing.T) {
 	for _, c := range []struct {
 		op      OpCode
 		acl     string
@@ -200,9 +200,9 @@ func TestDecodeRequest_MultiWithoutACL(t *testing.T) {
 	}
 }
 
-// TestDecodeRequest_NullACLAfterAnotherError: a null ACL is not reported if ZooKeeper refuses the multi because
+// TestDecodeRequest_EarlierMultiErrorHidesNullACL: a null ACL is not reported if ZooKeeper refuses the multi because
 // of an earlier operation.
-func TestDecodeRequest_NullACLAfterAnotherError(t *testing.T) {
+func TestDecodeRequest_EarlierMultiErrorHidesNullACL(t *testing.T) {
 	read, remove := &GetData{Path: "/a"}, &Delete{Path: "/a"}
 	for _, c := range []struct {
 		before []Request
@@ -221,7 +221,7 @@ func TestDecodeRequest_NullACLAfterAnotherError(t *testing.T) {
 	}
 }
 
-func TestDecodeRequest_ACLs(t *testing.T) {
+func TestDecodeRequest_AcceptsOnlyWellFormedACLs(t *testing.T) {
 	create := func(acl string) error {
 		_, err := DecodeRequest(OpCreate, unhex(t, "00000002 2f61 ffffffff"+acl+"00000000"))
 		return err
@@ -241,7 +241,7 @@ func TestDecodeRequest_ACLs(t *testing.T) {
 	}
 }
 
-func TestDecodeRequest_Multi(t *testing.T) {
+func TestDecodeRequest_AcceptsOnlyWellFormedMultis(t *testing.T) {
 	end := "ffffffff 01 ffffffff"
 	for _, c := range []struct {
 		body string
@@ -269,7 +269,7 @@ func TestDecodeRequest_Multi(t *testing.T) {
 	}
 }
 
-func TestDecoder_NotUTF8IsReplaced(t *testing.T) {
+func TestDecoder_ReplacesInvalidUTF8(t *testing.T) {
 	d := NewDecoder([]byte{0, 0, 0, 3, 'a', 0xff, 'b'})
 	if s := d.String(); s != "a\uFFFDb" || d.Err() != nil || d.Left() != 0 {
 		t.Errorf("decoded %q, %v; want the invalid byte replaced by U+FFFD, and no input left", s, d.Err())
@@ -298,7 +298,7 @@ func TestDecoder_BuffersAliasFrame(t *testing.T) {
 	}
 }
 
-func TestEncoder_Frames(t *testing.T) {
+func TestEncoder_PrefixesFramesWithLength(t *testing.T) {
 	e := NewEncoder(make([]byte, 0, 4))
 	e.RequestFrame(1, &Ping{})
 	outer := e.BeginFrame()

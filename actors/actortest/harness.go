@@ -75,14 +75,14 @@ func (s *Harness) Start(kind string, producer actor.Producer) {
 	s.t.Cleanup(func() { _ = s.system.Root.StopFuture(s.Parent.PID).Wait() }) // a failure to stop is ignored: the test has failed already
 }
 
-// Tell sends the actor under test a message.
-func (s *Harness) Tell(m any) { s.Send(s.Actor, m) }
+// SendToActor sends the actor under test a message.
+func (s *Harness) SendToActor(m any) { s.Send(s.Actor, m) }
 
 // Send sends any actor a message.
 func (s *Harness) Send(to *actor.PID, m any) { s.system.Root.Send(to, m) }
 
-// Next returns the next message that a Recorder has got. The test fails unless it is a T.
-func Next[T any](r *Recorder) T {
+// NextMessage returns the next message that a Recorder has got. The test fails unless it is a T.
+func NextMessage[T any](r *Recorder) T {
 	r.t.Helper()
 	select {
 	case m := <-r.got:
@@ -108,11 +108,11 @@ func (s *Harness) Senders(ids ...wire.ServerID) (*role.Senders, map[wire.ServerI
 	return senders, servers
 }
 
-// Sent returns the next message to another server. The test fails unless it is a T, and the only message in its
+// NextPeerMessage returns the next message to another server. The test fails unless it is a T, and the only message in its
 // role.Send.
-func Sent[T peermsg.PeerMessage](r *Recorder) T {
+func NextPeerMessage[T peermsg.PeerMessage](r *Recorder) T {
 	r.t.Helper()
-	send := Next[*role.Send](r)
+	send := NextMessage[*role.Send](r)
 	if len(send.Messages) != 1 {
 		r.t.Fatalf("%s got %d messages in one send, want 1", r.name, len(send.Messages))
 	}

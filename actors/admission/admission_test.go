@@ -20,10 +20,10 @@ import (
 )
 
 func open(c *Controller, address string) *Conn {
-	return c.Open(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: address}})
+	return c.OpenConn(netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: address}})
 }
 
-func reads(n int) Batch { return Batch{Requests: n, Operations: n, Local: true} }
+func reads(n int) Batch { return Batch{Requests: n, Operations: n, AnsweredLocally: true} }
 
 // compete runs closed-loop connections against one simulated CPU, and returns the operations that each address got.
 // It must run in a synctest bubble.
@@ -34,7 +34,7 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 	for address, n := range connections {
 		for range n {
 			conn := open(c, address)
-			time.AfterFunc(d, conn.Shut)
+			time.AfterFunc(d, conn.StopAdmitting)
 			wg.Go(func() {
 				defer conn.Close()
 				for a, ok := conn.Admit(b, time.Now()); ok; a, ok = conn.Admit(b, time.Now()) {
@@ -56,7 +56,7 @@ func compete(c *Controller, b Batch, connections map[string]int, d time.Duration
 	return done
 }
 
-func TestController_SharesDoNotDependOnConnections(t *testing.T) {
+func TestController_FairShareIgnoresConnectionCount(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		local  bool
@@ -70,12 +70,12 @@ func TestController_SharesDoNotDependOnConnections(t *testing.T) {
 		{"disabled", true, fair.Policy{Disabled: true}, 10.0 / 210},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			control := New(Options{Outstanding: 400, Policy: c.policy})
-			done := compete(control, Batch{Requests: 50, Operations: 50, Local: c.local}, map[string]int{"10.0.0.1": 10, "10.0.0.2": 200}, 2*time.Second, func() {})
+			control := New(Options{MaxOutstanding: 400, Policy: c.policy})
+			done := compete(control, Batch{Requests: 50, Operations: 50, AnsweredLocally: c.local}, map[string]int{"10.0.0.1": 10, "10.0.0.2": 200}, 2*time.Second, func() {})
 			if got := float64(done["10.0.0.1"]) / float64(done["10.0.0.1"]+done["10.0.0.2"]); got < c.want-0.05 || got > c.want+0.05 {
 				t.Errorf("%s: share of 10 connections beside 200 = %.2f, want %.2f", c.name, got, c.want)
 			}
-			if held := control.Held(CPU) + control.Held(Pipeline); held != 0 {
+			if held := control.LaneUsage(LaneCPU) + control.LaneUsage(LaneWrites); held != 0 {
 				t.Errorf("%s: %d units are held after all connections have closed", c.name, held)
 			}
 		})
@@ -84,7 +84,7 @@ func TestController_SharesDoNotDependOnConnections(t *testing.T) {
 
 func TestController_RateLimitHoldsAcrossConnectionsAndIsReloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := New(Options{Outstanding: 1000, Policy: fair.Policy{Limits: fair.Rules{"10.0.0.1": 100}}})
+		c := New(Options{MaxOutstanding: 1000, Policy: fair.Policy{Limits: fair.Rules{"10.0.0.1": 100}}})
 		done := compete(c, reads(1), map[string]int{"10.0.0.1": 20}, 20*time.Second, func() {
 			time.Sleep(10 * time.Second)
 			c.SetPolicy(fair.Policy{Limits: fair.Rules{"10.0.0.1": 300}})
@@ -97,43 +97,43 @@ func TestController_RateLimitHoldsAcrossConnectionsAndIsReloaded(t *testing.T) {
 
 func TestController_RepliesCountAgainstTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		conn := open(New(Options{Outstanding: 1000, Policy: fair.Policy{Limits: fair.Rules{fair.Everyone: 100}}}), "10.0.0.1")
-		conn.Settle(300 * fair.UnitBytes)
-		if a, _ := conn.Admit(Batch{Requests: 1, Operations: 1, Control: true}, time.Now()); a.Throttled != 0 {
-			t.Errorf("a ping waited %v, want 0", a.Throttled)
+		conn := open(New(Options{MaxOutstanding: 1000, Policy: fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 100}}}), "10.0.0.1")
+		conn.ChargeAndRelease(300 * fair.UnitBytes)
+		if a, _ := conn.Admit(Batch{Requests: 1, Operations: 1, IsControlRequest: true}, time.Now()); a.ThrottledFor != 0 {
+			t.Errorf("a ping waited %v, want 0", a.ThrottledFor)
 		}
-		if a, _ := conn.Admit(reads(1), time.Now()); a.Throttled.Round(time.Second) != 3*time.Second {
-			t.Errorf("a read after 300 units of replies waited %v, want 3 s", a.Throttled)
+		if a, _ := conn.Admit(reads(1), time.Now()); a.ThrottledFor.Round(time.Second) != 3*time.Second {
+			t.Errorf("a read after 300 units of replies waited %v, want 3 s", a.ThrottledFor)
 		}
 	})
 }
 
-func TestController_StuckReadsDoNotBlockTheNarrowedLane(t *testing.T) {
+func TestController_StuckReadsDoNotBlockOtherClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := New(Options{Outstanding: 1 << 20})
+		c := New(Options{MaxOutstanding: 1 << 20})
 		stuck, other := open(c, "10.0.0.1"), open(c, "10.0.0.2")
 		stuck.Admit(reads(c.narrow), time.Now())
 		for i := range 100 {
 			want := map[int]time.Duration{0: stallAfter}[i]
-			a, ok := other.Admit(reads(Quantum), time.Now())
-			if !ok || a.Queued != want {
-				t.Fatalf("batch %d of another client waited %v (admitted: %v), want %v", i, a.Queued, ok, want)
+			a, ok := other.Admit(reads(MaxBatchCost), time.Now())
+			if !ok || a.QueuedFor != want {
+				t.Fatalf("batch %d of another client waited %v (admitted: %v), want %v", i, a.QueuedFor, ok, want)
 			}
 			other.Release(a.Grant)
 		}
-		if stuck.Close(); c.stale != 0 || c.Held(CPU) != 0 {
-			t.Errorf("%d stale units of %d are left, want none", c.stale, c.Held(CPU))
+		if stuck.Close(); c.stale != 0 || c.LaneUsage(LaneCPU) != 0 {
+			t.Errorf("%d stale units of %d are left, want none", c.stale, c.LaneUsage(LaneCPU))
 		}
 		time.Sleep(2 * stallAfter) // let the stall timer expire
 	})
 }
 
 func TestController_AuthenticationMovesUsageAndKeepsGrants(t *testing.T) {
-	c := New(Options{Outstanding: 10})
+	c := New(Options{MaxOutstanding: 10})
 	conn := open(c, "10.0.0.1")
-	conn.Report(Amount{3, 300}, Amount{}, Amount{})
+	conn.ReportUsage(ResourceAmount{3, 300}, ResourceAmount{}, ResourceAmount{})
 	a, _ := conn.Admit(Batch{Requests: 1, Operations: 5}, time.Now())
-	conn.Identify([]wire.ID{{Scheme: "ip", ID: "10.0.0.1"}, {Scheme: "sasl", ID: "alice"}})
+	conn.SetIdentities([]wire.ID{{Scheme: "ip", ID: "10.0.0.1"}, {Scheme: "sasl", ID: "alice"}})
 	for _, u := range c.Clients() {
 		if want := map[string]int64{"sasl:alice": 3}[u.Client]; u.Watches != want || u.Connections != want/3 {
 			t.Errorf("%s has %d watches on %d connections, want %d on %d", u.Client, u.Watches, u.Connections, want, want/3)
@@ -141,17 +141,17 @@ func TestController_AuthenticationMovesUsageAndKeepsGrants(t *testing.T) {
 	}
 	conn.Release(a.Grant)
 	conn.Close()
-	if c.tick(time.Hour); c.Held(Pipeline) != 0 || len(c.clients) != 0 || c.guard.total != 0 {
-		t.Errorf("%d units, %d clients and %d bytes are left, want none", c.Held(Pipeline), len(c.clients), c.guard.total)
+	if c.tick(time.Hour); c.LaneUsage(LaneWrites) != 0 || len(c.clients) != 0 || c.guard.total != 0 {
+		t.Errorf("%d units, %d clients and %d bytes are left, want none", c.LaneUsage(LaneWrites), len(c.clients), c.guard.total)
 	}
 }
 
 // pressured returns a Controller whose process needs a percentage of 100 MB, apart from what clients add.
 func pressured(percent int64, log *bytes.Buffer) *Controller {
-	return New(Options{Outstanding: 10, FullAt: 90, Log: zerolog.New(log), Memory: func() Memory { return Memory{Needed: percent * 1e6, Limit: 100e6} }})
+	return New(Options{MaxOutstanding: 10, MemoryFullPercent: 90, Log: zerolog.New(log), SampleMemory: func() Memory { return Memory{UsedBytes: percent * 1e6, LimitBytes: 100e6} }})
 }
 
-func TestMemory_LargestHolderIsRefusedAndThenEvicted(t *testing.T) {
+func TestMemoryPressure_LargestConsumerIsRefusedThenEvicted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		c, evicted := pressured(30, &log), map[string]error{}
@@ -161,16 +161,16 @@ func TestMemory_LargestHolderIsRefusedAndThenEvicted(t *testing.T) {
 		}
 		hold := func(name string, megabytes int64) {
 			time.Sleep(checkInterval)
-			conns[name].Report(Amount{megabytes * 1000, megabytes * 1e6}, Amount{}, Amount{})
+			conns[name].ReportUsage(ResourceAmount{megabytes * 1000, megabytes * 1e6}, ResourceAmount{}, ResourceAmount{})
 		}
 		hold("same address", 1)
 		hold("other", 10)
-		if hold("leaker", 35); conns["leaker"].Refuses(Watches) {
+		if hold("leaker", 35); conns["leaker"].IsRefused(Watches) {
 			t.Error("refused at 76 %, want no refusal below 80 %")
 		}
 		hold("leaker", 40)
 		for name, conn := range conns {
-			if got := conn.Refuses(Watches); got != (name == "leaker") || conn.Refuses(Ephemerals) || conn.RefuseSession() != nil {
+			if got := conn.IsRefused(Watches); got != (name == "leaker") || conn.IsRefused(Ephemerals) || conn.CheckNewSession() != nil {
 				t.Errorf("%s: watches refused = %v, want only the leaker's watches refused", name, got)
 			}
 		}
@@ -179,28 +179,28 @@ func TestMemory_LargestHolderIsRefusedAndThenEvicted(t *testing.T) {
 		}
 		hold("other", 16)
 		var why *disconnects.Error
-		if !errors.As(evicted["leaker"], &why) || why.Reason != Evicted || len(evicted) != 1 {
+		if !errors.As(evicted["leaker"], &why) || why.Reason != ReasonEvicted || len(evicted) != 1 {
 			t.Errorf("evicted at 87 %% = %v, want the leaker only", evicted)
 		}
-		if c.tick(time.Minute); c.guard.culprit != nil || len(evicted) != 1 {
-			t.Errorf("after the eviction %v is refused and %v are evicted, want no more of either", c.guard.culprit, evicted)
+		if c.tick(time.Minute); c.guard.refusedClient != nil || len(evicted) != 1 {
+			t.Errorf("after the eviction %v is refused and %v are evicted, want no more of either", c.guard.refusedClient, evicted)
 		}
 	})
 }
 
-func TestMemory_SteadyHolderIsSparedWhenDataFillTheMemory(t *testing.T) {
+func TestMemoryPressure_SparesClientsWithStableUsage(t *testing.T) {
 	needed := int64(50e6)
-	c := New(Options{FullAt: 90, Log: zerolog.Nop(), Memory: func() Memory { return Memory{Needed: needed, Limit: 100e6} }})
+	c := New(Options{MemoryFullPercent: 90, Log: zerolog.Nop(), SampleMemory: func() Memory { return Memory{UsedBytes: needed, LimitBytes: 100e6} }})
 	conn := open(c, "10.0.0.1")
 	conn.SetHooks(Hooks{Evict: func(why error) { t.Errorf("evicted: %v", why) }})
-	conn.Report(Amount{6000, 6e6}, Amount{}, Amount{})
+	conn.ReportUsage(ResourceAmount{6000, 6e6}, ResourceAmount{}, ResourceAmount{})
 	c.tick(time.Minute)
 	needed = 95e6
-	if c.tick(2 * time.Minute); conn.Refuses(Watches) {
+	if c.tick(2 * time.Minute); conn.IsRefused(Watches) {
 		t.Error("a client that has held 6 % all along is refused")
 	}
-	conn.Report(Amount{8500, 85e5}, Amount{}, Amount{})
-	if c.tick(3 * time.Minute); !conn.Refuses(Watches) {
+	conn.ReportUsage(ResourceAmount{8500, 85e5}, ResourceAmount{}, ResourceAmount{})
+	if c.tick(3 * time.Minute); !conn.IsRefused(Watches) {
 		t.Error("a client that has gained 2.5 % while memory is short is not refused")
 	}
 }
@@ -210,28 +210,28 @@ func TestMemory_LeakedSessionsCountUntilTheyTimeOut(t *testing.T) {
 		c := pressured(78, new(bytes.Buffer))
 		for i := range 10_000 {
 			conn := open(c, "10.0.0.1")
-			conn.Attach(wire.SessionID(i+1), 30*time.Second, true)
+			conn.SetSession(wire.SessionID(i+1), 30*time.Second, true)
 			conn.Close()
 		}
 		leaker, other := open(c, "10.0.0.1"), open(c, "10.0.0.2")
-		if c.tick(time.Second); leaker.RefuseSession() == nil || other.RefuseSession() != nil {
-			t.Errorf("refusals = %v and %v, want only the leaker refused", leaker.RefuseSession(), other.RefuseSession())
+		if c.tick(time.Second); leaker.CheckNewSession() == nil || other.CheckNewSession() != nil {
+			t.Errorf("refusals = %v and %v, want only the leaker refused", leaker.CheckNewSession(), other.CheckNewSession())
 		}
-		if c.tick(32 * time.Second); leaker.RefuseSession() != nil {
+		if c.tick(32 * time.Second); leaker.CheckNewSession() != nil {
 			t.Error("the leaker is refused after its sessions have timed out")
 		}
 	})
 }
 
-func TestPathTable_FoldsUniquePathsAndKeepsHotOnes(t *testing.T) {
+func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
 	table, rnd := PathTable{}, rand.New(rand.NewPCG(1, 1))
 	for i := range 20_000 {
 		table.Add(PathUsage{Path: []string{"/app/hot", fmt.Sprint("/jobs/queue/", rnd.Int())}[i%2], Requests: 1})
 		if len(table) > maxPaths {
-			table.Fold(maxPaths / 4)
+			table.CollapseTo(maxPaths / 4)
 		}
 	}
-	table.Fold(10)
+	table.CollapseTo(10)
 	rows, sum := table.Rows(), 0.0
 	for _, u := range rows {
 		sum += u.Requests
@@ -243,7 +243,7 @@ func TestPathTable_FoldsUniquePathsAndKeepsHotOnes(t *testing.T) {
 
 // TestController_BacklogPassesThePollGate uses the real gate, which a synctest bubble can't have.
 func TestController_BacklogPassesThePollGate(t *testing.T) {
-	c := New(Options{Outstanding: 1000})
+	c := New(Options{MaxOutstanding: 1000})
 	c.Start()
 	defer c.Stop()
 	var all sync.WaitGroup
@@ -252,7 +252,7 @@ func TestController_BacklogPassesThePollGate(t *testing.T) {
 		all.Go(func() {
 			defer conn.Close()
 			for range 100 {
-				a, ok := conn.Admit(reads(Quantum), time.Now())
+				a, ok := conn.Admit(reads(MaxBatchCost), time.Now())
 				if !ok {
 					t.Error("a batch is refused, want it admitted")
 				}
@@ -265,7 +265,7 @@ func TestController_BacklogPassesThePollGate(t *testing.T) {
 
 func TestController_WritesThroughOtherServersCountAsContention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := New(Options{Outstanding: 1000})
+		c := New(Options{MaxOutstanding: 1000})
 		open(c, "10.0.0.1").Admit(reads(1), time.Now())
 		for _, writer := range []string{"10.0.0.1", "10.0.0.2"} {
 			c.ObserveCommit([]wire.ID{{Scheme: "ip", ID: writer}})

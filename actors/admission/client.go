@@ -15,7 +15,7 @@ const forgetAfter = 10 * time.Second
 type client struct {
 	id     fair.Client
 	flows  [lanes]fair.Flow[*waiter]
-	bucket fair.Bucket
+	bucket fair.TokenBucket
 	limit  atomic.Int64  // the client's rate limit, which is the token bucket's rate
 	gate   chan struct{} // held by the connection that is next to pass the rate limit; the others queue for it
 	conns  int

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// WaitTick is the interval at which a waiting reader calls Hooks.Waiting. In a lane's queue, it does so only
+// WaitTick is the interval at which a waiting reader calls Hooks.OnWaiting. In a lane's queue, it does so only
 // ticksPerTimeout times per session timeout, if that is less often.
 const WaitTick = 200 * time.Millisecond
 
@@ -27,9 +27,9 @@ const (
 
 // Hooks connect a Conn to its connection. Any may be nil.
 type Hooks struct {
-	// Waiting is called on the reader's goroutine at each WaitTick of a wait. If a rate limit is the cause, a result of true
+	// OnWaiting is called on the reader's goroutine at each WaitTick of a wait. If a rate limit is the cause, a result of true
 	// waives the limit for this batch.
-	Waiting func(now time.Time, rateLimited bool) (waive bool)
+	OnWaiting func(now time.Time, rateLimited bool) (waive bool)
 	// Evict closes the connection. It must not block.
 	Evict func(why error)
 }
@@ -78,9 +78,9 @@ type Batch struct {
 	Operations       int // the sum of wire.Cost
 	Bytes            int
 	ReplyCost        int  // estimated cost of the replies' bytes
-	Local            bool // the server answers all of them without the leader, and without delay
-	Control          bool // a lone ping, authentication or close, which queues only behind its own connection, or in a flood
-	Prepaid          bool // a large request that has passed Throttle
+	AnsweredLocally  bool // the server answers all of them without the leader, and without delay
+	IsControlRequest bool // a lone ping, authentication or close, which queues only behind its own connection, or in a flood
+	AlreadyThrottled bool // a large request that has passed Throttle
 	NewSession       bool // a connect request that creates a session
 }
 
@@ -107,8 +107,8 @@ func (w *waiter) admitted() bool {
 	return wanted
 }
 
-// Open adds a connection from an address, with the identities that it has before it authenticates.
-func (c *Controller) Open(remote netip.AddrPort, ids []wire.ID) *Conn {
+// OpenConn adds a connection from an address, with the identities that it has before it authenticates.
+func (c *Controller) OpenConn(remote netip.AddrPort, ids []wire.ID) *Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.opened++
@@ -126,8 +126,8 @@ func (n *Conn) SetHooks(h Hooks) {
 	n.hooks = h
 }
 
-// Identify replaces the connection's identities, which may move it to another client.
-func (n *Conn) Identify(ids []wire.ID) {
+// SetIdentities replaces the connection's identities, which may move it to another client.
+func (n *Conn) SetIdentities(ids []wire.ID) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if n.ids = ids; !n.closed {
@@ -135,8 +135,8 @@ func (n *Conn) Identify(ids []wire.ID) {
 	}
 }
 
-// Attach records the connection's session. created says that the session is new.
-func (n *Conn) Attach(session wire.SessionID, timeout time.Duration, created bool) {
+// SetSession records the connection's session. created says that the session is new.
+func (n *Conn) SetSession(session wire.SessionID, timeout time.Duration, created bool) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.session, n.timeout, n.created = session, timeout, created
@@ -165,33 +165,33 @@ func (n *Conn) assign(now time.Duration) {
 func (n *Conn) MaxBatch() int {
 	const batchesPerSecond = 100
 	if limit := n.client.Load().limit.Load(); limit > 0 {
-		return int(min(max(limit/batchesPerSecond, 1), Quantum))
+		return int(min(max(limit/batchesPerSecond, 1), MaxBatchCost))
 	}
-	return Quantum
+	return MaxBatchCost
 }
 
 // Admission is the result of Admit.
 type Admission struct {
 	Grant
-	Queued, Throttled time.Duration // how long the batch has waited for its lane, and for the client's rate limit
+	QueuedFor, ThrottledFor time.Duration // how long the batch has waited for its lane, and for the client's rate limit
 }
 
 // Admit waits until a batch that was read at a given time may enter the server. It reports false once the connection is shut.
 func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	c, price := n.c, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
-	if cl := n.client.Load(); !b.Control && !b.NewSession && !b.Prepaid && cl.limit.Load() > 0 {
-		if a.Throttled, ok = n.throttle(cl, price); !ok {
+	if cl := n.client.Load(); !b.IsControlRequest && !b.NewSession && !b.AlreadyThrottled && cl.limit.Load() > 0 {
+		if a.ThrottledFor, ok = n.throttle(cl, price); !ok {
 			return a, false
 		}
 	}
-	now := at.Sub(c.started) + a.Throttled
+	now := at.Sub(c.started) + a.ThrottledFor
 	c.mu.Lock()
 	cl := n.client.Load()
 	n.count(cl, b, price)
-	if b.Prepaid && cl.limit.Load() > 0 {
+	if b.AlreadyThrottled && cl.limit.Load() > 0 {
 		cl.bucket.Spend(float64(b.Operations), time.Since(c.started))
 	}
-	if ok = !n.shut; !ok || b.Control && len(n.grants) == 0 && !cl.bursts(now) {
+	if ok = !n.shut; !ok || b.IsControlRequest && len(n.grants) == 0 && !cl.bursts(now) {
 		c.mu.Unlock()
 		return a, ok
 	}
@@ -202,7 +202,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 		return a, true
 	}
 	a.Grant = n.price(b)
-	heavy := c.contended.Load() && a.lane == CPU && (cl.bursts(now) || a.cost >= yieldCost)
+	heavy := c.contended.Load() && a.lane == LaneCPU && (cl.bursts(now) || a.cost >= yieldCost)
 	w, interval := n.acquire(&a.Grant), max(WaitTick, n.timeout/ticksPerTimeout)
 	if b.NewSession {
 		interval = 0 // there is no session to keep alive, and tens of thousands may be waiting
@@ -210,7 +210,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	c.mu.Unlock()
 	switch {
 	case w != nil:
-		a.Queued, ok = n.await(w, interval, nil)
+		a.QueuedFor, ok = n.await(w, interval, nil)
 		a.Grant = w.grant
 	case heavy:
 		// The batch would run to its end on this goroutine, and so would each of the client's other readers in turn,
@@ -240,16 +240,16 @@ func (n *Conn) Throttle(bytes int) (ok bool) {
 
 // price returns the grant that a batch needs. Without contention the lanes only bound the number of operations.
 func (n *Conn) price(b Batch) Grant {
-	lane, cost := Pipeline, b.Operations
-	if b.Local && !n.holds(Pipeline) {
-		lane = CPU
+	lane, cost := LaneWrites, b.Operations
+	if b.AnsweredLocally && !n.holds(LaneWrites) {
+		lane = LaneCPU
 	}
 	g := n.grant(lane, cost)
 	switch {
 	case !n.c.contended.Load():
 	case b.NewSession:
 		g.lane = Connects
-	case lane == CPU:
+	case lane == LaneCPU:
 		g.cost, g.prepaid = cost+b.ReplyCost+b.Bytes/fair.UnitBytes+batchOverhead, b.ReplyCost
 	default:
 		g.cost += b.ReplyCost
@@ -288,7 +288,7 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 			return waited, !shut
 		}
 		// Ask before the first wait too: a waived backlog must not take a tick for each batch.
-		if n.hooks.Waiting != nil && n.hooks.Waiting(start.Add(waited), true) {
+		if n.hooks.OnWaiting != nil && n.hooks.OnWaiting(start.Add(waited), true) {
 			return waited, true
 		}
 		timer := time.NewTimer(min(delay, WaitTick))
@@ -368,7 +368,7 @@ func (n *Conn) enqueue(w *waiter) {
 	n.c.dispatch(g.lane)
 }
 
-// await waits for a grant. Unless interval is 0, it calls Hooks.Waiting and tick at that interval.
+// await waits for a grant. Unless interval is 0, it calls Hooks.OnWaiting and tick at that interval.
 func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)) (waited time.Duration, ok bool) {
 	start := time.Now()
 	var ticks <-chan time.Time
@@ -387,8 +387,8 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 			n.c.totals.Queued += waited
 			return waited, ok
 		case now := <-ticks:
-			if n.hooks.Waiting != nil && !n.Shutting() {
-				n.hooks.Waiting(now, false)
+			if n.hooks.OnWaiting != nil && !n.IsStopped() {
+				n.hooks.OnWaiting(now, false)
 			}
 			if tick != nil {
 				tick(now)
@@ -402,7 +402,7 @@ func (n *Conn) TryEventTurn() (Grant, bool) {
 	if !n.c.contended.Load() {
 		return Grant{}, true
 	}
-	return n.TryAcquire(CPU, eventCost)
+	return n.TryAcquire(LaneCPU, eventCost)
 }
 
 // AcquireWriteTurn asks for a turn at writing to the socket, without blocking. If the result is false, the caller may write at
@@ -418,9 +418,9 @@ func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
 		c.mu.Unlock()
 		return false
 	}
-	w := &waiter{conn: n, grant: n.grant(CPU, eventCost), turn: turn}
+	w := &waiter{conn: n, grant: n.grant(LaneCPU, eventCost), turn: turn}
 	if bulk {
-		w.grant.cost, w.grant.prepaid = Quantum, Quantum
+		w.grant.cost, w.grant.prepaid = MaxBatchCost, MaxBatchCost
 	}
 	if !n.tryAcquire(&w.grant) {
 		n.enqueue(w)

@@ -19,26 +19,26 @@ type Lane uint8
 
 // The lanes.
 const (
-	// CPU admits reads that this server answers at once, and turns at writing large replies and bursts of events.
-	CPU Lane = iota
-	// Pipeline admits writes, and whatever else waits for the leader or behind a write. The leader schedules the writes
+	// LaneCPU admits reads that this server answers at once, and turns at writing large replies and bursts of events.
+	LaneCPU Lane = iota
+	// LaneWrites admits writes, and whatever else waits for the leader or behind a write. The leader schedules the writes
 	// of all servers once more: see fair.WriteScheduler.
-	Pipeline
+	LaneWrites
 	// Connects admits the creation of sessions under contention, so that a storm of them does not queue ahead of writes.
 	Connects
-	// Large admits the bytes of large requests in flight.
-	Large
-	// QuickArrival and SlowArrival admit the bytes of large requests that are still being received.
-	QuickArrival
-	SlowArrival
+	// LaneLargeRequests admits the bytes of large requests in flight.
+	LaneLargeRequests
+	// LaneFastUploads and LaneSlowUploads admit the bytes of large requests that are still being received.
+	LaneFastUploads
+	LaneSlowUploads
 	lanes
 )
 
 const (
-	// Quantum is the most that a connection asks for at a time, in cost units, unless a single request costs more. It
+	// MaxBatchCost is the most that a connection asks for at a time, in cost units, unless a single request costs more. It
 	// takes a few hundred microseconds of CPU time. Under contention the CPU lane admits one quantum per CPU: anything
 	// more would wait in Go's run queue, which is first come, first served.
-	Quantum = 128
+	MaxBatchCost = 128
 	// maxConnects is the size of the lane Connects, in sessions.
 	maxConnects = 96
 	// stallAfter is how long the CPU lane may make no progress before its grants count as stale: their holders are waiting
@@ -50,14 +50,14 @@ const (
 
 // Options configure a Controller.
 type Options struct {
-	Outstanding  int // size of the CPU and Pipeline lanes (globalOutstandingLimit)
-	LargeBytes   int // size of the Large lane
-	ArrivalBytes int // size of both arrival lanes together
-	Policy       fair.Policy
-	// Memory samples the process's memory. If it is nil, or FullAt is 0, clients may hold any amount.
-	Memory func() Memory
-	FullAt int // percentage of the memory limit at which writes are refused for everybody (memory.fullAt)
-	Log    zerolog.Logger
+	MaxOutstanding       int // size of the CPU and LaneWrites lanes (globalOutstandingLimit)
+	MaxLargeRequestBytes int // size of the LaneLargeRequests lane
+	MaxUploadBytes       int // size of both arrival lanes together
+	Policy               fair.Policy
+	// SampleMemory samples the process's memory. If it is nil, or MemoryFullPercent is 0, clients may hold any amount.
+	SampleMemory      func() Memory
+	MemoryFullPercent int // percentage of the memory limit at which writes are refused for everybody (memory.fullAt)
+	Log               zerolog.Logger
 }
 
 // Controller is shared by all connections of a server. Any goroutine may call its methods.
@@ -66,7 +66,7 @@ type Controller struct {
 	started   time.Time
 	narrow    int // size of the CPU lane under contention
 	policy    atomic.Pointer[fair.Policy]
-	contended atomic.Bool // see fair.Contention; false while fairness is disabled
+	contended atomic.Bool // see fair.ContentionDetector; false while fairness is disabled
 
 	mu         sync.Mutex
 	lanes      [lanes]*fair.Queue[*waiter]
@@ -74,7 +74,7 @@ type Controller struct {
 	conns      map[*Conn]struct{}
 	opened     uint64
 	everyone   client // owns all requests in the lanes while fairness is disabled
-	contention fair.Contention
+	contention fair.ContentionDetector
 	progress   bool        // the CPU lane has had a release since the stall timer was set
 	epoch      uint32      // number of stalls. Grants of the CPU lane from earlier epochs are stale
 	stale      int         // Invariant: the sum of the stale grants
@@ -92,15 +92,15 @@ type Controller struct {
 // New returns a Controller. Rates are computed only between Start and Stop.
 func New(o Options) *Controller {
 	c := &Controller{o: o, started: time.Now(), clients: make(map[fair.Client]*client), conns: make(map[*Conn]struct{}),
-		narrow: min(o.Outstanding, Quantum*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
+		narrow: min(o.MaxOutstanding, MaxBatchCost*min(runtime.NumCPU(), runtime.GOMAXPROCS(0)))}
 	c.policy.Store(&o.Policy)
 	for lane, options := range [lanes]fair.Options{
-		CPU:          {Discipline: fair.ByService, Limit: o.Outstanding, Overcommit: true, Burst: 32 * Quantum},
-		Pipeline:     {Discipline: fair.ByOccupancy, Limit: o.Outstanding, Overcommit: true},
-		Connects:     {Discipline: fair.ByOccupancy, Limit: maxConnects},
-		Large:        {Discipline: fair.ByOccupancy, Limit: o.LargeBytes},
-		QuickArrival: {Discipline: fair.ByOccupancy, Limit: o.ArrivalBytes / 4},
-		SlowArrival:  {Discipline: fair.ByOccupancy, Limit: o.ArrivalBytes - o.ArrivalBytes/4},
+		LaneCPU:           {Discipline: fair.ByService, Limit: o.MaxOutstanding, Overcommit: true, Burst: 32 * MaxBatchCost},
+		LaneWrites:        {Discipline: fair.ByOccupancy, Limit: o.MaxOutstanding, Overcommit: true},
+		Connects:          {Discipline: fair.ByOccupancy, Limit: maxConnects},
+		LaneLargeRequests: {Discipline: fair.ByOccupancy, Limit: o.MaxLargeRequestBytes},
+		LaneFastUploads:   {Discipline: fair.ByOccupancy, Limit: o.MaxUploadBytes / 4},
+		LaneSlowUploads:   {Discipline: fair.ByOccupancy, Limit: o.MaxUploadBytes - o.MaxUploadBytes/4},
 	} {
 		c.lanes[lane] = fair.NewQueue[*waiter](options)
 	}
@@ -186,11 +186,11 @@ func (c *Controller) ObserveCommit(ids []wire.ID) {
 	c.checkContention(now)
 }
 
-// Held returns how much of a lane is in use.
-func (c *Controller) Held(lane Lane) int {
+// LaneUsage returns how much of a lane is in use.
+func (c *Controller) LaneUsage(lane Lane) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lanes[lane].Held()
+	return c.lanes[lane].InFlight()
 }
 
 func (c *Controller) checkContention(now time.Duration) {
@@ -201,17 +201,17 @@ func (c *Controller) checkContention(now time.Duration) {
 }
 
 func (c *Controller) resizeCPU() {
-	size := c.o.Outstanding
+	size := c.o.MaxOutstanding
 	if c.contended.Load() {
 		size = min(size, c.narrow+c.stale)
 	}
-	c.lanes[CPU].SetLimit(size)
-	c.dispatch(CPU)
+	c.lanes[LaneCPU].SetLimit(size)
+	c.dispatch(LaneCPU)
 }
 
 // watchStall runs a timer for as long as requests wait for the narrowed CPU lane.
 func (c *Controller) watchStall() {
-	if c.stallTimer != nil || c.narrow+c.stale >= c.o.Outstanding || !c.contended.Load() || !c.lanes[CPU].Backlogged() {
+	if c.stallTimer != nil || c.narrow+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
 		return
 	}
 	c.progress = false
@@ -219,7 +219,7 @@ func (c *Controller) watchStall() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.stallTimer = nil; !c.progress {
-			c.epoch, c.stale = c.epoch+1, c.lanes[CPU].Held()
+			c.epoch, c.stale = c.epoch+1, c.lanes[LaneCPU].InFlight()
 		}
 		c.resizeCPU()
 	})
@@ -228,19 +228,19 @@ func (c *Controller) watchStall() {
 // dispatch admits the waiters for which a lane has room.
 func (c *Controller) dispatch(lane Lane) {
 	q := c.lanes[lane]
-	for q.Backlogged() && (lane != CPU || !c.pauseCPU()) {
+	for q.Backlogged() && (lane != LaneCPU || !c.pauseCPU()) {
 		w, ok := q.Next()
 		if !ok {
 			break
 		}
-		if lane == CPU {
+		if lane == LaneCPU {
 			c.unpolled += w.grant.cost
 		}
 		if !w.admitted() {
 			q.Release(&w.grant.owner.flows[lane], w.grant.cost)
 		}
 	}
-	if lane == CPU {
+	if lane == LaneCPU {
 		c.watchStall()
 	}
 }
@@ -258,12 +258,12 @@ func (c *Controller) resumeCPU() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.paused, c.unpolled = false, 0
-	c.dispatch(CPU)
+	c.dispatch(LaneCPU)
 }
 
 func (c *Controller) release(g Grant) {
 	c.lanes[g.lane].Release(&g.owner.flows[g.lane], g.cost)
-	if g.lane == CPU {
+	if g.lane == LaneCPU {
 		if c.progress = true; g.epoch != c.epoch {
 			c.stale -= g.cost
 			c.resizeCPU()

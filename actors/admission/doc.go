@@ -7,5 +7,5 @@
 //	admin   --Clients, Paths, Sessions-->          Controller
 //
 // Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. Without
-// fair.Contention, a client is limited only by globalOutstandingLimit.
+// fair.ContentionDetector, a client is limited only by globalOutstandingLimit.
 package admission

@@ -10,8 +10,8 @@ import (
 
 // Memory is a sample of the process's memory.
 type Memory struct {
-	Needed, Limit int64 // bytes; Needed is as of the last garbage collection
-	Collections   int64
+	UsedBytes, LimitBytes int64 // bytes; UsedBytes is as of the last garbage collection
+	GCCycles              int64
 }
 
 // The thresholds are in percent of the memory limit. Both marks lie below memory.fullAt, so that the largest holder is
@@ -39,8 +39,8 @@ const (
 	evictPause = 3 * time.Second
 )
 
-// Evicted is the reason for closing a connection of the largest holder.
-const Evicted disconnects.Reason = "connection closed: memory is nearly full, and this client is the largest consumer"
+// ReasonEvicted is the reason for closing a connection of the largest holder.
+const ReasonEvicted disconnects.Reason = "connection closed: memory is nearly full, and this client is the largest consumer"
 
 // memoryGuard stops the client that holds the most memory when memory runs short.
 type memoryGuard struct {
@@ -54,12 +54,12 @@ type memoryGuard struct {
 
 	shared map[any]*sharedReply // by the key that was passed to HoldShared
 
-	short       bool    // at the last check
-	culprit     *client // is being refused; nil if nobody is
-	loggedAt    time.Duration
-	logged      *client
-	evictedAt   time.Duration
-	evictedDown int64 // total after the last eviction
+	short         bool    // at the last check
+	refusedClient *client // is being refused; nil if nobody is
+	loggedAt      time.Duration
+	logged        *client
+	evictedAt     time.Duration
+	evictedDown   int64 // total after the last eviction
 }
 
 func (c *Controller) heldChanged(bytes int64, now time.Duration) {
@@ -73,27 +73,27 @@ func (c *Controller) heldChanged(bytes int64, now time.Duration) {
 // checkMemory updates who is refused, and evicts connections if refusals have not been enough.
 func (c *Controller) checkMemory(now time.Duration) {
 	g := &c.guard
-	if c.o.Memory == nil || c.o.FullAt == 0 {
+	if c.o.SampleMemory == nil || c.o.MemoryFullPercent == 0 {
 		return
 	}
-	m := c.o.Memory()
-	if m.Collections != g.collections {
-		g.collections, g.collected = m.Collections, g.checked
+	m := c.o.SampleMemory()
+	if m.GCCycles != g.collections {
+		g.collections, g.collected = m.GCCycles, g.checked
 	}
-	g.checked, g.checkedAt, g.step = g.total, now, m.Limit/checkSteps
+	g.checked, g.checkedAt, g.step = g.total, now, m.LimitBytes/checkSteps
 	// A leak can fill the memory between two collections, so the growth since the last one is added.
-	needed, percent := m.Needed+g.total-g.collected, m.Limit/100
-	refuseAt, evictAt := MemoryThresholds(c.o.FullAt)
+	needed, percent := m.UsedBytes+g.total-g.collected, m.LimitBytes/100
+	refuseAt, evictAt := MemoryThresholds(c.o.MemoryFullPercent)
 	refuseAt, evictAt = refuseAt*percent, evictAt*percent
-	if g.culprit != nil {
+	if g.refusedClient != nil {
 		refuseAt -= hysteresis * percent
 	}
-	var culprit *client
+	var refusedClient *client
 	if g.short = needed >= refuseAt; g.short {
-		culprit = c.largestSuspect(minHolding*percent, percent, (*ResourceUsage).bytes)
+		refusedClient = c.largestSuspect(minHolding*percent, percent, (*ResourceUsage).bytes)
 	}
-	if culprit != nil || g.culprit != nil {
-		c.refuse(culprit, needed/max(percent, 1), now)
+	if refusedClient != nil || g.refusedClient != nil {
+		c.refuse(refusedClient, needed/max(percent, 1), now)
 	}
 	if needed >= evictAt && (now-g.evictedAt >= evictPause || g.evictedAt == 0 || g.total > g.evictedDown+g.step) {
 		c.evict(c.largestSuspect(2*minHolding*percent, percent, (*ResourceUsage).evictable), needed-evictAt+percent, now)
@@ -121,27 +121,27 @@ func (cl *client) leaks(r Resource) bool { return cl.held[r].Bytes*4 >= cl.held.
 
 // refuse marks the connections that are responsible for the culprit's resource usage. Several applications may share an
 // address, so a connection that holds little compared to the client's others is spared.
-func (c *Controller) refuse(culprit *client, percent int64, now time.Duration) {
+func (c *Controller) refuse(refusedClient *client, percent int64, now time.Duration) {
 	for n := range c.conns {
 		var set uint32
 		for _, r := range [...]Resource{Watches, Ephemerals} {
-			if n.client.Load() == culprit && culprit.leaks(r) && 2*n.held[r].Bytes*int64(culprit.conns) >= culprit.held[r].Bytes {
+			if n.client.Load() == refusedClient && refusedClient.leaks(r) && 2*n.held[r].Bytes*int64(refusedClient.conns) >= refusedClient.held[r].Bytes {
 				set |= 1 << r
 			}
 		}
 		n.refusing.Store(set)
 	}
 	g := &c.guard
-	g.culprit = culprit
+	g.refusedClient = refusedClient
 	switch {
-	case culprit == nil && g.logged != nil:
+	case refusedClient == nil && g.logged != nil:
 		g.logged = nil
 		c.o.Log.Info().Str("code", "client_memory_recovered").Msg("memory pressure has ended: no client is refused any longer")
-	case culprit != nil && (g.loggedAt == 0 || now-g.loggedAt >= time.Minute || culprit != g.logged && now-g.loggedAt >= 5*time.Second):
-		g.logged, g.loggedAt = culprit, now
-		r := culprit.held.largest()
-		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", culprit.id).Stringer("resource", r).
-			Int64("count", culprit.held[r].Count).Int64("bytes", culprit.held[r].Bytes).Int64("percent", percent).
+	case refusedClient != nil && (g.loggedAt == 0 || now-g.loggedAt >= time.Minute || refusedClient != g.logged && now-g.loggedAt >= 5*time.Second):
+		g.logged, g.loggedAt = refusedClient, now
+		r := refusedClient.held.largest()
+		c.o.Log.Warn().Str("code", "client_memory_refused").Stringer("holder", refusedClient.id).Stringer("resource", r).
+			Int64("count", refusedClient.held[r].Count).Int64("bytes", refusedClient.held[r].Bytes).Int64("percent", percent).
 			Msg("memory is low: the client that holds the most of this resource is refused more, and other clients are not affected; " +
 				"fix or restart that application (see troupe top), or give the server more memory")
 	}
@@ -167,42 +167,42 @@ func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 			break
 		}
 		freed := n.held
-		freed[Ephemerals] = Amount{}
+		freed[Ephemerals] = ResourceAmount{}
 		r := freed.largest()
-		n.hooks.Evict(disconnects.NewError(Evicted, "code", "client_memory_evicted", "holder", cl.id.String(), "resource", r.String(),
+		n.hooks.Evict(disconnects.NewError(ReasonEvicted, "code", "client_memory_evicted", "holder", cl.id.String(), "resource", r.String(),
 			"count", cl.held[r].Count, "bytes", cl.held[r].Bytes))
 		n.evicted = true
 		n.held.add(freed, -1)
 		cl.held.add(freed, -1)
 		c.guard.total -= freed.bytes()
-		c.totals.Evicted++
+		c.totals.ReasonEvicted++
 		bytes -= freed.bytes()
 	}
 	c.guard.evictedAt, c.guard.evictedDown = now, c.guard.total
 }
 
-// Refuses reports whether the connection may not have more watches, or more ephemerals.
-func (n *Conn) Refuses(r Resource) bool { return n.refusing.Load()&(1<<r) != 0 }
+// IsRefused reports whether the connection may not have more watches, or more ephemerals.
+func (n *Conn) IsRefused(r Resource) bool { return n.refusing.Load()&(1<<r) != 0 }
 
-// CountRefusal counts a request that has been refused because of Refuses.
+// CountRefusal counts a request that has been refused because of IsRefused.
 func (n *Conn) CountRefusal() {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.c.totals.Refused++
 }
 
-// SessionRefused is the reason for closing a connection that asks for a new session.
-const SessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions use the most"
+// ReasonSessionRefused is the reason for closing a connection that asks for a new session.
+const ReasonSessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions use the most"
 
-// RefuseSession returns why the connection may not create a session, or nil.
-func (n *Conn) RefuseSession() error {
+// CheckNewSession returns why the connection may not create a session, or nil.
+func (n *Conn) CheckNewSession() error {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	cl := n.client.Load()
 	for _, r := range [...]Resource{Sessions, Connections} {
-		if cl == n.c.guard.culprit && cl.leaks(r) {
+		if cl == n.c.guard.refusedClient && cl.leaks(r) {
 			n.c.totals.Refused++
-			return disconnects.NewError(SessionRefused, "code", "client_memory_refused", "holder", cl.id.String(), "resource", r.String(),
+			return disconnects.NewError(ReasonSessionRefused, "code", "client_memory_refused", "holder", cl.id.String(), "resource", r.String(),
 				"count", cl.held[r].Count, "bytes", cl.held[r].Bytes)
 		}
 	}

@@ -21,12 +21,12 @@ const (
 // PathUsage is the load on a path. If Subtree is set, it is the load on all paths below Path that have no row of their
 // own. The JSON names are part of the admin API.
 type PathUsage struct {
-	Path     string  `json:"path"`
-	Subtree  bool    `json:"subtree"`
-	Requests float64 `json:"requests_per_second"`
-	Bytes    float64 `json:"bytes_per_second"`
-	Wait     float64 `json:"wait_seconds_per_second"` // the average number of requests that await their reply
-	Watches  float64 `json:"watches"`
+	Path        string  `json:"path"`
+	Subtree     bool    `json:"subtree"`
+	Requests    float64 `json:"requests_per_second"`
+	Bytes       float64 `json:"bytes_per_second"`
+	MeanWaiting float64 `json:"wait_seconds_per_second"` // the average number of requests that await their reply
+	Watches     float64 `json:"watches"`
 }
 
 // Cost returns the load in cost units per second.
@@ -34,7 +34,7 @@ func (u PathUsage) Cost() float64 { return u.Requests + u.Bytes/fair.UnitBytes }
 
 // Add adds another row's measures.
 func (u *PathUsage) Add(v PathUsage) {
-	u.Requests, u.Bytes, u.Wait, u.Watches = u.Requests+v.Requests, u.Bytes+v.Bytes, u.Wait+v.Wait, u.Watches+v.Watches
+	u.Requests, u.Bytes, u.MeanWaiting, u.Watches = u.Requests+v.Requests, u.Bytes+v.Bytes, u.MeanWaiting+v.MeanWaiting, u.Watches+v.Watches
 }
 
 type pathKey struct {
@@ -66,15 +66,15 @@ func parent(path string) string {
 	return "/"
 }
 
-// Fold reduces the table to at most n rows, without changing the sums.
-func (t PathTable) Fold(n int) {
+// CollapseTo reduces the table to at most n rows, without changing the sums.
+func (t PathTable) CollapseTo(n int) {
 	var sum PathUsage
 	for _, u := range t {
 		sum.Add(u)
 	}
 	share := func(u PathUsage) float64 {
 		const tiny = 1e-9
-		return max(u.Requests/(sum.Requests+tiny), u.Bytes/(sum.Bytes+tiny), u.Wait/(sum.Wait+tiny), u.Watches/(sum.Watches+tiny))
+		return max(u.Requests/(sum.Requests+tiny), u.Bytes/(sum.Bytes+tiny), u.MeanWaiting/(sum.MeanWaiting+tiny), u.Watches/(sum.Watches+tiny))
 	}
 	for round := 0; len(t) > max(n, 1); round++ {
 		rows := slices.SortedFunc(maps.Values(t), func(a, b PathUsage) int {
@@ -98,7 +98,7 @@ func (t PathTable) Fold(n int) {
 func (t PathTable) Rows() []PathUsage {
 	rows := slices.AppendSeq(make([]PathUsage, 0, len(t)), maps.Values(t))
 	for i := range rows {
-		round(&rows[i].Requests, &rows[i].Bytes, &rows[i].Wait)
+		round(&rows[i].Requests, &rows[i].Bytes, &rows[i].MeanWaiting)
 	}
 	slices.SortFunc(rows, func(a, b PathUsage) int {
 		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(b.Watches, a.Watches), cmp.Compare(a.Path, b.Path))
@@ -128,9 +128,9 @@ func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Dur
 	if s.interval == nil {
 		s.interval = PathTable{}
 	}
-	s.interval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), Wait: n * latency.Seconds()})
+	s.interval.Add(PathUsage{Path: path, Requests: n, Bytes: n * float64(bytes), MeanWaiting: n * latency.Seconds()})
 	if len(s.interval) > maxPaths {
-		s.interval.Fold(maxPaths / 4)
+		s.interval.CollapseTo(maxPaths / 4)
 	}
 	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped
 		s.skip.Store(8*s.skip.Load() + 7)
@@ -143,7 +143,7 @@ func (s *pathSampler) rotate(elapsed time.Duration) {
 	next, perSecond := PathTable{}, 0.0
 	scaled := func(t PathTable, f float64) {
 		for _, u := range t {
-			if u.Requests, u.Bytes, u.Wait = f*u.Requests, f*u.Bytes, f*u.Wait; u.Requests >= negligible {
+			if u.Requests, u.Bytes, u.MeanWaiting = f*u.Requests, f*u.Bytes, f*u.MeanWaiting; u.Requests >= negligible {
 				next.Add(u)
 			}
 		}
@@ -153,7 +153,7 @@ func (s *pathSampler) rotate(elapsed time.Duration) {
 	for _, u := range s.interval {
 		perSecond += u.Requests / elapsed.Seconds()
 	}
-	next.Fold(maxPaths / 4)
+	next.CollapseTo(maxPaths / 4)
 	s.rates, s.interval, s.samples = next, nil, 0
 	s.skip.Store(int64(perSecond / samplesPerSecond))
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // Release returns a grant.
-func (n *Conn) Release(g Grant) { n.Settle(0, g) }
+func (n *Conn) Release(g Grant) { n.ChargeAndRelease(0, g) }
 
-// Settle charges the client for bytes that were written to it, and returns grants.
-func (n *Conn) Settle(bytes int, released ...Grant) {
+// ChargeAndRelease charges the client for bytes that were written to it, and returns grants.
+func (n *Conn) ChargeAndRelease(bytes int, released ...Grant) {
 	c := n.c
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -23,11 +23,11 @@ func (n *Conn) Settle(bytes int, released ...Grant) {
 		cl.bucket.Spend(price, time.Since(c.started))
 	}
 	if c.contended.Load() {
-		c.lanes[CPU].Charge(&cl.flows[CPU], price)
+		c.lanes[LaneCPU].Charge(&cl.flows[LaneCPU], price)
 	}
 	for _, g := range released {
 		if g.prepaid > 0 {
-			c.lanes[CPU].Charge(&g.owner.flows[CPU], -float64(g.prepaid))
+			c.lanes[LaneCPU].Charge(&g.owner.flows[LaneCPU], -float64(g.prepaid))
 		}
 		n.release(g)
 	}
@@ -50,7 +50,7 @@ func (n *Conn) hold(g *Grant) {
 	}
 }
 
-// release ignores a grant that Shut or Close has already returned.
+// release ignores a grant that StopAdmitting or Close has already returned.
 func (n *Conn) release(g Grant) {
 	i := n.find(g)
 	if i < 0 {
@@ -62,17 +62,17 @@ func (n *Conn) release(g Grant) {
 	n.c.release(g)
 }
 
-// Shutting reports whether Shut or Close has been called.
-func (n *Conn) Shutting() bool {
+// IsStopped reports whether StopAdmitting or Close has been called.
+func (n *Conn) IsStopped() bool {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	return n.shut
 }
 
-// Shut admits nothing more. The connection keeps the grants of requests that may still be at the leader: otherwise a
+// StopAdmitting admits nothing more. The connection keeps the grants of requests that may still be at the leader: otherwise a
 // client could have any number in flight by reconnecting.
-func (n *Conn) Shut() {
-	n.releaseAll(func(l Lane) bool { return l != Pipeline && l != Connects && l != Large })
+func (n *Conn) StopAdmitting() {
+	n.releaseAll(func(l Lane) bool { return l != LaneWrites && l != Connects && l != LaneLargeRequests })
 }
 
 // ReleaseAll shuts the connection and returns all of its grants.

@@ -31,11 +31,11 @@ const (
 	sessionBytes    = 400
 )
 
-// Amount is a number of things and an estimate of their memory.
-type Amount struct{ Count, Bytes int64 }
+// ResourceAmount is a number of things and an estimate of their memory.
+type ResourceAmount struct{ Count, Bytes int64 }
 
 // ResourceUsage is what a connection or a client holds of each resource.
-type ResourceUsage [resources]Amount
+type ResourceUsage [resources]ResourceAmount
 
 func (h *ResourceUsage) add(other ResourceUsage, sign int64) {
 	for r := range h {
@@ -61,8 +61,8 @@ func (h *ResourceUsage) largest() (largest Resource) {
 	return largest
 }
 
-// Report replaces what the connection holds.
-func (n *Conn) Report(watches, ephemerals, replies Amount) {
+// ReportUsage replaces what the connection holds.
+func (n *Conn) ReportUsage(watches, ephemerals, replies ResourceAmount) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	if n.closed || n.evicted {
@@ -86,21 +86,21 @@ func (n *Conn) setHoldings(h ResourceUsage, now time.Duration) {
 // resumption elsewhere, so it counts them until then in any case.
 type detached struct {
 	until time.Duration
-	Amount
+	ResourceAmount
 }
 
 // detach charges the connection's session to its address: a request for a new session comes before authentication.
 func (n *Conn) detach(now time.Duration) {
 	address := slices.DeleteFunc(slices.Clone(n.ids), func(id wire.ID) bool { return id.Scheme == "sasl" || id.Scheme == "digest" })
 	cl := n.c.clientFor(n.c.Policy().ClientOf(address), now)
-	d := detached{(now + n.timeout).Truncate(time.Second) + time.Second, Amount{1, sessionBytes + n.held[Ephemerals].Bytes}}
+	d := detached{(now + n.timeout).Truncate(time.Second) + time.Second, ResourceAmount{1, sessionBytes + n.held[Ephemerals].Bytes}}
 	i, found := slices.BinarySearchFunc(cl.detached, d, func(a, b detached) int { return int((a.until - b.until) / time.Second) })
 	if !found {
 		cl.detached = slices.Insert(cl.detached, i, detached{until: d.until})
 	}
 	cl.detached[i].Count++
 	cl.detached[i].Bytes += d.Bytes
-	cl.held.add(ResourceUsage{Sessions: d.Amount}, 1)
+	cl.held.add(ResourceUsage{Sessions: d.ResourceAmount}, 1)
 	n.c.guard.total += d.Bytes // Close checks the memory afterwards
 }
 
@@ -108,7 +108,7 @@ func (c *Controller) expireDetached(cl *client, now time.Duration) {
 	for len(cl.detached) > 0 && cl.detached[0].until <= now {
 		d := cl.detached[0]
 		cl.detached = cl.detached[1:]
-		cl.held.add(ResourceUsage{Sessions: d.Amount}, -1)
+		cl.held.add(ResourceUsage{Sessions: d.ResourceAmount}, -1)
 		c.guard.total -= d.Bytes
 	}
 }

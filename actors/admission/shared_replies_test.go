@@ -20,7 +20,7 @@ func TestSharedReply_IsChargedOnceToItsOldestHolder(t *testing.T) {
 	for _, n := range []*Conn{a, a, b, b, last} {
 		n.HoldShared("list", size)
 	}
-	a.Report(Amount{}, Amount{}, Amount{2, 1})
+	a.ReportUsage(ResourceAmount{}, ResourceAmount{}, ResourceAmount{2, 1})
 	check("all hold the list", [3]int64{size + 1, 0, 0})
 	a.ReleaseShared("list")
 	check("the first has read one of two replies", [3]int64{size + 1, 0, 0})

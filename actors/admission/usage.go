@@ -14,8 +14,8 @@ import (
 
 // Totals are the Controller's counters since the server started, and gauges as of the last tick.
 type Totals struct {
-	Queued, Throttled time.Duration // total time that connections have waited for a lane, and for a rate limit
-	Refused, Evicted  int64         // requests refused and connections evicted under memory pressure
+	Queued, Throttled      time.Duration // total time that connections have waited for a lane, and for a rate limit
+	Refused, ReasonEvicted int64         // requests refused and connections evicted under memory pressure
 
 	Clients, MaxCost, MaxMemory int64 // number of clients, and the highest cost and memory of any one client
 }
@@ -23,13 +23,13 @@ type Totals struct {
 // ClientUsage is what a client uses of one server. Rates are per second, averaged over the last few seconds. The JSON
 // names are part of the admin API.
 type ClientUsage struct {
-	Client   string  `json:"client"`
-	Requests float64 `json:"requests_per_second"`
-	Writes   float64 `json:"writes_per_second"`
-	Cost     float64 `json:"cost_per_second"` // cost units per second, the unit of rate limits
-	BytesIn  float64 `json:"received_bytes_per_second"`
-	BytesOut float64 `json:"sent_bytes_per_second"`
-	Wait     float64 `json:"wait_seconds_per_second"` // the average number of its connections that are queued or throttled
+	Client      string  `json:"client"`
+	Requests    float64 `json:"requests_per_second"`
+	Writes      float64 `json:"writes_per_second"`
+	Cost        float64 `json:"cost_per_second"` // cost units per second, the unit of rate limits
+	BytesIn     float64 `json:"received_bytes_per_second"`
+	BytesOut    float64 `json:"sent_bytes_per_second"`
+	MeanWaiting float64 `json:"wait_seconds_per_second"` // the average number of its connections that are queued or throttled
 
 	Connections      int64 `json:"connections"`
 	DetachedSessions int64 `json:"detached_sessions"`
@@ -60,7 +60,7 @@ func SumClients(rows []ClientUsage) []ClientUsage {
 		}
 		u := &sums[len(sums)-1]
 		u.Requests, u.Writes, u.Cost = u.Requests+v.Requests, u.Writes+v.Writes, u.Cost+v.Cost
-		u.BytesIn, u.BytesOut, u.Wait = u.BytesIn+v.BytesIn, u.BytesOut+v.BytesOut, u.Wait+v.Wait
+		u.BytesIn, u.BytesOut, u.MeanWaiting = u.BytesIn+v.BytesIn, u.BytesOut+v.BytesOut, u.MeanWaiting+v.MeanWaiting
 		u.Connections, u.DetachedSessions = u.Connections+v.Connections, u.DetachedSessions+v.DetachedSessions
 		u.Watches, u.Ephemerals = u.Watches+v.Watches, u.Ephemerals+v.Ephemerals
 		u.QueuedBytes, u.Memory = u.QueuedBytes+v.QueuedBytes, u.Memory+v.Memory
@@ -68,7 +68,7 @@ func SumClients(rows []ClientUsage) []ClientUsage {
 	}
 	for i := range sums {
 		u := &sums[i]
-		round(&u.Requests, &u.Writes, &u.Cost, &u.BytesIn, &u.BytesOut, &u.Wait)
+		round(&u.Requests, &u.Writes, &u.Cost, &u.BytesIn, &u.BytesOut, &u.MeanWaiting)
 	}
 	return sums
 }
@@ -116,9 +116,9 @@ func (c *Controller) Clients() []ClientUsage {
 	for _, cl := range c.clients {
 		r, h := &cl.rates, &cl.held
 		all = append(all, ClientUsage{Client: cl.id.String(), Requests: r[requests].perSecond, Writes: r[writes].perSecond,
-			Cost: r[cost].perSecond, BytesIn: r[bytesIn].perSecond, BytesOut: r[bytesOut].perSecond, Wait: r[waitSeconds].perSecond,
+			Cost: r[cost].perSecond, BytesIn: r[bytesIn].perSecond, BytesOut: r[bytesOut].perSecond, MeanWaiting: r[waitSeconds].perSecond,
 			Connections: int64(cl.conns), DetachedSessions: h[Sessions].Count, Watches: h[Watches].Count, Ephemerals: h[Ephemerals].Count,
-			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[CPU].Weight(), Limit: int(cl.limit.Load()), Refused: cl == c.guard.culprit})
+			QueuedBytes: h[Replies].Bytes, Memory: h.bytes(), Weight: cl.flows[LaneCPU].Weight(), Limit: int(cl.limit.Load()), Refused: cl == c.guard.refusedClient})
 	}
 	return all
 }
@@ -141,7 +141,7 @@ func (c *Controller) Sessions() []SessionUsage {
 		round(&all[i].Requests)
 		for _, id := range ids[i] {
 			if id.Scheme != "ip" && id.ID != "" {
-				all[i].Users = append(all[i].Users, id.Scheme+":"+authn.User(id))
+				all[i].Users = append(all[i].Users, id.Scheme+":"+authn.UserName(id))
 			}
 		}
 	}
@@ -174,7 +174,7 @@ func leaders[T any](rows []T, n int, keys ...func(*T) float64) []T {
 // TopClients returns the clients that are among the first n by any measure, in descending order of cost.
 func TopClients(all []ClientUsage, n int) []ClientUsage {
 	return leaders(SumClients(all), n, func(u *ClientUsage) float64 { return u.Cost }, func(u *ClientUsage) float64 { return u.Requests },
-		func(u *ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u *ClientUsage) float64 { return u.Wait },
+		func(u *ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u *ClientUsage) float64 { return u.MeanWaiting },
 		func(u *ClientUsage) float64 { return float64(u.Watches) }, func(u *ClientUsage) float64 { return float64(u.Connections) },
 		func(u *ClientUsage) float64 { return float64(u.Memory) })
 }

@@ -15,7 +15,7 @@ const expiresSoon = 30 * 24 * time.Hour
 // certificatesOf returns the certificate chains of a key store without their roots, or the CAs of a trust store.
 func certificatesOf(s tlsstore.Store, own bool) (list []*x509.Certificate, err error) {
 	if !own {
-		return s.Authorities()
+		return s.CACertificates()
 	}
 	keys, err := s.Keys()
 	for _, k := range keys {

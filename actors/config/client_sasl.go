@@ -13,9 +13,9 @@ import (
 	"troupe/actors/security/sasl/kerberos"
 )
 
-// ClientFlags returns the system properties that zkCli.sh would pass to Java. They come from the
+// ClientSystemProperties returns the system properties that zkCli.sh would pass to Java. They come from the
 // environment and, if dir is not "", from the files next to the zoo.cfg in it.
-func ClientFlags(dir string) map[string]string {
+func ClientSystemProperties(dir string) map[string]string {
 	s := newScript(dir)
 	if dir != "" {
 		s.readFiles(dir, flagFiles, func(string, error) {}) // the server reports errors in these files
@@ -94,10 +94,10 @@ func clientLogin(path string, java map[string]string) (SASLClientFactory, error)
 
 // kerberosLogin returns a factory that requests a Kerberos ticket for each connection.
 func kerberosLogin(m jaas.Module, java map[string]string) (SASLClientFactory, error) {
-	c := kerberos.Credentials{Conf: cmp.Or(java["java.security.krb5.conf"], "/etc/krb5.conf"),
-		Principal: m.Options["principal"], Cache: m.Options["ticketCache"]}
+	c := kerberos.Credentials{Krb5ConfPath: cmp.Or(java["java.security.krb5.conf"], "/etc/krb5.conf"),
+		Principal: m.Options["principal"], TicketCachePath: m.Options["ticketCache"]}
 	if strings.EqualFold(m.Options["useKeyTab"], "true") {
-		if c.KeyTab = kerberos.KeyTabPath(m.Options["keyTab"]); c.KeyTab == "" || c.Principal == "" {
+		if c.KeyTabPath = kerberos.KeyTabPath(m.Options["keyTab"]); c.KeyTabPath == "" || c.Principal == "" {
 			return nil, fmt.Errorf("line %d: useKeyTab=true requires keyTab and principal", m.Line)
 		}
 	}
@@ -114,7 +114,7 @@ func kerberosLogin(m jaas.Module, java map[string]string) (SASLClientFactory, er
 			}
 			principal = cmp.Or(java["zookeeper.sasl.client.username"], "zookeeper") + "/" + host
 		}
-		return tickets.Login(principal)
+		return tickets.NewSASLClient(principal)
 	}, nil
 }
 

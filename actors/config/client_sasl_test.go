@@ -24,7 +24,7 @@ Empty { DigestLoginModule required; };
 Kafka { org.apache.kafka.common.security.plain.PlainLoginModule required username="x"; };
 Keytab { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };`)
 	write("java.env", `CLIENT_JVMFLAGS="-Djava.security.auth.login.config=`+file+` -Dpw=secret"`)
-	properties := ClientFlags(dir)
+	properties := ClientSystemProperties(dir)
 	login, err := ClientSASL(properties)
 	if err != nil || login == nil {
 		t.Fatalf("got error %v for properties %v, want a login", err, properties)
@@ -55,7 +55,7 @@ Keytab { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; }
 		{"zookeeper.sasl.clientconfig", "Kafka", "line 3: unknown login module PlainLoginModule"},
 		{"zookeeper.sasl.clientconfig", "Keytab", "line 4: useKeyTab=true requires keyTab and principal"},
 	} {
-		properties := ClientFlags(dir)
+		properties := ClientSystemProperties(dir)
 		properties[c.key] = c.value
 		login, err := ClientSASL(properties)
 		if got := "no login"; login != nil || err != nil && !strings.Contains(err.Error(), c.want) || err == nil && got != c.want {

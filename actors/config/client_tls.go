@@ -40,7 +40,7 @@ func ClientTLS(java map[string]string) (func(host string) *tls.Config, error) {
 	s, now := p.tls.secure, stores.Current()
 	c := &tls.Config{Certificates: trust.SortKeysByPreference(now.Keys, x509.ExtKeyUsageClientAuth), MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: s.Suites}
 	revoked := revocation.New(p.tls.clients.trust.Revocation)
-	unrevoked := func(chains [][]*x509.Certificate) error { return revoked.CheckAny(context.Background(), chains) }
+	unrevoked := func(chains [][]*x509.Certificate) error { return revoked.CheckAnyChain(context.Background(), chains) }
 	return func(host string) *tls.Config {
 		if p.tls.anyClient { // ssl.hostnameVerification=false accepts any certificate that a trusted CA has signed
 			host = ""

@@ -7,9 +7,9 @@ import (
 	"troupe/wire"
 )
 
-// Conf returns the configuration as the four-letter word conf shows it. The sizes are those of StateDir
+// ConfCommandOutput returns the configuration as the four-letter word conf shows it. The sizes are those of StateDir
 // and LogDir in bytes. If the kernel chose the port, the caller has to set ClientPort first.
-func (c Config) Conf(dataDirSize, dataLogSize int64) string {
+func (c Config) ConfCommandOutput(dataDirSize, dataLogSize int64) string {
 	lines := []string{
 		fmt.Sprintf("clientPort=%d", port(c.ClientPort, !c.Secure.Only)),
 		fmt.Sprintf("secureClientPort=%d", port(c.Secure.Port, c.Secure.Port != 0)),
@@ -54,5 +54,5 @@ func (c Config) membership() string {
 	}
 	self := c.Self()
 	return fmt.Sprintf("initLimit=%d\nsyncLimit=%d\nelectionAlg=3\nelectionPort=%d\nquorumPort=%d\npeerType=%d\nmembership: \n%s",
-		c.InitLimit, c.SyncLimit, self.ElectionPort, self.QuorumPort, self.Role, c.ConfigNode())
+		c.InitLimit, c.SyncLimit, self.ElectionPort, self.QuorumPort, self.Role, c.ConfigZnodeData())
 }

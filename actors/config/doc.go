@@ -9,7 +9,7 @@
 // keys (validate.go) -> Config. No other package parses or validates settings. Files by their names:
 //
 //	keys_*.go     what the keys mean: a row for each, with its text in the manual and its rule
-//	prerequisites.go  the conditions without which some keys have no effect
+//	key_prerequisites.go  the conditions without which some keys have no effect
 //	client_*.go   what a client takes from the files and variables of zkCli.sh
 //	keeper_*.go   applies a configuration of ClickHouse Keeper, which package keeper translates into these keys
 //	jvm_flags.go  the JVM flags, which shell_script.go finds in shell scripts

@@ -38,8 +38,8 @@ func (c Config) Self() serverlist.Server {
 	return serverlist.Server{}
 }
 
-// Others returns the other servers of the ensemble.
-func (c Config) Others() []serverlist.Server {
+// OtherServers returns the other servers of the ensemble.
+func (c Config) OtherServers() []serverlist.Server {
 	if !c.Ensemble() {
 		return nil // a single server.N line is this server's, whatever myid says
 	}
@@ -72,7 +72,7 @@ func (c Config) Observer() bool { return c.Self().Role == serverlist.Observer }
 // Members returns all servers with their roles, sorted by id.
 func (c Config) Members() []peermsg.Member {
 	var list []peermsg.Member
-	for _, s := range c.List().ByID() {
+	for _, s := range c.List().SortedByID() {
 		list = append(list, peermsg.Member{ID: s.ID, Voter: s.Role == serverlist.Participant})
 	}
 	return list
@@ -83,13 +83,13 @@ func (c Config) QuorumUnauthenticated() bool {
 	return c.Ensemble() && c.QuorumTLS == nil && len(c.QuorumSecret) == 0
 }
 
-// ConfigNode returns the data of /zookeeper/config: the server lines, the groups and the version of the list,
+// ConfigZnodeData returns the data of /zookeeper/config: the server lines, the groups and the version of the list,
 // without a last end of line. On a standalone server it is empty. Servers are in the order of their numbers; Apache
 // ZooKeeper sorts numbers from 16 on in another way, which differs from server to server.
 //
 // If clients may change the list, the file's list has the version firstVersion, which is lower than those of all
 // changes. In ZooKeeper it is the zxid with which the first leader began, and that is the same in a new ensemble.
-func (c Config) ConfigNode() string {
+func (c Config) ConfigZnodeData() string {
 	if !c.Ensemble() {
 		return ""
 	}
@@ -110,8 +110,8 @@ func MatchesConfigVersion(asked int64, inForce wire.Zxid) bool {
 }
 
 // List returns the ensemble's membership.
-func (c Config) List() serverlist.List {
-	return serverlist.List{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, Paused: c.Gather.held}
+func (c Config) List() serverlist.Membership {
+	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.held}
 }
 
 // BindAddress returns the addresses of the quorum port, in the form of QuorumAddress.
@@ -138,7 +138,7 @@ func (c Config) BindAddress() string {
 // number.
 func (c Config) ReconfigMembers(number func(wire.ServerID) wire.ServerID) string {
 	var lines []string
-	for _, s := range c.List().ByID() {
+	for _, s := range c.List().SortedByID() {
 		lines = append(lines, fmt.Sprintf("server.%d=%s", number(s.ID), s.Line()))
 	}
 	return strings.Join(lines, ",")

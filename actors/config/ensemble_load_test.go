@@ -94,7 +94,7 @@ func TestLoad_AcceptsAllServerIDsThatApacheDoes(t *testing.T) {
 		"server.0=zoo0:2888:3888\nserver.1001=zoo1:2888:3888\nserver.-9223372036854775808=zoo2:2888:3888\nserver.3232235777=zoo3:2888:3888\n"
 	for _, id := range []wire.ServerID{0, 1001, math.MinInt64, 3232235777} {
 		c, _, problems := load(t, map[string]string{"zoo.cfg": lines, "data/myid": fmt.Sprintln(id)})
-		if problems != "" || c.MyID != id || c.Self().ID != id || len(c.Others()) != 3 {
+		if problems != "" || c.MyID != id || c.Self().ID != id || len(c.OtherServers()) != 3 {
 			t.Errorf("MyID = %d, problems %q; want %d and none", c.MyID, problems, id)
 		}
 	}
@@ -194,7 +194,7 @@ func shortened(s string) string {
 // TestLoad_OpensQuorumStoresInAllFormats: stores in all formats are opened at the start, and errors in them reported.
 func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
-	id := ca.Issue(t, certtest.Named("zoo1", "zoo1"))
+	id := ca.Issue(t, certtest.NamedTemplate("zoo1", "zoo1"))
 	const lines = "sslQuorum=true\nssl.quorum.keyStore.location=@/key\nssl.quorum.trustStore.location=@/ca\n"
 	const passwords = "ssl.quorum.keyStore.password=changeit\nssl.quorum.trustStore.password=changeit\n"
 	for _, c := range []struct{ name, lines, key, trust, problem string }{

@@ -48,9 +48,9 @@ func TestConfig_DerivesVotersAndObservers(t *testing.T) {
 	} {
 		got := mustParse(t, c.text, c.id)
 		if got.Ensemble() != c.ensemble || !slices.Equal(got.Voters(), c.voters) || !slices.Equal(got.Observers(), c.observers) ||
-			len(got.Others()) != c.others || got.Self().Host != c.host || got.Observer() != c.observer {
+			len(got.OtherServers()) != c.others || got.Self().Host != c.host || got.Observer() != c.observer {
 			t.Errorf("%s: ensemble %t, voters %v, observers %v, others %v, self %v", c.name, got.Ensemble(), got.Voters(),
-				got.Observers(), got.Others(), got.Self())
+				got.Observers(), got.OtherServers(), got.Self())
 		}
 	}
 	want := []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 4}, {ID: 10, Voter: true}}
@@ -59,8 +59,8 @@ func TestConfig_DerivesVotersAndObservers(t *testing.T) {
 	}
 }
 
-// TestConfigNode_MatchesApache has what Apache ZooKeeper 3.8.0 keeps in /zookeeper/config.
-func TestConfigNode_MatchesApache(t *testing.T) {
+// TestConfigZnode_MatchesZooKeeper has what Apache ZooKeeper 3.8.0 keeps in /zookeeper/config.
+func TestConfigZnode_MatchesZooKeeper(t *testing.T) {
 	const limits = "initLimit=10\nsyncLimit=5\n"
 	for _, c := range []struct{ name, text, want string }{
 		{"alone", "server.1=a:1:2", ""},
@@ -81,14 +81,14 @@ func TestConfigNode_MatchesApache(t *testing.T) {
 		{"clients may change it", "reconfigEnabled=true\nserver.1=a:1:2\nserver.2=b:1:2\n",
 			"server.1=a:1:2:participant\nserver.2=b:1:2:participant\nversion=100000000"},
 	} {
-		if got := mustParse(t, limits+c.text, 0).ConfigNode(); got != c.want {
+		if got := mustParse(t, limits+c.text, 0).ConfigZnodeData(); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", c.name, got, c.want)
 		}
 	}
 }
 
-// TestConf_EnsembleMatchesApache has what Apache ZooKeeper 3.8.0 answered to conf.
-func TestConf_EnsembleMatchesApache(t *testing.T) {
+// TestConfCommand_EnsembleOutputMatchesZooKeeper has what Apache ZooKeeper 3.8.0 answered to conf.
+func TestConfCommand_EnsembleOutputMatchesZooKeeper(t *testing.T) {
 	c := mustParse(t, "tickTime=2000\ninitLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:21201:21301\n"+
 		"server.2=localhost:21202:21302\nserver.4=127.0.0.1:21204:21304:observer\nquorumSecret=0123456789abcdef\n", 4)
 	const want = `serverId=4
@@ -103,7 +103,7 @@ server.1=127.0.0.1:21201:21301:participant
 server.2=localhost:21202:21302:participant
 server.4=127.0.0.1:21204:21304:observer
 version=0`
-	got := c.Conf(0, 0)
+	got := c.ConfCommandOutput(0, 0)
 	if !strings.HasSuffix(got, "\n"+want) || strings.Contains(got, "0123456789abcdef") {
 		t.Errorf("got\n%s\nwant at its end\n%s", got, want)
 	}

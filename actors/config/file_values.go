@@ -36,7 +36,7 @@ func FileValues(path string) (values []FileValue, err error) {
 	}
 	names := make(map[string]string)
 	for _, e := range t.Entries {
-		names[e.Key] = e.Name
+		names[e.KeeperKey] = e.ZooCfgKey
 	}
 	for _, v := range t.Values {
 		switch i := slices.IndexFunc(values, func(f FileValue) bool { return f.Key == v.Path }); {

@@ -33,8 +33,8 @@ func TestRedactedText_HidesTheSecretsOfAKeeperFile(t *testing.T) {
 func TestKeeperFile_KeysThatAffectAccessOrMembershipAreNotIgnored(t *testing.T) {
 	c, _, refused := loadKeepers(t, "k.xml", keeperXML("<umask>0077</umask>", "<cleanup_old_and_ignore_new_acl>1</cleanup_old_and_ignore_new_acl>",
 		"<server_dr><id>4</id><hostname>k4</hostname><port>1</port><priority>0</priority></server_dr>"))
-	if refused != "" || c.Keeper.Umask != 0o77 || !c.SkipACL || !slices.Equal(c.Keeper.NeverLeaders, []wire.ServerID{4}) {
-		t.Errorf("got umask %o, skipACL %t, priority 0 for %v, %s; want 77, true and [4]", c.Keeper.Umask, c.SkipACL, c.Keeper.NeverLeaders, refused)
+	if refused != "" || c.Keeper.Umask != 0o77 || !c.SkipACL || !slices.Equal(c.Keeper.PriorityZeroServers, []wire.ServerID{4}) {
+		t.Errorf("got umask %o, skipACL %t, priority 0 for %v, %s; want 77, true and [4]", c.Keeper.Umask, c.SkipACL, c.Keeper.PriorityZeroServers, refused)
 	}
 	_, _, refused = loadKeepers(t, "k.yaml", `path: /k
 keeper_server:

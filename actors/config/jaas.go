@@ -112,7 +112,7 @@ func (p *parser) takeUsers(e entry, m jaas.Module) {
 		if user == "" || m.Options[name] == "" {
 			p.bad(e, fmt.Sprintf("line %d: %s without a name or a password", m.Line, properties.Printable(name)))
 		}
-		if _, earlier := into[user]; earlier || slices.Contains(m.Repeated, name) {
+		if _, earlier := into[user]; earlier || slices.Contains(m.DuplicateOptions, name) {
 			p.warn(e, fmt.Sprintf("line %d: %s is set more than once, and only the last password works; to accept two, write the other one as %s",
 				m.Line, properties.Printable(name), properties.Printable(oldUserPrefix+user)))
 		}

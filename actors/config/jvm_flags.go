@@ -49,9 +49,9 @@ func (p *parser) readFlags(dir string) {
 	}
 }
 
-// Environment returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them, after
+// ScriptEnvironment returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them, after
 // sourcing the files beside the zoo.cfg in dir. A value that only a shell could compute is "".
-func Environment(dir string) (value func(name string) string) {
+func ScriptEnvironment(dir string) (value func(name string) string) {
 	s := newScript(dir)
 	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the zoo.cfg is read
 	return func(name string) string {
@@ -166,7 +166,7 @@ func (p *parser) reportSkipped(f jvmFlag) {
 	if line, set := p.entries[e.name]; set && !line.flag {
 		return
 	}
-	if k, known := p.keys.find(e.name); known && k.Effect == Refused || slices.Contains(accessControlKeys, e.name) {
+	if k, known := p.keys.find(e.name); known && k.KeySupport == Refused || slices.Contains(accessControlKeys, e.name) {
 		p.refuse(e, reason)
 		return
 	}

@@ -140,7 +140,7 @@ func TestEnvironment_SeesVariablesOfScripts(t *testing.T) {
 	}
 	t.Setenv("USER", "zk")
 	t.Setenv("ZOO_LOG_DIR", "/elsewhere")
-	value := Environment(dir)
+	value := ScriptEnvironment(dir)
 	for name, want := range map[string]string{"ZOO_LOG_DIR": "/var/log/zk", "ZOOPIDFILE": "/run/zk.pid", "ZOO_LOG_FILE": "", "NONE": "", "USER": "zk"} {
 		if got := value(name); got != want {
 			t.Errorf("%s=%q, want %q", name, got, want)

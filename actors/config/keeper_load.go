@@ -17,7 +17,7 @@ func (p *parser) readKeeperConfig() error {
 	if err != nil {
 		return err
 	}
-	report := map[keeper.Severity]func(entry, string){keeper.Warning: p.warn, keeper.BadValue: p.bad, keeper.Refusal: p.refuse}
+	report := map[keeper.Severity]func(entry, string){keeper.Warning: p.warn, keeper.BadValue: p.bad, keeper.Refused: p.refuse}
 	for _, n := range t.Diagnostics {
 		report[n.Severity](entryOf(n.Entry), n.Reason)
 	}
@@ -25,15 +25,15 @@ func (p *parser) readKeeperConfig() error {
 		return p.problems
 	}
 	p.isKeeperFile, p.translated = true, t.Entries
-	p.cfg.MyID, p.cfg.Keeper.Hidden, p.cfg.Keeper.Settings = t.ID, t.Hidden, t.Settings
-	for name, rejected := range t.Rejected {
+	p.cfg.MyID, p.cfg.Keeper.Hidden, p.cfg.Keeper.Settings = t.ID, t.HiddenFeatures, t.Settings
+	for name, rejected := range t.RejectedKeys {
 		p.rejected[name] = p.rejected[name] || rejected
 	}
-	for _, e := range t.Absent {
-		p.entries[e.Name] = entryOf(e)
+	for _, e := range t.MissingEntries {
+		p.entries[e.ZooCfgKey] = entryOf(e)
 	}
 	for _, e := range t.Entries {
-		p.take(entryOf(e), p.ruleFor(e.Name))
+		p.take(entryOf(e), p.ruleFor(e.ZooCfgKey))
 	}
 	p.keepNames()
 	p.applyKeeperStores(t)
@@ -49,7 +49,7 @@ func translateKeeper(path string) (*keeper.Translation, error) {
 }
 
 func entryOf(e keeper.Entry) entry {
-	return entry{key: e.Key, name: e.Name, value: e.Value, file: e.File, line: e.Line}
+	return entry{key: e.KeeperKey, name: e.ZooCfgKey, value: e.Value, file: e.File, line: e.Line}
 }
 
 // applyKeeperStores adds the file with the private key to the key stores, and checks the store of the HTTPS port.

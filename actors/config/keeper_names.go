@@ -30,9 +30,9 @@ var (
 	serverKey = regexp.MustCompile(`^server\.\d+$`)
 )
 
-// Reword returns a message in the terms of the configuration file: for a Keeper configuration, with Keeper's keys in place of those of a
+// WithFileKeyNames returns a message in the terms of the configuration file: for a Keeper configuration, with Keeper's keys in place of those of a
 // zoo.cfg. A key that Keeper lacks gets the prefix of the element troupe.
-func (c Config) Reword(message string) string {
+func (c Config) WithFileKeyNames(message string) string {
 	if !c.Keeper.File {
 		return message
 	}
@@ -63,9 +63,9 @@ func (p *parser) useKeeperNames() {
 	for i := range p.problems {
 		m := &p.problems[i]
 		for _, e := range p.translated {
-			if e.Value != e.Text && e.Key == m.Key && e.Line == m.Line && properties.Printable(e.Value) == m.Value {
-				if m.Value = ""; e.Text != "" {
-					m.Value = properties.Printable(e.Text)
+			if e.Value != e.KeeperValue && e.KeeperKey == m.Key && e.Line == m.Line && properties.Printable(e.Value) == m.Value {
+				if m.Value = ""; e.KeeperValue != "" {
+					m.Value = properties.Printable(e.KeeperValue)
 				}
 			}
 		}
@@ -78,8 +78,8 @@ func (p *parser) useKeeperNames() {
 	}
 }
 
-// KeeperDenies reports whether the allow list of a Keeper configuration lacks a four-letter word. Keeper applies that list to HTTP, too.
-func (c Config) KeeperDenies(word string) bool {
+// KeeperDeniesCommand reports whether the allow list of a Keeper configuration lacks a four-letter word. Keeper applies that list to HTTP, too.
+func (c Config) KeeperDeniesCommand(word string) bool {
 	if !c.Keeper.File {
 		return false
 	}
@@ -89,12 +89,12 @@ func (c Config) KeeperDenies(word string) bool {
 	return !slices.ContainsFunc(strings.Split(c.Keeper.AllowList, ","), func(w string) bool { return trim(w) == word || trim(w) == "*" })
 }
 
-// StandaloneLine returns the server line of a standalone server, for /keeper/config. It returns "" in an ensemble, and if there is no line.
-func (c Config) StandaloneLine() string {
+// StandaloneServerLine returns the server line of a standalone server, for /keeper/config. It returns "" in an ensemble, and if there is no line.
+func (c Config) StandaloneServerLine() string {
 	if c.Ensemble() {
 		return ""
 	}
-	return serverlist.Text(c.Servers)
+	return serverlist.FormatServers(c.Servers)
 }
 
 // keeperConf returns the lines of Keeper's answer to conf, for the settings that have an effect here.

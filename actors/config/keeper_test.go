@@ -281,7 +281,7 @@ func TestKeeperFile_AdminServerStaysOnLoopback(t *testing.T) {
 	}
 }
 
-func TestKeeperFile_EveryTagThatBeginsWithServerIsAServer(t *testing.T) {
+func TestKeeperFile_AcceptsAnyServerPrefixedTag(t *testing.T) {
 	numbered := strings.NewReplacer("<server><id>2", "<server2><id>2", "</port></server>\n<server><id>3", "</port></server2>\n<server_c><id>3", "leader></server>", "leader></server_c>")
 	got, warned, refused := loadKeepers(t, "k.xml", numbered.Replace(keeperXML("", "", "")))
 	if want, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", "")); warned+refused != "" || !reflect.DeepEqual(got.Servers, want.Servers) {
@@ -291,7 +291,7 @@ func TestKeeperFile_EveryTagThatBeginsWithServerIsAServer(t *testing.T) {
 
 func TestKeeperFile_MessagesNameKeeperKeys(t *testing.T) {
 	c, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", ""))
-	got := c.Reword(`set reconfigEnabled=true and quorumListenOnAllIPs=true in zoo.cfg, as server.2 has in /a/dataDir and "myid"; see myid`)
+	got := c.WithFileKeyNames(`set reconfigEnabled=true and quorumListenOnAllIPs=true in zoo.cfg, as server.2 has in /a/dataDir and "myid"; see myid`)
 	const want = `set keeper_server.enable_reconfiguration=true and troupe.quorumListenOnAllIPs=true in configuration file, as server 2 has in /a/dataDir and "myid"; see keeper_server.server_id`
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

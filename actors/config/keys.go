@@ -5,24 +5,24 @@ import (
 	"strings"
 )
 
-// Effect says whether a key is supported, ignored or refused.
-type Effect string
+// KeySupport says whether a key is supported, ignored or refused.
+type KeySupport string
 
 // The effects that a key can have.
 const (
-	Works Effect = "works"
+	Supported KeySupport = "works"
 	// Ignored keys cause a warning, unless their value matches Troupe's behaviour.
-	Ignored Effect = "ignored"
+	Ignored KeySupport = "ignored"
 	// Refused keys prevent the start, unless their value matches Troupe's behaviour. Ignoring them would weaken access
 	// control or change the quorum.
-	Refused Effect = "refused"
+	Refused KeySupport = "refused"
 )
 
 // Key is a key of the zoo.cfg. The parser and the manual use the same list.
 type Key struct {
 	Name        string // a trailing * matches any suffix
 	Default     string // the value without a line in the file; "" if there is none, or if it does not matter
-	Effect      Effect
+	KeySupport  KeySupport
 	Description string // what the key does, or why it has no effect
 
 	rule rule
@@ -57,7 +57,7 @@ func systemProperty(name string) string {
 
 // supported returns a key that works as in Apache ZooKeeper.
 func supported(name, initial, about string, r rule) Key {
-	return Key{Name: name, Default: initial, Effect: Works, Description: about, rule: r}
+	return Key{Name: name, Default: initial, KeySupport: Supported, Description: about, rule: r}
 }
 
 // keyIndex finds keys by name.

@@ -52,7 +52,7 @@ func (c *Config) HasACLScheme(scheme string) bool {
 // AuthSettings returns the settings of the authentication providers.
 func (c *Config) AuthSettings() *authn.Settings {
 	return &authn.Settings{NoDigest: c.Secure.Login.NoDigest, SuperDigest: c.SuperDigest, OldSuperDigest: c.Secure.Login.OldSuperDigest, DigestAlg: c.DigestAlg,
-		Ensemble: slices.Contains(c.Secure.Login.Schemes, "ensemble"), EnsembleNames: c.EnsembleAuthNames}
+		EnsembleSchemeEnabled: slices.Contains(c.Secure.Login.Schemes, "ensemble"), EnsembleNames: c.EnsembleAuthNames}
 }
 
 // accessControlKeys restrict access. A JVM flag with such a key prevents the start if its value cannot be evaluated.

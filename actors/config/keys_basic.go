@@ -38,7 +38,7 @@ func limitKeys(c *Config) []Key {
 	return []Key{
 		supported("maxClientCnxns", "60", "the maximum number of connections per IP address; 0 for no limit", unlimited(&c.MaxClientCnxns, connections)),
 		supported("maxCnxns", "0", "the maximum number of client connections; 0 for no limit", unlimited(&c.MaxCnxns, connections)),
-		{Name: "clientPortListenBacklog", Default: "-1", Effect: Ignored, Description: systemBacklog, rule: listenBacklog},
+		{Name: "clientPortListenBacklog", Default: "-1", KeySupport: Ignored, Description: systemBacklog, rule: listenBacklog},
 		supported("nio.sessionlessCnxnTimeout", "10000", "how long a connection may exist without a session, in milliseconds",
 			millis(&c.SessionlessTimeout, 1, math.MaxInt32, "a time")),
 		supported("globalOutstandingLimit", "1000", "how many reads, and how many writes, may be in flight on this server",
@@ -82,8 +82,8 @@ func diskKeys(c *Config) []Key {
 		supported("autoRepair.enabled", "true", "whether a member with damaged files quarantines them and copies the data from its peers, once a healthy quorum confirms that it does not need them; "+
 			"with false, it exits", boolean(&c.AutoRepair)),
 		supported("scrub.interval", "3600000", "the interval in milliseconds between background scrubs, which verify all checksums on disk; 0 disables them", millis(&c.ScrubInterval, 0, math.MaxInt32, "a time")),
-		{Name: "autopurge.snapRetainCount", Default: "3", Effect: Ignored, Description: "there is only one snapshot, which is updated in place", rule: snapRetainCount},
-		{Name: "autopurge.purgeInterval", Effect: Ignored, Description: "old transaction logs are always purged", rule: purgeInterval},
+		{Name: "autopurge.snapRetainCount", Default: "3", KeySupport: Ignored, Description: "there is only one snapshot, which is updated in place", rule: snapRetainCount},
+		{Name: "autopurge.purgeInterval", KeySupport: Ignored, Description: "old transaction logs are always purged", rule: purgeInterval},
 	}
 }
 

@@ -27,8 +27,8 @@ type Gather struct {
 	DNS          string   // host:port of the DNS server; "" for the system's
 	ReplaceAfter time.Duration
 
-	lastID wire.ServerID // serverlist.List.LastID of the stored membership
-	held   bool          // serverlist.List.Paused of the stored membership
+	lastID wire.ServerID // serverlist.Membership.LastID of the stored membership
+	held   bool          // serverlist.Membership.Paused of the stored membership
 }
 
 const (
@@ -89,7 +89,7 @@ func endpoint(field *string, usual int) rule {
 
 // hostAndPort parses a host with or without a port, and returns both.
 func hostAndPort(s string, usual int) (string, error) {
-	fields, err := serverlist.HostAndFields(s)
+	fields, err := serverlist.SplitHostFields(s)
 	if err != nil {
 		return "", errors.New("want a host, or host:port")
 	}
@@ -159,13 +159,13 @@ func (g Gather) bind() string {
 	return ":" + g.Port()
 }
 
-// SRV reports whether any of the names has SRV records.
-func (g Gather) SRV() bool {
+// UsesSRV reports whether any of the names has SRV records.
+func (g Gather) UsesSRV() bool {
 	return slices.ContainsFunc(g.Names, func(name string) bool { return !strings.Contains(name, ":") })
 }
 
-// PortVaries reports whether Port is only a guess: servers may have different ports, and this one has to find out which is its own.
-func (g Gather) PortVaries() bool {
+// PortMayDiffer reports whether Port is only a guess: servers may have different ports, and this one has to find out which is its own.
+func (g Gather) PortMayDiffer() bool {
 	return g.Own == "" && slices.ContainsFunc(g.Names, func(name string) bool { return !strings.HasSuffix(name, ":"+g.Port()) })
 }
 
@@ -189,7 +189,7 @@ func (p *parser) readMembership() {
 	if errors.Is(err, persistence.ErrDamaged) {
 		err = nil // the replica detects the same corruption at startup, and repairs it
 	}
-	placed := m.Number != 0 && (!m.HasLeft || p.cfg.TrustEmpty)
+	placed := m.ServerID != 0 && (!m.HasLeft || p.cfg.TrustEmpty)
 	if err == nil && placed {
 		err = p.cfg.SetMembership(m)
 	}
@@ -202,12 +202,12 @@ func (p *parser) readMembership() {
 
 // SetMembership sets the server id and the members from the stored membership.
 func (c *Config) SetMembership(m metadata.Membership) error {
-	l, err := serverlist.Parse(m.Servers)
+	l, err := serverlist.Parse(m.Config)
 	if err != nil {
 		return fmt.Errorf("%s: membership: %w", filepath.Join(c.StateDir(), "membership"), err)
 	}
-	c.MyID, c.Servers, c.Groups = m.Number, l.Servers, l.Groups
-	c.Gather.lastID, c.Gather.held = l.LastID, l.Paused
+	c.MyID, c.Servers, c.Groups = m.ServerID, l.Servers, l.Groups
+	c.Gather.lastID, c.Gather.held = l.LastID, l.AutopilotPaused
 	return nil
 }
 

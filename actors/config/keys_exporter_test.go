@@ -17,7 +17,7 @@ func TestLoad_OpensConfiguredMetricsPorts(t *testing.T) {
 		open   = "metricsProvider.ssl.need.client.auth=false\n"
 	)
 	ca := certtest.NewCA(t, "ca")
-	own := ca.Issue(t, certtest.Named("zk1"))
+	own := ca.Issue(t, certtest.NamedTemplate("zk1"))
 	for _, c := range []struct {
 		name, cfg        string
 		plain, encrypted bool

@@ -23,7 +23,7 @@ const (
 // ignored returns a key without effect. The harmless values, in lower case, match Troupe's behaviour and cause no
 // warning; the first is the default.
 func ignored(name, reason string, harmless ...string) Key {
-	k := Key{Name: name, Effect: Ignored, Description: reason}
+	k := Key{Name: name, KeySupport: Ignored, Description: reason}
 	if len(harmless) > 0 {
 		k.Default = harmless[0]
 	}
@@ -123,7 +123,7 @@ func refusedKeys() []Key {
 // refused returns a key that is refused with every value.
 func refused(name, what, consequence string) Key {
 	reason := fmt.Sprintf("needs %s, which Troupe does not support: %s", what, consequence)
-	return Key{Name: name, Effect: Refused, Description: reason, rule: func(p *parser, e entry) {
+	return Key{Name: name, KeySupport: Refused, Description: reason, rule: func(p *parser, e entry) {
 		p.bad(e, fmt.Sprintf("%s; remove the %s to start without it", reason, e.noun()))
 	}}
 }

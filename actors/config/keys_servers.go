@@ -24,7 +24,7 @@ type Dynamic struct {
 // ReconfigRules returns the rules by which this server validates reconfig requests.
 func (c Config) ReconfigRules() serverlist.Rules {
 	return serverlist.Rules{StandaloneEnabled: !c.NeverAlone, MultiAddress: c.MultiAddress, AssignsIDs: c.Gather.Enabled(),
-		Keeper: c.Keeper.File, KeeperSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
+		AcceptKeeperFormat: c.Keeper.File, KeeperSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
 }
 
 // acceptsJoiners reports whether a single listed server can be joined by others at run time.
@@ -117,7 +117,7 @@ func (p *parser) checkGroups() {
 	}
 	err := p.cfg.Groups.Check(p.cfg.List().Voters())
 	if err == nil {
-		err = p.cfg.Groups.Decides(p.cfg.List().Voters())
+		err = p.cfg.Groups.CheckQuorumPossible(p.cfg.List().Voters())
 	}
 	if err != nil {
 		p.bad(first, err.Error())

@@ -54,8 +54,8 @@ func TestKeys_RefusedAndIgnoredKeysAreReported(t *testing.T) {
 		_, warnings, err := parseString(enough + pair + certificates + secured + line + "\n")
 		warned := strings.Contains(describeWarnings(warnings), strings.TrimSuffix(k.Name, "*"))
 		refused := err != nil && strings.Contains(err.Error(), strings.TrimSuffix(k.Name, "*"))
-		if k.Effect == Refused && !refused || k.Effect == Ignored && (refused || !warned) {
-			t.Errorf("%s, which is %s: %v, %v", line, k.Effect, warnings, err)
+		if k.KeySupport == Refused && !refused || k.KeySupport == Ignored && (refused || !warned) {
+			t.Errorf("%s, which is %s: %v, %v", line, k.KeySupport, warnings, err)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 		p.bad(e, err.Error())
 		return
 	}
-	if s.Truncated() {
+	if s.HasTruncatedPEM() {
 		p.warn(e, tlsstore.ErrTruncated.Error()+": the complete blocks are used, but a reload refuses it")
 	}
 	p.warnOfExpiry(e, own, list)

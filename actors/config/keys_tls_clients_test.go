@@ -75,7 +75,7 @@ func TestSecure_TLSPortSufficesWithoutClientPort(t *testing.T) {
 		if err != nil || !c.Secure.Only || c.Secure.Port != 2281 {
 			t.Errorf("%s: got %+v, %v; want TLS only, on port 2281", line, c.Secure, err)
 		}
-		if conf := c.Conf(0, 0); !strings.HasPrefix(conf, "clientPort=-1\nsecureClientPort=2281\n") {
+		if conf := c.ConfCommandOutput(0, 0); !strings.HasPrefix(conf, "clientPort=-1\nsecureClientPort=2281\n") {
 			t.Errorf("Conf() = %s, want clientPort=-1 and secureClientPort=2281 first", conf)
 		}
 	}
@@ -84,7 +84,7 @@ func TestSecure_TLSPortSufficesWithoutClientPort(t *testing.T) {
 // TestLoad_OpensClientStoresAndHidesPasswords: the stores are opened at the start, and no message shows a password.
 func TestLoad_OpensClientStoresAndHidesPasswords(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
-	id := ca.Issue(t, certtest.Named("zk1", "localhost"))
+	id := ca.Issue(t, certtest.NamedTemplate("zk1", "localhost"))
 	const lines = "dataDir=@/data\nclientPort=2181\nsecureClientPort=2281\nssl.keyStore.location=@/key.jks\nssl.trustStore.location=@/trust.p12\n"
 	files := map[string]string{"key.jks": string(id.JKS(t)), "trust.p12": string(ca.TrustPKCS12(t)), "password": certtest.Password + "\r\n"}
 	for _, c := range []struct{ lines, problem string }{
@@ -106,7 +106,7 @@ func TestLoad_OpensClientStoresAndHidesPasswords(t *testing.T) {
 func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
 	dir := t.TempDir()
-	certtest.Write(t, dir, map[string][]byte{"key.p12": ca.Issue(t, certtest.Named("one")).PKCS12(t), "trust.jks": ca.TrustJKS(t)})
+	certtest.Write(t, dir, map[string][]byte{"key.p12": ca.Issue(t, certtest.NamedTemplate("one")).PKCS12(t), "trust.jks": ca.TrustJKS(t)})
 	properties := map[string]string{"zookeeper.ssl.keyStore.location": dir + "/key.p12", "zookeeper.ssl.keyStore.password": certtest.Password,
 		"zookeeper.ssl.trustStore.location": dir + "/trust.jks", "zookeeper.ssl.trustStore.password": certtest.Password,
 		"zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty"}
@@ -114,8 +114,8 @@ func TestClientTLS_UsesJavaSystemProperties(t *testing.T) {
 		t.Errorf("without client.secure: %t, %v", c != nil, err)
 	}
 	properties["zookeeper.client.secure"] = "true"
-	server := tls.ConnectionState{PeerCertificates: []*x509.Certificate{ca.Issue(t, certtest.Named("one", "localhost")).Certificate}}
-	untrusted := tls.ConnectionState{PeerCertificates: []*x509.Certificate{certtest.NewCA(t, "other").Issue(t, certtest.Named("one", "localhost")).Certificate}}
+	server := tls.ConnectionState{PeerCertificates: []*x509.Certificate{ca.Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
+	untrusted := tls.ConnectionState{PeerCertificates: []*x509.Certificate{certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("one", "localhost")).Certificate}}
 	check := func(host string, shown tls.ConnectionState) error {
 		c, err := ClientTLS(properties)
 		if err != nil || len(c(host).Certificates) != 1 {

@@ -72,7 +72,7 @@ func LoadPartial(path string) (Config, error) {
 
 // CheckWithMembership returns the problems that the zoo.cfg at path would have if its dynamicConfigFile held another
 // membership.
-func CheckWithMembership(path string, list serverlist.List) error {
+func CheckWithMembership(path string, list serverlist.Membership) error {
 	p, err := openWith(path, &properties.Text{Content: list.String()})
 	if err != nil {
 		return err
@@ -222,8 +222,8 @@ func (p *parser) badMyID(value *string, reason string) {
 	p.problems = append(p.problems, problem)
 }
 
-// Properties reads a properties file other than a zoo.cfg, by the same rules.
-func Properties(path string) ([]properties.Property, error) {
+// ReadProperties reads a properties file other than a zoo.cfg, by the same rules.
+func ReadProperties(path string) ([]properties.Property, error) {
 	t, err := readFile(path)
 	return properties.Parse(t), err
 }

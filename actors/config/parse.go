@@ -112,7 +112,7 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 		last[keyName(l.Key)] = i
 	}
 	for i, l := range lines {
-		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.Lossy, badEscape: l.BadEscape, odd: l.Encoding}
+		e := entry{key: l.Key, value: l.Value, file: file, line: l.Line, name: keyName(l.Key), lossy: l.HasSuspectEscape, badEscape: l.HasBadEscape, odd: l.Encoding}
 		if last[e.name] != i {
 			p.warn(e, fmt.Sprintf("ignored: line %d sets it again", lines[last[e.name]].Line))
 			continue
@@ -137,11 +137,11 @@ func (p *parser) take(e entry, r rule) {
 // matters reports whether a key is known and not ignored.
 func (p *parser) matters(name string) bool {
 	k, ok := p.keys.find(name)
-	return ok && k.Effect != Ignored
+	return ok && k.KeySupport != Ignored
 }
 
 // trim removes the same characters as Java's String.trim.
-func trim(s string) string { return properties.Trim(s) }
+func trim(s string) string { return properties.TrimSpace(s) }
 
 // keyName strips the "-D" and "zookeeper." prefixes of a Java system property from a key.
 func keyName(key string) string {

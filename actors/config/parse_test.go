@@ -270,8 +270,8 @@ func TestDefault_MatchesSampleConfig(t *testing.T) {
 	}
 }
 
-// TestConf_StandaloneMatchesApache has the answer of Apache ZooKeeper 3.8.0 to conf, with other directories.
-func TestConf_StandaloneMatchesApache(t *testing.T) {
+// TestConfCommand_StandaloneOutputMatchesZooKeeper has the answer of Apache ZooKeeper 3.8.0 to conf, with other directories.
+func TestConfCommand_StandaloneOutputMatchesZooKeeper(t *testing.T) {
 	c, _, err := parseString("tickTime=2000\ndataDir=/srv/data\ndataLogDir=/srv/log\nclientPort=38141\n" +
 		"clientPortListenBacklog=77\nserver.5=localhost:2888:3888\nminSessionTimeout=5000\n")
 	if err != nil {
@@ -290,7 +290,7 @@ minSessionTimeout=5000
 maxSessionTimeout=40000
 clientPortListenBacklog=77
 serverId=0`
-	if got := c.Conf(0, 457); got != want+"\n" {
+	if got := c.ConfCommandOutput(0, 457); got != want+"\n" {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -29,7 +29,7 @@ func isSecret(key, value string) bool {
 	if strings.HasSuffix(name, "file") || strings.HasSuffix(name, "path") {
 		return false
 	}
-	if k, known := keysByName().find(keyName(key)); mentionsSecret(name) || known && k.Effect == Works {
+	if k, known := keysByName().find(keyName(key)); mentionsSecret(name) || known && k.KeySupport == Supported {
 		return mentionsSecret(name)
 	}
 	return mentions(name, "pass", "pwd", "token", "credential", "auth", "private", "apikey", "api.key", "api_key", "accesskey", "access.key", "digest", "signature", "jwt", "bearer") ||

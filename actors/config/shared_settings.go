@@ -138,9 +138,9 @@ func (c *Config) fingerprint(secret string) string {
 	return hex.EncodeToString(b)
 }
 
-// DiffShared describes the shared settings that differ on a peer, in the order of SharedSettings. Settings that only one of the
+// DiffSharedSettings describes the shared settings that differ on a peer, in the order of SharedSettings. Settings that only one of the
 // two releases sends are skipped.
-func DiffShared(mine, theirs []peermsg.Setting) (all []string) {
+func DiffSharedSettings(mine, theirs []peermsg.Setting) (all []string) {
 	id := func(settings []peermsg.Setting) int {
 		return slices.IndexFunc(settings, func(s peermsg.Setting) bool { return s.Key == secretIDKey })
 	}

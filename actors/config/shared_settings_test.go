@@ -41,7 +41,7 @@ func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
 		superDigestKey + " has a different value on the peer":                                                 {{Key: superDigestKey, Value: "0b"}},
 		superDigestKey + " is set here and not set on the peer; superUser is not set here and jo on the peer": {{Key: superDigestKey}, {Key: "superUser", Value: "jo"}},
 	} {
-		if got := strings.Join(DiffShared(mine, theirs), "; "); got != want {
+		if got := strings.Join(DiffSharedSettings(mine, theirs), "; "); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -19,13 +19,15 @@ func autoFinalize(p *parser, e entry) {
 	}
 }
 
-// HoldsVersion reports whether a server with these shared settings holds the cluster version.
-func HoldsVersion(theirs []peermsg.Setting) bool {
+// HoldsClusterVersion reports whether a server with these shared settings holds the cluster version.
+func HoldsClusterVersion(theirs []peermsg.Setting) bool {
 	return slices.Contains(theirs, peermsg.Setting{Key: autoFinalizeKey, Value: "false"})
 }
 
-// Release returns the setting that tells peers which release this server runs.
-func Release() peermsg.Setting { return peermsg.Setting{Key: releaseKey, Value: version.Release()} }
+// ReleaseSetting returns the setting that tells peers which release this server runs.
+func ReleaseSetting() peermsg.Setting {
+	return peermsg.Setting{Key: releaseKey, Value: version.Release()}
+}
 
 // ReleaseOf returns the release that a peer has announced, "" if it is too old to announce one.
 func ReleaseOf(theirs []peermsg.Setting) string {

@@ -89,7 +89,7 @@ func (p *parser) checkClientPort() {
 	case hasPort && s.ClientPort != p.cfg.ClientPort:
 		p.bad(port, fmt.Sprintf("the line server.%d says client port %d; "+agree, s.ID, s.ClientPort))
 	case hasAddress && !serverlist.IsWildcard(p.cfg.ClientAddress) && !serverlist.SameHost(s.ClientAddress, p.cfg.ClientAddress):
-		p.bad(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, serverlist.OrWildcard(s.ClientAddress)))
+		p.bad(address, fmt.Sprintf("the line server.%d says client address %s; "+agree, s.ID, serverlist.HostOrWildcard(s.ClientAddress)))
 	default:
 		p.cfg.ClientAddress, p.cfg.ClientPort = s.ClientAddress, s.ClientPort
 	}
@@ -143,7 +143,7 @@ func (p *parser) checkMyID() {
 // wantMyID returns advice on what to write into the myid file.
 func (p *parser) wantMyID() string {
 	var ids []string
-	for _, s := range p.cfg.List().ByID() {
+	for _, s := range p.cfg.List().SortedByID() {
 		ids = append(ids, fmt.Sprint(s.ID))
 	}
 	if len(ids) == 1 {

@@ -6,18 +6,18 @@
 //	go build -tags faults -o troupe-faults ./cmd/troupe
 //
 // A server has to tolerate the loss of messages from other servers, which are of the
-// kind Frame. It need not survive the loss of messages between its own actors, since
+// kind KindPeerFrame. It need not survive the loss of messages between its own actors, since
 // these cannot be lost: an actor might block forever, or the server might diverge from
 // the others. Such a loss can be injected anyway, as an experiment.
 package inject
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// Frame is the kind of the messages that arrive from other servers. No actor has this kind.
-const Frame = "frame"
+// KindPeerFrame is the kind of the messages that arrive from other servers. No actor has this kind.
+const KindPeerFrame = "frame"
 
 // Crash makes the receiving actor panic, in a build with the tag faults.
 type Crash struct{ Reason string }
 
-// Visit calls Do with the receiving actor, on that actor's goroutine, in a build with the tag faults.
-type Visit struct{ Do func(actor.Actor) }
+// RunOnActor calls Do with the receiving actor, on that actor's goroutine, in a build with the tag faults.
+type RunOnActor struct{ Do func(actor.Actor) }

@@ -14,7 +14,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// delayFor is how long a Delay is in effect.
+// delayFor is how long a DelayMessages fault is in effect.
 const delayFor = time.Second
 
 // faults are the faults that affect the next messages of one kind.
@@ -25,9 +25,9 @@ type faults struct {
 	drop  int       // number of messages to drop
 }
 
-// kinds has an entry for each kind of actor, and for Frame.
+// kinds has an entry for each kind of actor, and for KindPeerFrame.
 var kinds = func() map[string]*faults {
-	all := map[string]*faults{Frame: {}}
+	all := map[string]*faults{KindPeerFrame: {}}
 	for kind := range strings.FieldsSeq(
 		"server replica txlog checkpoint tree peer elector leader follower link gateway session") {
 		all[kind] = &faults{}
@@ -35,17 +35,17 @@ var kinds = func() map[string]*faults {
 	return all
 }()
 
-// Known returns an error unless kind is a kind of actor, or Frame.
-func Known(kind string) error {
+// CheckKind returns an error unless kind is a kind of actor, or KindPeerFrame.
+func CheckKind(kind string) error {
 	if kinds[kind] == nil {
 		return fmt.Errorf("kind %q: want one of %s", kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	}
 	return nil
 }
 
-// Delay delays every message of a kind, and so the messages queued behind it, for the next second.
-func Delay(kind string, by time.Duration) error {
-	if err := Known(kind); err != nil {
+// DelayMessages delays every message of a kind, and so the messages queued behind it, for the next second.
+func DelayMessages(kind string, by time.Duration) error {
+	if err := CheckKind(kind); err != nil {
 		return err
 	}
 	f := kinds[kind]
@@ -55,9 +55,9 @@ func Delay(kind string, by time.Duration) error {
 	return nil
 }
 
-// Drop drops the next n messages of a kind, except those that start and stop actors.
-func Drop(kind string, n int) error {
-	if err := Known(kind); err != nil {
+// DropMessages drops the next n messages of a kind, except those that start and stop actors.
+func DropMessages(kind string, n int) error {
+	if err := CheckKind(kind); err != nil {
 		return err
 	}
 	f := kinds[kind]
@@ -104,7 +104,7 @@ func (a *faultyActor) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *Crash:
 		panic("crash asked for: " + m.Reason)
-	case *Visit:
+	case *RunOnActor:
 		m.Do(a.Actor)
 		return
 	}
@@ -113,7 +113,7 @@ func (a *faultyActor) Receive(c actor.Context) {
 	}
 }
 
-// Lost applies the pending faults to a message that no actor receives, such as a Frame, and reports whether it is
+// Lost applies the pending faults to a message that no actor receives, such as a peer frame, and reports whether it is
 // dropped.
 func Lost(kind string) bool { return kinds[kind].affect(nil) }
 
@@ -124,8 +124,8 @@ var ahead atomic.Int64
 // durations are measured with the monotonic clock.
 func Wall() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 
-// Jump sets the wall clock forward, or back if by is negative.
-func Jump(by time.Duration) { ahead.Add(int64(by)) }
+// JumpClock sets the wall clock forward, or back if by is negative.
+func JumpClock(by time.Duration) { ahead.Add(int64(by)) }
 
 // ResetClock resets the wall clock to the machine's time.
 func ResetClock() { ahead.Store(0) }

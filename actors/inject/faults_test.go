@@ -36,12 +36,12 @@ func received(t *testing.T, kind string, messages ...any) (through []any) {
 
 // TestDrop_DropsOnlyTheNextMessagesOfAKind loses the next messages of one kind, except those that start and stop actors.
 func TestDrop_DropsOnlyTheNextMessagesOfAKind(t *testing.T) {
-	require.NoError(t, Drop("tree", 2))
+	require.NoError(t, DropMessages("tree", 2))
 	started := new(actor.Started)
 	if got := received(t, "tree", "a", started, "b", "c"); !slices.Equal(got, []any{started, "c"}) {
 		t.Errorf("delivered %v, want only the messages that are not dropped", got)
 	}
-	require.NoError(t, Drop("tree", 1))
+	require.NoError(t, DropMessages("tree", 1))
 	if got := received(t, "txlog", "a"); len(got) != 1 {
 		t.Errorf("another kind lost its message")
 	}
@@ -50,10 +50,10 @@ func TestDrop_DropsOnlyTheNextMessagesOfAKind(t *testing.T) {
 	}
 }
 
-func TestDelay_LastsOneSecond(t *testing.T) {
+func TestDelayMessages_ExpiresAfterOneSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const by = 50 * time.Millisecond
-		require.NoError(t, Delay("tree", by))
+		require.NoError(t, DelayMessages("tree", by))
 		begun := time.Now()
 		if got := received(t, "tree", "a", "b"); len(got) != 2 || time.Since(begun) != 2*by {
 			t.Errorf("got %v after %v, want 2 messages after %v", got, time.Since(begun), 2*by)
@@ -66,16 +66,16 @@ func TestDelay_LastsOneSecond(t *testing.T) {
 	})
 }
 
-func TestLost_DropsOneFrame(t *testing.T) {
-	require.NoError(t, Drop(Frame, 1))
-	if first, second := Lost(Frame), Lost(Frame); !first || second {
+func TestLost_DropsOnePeerFrame(t *testing.T) {
+	require.NoError(t, DropMessages(KindPeerFrame, 1))
+	if first, second := Lost(KindPeerFrame), Lost(KindPeerFrame); !first || second {
 		t.Errorf("lost: the first %t, the second %t", first, second)
 	}
 }
 
-func TestJump_ShiftsTheWallClock(t *testing.T) {
-	Jump(time.Hour)
-	Jump(time.Minute)
+func TestJumpClock_ShiftsTheWallClock(t *testing.T) {
+	JumpClock(time.Hour)
+	JumpClock(time.Minute)
 	if d := time.Until(Wall()); d < time.Hour || d > time.Hour+time.Minute {
 		t.Errorf("it is %v ahead", d)
 	}
@@ -85,23 +85,23 @@ func TestJump_ShiftsTheWallClock(t *testing.T) {
 	}
 }
 
-// TestKnown_IsTheSupervisionTree checks that the injectable kinds are Frame and the actors in the supervision tree of
+// TestActorKinds_MatchTheSupervisionTree checks that the injectable kinds are KindPeerFrame and the actors in the supervision tree of
 // actors/doc.go.
-func TestKnown_IsTheSupervisionTree(t *testing.T) {
+func TestActorKinds_MatchTheSupervisionTree(t *testing.T) {
 	doc, err := os.ReadFile("../doc.go")
 	require.NoError(t, err)
 	drawn := 1
 	for _, m := range regexp.MustCompile(`(?m)^//\t[|' -]*(\w+)( x \w)?   `).FindAllStringSubmatch(string(doc), -1) {
 		drawn++
-		require.NoError(t, Known(m[1]))
+		require.NoError(t, CheckKind(m[1]))
 	}
 	if drawn != len(kinds) {
 		t.Errorf("%d kinds are drawn, %d known", drawn, len(kinds))
 	}
 }
 
-func TestKnown_RefusesUnknownKinds(t *testing.T) {
-	for _, err := range []error{Known("nobody"), Delay("nobody", 1), Drop("nobody", 1)} {
+func TestCheckKind_RefusesUnknownKinds(t *testing.T) {
+	for _, err := range []error{CheckKind("nobody"), DelayMessages("nobody", 1), DropMessages("nobody", 1)} {
 		if err == nil || !strings.Contains(err.Error(), "elector, follower, frame") {
 			t.Errorf("got error %v, want one that lists the actor kinds", err)
 		}

@@ -14,8 +14,8 @@ import (
 // Text is the content of a file. Lines end in \n, whatever the file was saved as.
 type Text struct {
 	Content string
-	// odd has the lines that are not UTF-8, by line number from 1.
-	odd map[int]EncodingIssue
+	// encodingIssues has the lines that are not UTF-8, by line number from 1.
+	encodingIssues map[int]EncodingIssue
 }
 
 // EncodingIssue says how a line that is not UTF-8 was decoded.
@@ -58,11 +58,11 @@ func Decode(data []byte) (Text, error) {
 	if utf8.ValidString(content) {
 		return Text{Content: content}, nil
 	}
-	t := Text{odd: map[int]EncodingIssue{}}
+	t := Text{encodingIssues: map[int]EncodingIssue{}}
 	lines := strings.Split(content, "\n")
 	for i, line := range lines {
 		if !utf8.ValidString(line) {
-			lines[i], t.odd[i+1] = decodeLine(line)
+			lines[i], t.encodingIssues[i+1] = decodeLine(line)
 		}
 	}
 	t.Content = strings.Join(lines, "\n")
@@ -121,9 +121,9 @@ func (t Text) Normalized() Text {
 	return t
 }
 
-// IsPlain reports whether t has no look-alike or invisible characters.
-func (t Text) IsPlain() bool {
-	return len(t.odd) == 0 && !strings.ContainsFunc(t.Content, func(r rune) bool {
+// IsNormalized reports whether t has no look-alike or invisible characters.
+func (t Text) IsNormalized() bool {
+	return len(t.encodingIssues) == 0 && !strings.ContainsFunc(t.Content, func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r == 0x7f || r == utf8.RuneError
 	})
 }
@@ -131,8 +131,8 @@ func (t Text) IsPlain() bool {
 // encodingIssue returns how the lines of p were decoded. Invalid characters in comments or white space do not count.
 func (t Text) encodingIssue(p Property) EncodingIssue {
 	var worst EncodingIssue
-	for line := p.Line; line <= p.end && len(t.odd) > 0; line++ {
-		worst = max(worst, t.odd[line])
+	for line := p.Line; line <= p.end && len(t.encodingIssues) > 0; line++ {
+		worst = max(worst, t.encodingIssues[line])
 	}
 	if worst == InvalidEncoding && !strings.ContainsRune(p.Key+p.Value, utf8.RuneError) {
 		return 0

@@ -44,12 +44,12 @@ func TestDecode_ReadsUTF8AndUTF16(t *testing.T) {
 		{name: "nothing"},
 	} {
 		got, err := Decode([]byte(c.data))
-		if got.Content != c.want || err != c.err || len(got.odd) != len(c.odd) {
-			t.Errorf("%s: got %q, %v, %v; want %q, %v, %v", c.name, got.Content, got.odd, err, c.want, c.odd, c.err)
+		if got.Content != c.want || err != c.err || len(got.encodingIssues) != len(c.odd) {
+			t.Errorf("%s: got %q, %v, %v; want %q, %v, %v", c.name, got.Content, got.encodingIssues, err, c.want, c.odd, c.err)
 		}
 		for line, odd := range c.odd {
-			if got.odd[line] != odd {
-				t.Errorf("%s: encoding issues = %v, want %v", c.name, got.odd, c.odd)
+			if got.encodingIssues[line] != odd {
+				t.Errorf("%s: encoding issues = %v, want %v", c.name, got.encodingIssues, c.odd)
 			}
 		}
 	}

@@ -11,12 +11,12 @@ type Property struct {
 	Key, Value string
 	Line       int // 1-based number of the property's first line
 	end        int // number of the property's last line
-	// Lossy says that a backslash in the value was read as an escape, but may not have been meant as
+	// HasSuspectEscape says that a backslash in the value was read as an escape, but may not have been meant as
 	// one, as in C:\data.
-	Lossy bool
-	// BadEscape says that a \u is not followed by four hexadecimal digits.
-	BadEscape bool
-	Encoding  EncodingIssue // encoding problems in its lines; 0 if there are none
+	HasSuspectEscape bool
+	// HasBadEscape says that a \u is not followed by four hexadecimal digits.
+	HasBadEscape bool
+	Encoding     EncodingIssue // encoding problems in its lines; 0 if there are none
 }
 
 // Parse returns the properties in a text, without white space around keys and values.
@@ -24,14 +24,14 @@ func Parse(t Text) []Property {
 	all := split(t.Content)
 	for i := range all {
 		p := &all[i]
-		p.Key, p.Value = Trim(p.Key), Trim(p.Value)
+		p.Key, p.Value = TrimSpace(p.Key), TrimSpace(p.Value)
 		p.Encoding = t.encodingIssue(*p)
 	}
 	return all
 }
 
-// Trim removes the same characters as Java's String.trim.
-func Trim(s string) string {
+// TrimSpace removes the same characters as Java's String.trim.
+func TrimSpace(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 }
 
@@ -54,8 +54,8 @@ func split(text string) []Property {
 		p := Property{Line: begin, end: last + 1}
 		var badKey bool
 		p.Key, _, badKey = unescape(key)
-		p.Value, p.Lossy, p.BadEscape = unescape(value)
-		p.BadEscape = p.BadEscape || badKey
+		p.Value, p.HasSuspectEscape, p.HasBadEscape = unescape(value)
+		p.HasBadEscape = p.HasBadEscape || badKey
 		out = append(out, p)
 	}
 	return out

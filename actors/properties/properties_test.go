@@ -29,7 +29,7 @@ func TestProperties_MatchJavaParser(t *testing.T) {
 		}
 		got := map[string]string{}
 		for _, p := range split(c.Text) {
-			if p.BadEscape {
+			if p.HasBadEscape {
 				got = nil
 				break
 			}

@@ -19,9 +19,9 @@ const keptCapacity = 8
 type mailbox struct {
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
-	process    func()        // the method value m.run, allocated once
-	inline     bool          // see Inline
-	world      *inject.World // a test's control over the clock and pauses; nil in production
+	process    func()              // the method value m.run, allocated once
+	inline     bool                // see WithInlineDelivery
+	world      *inject.TestControl // a test's control over the clock and pauses; nil in production
 
 	mu           sync.Mutex
 	system, user queue
@@ -37,7 +37,7 @@ func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher acto
 	defer m.mu.Unlock()
 	m.invoker, m.dispatcher, m.process = invoker, dispatcher, m.run
 	if c, ok := invoker.(actor.Context); ok {
-		m.world = inject.WorldOf(c.ActorSystem())
+		m.world = inject.TestControlOf(c.ActorSystem())
 	}
 }
 
@@ -62,7 +62,7 @@ func (m *mailbox) PostUserMessage(message any) {
 		message = d.message
 	}
 	m.mu.Lock()
-	m.world.Count()
+	m.world.CountMessage()
 	m.user.push(message)
 	switch due := m.wake(!m.suspended); {
 	case due && here:
@@ -106,9 +106,9 @@ func SendInline(c actor.SenderContext, to *actor.PID, message any) {
 	}
 }
 
-// Inline modifies props from Props so that every message is delivered as by SendInline. It is for actors whose messages
+// WithInlineDelivery modifies props from Props so that every message is delivered as by SendInline. It is for actors whose messages
 // come from Remote.
-func Inline(p *actor.Props) *actor.Props {
+func WithInlineDelivery(p *actor.Props) *actor.Props {
 	return p.Configure(actor.WithMailbox(func() actor.Mailbox { return &mailbox{inline: true} }))
 }
 
@@ -134,7 +134,7 @@ func (m *mailbox) handle(most int) (more bool) {
 		}
 	}()
 	for range most {
-		m.world.Wait()
+		m.world.WaitWhileHalted()
 		var what kind
 		switch message, what = m.next(); what {
 		case none:

@@ -5,8 +5,8 @@ import "github.com/asynkron/protoactor-go/actor"
 // MailboxProbe reads the lengths of actors' mailboxes.
 type MailboxProbe struct{ question direct }
 
-// Waiting returns the number of messages in the mailbox of an actor made with Props. It does not disturb the actor.
-func (c *MailboxProbe) Waiting(of actor.Process) int {
+// QueueLength returns the number of messages in the mailbox of an actor made with Props. It does not disturb the actor.
+func (c *MailboxProbe) QueueLength(of actor.Process) int {
 	of.SendUserMessage(nil, &c.question)
 	return c.question.waiting
 }

@@ -15,10 +15,10 @@ import (
 	"troupe/actors/inject"
 )
 
-// Failed tells a parent that a child has panicked. The child handles no more
+// ChildFailed tells a parent that a child has panicked. The child handles no more
 // messages until it is stopped.
-type Failed struct {
-	Who    *actor.PID
+type ChildFailed struct {
+	Child  *actor.PID
 	Reason any
 }
 
@@ -29,7 +29,7 @@ type strategy struct{}
 // HandleFailure implements actor.SupervisorStrategy.
 func (*strategy) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, _ any) {
-	sys.Root.Send(sup.(actor.Context).Self(), &Failed{Who: who, Reason: reason})
+	sys.Root.Send(sup.(actor.Context).Self(), &ChildFailed{Child: who, Reason: reason})
 }
 
 // Props returns the props of an actor. Its panics are logged with their stack and with kind as its
@@ -55,12 +55,12 @@ type guarded struct {
 
 // Receive implements actor.Actor.
 func (a *guarded) Receive(c actor.Context) {
-	defer a.guard.tell(c)
+	defer a.guard.logPanic(c)
 	a.Actor.Receive(c)
 }
 
-// tell logs a panic, and panics again.
-func (g *guard) tell(c actor.Context) {
+// logPanic logs a panic, and panics again.
+func (g *guard) logPanic(c actor.Context) {
 	if p := recover(); p != nil {
 		e := g.log.Error().Str("code", "actor_failed").Str("actor", g.kind).Str("handling", fmt.Sprintf("%T", c.Message())).Str("panic", fmt.Sprint(p))
 		var bug runtime.Error
@@ -102,9 +102,9 @@ func LoggerFactory(log zerolog.Logger) func(*actor.ActorSystem) *slog.Logger {
 	return func(*actor.ActorSystem) *slog.Logger { return slog.New(bridge{log}) }
 }
 
-// KindOf returns the kind of actor that a PID's id stands for: its last component without the
+// ActorKind returns the kind of actor that a PID's id stands for: its last component without the
 // number that tells instances apart.
-func KindOf(id string) string {
+func ActorKind(id string) string {
 	name, _, _ := strings.Cut(id[strings.LastIndexByte(id, '/')+1:], "$")
 	return name
 }

@@ -27,7 +27,7 @@ func TestProps_APanicStopsTheChild(t *testing.T) {
 	var out logtest.Buffer
 	log := zerolog.New(&out)
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(LoggerFactory(log)))
-	failed, handled := make(chan *Failed, 10), make(chan string, 10)
+	failed, handled := make(chan *ChildFailed, 10), make(chan string, 10)
 	var starts atomic.Int32
 	children := make(chan [2]*actor.PID, 1)
 	child := func() actor.Actor {
@@ -49,7 +49,7 @@ func TestProps_APanicStopsTheChild(t *testing.T) {
 			switch m := c.Message().(type) {
 			case *actor.Started:
 				children <- [2]*actor.PID{c.SpawnPrefix(Props(log, "one", child), "one"), c.SpawnPrefix(Props(log, "two", child), "two")}
-			case *Failed:
+			case *ChildFailed:
 				failed <- m
 			}
 		})
@@ -59,11 +59,11 @@ func TestProps_APanicStopsTheChild(t *testing.T) {
 	sys.Root.Send(pids[0], "before")
 	sys.Root.Send(pids[0], why)
 	sys.Root.Send(pids[0], "after")
-	if m := wait.For(t, failed); m.Who.Id != pids[0].Id || m.Reason != why {
+	if m := wait.For(t, failed); m.Child.Id != pids[0].Id || m.Reason != why {
 		t.Errorf("got %+v; want the first actor and its failure reason", m)
 	}
 	sys.Root.Send(pids[1], bug("a test"))
-	if m := wait.For(t, failed); KindOf(m.Who.Id) != "two" || !strings.Contains(fmt.Sprint(m.Reason), "a test") {
+	if m := wait.For(t, failed); ActorKind(m.Child.Id) != "two" || !strings.Contains(fmt.Sprint(m.Reason), "a test") {
 		t.Errorf("got %+v; want the second actor and its panic value", m)
 	}
 	if err := sys.Root.StopFuture(pids[0]).Wait(); err != nil {
@@ -86,10 +86,10 @@ func TestProps_APanicStopsTheChild(t *testing.T) {
 	sys.Shutdown()
 }
 
-func TestKindOf_StripsInstanceNumbers(t *testing.T) {
+func TestActorKind_StripsInstanceNumbers(t *testing.T) {
 	for id, want := range map[string]string{"server": "server", "server/replica$1": "replica", "server/replica$1/tree$2": "tree",
 		"a/b": "b", "x$1": "x", "server/gateway$2/session$1a": "session"} {
-		if got := KindOf(id); got != want {
+		if got := ActorKind(id); got != want {
 			t.Errorf("%s is a %s; want the kind of the test case", id, got)
 		}
 	}
@@ -110,9 +110,9 @@ func TestLoggerFactory_OmitsMessageContents(t *testing.T) {
 	}
 }
 
-// TestDispatcher_RunsEverythingOnce: all functions run once, also if there are many more of
+// TestDispatcher_RunsEachFunctionOnce: all functions run once, also if there are many more of
 // them than workers are kept.
-func TestDispatcher_RunsEverythingOnce(t *testing.T) {
+func TestDispatcher_RunsEachFunctionOnce(t *testing.T) {
 	var ran atomic.Int64
 	var wg sync.WaitGroup
 	gate := make(chan struct{})

@@ -84,10 +84,10 @@ func New() *cobra.Command {
 	fs.StringVar(&network, "network", network, "network between the servers: lan (a private one, in network namespaces), proxies, loopback, or auto")
 	fs.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the plan")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that send one request at a time")
-	fs.DurationVar(&o.Pace, "pace", o.Pace, "minimum time between two operations of a session, so that fast and slow systems get the same load")
+	fs.DurationVar(&o.OpInterval, "pace", o.OpInterval, "minimum time between two operations of a session, so that fast and slow systems get the same load")
 	fs.DurationVar(&o.RecoveryTimeout, "patience", o.RecoveryTimeout, "how long to wait until all servers serve again after a fault")
 	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
-	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
+	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to test; this one if empty. Some faults need a binary built with -tags faults")
 	fs.StringVar(&o.Dir, "dir", "", "where to create the run's directory; the system's temporary directory if empty")
 	fs.BoolVar(&list, "list", false, "list all faults and checks")
@@ -126,11 +126,11 @@ func printList(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "faults")
 	for _, f := range Faults {
-		fmt.Fprintf(t, "  %s\t%s\n", f.Fault, f.Does)
+		fmt.Fprintf(t, "  %s\t%s\n", f.Fault, f.Description)
 	}
 	fmt.Fprintln(t, "\nchecks")
-	for _, c := range checks.All {
-		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Holds)
+	for _, c := range checks.AllChecks {
+		fmt.Fprintf(t, "  %s\t%s\n", c.Name, c.Guarantee)
 	}
 	return t.Flush()
 }
@@ -175,7 +175,7 @@ func runAll(cmd *cobra.Command, o Options, targets []string, rounds int) (err er
 	if _, e := fmt.Fprintf(cmd.OutOrStdout(), "\nAll of it is in %s\n", o.Dir); err != nil || e != nil {
 		return errors.Join(err, e)
 	}
-	if all.Violated() {
+	if all.HasViolations() {
 		return errViolated
 	}
 	return nil

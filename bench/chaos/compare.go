@@ -12,8 +12,8 @@ import (
 // Comparison compares several runs, with one target or more.
 type Comparison struct{ Reports []*Report }
 
-// Violated reports whether a check is violated in any run.
-func (c *Comparison) Violated() bool {
+// HasViolations reports whether a check is violated in any run.
+func (c *Comparison) HasViolations() bool {
 	return slices.ContainsFunc(c.Reports, func(r *Report) bool { return len(r.Violations) > 0 })
 }
 
@@ -55,7 +55,7 @@ func (c *Comparison) longest(f Fault, target string) (gaps, backs []float64) {
 	for _, r := range c.Reports {
 		for _, row := range r.Rows {
 			if r.Target == target && row.Fault == f {
-				gaps, backs = append(gaps, row.GapWorst), append(backs, row.BackWorst)
+				gaps, backs = append(gaps, row.MaxOutage), append(backs, row.MaxRecovery)
 			}
 		}
 	}

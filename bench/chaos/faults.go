@@ -15,50 +15,50 @@ type Fault string
 
 // The faults. Most of them last for a while and are then repaired.
 const (
-	KillLeader        Fault = "kill-leader"
-	KillFollower      Fault = "kill-follower"
-	KillAll           Fault = "kill-all"
-	StopLeader        Fault = "stop-leader"
-	PauseLeader       Fault = "pause-leader"
-	PauseFollower     Fault = "pause-follower"
-	PauseAll          Fault = "pause-all"
-	IsolateLeader     Fault = "isolate-leader"
-	IsolateFollower   Fault = "isolate-follower"
-	IsolateMinority   Fault = "isolate-minority"
-	IsolateMajority   Fault = "isolate-majority"
-	Bridge            Fault = "bridge"
-	DeafLeader        Fault = "deaf-leader"
-	MuteLeader        Fault = "mute-leader"
-	Flapping          Fault = "flapping"
-	Delay             Fault = "delay"
-	LateLink          Fault = "late-link"
-	Loss              Fault = "loss"
-	WipeFollower      Fault = "wipe-follower"
-	TearFollower      Fault = "tear-follower"
-	FlipFollower      Fault = "flip-follower"
-	OlderFirst        Fault = "older-first"
-	NewestFirst       Fault = "newest-first"
-	RollingRestart    Fault = "rolling-restart"
-	DiskSlow          Fault = "disk-slow"
-	DiskFull          Fault = "disk-full"
-	DiskError         Fault = "disk-error"
-	LoseUnsynced      Fault = "lose-unsynced"
-	ClockForward      Fault = "clock-forward"
-	ClockBack         Fault = "clock-back"
-	PanicActor        Fault = "panic-actor"
-	DelayActor        Fault = "delay-actor"
-	DropMessages      Fault = "drop-messages"
-	DemoteFollower    Fault = "demote-follower"
-	RemoveFollower    Fault = "remove-follower"
-	RenewCertificates Fault = "renew-certificates"
+	KillLeader          Fault = "kill-leader"
+	KillFollower        Fault = "kill-follower"
+	KillAll             Fault = "kill-all"
+	StopLeader          Fault = "stop-leader"
+	PauseLeader         Fault = "pause-leader"
+	PauseFollower       Fault = "pause-follower"
+	PauseAll            Fault = "pause-all"
+	IsolateLeader       Fault = "isolate-leader"
+	IsolateFollower     Fault = "isolate-follower"
+	IsolateMinority     Fault = "isolate-minority"
+	IsolateMajority     Fault = "isolate-majority"
+	BridgePartition     Fault = "bridge"
+	DropLeaderInbound   Fault = "deaf-leader"
+	DropLeaderOutbound  Fault = "mute-leader"
+	FlappingPartition   Fault = "flapping"
+	PacketDelay         Fault = "delay"
+	DelayOneLink        Fault = "late-link"
+	PacketLoss          Fault = "loss"
+	WipeFollower        Fault = "wipe-follower"
+	TruncateFollowerWAL Fault = "tear-follower"
+	CorruptFollowerWAL  Fault = "flip-follower"
+	RestartStaleFirst   Fault = "older-first"
+	RestartNewestFirst  Fault = "newest-first"
+	RollingRestart      Fault = "rolling-restart"
+	DiskSlow            Fault = "disk-slow"
+	DiskFull            Fault = "disk-full"
+	DiskError           Fault = "disk-error"
+	LoseUnsynced        Fault = "lose-unsynced"
+	ClockForward        Fault = "clock-forward"
+	ClockBack           Fault = "clock-back"
+	PanicActor          Fault = "panic-actor"
+	DelayActor          Fault = "delay-actor"
+	DropMessages        Fault = "drop-messages"
+	DemoteFollower      Fault = "demote-follower"
+	RemoveFollower      Fault = "remove-follower"
+	RenewCertificates   Fault = "renew-certificates"
 )
 
 // FaultInfo describes a fault.
 type FaultInfo struct {
-	Fault Fault
-	Does  string
-	needs requirement
-	is    trait
+	Fault       Fault
+	Description string
+	needs       requirement
+	is          trait
 	// strike begins the fault, and adds the functions that repair it to the injector.
 	strike func(*injector) error
 }
@@ -91,7 +91,7 @@ const (
 	cuts                     // links between servers that can be cut
 	network                  // a private network that can drop and delay packets
 	knownFiles               // Troupe's on-disk format
-	commands                 // a binary with fault injection: see servers.Injectable
+	commands                 // a binary with fault injection: see servers.CheckFaultsBuild
 	certificates             // servers that authenticate each other with certificates
 	oneList                  // a membership that all servers share and that can be reconfigured
 )
@@ -109,18 +109,18 @@ var Faults = []FaultInfo{
 	{IsolateFollower, "the same for a follower", cuts, silent, cut(follower, both)},
 	{IsolateMinority, "the same for several followers; the others still have a quorum", cuts, silent, cut(minority, both)},
 	{IsolateMajority, "the same for so many followers that the leader loses its quorum", cuts, silent, cut(majority, both)},
-	{Bridge, "the network is split into two halves, and only one server reaches both", cuts, silent, bridge},
-	{DeafLeader, "all data that other servers send to the leader is lost", cuts, silent, cut(leader, in)},
-	{MuteLeader, "all data that the leader sends to other servers is lost", cuts, silent, cut(leader, out)},
-	{Flapping, "a server is cut off and connected again, several times a second", cuts, 0, flap},
-	{Delay, "all packets between servers are delayed by 10 to 100 ms", network, 0, degrade(everybody, slow)},
-	{LateLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", network, 0, lateLink},
-	{Loss, "5 to 30 % of all packets between servers are lost", network, 0, degrade(everybody, lossy)},
+	{BridgePartition, "the network is split into two halves, and only one server reaches both", cuts, silent, bridge},
+	{DropLeaderInbound, "all data that other servers send to the leader is lost", cuts, silent, cut(leader, in)},
+	{DropLeaderOutbound, "all data that the leader sends to other servers is lost", cuts, silent, cut(leader, out)},
+	{FlappingPartition, "a server is cut off and connected again, several times a second", cuts, 0, flap},
+	{PacketDelay, "all packets between servers are delayed by 10 to 100 ms", network, 0, degrade(everybody, slow)},
+	{DelayOneLink, "packets from the leader to one follower are delayed by 0.2 to 2 s", network, 0, lateLink},
+	{PacketLoss, "5 to 30 % of all packets between servers are lost", network, 0, degrade(everybody, lossy)},
 	{WipeFollower, "SIGKILL for a follower; it is started again without its data", nothing, exclusive, wipe},
-	{TearFollower, "SIGKILL for a follower; the end of its log is cut off before it is started again", knownFiles, exclusive, damage(tear)},
-	{FlipFollower, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", knownFiles, exclusive, damage(flip)},
-	{OlderFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", nothing, exclusive, restartOrder(true)},
-	{NewestFirst, "the same; the follower is started last", nothing, exclusive, restartOrder(false)},
+	{TruncateFollowerWAL, "SIGKILL for a follower; the end of its log is cut off before it is started again", knownFiles, exclusive, damage(tear)},
+	{CorruptFollowerWAL, "SIGKILL for a follower; a bit in its files is flipped. If it then refuses to start, it is started without its data", knownFiles, exclusive, damage(flip)},
+	{RestartStaleFirst, "SIGKILL for a follower, later for all others; the follower, whose data is older, is started first", nothing, exclusive, restartOrder(true)},
+	{RestartNewestFirst, "the same; the follower is started last", nothing, exclusive, restartOrder(false)},
 	{RollingRestart, "SIGTERM for one server after the other; each is started again before the next", nothing, exclusive, rollingRestart},
 	{DiskSlow, "each sync of a server's disk takes 20 to 500 ms longer", commands, 0, inject(someone, slowDisk, diskOK)},
 	{DiskFull, "a server's disk is full; the server is started again if it ends", commands, 0, inject(someone, always("disk full"), diskOK)},
@@ -197,7 +197,7 @@ func (o *Options) CheckInjectable(f Fault) error {
 	case f.info().needs != commands:
 		return nil
 	}
-	if err := servers.Injectable(o.Binary); err != nil {
+	if err := servers.CheckFaultsBuild(o.Binary); err != nil {
 		return fmt.Errorf("fault %s: %w", f, err)
 	}
 	return nil
@@ -243,9 +243,9 @@ func some(s *injector) []int { return s.rnd.Perm(len(s.Servers))[:1+s.rnd.IntN(l
 // both, in and out are the directions in which a partition drops traffic.
 var both, in, out = [2]bool{true, true}, [2]bool{true, false}, [2]bool{false, true}
 
-func slow(s *injector) lan.Path {
+func slow(s *injector) lan.LinkQuality {
 	d := s.between(10*time.Millisecond, 100*time.Millisecond)
-	return lan.Path{Delay: d, Jitter: d / 2}
+	return lan.LinkQuality{Delay: d, Jitter: d / 2}
 }
 
-func lossy(s *injector) lan.Path { return lan.Path{Loss: 0.05 + 0.25*s.rnd.Float64()} }
+func lossy(s *injector) lan.LinkQuality { return lan.LinkQuality{Loss: 0.05 + 0.25*s.rnd.Float64()} }

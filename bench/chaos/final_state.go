@@ -20,7 +20,7 @@ import (
 
 // expiryTime is how long sessions without a connection may take to expire: one and a half times the longest timeout,
 // and a tick.
-const expiryTime = history.SessionTimeout*3/2 + checks.Tick
+const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
 
 // collectTrees adds each server's tree to the run's results, after all other sessions have ended or should have.
 func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
@@ -40,7 +40,7 @@ func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 	if e.Sessions, err = awaitSessions(ctx, addrs, len(conns)); err != nil {
 		return err
 	}
-	if e.Overdue, err = awaitExpiry(ctx, conns[0], e.Ops); err != nil {
+	if e.OverdueZnodes, err = awaitExpiry(ctx, conns[0], e.Ops); err != nil {
 		return fmt.Errorf("wait for TTL nodes: %w", err)
 	}
 	all := make(map[string]clients.Tree)
@@ -76,7 +76,7 @@ func awaitSessions(ctx context.Context, addrs []string, want int) (all map[strin
 		if done || time.Now().After(late) {
 			return all, nil // the check "equal" compares them
 		}
-		if err := servers.Pause(ctx, pollInterval); err != nil {
+		if err := servers.Sleep(ctx, pollInterval); err != nil {
 			return nil, err
 		}
 	}
@@ -86,7 +86,7 @@ var sessionID = regexp.MustCompile(`0x[0-9a-f]+`)
 
 // sessions are the ids of all sessions that a server knows, sorted.
 func sessions(ctx context.Context, addr string) ([]string, error) {
-	answer, err := probe.Word(ctx, addr, "dump")
+	answer, err := probe.FourLetterWord(ctx, addr, "dump")
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func sessions(ctx context.Context, addr string) ([]string, error) {
 	return slices.Compact(ids), nil
 }
 
-// awaitExpiry waits until the TTL znodes and empty containers are gone, for at most checks.Overdue. It returns those
+// awaitExpiry waits until the TTL znodes and empty containers are gone, for at most checks.ExpiryGracePeriod. It returns those
 // that are left.
 func awaitExpiry(ctx context.Context, conn *client.Conn, ops []history.Op) (left []string, err error) {
 	goes := make(map[string]bool)
@@ -108,10 +108,10 @@ func awaitExpiry(ctx context.Context, conn *client.Conn, ops []history.Op) (left
 		case o.Kind == history.CreateTTL:
 			goes[o.Path] = true
 		case o.Kind == history.DeleteInContainer && o.Outcome == history.Done:
-			goes[strings.TrimSuffix(o.Path, history.Child)] = true
+			goes[strings.TrimSuffix(o.Path, history.ContainerChildName)] = true
 		}
 	}
-	for late := time.Now().Add(checks.Overdue); ; {
+	for late := time.Now().Add(checks.ExpiryGracePeriod); ; {
 		names, _, err := conn.Children(ctx, history.ExpiringRoot, false)
 		if err != nil {
 			return nil, err
@@ -125,7 +125,7 @@ func awaitExpiry(ctx context.Context, conn *client.Conn, ops []history.Op) (left
 		if len(left) == 0 || time.Now().After(late) {
 			return left, nil
 		}
-		if err := servers.Pause(ctx, pollInterval); err != nil {
+		if err := servers.Sleep(ctx, pollInterval); err != nil {
 			return nil, err
 		}
 	}

@@ -182,9 +182,9 @@ func flap(s *injector) error {
 	rnd := injector{rnd: rand.New(rand.NewPCG(s.rnd.Uint64(), 0))} // not s.rnd, since another goroutine uses it
 	go func() {
 		defer close(stopped)
-		for servers.Pause(ctx, rnd.between(shortest, longest)) == nil {
+		for servers.Sleep(ctx, rnd.between(shortest, longest)) == nil {
 			s.cut(v, both)
-			if servers.Pause(ctx, rnd.between(shortest, longest)) != nil {
+			if servers.Sleep(ctx, rnd.between(shortest, longest)) != nil {
 				return
 			}
 			s.Heal()
@@ -195,7 +195,7 @@ func flap(s *injector) error {
 }
 
 // degrade is a fault that drops or delays packets from some servers to all others.
-func degrade(w selector, path func(*injector) lan.Path) func(*injector) error {
+func degrade(w selector, path func(*injector) lan.LinkQuality) func(*injector) error {
 	return func(s *injector) error {
 		s.healLater()
 		p := path(s)
@@ -212,7 +212,7 @@ func degrade(w selector, path func(*injector) lan.Path) func(*injector) error {
 func lateLink(s *injector) error {
 	s.healLater()
 	v := s.victims(follower)[0]
-	s.Degrade(s.leader, v, lan.Path{Delay: s.between(200*time.Millisecond, 2*time.Second)})
+	s.Degrade(s.leader, v, lan.LinkQuality{Delay: s.between(200*time.Millisecond, 2*time.Second)})
 	return nil
 }
 
@@ -255,7 +255,7 @@ func restartOrder(olderFirst bool) func(*injector) error {
 			if olderFirst {
 				first = older
 			}
-			return errors.Join(s.Launch(s.ctx, first...), servers.Pause(s.ctx, head), s.start())
+			return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, first...), servers.Sleep(s.ctx, head), s.start())
 		})
 		return s.terminate(syscall.SIGKILL, older...)
 	}

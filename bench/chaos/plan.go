@@ -11,10 +11,10 @@ import (
 
 // Step is one fault of a plan, or two at once.
 type Step struct {
-	Fault Fault
-	With  Fault // a second fault that begins during Fault and is repaired with it; none if empty
-	// Calm is the fault-free time before this step; Lasts is the duration of the fault.
-	Calm, Lasts time.Duration
+	Fault       Fault
+	SecondFault Fault // a second fault that begins during Fault and is repaired with it; none if empty
+	// PauseBefore is the fault-free time before this step; Duration is the duration of the fault.
+	PauseBefore, Duration time.Duration
 	// Seed decides which servers are hit, and details such as the length of a delay.
 	Seed uint64
 }
@@ -44,21 +44,21 @@ func plan(seed uint64, faults []Fault, span time.Duration) (steps []Step) {
 		if len(next) == 0 {
 			next = rnd.Perm(len(faults))
 		}
-		s := Step{Fault: faults[next[0]], Calm: between(shortestCalm, longestCalm),
-			Lasts: between(shortest, longest), Seed: rnd.Uint64()}
+		s := Step{Fault: faults[next[0]], PauseBefore: between(shortestCalm, longestCalm),
+			Duration: between(shortest, longest), Seed: rnd.Uint64()}
 		switch f := s.Fault.info(); {
 		case f.has(pauses) && rnd.IntN(longPauses) == 0 && longestPause < span/4:
-			s.Lasts = between(longest, longestPause)
+			s.Duration = between(longest, longestPause)
 		case f.has(silent) && rnd.IntN(longSilences) == 0 && longestSilence < span/8:
-			s.Lasts = between(longest, longestSilence)
+			s.Duration = between(longest, longestSilence)
 		}
 		if !s.Fault.info().has(exclusive) && len(mixed) > 1 && rnd.IntN(doubles) == 0 {
-			for s.With == "" || s.With == s.Fault {
-				s.With = mixed[rnd.IntN(len(mixed))]
+			for s.SecondFault == "" || s.SecondFault == s.Fault {
+				s.SecondFault = mixed[rnd.IntN(len(mixed))]
 			}
 		}
 		steps, next = append(steps, s), next[1:]
-		at += s.Calm + s.Lasts
+		at += s.PauseBefore + s.Duration
 	}
 	return steps
 }

@@ -39,7 +39,7 @@ func demote(s *injector) error {
 func remove(s *injector) error {
 	v, line := s.victims(follower)[0], ""
 	s.starts = append(s.starts, func() error {
-		return errors.Join(s.Launch(s.ctx, v), s.reconfigure(func(list []string) []string {
+		return errors.Join(s.StartWithoutWaitingForQuorum(s.ctx, v), s.reconfigure(func(list []string) []string {
 			if s.lineOf(v, list) < 0 {
 				list = append(list, line)
 			}

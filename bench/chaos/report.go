@@ -20,46 +20,46 @@ import (
 
 // Report is the results of a run.
 type Report struct {
-	Target     string             `json:"target"`
-	Servers    int                `json:"servers"`
-	Seed       uint64             `json:"seed"`
-	Lasted     time.Duration      `json:"lasted"` // nanoseconds
-	Operations map[string]int     `json:"operations"`
-	Rows       []Row              `json:"rows"`
-	Events     []Event            `json:"events"`
-	Leaders    []checks.LeaderAt  `json:"-"` // for the timeline
-	Usage      []Usage            `json:"usage"`
-	Violations []checks.Violation `json:"violations"`
+	Target         string             `json:"target"`
+	Servers        int                `json:"servers"`
+	Seed           uint64             `json:"seed"`
+	Duration       time.Duration      `json:"lasted"` // nanoseconds
+	Operations     map[string]int     `json:"operations"`
+	Rows           []FaultStats       `json:"rows"`
+	Events         []FaultEvent       `json:"events"`
+	Leaders        []checks.LeaderAt  `json:"-"` // for the timeline
+	ResourceSample []ResourceSample   `json:"usage"`
+	Violations     []checks.Violation `json:"violations"`
 
 	ops   []history.Op
 	ended bool // all servers served at the end, so that their trees could be read
 }
 
-// Row is the times of one kind of fault, in milliseconds: medians and highest values.
-type Row struct {
+// FaultStats is the times of one kind of fault, in milliseconds: medians and highest values.
+type FaultStats struct {
 	Fault Fault `json:"fault"`
-	Times int   `json:"times"`
-	// Gap is the longest write outage between the start of the fault and the moment when all servers served again; for
-	// a fault that stops all servers, it counts from the end of the fault. Back is the time from the end of the fault
+	Count int   `json:"times"`
+	// MedianOutage is the longest write outage between the start of the fault and the moment when all servers served again; for
+	// a fault that stops all servers, it counts from the end of the fault. MedianRecovery is the time from the end of the fault
 	// until all servers served again.
-	Gap       float64 `json:"gapMs"`
-	GapWorst  float64 `json:"gapWorstMs"`
-	Back      float64 `json:"backMs"`
-	BackWorst float64 `json:"backWorstMs"`
+	MedianOutage   float64 `json:"gapMs"`
+	MaxOutage      float64 `json:"gapWorstMs"`
+	MedianRecovery float64 `json:"backMs"`
+	MaxRecovery    float64 `json:"backWorstMs"`
 }
 
 // newReport checks the evidence, and sums up the events.
-func newReport(o *Options, events []Event, usage []Usage, e *checks.RunRecord) *Report {
-	r := &Report{Leaders: e.Leaders, Usage: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
+func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
+	r := &Report{Leaders: e.Leaders, ResourceSample: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
 		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.Trees != nil}
 	for i := range e.Ops {
 		r.Operations[string(e.Ops[i].Outcome)]++
-		r.Lasted = max(r.Lasted, e.Ops[i].Ended)
+		r.Duration = max(r.Duration, e.Ops[i].End)
 	}
 	for _, f := range Faults {
-		r.row(f.Fault, func(e Event) bool { return e.Fault == f.Fault && e.With == "" })
+		r.row(f.Fault, func(e FaultEvent) bool { return e.Fault == f.Fault && e.SecondFault == "" })
 	}
-	r.row(twoAtOnce, func(e Event) bool { return e.With != "" })
+	r.row(twoAtOnce, func(e FaultEvent) bool { return e.SecondFault != "" })
 	return r
 }
 
@@ -67,35 +67,35 @@ func newReport(o *Options, events []Event, usage []Usage, e *checks.RunRecord) *
 const twoAtOnce Fault = "two at once"
 
 // row adds a row for the events for which belongs returns true, if there are any.
-func (r *Report) row(name Fault, belongs func(Event) bool) {
+func (r *Report) row(name Fault, belongs func(FaultEvent) bool) {
 	var gaps, backs []float64
 	for _, e := range r.Events {
 		if belongs(e) {
 			gaps = append(gaps, report.Millis(e.gap(r.ops)))
-			backs = append(backs, report.Millis(e.Served-e.Ended))
+			backs = append(backs, report.Millis(e.RecoveredAt-e.RepairedAt))
 		}
 	}
 	if len(gaps) == 0 {
 		return
 	}
-	row := Row{Fault: name, Times: len(gaps)}
-	row.Gap, row.GapWorst = report.Percentile(gaps, 50), slices.Max(gaps)
-	row.Back, row.BackWorst = report.Percentile(backs, 50), slices.Max(backs)
+	row := FaultStats{Fault: name, Count: len(gaps)}
+	row.MedianOutage, row.MaxOutage = report.Percentile(gaps, 50), slices.Max(gaps)
+	row.MedianRecovery, row.MaxRecovery = report.Percentile(backs, 50), slices.Max(backs)
 	r.Rows = append(r.Rows, row)
 }
 
-// gap is the longest time without a successful write because of the event, see Row.Gap.
-func (e *Event) gap(ops []history.Op) time.Duration {
+// gap is the longest time without a successful write because of the event, see FaultStats.MedianOutage.
+func (e *FaultEvent) gap(ops []history.Op) time.Duration {
 	if !e.Fault.info().has(total) {
-		return gap(ops, e.Begun, e.Served)
+		return gap(ops, e.InjectedAt, e.RecoveredAt)
 	}
-	after := slices.Concat([]history.Op{{Kind: history.Write, Ended: e.Ended, Outcome: history.Done}}, ops[at(ops, e.Ended):at(ops, e.Served+time.Minute)])
-	return gap(after, e.Ended, e.Served)
+	after := slices.Concat([]history.Op{{Kind: history.Write, End: e.RepairedAt, Outcome: history.Done}}, ops[at(ops, e.RepairedAt):at(ops, e.RecoveredAt+time.Minute)])
+	return gap(after, e.RepairedAt, e.RecoveredAt)
 }
 
 // at is the index of the first operation that ended at t or later.
 func at(ops []history.Op, t time.Duration) int {
-	i, _ := slices.BinarySearchFunc(ops, t, func(o history.Op, t time.Duration) int { return cmp.Compare(o.Ended, t) })
+	i, _ := slices.BinarySearchFunc(ops, t, func(o history.Op, t time.Duration) int { return cmp.Compare(o.End, t) })
 	return i
 }
 
@@ -106,14 +106,14 @@ func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
 	first, last := at(ops, from), time.Duration(-1)
 	for i := first - 1; i >= 0 && last < 0; i-- {
 		if ops[i].Succeeded() {
-			last = ops[i].Ended
+			last = ops[i].End
 		}
 	}
 	for i := first; i < len(ops); i++ {
 		if !ops[i].Succeeded() {
 			continue
 		}
-		ended := ops[i].Ended
+		ended := ops[i].End
 		if last >= 0 {
 			longest = max(longest, ended-last)
 		}
@@ -131,14 +131,14 @@ func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
 func (r *Report) Write(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(t, "\n%s, %d servers, seed %d: %.0f s, %d faults, %d operations done, %d unknown, %d not done\n\n", r.Target, r.Servers,
-		r.Seed, r.Lasted.Seconds(), len(r.Events), r.Operations[string(history.Done)]+r.Operations[string(history.Refused)],
-		r.Operations[string(history.Unknown)], r.Operations[string(history.NotDone)])
+		r.Seed, r.Duration.Seconds(), len(r.Events), r.Operations[string(history.Done)]+r.Operations[string(history.Refused)],
+		r.Operations[string(history.Unknown)], r.Operations[string(history.NotApplied)])
 	fmt.Fprintln(t, "fault\ttimes\tno write for, ms\tworst\tall serve again, ms\tworst\t")
 	for _, row := range r.Rows {
-		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.0f\t%.0f\t%.0f\t\n", row.Fault, row.Times, row.Gap, row.GapWorst, row.Back, row.BackWorst)
+		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.0f\t%.0f\t%.0f\t\n", row.Fault, row.Count, row.MedianOutage, row.MaxOutage, row.MedianRecovery, row.MaxRecovery)
 	}
 	fmt.Fprintln(t)
-	for _, c := range checks.All {
+	for _, c := range checks.AllChecks {
 		n := 0
 		for _, v := range r.Violations {
 			if v.Check == c.Name {
@@ -156,7 +156,7 @@ func (r *Report) Write(w io.Writer) error {
 			_, err := fmt.Fprintf(w, "and %d more\n", len(r.Violations)-shown)
 			return err
 		}
-		if _, err := fmt.Fprintf(w, "%s: %s\n", v.Check, v.What); err != nil {
+		if _, err := fmt.Fprintf(w, "%s: %s\n", v.Check, v.Description); err != nil {
 			return err
 		}
 	}
@@ -168,7 +168,7 @@ func (r *Report) verdict(c checks.Check, found int) string {
 	switch {
 	case found > 0:
 		return fmt.Sprintf("VIOLATED, %d times", found)
-	case c.AtEnd && !r.ended:
+	case c.NeedsFinalState && !r.ended:
 		return "not checked: not all servers served at the end"
 	}
 	return "holds"
@@ -186,8 +186,8 @@ func (r *Report) Save(dir string) error {
 		err = errors.Join(err, save(filepath.Join(dir, "jepsen", name), write))
 	}
 	for i, v := range r.Violations {
-		if v.Picture != nil {
-			err = errors.Join(err, save(filepath.Join(dir, fmt.Sprintf("violation%d.html", i+1)), v.Picture))
+		if v.WriteHTML != nil {
+			err = errors.Join(err, save(filepath.Join(dir, fmt.Sprintf("violation%d.html", i+1)), v.WriteHTML))
 		}
 	}
 	return err

@@ -47,15 +47,15 @@ func headings(names ...string) g.Node {
 	return g.El("tr", g.Map(names, func(name string) g.Node { return g.El("th", g.Attr("align", "left"), g.Text(name)) }))
 }
 
-func eventRow(e Event) g.Node {
+func eventRow(e FaultEvent) g.Node {
 	fault := string(e.Fault)
-	if e.With != "" {
-		fault += " and " + string(e.With)
+	if e.SecondFault != "" {
+		fault += " and " + string(e.SecondFault)
 	}
 	return g.El("tr",
-		g.El("td", g.Textf("%.1f s", e.Begun.Seconds())),
+		g.El("td", g.Textf("%.1f s", e.InjectedAt.Seconds())),
 		g.El("td", g.Text(fault)),
-		g.El("td", g.Text(fmt.Sprint(e.Hit))))
+		g.El("td", g.Text(fmt.Sprint(e.AffectedServers))))
 }
 
 // draw draws the timeline as SVG.

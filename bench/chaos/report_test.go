@@ -27,13 +27,13 @@ func TestPlan_IsDeterministicPerSeed(t *testing.T) {
 	seen, together := make(map[Fault]bool), 0
 	for _, s := range a {
 		seen[s.Fault] = true
-		if s.With != "" {
+		if s.SecondFault != "" {
 			together++
-			if s.With == s.Fault || s.With.info().has(exclusive) || s.Fault.info().has(exclusive) {
+			if s.SecondFault == s.Fault || s.SecondFault.info().has(exclusive) || s.Fault.info().has(exclusive) {
 				t.Errorf("step %+v combines faults that must not overlap", s)
 			}
 		}
-		if s.Calm < shortestCalm || s.Calm > longestCalm || s.Lasts < shortest || s.Lasts > longestPause || s.Lasts > longest && !s.Fault.info().has(pauses|silent) {
+		if s.PauseBefore < shortestCalm || s.PauseBefore > longestCalm || s.Duration < shortest || s.Duration > longestPause || s.Duration > longest && !s.Fault.info().has(pauses|silent) {
 			t.Errorf("step %+v, want its durations within the bounds", s)
 		}
 	}
@@ -54,15 +54,15 @@ func TestPlan_MatchesEarlierReleases(t *testing.T) {
 	}
 }
 
-func TestGap_IsLongestWriteOutage(t *testing.T) {
+func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 	ops := []history.Op{
-		{Kind: history.Write, Ended: 100, Outcome: history.Done},
-		{Kind: history.Read, Ended: 150, Outcome: history.Done},
-		{Kind: history.Write, Ended: 180, Outcome: history.Unknown},
-		{Kind: history.Create, Ended: 300, Outcome: history.Done}, // 200 after the previous write
-		{Kind: history.CompareAndSet, Ended: 350, Outcome: history.Refused},
-		{Kind: history.Write, Ended: 700, Outcome: history.Done}, // a gap of 400 that ends after the interval
-		{Kind: history.Write, Ended: 2000, Outcome: history.Done},
+		{Kind: history.Write, End: 100, Outcome: history.Done},
+		{Kind: history.Read, End: 150, Outcome: history.Done},
+		{Kind: history.Write, End: 180, Outcome: history.Unknown},
+		{Kind: history.Create, End: 300, Outcome: history.Done}, // 200 after the previous write
+		{Kind: history.CompareAndSet, End: 350, Outcome: history.Refused},
+		{Kind: history.Write, End: 700, Outcome: history.Done}, // a gap of 400 that ends after the interval
+		{Kind: history.Write, End: 2000, Outcome: history.Done},
 	}
 	if got := gap(ops, 200, 500); got != 400 {
 		t.Errorf("gap = %d, want 400", got)
@@ -75,15 +75,15 @@ func TestGap_IsLongestWriteOutage(t *testing.T) {
 	}
 }
 
-// TestEvent_GapOfTotalOutageStartsAtRepair: for faults that stop all servers, the gap begins with the end of the fault.
-func TestEvent_GapOfTotalOutageStartsAtRepair(t *testing.T) {
+// TestOutage_OfAllServersCountsFromTheRepair: for faults that stop all servers, the gap begins with the end of the fault.
+func TestOutage_OfAllServersCountsFromTheRepair(t *testing.T) {
 	ops := []history.Op{
-		{Kind: history.Write, Ended: 100, Outcome: history.Done},
-		{Kind: history.Write, Ended: 900, Outcome: history.Done},
-		{Kind: history.Write, Ended: 910, Outcome: history.Done},
+		{Kind: history.Write, End: 100, Outcome: history.Done},
+		{Kind: history.Write, End: 900, Outcome: history.Done},
+		{Kind: history.Write, End: 910, Outcome: history.Done},
 	}
 	for fault, want := range map[Fault]time.Duration{KillLeader: 800, KillAll: 200, PauseAll: 200} {
-		if got := (&Event{Fault: fault, Begun: 101, Ended: 700, Served: 950}).gap(ops); got != want {
+		if got := (&FaultEvent{Fault: fault, InjectedAt: 101, RepairedAt: 700, RecoveredAt: 950}).gap(ops); got != want {
 			t.Errorf("%s: gap = %v, want %v", fault, got, want)
 		}
 	}
@@ -93,22 +93,22 @@ func TestEvent_GapOfTotalOutageStartsAtRepair(t *testing.T) {
 func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	const last = 56 * time.Second
 	ops := []history.Op{
-		{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Begun: 1, Ended: 2, Outcome: history.Done, Version: 1, Zxid: 1},
-		{Session: 2, Kind: history.Read, Path: "/r", Begun: 30, Ended: last, Outcome: history.Done, Got: "y", Version: 1, Zxid: 1},
+		{Session: 1, Kind: history.Write, Path: "/r", Value: "x", Start: 1, End: 2, Outcome: history.Done, Version: 1, Zxid: 1},
+		{Session: 2, Kind: history.Read, Path: "/r", Start: 30, End: last, Outcome: history.Done, Result: "y", Version: 1, Zxid: 1},
 	}
 	o := Defaults()
-	events := []Event{{Fault: KillLeader, Hit: []int{2}, Begun: 3, Ended: 20, Served: 25}}
+	events := []FaultEvent{{Fault: KillLeader, AffectedServers: []int{2}, InjectedAt: 3, RepairedAt: 20, RecoveredAt: 25}}
 	leaders := []checks.LeaderAt{{At: 0, Leader: 2}, {At: 4}, {At: 6, Leader: 3}, {At: 8, Leader: 3}}
 	r := newReport(&o, events, nil, &checks.RunRecord{Ops: ops, Leaders: leaders})
-	if r.Lasted != last || len(r.Rows) != 1 || r.Rows[0].Times != 1 || len(r.Violations) != 1 {
+	if r.Duration != last || len(r.Rows) != 1 || r.Rows[0].Count != 1 || len(r.Violations) != 1 {
 		t.Errorf("report = %+v, want one row and one violation", r)
 	}
 	want := []span{{0, 4, 2}, {4, 6, 0}, {6, last, 3}}
-	if got := spans(leaders, r.Lasted); !slices.Equal(got, want) {
+	if got := spans(leaders, r.Duration); !slices.Equal(got, want) {
 		t.Errorf("spans = %+v, want %+v", got, want)
 	}
 	for i, want := range []string{"holds", "not checked: not all servers served at the end"} {
-		if got := r.verdict(checks.Check{AtEnd: i == 1}, 0); got != want {
+		if got := r.verdict(checks.Check{NeedsFinalState: i == 1}, 0); got != want {
 			t.Errorf("the verdict is %q, want %q", got, want)
 		}
 	}
@@ -128,7 +128,7 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 // TestComparison_ShowsMedianAndMax: the table has the median and the highest of all runs' longest times.
 func TestComparison_ShowsMedianAndMax(t *testing.T) {
 	run := func(target string, gap float64) *Report {
-		return &Report{Target: target, Rows: []Row{{Fault: KillLeader, Gap: 1, GapWorst: gap, Back: 1, BackWorst: 10 * gap}}}
+		return &Report{Target: target, Rows: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
 	}
 	c := Comparison{[]*Report{run("troupe", 30), run("apache", 500), run("troupe", 10), run("apache", 700), run("troupe", 20)}}
 	var text strings.Builder
@@ -139,10 +139,10 @@ func TestComparison_ShowsMedianAndMax(t *testing.T) {
 	if line := strings.Fields(strings.Split(text.String(), "\n")[2]); !slices.Equal(line, want) {
 		t.Errorf("got line %q in\n%s\nwant %q", line, text.String(), want)
 	}
-	if c.Violated() {
+	if c.HasViolations() {
 		t.Error("violated, though no run has a violation")
 	}
-	if c.Reports[3].Violations = []checks.Violation{{}}; !c.Violated() {
+	if c.Reports[3].Violations = []checks.Violation{{}}; !c.HasViolations() {
 		t.Error("not violated, though a run has a violation")
 	}
 }
@@ -153,8 +153,8 @@ func TestOptions_InvalidOnesAreRefused(t *testing.T) {
 		"servers":       func(o *Options) { o.Servers = 2 },
 		"fault":         func(o *Options) { o.Faults = []Fault{"rain"} },
 		"no fault":      func(o *Options) { o.Faults = nil },
-		"not on apache": func(o *Options) { o.Target, o.Faults = "apache", []Fault{FlipFollower} },
-		"not there":     func(o *Options) { o.Network, o.Faults = Proxies, []Fault{Loss} },
+		"not on apache": func(o *Options) { o.Target, o.Faults = "apache", []Fault{CorruptFollowerWAL} },
+		"not there":     func(o *Options) { o.Network, o.Faults = Proxies, []Fault{PacketLoss} },
 		"time":          func(o *Options) { o.Duration = 0 },
 	} {
 		o := Defaults()
@@ -178,7 +178,7 @@ func TestInjector_RestartsKilledServerOnce(t *testing.T) {
 	}
 }
 
-func TestFindBugs_MatchesPanicsAndRaces(t *testing.T) {
+func TestLogScan_FindsPanicsAndDataRaces(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.log")
 	log := `{"level":"error","actor":"session","panic":"runtime error: slice bounds out of range [2:1]","stack":"goroutine 1"}
 {"level":"error","actor":"txlog","panic":"transaction log: data directory is damaged","stack":"goroutine 2"}

@@ -13,21 +13,21 @@ import (
 	"troupe/bench/servers/mesh"
 )
 
-// Usage is the resources that the servers used at a moment between two faults.
-type Usage struct {
+// ResourceSample is the resources that the servers used at a moment between two faults.
+type ResourceSample struct {
 	At      time.Duration   `json:"at"` // nanoseconds from the start of the run
 	Servers []servers.Usage `json:"servers"`
 }
 
 // usage measures all servers. It waits for servers that do not serve, since a fault may have consequences after its
 // repair.
-func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u Usage, err error) {
+func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
 	defer cancel()
 	u.At, u.Servers = at, make([]servers.Usage, len(e.Servers))
 	for i, s := range e.Servers {
 		for u.Servers[i], err = s.Usage(ctx); err != nil; u.Servers[i], err = s.Usage(ctx) {
-			if late := servers.Pause(ctx, pollInterval); late != nil {
+			if late := servers.Sleep(ctx, pollInterval); late != nil {
 				return u, fmt.Errorf("server.%d: %w", i+1, err)
 			}
 		}
@@ -42,22 +42,22 @@ type resource struct {
 }
 
 var resources = []resource{
-	{"memory, MiB", func(u servers.Usage) float64 { return float64(u.Memory) / (1 << 20) }},
-	{"open files", func(u servers.Usage) float64 { return float64(u.Files) }},
-	{"goroutines or threads", func(u servers.Usage) float64 { return float64(u.Tasks) }},
-	{"disk, MiB", func(u servers.Usage) float64 { return float64(u.Disk) / (1 << 20) }},
+	{"memory, MiB", func(u servers.Usage) float64 { return float64(u.MemoryBytes) / (1 << 20) }},
+	{"open files", func(u servers.Usage) float64 { return float64(u.OpenFiles) }},
+	{"goroutines or threads", func(u servers.Usage) float64 { return float64(u.Threads) }},
+	{"disk, MiB", func(u servers.Usage) float64 { return float64(u.DiskBytes) / (1 << 20) }},
 }
 
 // draw is a resource's chart, with a line for each server.
 func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) chart {
 	highest := 1.0
 	lines := make([]strings.Builder, r.Servers)
-	for _, u := range r.Usage {
+	for _, u := range r.ResourceSample {
 		for _, s := range u.Servers {
 			highest = max(highest, w.of(s))
 		}
 	}
-	for _, u := range r.Usage {
+	for _, u := range r.ResourceSample {
 		for i, s := range u.Servers {
 			fmt.Fprintf(&lines[i], "%.1f,%.1f ", x(u.At), top+chartHigh*(1-w.of(s)/highest))
 		}
@@ -74,11 +74,11 @@ const sixth = 6
 
 // writeUsage writes medians of the first and of the last sixth of the run, which show whether anything grows.
 func (r *Report) writeUsage(w io.Writer) error {
-	n := len(r.Usage) / sixth
+	n := len(r.ResourceSample) / sixth
 	if n == 0 {
 		return nil
 	}
-	median := func(some []Usage, of func(servers.Usage) float64) float64 {
+	median := func(some []ResourceSample, of func(servers.Usage) float64) float64 {
 		var all []float64
 		for _, u := range some {
 			for _, s := range u.Servers {
@@ -90,10 +90,10 @@ func (r *Report) writeUsage(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("first and last sixth of the run:")
 	for _, x := range resources {
-		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.Usage[:n], x.of), median(r.Usage[len(r.Usage)-n:], x.of))
+		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSample[:n], x.of), median(r.ResourceSample[len(r.ResourceSample)-n:], x.of))
 	}
-	first := r.latency(func(at time.Duration) bool { return at < r.Lasted/sixth })
-	last := r.latency(func(at time.Duration) bool { return at >= r.Lasted-r.Lasted/sixth })
+	first := r.latency(func(at time.Duration) bool { return at < r.Duration/sixth })
+	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/sixth })
 	fmt.Fprintf(&b, " half of the operations within ms %.2f, %.2f; 99 %% %.1f, %.1f\n", first[0], last[0], first[1], last[1])
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -104,8 +104,8 @@ func (r *Report) writeUsage(w io.Writer) error {
 func (r *Report) latency(when func(ended time.Duration) bool) [2]float64 {
 	var all []float64
 	for i := range r.ops {
-		if o := &r.ops[i]; o.Outcome == history.Done && when(o.Ended) {
-			all = append(all, report.Millis(o.Ended-o.Begun))
+		if o := &r.ops[i]; o.Outcome == history.Done && when(o.End) {
+			all = append(all, report.Millis(o.End-o.Start))
 		}
 	}
 	return [2]float64{report.Percentile(all, 50), report.Percentile(all, 99)}

@@ -33,10 +33,10 @@ type Options struct {
 	Network           Network
 	Seed              uint64
 	Sessions          int
-	Pace              time.Duration // the shortest time between two operations of a session, so that fast and slow systems get the same load
+	OpInterval        time.Duration // the shortest time between two operations of a session, so that fast and slow systems get the same load
 	RecoveryTimeout   time.Duration // how long all servers may take to serve again after a fault
 	Config            []string      // further lines of every zoo.cfg
-	Heap              string        // -Xmx of the JVM
+	JVMHeap           string        // -Xmx of the JVM
 	Binary            string        // the troupe program
 	Dir               string        // absolute path of the directory for the servers' files and the report
 	Progress          io.Writer     // receives one line per fault
@@ -44,8 +44,8 @@ type Options struct {
 
 // Defaults are the options of the command.
 func Defaults() Options {
-	o := Options{Target: string(servers.Troupe), Servers: 3, Duration: time.Minute, Seed: 1, Sessions: 10, Pace: 8 * time.Millisecond,
-		Network: LAN, RecoveryTimeout: time.Minute, Heap: "1g", Progress: io.Discard}
+	o := Options{Target: string(servers.Troupe), Servers: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
+		Network: LAN, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard}
 	for _, f := range Faults {
 		if !f.has(optIn) {
 			o.Faults = append(o.Faults, f.Fault)
@@ -60,15 +60,15 @@ func (o *Options) check() error {
 	if o.Target != string(servers.Troupe) && o.Target != string(servers.Apache) {
 		wrong = append(wrong, fmt.Errorf("target %q: want troupe or apache", o.Target))
 	}
-	wrong.Between("servers", o.Servers, 3, 9)
-	wrong.Between("observers", o.Observers, 0, 9)
+	wrong.CheckRange("servers", o.Servers, 3, 9)
+	wrong.CheckRange("observers", o.Observers, 0, 9)
 	if o.TLS && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe's servers can have certificates here"))
 	}
 	if o.LinearizableReads && o.Target != string(servers.Troupe) {
 		wrong = append(wrong, errors.New("only Troupe has linearizable reads"))
 	}
-	if o.Duration <= 0 || o.Sessions < 1 || o.Pace <= 0 || o.RecoveryTimeout <= 0 {
+	if o.Duration <= 0 || o.Sessions < 1 || o.OpInterval <= 0 || o.RecoveryTimeout <= 0 {
 		wrong = append(wrong, errors.New("time, sessions, pace and patience must be positive"))
 	}
 	if len(o.Faults) == 0 {
@@ -82,14 +82,14 @@ func (o *Options) check() error {
 	return errors.Join(wrong...)
 }
 
-// Event is an injected fault. Times are in nanoseconds from the start of the run.
-type Event struct {
-	Fault  Fault         `json:"fault"`
-	With   Fault         `json:"with,omitempty"` // a second fault at the same time
-	Hit    []int         `json:"hit"`            // servers, from 1
-	Begun  time.Duration `json:"begun"`
-	Ended  time.Duration `json:"ended"`  // when the repair began
-	Served time.Duration `json:"served"` // when all servers served again
+// FaultEvent is an injected fault. Times are in nanoseconds from the start of the run.
+type FaultEvent struct {
+	Fault           Fault         `json:"fault"`
+	SecondFault     Fault         `json:"with,omitempty"` // a second fault at the same time
+	AffectedServers []int         `json:"hit"`            // servers, from 1
+	InjectedAt      time.Duration `json:"begun"`
+	RepairedAt      time.Duration `json:"ended"`  // when the repair began
+	RecoveredAt     time.Duration `json:"served"` // when all servers served again
 }
 
 // Run injects faults into an ensemble and checks what its clients have seen. Violations are in the report, also if
@@ -99,12 +99,12 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		return nil, err
 	}
 	if o.Target == string(servers.Apache) {
-		if err := servers.Available(servers.Apache); err != nil {
+		if err := servers.CheckInstalled(servers.Apache); err != nil {
 			return nil, err
 		}
 	}
 	spec := mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Kind(o.Target), Dir: filepath.Join(o.Dir, "servers"),
-		Servers: o.Servers, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.Config...), Heap: o.Heap}}
+		Servers: o.Servers, Observers: o.Observers, Config: append([]string{"maxClientCnxns=0"}, o.Config...), JVMHeap: o.JVMHeap}}
 	if spec.Kind == servers.Troupe {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
 		spec.Binary = o.Binary
@@ -113,9 +113,9 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		spec.Config = append([]string{"linearizableReads=true"}, spec.Config...)
 	}
 	if o.TLS {
-		spec.Each = func(i int) []string { return tlsLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
+		spec.PerServerConfig = func(i int) []string { return tlsLines(filepath.Join(spec.Dir, fmt.Sprintf("server.%d", i+1))) }
 	}
-	spec.Cuttable = o.Network != Loopback
+	spec.Partitionable = o.Network != Loopback
 	if o.Network == LAN {
 		if spec.LAN, err = lan.New(o.Servers+o.Observers, o.Seed); err != nil {
 			return nil, err
@@ -146,11 +146,11 @@ const cooldown = 2 * time.Second
 // test carries out the plan under load, and checks the evidence.
 func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
-	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, Pace: o.Pace, Duration: o.Duration, CheckExpiry: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
+	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, CheckExpiry: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
 	if err != nil {
 		return nil, err
 	}
-	l := &leaderLog{began: c.Began, addrs: addrs}
+	l := &leaderLog{began: c.StartTime, addrs: addrs}
 	watching, endWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() { l.watch(watching) })
@@ -161,12 +161,12 @@ func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("broken off: %w", context.Cause(ctx))
 	}
-	evidence := &checks.RunRecord{Ops: ops, Leaders: l.all(), Stuck: errors.Join(stuck, failed)}
+	evidence := &checks.RunRecord{Ops: ops, Leaders: l.all(), RecoveryErr: errors.Join(stuck, failed)}
 	for _, event := range events {
-		evidence.Outages = append(evidence.Outages, checks.Outage{Begun: event.Begun, Served: event.Served})
+		evidence.Outages = append(evidence.Outages, checks.Outage{Start: event.InjectedAt, End: event.RecoveredAt})
 	}
-	if evidence.Stuck == nil {
-		evidence.Stuck = collectTrees(ctx, evidence, addrs)
+	if evidence.RecoveryErr == nil {
+		evidence.RecoveryErr = collectTrees(ctx, evidence, addrs)
 	}
 	if evidence.LoggedBugs, err = readLogs(e); err != nil {
 		return nil, err
@@ -175,71 +175,71 @@ func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 }
 
 // steps carries out the plan. It returns an error if the servers do not serve again.
-func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderLog) (events []Event, all []Usage, err error) {
+func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderLog) (events []FaultEvent, all []ResourceSample, err error) {
 	damaged := make(map[int]bool)
 	for _, s := range plan(o.Seed, o.Faults, o.Duration) {
-		if err := servers.Pause(ctx, s.Calm); err != nil {
+		if err := servers.Sleep(ctx, s.PauseBefore); err != nil {
 			return events, all, err
 		}
-		u, err := o.usage(ctx, e, time.Since(c.Began))
+		u, err := o.usage(ctx, e, time.Since(c.StartTime))
 		if err != nil {
 			return events, all, err
 		}
 		all = append(all, u)
 		event, err := o.step(ctx, e, c, damaged, s)
 		if err != nil {
-			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.With), event.Begun.Seconds(), err)
+			return events, all, fmt.Errorf("%s at %.1f s: %w", name(s.Fault, s.SecondFault), event.InjectedAt.Seconds(), err)
 		}
 		events = append(events, event)
 		leader := 0
 		if leaders := l.all(); len(leaders) > 0 {
 			leader = leaders[len(leaders)-1].Leader
 		}
-		ops, done := c.History.Since(event.Begun)
+		ops, done := c.History.Since(event.InjectedAt)
 		if err := report.Progressf(o.Progress, "%7.1f s  %-16s server %v, for %.1f s: no write for %.0f ms, all served %.0f ms after its end; server %d leads; %d operations",
-			event.Begun.Seconds(), name(s.Fault, s.With), event.Hit, (event.Ended - event.Begun).Seconds(), report.Millis(event.gap(ops)),
-			report.Millis(event.Served-event.Ended), leader, done); err != nil {
+			event.InjectedAt.Seconds(), name(s.Fault, s.SecondFault), event.AffectedServers, (event.RepairedAt - event.InjectedAt).Seconds(), report.Millis(event.gap(ops)),
+			report.Millis(event.RecoveredAt-event.RepairedAt), leader, done); err != nil {
 			return events, all, err
 		}
 	}
-	return events, all, servers.Pause(ctx, cooldown)
+	return events, all, servers.Sleep(ctx, cooldown)
 }
 
 // step carries out one step of the plan.
-func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s Step) (event Event, err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Lasts+o.RecoveryTimeout)
+func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s Step) (event FaultEvent, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()
 	in, err := o.newInjector(ctx, e, damaged, s.Seed)
 	if err != nil {
 		return event, err
 	}
-	event = Event{Fault: s.Fault, With: s.With, Begun: time.Since(c.Began)}
+	event = FaultEvent{Fault: s.Fault, SecondFault: s.SecondFault, InjectedAt: time.Since(c.StartTime)}
 	if err := in.run(s); err != nil {
 		return event, err
 	}
-	event.Ended = time.Since(c.Began)
+	event.RepairedAt = time.Since(c.StartTime)
 	if err := in.repair(); err != nil {
 		return event, err
 	}
-	event.Served = time.Since(c.Began)
+	event.RecoveredAt = time.Since(c.StartTime)
 	for _, v := range in.hit {
-		event.Hit = append(event.Hit, v+1)
+		event.AffectedServers = append(event.AffectedServers, v+1)
 	}
 	return event, nil
 }
 
 // run does the faults of a step, and waits until it is time to repair them.
 func (s *injector) run(step Step) error {
-	if err := step.Fault.info().strike(s); err != nil || step.With == "" {
-		return errors.Join(err, servers.Pause(s.ctx, step.Lasts))
+	if err := step.Fault.info().strike(s); err != nil || step.SecondFault == "" {
+		return errors.Join(err, servers.Sleep(s.ctx, step.Duration))
 	}
-	if err := servers.Pause(s.ctx, step.Lasts/3); err != nil {
+	if err := servers.Sleep(s.ctx, step.Duration/3); err != nil {
 		return err
 	}
-	if err := step.With.info().strike(s); err != nil {
+	if err := step.SecondFault.info().strike(s); err != nil {
 		return err
 	}
-	return servers.Pause(s.ctx, step.Lasts-step.Lasts/3)
+	return servers.Sleep(s.ctx, step.Duration-step.Duration/3)
 }
 
 // expiryCheckLine is the zoo.cfg line that makes servers look for expired TTL znodes and containers every second.

@@ -54,32 +54,32 @@ type timeline struct {
 // newTimeline lays out a report's timeline.
 func newTimeline(r *Report) *timeline {
 	t := &timeline{Width: margin + wide + 10, Left: margin, High: chartHigh}
-	n := int(r.Lasted/slot) + 1
+	n := int(r.Duration/slot) + 1
 	done, slow := make([]float64, n), make([][]float64, n)
 	for i := range r.ops {
 		if o := &r.ops[i]; o.Outcome == history.Done {
-			at := int(o.Ended / slot)
+			at := int(o.End / slot)
 			done[at] += float64(time.Second) / float64(slot)
-			slow[at] = append(slow[at], report.Millis(o.Ended-o.Begun))
+			slow[at] = append(slow[at], report.Millis(o.End-o.Start))
 		}
 	}
 	late := make([]float64, n)
 	for i, all := range slow {
 		late[i] = report.Percentile(all, 99)
 	}
-	x := func(at time.Duration) float64 { return margin + wide*float64(at)/float64(r.Lasted) }
+	x := func(at time.Duration) float64 { return margin + wide*float64(at)/float64(r.Duration) }
 	top := 40.0
 	t.Charts = append(t.Charts, plot("operations a second", top, done))
 	t.Names = top + chartHigh + 35 // at the top of the next chart, whose line is mostly at its bottom
 	t.Charts = append(t.Charts, plot("99 % within, ms", top+chartHigh+30, late))
 	top += 2 * (chartHigh + 30)
 	for _, w := range resources {
-		if len(r.Usage) > 1 {
+		if len(r.ResourceSample) > 1 {
 			t.Charts = append(t.Charts, r.draw(w, top, x))
 			top += chartHigh + 30
 		}
 	}
-	for _, s := range spans(r.Leaders, r.Lasted) {
+	for _, s := range spans(r.Leaders, r.Duration) {
 		if s.leader > 0 {
 			t.Leaders = append(t.Leaders, bar{x(s.from), top + float64(s.leader-1)*(laneHigh+4), max(x(s.to)-x(s.from), 1), laneHigh, "",
 				fmt.Sprintf("server %d leads from %.1f s to %.1f s", s.leader, s.from.Seconds(), s.to.Seconds()), ""})
@@ -90,11 +90,11 @@ func newTimeline(r *Report) *timeline {
 	}
 	t.Height = top + float64(r.Servers)*(laneHigh+4) + 30
 	for _, e := range r.Events {
-		t.Faults = append(t.Faults, bar{x(e.Begun), 20, max(x(e.Served)-x(e.Begun), 1), t.Height - 40, name(e.Fault, e.With),
-			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.With), e.Hit, e.Begun.Seconds(), e.Ended.Seconds(), e.Served.Seconds()),
+		t.Faults = append(t.Faults, bar{x(e.InjectedAt), 20, max(x(e.RecoveredAt)-x(e.InjectedAt), 1), t.Height - 40, name(e.Fault, e.SecondFault),
+			fmt.Sprintf("%s, server %v, %.1f s to %.1f s, all served at %.1f s", name(e.Fault, e.SecondFault), e.AffectedServers, e.InjectedAt.Seconds(), e.RepairedAt.Seconds(), e.RecoveredAt.Seconds()),
 			fmt.Sprintf("hsl(%d 70%% 60%%)", slices.IndexFunc(Faults, func(f FaultInfo) bool { return f.Fault == e.Fault })*360/len(Faults))})
 	}
-	for s := time.Duration(0); s <= r.Lasted; s += max((r.Lasted / 12).Round(5*time.Second), time.Second) {
+	for s := time.Duration(0); s <= r.Duration; s += max((r.Duration / 12).Round(5*time.Second), time.Second) {
 		t.Seconds = append(t.Seconds, bar{X: x(s), Y: t.Height - 8, Text: fmt.Sprintf("%.0f s", s.Seconds())})
 	}
 	return t

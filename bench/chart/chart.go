@@ -13,37 +13,37 @@ import (
 
 // Chart is a line chart over discrete X values.
 type Chart struct {
-	Name   string // base name of its files
-	Title  string
-	X, Y   string // labels of the axes, with units
-	XTicks []XTick
-	Log    bool // the Y axis is logarithmic; otherwise it is linear and begins at 0
-	Lines  []Line
+	Name           string // base name of its files
+	Title          string
+	XLabel, YLabel string // labels of the axes, with units
+	XTicks         []XTick
+	LogScale       bool // the Y axis is logarithmic; otherwise it is linear and begins at 0
+	Lines          []Line
 }
 
 // XTick is a labelled value on the X axis.
 type XTick struct {
-	At   float64
-	Name string
+	Value float64
+	Name  string
 }
 
 // Line is a curve with its name in the legend.
 type Line struct {
-	Name   string
-	Color  color.Color
-	Kind   Kind
-	Points []Point
+	Name      string
+	Color     color.Color
+	LineStyle LineStyle
+	Points    []Point
 }
 
 // Point is a data point, with the lowest and highest run as its error bar. Both are 0 if it has none.
 type Point struct{ X, Y, Low, High float64 }
 
-// Kind is a line style.
-type Kind int
+// LineStyle is a line style.
+type LineStyle int
 
 // Line styles. Each server implementation has its own, so that charts are readable without colour.
 const (
-	Solid Kind = iota
+	Solid LineStyle = iota
 	Dashed
 	Dotted
 )
@@ -69,7 +69,7 @@ var (
 // since the library centres labels by value, which is far from the middle of a logarithmic axis.
 func (c *Chart) plot() (*plot.Plot, plot.Legend, error) {
 	p, legend := plot.New(), plot.NewLegend()
-	p.X.Label.Text = c.X
+	p.X.Label.Text = c.XLabel
 	for _, a := range []*plot.Axis{&p.X, &p.Y} {
 		a.Label.TextStyle.Font, a.Tick.Label.Font = font.From(sans, 9), font.From(sans, 9)
 		a.Label.Padding = 1.5 * vg.Millimeter
@@ -102,7 +102,7 @@ func (l *Line) add(p *plot.Plot, legend *plot.Legend) error {
 	line.Color, line.Width = l.Color, vg.Points(1.4)
 	bars.Color, bars.CapWidth = l.Color, vg.Points(4)
 	marks.GlyphStyle = draw.GlyphStyle{Color: l.Color, Radius: glyph, Shape: draw.CircleGlyph{}}
-	switch l.Kind {
+	switch l.LineStyle {
 	case Dashed:
 		line.Dashes = []vg.Length{vg.Points(5), vg.Points(2.5)}
 		marks.Shape = draw.BoxGlyph{}
@@ -131,15 +131,15 @@ func (s spots) YError(i int) (low, high float64) {
 func (c *Chart) axes(p *plot.Plot) {
 	var ticks []plot.Tick
 	for _, place := range c.XTicks {
-		ticks = append(ticks, plot.Tick{Value: place.At, Label: place.Name})
+		ticks = append(ticks, plot.Tick{Value: place.Value, Label: place.Name})
 	}
 	p.X.Tick.Marker = plot.ConstantTicks(ticks)
-	first, last := c.XTicks[0].At, c.XTicks[len(c.XTicks)-1].At
+	first, last := c.XTicks[0].Value, c.XTicks[len(c.XTicks)-1].Value
 	pad := max(0.03*(last-first), 0.03)
 	p.X.Min, p.X.Max, p.X.Padding = first-pad, last+pad, 0
 	p.Y.Padding = 0
 	low, high := c.bounds()
-	if !c.Log {
+	if !c.LogScale {
 		p.Y.Min, p.Y.Max = 0, 1.05*high
 		p.Y.Tick.Marker = plot.TickerFunc(linearTicks)
 		return

@@ -17,11 +17,11 @@ import (
 
 // madeUp is a sweep report with invented results.
 func madeUp(targets []string, sizes, reads []int) *sweep.Report {
-	r := &sweep.Report{Shape: load.Shape{Sessions: 21, Outstanding: 20}}
+	r := &sweep.Report{Shape: load.Concurrency{Sessions: 21, Outstanding: 20}}
 	for _, servers := range sizes {
-		size := sweep.Size{Servers: servers}
+		size := sweep.SizeResult{Servers: servers}
 		for _, percent := range reads {
-			row := load.Row{Workload: load.Mix(percent), Shape: r.Shape}
+			row := load.Row{Workload: load.MixedWorkload(percent), Concurrency: r.Shape}
 			for i, target := range targets {
 				rate := float64(10000+900*percent) / float64(1+3*i) * (1 + float64(servers)*float64(percent-40)/300)
 				cpu := 1e6 / rate
@@ -115,7 +115,7 @@ func checkFiles(t *testing.T, c *Chart) {
 			if strings.Contains(string(b), "font-family:Liberation Sans;") {
 				t.Errorf("%s: no other font is named for machines without Liberation Sans", name)
 			}
-			if !strings.Contains(string(b), c.X+"</text>") || !strings.Contains(string(b), c.Y+"</text>") {
+			if !strings.Contains(string(b), c.XLabel+"</text>") || !strings.Contains(string(b), c.YLabel+"</text>") {
 				t.Errorf("%s: an axis has no label", name)
 			}
 		}
@@ -123,7 +123,7 @@ func checkFiles(t *testing.T, c *Chart) {
 }
 
 func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
-	r := madeUp([]string{load.Connected}, []int{3}, []int{50})
+	r := madeUp([]string{load.ExternalTarget}, []int{3}, []int{50})
 	charts := FromSweep(r)
 	if len(charts) != 2 { // no CPU time charts, and no charts by ensemble size
 		t.Errorf("got %d charts; want 2", len(charts))
@@ -147,7 +147,7 @@ func TestFromSweep_OmitsThroughputAtAFixedRate(t *testing.T) {
 	}
 }
 
-func TestNumber_FormatsAxisTicks(t *testing.T) {
+func TestAxisTicks_AreFormattedCompactly(t *testing.T) {
 	for v, want := range map[float64]string{0: "0", 0.05: "0.05", 999: "999", 1000: "1k", 12500: "12.5k", 460000: "460k"} {
 		if got := number(v); got != want {
 			t.Errorf("%v: got %s; want the label of the test case", v, got)

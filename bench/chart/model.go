@@ -24,19 +24,19 @@ func FromModel(r *sweep.Report) (charts []Chart) {
 
 // byVoters charts throughput by number of voters, with a line per target and one for the ZooKeeper paper.
 func byVoters(all []model.Costs, percent int) Chart {
-	c := Chart{Name: fmt.Sprintf("model-%d", percent), X: "voters, each a machine of its own", Y: "operations per second, predicted", Log: true,
+	c := Chart{Name: fmt.Sprintf("model-%d", percent), XLabel: "voters, each a machine of its own", YLabel: "operations per second, predicted", LogScale: true,
 		Title: fmt.Sprintf("Predicted throughput against ensemble size, %s", share(percent))}
-	for _, n := range model.Voters {
+	for _, n := range model.VoterCounts {
 		c.XTicks = append(c.XTicks, XTick{float64(n), fmt.Sprint(n)})
 	}
 	for i := range all {
-		l := Line{Name: names[all[i].Target], Color: colors[all[i].Target], Kind: kinds[all[i].Target]}
-		for _, n := range model.Voters {
-			l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: n, Reads: float64(percent) / 100}))
+		l := Line{Name: names[all[i].Target], Color: colors[all[i].Target], LineStyle: kinds[all[i].Target]}
+		for _, n := range model.VoterCounts {
+			l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{VoterCounts: n, ReadFraction: float64(percent) / 100}))
 		}
 		c.add(l)
 	}
-	paper := Line{Name: "the paper, 2010, measured", Color: palette[2], Kind: Dotted}
+	paper := Line{Name: "the paper, 2010, measured", Color: palette[2], LineStyle: Dotted}
 	for _, p := range model.PaperThroughput {
 		y := p.Writes
 		if percent == 100 {
@@ -50,16 +50,16 @@ func byVoters(all []model.Costs, percent int) Chart {
 
 // byObservers charts throughput by number of observers, with a line per target and read ratio.
 func byObservers(all []model.Costs) Chart {
-	c := Chart{Name: "model-observers", X: fmt.Sprintf("observers beside %d voters, each a machine of its own", model.ObservedVoters), Log: true,
-		Y: "operations per second, predicted", Title: "Predicted throughput against the number of observers"}
-	for _, n := range model.Observers {
+	c := Chart{Name: "model-observers", XLabel: fmt.Sprintf("observers beside %d voters, each a machine of its own", model.VotersWithObservers), LogScale: true,
+		YLabel: "operations per second, predicted", Title: "Predicted throughput against the number of observers"}
+	for _, n := range model.ObserverCounts {
 		c.XTicks = append(c.XTicks, XTick{float64(n), fmt.Sprint(n)})
 	}
 	for i := range all {
 		for j, percent := range []int{100, 0} {
-			l := Line{Name: fmt.Sprintf("%s, %s", names[all[i].Target], share(percent)), Color: palette[j], Kind: kinds[all[i].Target]}
-			for _, n := range model.Observers {
-				l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: model.ObservedVoters, Observers: n, Reads: float64(percent) / 100}))
+			l := Line{Name: fmt.Sprintf("%s, %s", names[all[i].Target], share(percent)), Color: palette[j], LineStyle: kinds[all[i].Target]}
+			for _, n := range model.ObserverCounts {
+				l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{VoterCounts: model.VotersWithObservers, ObserverCounts: n, ReadFraction: float64(percent) / 100}))
 			}
 			c.add(l)
 		}

@@ -55,7 +55,7 @@ func (c *Chart) draw(p *plot.Plot, legend plot.Legend, on vg.CanvasSizer) {
 	all.Fill(all.Rectangle.Path())
 	all = draw.Crop(all, margin, -margin, margin, -margin)
 	all = heading(all, c.Title, 12)
-	all = heading(all, c.Y, 9)
+	all = heading(all, c.YLabel, 9)
 	right := legend.Rectangle(all).Size().X*(1+widerFonts) + legendGap
 	lines := draw.Crop(all, 0, -right, 0, 0)
 	p.Draw(lines)

@@ -16,12 +16,12 @@ var palette = []color.Color{
 }
 
 // kinds maps targets to line styles.
-var kinds = map[string]Kind{load.Troupe: Solid, load.Connected: Solid, load.Apache: Dashed, load.Ceiling: Dotted}
+var kinds = map[string]LineStyle{load.Troupe: Solid, load.ExternalTarget: Solid, load.Apache: Dashed, load.NoOpBaseline: Dotted}
 
 // colors are the colours of lines, by target, in charts where colours do not stand for ensemble sizes.
-var colors = map[string]color.Color{load.Troupe: palette[0], load.Connected: palette[0], load.Apache: palette[1], load.Ceiling: palette[2]}
+var colors = map[string]color.Color{load.Troupe: palette[0], load.ExternalTarget: palette[0], load.Apache: palette[1], load.NoOpBaseline: palette[2]}
 
-var names = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.Ceiling: "echo server", load.Connected: "this ensemble"}
+var names = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server", load.ExternalTarget: "this ensemble"}
 
 // FromSweep returns the charts of a sweep. It omits throughput for fixed-rate runs, the chart by ensemble size if there
 // is only one size, and CPU time for servers that the sweep did not start.
@@ -31,11 +31,11 @@ func FromSweep(r *sweep.Report) (charts []Chart) {
 		charts = append(charts, byReads(r, "throughput-reads", "Throughput against the share of reads", "operations per second",
 			func(s *load.Series) Point { return Point{Y: s.Median.Rate, Low: s.MinRate, High: s.MaxRate} }))
 	}
-	if !slices.Contains(r.Targets(), load.Connected) {
+	if !slices.Contains(r.Targets(), load.ExternalTarget) {
 		charts = append(charts, byReads(r, "cpu-reads", "Processor time of all servers per operation", "µs of processor time per operation",
 			func(s *load.Series) Point { return Point{Y: s.Median.ServerCPU} }))
 	}
-	reads := r.Reads()
+	reads := r.ReadPercents()
 	for _, percent := range slices.Compact([]int{reads[0], reads[len(reads)-1]}) {
 		if !fixedRate && len(r.Sizes) > 1 {
 			charts = append(charts, byServers(r, percent))
@@ -47,12 +47,12 @@ func FromSweep(r *sweep.Report) (charts []Chart) {
 
 // byReads charts a metric by read ratio, with a line per target and ensemble size.
 func byReads(r *sweep.Report, name, title, y string, of func(*load.Series) Point) Chart {
-	c := Chart{Name: name, Title: title, X: "reads, % of operations", Y: y, Log: true}
-	for _, percent := range r.Reads() {
+	c := Chart{Name: name, Title: title, XLabel: "reads, % of operations", YLabel: y, LogScale: true}
+	for _, percent := range r.ReadPercents() {
 		c.XTicks = append(c.XTicks, XTick{float64(percent), fmt.Sprint(percent)})
 	}
-	eachLine(r, func(size *sweep.Size, target string, l Line) {
-		for _, percent := range r.Reads() {
+	eachLine(r, func(size *sweep.SizeResult, target string, l Line) {
+		for _, percent := range r.ReadPercents() {
 			s := size.Series(percent, target)
 			if s == nil {
 				continue
@@ -69,13 +69,13 @@ func byReads(r *sweep.Report, name, title, y string, of func(*load.Series) Point
 
 // byServers charts throughput by ensemble size at one read ratio, with a line per target.
 func byServers(r *sweep.Report, percent int) Chart {
-	c := Chart{Name: fmt.Sprintf("throughput-servers-%d", percent), X: "servers", Y: "operations per second",
+	c := Chart{Name: fmt.Sprintf("throughput-servers-%d", percent), XLabel: "servers", YLabel: "operations per second",
 		Title: fmt.Sprintf("Throughput against ensemble size, %s", share(percent))}
 	for _, size := range r.Sizes {
 		c.XTicks = append(c.XTicks, XTick{float64(size.Servers), fmt.Sprint(size.Servers)})
 	}
 	for _, target := range r.Targets() {
-		l := Line{Name: names[target], Color: colors[target], Kind: kinds[target]}
+		l := Line{Name: names[target], Color: colors[target], LineStyle: kinds[target]}
 		for j := range r.Sizes {
 			if s := r.Sizes[j].Series(percent, target); s != nil {
 				l.Points = append(l.Points, Point{float64(r.Sizes[j].Servers), s.Median.Rate, s.MinRate, s.MaxRate})
@@ -88,12 +88,12 @@ func byServers(r *sweep.Report, percent int) Chart {
 
 // byPercentile charts latency percentiles at one read ratio, with a line per target and ensemble size.
 func byPercentile(r *sweep.Report, percent int) Chart {
-	c := Chart{Name: fmt.Sprintf("latency-%d", percent), X: "percentile; " + r.Shape.String(), Y: "latency, ms", Log: true,
+	c := Chart{Name: fmt.Sprintf("latency-%d", percent), XLabel: "percentile; " + r.Shape.String(), YLabel: "latency, ms", LogScale: true,
 		Title: fmt.Sprintf("Latency %s, %s", how(r), share(percent))}
 	for i, name := range []string{"50", "90", "99", "99.9", "max"} {
 		c.XTicks = append(c.XTicks, XTick{float64(i), name})
 	}
-	eachLine(r, func(size *sweep.Size, target string, l Line) {
+	eachLine(r, func(size *sweep.SizeResult, target string, l Line) {
 		s := size.Series(percent, target)
 		if s == nil || s.Median.P50 <= 0 {
 			return // no request was answered
@@ -109,12 +109,12 @@ func byPercentile(r *sweep.Report, percent int) Chart {
 
 // eachLine calls f for each target and ensemble size with an empty line, whose colour stands for the size and whose
 // kind stands for the target.
-func eachLine(r *sweep.Report, f func(*sweep.Size, string, Line)) {
+func eachLine(r *sweep.Report, f func(*sweep.SizeResult, string, Line)) {
 	for _, target := range r.Targets() {
 		for i := range r.Sizes {
 			size := &r.Sizes[i]
 			f(size, target, Line{Name: fmt.Sprintf("%s, %s", names[target], servers(size.Servers)),
-				Color: palette[i%len(palette)], Kind: kinds[target]})
+				Color: palette[i%len(palette)], LineStyle: kinds[target]})
 		}
 	}
 }

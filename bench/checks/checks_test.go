@@ -28,7 +28,7 @@ func sampleLog() (a clients.RequestLog, truth clients.Tree) {
 	conn := 1
 	sent := func(req wire.Request) *clients.Entry {
 		at := outset.Add(time.Duration(len(a)) * time.Second)
-		a = append(a, clients.Entry{Request: req, Session: session, Conn: conn, Sent: at, Ended: at.Add(time.Second / 2)})
+		a = append(a, clients.Entry{Request: req, Session: session, ConnNumber: conn, SentAt: at, EndedAt: at.Add(time.Second / 2)})
 		return &a[len(a)-1]
 	}
 	answered := func(req wire.Request, body wire.Body, code wire.ErrorCode) {
@@ -131,12 +131,12 @@ func TestWrites_MatchesLogAsOfRestorePoint(t *testing.T) {
 	a, truth := sampleLog()
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}
 	for ms, fits := range map[time.Duration]bool{2900: false, 3100: true, 4400: true, 4600: false} {
-		if got := judged(a.At(outset.Add(ms*time.Millisecond)), then); (got == "") != fits {
+		if got := judged(a.AsOf(outset.Add(ms*time.Millisecond)), then); (got == "") != fits {
 			t.Errorf("log as of %d ms: got violations %q, want a match: %t", ms, got, fits)
 		}
 	}
 	for zxid, fits := range map[wire.Zxid]bool{102: false, 103: true, 104: false} {
-		if got := judged(a.Restored(zxid), altered(then, nil, "/w/alive")); (got == "") != fits {
+		if got := judged(a.AsOfRestore(zxid), altered(then, nil, "/w/alive")); (got == "") != fits {
 			t.Errorf("log restored to %v: got violations %q, want a match: %t", zxid, got, fits)
 		}
 	}
@@ -148,7 +148,7 @@ func TestCompareTrees_IgnoresConfigNode(t *testing.T) {
 		t.Errorf("differences = %v, want none", got)
 	}
 	for _, other := range []clients.Tree{altered(truth, nil, "/other"), altered(truth, clients.Tree{"/more": {}}),
-		altered(truth, clients.Tree{"/other": {Null: true}}), altered(truth, clients.Tree{"/other": {ACL: "[]"}}),
+		altered(truth, clients.Tree{"/other": {DataIsNull: true}}), altered(truth, clients.Tree{"/other": {ACL: "[]"}}),
 		altered(truth, clients.Tree{"/w": znode("", 100, 100, 1)})} {
 		if got := CompareTrees(truth, other); len(got) != 1 {
 			t.Errorf("want one complaint: %q", got)

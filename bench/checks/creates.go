@@ -18,7 +18,7 @@ import (
 func clearOutcomes(ops []history.Op) map[string]history.Outcome {
 	all := make(map[string]history.Outcome)
 	for i := range ops {
-		if o := &ops[i]; o.Kind == history.Clear && o.Outcome != history.NotDone {
+		if o := &ops[i]; o.Kind == history.DeleteOld && o.Outcome != history.NotApplied {
 			all[o.Path] = o.Outcome
 		}
 	}
@@ -33,21 +33,21 @@ func checkPresent(e *RunRecord) (found []Violation) {
 		tree := e.Trees[server]
 		for i := range e.Ops {
 			o := &e.Ops[i]
-			path := o.Got
+			path := o.Result
 			if o.Kind == history.Create {
 				path = o.Path
-			} else if o.Kind != history.Sequence {
+			} else if o.Kind != history.CreateSequential {
 				continue
 			}
 			_, there := tree[path]
 			deleted := cleared[path]
 			switch {
 			case there && deleted == history.Done:
-				found = append(found, Violation{What: fmt.Sprintf("%s, which session %d created at %v and which was deleted later, is on %s", path, o.Session, o.Ended, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s, which session %d created at %v and which was deleted later, is on %s", path, o.Session, o.End, server)})
 			case o.Outcome == history.Done && !there && (deleted == "" || deleted == history.Refused):
-				found = append(found, Violation{What: fmt.Sprintf("%s, which session %d created at %v, is not on %s", path, o.Session, o.Ended, server)})
-			case o.Outcome == history.NotDone && o.Kind == history.Create && there:
-				found = append(found, Violation{What: fmt.Sprintf("%s, whose create session %d saw fail at %v, is on %s", path, o.Session, o.Ended, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s, which session %d created at %v, is not on %s", path, o.Session, o.End, server)})
+			case o.Outcome == history.NotApplied && o.Kind == history.Create && there:
+				found = append(found, Violation{Description: fmt.Sprintf("%s, whose create session %d saw fail at %v, is on %s", path, o.Session, o.End, server)})
 			}
 		}
 	}
@@ -63,12 +63,12 @@ func checkSequenceNumbers(e *RunRecord) (found []Violation) {
 	}
 	by := make(map[string][]given)
 	for _, o := range e.Ops {
-		if o.Kind != history.Sequence || o.Outcome != history.Done {
+		if o.Kind != history.CreateSequential || o.Outcome != history.Done {
 			continue
 		}
-		n, err := strconv.ParseInt(o.Got[max(len(o.Got)-digits, 0):], 10, 64)
-		if err != nil || !strings.HasPrefix(o.Got, o.Path) {
-			found = append(found, Violation{What: fmt.Sprintf("the create of %s has made %s", o.Path, o.Got)})
+		n, err := strconv.ParseInt(o.Result[max(len(o.Result)-digits, 0):], 10, 64)
+		if err != nil || !strings.HasPrefix(o.Result, o.Path) {
+			found = append(found, Violation{Description: fmt.Sprintf("the create of %s has made %s", o.Path, o.Result)})
 			continue
 		}
 		by[o.Path] = append(by[o.Path], given{n, o})
@@ -78,12 +78,12 @@ func checkSequenceNumbers(e *RunRecord) (found []Violation) {
 		maxLateApply := time.Duration(-1) // when the last of the creates with lower numbers began
 		for i, g := range all {
 			if i > 0 && all[i-1].number == g.number {
-				found = append(found, Violation{What: fmt.Sprintf("%s: two znodes have number %d", path, g.number)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s: two znodes have number %d", path, g.number)})
 			}
-			if g.op.Ended < maxLateApply {
-				found = append(found, Violation{What: fmt.Sprintf("%s: number %d was given at %v, and a create that began later got a lower one", path, g.number, g.op.Ended)})
+			if g.op.End < maxLateApply {
+				found = append(found, Violation{Description: fmt.Sprintf("%s: number %d was given at %v, and a create that began later got a lower one", path, g.number, g.op.End)})
 			}
-			maxLateApply = max(maxLateApply, g.op.Begun)
+			maxLateApply = max(maxLateApply, g.op.Start)
 		}
 	}
 	return found
@@ -99,14 +99,14 @@ func checkCreatedOnce(e *RunRecord) (found []Violation) {
 				continue
 			}
 			if other := by[data]; other != "" {
-				found = append(found, Violation{What: fmt.Sprintf("%s and %s on %s are from one create, of %q", other, path, server, data)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s and %s on %s are from one create, of %q", other, path, server, data)})
 			}
 			by[data] = path
 		}
 		for i := range e.Ops {
 			o := &e.Ops[i]
-			if path := by[o.Value]; o.Kind == history.Sequence && o.Got != "" && path != "" && path != o.Got && e.Trees[server][o.Got] == (clients.Node{}) {
-				found = append(found, Violation{What: fmt.Sprintf("%s on %s is a second znode from the create of %s", path, server, o.Got)})
+			if path := by[o.Value]; o.Kind == history.CreateSequential && o.Result != "" && path != "" && path != o.Result && e.Trees[server][o.Result] == (clients.Node{}) {
+				found = append(found, Violation{Description: fmt.Sprintf("%s on %s is a second znode from the create of %s", path, server, o.Result)})
 			}
 		}
 	}
@@ -135,23 +135,23 @@ func commitOrder(e *RunRecord) (found []Violation) {
 		return o.Outcome != history.Unknown || o.Kind == history.PipelinedCreate && (deleted == history.Refused || deleted == "" && tree != nil)
 	}
 	for session, ops := range sent {
-		slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Nth, b.Nth) })
+		slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.SendOrder, b.SendOrder) })
 		var last history.Op // the last one with a known zxid
 		for i, o := range ops {
 			if o.Outcome != history.Done {
 				continue
 			}
 			if o.Zxid != 0 && o.Zxid <= last.Zxid {
-				found = append(found, Violation{What: fmt.Sprintf("session %d: %s number %d has zxid %v, but number %d before it has %v",
-					session, o.Kind, o.Nth, o.Zxid, last.Nth, last.Zxid)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d: %s number %d has zxid %v, but number %d before it has %v",
+					session, o.Kind, o.SendOrder, o.Zxid, last.SendOrder, last.Zxid)})
 			}
 			if o.Zxid != 0 {
 				last = o
 			}
-			for j := i - 1; j >= 0 && ops[j].Outcome != history.Done && ops[j].Conn == o.Conn; j-- {
+			for j := i - 1; j >= 0 && ops[j].Outcome != history.Done && ops[j].ConnNumber == o.ConnNumber; j-- {
 				if skipped(&ops[j]) {
-					found = append(found, Violation{What: fmt.Sprintf("session %d: number %d on connection %d was carried out, but number %d before it was not (%s)",
-						session, o.Nth, o.Conn, ops[j].Nth, ops[j].Error)})
+					found = append(found, Violation{Description: fmt.Sprintf("session %d: number %d on connection %d was carried out, but number %d before it was not (%s)",
+						session, o.SendOrder, o.ConnNumber, ops[j].SendOrder, ops[j].Error)})
 				}
 			}
 		}

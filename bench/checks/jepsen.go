@@ -42,7 +42,7 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 	values := make(map[state]string)
 	for i := range ops {
 		if o := &ops[i]; o.Outcome == history.Done && slices.Contains(history.VersionedKinds, o.Kind) {
-			values[state{o.Path, o.Version}] = cmp.Or(o.Value, o.Got)
+			values[state{o.Path, o.Version}] = cmp.Or(o.Value, o.Result)
 		}
 	}
 	process, last, next := make(map[int]int), make(map[int]time.Duration), 0
@@ -57,8 +57,8 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 			next++
 			process[o.Session] = p
 		}
-		sortedByStart, was := max(o.Begun, last[p]+1), values[state{o.Path, o.If}]
-		all = append(all, event{sortedByStart, false, o, p, was}, event{max(o.Ended, sortedByStart+1), true, o, p, was})
+		sortedByStart, was := max(o.Start, last[p]+1), values[state{o.Path, o.ExpectedVersion}]
+		all = append(all, event{sortedByStart, false, o, p, was}, event{max(o.End, sortedByStart+1), true, o, p, was})
 		last[p] = all[len(all)-1].at
 		if o.Outcome == history.Unknown {
 			delete(process, o.Session)
@@ -69,7 +69,7 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 }
 
 // types are the types of an operation's end, by its outcome.
-var types = map[history.Outcome]string{history.Done: "ok", history.Refused: "fail", history.NotDone: "fail", history.Unknown: "info"}
+var types = map[history.Outcome]string{history.Done: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
 
 // writeEvents writes a map in EDN for each event. The function what returns the operation's function and value.
 func writeEvents(w io.Writer, all []event, what func(*event) string) error {
@@ -89,7 +89,7 @@ func writeEvents(w io.Writer, all []event, what func(*event) string) error {
 // fails if a list has changed.
 func elle(e *event) string {
 	var reads, writes []string
-	got := strings.Fields(e.op.Got)
+	got := strings.Fields(e.op.Result)
 	for i, path := range strings.Fields(e.op.Path) {
 		name, list := strings.TrimPrefix(path, history.Root+"/"), "nil"
 		if e.ended && e.op.Outcome == history.Done && i < len(got) {
@@ -111,7 +111,7 @@ func knossos(e *event) string {
 	case o.Kind == history.CompareAndSet:
 		return fmt.Sprintf(":f :cas, :value [%s %q]", orNil(e.was), o.Value)
 	case e.ended && o.Outcome == history.Done:
-		return ":f :read, :value " + orNil(o.Got)
+		return ":f :read, :value " + orNil(o.Result)
 	}
 	return ":f :read, :value nil"
 }

@@ -125,10 +125,10 @@ func TestJepsenFiles_AreReadableAndAgreeWithChecks(t *testing.T) {
 		registers, checkChildLists bool
 	}{
 		{func(*RunRecord) {}, true, true},
-		{func(e *RunRecord) { e.Ops[6].Got = "x" }, false, true},
+		{func(e *RunRecord) { e.Ops[6].Result = "x" }, false, true},
 		{func(e *RunRecord) { e.Ops[4].Outcome = history.Done }, false, true},
-		{on("gather", func(o *history.Op) { o.Got = "[] []" }), true, false},
-		{on("last gather", func(o *history.Op) { o.Got = `["a","c"] []` }), true, false},
+		{on("gather", func(o *history.Op) { o.Result = "[] []" }), true, false},
+		{on("last gather", func(o *history.Op) { o.Result = `["a","c"] []` }), true, false},
 	} {
 		e := good()
 		c.spoil(e)

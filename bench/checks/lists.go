@@ -36,9 +36,9 @@ func checkChildLists(e *RunRecord) (found []Violation) {
 		name := strings.TrimPrefix(o.Path, history.QuotaParent+"/")
 		switch o.Outcome {
 		case history.Done:
-			changes[name] = append(changes[name], change{o.Seen, o.Kind == history.QuotaCreate, o.Begun, o.Ended})
+			changes[name] = append(changes[name], change{o.ReplyZxid, o.Kind == history.QuotaCreate, o.Start, o.End})
 		case history.Unknown:
-			changes[name] = append(changes[name], change{sortedByStart: o.Begun, ended: o.Ended})
+			changes[name] = append(changes[name], change{sortedByStart: o.Start, ended: o.End})
 		}
 	}
 	for _, all := range changes {
@@ -46,14 +46,14 @@ func checkChildLists(e *RunRecord) (found []Violation) {
 	}
 	for i := range e.Ops {
 		o := &e.Ops[i]
-		if o.Kind != history.List || o.Outcome != history.Done {
+		if o.Kind != history.QuotaList || o.Outcome != history.Done {
 			continue
 		}
-		names := strings.Fields(o.Got)
+		names := strings.Fields(o.Result)
 		for name, all := range changes {
 			if want, known := wasThere(all, o); known && want != slices.Contains(names, name) {
-				found = append(found, Violation{What: fmt.Sprintf("session %d has listed %s on %s at %v, as of zxid %v: %s is in the list: %v, but should it be: %v",
-					o.Session, o.Path, o.Server, o.Ended, o.Zxid, name, !want, want)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d has listed %s on %s at %v, as of zxid %v: %s is in the list: %v, but should it be: %v",
+					o.Session, o.Path, o.Server, o.End, o.Zxid, name, !want, want)})
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func wasThere(all []change, list *history.Op) (there, known bool) {
 		if c.zxid != 0 {
 			break
 		}
-		if c.sortedByStart < list.Ended && (last.zxid == 0 || last.sortedByStart < c.ended+maxLateApply) {
+		if c.sortedByStart < list.End && (last.zxid == 0 || last.sortedByStart < c.ended+maxLateApply) {
 			return false, false
 		}
 	}

@@ -25,22 +25,22 @@ func checkMutualExclusion(e *RunRecord) (found []Violation) {
 	for _, o := range sortedByStart(e.Ops) {
 		switch {
 		case o.Kind == history.LockAcquired:
-			h := &hold{o, o.Ended}
-			of[o.Made] = h
+			h := &hold{o, o.End}
+			of[o.Czxid] = h
 			holds[o.Path] = append(holds[o.Path], h)
 		case o.Kind == history.GuardedWrite && o.Outcome == history.Done:
 			guards[o.Path] = append(guards[o.Path], o)
-			if h := of[o.Made]; h != nil {
-				h.until = max(h.until, o.Begun)
+			if h := of[o.Czxid]; h != nil {
+				h.until = max(h.until, o.Start)
 			}
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(holds)) {
 		var longest *hold
 		for _, h := range holds[path] {
-			if longest != nil && h.op.Ended < longest.until {
-				found = append(found, Violation{What: fmt.Sprintf("%s: session %d holds the lock from %v on, but session %d from %v to %v",
-					path, h.op.Session, h.op.Ended, longest.op.Session, longest.op.Ended, longest.until)})
+			if longest != nil && h.op.End < longest.until {
+				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d holds the lock from %v on, but session %d from %v to %v",
+					path, h.op.Session, h.op.End, longest.op.Session, longest.op.End, longest.until)})
 			}
 			if longest == nil || h.until > longest.until {
 				longest = h
@@ -48,9 +48,9 @@ func checkMutualExclusion(e *RunRecord) (found []Violation) {
 		}
 		slices.SortFunc(guards[path], func(a, b history.Op) int { return cmp.Compare(a.Zxid, b.Zxid) })
 		for i, o := range guards[path] {
-			if i > 0 && o.Made < guards[path][i-1].Made {
-				found = append(found, Violation{What: fmt.Sprintf("%s: session %d has written with token %v at %v, after a write with the later token %v",
-					path, o.Session, o.Made, o.Zxid, guards[path][i-1].Made)})
+			if i > 0 && o.Czxid < guards[path][i-1].Czxid {
+				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d has written with token %v at %v, after a write with the later token %v",
+					path, o.Session, o.Czxid, o.Zxid, guards[path][i-1].Czxid)})
 			}
 		}
 	}

@@ -28,7 +28,7 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 	}
 	seen := make(map[view]int32)
 	for i := range e.Ops {
-		if o := &e.Ops[i]; o.Kind == history.GroupWrite && o.Outcome != history.Refused && o.Outcome != history.NotDone {
+		if o := &e.Ops[i]; o.Kind == history.GroupWrite && o.Outcome != history.Refused && o.Outcome != history.NotApplied {
 			meant[o.Value] = true
 		}
 	}
@@ -36,31 +36,31 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		value, group := o.Value, o.Path
 		switch {
 		case o.Kind == history.FailingMulti && o.Outcome == history.Done:
-			found = append(found, Violation{What: fmt.Sprintf("the multi %s of session %d succeeded, though one of its operations must fail", o.Value, o.Session)})
+			found = append(found, Violation{Description: fmt.Sprintf("the multi %s of session %d succeeded, though one of its operations must fail", o.Value, o.Session)})
 			continue
-		case o.Outcome != history.Done || o.Kind != history.GroupWrite && o.Kind != history.ReadMember && o.Kind != history.All:
+		case o.Outcome != history.Done || o.Kind != history.GroupWrite && o.Kind != history.ReadGroupMember && o.Kind != history.All:
 			continue
 		case o.Kind == history.All:
-			texts := strings.Fields(o.Got)
-			if k := len(slices.Compact(slices.Clone(texts))); k > 1 || k == 1 && len(texts) != len(history.Members) {
-				found = append(found, Violation{What: fmt.Sprintf("session %d reads %q in %s at the same moment", o.Session, o.Got, o.Path)})
+			texts := strings.Fields(o.Result)
+			if k := len(slices.Compact(slices.Clone(texts))); k > 1 || k == 1 && len(texts) != len(history.GroupMembers) {
+				found = append(found, Violation{Description: fmt.Sprintf("session %d reads %q in %s at the same moment", o.Session, o.Result, o.Path)})
 				continue
 			}
 			value = strings.Join(texts[:min(1, len(texts))], "")
-		case o.Kind == history.ReadMember:
-			value, group = o.Got, o.Path[:len(o.Path)-len(history.Members[0])]
+		case o.Kind == history.ReadGroupMember:
+			value, group = o.Result, o.Path[:len(o.Path)-len(history.GroupMembers[0])]
 		}
 		at, now := state{group, o.Version}, content{o.Zxid, value}
 		if was, known := is[at]; o.Version > 0 && known && was != now {
-			found = append(found, Violation{What: fmt.Sprintf("%s at version %d is %v for session %d, and %v for another", o.Path, o.Version, now, o.Session, was)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s at version %d is %v for session %d, and %v for another", o.Path, o.Version, now, o.Session, was)})
 		}
 		is[at] = now
 		if value != "" && !meant[value] {
-			found = append(found, Violation{What: fmt.Sprintf("session %d reads %q in %s, which only a refused multi has written", o.Session, value, o.Path)})
+			found = append(found, Violation{Description: fmt.Sprintf("session %d reads %q in %s, which only a refused multi has written", o.Session, value, o.Path)})
 		}
 		v := view{o.Session, group}
 		if o.Version < seen[v] {
-			found = append(found, Violation{What: fmt.Sprintf("session %d sees %s at version %d, after another member at %d", o.Session, o.Path, o.Version, seen[v])})
+			found = append(found, Violation{Description: fmt.Sprintf("session %d sees %s at version %d, after another member at %d", o.Session, o.Path, o.Version, seen[v])})
 		}
 		seen[v] = max(seen[v], o.Version)
 	}
@@ -77,15 +77,15 @@ func checkMultiComplete(e *RunRecord) (found []Violation) {
 			if o.Kind != history.GroupWrite && o.Kind != history.FailingMulti {
 				continue
 			}
-			a, first := tree[history.Pair(o)[0]]
-			b, second := tree[history.Pair(o)[1]]
+			a, first := tree[history.PairPaths(o)[0]]
+			b, second := tree[history.PairPaths(o)[1]]
 			deleted := cleared[o.CleanupPath()]
 			switch {
 			case first != second || a.Stat.Czxid != b.Stat.Czxid,
-				first && (o.Kind == history.FailingMulti || o.Outcome == history.Refused || o.Outcome == history.NotDone || deleted == history.Done),
+				first && (o.Kind == history.FailingMulti || o.Outcome == history.Refused || o.Outcome == history.NotApplied || deleted == history.Done),
 				!first && o.Kind == history.GroupWrite && o.Outcome == history.Done && (deleted == "" || deleted == history.Refused):
-				found = append(found, Violation{What: fmt.Sprintf("the pair %s of session %d, %s at %v: on %s the first exists: %v (zxid %v), the second: %v (zxid %v)",
-					o.Value, o.Session, o.Outcome, o.Ended, server, first, a.Stat.Czxid, second, b.Stat.Czxid)})
+				found = append(found, Violation{Description: fmt.Sprintf("the pair %s of session %d, %s at %v: on %s the first exists: %v (zxid %v), the second: %v (zxid %v)",
+					o.Value, o.Session, o.Outcome, o.End, server, first, a.Stat.Czxid, second, b.Stat.Czxid)})
 			}
 		}
 	}

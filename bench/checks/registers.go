@@ -28,11 +28,11 @@ func (r register) next(o *history.Op) (bool, register) {
 	written := register{r.version + 1, o.Value}
 	switch o.Kind {
 	case history.Read:
-		return r == register{o.Version, o.Got}, r
+		return r == register{o.Version, o.Result}, r
 	case history.Write:
 		return o.Outcome == history.Unknown || o.Version == written.version, written
 	}
-	if o.If != r.version {
+	if o.ExpectedVersion != r.version {
 		return o.Outcome != history.Done, r
 	}
 	return o.Outcome != history.Refused && (o.Outcome == history.Unknown || o.Version == written.version), written
@@ -43,7 +43,7 @@ var model = porcupine.Model{
 	Step: func(state, input, _ any) (bool, any) { return state.(register).next(input.(*history.Op)) },
 	DescribeOperation: func(input, _ any) string {
 		o := input.(*history.Op)
-		return fmt.Sprintf("%s %s if %d: %s, %s at %d", o.Kind, o.Value, o.If, o.Outcome, o.Got, o.Version)
+		return fmt.Sprintf("%s %s if %d: %s, %s at %d", o.Kind, o.Value, o.ExpectedVersion, o.Outcome, o.Result, o.Version)
 	},
 	DescribeState: func(state any) string { return fmt.Sprintf("%+v", state) },
 }
@@ -59,23 +59,23 @@ func findLinearization(e *RunRecord, model porcupine.Model, kinds []history.Kind
 	objects := make(map[string][]porcupine.Operation)
 	for i := range e.Ops {
 		o := &e.Ops[i]
-		if !slices.Contains(kinds, o.Kind) || o.Outcome == history.NotDone {
+		if !slices.Contains(kinds, o.Kind) || o.Outcome == history.NotApplied {
 			continue
 		}
-		until := int64(o.Ended)
+		until := int64(o.End)
 		if o.Outcome == history.Unknown {
 			until = math.MaxInt64
 		}
 		objects[object(o)] = append(objects[object(o)], porcupine.Operation{ClientId: o.Session, Input: o,
-			Call: int64(o.Begun), Return: until})
+			Call: int64(o.Start), Return: until})
 	}
 	for _, name := range slices.Sorted(maps.Keys(objects)) {
 		switch result, info := porcupine.CheckOperationsVerbose(model, objects[name], checkTimeout); result {
 		case porcupine.Illegal:
-			found = append(found, Violation{What: name + ": no order of its operations explains their answers",
-				Picture: func(w io.Writer) error { return porcupine.Visualize(model, info, w) }})
+			found = append(found, Violation{Description: name + ": no order of its operations explains their answers",
+				WriteHTML: func(w io.Writer) error { return porcupine.Visualize(model, info, w) }})
 		case porcupine.Unknown:
-			found = append(found, Violation{What: fmt.Sprintf("%s: no order of its operations was found within %v", name, checkTimeout)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s: no order of its operations was found within %v", name, checkTimeout)})
 		}
 	}
 	return found
@@ -106,14 +106,14 @@ func monotonic(e *RunRecord) (found []Violation) {
 		if slices.Contains(history.VersionedKinds, o.Kind) {
 			v := view{o.Session, o.Path}
 			if o.Version < versions[v] {
-				found = append(found, Violation{What: fmt.Sprintf("session %d sees %s at version %d after %d (%s at %v)",
-					o.Session, o.Path, o.Version, versions[v], o.Kind, o.Begun)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d sees %s at version %d after %d (%s at %v)",
+					o.Session, o.Path, o.Version, versions[v], o.Kind, o.Start)})
 			}
 			versions[v] = max(versions[v], o.Version)
 			zxids := written[o.Path]
 			if i, _ := slices.BinarySearch(zxids, o.Zxid+1); i < len(zxids) && zxids[i] <= newest[o.Session] {
-				found = append(found, Violation{What: fmt.Sprintf("session %d sees %s as of zxid %v (%s at %v), though it has seen zxid %v before and the znode was written at %v",
-					o.Session, o.Path, o.Zxid, o.Kind, o.Begun, newest[o.Session], zxids[i])})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d sees %s as of zxid %v (%s at %v), though it has seen zxid %v before and the znode was written at %v",
+					o.Session, o.Path, o.Zxid, o.Kind, o.Start, newest[o.Session], zxids[i])})
 			}
 		}
 		newest[o.Session] = max(newest[o.Session], o.Zxid)

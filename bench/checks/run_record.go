@@ -12,38 +12,38 @@ import (
 
 // RunRecord is everything that a chaos run has recorded: the input of the checks.
 type RunRecord struct {
-	Ops     []history.Op
-	Leaders []LeaderAt
-	Outages []Outage
-	Overdue []string                // TTL nodes and containers that were still there when they should have been gone
-	Trees   map[string]clients.Tree // by server, read when all sessions had ended; nil if a server did not serve at the end
+	Ops           []history.Op
+	Leaders       []LeaderAt
+	Outages       []Outage
+	OverdueZnodes []string                // TTL nodes and containers that were still there when they should have been gone
+	Trees         map[string]clients.Tree // by server, read when all sessions had ended; nil if a server did not serve at the end
 	// Sessions are the ids of each server's sessions when the trees were read, sorted. Only the sessions that read the
 	// trees should be left.
-	Sessions   map[string][]string
-	Stuck      error    // the server that did not serve again, or the session that did not close; it ends the run
-	LoggedBugs []string // signs of bugs in the servers' logs
+	Sessions    map[string][]string
+	RecoveryErr error    // the server that did not serve again, or the session that did not close; it ends the run
+	LoggedBugs  []string // signs of bugs in the servers' logs
 }
 
 // Outage is the time from the beginning of a fault until all servers served again.
-type Outage struct{ Begun, Served time.Duration }
+type Outage struct{ Start, End time.Duration }
 
 // Violation is a case in which a check does not hold.
 type Violation struct {
-	Check string `json:"check"`
-	What  string `json:"what"`
-	// Picture writes an HTML page that draws a history that is not linearizable; nil for other violations.
-	Picture func(io.Writer) error `json:"-"`
+	Check       string `json:"check"`
+	Description string `json:"what"`
+	// WriteHTML writes an HTML page that draws a history that is not linearizable; nil for other violations.
+	WriteHTML func(io.Writer) error `json:"-"`
 }
 
 // Check is a guarantee that must hold in every run.
 type Check struct {
-	Name, Holds string
-	find        func(*RunRecord) []Violation
-	AtEnd       bool // the check needs the final trees
+	Name, Guarantee string
+	find            func(*RunRecord) []Violation
+	NeedsFinalState bool // the check needs the final trees
 }
 
-// All are the checks of a run.
-var All = []Check{
+// AllChecks are the checks of a run.
+var AllChecks = []Check{
 	{"returns", "all servers serve again after every fault, and sessions end when they are closed", checkRecovery, false},
 	{"sound", "no server's log tells of an error in the program: an index out of range, a data race", checkNoBugsLogged, false},
 	{"linearizable", "writes, and reads behind a sync (with --linearizable-reads: without one), of each register are linearizable", linearizable, false},
@@ -69,7 +69,7 @@ var All = []Check{
 
 // CheckAll runs all checks on a run's record.
 func CheckAll(e *RunRecord) (all []Violation) {
-	for _, c := range All {
+	for _, c := range AllChecks {
 		for _, v := range c.find(e) {
 			v.Check = c.Name
 			all = append(all, v)
@@ -80,21 +80,21 @@ func CheckAll(e *RunRecord) (all []Violation) {
 
 // checkRecovery reports servers that did not serve again, and sessions that did not close.
 func checkRecovery(e *RunRecord) []Violation {
-	if e.Stuck == nil {
+	if e.RecoveryErr == nil {
 		return nil
 	}
-	return []Violation{{What: e.Stuck.Error()}}
+	return []Violation{{Description: e.RecoveryErr.Error()}}
 }
 
 // sortedByStart returns the operations sorted by their start time.
 func sortedByStart(ops []history.Op) []history.Op {
-	return slices.SortedStableFunc(slices.Values(ops), func(a, b history.Op) int { return cmp.Compare(a.Begun, b.Begun) })
+	return slices.SortedStableFunc(slices.Values(ops), func(a, b history.Op) int { return cmp.Compare(a.Start, b.Start) })
 }
 
 // checkNoBugsLogged reports the signs of bugs that were found in the logs.
 func checkNoBugsLogged(e *RunRecord) (found []Violation) {
 	for _, what := range e.LoggedBugs {
-		found = append(found, Violation{What: what})
+		found = append(found, Violation{Description: what})
 	}
 	return found
 }

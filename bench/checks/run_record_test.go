@@ -21,10 +21,10 @@ func TestCheck_CorrectRunHasNoViolations(t *testing.T) {
 	}
 }
 
-// TestCheck_UnknownDeleteMayHideACreate: a delete with an unknown outcome may have hidden a create from a session without a connection.
-func TestCheck_UnknownDeleteMayHideACreate(t *testing.T) {
+// TestCheck_AllowsMissingZnodeAfterUnansweredDelete: a delete with an unknown outcome may have hidden a create from a session without a connection.
+func TestCheck_AllowsMissingZnodeAfterUnansweredDelete(t *testing.T) {
 	e := good()
-	on("removed meanwhile", func(o *history.Op) { o.Outcome, o.Seen = history.Unknown, 0 })(e)
+	on("removed meanwhile", func(o *history.Op) { o.Outcome, o.ReplyZxid = history.Unknown, 0 })(e)
 	if found := CheckAll(e); len(found) > 0 {
 		t.Errorf("violations = %+v, want none", found)
 	}
@@ -66,38 +66,40 @@ func never(note string) func(*RunRecord) {
 }
 
 var spoilings = []mutation{
-	{"a server does not come back", "returns", func(e *RunRecord) { e.Stuck, e.Trees = errors.New("server.1 does not serve"), nil }},
-	{"a session does not close", "returns", func(e *RunRecord) { e.Stuck, e.Trees, e.Sessions = errors.New("session 1 does not close"), nil, nil }},
+	{"a server does not come back", "returns", func(e *RunRecord) { e.RecoveryErr, e.Trees = errors.New("server.1 does not serve"), nil }},
+	{"a session does not close", "returns", func(e *RunRecord) {
+		e.RecoveryErr, e.Trees, e.Sessions = errors.New("session 1 does not close"), nil, nil
+	}},
 
 	{"an actor fails", "sound", func(e *RunRecord) { e.LoggedBugs = append(e.LoggedBugs, "server.1: index out of range") }},
 	{"an actor fails before servers do not come back", "sound", func(e *RunRecord) { e.LoggedBugs, e.Trees = append(e.LoggedBugs, "server.1: nil map"), nil }},
 
-	{"a read behind a sync is stale", "linearizable", func(e *RunRecord) { e.Ops[6].Got, e.Ops[6].Version, e.Ops[6].Zxid = "x", 1, 1 }},
-	{"a read shows what nobody wrote", "linearizable", func(e *RunRecord) { e.Ops[1].Got = "w" }},
+	{"a read behind a sync is stale", "linearizable", func(e *RunRecord) { e.Ops[6].Result, e.Ops[6].Version, e.Ops[6].Zxid = "x", 1, 1 }},
+	{"a read shows what nobody wrote", "linearizable", func(e *RunRecord) { e.Ops[1].Result = "w" }},
 	{"a write is lost", "linearizable", func(e *RunRecord) { e.Ops[0].Version = 1; e.Ops[2].Version = 1 }},
 	{"a swap succeeds twice", "linearizable", func(e *RunRecord) { e.Ops[4].Outcome, e.Ops[4].Version = history.Done, 2; e.Ops[4].Zxid = 2 }},
 	{"a swap is refused without cause", "linearizable", func(e *RunRecord) { e.Ops[2].Outcome = history.Refused; e.Ops[2].Version = 0 }},
-	{"what was not done is done", "linearizable", func(e *RunRecord) { e.Ops[5].Outcome = history.NotDone }},
+	{"what was not done is done", "linearizable", func(e *RunRecord) { e.Ops[5].Outcome = history.NotApplied }},
 
-	{"a transaction misses an earlier one", "serializable", on("gather", func(o *history.Op) { o.Got = "[] []" })},
-	{"half of a transaction is seen", "serializable", on("last gather", func(o *history.Op) { o.Got = `["a","c"] []` })},
+	{"a transaction misses an earlier one", "serializable", on("gather", func(o *history.Op) { o.Result = "[] []" })},
+	{"half of a transaction is seen", "serializable", on("last gather", func(o *history.Op) { o.Result = `["a","c"] []` })},
 	{"a transaction succeeds though a list has changed", "serializable", on("late append", func(o *history.Op) { o.Outcome = history.Done })},
 
 	{"a session's view goes back", "monotonic", func(e *RunRecord) {
-		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/r", Begun: 9, Ended: 10, Outcome: history.Done, Got: "y", Version: 2, Zxid: 2})
+		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/r", Start: 9, End: 10, Outcome: history.Done, Result: "y", Version: 2, Zxid: 2})
 	}},
 	{"a session's view of another register goes back", "monotonic", func(e *RunRecord) {
-		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/s", Begun: 9, Ended: 10, Outcome: history.Done, Zxid: 4})
+		e.Ops = slices.Insert(e.Ops, 3, history.Op{Session: 1, Kind: history.StaleRead, Path: "/s", Start: 9, End: 10, Outcome: history.Done, Zxid: 4})
 	}},
 
-	{"a number is given twice", "sequence", func(e *RunRecord) { e.Ops[13].Got = e.Ops[12].Got }},
-	{"numbers go back", "sequence", func(e *RunRecord) { e.Ops[12].Got, e.Ops[13].Got = e.Ops[13].Got, e.Ops[12].Got }},
+	{"a number is given twice", "sequence", func(e *RunRecord) { e.Ops[13].Result = e.Ops[12].Result }},
+	{"numbers go back", "sequence", func(e *RunRecord) { e.Ops[12].Result, e.Ops[13].Result = e.Ops[13].Result, e.Ops[12].Result }},
 	{"another znode is made", "sequence", func(e *RunRecord) { e.Ops[12].Path = "/chaos/other" }},
 
 	{"a sequential create is carried out twice", "once", everywhere(func(t clients.Tree) { t["/chaos/numbered/n-0000000002"] = clients.Node{Data: "who"} })},
 	{"the first of two znodes of a create is deleted", "once", func(e *RunRecord) {
-		e.Ops = append(e.Ops, history.Op{Session: 2, Kind: history.Sequence, Path: "/chaos/numbered/n-", Value: "three", Got: "/chaos/numbered/n-0000000003", Begun: 204, Ended: 205, Outcome: history.Done},
-			history.Op{Session: 2, Kind: history.Clear, Path: "/chaos/numbered/n-0000000003", Begun: 206, Ended: 207, Outcome: history.Done})
+		e.Ops = append(e.Ops, history.Op{Session: 2, Kind: history.CreateSequential, Path: "/chaos/numbered/n-", Value: "three", Result: "/chaos/numbered/n-0000000003", Start: 204, End: 205, Outcome: history.Done},
+			history.Op{Session: 2, Kind: history.DeleteOld, Path: "/chaos/numbered/n-0000000003", Start: 206, End: 207, Outcome: history.Done})
 		everywhere(func(t clients.Tree) { t["/chaos/numbered/n-0000000004"] = clients.Node{Data: "three"} })(e)
 	}},
 
@@ -106,20 +108,20 @@ var spoilings = []mutation{
 	}},
 	{"a request of the last connection is done after one of this", "order", everywhere(func(t clients.Tree) { t["/o/3"] = clients.Node{Stat: wire.Stat{Czxid: 24}} })},
 	{"a request is skipped", "order", everywhere(func(t clients.Tree) { delete(t, "/o/3"); t["/o/4"] = clients.Node{Stat: wire.Stat{Czxid: 22}} })},
-	{"a request is refused, those behind it are done", "order", on("push 1", func(o *history.Op) { o.Outcome = history.NotDone })},
+	{"a request is refused, those behind it are done", "order", on("push 1", func(o *history.Op) { o.Outcome = history.NotApplied })},
 
 	{"a request is missing when it is deleted, those behind it are done", "order", on("clear push", func(o *history.Op) { o.Outcome = history.Refused })},
 
-	{"an ephemeral is gone while its session lives", "lifetimes", on("living", func(o *history.Op) { o.Made = 0 })},
-	{"an ephemeral outlives its session's closing", "lifetimes", on("closed", func(o *history.Op) { o.Made = 80 })},
-	{"an ephemeral outlives its session's timeout", "lifetimes", on("left", func(o *history.Op) { o.Begun += 2 * time.Second; o.Ended = o.Begun })},
+	{"an ephemeral is gone while its session lives", "lifetimes", on("living", func(o *history.Op) { o.Czxid = 0 })},
+	{"an ephemeral outlives its session's closing", "lifetimes", on("closed", func(o *history.Op) { o.Czxid = 80 })},
+	{"an ephemeral outlives its session's timeout", "lifetimes", on("left", func(o *history.Op) { o.Start += 2 * time.Second; o.End = o.Start })},
 	{"there was no new leader that could be the cause", "lifetimes", func(e *RunRecord) { e.Leaders = e.Leaders[:2] }},
-	{"a session expires early", "lifetimes", on("dead", func(o *history.Op) { o.Ended -= 3 * time.Second })},
+	{"a session expires early", "lifetimes", on("dead", func(o *history.Op) { o.End -= 3 * time.Second })},
 
 	{"a session expires half a second early, without a fault", "lifetimes", func(e *RunRecord) { e.Outages = nil }},
 
-	{"a second holder before the first has left", "exclusive", on("hold 2", func(o *history.Op) { o.Begun, o.Ended = 92, 92 })},
-	{"an earlier holder writes after a later one", "exclusive", on("guard 4", func(o *history.Op) { o.Begun, o.Ended, o.Outcome, o.Zxid = 94, 101, history.Done, 45 })},
+	{"a second holder before the first has left", "exclusive", on("hold 2", func(o *history.Op) { o.Start, o.End = 92, 92 })},
+	{"an earlier holder writes after a later one", "exclusive", on("guard 4", func(o *history.Op) { o.Start, o.End, o.Outcome, o.Zxid = 94, 101, history.Done, 45 })},
 	{"two write in turn", "exclusive", on("guard 2", func(o *history.Op) { o.Zxid = 45 })},
 
 	{"a watch that fires once is missed", "told", never("once")},
@@ -134,13 +136,13 @@ var spoilings = []mutation{
 	{"a znode that was created while a session was away is not told of", "told", never("removed meanwhile")},
 	{"a watch is lost with the connection", "told", never("created again")},
 
-	{"a list lacks a name", "lists", on("list", func(o *history.Op) { o.Got = "1" })},
-	{"a list has a name that is deleted", "lists", on("last list", func(o *history.Op) { o.Got = "1 7" })},
+	{"a list lacks a name", "lists", on("list", func(o *history.Op) { o.Result = "1" })},
+	{"a list has a name that is deleted", "lists", on("last list", func(o *history.Op) { o.Result = "1 7" })},
 	{"a list is older than it says", "lists", on("old list", func(o *history.Op) { o.Zxid = 112 })},
 
-	{"a TTL node is gone too early", "passing", on("glance", func(o *history.Op) { o.Made = 0 })},
+	{"a TTL node is gone too early", "passing", on("glance", func(o *history.Op) { o.Czxid = 0 })},
 	{"a container is gone before it had a child", "passing", on("pack", func(o *history.Op) { o.Outcome = history.Refused })},
-	{"a TTL node is never deleted", "passing", func(e *RunRecord) { e.Overdue = []string{history.ExpiringRoot + "/brief"} }},
+	{"a TTL node is never deleted", "passing", func(e *RunRecord) { e.OverdueZnodes = []string{history.ExpiringRoot + "/brief"} }},
 
 	{"the ACL that was set last is lost", "permits", everywhere(func(t clients.Tree) {
 		t["/chaos/made/of unknown end"] = clients.Node{ACL: fmt.Sprint(history.NamedACLs["open"]), Stat: wire.Stat{Aversion: 1}}
@@ -149,21 +151,21 @@ var spoilings = []mutation{
 		t["/chaos/made/of unknown end"] = clients.Node{ACL: fmt.Sprint(history.NamedACLs["auth"]), Stat: wire.Stat{Aversion: 3}}
 	})},
 
-	{"a multiRead sees a part of a multi", "atomic", on("all", func(o *history.Op) { o.Got = "second second first" })},
-	{"a member is behind the others", "atomic", on("member b", func(o *history.Op) { o.Got, o.Version, o.Zxid = "first", 1, 30 })},
+	{"a multiRead sees a part of a multi", "atomic", on("all", func(o *history.Op) { o.Result = "second second first" })},
+	{"a member is behind the others", "atomic", on("member b", func(o *history.Op) { o.Result, o.Version, o.Zxid = "first", 1, 30 })},
 	{"a member has another history", "atomic", on("member b", func(o *history.Op) { o.Zxid = 32 })},
-	{"a refused transaction is seen", "atomic", on("member b", func(o *history.Op) { o.Got, o.Version, o.Zxid = "doomed", 3, 33 })},
+	{"a refused transaction is seen", "atomic", on("member b", func(o *history.Op) { o.Result, o.Version, o.Zxid = "doomed", 3, 33 })},
 
-	{"one of a pair is missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.Pairs+"/seconda") })},
-	{"both of a pair are missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.Pairs+"/firsta"); delete(t, history.Pairs+"/firstb") })},
+	{"one of a pair is missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.PairsRoot+"/seconda") })},
+	{"both of a pair are missing", "whole", everywhere(func(t clients.Tree) { delete(t, history.PairsRoot+"/firsta"); delete(t, history.PairsRoot+"/firstb") })},
 	{"what was refused is there", "whole", everywhere(func(t clients.Tree) {
-		t[history.Pairs+"/doomeda"], t[history.Pairs+"/doomedb"] = clients.Node{}, clients.Node{}
+		t[history.PairsRoot+"/doomeda"], t[history.PairsRoot+"/doomedb"] = clients.Node{}, clients.Node{}
 	})},
-	{"a pair is made in two transactions", "whole", everywhere(func(t clients.Tree) { t[history.Pairs+"/seconda"] = clients.Node{Stat: wire.Stat{Czxid: 99}} })},
+	{"a pair is made in two transactions", "whole", everywhere(func(t clients.Tree) { t[history.PairsRoot+"/seconda"] = clients.Node{Stat: wire.Stat{Czxid: 99}} })},
 
 	{"a pair is missing when it is deleted", "whole", on("clear pair", func(o *history.Op) { o.Outcome = history.Refused })},
 	{"a pair that was deleted is there again", "whole", everywhere(func(t clients.Tree) {
-		t[history.Pairs+"/olda"], t[history.Pairs+"/oldb"] = clients.Node{}, clients.Node{}
+		t[history.PairsRoot+"/olda"], t[history.PairsRoot+"/oldb"] = clients.Node{}, clients.Node{}
 	})},
 
 	{"what was created is missing everywhere", "present", everywhere(func(t clients.Tree) { delete(t, "/chaos/made/1.1") })},
@@ -173,8 +175,8 @@ var spoilings = []mutation{
 	{"what was created is missing when it is deleted", "present", on("clear", func(o *history.Op) { o.Outcome = history.Refused })},
 	{"what was deleted is there again", "present", everywhere(func(t clients.Tree) { t["/chaos/made/old"] = clients.Node{} })},
 
-	{"a count is lost", "counters", everywhere(func(t clients.Tree) { t[history.Counter] = clients.Node{Data: "1", Stat: wire.Stat{Version: 1}} })},
-	{"one counts twice", "counters", everywhere(func(t clients.Tree) { t[history.Counter] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}} })},
+	{"a count is lost", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "1", Stat: wire.Stat{Version: 1}} })},
+	{"one counts twice", "counters", everywhere(func(t clients.Tree) { t[history.CounterPath] = clients.Node{Data: "4", Stat: wire.Stat{Version: 4}} })},
 	{"two count to the same", "counters", on("count 3", func(o *history.Op) { o.Outcome, o.Version, o.Value, o.Zxid = history.Done, 2, "2", 71 })},
 	{"a stat counts one child too many", "counters", func(e *RunRecord) {
 		for s := range e.Trees {
@@ -183,12 +185,12 @@ var spoilings = []mutation{
 	}},
 
 	{"a quota counts too few", "quotas", everywhere(func(t clients.Tree) {
-		t[history.QuotaRoot+history.QuotaParent+history.StatsName] = clients.Node{Data: "count=1,bytes=3"}
+		t[history.QuotaRoot+history.QuotaParent+history.QuotaStatsName] = clients.Node{Data: "count=1,bytes=3"}
 	})},
 	{"a quota's bytes are wrong", "quotas", everywhere(func(t clients.Tree) { t[history.QuotaParent+"/1"] = clients.Node{Data: "xx"} })},
 
 	{"a server has other data", "equal", func(e *RunRecord) {
-		node(e, "c", history.Counter, func(n *clients.Node) { n.Stat.Mtime++ })
+		node(e, "c", history.CounterPath, func(n *clients.Node) { n.Stat.Mtime++ })
 	}},
 	{"a server has another zxid", "equal", func(e *RunRecord) {
 		node(e, "b", "/chaos/made/1.1", func(n *clients.Node) { n.Stat.Czxid++ })
@@ -207,7 +209,7 @@ var spoilings = []mutation{
 	{"an ephemeral is made last", "ephemerals", everywhere(func(t clients.Tree) { t["/late"] = clients.Node{Stat: wire.Stat{EphemeralOwner: 2}} })},
 }
 
-func TestCheck_DetectsEveryMutation(t *testing.T) {
+func TestCheck_DetectsEveryCorruptedHistory(t *testing.T) {
 	for _, c := range spoilings {
 		t.Run(c.name, func(t *testing.T) {
 			e := good()
@@ -218,9 +220,9 @@ func TestCheck_DetectsEveryMutation(t *testing.T) {
 			}
 			for _, v := range found {
 				if v.Check != c.check {
-					t.Errorf("check %s reported %s, want only check %s", v.Check, v.What, c.check)
+					t.Errorf("check %s reported %s, want only check %s", v.Check, v.Description, c.check)
 				}
-				if v.Picture != nil {
+				if v.WriteHTML != nil {
 					drawn(t, v)
 				}
 			}
@@ -232,18 +234,18 @@ func TestCheck_DetectsEveryMutation(t *testing.T) {
 func drawn(t *testing.T, v Violation) {
 	t.Helper()
 	var page strings.Builder
-	if err := v.Picture(&page); err != nil || page.Len() == 0 {
+	if err := v.WriteHTML(&page); err != nil || page.Len() == 0 {
 		t.Errorf("Picture wrote nothing, error %v", err)
 	}
 }
 
-// TestCheck_EachCheckHasTwoMutations: there are at least two errors for every check.
-func TestCheck_EachCheckHasTwoMutations(t *testing.T) {
+// TestChecks_EachDetectsAtLeastTwoInjectedErrors: there are at least two errors for every check.
+func TestChecks_EachDetectsAtLeastTwoInjectedErrors(t *testing.T) {
 	ways := make(map[string]int)
 	for _, s := range spoilings {
 		ways[s.check]++
 	}
-	for _, c := range All {
+	for _, c := range AllChecks {
 		if ways[c.Name] < 2 {
 			t.Errorf("%s has %d errors to find, want two or more", c.Name, ways[c.Name])
 		}

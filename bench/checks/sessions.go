@@ -11,8 +11,8 @@ import (
 	"troupe/wire"
 )
 
-// Tick is the tickTime of all servers.
-const Tick = 2 * time.Second
+// TickTime is the tickTime of all servers.
+const TickTime = 2 * time.Second
 
 // sessionLife is what is known about a session's lifetime. Times are from the start of the run, and 0 if the event has
 // not happened.
@@ -38,20 +38,20 @@ func sessionLives(ops []history.Op) map[int]*sessionLife {
 			all[o.Session] = l
 		}
 		if o.Outcome == history.Done && !o.IsEvent() && o.Kind != history.Close {
-			l.heard = max(l.heard, o.Begun)
+			l.heard = max(l.heard, o.Start)
 		}
 		switch o.Kind {
 		case history.CreateEphemeral:
 			l.path, l.timeout = o.Path, o.Timeout
 			if o.Outcome == history.Done {
-				l.made = o.Ended
+				l.made = o.End
 			}
 		case history.Close:
-			l.closing, l.died, l.closed = o.Begun, o.Ended, o.Outcome == history.Done
+			l.closing, l.died, l.closed = o.Start, o.End, o.Outcome == history.Done
 		case history.DropConnection:
-			l.died = o.Ended
+			l.died = o.End
 		case history.SessionExpired:
-			l.dead, l.died = o.Ended, o.Ended
+			l.dead, l.died = o.End, o.End
 		}
 	}
 	return all
@@ -67,7 +67,7 @@ func lifetimes(e *RunRecord) (found []Violation) {
 		l := all[number]
 		of[l.path] = l
 		if l.dead > 0 && l.timeout > 0 && l.dead < l.heard+l.timeout-e.expirySlack(l.heard) {
-			found = append(found, Violation{What: fmt.Sprintf("session %d, last heard from at %v or later, has expired by %v, before its timeout of %v",
+			found = append(found, Violation{Description: fmt.Sprintf("session %d, last heard from at %v or later, has expired by %v, before its timeout of %v",
 				number, l.heard, l.dead, l.timeout)})
 		}
 	}
@@ -77,16 +77,16 @@ func lifetimes(e *RunRecord) (found []Violation) {
 		if o.Kind != history.ReadEphemeral || o.Outcome != history.Done || l == nil || l.made == 0 {
 			continue
 		}
-		due := max(l.died, before(changes, o.Begun)) + l.timeout*3/2 + Tick
-		switch there := o.Made != 0; {
-		case there && l.closed && o.Begun > l.died:
-			found = append(found, Violation{What: fmt.Sprintf("%s is on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Begun, l.died)})
-		case there && l.died > 0 && o.Begun > due:
-			found = append(found, Violation{What: fmt.Sprintf("%s is on %s at %v, but its session was last heard from at %v and should have expired by %v",
-				o.Path, o.Server, o.Begun, l.died, due)})
-		case !there && o.Begun > l.made && (l.closing == 0 || o.Ended < l.closing) && o.Ended < l.heard+l.timeout-e.expirySlack(l.heard):
-			found = append(found, Violation{What: fmt.Sprintf("%s is not on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
-				o.Path, o.Server, o.Ended, l.heard, l.timeout)})
+		due := max(l.died, before(changes, o.Start)) + l.timeout*3/2 + TickTime
+		switch there := o.Czxid != 0; {
+		case there && l.closed && o.Start > l.died:
+			found = append(found, Violation{Description: fmt.Sprintf("%s is on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.died)})
+		case there && l.died > 0 && o.Start > due:
+			found = append(found, Violation{Description: fmt.Sprintf("%s is on %s at %v, but its session was last heard from at %v and should have expired by %v",
+				o.Path, o.Server, o.Start, l.died, due)})
+		case !there && o.Start > l.made && (l.closing == 0 || o.End < l.closing) && o.End < l.heard+l.timeout-e.expirySlack(l.heard):
+			found = append(found, Violation{Description: fmt.Sprintf("%s is not on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
+				o.Path, o.Server, o.End, l.heard, l.timeout)})
 		}
 	}
 	return found
@@ -96,12 +96,12 @@ func lifetimes(e *RunRecord) (found []Violation) {
 // not have forwarded the last half tick of heartbeats to the leader. Without a fault there is no slack.
 func (e *RunRecord) expirySlack(at time.Duration) time.Duration {
 	for _, f := range e.Outages {
-		if f.Begun <= at+Tick/2 && at <= f.Served {
-			return Tick / 2
+		if f.Start <= at+TickTime/2 && at <= f.End {
+			return TickTime / 2
 		}
 	}
-	if e.Stuck != nil { // the last fault is not among the outages
-		return Tick / 2
+	if e.RecoveryErr != nil { // the last fault is not among the outages
+		return TickTime / 2
 	}
 	return 0
 }
@@ -119,7 +119,7 @@ func leaderChanges(e *RunRecord) (at []time.Duration) {
 	for i := range e.Ops {
 		if o := &e.Ops[i]; o.Zxid.Epoch() > epoch {
 			epoch = o.Zxid.Epoch()
-			at = append(at, o.Ended)
+			at = append(at, o.End)
 		}
 	}
 	slices.Sort(at)
@@ -143,7 +143,7 @@ func ephemerals(e *RunRecord) (found []Violation) {
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		for p, n := range e.Trees[server] {
 			if n.Stat.EphemeralOwner != 0 {
-				found = append(found, Violation{What: fmt.Sprintf("%s of session %#x is on %s", p, n.Stat.EphemeralOwner, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s of session %#x is on %s", p, n.Stat.EphemeralOwner, server)})
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func quotas(e *RunRecord) (found []Violation) {
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		tree := e.Trees[server]
 		for stats, n := range tree {
-			of, ok := strings.CutSuffix(strings.TrimPrefix(stats, history.QuotaRoot), history.StatsName)
+			of, ok := strings.CutSuffix(strings.TrimPrefix(stats, history.QuotaRoot), history.QuotaStatsName)
 			if !ok {
 				continue
 			}
@@ -27,7 +27,7 @@ func quotas(e *RunRecord) (found []Violation) {
 				}
 			}
 			if want := fmt.Sprintf("count=%d,bytes=%d", count, bytes); n.Data != want {
-				found = append(found, Violation{What: fmt.Sprintf("the quota of %s has %s on %s, want %s", of, n.Data, server, want)})
+				found = append(found, Violation{Description: fmt.Sprintf("the quota of %s has %s on %s, want %s", of, n.Data, server, want)})
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func counters(e *RunRecord) (found []Violation) {
 		switch o.Outcome {
 		case history.Done:
 			if other, counted := by[o.Version]; counted || strconv.Itoa(int(o.Version)) != o.Value {
-				found = append(found, Violation{What: fmt.Sprintf("session %d has increased the counter to %s at version %d, and so has session %d", o.Session, o.Value, o.Version, other)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d has increased the counter to %s at version %d, and so has session %d", o.Session, o.Value, o.Version, other)})
 			}
 			by[o.Version] = o.Session
 			done++
@@ -57,10 +57,10 @@ func counters(e *RunRecord) (found []Violation) {
 	}
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		tree := e.Trees[server]
-		if z, there := tree[history.Counter]; there {
+		if z, there := tree[history.CounterPath]; there {
 			n := int(z.Stat.Version)
 			if n < done || n > done+maybe || n > 0 && z.Data != strconv.Itoa(n) {
-				found = append(found, Violation{What: fmt.Sprintf("the counter is %q at version %d on %s; it was increased %d times, and %d times with an unknown outcome", z.Data, n, server, done, maybe)})
+				found = append(found, Violation{Description: fmt.Sprintf("the counter is %q at version %d on %s; it was increased %d times, and %d times with an unknown outcome", z.Data, n, server, done, maybe)})
 			}
 		}
 		children := make(map[string]int32)
@@ -70,7 +70,7 @@ func counters(e *RunRecord) (found []Violation) {
 		}
 		for p, z := range tree {
 			if z.Stat.NumChildren != children[p] || int(z.Stat.DataLength) != len(z.Data) {
-				found = append(found, Violation{What: fmt.Sprintf("%s has %d children and %d bytes on %s, which says %d and %d", p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s has %d children and %d bytes on %s, which says %d and %d", p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func counters(e *RunRecord) (found []Violation) {
 func checkACLs(e *RunRecord) (found []Violation) {
 	last := make(map[string]*history.Op)
 	for i := range e.Ops {
-		if o := &e.Ops[i]; o.Kind == history.SetACL && o.Outcome != history.NotDone {
+		if o := &e.Ops[i]; o.Kind == history.SetACL && o.Outcome != history.NotApplied {
 			last[o.Path] = o
 		}
 	}
@@ -90,7 +90,7 @@ func checkACLs(e *RunRecord) (found []Violation) {
 			o := last[path]
 			n, there := e.Trees[server][path]
 			if want := fmt.Sprint(history.NamedACLs[o.Value]); there && o.Outcome == history.Done && (n.ACL != want || n.Stat.Aversion != o.Version) {
-				found = append(found, Violation{What: fmt.Sprintf("%s has the ACL %s of version %d on %s, and %s of version %d was set at %v", path, n.ACL, n.Stat.Aversion, server, want, o.Version, o.Ended)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s has the ACL %s of version %d on %s, and %s of version %d was set at %v", path, n.ACL, n.Stat.Aversion, server, want, o.Version, o.End)})
 			}
 		}
 	}

@@ -16,11 +16,11 @@ type store [history.ListsPerPeriod]string
 // next applies a transaction to the lists, and reports whether its recorded answer is possible.
 func (s store) next(o *history.Op) (bool, store) {
 	same, then := true, s
-	was := strings.Fields(o.Got)
+	was := strings.Fields(o.Result)
 	for i, path := range strings.Fields(o.Path) {
 		k := path[len(path)-1] - '0'
 		same = same && i < len(was) && s[k] == was[i]
-		then[k] = history.Appended(s[k], o.Value)
+		then[k] = history.AppendToList(s[k], o.Value)
 	}
 	switch {
 	case o.Kind == history.ReadLists:
@@ -36,7 +36,7 @@ var transactionModel = porcupine.Model{
 	Step: func(state, input, _ any) (bool, any) { return state.(store).next(input.(*history.Op)) },
 	DescribeOperation: func(input, _ any) string {
 		o := input.(*history.Op)
-		return fmt.Sprintf("%s %s %s: %s, %s", o.Kind, o.Path, o.Value, o.Outcome, o.Got)
+		return fmt.Sprintf("%s %s %s: %s, %s", o.Kind, o.Path, o.Value, o.Outcome, o.Result)
 	},
 	DescribeState: func(state any) string { return fmt.Sprint(state) },
 }

@@ -10,13 +10,13 @@ import (
 
 // CompareTrees compares the trees of two servers in data, stats and ACLs. It skips /zookeeper/config, which may show
 // each server's own zoo.cfg.
-func CompareTrees(a, b clients.Tree) (complaints []string) {
+func CompareTrees(a, b clients.Tree) (violations []string) {
 	for _, path := range differing(a, b) {
 		first, inA := a[path]
 		second, inB := b[path]
-		complaints = append(complaints, fmt.Sprintf("%s is %s on one server, and %s on the other", path, show(first, inA), show(second, inB)))
+		violations = append(violations, fmt.Sprintf("%s is %s on one server, and %s on the other", path, show(first, inA), show(second, inB)))
 	}
-	return complaints
+	return violations
 }
 
 // equal compares the tree and the sessions of each server with those of the first.
@@ -24,13 +24,13 @@ func equal(e *RunRecord) (found []Violation) {
 	servers := slices.Sorted(maps.Keys(e.Trees))
 	for _, other := range servers[min(1, len(servers)):] {
 		if a, b := e.Sessions[servers[0]], e.Sessions[other]; !slices.Equal(a, b) {
-			found = append(found, Violation{What: fmt.Sprintf("%s has sessions %v, %s has %v", servers[0], a, other, b)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s has sessions %v, %s has %v", servers[0], a, other, b)})
 		}
 		a, b := e.Trees[servers[0]], e.Trees[other]
 		for _, p := range differing(a, b) {
 			x, inA := a[p]
 			y, inB := b[p]
-			found = append(found, Violation{What: fmt.Sprintf("%s: %s has %v %+v, %s has %v %+v", p, servers[0], inA, x, other, inB, y)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s: %s has %v %+v, %s has %v %+v", p, servers[0], inA, x, other, inB, y)})
 		}
 	}
 	return found

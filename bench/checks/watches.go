@@ -15,13 +15,13 @@ func changed(ops []history.Op) map[string][]wire.Zxid {
 	all := make(map[string][]wire.Zxid)
 	for i := range ops {
 		o := &ops[i]
-		if o.Outcome != history.Done || o.Kind != history.CreateWatched && o.Kind != history.WriteWatched && o.Kind != history.Remove {
+		if o.Outcome != history.Done || o.Kind != history.CreateWatched && o.Kind != history.WriteWatched && o.Kind != history.DeleteWatched {
 			continue
 		}
-		all[o.Path+history.WatchData] = append(all[o.Path+history.WatchData], o.Seen)
+		all[o.Path+history.WatchData] = append(all[o.Path+history.WatchData], o.ReplyZxid)
 		if o.Kind != history.WriteWatched {
 			above, _ := wire.SplitPath(o.Path)
-			all[above+history.WatchChildren] = append(all[above+history.WatchChildren], o.Seen)
+			all[above+history.WatchChildren] = append(all[above+history.WatchChildren], o.ReplyZxid)
 		}
 	}
 	for _, zxids := range all {
@@ -34,7 +34,7 @@ func changed(ops []history.Op) map[string][]wire.Zxid {
 func removals(ops []history.Op) map[string][]*history.Op {
 	all := make(map[string][]*history.Op)
 	for i := range ops {
-		if o := &ops[i]; o.Kind == history.Remove && (o.Outcome == history.Done || o.Outcome == history.Unknown) {
+		if o := &ops[i]; o.Kind == history.DeleteWatched && (o.Outcome == history.Done || o.Outcome == history.Unknown) {
 			all[o.Path] = append(all[o.Path], o)
 		}
 	}
@@ -72,7 +72,7 @@ func checkWatchOrder(e *RunRecord) (found []Violation) {
 			watchers[o.Session] = y
 		}
 		if what := cmp.Or(y.take(o), y.missed(o)); what != "" {
-			found = append(found, Violation{What: fmt.Sprintf("session %d, %s at %v: %s", o.Session, o.Kind, o.Ended, what)})
+			found = append(found, Violation{Description: fmt.Sprintf("session %d, %s at %v: %s", o.Session, o.Kind, o.End, what)})
 		}
 	}
 	return found
@@ -101,21 +101,21 @@ func (y *watcher) take(o *history.Op) string {
 
 // missed looks for a watch that should have fired before this reply, because the reply's zxid is past the change.
 func (y *watcher) missed(o *history.Op) (wrong string) {
-	if y.away && o.Seen != 0 {
+	if y.away && o.ReplyZxid != 0 {
 		y.reconnected(o)
 	}
 	for key, since := range y.since {
 		zxids := y.changed[key]
-		if i, _ := slices.BinarySearch(zxids, since+1); i < len(zxids) && zxids[i] <= o.Seen {
-			wrong = fmt.Sprintf("the server was at zxid %v, and the watch for %s, set at %v, has not fired for the change at %v", o.Seen, key, since, zxids[i])
+		if i, _ := slices.BinarySearch(zxids, since+1); i < len(zxids) && zxids[i] <= o.ReplyZxid {
+			wrong = fmt.Sprintf("the server was at zxid %v, and the watch for %s, set at %v, has not fired for the change at %v", o.ReplyZxid, key, since, zxids[i])
 			delete(y.since, key)
 			delete(y.absent, key)
 		}
 	}
 	if o.Kind == history.Watch && o.Outcome == history.Done {
 		key := o.Path + o.Value
-		y.since[key] = o.Seen
-		if o.Made == 0 {
+		y.since[key] = o.ReplyZxid
+		if o.Czxid == 0 {
 			y.absent[key] = o
 		}
 	}
@@ -130,11 +130,11 @@ func (y *watcher) reconnected(reply *history.Op) {
 	for key, read := range y.absent {
 		if slices.ContainsFunc(y.removals[read.Path], func(r *history.Op) bool {
 			if r.Outcome == history.Unknown {
-				return r.Begun < reply.Ended && read.Begun < r.Ended+maxLateApply
+				return r.Start < reply.End && read.Start < r.End+maxLateApply
 			}
-			return y.since[key] < r.Seen && r.Seen <= reply.Seen
+			return y.since[key] < r.ReplyZxid && r.ReplyZxid <= reply.ReplyZxid
 		}) {
-			y.since[key] = reply.Seen
+			y.since[key] = reply.ReplyZxid
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (y *watcher) sees(o *history.Op) (wrong string) {
 	if !y.follows(o.Path) {
 		return wrong
 	}
-	now := &sighting{made: o.Made, version: o.Version}
+	now := &sighting{made: o.Czxid, version: o.Version}
 	if g := y.last[o.Path]; g != nil {
 		changes := 0
 		switch {

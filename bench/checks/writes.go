@@ -20,17 +20,17 @@ import (
 //
 // The data of a client's sequential creates have to be unique, and it must not write to such a znode again. Requests
 // without an answer have to be such as would succeed.
-func CheckWrites(accounts map[string]clients.RequestLog, tree clients.Tree) (complaints []string) {
+func CheckWrites(accounts map[string]clients.RequestLog, tree clients.Tree) (violations []string) {
 	for _, root := range slices.Sorted(maps.Keys(accounts)) {
-		j := &logChecker{account: accounts[root], rest: tree.Below(root), fates: make([]outcome, len(accounts[root]))}
+		j := &logChecker{account: accounts[root], rest: tree.Subtree(root), fates: make([]outcome, len(accounts[root]))}
 		j.znodes()
 		j.order()
 		for _, path := range slices.Sorted(maps.Keys(j.rest)) {
 			j.report("%s has come from nowhere: %s", path, show(j.rest[path], true))
 		}
-		complaints = append(complaints, j.complaints...)
+		violations = append(violations, j.violations...)
 	}
-	return complaints
+	return violations
 }
 
 // logChecker checks one client's request log against a tree.
@@ -38,7 +38,7 @@ type logChecker struct {
 	account    clients.RequestLog
 	rest       clients.Tree // the znodes that no write has explained yet
 	fates      []outcome    // outcome of each log entry
-	complaints []string
+	violations []string
 }
 
 // outcome is what the tree shows about a request.
@@ -55,7 +55,7 @@ type write struct {
 }
 
 func (j *logChecker) report(format string, args ...any) {
-	j.complaints = append(j.complaints, fmt.Sprintf(format, args...))
+	j.violations = append(j.violations, fmt.Sprintf(format, args...))
 }
 
 // writes returns the writes of all requests that were not refused.
@@ -184,7 +184,7 @@ func (j *logChecker) order() {
 		if f.happened && f.missing {
 			j.report("%v is there in part", e)
 		}
-		if (f.happened || e.Answered) && lost != nil && lost.Conn == e.Conn {
+		if (f.happened || e.Answered) && lost != nil && lost.ConnNumber == e.ConnNumber {
 			j.report("%v has happened, and %v, sent before it, has not", e, lost)
 		}
 		if f.missing {
@@ -195,7 +195,7 @@ func (j *logChecker) order() {
 			continue
 		}
 		if zxid <= lastZxid {
-			j.report("%v (connection %d) has happened at %v, and %v (connection %d), sent before it, at %v", e, e.Conn, zxid, last, last.Conn, lastZxid)
+			j.report("%v (connection %d) has happened at %v, and %v (connection %d), sent before it, at %v", e, e.ConnNumber, zxid, last, last.ConnNumber, lastZxid)
 		}
 		last, lastZxid = e, zxid
 	}

@@ -19,8 +19,8 @@ type Client struct {
 	conn  *client.Conn // the connection of the last request
 	conns int
 
-	mu      sync.Mutex
-	account RequestLog
+	mu  sync.Mutex
+	log RequestLog
 }
 
 // Open begins a session, and returns at once.
@@ -36,7 +36,7 @@ func Open(o client.Options) (*Client, error) {
 func (c *Client) RequestLog() RequestLog {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.account)
+	return slices.Clone(c.log)
 }
 
 // Go sends a request on a connection of the session, and calls done with its entry when it completes. done must not
@@ -46,21 +46,21 @@ func (c *Client) Go(conn *client.Conn, req wire.Request, done func(Entry)) error
 		c.conn = conn
 		c.conns++
 	}
-	e := Entry{Request: req, Session: conn.SessionID(), Conn: c.conns, Server: conn.Server(), Sent: time.Now()}
+	e := Entry{Request: req, Session: conn.SessionID(), ConnNumber: c.conns, Server: conn.Server(), SentAt: time.Now()}
 	c.mu.Lock()
-	n := len(c.account)
-	c.account = append(c.account, e)
+	n := len(c.log)
+	c.log = append(c.log, e)
 	c.mu.Unlock()
 	err := conn.Go(req, func(r client.Reply) {
 		e.end(r)
 		c.mu.Lock()
-		c.account[n] = e
+		c.log[n] = e
 		c.mu.Unlock()
 		done(e)
 	})
 	if err != nil {
 		c.mu.Lock()
-		c.account = c.account[:n]
+		c.log = c.log[:n]
 		c.mu.Unlock()
 	}
 	return err

@@ -29,15 +29,15 @@ type Options struct {
 	// Root is the path prefix of the writers' znodes, as in "/w". None of them may exist yet.
 	Root    string
 	Writers int
-	// Window is the number of requests that each writer keeps in flight, at least 1.
-	Window int
-	// Padding is the number of bytes added to the data of most writes.
-	Padding int
+	// MaxInFlight is the number of requests that each writer keeps in flight, at least 1.
+	MaxInFlight int
+	// PaddingBytes is the number of bytes added to the data of most writes.
+	PaddingBytes int
 	// ThinkTime is a writer's pause before each request. It leaves CPU time to the servers.
 	ThinkTime time.Duration
 	// FailFast makes writers leave a server that is silent for a few seconds, such as a paused or partitioned one.
 	FailFast bool
-	// OptionalACL, if not nil, is used by some creates; servers may refuse it as invalid. It needs a Window of 1.
+	// OptionalACL, if not nil, is used by some creates; servers may refuse it as invalid. It needs a MaxInFlight of 1.
 	OptionalACL []wire.ACL
 }
 
@@ -77,8 +77,8 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	return l, nil
 }
 
-// Acknowledged returns the number of acknowledged writes of all writers.
-func (l *Load) Acknowledged() (n int64) {
+// AckedWrites returns the number of acknowledged writes of all writers.
+func (l *Load) AckedWrites() (n int64) {
 	for _, w := range l.Writers {
 		n += w.acknowledged.Load()
 	}
@@ -87,12 +87,12 @@ func (l *Load) Acknowledged() (n int64) {
 
 // AwaitWrites waits until n more writes are acknowledged in total.
 func (l *Load) AwaitWrites(ctx context.Context, n int64) error {
-	goal := l.Acknowledged() + n
-	return l.await(ctx, func() int64 { return goal - l.Acknowledged() })
+	goal := l.AckedWrites() + n
+	return l.await(ctx, func() int64 { return goal - l.AckedWrites() })
 }
 
-// AwaitWritesEach waits until n more writes are acknowledged to each writer.
-func (l *Load) AwaitWritesEach(ctx context.Context, n int64) error {
+// AwaitWritesPerWriter waits until n more writes are acknowledged to each writer.
+func (l *Load) AwaitWritesPerWriter(ctx context.Context, n int64) error {
 	var goals []int64
 	for _, w := range l.Writers {
 		goals = append(goals, w.acknowledged.Load()+n)
@@ -110,7 +110,7 @@ func (l *Load) await(ctx context.Context, missing func() int64) error {
 		if err := l.failure(); err != nil {
 			return err
 		}
-		if err := servers.Pause(ctx, interval); err != nil {
+		if err := servers.Sleep(ctx, interval); err != nil {
 			err = fmt.Errorf("%d more writes should be acknowledged: %w", missing(), err)
 			for _, w := range l.Writers {
 				err = errors.Join(err, fmt.Errorf("%s is %v; the last failure to connect: %v", w.Root, w.Session.State(), w.Session.Failure()))
@@ -156,11 +156,11 @@ func (l *Load) RequestLogs() map[string]RequestLog {
 	return all
 }
 
-// Restored returns the logs as an ensemble restored to a zxid reflects them: see RequestLog.Restored.
-func (l *Load) Restored(to wire.Zxid) map[string]RequestLog {
+// LogsAsOfRestore returns the logs as an ensemble restored to a zxid reflects them: see RequestLog.AsOfRestore.
+func (l *Load) LogsAsOfRestore(to wire.Zxid) map[string]RequestLog {
 	all := l.RequestLogs()
 	for root, a := range all {
-		all[root] = a.Restored(to)
+		all[root] = a.AsOfRestore(to)
 	}
 	return all
 }
@@ -175,5 +175,5 @@ func (l *Load) String() string {
 			}
 		}
 	}
-	return fmt.Sprintf("%d writes acknowledged, %d with an unknown outcome", l.Acknowledged(), unknown)
+	return fmt.Sprintf("%d writes acknowledged, %d with an unknown outcome", l.AckedWrites(), unknown)
 }

@@ -11,12 +11,12 @@ import (
 
 // Entry is a request that was sent, and what its client knows of the outcome.
 type Entry struct {
-	Request wire.Request
-	Session wire.SessionID
-	Conn    int    // number of the client's connection
-	Server  string // address of that connection
-	// Ended is when the reply arrived or the connection was lost. It is zero while the request is in flight.
-	Sent, Ended time.Time
+	Request    wire.Request
+	Session    wire.SessionID
+	ConnNumber int    // number of the client's connection
+	Server     string // address of that connection
+	// EndedAt is when the reply arrived or the connection was lost. It is zero while the request is in flight.
+	SentAt, EndedAt time.Time
 
 	// Answered reports whether there is a reply. Without one the request may have been applied or not, and the
 	// fields below are zero.
@@ -43,7 +43,7 @@ func (e *Entry) Err() error {
 
 // end notes the outcome of the request.
 func (e *Entry) end(r client.Reply) {
-	e.Ended = time.Now()
+	e.EndedAt = time.Now()
 	if errors.Is(r.Err(), client.ErrConnectionLost) {
 		return
 	}
@@ -79,23 +79,23 @@ func Describe(req wire.Request) string {
 // RequestLog is one client's requests and their outcomes, in the order sent.
 type RequestLog []Entry
 
-// At returns the log as it was at an earlier time.
-func (a RequestLog) At(moment time.Time) (then RequestLog) {
+// AsOf returns the log as it was at an earlier time.
+func (a RequestLog) AsOf(moment time.Time) (then RequestLog) {
 	for _, e := range a {
-		if !e.Sent.Before(moment) {
+		if !e.SentAt.Before(moment) {
 			break
 		}
-		if !e.Ended.Before(moment) {
-			e = Entry{Request: e.Request, Session: e.Session, Conn: e.Conn, Server: e.Server, Sent: e.Sent}
+		if !e.EndedAt.Before(moment) {
+			e = Entry{Request: e.Request, Session: e.Session, ConnNumber: e.ConnNumber, Server: e.Server, SentAt: e.SentAt}
 		}
 		then = append(then, e)
 	}
 	return then
 }
 
-// Restored returns the log as an ensemble restored to a zxid reflects it: without later requests, and without creates
+// AsOfRestore returns the log as an ensemble restored to a zxid reflects it: without later requests, and without creates
 // of ephemerals, since a restore ends all sessions.
-func (a RequestLog) Restored(to wire.Zxid) (kept RequestLog) {
+func (a RequestLog) AsOfRestore(to wire.Zxid) (kept RequestLog) {
 	for _, e := range a {
 		if e.Zxid > to {
 			break
@@ -107,8 +107,8 @@ func (a RequestLog) Restored(to wire.Zxid) (kept RequestLog) {
 	return kept
 }
 
-// Last returns the zxid of the last acknowledged request, 0 if there is none.
-func (a RequestLog) Last() (zxid wire.Zxid) {
+// LastAckedZxid returns the zxid of the last acknowledged request, 0 if there is none.
+func (a RequestLog) LastAckedZxid() (zxid wire.Zxid) {
 	for _, e := range a {
 		if e.Acknowledged() {
 			zxid = e.Zxid
@@ -120,8 +120,8 @@ func (a RequestLog) Last() (zxid wire.Zxid) {
 // LongestOutage returns the longest interval between two moments during which no request was acknowledged.
 func (a RequestLog) LongestOutage(from, to time.Time) (longest time.Duration) {
 	for _, e := range a {
-		if e.Acknowledged() && e.Ended.After(from) && e.Ended.Before(to) {
-			longest, from = max(longest, e.Ended.Sub(from)), e.Ended
+		if e.Acknowledged() && e.EndedAt.After(from) && e.EndedAt.Before(to) {
+			longest, from = max(longest, e.EndedAt.Sub(from)), e.EndedAt
 		}
 	}
 	return max(longest, to.Sub(from))

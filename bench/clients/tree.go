@@ -14,17 +14,17 @@ import (
 
 // Node is a znode as a server shows it.
 type Node struct {
-	Data string
-	Null bool // the data are null, and not merely empty
-	Stat wire.Stat
-	ACL  string // the ACL as text, so that Nodes are comparable
+	Data       string
+	DataIsNull bool // the data are null, and not merely empty
+	Stat       wire.Stat
+	ACL        string // the ACL as text, so that Nodes are comparable
 }
 
 // Tree maps paths to znodes.
 type Tree map[string]Node
 
-// Below returns the znodes at and below a path.
-func (t Tree) Below(root string) Tree {
+// Subtree returns the znodes at and below a path.
+func (t Tree) Subtree(root string) Tree {
 	part := Tree{}
 	for p, n := range t {
 		if p == root || strings.HasPrefix(p, root+"/") {
@@ -78,7 +78,7 @@ func (t Tree) read(conn *client.Conn, paths, fleeting []string) (below []string,
 	for _, p := range paths {
 		ask(p, &wire.GetData{Path: p}, func(b wire.Body) {
 			r := b.(*wire.DataReply)
-			t[p] = Node{Data: string(r.Data), Null: r.Data == nil, Stat: r.Stat}
+			t[p] = Node{Data: string(r.Data), DataIsNull: r.Data == nil, Stat: r.Stat}
 		})
 		ask(p, &wire.GetACL{Path: p}, func(b wire.Body) {
 			if n, there := t[p]; there {

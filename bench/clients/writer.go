@@ -87,12 +87,12 @@ func (w *Writer) catchUp(ctx context.Context, conn *client.Conn) error {
 
 // write keeps requests in flight until the connection or the load ends, and returns when all have completed.
 func (w *Writer) write(ctx context.Context, conn *client.Conn) {
-	window := make(chan struct{}, max(1, w.o.Window))
+	window := make(chan struct{}, max(1, w.o.MaxInFlight))
 	take := func() {
 		defer w.leaveIfSilent(conn).Stop()
 		window <- struct{}{}
 	}
-	for take(); servers.Pause(ctx, w.o.ThinkTime) == nil && ctx.Err() == nil && w.failed.Load() == nil; take() {
+	for take(); servers.Sleep(ctx, w.o.ThinkTime) == nil && ctx.Err() == nil && w.failed.Load() == nil; take() {
 		if w.Go(conn, w.next(), func(e Entry) { w.ended(e); <-window }) != nil {
 			break // the connection has ended
 		}
@@ -107,7 +107,7 @@ func (w *Writer) next() wire.Request {
 	n := w.number
 	w.number++
 	label := fmt.Appendf(nil, "%s %d ", w.Root, n)
-	data := append(label, bytes.Repeat([]byte("x"), w.o.Padding)...)
+	data := append(label, bytes.Repeat([]byte("x"), w.o.PaddingBytes)...)
 	switch pair := w.pair.Load(); {
 	case n%5 == 0:
 		w.version++

@@ -20,7 +20,7 @@ func newCeiling() *cobra.Command {
 	var peer bool
 	var peers []string
 	cmd := &cobra.Command{
-		Use:          load.CeilingCommand,
+		Use:          load.BaselineCommand,
 		Short:        "Run the no-op baseline server",
 		Long:         "Serve on a free port of 127.0.0.1 until the process is killed. The first line of the output is the address.",
 		Args:         cobra.NoArgs,
@@ -48,7 +48,7 @@ func newCeiling() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "the directory of the journal")
 	cmd.Flags().Int64Var(&journal, "journal", ceiling.JournalSize, "size of the journal in bytes; it is a ring buffer")
-	cmd.Flags().IntVar(&value, "value", load.Defaults().Value, "bytes of data that a read returns")
+	cmd.Flags().IntVar(&value, "value", load.Defaults().ValueBytes, "bytes of data that a read returns")
 	cmd.Flags().BoolVar(&peer, "peer", false, "keep a copy of another server's journal")
 	cmd.Flags().StringSliceVar(&peers, "peers", nil, "addresses of the servers that keep a copy of this one's journal")
 	return cmd

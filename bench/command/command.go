@@ -60,11 +60,11 @@ type flags struct {
 }
 
 func newFlags(o *load.Options) *flags {
-	f := &flags{seconds: o.Duration.Seconds(), lead: o.Warmup.Seconds(), warm: o.Warm.Seconds()}
+	f := &flags{seconds: o.Duration.Seconds(), lead: o.Warmup.Seconds(), warm: o.InitialWarmup.Seconds()}
 	for _, w := range o.Workloads {
 		f.workloads = append(f.workloads, string(w))
 	}
-	for _, s := range o.Shapes {
+	for _, s := range o.ConcurrencyLevels {
 		f.shapes = append(f.shapes, fmt.Sprintf("%dx%d", s.Sessions, s.Outstanding))
 	}
 	return f
@@ -84,17 +84,17 @@ func (f *flags) bindRun(cmd *cobra.Command, o *load.Options) {
 	f.bindTimes(cmd, o)
 	fs := cmd.Flags()
 	fs.Float64Var(&o.Rate, "rate", 0, "requests per second of all sessions, sent at fixed times; 0 sends the next one after each reply")
-	fs.IntVar(&o.Value, "value", o.Value, "bytes of data per znode")
+	fs.IntVar(&o.ValueBytes, "value", o.ValueBytes, "bytes of data per znode")
 	fs.IntVar(&o.Keys, "keys", o.Keys, "znodes that sessions choose from")
-	fs.Float64Var(&o.Skew, "skew", 0, "Zipf exponent for the choice of znodes; 0 is uniform")
+	fs.Float64Var(&o.ZipfExponent, "skew", 0, "Zipf exponent for the choice of znodes; 0 is uniform")
 }
 
 // bindEnd adds the flags that --help lists last.
 func (f *flags) bindEnd(cmd *cobra.Command, o *load.Options) {
 	fs := cmd.Flags()
-	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
-	fs.IntVar(&o.Slow, "slow", 0, "break down the latency of Troupe's requests that take at least this many milliseconds; 0 disables that")
-	fs.IntVar(&o.Procs, "procs", o.Procs, "GOMAXPROCS of a Troupe server; 0 is all CPUs")
+	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
+	fs.IntVar(&o.SlowRequestMillis, "slow", 0, "break down the latency of Troupe's requests that take at least this many milliseconds; 0 disables that")
+	fs.IntVar(&o.GOMAXPROCS, "procs", o.GOMAXPROCS, "GOMAXPROCS of a Troupe server; 0 is all CPUs")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.StringVar(&f.json, "json", "", "write all results to this file")
 }
@@ -115,7 +115,7 @@ func New(credentials Credentials) *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
 	fs.IntVar(&o.Servers, "servers", o.Servers, "servers of each target; more than one form an ensemble, over which sessions are spread")
-	fs.StringVar(&o.Connect, "connect", "", "load running servers instead, at host:port,host:port")
+	fs.StringVar(&o.ExternalServers, "connect", "", "load running servers instead, at host:port,host:port")
 	fs.StringSliceVar(&f.workloads, "workloads", f.workloads, "workloads to measure")
 	fs.StringSliceVar(&f.shapes, "shapes", f.shapes, "shapes to measure: sessions x outstanding requests")
 	bindCredentials(cmd, credentials, &o)
@@ -132,16 +132,16 @@ func New(credentials Credentials) *cobra.Command {
 // fill converts the flags to options.
 func (f *flags) fill(o *load.Options) error {
 	var wrong []error
-	o.Workloads, o.Shapes = nil, nil
+	o.Workloads, o.ConcurrencyLevels = nil, nil
 	for _, s := range f.workloads {
 		w, err := load.ParseWorkload(s)
 		o.Workloads, wrong = append(o.Workloads, w), append(wrong, err)
 	}
 	for _, s := range f.shapes {
-		shape, err := load.ParseShape(s)
-		o.Shapes, wrong = append(o.Shapes, shape), append(wrong, err)
+		shape, err := load.ParseConcurrency(s)
+		o.ConcurrencyLevels, wrong = append(o.ConcurrencyLevels, shape), append(wrong, err)
 	}
-	o.Duration, o.Warmup, o.Warm, o.Burst = seconds(f.seconds), seconds(f.lead), seconds(f.warm), seconds(f.burst)
+	o.Duration, o.Warmup, o.InitialWarmup, o.BurstInterval = seconds(f.seconds), seconds(f.lead), seconds(f.warm), seconds(f.burst)
 	return errors.Join(wrong...)
 }
 
@@ -189,7 +189,7 @@ func measure(cmd *cobra.Command, o *runner.Options, json string, keep bool, run 
 	}()
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	o.Self, o.Binary, o.Progress = self, cmp.Or(o.Binary, self), cmd.ErrOrStderr()
+	o.HelperBinary, o.Binary, o.Progress = self, cmp.Or(o.Binary, self), cmd.ErrOrStderr()
 	found, err := run(ctx)
 	if err != nil {
 		return err

@@ -30,7 +30,7 @@ func bindCredentials(cmd *cobra.Command, credentials Credentials, o *load.Option
 	shared.Flags().Lookup("tls").Usage = "clients use TLS; the workload connect then includes a handshake"
 	cmd.Flags().AddFlagSet(shared.Flags())
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
-		if o.Connect != "" {
+		if o.ExternalServers != "" {
 			o.Client, err = credentials.ClientOptions(cmd.ErrOrStderr())
 			return err
 		}

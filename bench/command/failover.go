@@ -47,7 +47,7 @@ func newFailover() *cobra.Command {
 			for _, f := range faults {
 				o.Faults = append(o.Faults, failover.Fault(f))
 			}
-			o.Warmup, o.After, o.Downtime = seconds(lead), seconds(after), seconds(away)
+			o.Warmup, o.LoadAfterFault, o.Downtime = seconds(lead), seconds(after), seconds(away)
 			return measure(cmd, &o.Options, json, keep, func(ctx context.Context) (results, error) {
 				return failover.Run(ctx, o)
 			})
@@ -61,12 +61,12 @@ func newFailover() *cobra.Command {
 	fs.StringSliceVar(&faults, "faults", faults, "faults to measure")
 	fs.IntVar(&o.Znodes, "znodes", o.Znodes, "znodes in the tree")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions that write, one request at a time each")
-	fs.IntVar(&o.Value, "value", o.Value, "bytes of data in each write")
+	fs.IntVar(&o.ValueBytes, "value", o.ValueBytes, "bytes of data in each write")
 	fs.Float64Var(&lead, "lead", o.Warmup.Seconds(), "seconds of load before a fault")
-	fs.Float64Var(&after, "after", o.After.Seconds(), "seconds of load after it, at least")
+	fs.Float64Var(&after, "after", o.LoadAfterFault.Seconds(), "seconds of load after it, at least")
 	fs.Float64Var(&away, "away", o.Downtime.Seconds(), "restart: seconds between the kill of the follower and its start")
 	fs.StringSliceVar(&o.Config, "config", nil, "additional lines for every zoo.cfg, as key=value")
-	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
+	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.BoolVar(&keep, "keep", false, "do not remove the servers' directory, which has their logs")
 	fs.StringVar(&json, "json", "", "write all results to this file")

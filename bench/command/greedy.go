@@ -22,7 +22,7 @@ func newGreedy() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return greedy.Serve(args[0], int(sessions), args[2], strings.Split(args[3], ","), cmd.InOrStdin(), cmd.OutOrStdout())
+			return greedy.RunLoad(args[0], int(sessions), args[2], strings.Split(args[3], ","), cmd.InOrStdin(), cmd.OutOrStdout())
 		},
 	}
 }

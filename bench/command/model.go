@@ -24,7 +24,7 @@ The output lists the assumptions, and the model's error on the sweep's own machi
 func newModel() *cobra.Command {
 	m, outstanding := model.ReferenceMachine, model.ReferenceOutstanding
 	const bits = 1e9 / 8
-	gbit := m.Bytes / bits
+	gbit := m.BytesPerSecond / bits
 	cmd := &cobra.Command{
 		Use:          "model FILE",
 		Short:        "Predict larger ensembles from a sweep's results",
@@ -32,7 +32,7 @@ func newModel() *cobra.Command {
 		Args:         cobra.ExactArgs(1),
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if m.Bytes = gbit * bits; m.Bytes <= 0 || m.Cores <= 0 || outstanding < 1 || m.Sync < 0 || m.RoundTrip < 0 {
+			if m.BytesPerSecond = gbit * bits; m.BytesPerSecond <= 0 || m.Cores <= 0 || outstanding < 1 || m.FsyncTime < 0 || m.RoundTrip < 0 {
 				return errors.New("want --cores, --gbit and --outstanding above 0, and --sync and --round-trip not negative")
 			}
 			file, err := os.Open(args[0])
@@ -50,7 +50,7 @@ func newModel() *cobra.Command {
 	fs.SortFlags = false
 	fs.Float64Var(&m.Cores, "cores", m.Cores, "cores of each server, as fast as those of the sweep")
 	fs.Float64Var(&gbit, "gbit", gbit, "network speed of each server, Gbit/s")
-	fs.DurationVar(&m.Sync, "sync", m.Sync, "time of a disk sync")
+	fs.DurationVar(&m.FsyncTime, "sync", m.FsyncTime, "time of a disk sync")
 	fs.DurationVar(&m.RoundTrip, "round-trip", m.RoundTrip, "network round trip between two servers")
 	fs.IntVar(&outstanding, "outstanding", outstanding, "requests that all clients together keep outstanding")
 	return cmd

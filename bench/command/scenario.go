@@ -28,7 +28,7 @@ func newScenario() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:          "scenario",
 		Short:        "Measure watchers, sessions, starts, checkpoints and overload",
-		Long:         scenarioLong + scenario.List(),
+		Long:         scenarioLong + scenario.Descriptions(),
 		Args:         cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,16 +41,16 @@ func newScenario() *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
 	fs.StringSliceVar(&o.Scenarios, "scenarios", o.Scenarios, "scenarios to measure; if empty, all that suit --servers, except the size scenarios")
-	fs.IntVar(&o.Ensemble, "servers", o.Ensemble, "servers of each target; 1 is a server alone")
+	fs.IntVar(&o.EnsembleSize, "servers", o.EnsembleSize, "servers of each target; 1 is a server alone")
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each scenario on each target")
 	fs.IntSliceVar(&o.Watchers, "watchers", o.Watchers, "fan-out: numbers of sessions that watch")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions: number of idle sessions")
-	fs.IntVar(&o.Contenders, "contenders", o.Contenders, "locks: number of sessions that want the lock")
-	fs.StringSliceVar(&o.Loads, "loads", o.Loads, "overload: some of "+strings.Join(scenario.LoadNames(), ", ")+"; all if empty")
+	fs.IntVar(&o.LockContenders, "contenders", o.LockContenders, "locks: number of sessions that want the lock")
+	fs.StringSliceVar(&o.OverloadKinds, "loads", o.OverloadKinds, "overload: some of "+strings.Join(scenario.LoadNames(), ", ")+"; all if empty")
 	fs.IntSliceVar(&o.Znodes, "znodes", o.Znodes, "trees, writes, checkpoints: sizes of the tree, in ascending order")
 	fs.Float64Var(&o.Rate, "rate", o.Rate, "checkpoints, rejoin: writes per second; 0 is half of Apache ZooKeeper's highest rate")
-	fs.DurationVar(&o.For, "for", o.For, "writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
-	fs.DurationVar(&o.Settle, "settle", o.Settle, "the longest wait for a server's memory to become stable")
+	fs.DurationVar(&o.Duration, "for", o.Duration, "writes, checkpoints, locks, failover, join: length of a measurement; overload, large-tree: each load takes a quarter of it")
+	fs.DurationVar(&o.SettleTimeout, "settle", o.SettleTimeout, "the longest wait for a server's memory to become stable")
 	fs.IntVar(&o.FailoverSessions, "failover-sessions", o.FailoverSessions, "failover: number of sessions")
 	fs.IntVar(&o.FailoverWatches, "failover-watches", o.FailoverWatches, "failover: watches of all sessions together")
 	fs.IntVar(&o.StormSessions, "storm-sessions", o.StormSessions, "storm: number of sessions")
@@ -60,7 +60,7 @@ func newScenario() *cobra.Command {
 	fs.IntVar(&o.JoinZnodes, "join-znodes", o.JoinZnodes, "join: size of the tree")
 	fs.IntVar(&o.JoinRate, "join-rate", o.JoinRate, "join: requests per second, half of them writes")
 	fs.StringVar(&o.Binary, "binary", "", "the troupe binary to measure; this one if empty")
-	fs.StringVar(&o.Heap, "heap", o.Heap, "heap of the JVM, -Xmx")
+	fs.StringVar(&o.JVMHeap, "heap", o.JVMHeap, "heap of the JVM, -Xmx")
 	fs.StringVar(&o.Dir, "dir", "", "where the servers' data goes; the system's temporary directory if empty")
 	fs.StringVar(&json, "json", "", "write all results to this file")
 	cmd.AddCommand(newSwarm())

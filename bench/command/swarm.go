@@ -9,7 +9,7 @@ import (
 // newSwarm is the command that the size scenarios start as client processes.
 func newSwarm() *cobra.Command {
 	return &cobra.Command{
-		Use:          swarm.Command + " PLAN",
+		Use:          swarm.Subcommand + " PLAN",
 		Short:        "Run sessions for the size scenarios",
 		Hidden:       true,
 		Args:         cobra.ExactArgs(1),

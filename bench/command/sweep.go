@@ -46,10 +46,10 @@ func newSweep(credentials Credentials) *cobra.Command {
 	}
 	fs := cmd.Flags()
 	fs.SortFlags = false
-	fs.IntSliceVar(&o.Servers, "servers", o.Servers, "ensemble sizes; 1 is standalone")
-	fs.IntSliceVar(&o.Reads, "reads", o.Reads, "shares of reads, in percent")
+	fs.IntSliceVar(&o.EnsembleSizes, "servers", o.EnsembleSizes, "ensemble sizes; 1 is standalone")
+	fs.IntSliceVar(&o.ReadPercents, "reads", o.ReadPercents, "shares of reads, in percent")
 	fs.StringSliceVar(&o.Load.Targets, "target", o.Load.Targets, fmt.Sprintf("servers to start, of %v", load.Targets))
-	fs.StringVar(&o.Load.Connect, "connect", "", "load a running ensemble instead, at host:port,host:port")
+	fs.StringVar(&o.Load.ExternalServers, "connect", "", "load a running ensemble instead, at host:port,host:port")
 	bindCredentials(cmd, credentials, &o.Load)
 	fs.StringVar(&shape, "shape", shape, "shape to measure: sessions x outstanding requests")
 	f.bindRun(cmd, &o.Load)

@@ -26,8 +26,8 @@ type credentials struct {
 //	version=0         protocolVersion
 //	readOnly=no       yes, no, none (the byte is absent) or a token
 //	trail=x'00'       bytes after all that
-//	on=other          not sent: the server to connect to, see Servers
-func (s *Side) connectFrame(args []Token) ([]byte, error) {
+//	on=other          not sent: the server to connect to, see ServerAddrs
+func (s *Target) connectFrame(args []Token) ([]byte, error) {
 	field := map[string]string{"timeout": strconv.Itoa(defaultTimeout), "session": "0", "zxid": "0L",
 		"version": "0", "readOnly": "no", "trail": "x''", "password": `"` + strings.Repeat(`\x00`, 16) + `"`}
 	for _, arg := range args {
@@ -60,7 +60,7 @@ func (s *Side) connectFrame(args []Token) ([]byte, error) {
 }
 
 // open dials a TCP connection, replacing any earlier connection of that name.
-func (s *Side) open(name, where string) (*conn, error) {
+func (s *Target) open(name, where string) (*conn, error) {
 	c, err := s.dial(where)
 	if err != nil {
 		return nil, err
@@ -71,13 +71,13 @@ func (s *Side) open(name, where string) (*conn, error) {
 }
 
 // connect opens a connection, pipelines requests after the connect request, and renders the replies.
-func (s *Side) connect(step *Step, behind []Step) ([]string, error) {
+func (s *Target) connect(step *Step, behind []Step) ([]string, error) {
 	where, args := destination(step.Args)
 	out, err := s.connectFrame(args)
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.open(step.Conn, where)
+	c, err := s.open(step.ConnName, where)
 	if err != nil {
 		return nil, err
 	}
@@ -87,18 +87,18 @@ func (s *Side) connect(step *Step, behind []Step) ([]string, error) {
 	if err := c.write(out); err != nil {
 		return nil, err
 	}
-	lines, err := s.connectResponse(step.Conn)
-	if err != nil || s.conns[step.Conn] == nil {
+	lines, err := s.connectResponse(step.ConnName)
+	if err != nil || s.conns[step.ConnName] == nil {
 		return lines, err
 	}
-	replies, err := s.collect(step.Conn)
+	replies, err := s.collect(step.ConnName)
 	if err == nil {
-		err = s.setBase(step.Conn)
+		err = s.setBase(step.ConnName)
 	}
 	return append(lines, replies...), err
 }
 
-func (s *Side) connectResponse(name string) ([]string, error) {
+func (s *Target) connectResponse(name string) ([]string, error) {
 	raw, err := s.conns[name].frame()
 	if err == errClosed {
 		s.drop(name)
@@ -120,7 +120,7 @@ func (s *Side) connectResponse(name string) ([]string, error) {
 	return []string{line}, nil
 }
 
-func (s *Side) connected(r *wire.ConnectResponse, raw []byte) string {
+func (s *Target) connected(r *wire.ConnectResponse, raw []byte) string {
 	password := fmt.Sprintf("%d bytes", len(r.Password))
 	if bytes.Count(r.Password, []byte{0}) == len(r.Password) {
 		password += " of zero"
@@ -139,7 +139,7 @@ func (s *Side) connected(r *wire.ConnectResponse, raw []byte) string {
 }
 
 // setBase numbers zxids so that the first session's creation is 1, as on a fresh Apache ZooKeeper.
-func (s *Side) setBase(name string) error {
+func (s *Target) setBase(name string) error {
 	if s.based || s.conns[name] == nil {
 		return nil
 	}

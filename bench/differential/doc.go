@@ -14,9 +14,9 @@
 // ZooKeeper keeps in hash tables. After each reply, every other connection is pinged until its server has caught up, so
 // that no event is missed.
 //
-// Intended differences are listed in explained.go, and with their reasons on the manual's page of differences.
+// Intended differences are listed in intended_differences.go, and with their reasons on the manual's page of differences.
 //
-// Data flows one way: Script -> Step -> Side (connections to one server) -> frames -> lines -> comparison. Requests are
+// Data flows one way: Script -> Step -> Target (connections to one server) -> frames -> lines -> comparison. Requests are
 // built from typed tokens rather than by package wire, so that they can be malformed on purpose. Replies are decoded
 // and encoded again by package wire; bytes that do not survive the round trip are shown raw.
 package differential

@@ -14,7 +14,7 @@ var sessionIDs = regexp.MustCompile(`0x[0-9a-f]{8,16}`)
 
 // word sends a four-letter word. The blocks of a dump (a line and those indented below it) are sorted, since ZooKeeper
 // returns them in hash order.
-func (s *Side) word(args []Token) ([]string, error) {
+func (s *Target) word(args []Token) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {
@@ -29,7 +29,7 @@ func (s *Side) word(args []Token) ([]string, error) {
 }
 
 // answer returns a server's response to a four-letter word.
-func (s *Side) answer(where, word string) (string, error) {
+func (s *Target) answer(where, word string) (string, error) {
 	c, err := s.dial(where)
 	if err != nil {
 		return "", err

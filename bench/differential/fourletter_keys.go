@@ -9,7 +9,7 @@ import (
 )
 
 // keys lists the keys in the output of a four-letter word, in order.
-func (s *Side) keys(args []Token) ([]string, error) {
+func (s *Target) keys(args []Token) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {
@@ -25,7 +25,7 @@ func (s *Side) keys(args []Token) ([]string, error) {
 }
 
 // values lists the values of some keys in the output of a four-letter word.
-func (s *Side) values(args []Token) ([]string, error) {
+func (s *Target) values(args []Token) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-func TestBody_EncodesTokens(t *testing.T) {
+func TestRequestBody_EncodesScriptTokens(t *testing.T) {
 	for _, tt := range []struct{ tokens, want string }{
 		{`/a "b\x00" ""`, "00000002" + "2f61" + "00000002" + "6200" + "00000000"},
 		{`null 7 -1 258L yes no`, "ffffffff" + "00000007" + "ffffffff" + "0000000000000102" + "01" + "00"},
@@ -76,25 +76,25 @@ func TestScripts_RoundTripThroughText(t *testing.T) {
 	}
 }
 
-// TestScripts_EditedScriptIsUnconfirmed checks that a hand-edited script no longer counts as confirmed by Apache
+// TestScripts_EditInvalidatesChecksum checks that a hand-edited script no longer counts as confirmed by Apache
 // ZooKeeper.
-func TestScripts_EditedScriptIsUnconfirmed(t *testing.T) {
+func TestScripts_EditInvalidatesChecksum(t *testing.T) {
 	s, err := ParseScript("a connect\n< a connected\n")
-	if err != nil || s.Confirmed() {
+	if err != nil || s.HasValidChecksum() {
 		t.Fatalf("got %v, %v; want an unconfirmed script", s, err)
 	}
-	s.Confirm()
+	s.UpdateChecksum()
 	same, err := ParseScript(s.Text())
-	if err != nil || !same.Confirmed() || same.Text() != s.Text() {
+	if err != nil || !same.HasValidChecksum() || same.Text() != s.Text() {
 		t.Errorf("%q: %v; want it confirmed", s.Text(), err)
 	}
 	other, err := ParseScript(strings.Replace(s.Text(), "connected", "refused", 1))
-	if err != nil || other.Confirmed() {
+	if err != nil || other.HasValidChecksum() {
 		t.Errorf("%q: %v; want it unconfirmed", other.Text(), err)
 	}
 }
 
-func TestMasks_HideValuesThatMayDiffer(t *testing.T) {
+func TestMasks_HideNondeterministicValues(t *testing.T) {
 	m := newMasks()
 	m.base = 100
 	stat := wire.Stat{Czxid: 101, Mzxid: 103, Ctime: 5, Mtime: 6, Version: 1, Pzxid: 101, EphemeralOwner: 77}
@@ -118,7 +118,7 @@ func TestMasks_HideValuesThatMayDiffer(t *testing.T) {
 	}
 }
 
-func TestSortEvents_SortsRunsOfEvents(t *testing.T) {
+func TestSortEvents_SortsConsecutiveWatchEvents(t *testing.T) {
 	lines := []string{"a event NodeDeleted", "a event NodeCreated", "a ping ok @1", "b event Z", "b event A"}
 	sortEvents(lines)
 	want := []string{"a event NodeCreated", "a event NodeDeleted", "a ping ok @1", "b event A", "b event Z"}
@@ -159,7 +159,7 @@ func TestCompare_ReportsUnexplainedDifferences(t *testing.T) {
 		t.Fatal(err)
 	}
 	differences, explained := Compare(recorded, played, false)
-	if len(differences) != 1 || differences[0].Step != "a ping" || differences[0].Troupe[0] != "a ping ok @4" {
+	if len(differences) != 1 || differences[0].Step != "a ping" || differences[0].TroupeReplies[0] != "a ping ok @4" {
 		t.Errorf("got differences %v, want only the ping", differences)
 	}
 	if len(explained) != 1 {
@@ -172,7 +172,7 @@ func TestShrink_MinimizesFailingSteps(t *testing.T) {
 	for range 100 {
 		steps = append(steps, *ask("a", "ping"))
 	}
-	steps[30] = Step{Conn: "b", Verb: "burst", Burst: []Step{*ask("b", "ping"), *ask("b", "sync", "/"), *ask("b", "ping")}}
+	steps[30] = Step{ConnName: "b", Verb: "burst", Burst: []Step{*ask("b", "ping"), *ask("b", "sync", "/"), *ask("b", "ping")}}
 	steps[70] = *ask("c", "whoAmI")
 	fails := func(steps []Step) bool {
 		sync, who := false, false

@@ -13,23 +13,23 @@ import (
 // is nondeterministic in ZooKeeper: requests that are answered out of order (auth) are sent alone, and a request whose
 // ACL check races with a setACL is not in the same burst.
 type Generator struct {
-	rng   *rand.Rand
-	conns []string
-	many  bool            // generate steps for an ensemble, not for a standalone server
-	burst int             // maximum requests in a burst
-	open  map[string]bool // connections that are open
-	known map[string]bool // connections whose session can be resumed
+	rng      *rand.Rand
+	conns    []string
+	ensemble bool            // generate steps for an ensemble, not for a standalone server
+	burst    int             // maximum requests in a burst
+	open     map[string]bool // connections that are open
+	known    map[string]bool // connections whose session can be resumed
 }
 
 // super is the superuser's connection. It keeps the tree from filling up with znodes that nobody else can delete.
 const super = "super"
 
-// SuperConfig is the zoo.cfg line that makes the Generator's super connection the super user.
-const SuperConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
+// SuperUserConfig is the zoo.cfg line that makes the Generator's super connection the super user.
+const SuperUserConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
 // NewGenerator returns a generator of bursts of a maximum size, for standalone servers or for ensembles.
 func NewGenerator(seed uint64, burst int, many bool) *Generator {
-	return &Generator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{super, "a", "b", "c"}, many: many,
+	return &Generator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{super, "a", "b", "c"}, ensemble: many,
 		burst: burst, open: make(map[string]bool), known: make(map[string]bool)}
 }
 
@@ -47,7 +47,7 @@ func (g *Generator) Next() (*Step, int) {
 		g.known[super] = true
 		return ask(name, "auth", "0", `"digest"`, `"super:secret"`), 1
 	}
-	step := &Step{Conn: name, Verb: "burst"}
+	step := &Step{ConnName: name, Verb: "burst"}
 	for n := 1 + g.rng.IntN(g.burst); len(step.Burst) < n; {
 		one := g.request(name)
 		step.Burst = append(step.Burst, *one)
@@ -70,7 +70,7 @@ func (g *Generator) connect(name string) *Step {
 	} else {
 		g.known[name] = name != super
 	}
-	if g.many && g.chance(0.4) {
+	if g.ensemble && g.chance(0.4) {
 		step.Args = append(step.Args, Token("on="+pick(g, []string{other, leader})))
 	}
 	return step
@@ -95,10 +95,12 @@ func (g *Generator) connectionStep(name string) *Step {
 	return ask(name, "auth", "0", `"digest"`, Token(pick(g, []string{`"joe:pw"`, `"amy:pw"`})))
 }
 
-func verb(conn, verb string, args ...Token) *Step { return &Step{Conn: conn, Verb: verb, Args: args} }
+func verb(conn, verb string, args ...Token) *Step {
+	return &Step{ConnName: conn, Verb: verb, Args: args}
+}
 
 func ask(conn, op string, args ...Token) *Step {
-	return &Step{Conn: conn, Verb: "request", Op: op, Args: args}
+	return &Step{ConnName: conn, Verb: "request", Op: op, Args: args}
 }
 
 func (g *Generator) chance(p float64) bool { return g.rng.Float64() < p }
@@ -137,7 +139,7 @@ func (g *Generator) request(conn string) *Step {
 			continue
 		}
 		op, args := c.make(g)
-		if g.chance(0.02) && !(g.many && neverAnswered(op)) {
+		if g.chance(0.02) && !(g.ensemble && neverAnswered(op)) {
 			args = g.corrupt(args)
 		}
 		return ask(conn, op, args...)
@@ -187,7 +189,7 @@ func (g *Generator) path() Token {
 // system returns a znode that always exists. In an ensemble, the config znode's timestamps differ between servers.
 func (g *Generator) system() Token {
 	paths := []Token{"/zookeeper", "/zookeeper/quota", "/zookeeper/quota/a", "/zookeeper/config"}
-	if g.many {
+	if g.ensemble {
 		paths = paths[:3]
 	}
 	return pick(g, paths)
@@ -286,7 +288,7 @@ func (g *Generator) member() Token {
 	makers := []func(*Generator) (string, []Token){(*Generator).create, (*Generator).create, (*Generator).delete,
 		(*Generator).delete, (*Generator).setData, (*Generator).setData, (*Generator).check}
 	op, args := pick(g, makers)(g)
-	if g.many && len(args) > 3 && args[2] == "null" {
+	if g.ensemble && len(args) > 3 && args[2] == "null" {
 		args[2] = "[]"
 	}
 	if g.chance(0.01) {

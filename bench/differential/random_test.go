@@ -26,10 +26,10 @@ const (
 
 // variant is one way to run random requests.
 type variant struct {
-	name   string
-	burst  int // maximum number of requests in one TCP segment
-	config []string
-	form   form
+	name       string
+	burst      int // maximum number of requests in one TCP segment
+	config     []string
+	deployment deployment
 }
 
 var variants = []variant{
@@ -65,7 +65,7 @@ func TestRandom_RepliesMatchApache(t *testing.T) {
 func episode(t *testing.T, v variant, seed uint64, ops int) {
 	began := time.Now()
 	pair := startPair(t, v)
-	g := NewGenerator(seed, v.burst, v.form == ensemble)
+	g := NewGenerator(seed, v.burst, v.deployment == ensemble)
 	var steps []Step
 	for n := 0; n < ops; {
 		step, count := g.Next()
@@ -84,12 +84,12 @@ func episode(t *testing.T, v variant, seed uint64, ops int) {
 }
 
 // startPair starts an empty Apache ZooKeeper and an empty Troupe, configured not to expire sessions or reap znodes.
-func startPair(t *testing.T, v variant) *Pair {
+func startPair(t *testing.T, v variant) *ServerPair {
 	t.Helper()
 	config := append([]string{"maxSessionTimeout=3600000", "extendedTypesEnabled=true",
-		"znode.container.checkIntervalMs=36000000", SuperConfig}, v.config...)
+		"znode.container.checkIntervalMs=36000000", SuperUserConfig}, v.config...)
 	jvm := []string{"-Dznode.container.checkIntervalMs=36000000", "-Dzookeeper.forceSync=no"}
-	pair := NewPair(start(t, v.form, servers.Apache, config, jvm), start(t, v.form, servers.Kind(*subject), config, jvm))
+	pair := NewServerPair(start(t, v.deployment, servers.Apache, config, jvm), start(t, v.deployment, servers.Kind(*subject), config, jvm))
 	t.Cleanup(pair.Close)
 	return pair
 }

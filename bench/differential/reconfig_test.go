@@ -106,21 +106,21 @@ func TestReconfig_RepliesMatchApache(t *testing.T) {
 	}
 }
 
-// changeable is a three-server ensemble with dynamic reconfiguration enabled.
-type changeable struct {
+// reconfigurable is a three-server ensemble with dynamic reconfiguration enabled.
+type reconfigurable struct {
 	ctx          context.Context
 	addrs        []string
 	names, masks *strings.Replacer
 	end          func()
 }
 
-func startChangeable(t *testing.T, kind servers.Kind) *changeable {
+func startChangeable(t *testing.T, kind servers.Kind) *reconfigurable {
 	t.Helper()
 	spec := servers.EnsembleSpec{Kind: kind, Dir: t.TempDir(), Servers: 3, Config: []string{"reconfigEnabled=true", "skipACL=yes"}}
 	if kind == servers.Apache {
-		spec.ClassPath, spec.Args, spec.Heap = servertest.ClassPath(t), append([]string{"-Dzookeeper.skipACL=yes"}, fewThreads...), "128m"
+		spec.ClassPath, spec.Args, spec.JVMHeap = servertest.ClassPath(t), append([]string{"-Dzookeeper.skipACL=yes"}, fewThreads...), "128m"
 	} else {
-		spec.Binary = servertest.Program(t)
+		spec.Binary = servertest.TroupeBinary(t)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*startTimeout)
 	t.Cleanup(cancel)
@@ -130,11 +130,11 @@ func startChangeable(t *testing.T, kind servers.Kind) *changeable {
 	}
 	killed := sync.OnceValue(running.Kill)
 	killAfter(t, killed)
-	e := &changeable{ctx: ctx, end: func() { _ = killed() }} // a failed kill is also reported by the test's cleanup
+	e := &reconfigurable{ctx: ctx, end: func() { _ = killed() }} // a failed kill is also reported by the test's cleanup
 	for _, s := range running.Servers {
 		e.addrs = append(e.addrs, s.Addr)
 	}
-	list, _ := askFor(t, ctx, e.addrs, nil, finding)
+	list, _ := askFor(t, ctx, e.addrs, nil, connectTimeout)
 	e.names, e.masks = addresses(list, e.addrs)
 	return e
 }
@@ -144,7 +144,7 @@ func startChangeable(t *testing.T, kind servers.Kind) *changeable {
 func change(t *testing.T, kind servers.Kind, answers []string) (lines []string) {
 	e := startChangeable(t, kind)
 	for i, c := range changes {
-		timeout := finding
+		timeout := connectTimeout
 		if answers != nil && !strings.Contains(answers[i], "NewConfigNoQuorum") {
 			timeout = startTimeout
 		}
@@ -157,8 +157,8 @@ func change(t *testing.T, kind servers.Kind, answers []string) (lines []string) 
 
 var versionLine = regexp.MustCompile(`version=[0-9a-f]+$`)
 
-// finding is the usual upper bound on the time that servers need to connect after a reconfiguration.
-const finding = 5 * time.Second
+// connectTimeout is the usual upper bound on the time that servers need to connect after a reconfiguration.
+const connectTimeout = 5 * time.Second
 
 // askFor reconfigures the ensemble, and returns the new membership. Until its timeout, it retries after errors that
 // only mean that the servers are not connected yet.

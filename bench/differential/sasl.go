@@ -10,7 +10,7 @@ import (
 )
 
 // sasl authenticates with a user and a password. The result is one line, since the tokens differ each time.
-func (s *Side) sasl(step *Step) ([]string, error) {
+func (s *Target) sasl(step *Step) ([]string, error) {
 	if len(step.Args) != 2 {
 		return nil, fmt.Errorf("want a user and a password, not %v", step.Args)
 	}
@@ -27,13 +27,13 @@ func (s *Side) sasl(step *Step) ([]string, error) {
 		var e wire.Encoder
 		e.Buffer(next)
 		ask := Step{Op: wire.OpSasl.String(), Args: []Token{Token("x'" + hex.EncodeToString(e.Bytes()) + "'")}}
-		lines, err := s.send(step.Conn, []Step{ask})
+		lines, err := s.send(step.ConnName, []Step{ask})
 		if err != nil {
 			return nil, err
 		}
 		body, ok := strings.CutPrefix(lines[0], "sasl ok 0 bytes ")
 		if !ok {
-			end, err := s.untilClosed(step.Conn)
+			end, err := s.untilClosed(step.ConnName)
 			return append(lines, end...), err
 		}
 		answer, err := hex.DecodeString(body)

@@ -21,32 +21,32 @@ const confirmed = "confirmed "
 
 // Script is one conversation on a fresh server.
 type Script struct {
-	Name   string
-	Config []string // lines of zoo.cfg
-	JVM    []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
-	Only   string   // the only kind of Servers that the script runs on; "" for both
-	Lines  []Line
-	// Recorded is the only kind of ZooKeeper deployment (standalone or ensemble) that answers the script; "" if both
+	Name           string
+	Config         []string // lines of zoo.cfg
+	JVMArgs        []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
+	OnlyDeployment string   // the only kind of Servers that the script runs on; "" for both
+	Lines          []Line
+	// RecordedDeployment is the only kind of ZooKeeper deployment (standalone or ensemble) that answers the script; "" if both
 	// do. An ensemble never answers a write that it cannot decode.
-	Recorded string
-	Sum      string // checksum of the text that Apache ZooKeeper has confirmed; see Confirmed
+	RecordedDeployment string
+	Checksum           string // checksum of the text that Apache ZooKeeper has confirmed; see HasValidChecksum
 }
 
 // Line is one step with its recorded replies. Without a step it is a comment or setting, which is preserved verbatim.
 type Line struct {
-	Number       int // 1-based line number in the file
-	Text         string
-	Step         *Step
-	Want         []string // a standalone server's replies, or those of the only kind that the script runs on
-	WantEnsemble []string // an ensemble's replies; nil if they equal the standalone replies
+	Number              int // 1-based line number in the file
+	Text                string
+	Step                *Step
+	WantReplies         []string // a standalone server's replies, or those of the only kind that the script runs on
+	WantEnsembleReplies []string // an ensemble's replies; nil if they equal the standalone replies
 }
 
 // answers returns the recorded replies of a standalone server or of an ensemble.
 func (l *Line) answers(many bool) []string {
-	if many && l.WantEnsemble != nil {
-		return l.WantEnsemble
+	if many && l.WantEnsembleReplies != nil {
+		return l.WantEnsembleReplies
 	}
-	return l.Want
+	return l.WantReplies
 }
 
 // Step is one action of a script.
@@ -72,12 +72,12 @@ func (l *Line) answers(many bool) []string {
 //	- keys srvr                     the names of what it tells
 //	- values srvr Mode Zxid         what it tells of these
 type Step struct {
-	Conn  string
-	Verb  string // one of the verbs listed above, "request" or "burst"
-	Op    string // the operation, if the step is a request
-	Xid   *int32 // the request's explicit xid, or nil
-	Args  []Token
-	Burst []Step
+	ConnName string
+	Verb     string // one of the verbs listed above, "request" or "burst"
+	Op       string // the operation, if the step is a request
+	Xid      *int32 // the request's explicit xid, or nil
+	Args     []Token
+	Burst    []Step
 }
 
 var verbs = map[string]bool{"connect": true, "open": true, "bytes": true, "eof": true, "drop": true,
@@ -106,12 +106,12 @@ func ParseScript(text string) (*Script, error) {
 		line := Line{Number: i + 1, Text: lines[i]}
 		if want, ok := strings.CutPrefix(line.Text, answer); ok && len(s.Lines) > 0 {
 			last := &s.Lines[len(s.Lines)-1]
-			last.Want = append(last.Want, want)
+			last.WantReplies = append(last.WantReplies, want)
 			continue
 		}
 		if want, ok := strings.CutPrefix(line.Text, differsInEnsemble); ok && len(s.Lines) > 0 {
 			last := &s.Lines[len(s.Lines)-1]
-			last.WantEnsemble = append(last.WantEnsemble, want)
+			last.WantEnsembleReplies = append(last.WantEnsembleReplies, want)
 			continue
 		}
 		if strings.HasSuffix(line.Text, " {") {
@@ -130,7 +130,7 @@ func ParseScript(text string) (*Script, error) {
 // add parses one line of a script: a comment, a setting or a step.
 func (s *Script) add(line Line) error {
 	if sum, ok := strings.CutPrefix(line.Text, confirmed); ok {
-		s.Sum = sum
+		s.Checksum = sum
 		return nil
 	}
 	switch setting, rest, _ := strings.Cut(line.Text, " "); {
@@ -138,11 +138,11 @@ func (s *Script) add(line Line) error {
 	case setting == "config":
 		s.Config = append(s.Config, rest)
 	case setting == "jvm":
-		s.JVM = append(s.JVM, rest)
+		s.JVMArgs = append(s.JVMArgs, rest)
 	case setting == "only":
-		s.Only = rest
+		s.OnlyDeployment = rest
 	case setting == "recorded":
-		s.Recorded = rest
+		s.RecordedDeployment = rest
 	default:
 		step, err := ParseStep(line.Text)
 		if err != nil {
@@ -158,7 +158,7 @@ func (s *Script) add(line Line) error {
 func ParseStep(text string) (*Step, error) {
 	name, rest, _ := strings.Cut(text, " ")
 	if inner, ok := strings.CutPrefix(rest, "{\n"); ok {
-		step := &Step{Conn: name, Verb: "burst"}
+		step := &Step{ConnName: name, Verb: "burst"}
 		for line := range strings.SplitSeq(strings.TrimSuffix(inner, "\n}"), "\n") {
 			one, err := ParseStep(name + " " + strings.TrimSpace(line))
 			if err != nil {
@@ -179,7 +179,7 @@ func ParseStep(text string) (*Step, error) {
 }
 
 func newStep(name string, tokens []Token) (*Step, error) {
-	step := &Step{Conn: name, Verb: "request"}
+	step := &Step{ConnName: name, Verb: "request"}
 	switch first := string(tokens[0]); {
 	case verbs[first]:
 		step.Verb, step.Args = first, tokens[1:]
@@ -205,35 +205,35 @@ func newStep(name string, tokens []Token) (*Step, error) {
 	return step, err
 }
 
-// Waits reports whether the script waits for time to pass.
-func (s *Script) Waits() bool {
+// WaitsForTimers reports whether the script waits for time to pass.
+func (s *Script) WaitsForTimers() bool {
 	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.Step != nil && (l.Step.Verb == "await" || l.Step.Verb == "alone") })
 }
 
-// Confirmed reports whether Apache gave these replies to these steps. It is false for a script that was edited since.
-func (s *Script) Confirmed() bool { return s.Sum == sum(s.text()) }
+// HasValidChecksum reports whether Apache gave these replies to these steps. It is false for a script that was edited since.
+func (s *Script) HasValidChecksum() bool { return s.Checksum == sum(s.text()) }
 
-// Confirm records that Apache gave these replies.
-func (s *Script) Confirm() { s.Sum = sum(s.text()) }
+// UpdateChecksum records that Apache gave these replies.
+func (s *Script) UpdateChecksum() { s.Checksum = sum(s.text()) }
 
 func sum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:16] }
 
 // Text is the script with its recorded answers.
 func (s *Script) Text() string {
-	if s.Sum == "" {
+	if s.Checksum == "" {
 		return s.text()
 	}
-	return s.text() + confirmed + s.Sum + "\n"
+	return s.text() + confirmed + s.Checksum + "\n"
 }
 
 func (s *Script) text() string {
 	var b strings.Builder
 	for _, line := range s.Lines {
 		b.WriteString(line.Text + "\n")
-		for _, want := range line.Want {
+		for _, want := range line.WantReplies {
 			b.WriteString(answer + want + "\n")
 		}
-		for _, want := range line.WantEnsemble {
+		for _, want := range line.WantEnsembleReplies {
 			b.WriteString(differsInEnsemble + want + "\n")
 		}
 	}
@@ -243,10 +243,10 @@ func (s *Script) text() string {
 // Text is the step as it is written in a script.
 func (step *Step) Text() string {
 	if step.Verb != "burst" {
-		return step.Conn + " " + step.action()
+		return step.ConnName + " " + step.action()
 	}
 	var b strings.Builder
-	b.WriteString(step.Conn + " {\n")
+	b.WriteString(step.ConnName + " {\n")
 	for i := range step.Burst {
 		b.WriteString("  " + step.Burst[i].action() + "\n")
 	}

@@ -32,12 +32,14 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 	var mu sync.Mutex
 	met := make(map[string]int)
 	all, done := scriptRuns(t), 0
-	if !servertest.Thorough() {
-		all = slices.DeleteFunc(all, func(p scriptRun) bool { return p.form == ensemble && p.s.Only == "" && !p.s.differsInEnsemble() })
+	if !servertest.LongEnabled() {
+		all = slices.DeleteFunc(all, func(p scriptRun) bool {
+			return p.deployment == ensemble && p.s.OnlyDeployment == "" && !p.s.differsInEnsemble()
+		})
 	}
 	t.Run("play", func(t *testing.T) {
 		for _, p := range all {
-			t.Run(p.s.Name+"/"+string(p.form), func(t *testing.T) {
+			t.Run(p.s.Name+"/"+string(p.deployment), func(t *testing.T) {
 				t.Parallel()
 				explained := report(t, p, play(t, p, servers.Kind(*subject)))
 				mu.Lock()
@@ -64,7 +66,7 @@ func TestScripts_RepliesMatchRecordedApache(t *testing.T) {
 func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 	var open []scriptRun
 	for _, p := range scriptRuns(t) {
-		if (p.s.Recorded == "" || p.s.Recorded == string(p.form)) && (*record || *live || !p.s.Confirmed()) {
+		if (p.s.RecordedDeployment == "" || p.s.RecordedDeployment == string(p.deployment)) && (*record || *live || !p.s.HasValidChecksum()) {
 			open = append(open, p)
 		}
 	}
@@ -73,8 +75,8 @@ func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 	}
 	recorded := make(map[string]*Script)
 	for _, p := range open {
-		t.Run(p.s.Name+"/"+string(p.form), func(t *testing.T) {
-			if p.s.Waits() && !*record { // recording is sequential, because the ensemble's replies are merged into the standalone ones
+		t.Run(p.s.Name+"/"+string(p.deployment), func(t *testing.T) {
+			if p.s.WaitsForTimers() && !*record { // recording is sequential, because the ensemble's replies are merged into the standalone ones
 				t.Parallel()
 			}
 			played := play(t, p, servers.Apache)
@@ -83,7 +85,7 @@ func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 				return
 			}
 			if alone := recorded[p.s.Name]; alone != nil {
-				played = Merge(alone, played)
+				played = MergeReplies(alone, played)
 			}
 			recorded[p.s.Name] = played
 			confirm(t, played)
@@ -98,13 +100,13 @@ func TestRecorded_RepliesMatchLiveApache(t *testing.T) {
 
 // differsInEnsemble reports whether an ensemble replies differently from a standalone server.
 func (s *Script) differsInEnsemble() bool {
-	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.WantEnsemble != nil })
+	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.WantEnsembleReplies != nil })
 }
 
 // confirm writes a script with the answers that Apache has given.
 func confirm(t *testing.T, s *Script) {
 	t.Helper()
-	s.Confirm()
+	s.UpdateChecksum()
 	if err := os.WriteFile(scriptPath(s.Name), []byte(s.Text()), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -115,8 +117,8 @@ func confirm(t *testing.T, s *Script) {
 func replayUntilRecorded(t *testing.T, p scriptRun, played *Script) *Script {
 	t.Helper()
 	for range replays {
-		differences, _ := Compare(p.s, played, p.form == ensemble)
-		if p.form != ensemble || len(differences) == 0 {
+		differences, _ := Compare(p.s, played, p.deployment == ensemble)
+		if p.deployment != ensemble || len(differences) == 0 {
 			break
 		}
 		t.Logf("played again for %d differences, the first:\n%s", len(differences), differences[0])
@@ -127,16 +129,16 @@ func replayUntilRecorded(t *testing.T, p scriptRun, played *Script) *Script {
 
 // scriptRun is a script and the kind of servers that it runs on.
 type scriptRun struct {
-	s    *Script
-	form form
+	s          *Script
+	deployment deployment
 }
 
 // scriptRuns returns all runs; a script's standalone run precedes its ensemble run.
 func scriptRuns(t *testing.T) (list []scriptRun) {
 	t.Helper()
 	for _, s := range scripts(t) {
-		for _, f := range []form{standalone, ensemble} {
-			if s.Only == "" || s.Only == string(f) {
+		for _, f := range []deployment{standalone, ensemble} {
+			if s.OnlyDeployment == "" || s.OnlyDeployment == string(f) {
 				list = append(list, scriptRun{s, f})
 			}
 		}
@@ -146,11 +148,11 @@ func scriptRuns(t *testing.T) (list []scriptRun) {
 
 func play(t *testing.T, p scriptRun, kind servers.Kind) *Script {
 	t.Helper()
-	group, alone := launch(t, p.form, kind, found(t, p.s.Config), found(t, p.s.JVM))
-	side := NewSide(group)
+	group, alone := launch(t, p.deployment, kind, found(t, p.s.Config), found(t, p.s.JVMArgs))
+	side := NewTarget(group)
 	side.StopOthers = alone
 	side.MayStall = kind == servers.Apache
-	played, err := Play(p.s, side)
+	played, err := RunScript(p.s, side)
 	if err != nil {
 		t.Error(err)
 	}
@@ -186,7 +188,7 @@ func found(t *testing.T, settings []string) []string {
 
 func report(t *testing.T, p scriptRun, played *Script) map[string]int {
 	t.Helper()
-	differences, explained := Compare(p.s, played, p.form == ensemble)
+	differences, explained := Compare(p.s, played, p.deployment == ensemble)
 	for i, d := range differences {
 		if i == shownDifferences {
 			t.Errorf("and %d more", len(differences)-i)

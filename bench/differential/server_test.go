@@ -16,33 +16,33 @@ const startTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
 	// Most tests wait for servers and timers rather than for the CPU.
-	servertest.Parallel(6)
+	servertest.SetParallelism(6)
 	os.Exit(servertest.Run(m))
 }
 
-// form is the deployment under test, standalone or ensemble. It is also the subtest's name.
-type form string
+// deployment is the deployment under test, standalone or ensemble. It is also the subtest's name.
+type deployment string
 
 const (
-	standalone form = "standalone"
-	ensemble   form = "ensemble"
+	standalone deployment = "standalone"
+	ensemble   deployment = "ensemble"
 )
 
 // start runs servers for the length of the test and returns their addresses.
-func start(t *testing.T, f form, kind servers.Kind, config, jvm []string) Servers {
+func start(t *testing.T, f deployment, kind servers.Kind, config, jvm []string) ServerAddrs {
 	t.Helper()
 	servers, _ := launch(t, f, kind, config, jvm)
 	return servers
 }
 
 // launch is like start, and also returns a function that stops all servers except home; nil for a standalone server.
-func launch(t *testing.T, f form, kind servers.Kind, config, jvm []string) (_ Servers, alone func() error) {
+func launch(t *testing.T, f deployment, kind servers.Kind, config, jvm []string) (_ ServerAddrs, alone func() error) {
 	t.Helper()
 	spec := servers.EnsembleSpec{Kind: kind, Dir: t.TempDir(), Servers: 3, Config: config}
 	if kind == servers.Apache {
-		spec.ClassPath, spec.Args, spec.Heap = servertest.ClassPath(t), slices.Concat(jvm, fewThreads), "128m"
+		spec.ClassPath, spec.Args, spec.JVMHeap = servertest.ClassPath(t), slices.Concat(jvm, fewThreads), "128m"
 	} else {
-		spec.Binary = servertest.Program(t)
+		spec.Binary = servertest.TroupeBinary(t)
 		spec.Config = append(slices.Clone(config), "peerTimeout=5000") // a server that stalls for seconds causes no election
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
@@ -50,19 +50,19 @@ func launch(t *testing.T, f form, kind servers.Kind, config, jvm []string) (_ Se
 	if f == ensemble {
 		return startEnsemble(t, ctx, spec)
 	}
-	server, err := servers.Start(ctx, servers.Spec{Kind: kind, Dir: spec.Dir, Config: config, Binary: spec.Binary,
+	server, err := servers.Start(ctx, servers.ServerSpec{Kind: kind, Dir: spec.Dir, Config: config, Binary: spec.Binary,
 		Args: spec.Args, ClassPath: spec.ClassPath})
 	if err != nil {
 		t.Fatal(err)
 	}
 	killAfter(t, server.Kill)
-	return Servers{home: server.Addr}, nil
+	return ServerAddrs{home: server.Addr}, nil
 }
 
 // fewThreads makes three JVMs start faster on few cores.
 var fewThreads = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 
-func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec) (_ Servers, alone func() error) {
+func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec) (_ ServerAddrs, alone func() error) {
 	t.Helper()
 	e, err := servers.StartEnsemble(ctx, spec)
 	if err != nil {
@@ -77,7 +77,7 @@ func startEnsemble(t *testing.T, ctx context.Context, spec servers.EnsembleSpec)
 		}
 		following = e.Followers(ctx)
 	}
-	return Servers{home: e.Servers[following[0]].Addr, other: e.Servers[following[1]].Addr,
+	return ServerAddrs{home: e.Servers[following[0]].Addr, other: e.Servers[following[1]].Addr,
 			leader: e.Servers[leading].Addr}, func() error {
 			return errors.Join(e.Servers[following[1]].Kill(), e.Servers[leading].Kill())
 		}

@@ -8,9 +8,9 @@ import (
 	"troupe/wire"
 )
 
-// Servers maps the names that a script can use to addresses. A standalone server has only "home". In an ensemble,
+// ServerAddrs maps the names that a script can use to addresses. A standalone server has only "home". In an ensemble,
 // "home" and "other" are followers, and there is a "leader".
-type Servers map[string]string
+type ServerAddrs map[string]string
 
 const (
 	home   = "home"
@@ -31,7 +31,7 @@ func destination(args []Token) (where string, rest []Token) {
 	return where, rest
 }
 
-func (s *Side) dial(where string) (*conn, error) {
+func (s *Target) dial(where string) (*conn, error) {
 	addr, ok := s.servers[where]
 	if !ok {
 		return nil, fmt.Errorf("there is no server %q", where)
@@ -43,7 +43,7 @@ var ping = Step{Op: wire.OpPing.String()}
 
 // catchUp pings until a connection's server has caught up with all others, and renders the events meanwhile and the
 // last reply.
-func (s *Side) catchUp(name string) ([]string, error) {
+func (s *Target) catchUp(name string) ([]string, error) {
 	var lines []string
 	for deadline := time.Now().Add(replyTimeout); ; time.Sleep(catchUpEvery) {
 		came, err := s.send(name, []Step{ping})
@@ -62,6 +62,6 @@ func (s *Side) catchUp(name string) ([]string, error) {
 }
 
 // upToDate returns a ping's reply from a server that has caught up with all others.
-func (s *Side) upToDate() string { return "ping ok " + s.zxid(s.lastZxid()) }
+func (s *Target) upToDate() string { return "ping ok " + s.zxid(s.lastZxid()) }
 
 const catchUpEvery = time.Millisecond

@@ -13,7 +13,7 @@ import (
 
 // cut sends the request with every proper prefix of its body, and merges equal
 // replies of successive lengths. Zxids are shown by their growth.
-func (s *Side) cut(step *Step) ([]string, error) {
+func (s *Target) cut(step *Step) ([]string, error) {
 	whole, err := body(step.Args, s.last)
 	if err != nil {
 		return nil, err
@@ -25,7 +25,7 @@ func (s *Side) cut(step *Step) ([]string, error) {
 		one := *step
 		one.Args = []Token{Token("x'" + hex.EncodeToString(whole[:n]) + "'")}
 		before := s.last
-		came, err := s.send(step.Conn, []Step{one})
+		came, err := s.send(step.ConnName, []Step{one})
 		if err != nil {
 			return nil, fmt.Errorf("cut to %d bytes: %w", n, err)
 		}
@@ -47,12 +47,12 @@ const (
 )
 
 // await polls until a znode is gone. Only events are rendered, since the number of polls varies.
-func (s *Side) await(step *Step) ([]string, error) {
+func (s *Target) await(step *Step) ([]string, error) {
 	exists := Step{Op: wire.OpExists.String(), Args: append(slices.Clone(step.Args), "no")}
 	gone := fmt.Sprintf("exists %s ", code(wire.NoNode))
 	var events []string
 	for deadline := time.Now().Add(awaitTimeout); ; time.Sleep(awaitEvery) {
-		lines, err := s.send(step.Conn, []Step{exists})
+		lines, err := s.send(step.ConnName, []Step{exists})
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +68,7 @@ func (s *Side) await(step *Step) ([]string, error) {
 }
 
 // rebase renumbers zxids from the latest one or, given a path, from the zxid that created that znode.
-func (s *Side) rebase(name string, args []Token) error {
+func (s *Target) rebase(name string, args []Token) error {
 	first := ping
 	if len(args) > 0 {
 		first = Step{Op: wire.OpCreate.String(), Args: []Token{args[0], `""`, "open", "0"}}
@@ -81,14 +81,14 @@ func (s *Side) rebase(name string, args []Token) error {
 }
 
 // alone stops the other servers, and waits until the home server serves in read-only mode.
-func (s *Side) alone() error {
+func (s *Target) alone() error {
 	if s.StopOthers == nil {
 		return errors.New("there are no other servers")
 	}
 	if err := s.StopOthers(); err != nil {
 		return err
 	}
-	s.servers = Servers{home: s.servers[home]}
+	s.servers = ServerAddrs{home: s.servers[home]}
 	for deadline := time.Now().Add(awaitTimeout); ; time.Sleep(awaitEvery) {
 		answer, err := s.answer(home, "isro")
 		switch {

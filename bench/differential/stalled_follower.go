@@ -13,9 +13,9 @@ const (
 	nudges       = 10
 )
 
-// readNudging reads a frame. A ZooKeeper follower occasionally stalls a request until it gets the next one, so a server
+// readWithWakePings reads a frame. A ZooKeeper follower occasionally stalls a request until it gets the next one, so a server
 // that may stall is sent a ping, whose reply is hidden.
-func (s *Side) readNudging(c *conn) ([]byte, error) {
+func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 	for range nudges {
 		if !s.MayStall {
 			break
@@ -29,14 +29,14 @@ func (s *Side) readNudging(c *conn) ([]byte, error) {
 		if err := c.write(c.enqueue(nil, &ping, nil)); err != nil {
 			return nil, err
 		}
-		c.pending[n].nudge = true
+		c.pending[n].wakePing = true
 	}
 	return c.frame()
 }
 
 // awaitApplied waits until ZooKeeper's leader has applied what its follower has answered; until then it checks hard
 // quotas against stale counts. A stalled leader is left to the next request.
-func (s *Side) awaitApplied() error {
+func (s *Target) awaitApplied() error {
 	if !s.MayStall || s.servers[leader] == "" {
 		return nil
 	}

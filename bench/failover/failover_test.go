@@ -21,7 +21,7 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 	start := time.Unix(1000, 0)
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
 	write := func(server string, sent, ended int, answered bool) clients.Entry {
-		return clients.Entry{Server: server, Sent: at(sent), Ended: at(ended), Answered: answered}
+		return clients.Entry{Server: server, SentAt: at(sent), EndedAt: at(ended), Answered: answered}
 	}
 	s := measure([]clients.Entry{
 		write("a", -5000, -4990, true),
@@ -35,7 +35,7 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 		write("b", 2500, 2600, true),
 		write("b", 2600, 2610, true),
 	}, at(0), "a", time.Second)
-	want := Sample{Gap: 2295, Before: 4100, P99Before: 20, P99After: 303, Rate: 2, Lost: 1, Failed: 1}
+	want := Sample{WriteGapMillis: 2295, BaselineGapMillis: 4100, P99Before: 20, P99After: 303, WritesPerSecond: 2, UnknownWrites: 1, FailedWrites: 1}
 	if s != want {
 		t.Errorf("got  %+v\nwant %+v", s, want)
 	}
@@ -56,7 +56,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 		"no fault":     func(o *Options) { o.Faults = nil },
 		"servers":      func(o *Options) { o.Servers = 2 },
 		"lead":         func(o *Options) { o.Warmup = time.Millisecond },
-		"window":       func(o *Options) { o.Window = 0 },
+		"window":       func(o *Options) { o.ComparisonWindow = 0 },
 	} {
 		o := Defaults()
 		spoil(&o)
@@ -66,20 +66,20 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	}
 }
 
-// TestRun_Smoke injects some faults into a real ensemble once. It makes no assertion about timings.
-func TestRun_Smoke(t *testing.T) {
+// TestRun_MeasuresFaultsOnARealEnsemble injects some faults into a real ensemble once. It makes no assertion about timings.
+func TestRun_MeasuresFaultsOnARealEnsemble(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
 	o := Defaults()
 	o.Targets, o.Rounds, o.Znodes, o.Sessions = []string{"troupe"}, 1, 1500, 2
-	o.Faults = []Fault{Restart}
-	if servertest.Thorough() {
-		o.Faults = []Fault{KillLeader, Restart, IsolateLeader} // IsolateLeader needs an ensemble with proxies
+	o.Faults = []Fault{RestartFollower}
+	if servertest.LongEnabled() {
+		o.Faults = []Fault{KillLeader, RestartFollower, IsolateLeader} // IsolateLeader needs an ensemble with proxies
 	}
-	o.Window, o.Warmup, o.After, o.Downtime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
+	o.ComparisonWindow, o.Warmup, o.LoadAfterFault, o.Downtime, o.Progress = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond, io.Discard
 	o.Config = []string{"peerTimeout=5000"} // long timeouts: a pause while the tree is filled must not cause an election
-	o.Binary, o.Dir = servertest.Program(t), t.TempDir()
+	o.Binary, o.Dir = servertest.TroupeBinary(t), t.TempDir()
 	r, err := Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestRun_Smoke(t *testing.T) {
 	}
 	for _, row := range back.Rows {
 		s := row.Targets[0].Samples[0]
-		if s.Gap <= 0 || row.Fault == Restart && s.Start <= 0 {
+		if s.WriteGapMillis <= 0 || row.Fault == RestartFollower && s.StartupMillis <= 0 {
 			t.Errorf("%s: got %+v; want a positive outage, and a startup time after a restart", row.Fault, s)
 		}
 		if !strings.Contains(table.String(), "| "+string(row.Fault)+" | troupe |") {

@@ -16,16 +16,16 @@ type Fault string
 
 // The faults.
 const (
-	KillLeader    Fault = "kill-leader"    // the leader gets SIGKILL
-	StopLeader    Fault = "stop-leader"    // the leader gets SIGTERM
-	PauseLeader   Fault = "pause-leader"   // the leader gets SIGSTOP: its connections stay open, but it answers nothing
-	IsolateLeader Fault = "isolate-leader" // the leader is partitioned from the other servers; Troupe only
-	KillFollower  Fault = "kill-follower"  // a follower gets SIGKILL
-	Restart       Fault = "restart"        // a killed follower starts again and has to catch up
+	KillLeader      Fault = "kill-leader"    // the leader gets SIGKILL
+	StopLeader      Fault = "stop-leader"    // the leader gets SIGTERM
+	PauseLeader     Fault = "pause-leader"   // the leader gets SIGSTOP: its connections stay open, but it answers nothing
+	IsolateLeader   Fault = "isolate-leader" // the leader is partitioned from the other servers; Troupe only
+	KillFollower    Fault = "kill-follower"  // a follower gets SIGKILL
+	RestartFollower Fault = "restart"        // a killed follower starts again and has to catch up
 )
 
 // Faults are all faults, in the order in which they are measured.
-var Faults = []Fault{KillLeader, StopLeader, PauseLeader, IsolateLeader, KillFollower, Restart}
+var Faults = []Fault{KillLeader, StopLeader, PauseLeader, IsolateLeader, KillFollower, RestartFollower}
 
 // Targets are the kinds of ensembles that can be started.
 var Targets = []string{string(servers.Troupe), string(servers.Apache)}
@@ -34,35 +34,35 @@ var Targets = []string{string(servers.Troupe), string(servers.Apache)}
 type Options struct {
 	runner.Options
 
-	Servers         int           // voters per ensemble
-	Faults          []Fault       // a subset of Faults
-	Znodes          int           // size of the tree before the first fault
-	Sessions        int           // number of writing sessions
-	Value           int           // bytes of data in each write
-	Warmup          time.Duration // duration of the load before the fault
-	After           time.Duration // minimum duration of the load after the fault
-	Window          time.Duration // length of the windows before and after the fault that are compared
-	Downtime        time.Duration // how long a restarted follower stays down
-	RecoveryTimeout time.Duration // how long an ensemble may take to accept writes again
+	Servers          int           // voters per ensemble
+	Faults           []Fault       // a subset of Faults
+	Znodes           int           // size of the tree before the first fault
+	Sessions         int           // number of writing sessions
+	ValueBytes       int           // bytes of data in each write
+	Warmup           time.Duration // duration of the load before the fault
+	LoadAfterFault   time.Duration // minimum duration of the load after the fault
+	ComparisonWindow time.Duration // length of the windows before and after the fault that are compared
+	Downtime         time.Duration // how long a restarted follower stays down
+	RecoveryTimeout  time.Duration // how long an ensemble may take to accept writes again
 }
 
 // Defaults are the options that the published tables are measured with.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 20), Servers: 3, Faults: slices.Clone(Faults), Znodes: 10000,
-		Sessions: 20, Value: 100, Warmup: 1500 * time.Millisecond, After: 1200 * time.Millisecond, Window: time.Second, Downtime: 2 * time.Second,
+		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond, ComparisonWindow: time.Second, Downtime: 2 * time.Second,
 		RecoveryTimeout: time.Minute}
 }
 
 // check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
-	wrong.Between("servers", o.Servers, 3, 9)
-	o.Check(&wrong, Targets)
-	wrong.Between("znodes", o.Znodes, 0, 10_000_000)
-	wrong.Between("sessions", o.Sessions, 1, 1000)
-	wrong.Between("value", o.Value, 0, 128<<10)
-	if o.Window <= 0 || o.Warmup < o.Window || o.After < o.Window || o.Downtime <= 0 || o.RecoveryTimeout <= 0 {
-		wrong = append(wrong, fmt.Errorf("load before and after a fault must last %v or more, and other times must be positive", o.Window))
+	wrong.CheckRange("servers", o.Servers, 3, 9)
+	o.Validate(&wrong, Targets)
+	wrong.CheckRange("znodes", o.Znodes, 0, 10_000_000)
+	wrong.CheckRange("sessions", o.Sessions, 1, 1000)
+	wrong.CheckRange("value", o.ValueBytes, 0, 128<<10)
+	if o.ComparisonWindow <= 0 || o.Warmup < o.ComparisonWindow || o.LoadAfterFault < o.ComparisonWindow || o.Downtime <= 0 || o.RecoveryTimeout <= 0 {
+		wrong = append(wrong, fmt.Errorf("load before and after a fault must last %v or more, and other times must be positive", o.ComparisonWindow))
 	}
 	if len(o.Targets) == 0 || len(o.Faults) == 0 {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v and faults of %v", Targets, Faults))

@@ -17,13 +17,13 @@ type Report struct {
 
 // Settings are the options that affect the results.
 type Settings struct {
-	Servers  int      `json:"servers"`
-	Rounds   int      `json:"rounds"`
-	Znodes   int      `json:"znodes"`
-	Sessions int      `json:"sessions"`
-	Value    int      `json:"value"`
-	Config   []string `json:"config,omitempty"`
-	Heap     string   `json:"heap"`
+	Servers    int      `json:"servers"`
+	Rounds     int      `json:"rounds"`
+	Znodes     int      `json:"znodes"`
+	Sessions   int      `json:"sessions"`
+	ValueBytes int      `json:"value"`
+	Config     []string `json:"config,omitempty"`
+	JVMHeap    string   `json:"heap"`
 }
 
 // Row holds the results for one fault on all targets.
@@ -42,18 +42,18 @@ type Series struct {
 type goal struct {
 	name   string
 	most   float64
-	figure func(*Sample) float64
+	metric func(*Sample) float64
 }
 
 var (
-	gap   = func(s *Sample) float64 { return s.Gap }
+	gap   = func(s *Sample) float64 { return s.WriteGapMillis }
 	goals = map[Fault]goal{
-		KillLeader:    {"no write", 150, gap},
-		StopLeader:    {"no write", 100, gap},
-		PauseLeader:   {"no write", 2000, gap},
-		IsolateLeader: {"no write", 2000, gap},
-		KillFollower:  {"p99 after less before", 50, func(s *Sample) float64 { return s.P99After - s.P99Before }},
-		Restart:       {"start", 1000, func(s *Sample) float64 { return s.Start }},
+		KillLeader:      {"no write", 150, gap},
+		StopLeader:      {"no write", 100, gap},
+		PauseLeader:     {"no write", 2000, gap},
+		IsolateLeader:   {"no write", 2000, gap},
+		KillFollower:    {"p99 after less before", 50, func(s *Sample) float64 { return s.P99After - s.P99Before }},
+		RestartFollower: {"start", 1000, func(s *Sample) float64 { return s.StartupMillis }},
 	}
 )
 
@@ -62,7 +62,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\n%d servers, %d znodes, %d sessions each writing %d bytes at a time, %d rounds of each fault. Times in ms.\n\n",
-		r.Describe(s.Heap), s.Servers, s.Znodes, s.Sessions, s.Value, s.Rounds)
+		r.Describe(s.JVMHeap), s.Servers, s.Znodes, s.Sessions, s.ValueBytes, s.Rounds)
 	b.Header("fault", "target", "figure", "median", "worst", "goal", "median gap", "worst gap", "gap before", "p99 before", "p99 after",
 		"writes/s", "lost", "failed", "missed")
 	for _, row := range r.Rows {
@@ -77,15 +77,15 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 // line writes the table's line for one target.
 func (r *Row) line(b *report.Markdown, t *Series) {
 	g := goals[r.Fault]
-	values, gaps := report.Collect(t.Samples, g.figure), report.Collect(t.Samples, gap)
-	typical := func(figure func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, figure)) }
+	values, gaps := report.Collect(t.Samples, g.metric), report.Collect(t.Samples, gap)
+	typical := func(metric func(*Sample) float64) float64 { return report.Median(report.Collect(t.Samples, metric)) }
 	var lost, failed int
 	for i := range t.Samples {
-		lost, failed = lost+t.Samples[i].Lost, failed+t.Samples[i].Failed
+		lost, failed = lost+t.Samples[i].UnknownWrites, failed+t.Samples[i].FailedWrites
 	}
-	b.Linef("%s | %s | %s | %.1f | %.1f | %.0f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
+	b.Rowf("%s | %s | %s | %.1f | %.1f | %.0f | %.1f | %.1f | %.1f | %.1f | %.1f | %.0f | %d | %d | %.0f", r.Fault, t.Target,
 		g.name, report.Median(values), slices.Max(values), g.most, report.Median(gaps), slices.Max(gaps),
-		typical(func(s *Sample) float64 { return s.Before }), typical(func(s *Sample) float64 { return s.P99Before }),
-		typical(func(s *Sample) float64 { return s.P99After }), typical(func(s *Sample) float64 { return s.Rate }),
-		lost, failed, typical(func(s *Sample) float64 { return float64(s.Missed) }))
+		typical(func(s *Sample) float64 { return s.BaselineGapMillis }), typical(func(s *Sample) float64 { return s.P99Before }),
+		typical(func(s *Sample) float64 { return s.P99After }), typical(func(s *Sample) float64 { return s.WritesPerSecond }),
+		lost, failed, typical(func(s *Sample) float64 { return float64(s.MissedWrites) }))
 }

@@ -17,7 +17,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	r := &Report{Settings: Settings{o.Servers, o.Rounds, o.Znodes, o.Sessions, o.Value, o.Config, o.Heap}}
+	r := &Report{Settings: Settings{o.Servers, o.Rounds, o.Znodes, o.Sessions, o.ValueBytes, o.Config, o.JVMHeap}}
 	if err := o.Run(ctx, &r.Header, func() error { return o.measure(ctx, r) }); err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (o *Options) row(ctx context.Context, targets []*target, fault Fault) (Row,
 
 // round injects one fault into a target under load, and repairs it.
 func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, error) {
-	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.Downtime+o.After)
+	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout+o.Warmup+o.Downtime+o.LoadAfterFault)
 	defer cancel()
 	victim, err := t.victim(ctx, fault)
 	if err != nil {
@@ -111,39 +111,39 @@ func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, er
 	}
 	var at roundTimes
 	if err = c.successAfter(ctx, time.Now()); err == nil {
-		at, err = o.strike(ctx, t, fault, victim)
+		at, err = o.injectAfterWarmup(ctx, t, fault, victim)
 	}
 	if err == nil {
-		err = c.successAfter(ctx, at.fault.Add(o.After))
+		err = c.successAfter(ctx, at.fault.Add(o.LoadAfterFault))
 	}
 	writes := c.stop()
 	if err = errors.Join(err, t.repair(ctx, fault, victim)); err != nil {
 		return Sample{}, err
 	}
-	s := measure(writes, at.fault, t.Addr(victim), o.Window)
-	if fault == Restart {
-		s.Start, s.Missed = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
+	s := measure(writes, at.fault, t.Addr(victim), o.ComparisonWindow)
+	if fault == RestartFollower {
+		s.StartupMillis, s.MissedWrites = report.Millis(at.served.Sub(at.fault)), successes(writes, at.killed, at.served)
 	}
 	return s, nil
 }
 
-// roundTimes are the times of one round's events. For Restart, fault is when the killed server was started again.
+// roundTimes are the times of one round's events. For RestartFollower, fault is when the killed server was started again.
 type roundTimes struct {
 	fault          time.Time
-	killed, served time.Time // set only for the fault Restart
+	killed, served time.Time // set only for the fault RestartFollower
 }
 
-// strike injects the fault after the warm-up, and waits until the load has continued for long enough.
-func (o *Options) strike(ctx context.Context, t *target, fault Fault, victim int) (at roundTimes, err error) {
-	if err := servers.Pause(ctx, o.Warmup); err != nil {
+// injectAfterWarmup injects the fault after the warm-up, and waits until the load has continued for long enough.
+func (o *Options) injectAfterWarmup(ctx context.Context, t *target, fault Fault, victim int) (at roundTimes, err error) {
+	if err := servers.Sleep(ctx, o.Warmup); err != nil {
 		return at, err
 	}
 	at.fault = time.Now()
-	if err := t.hit(fault, victim); err != nil || fault != Restart {
-		return at, errors.Join(err, servers.Pause(ctx, o.After))
+	if err := t.inject(fault, victim); err != nil || fault != RestartFollower {
+		return at, errors.Join(err, servers.Sleep(ctx, o.LoadAfterFault))
 	}
 	at.killed = at.fault
-	if err := servers.Pause(ctx, o.Downtime); err != nil {
+	if err := servers.Sleep(ctx, o.Downtime); err != nil {
 		return at, err
 	}
 	at.fault = time.Now()
@@ -151,5 +151,5 @@ func (o *Options) strike(ctx context.Context, t *target, fault Fault, victim int
 		return at, err
 	}
 	at.served = time.Now()
-	return at, servers.Pause(ctx, o.After)
+	return at, servers.Sleep(ctx, o.LoadAfterFault)
 }

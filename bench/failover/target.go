@@ -25,7 +25,7 @@ func (o *Options) newTarget(name string, cuttable bool) (*target, error) {
 	if cuttable {
 		dir += "-cuttable"
 	}
-	e, err := mesh.New(mesh.Spec{Cuttable: cuttable, EnsembleSpec: o.Spec(name, dir).Ensemble(o.Servers)})
+	e, err := mesh.New(mesh.Spec{Partitionable: cuttable, EnsembleSpec: o.Spec(name, dir).Ensemble(o.Servers)})
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (t *target) start(ctx context.Context, o *Options) error {
 	if err := t.Start(ctx); err != nil {
 		return err
 	}
-	tree, err := loadgen.NewTree(ctx, t.Addrs(0), o.Value)
+	tree, err := loadgen.NewTree(ctx, t.Addrs(0), o.ValueBytes)
 	if err != nil {
 		return err
 	}
@@ -58,19 +58,19 @@ func (t *target) victim(ctx context.Context, fault Fault) (int, error) {
 		followers := t.ResponsiveInMode(ctx, "follower")
 		switch {
 		case len(followers) < len(t.Servers)-1:
-		case fault == KillFollower || fault == Restart:
+		case fault == KillFollower || fault == RestartFollower:
 			return followers[0], nil
 		default:
 			return leader, nil
 		}
-		if err := servers.Pause(ctx, interval); err != nil {
+		if err := servers.Sleep(ctx, interval); err != nil {
 			return 0, fmt.Errorf("only %d servers follow: %w", len(followers), err)
 		}
 	}
 }
 
-// hit injects the fault into a server.
-func (t *target) hit(fault Fault, server int) error {
+// inject injects the fault into a server.
+func (t *target) inject(fault Fault, server int) error {
 	s := t.Servers[server]
 	switch fault {
 	case StopLeader:
@@ -93,7 +93,7 @@ func (t *target) repair(ctx context.Context, fault Fault, server int) error {
 	case IsolateLeader:
 		t.Heal()
 		return s.WaitServing(ctx)
-	case Restart:
+	case RestartFollower:
 		return nil
 	}
 	if err := s.WaitExited(ctx); err != nil {

@@ -29,7 +29,7 @@ type writers struct {
 	clients []*clients.Client
 	sets    []wire.Request  // what each client writes
 	expired []clients.Entry // per client, the write that it could not send because its session had expired
-	shift   *loadgen.WorkerGroup
+	workers *loadgen.WorkerGroup
 
 	mu     sync.Mutex
 	latest time.Time     // when the latest successful write was sent
@@ -54,11 +54,11 @@ func startWriters(ctx context.Context, addrs []string, o *Options) (*writers, er
 	if err != nil {
 		return nil, errors.Join(err, loadgen.CloseAll(ctx, sessions))
 	}
-	data := make([]byte, o.Value)
+	data := make([]byte, o.ValueBytes)
 	for i := range sessions {
 		c.sets = append(c.sets, &wire.SetData{Path: path(i), Data: data, Version: client.AnyVersion})
 	}
-	c.shift = loadgen.StartWorkers(ctx, len(sessions), c.write)
+	c.workers = loadgen.StartWorkers(ctx, len(sessions), c.write)
 	return c, nil
 }
 
@@ -80,13 +80,13 @@ func (c *writers) write(ctx context.Context, i int) error {
 	e, err := c.clients[i].Do(ctx, c.sets[i])
 	if errors.Is(err, client.ErrSessionExpired) {
 		now := time.Now()
-		c.expired[i] = clients.Entry{Sent: now, Ended: now}
+		c.expired[i] = clients.Entry{SentAt: now, EndedAt: now}
 		<-ctx.Done() // the session cannot write any more
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e.Acknowledged() && e.Sent.After(c.latest) {
-		c.latest = e.Sent
+	if e.Acknowledged() && e.SentAt.After(c.latest) {
+		c.latest = e.SentAt
 		close(c.next)
 		c.next = make(chan struct{})
 	}
@@ -112,7 +112,7 @@ func (c *writers) successAfter(ctx context.Context, moment time.Time) error {
 
 // stop closes the sessions, and returns all finished writes in order of completion.
 func (c *writers) stop() (writes []clients.Entry) {
-	_ = c.shift.Stop() // writers return no errors; failed writes are in the histories
+	_ = c.workers.Stop() // writers return no errors; failed writes are in the histories
 	var sessions []*client.Session
 	for _, w := range c.clients {
 		writes, sessions = append(writes, w.RequestLog()...), append(sessions, w.Session)
@@ -121,7 +121,7 @@ func (c *writers) stop() (writes []clients.Entry) {
 	late, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = loadgen.CloseAll(late, sessions)
-	writes = slices.DeleteFunc(append(writes, c.expired...), func(e clients.Entry) bool { return e.Ended.IsZero() })
-	slices.SortStableFunc(writes, func(a, b clients.Entry) int { return a.Ended.Compare(b.Ended) })
+	writes = slices.DeleteFunc(append(writes, c.expired...), func(e clients.Entry) bool { return e.EndedAt.IsZero() })
+	slices.SortStableFunc(writes, func(a, b clients.Entry) int { return a.EndedAt.Compare(b.EndedAt) })
 	return writes
 }

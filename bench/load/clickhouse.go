@@ -19,14 +19,14 @@ import (
 // ClickHouse lists the workloads of RunClickHouse in table order. Production comes last, because its tree is not
 // removed.
 var ClickHouse = []Workload{"prod-mix", "read", "write", "read-multi", "write-multi", "list-heavy", "churn", "large-payload", "single-hot-get",
-	"multi-large", Production}
+	"multi-large", ClickHouseProduction}
 
 // ClickHouseDefaults are the options of the published table.
 func ClickHouseDefaults() Options {
 	o := Defaults()
-	o.Targets, o.Workloads, o.Shapes = []string{Troupe, Apache}, slices.Clone(ClickHouse), []Shape{{640, 1}}
-	o.Servers, o.Scale, o.Keys, o.Znodes = 3, 0.1, 1, 0
-	o.Rounds, o.Duration, o.Warmup, o.Warm, o.Settle = 1, 4*time.Second, 500*time.Millisecond, 15*time.Second, 2*time.Second
+	o.Targets, o.Workloads, o.ConcurrencyLevels = []string{Troupe, Apache}, slices.Clone(ClickHouse), []Concurrency{{640, 1}}
+	o.Servers, o.ProductionScale, o.Keys, o.Znodes = 3, 0.1, 1, 0
+	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.SettleTimeout = 1, 4*time.Second, 500*time.Millisecond, 15*time.Second, 2*time.Second
 	return o
 }
 
@@ -38,8 +38,8 @@ func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	var wrong report.OptionErrors
 	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
 	report.CheckNames(&wrong, "workload", o.Workloads, ClickHouse, "")
-	if !(o.Scale > 0 && o.Scale <= 1) {
-		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.Scale))
+	if !(o.ProductionScale > 0 && o.ProductionScale <= 1) {
+		wrong = append(wrong, fmt.Errorf("scale is %v, want more than 0, and 1 at most", o.ProductionScale))
 	}
 	if len(wrong) > 0 {
 		return ClickHouseReport{}, errors.Join(wrong...)
@@ -58,15 +58,15 @@ func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 		sample.Errors = failed.Load()
 		return sample, err
 	}
-	if r.Workload == Production {
+	if r.Workload == ClickHouseProduction {
 		return play(func(int) loadgen.Script { return productionScript(t.groups) })
 	}
 	tree, rng := newStressTree(stresses[r.Workload]), rand.New(rand.NewPCG(0, 1))
 	var creates []wire.Request
 	for _, path := range tree.paths() {
-		creates = append(creates, loadgen.Create(path, tree.value(rng)))
+		creates = append(creates, loadgen.CreateRequest(path, tree.value(rng)))
 	}
-	if err := loadgen.Execute(ctx, t.addrs, loadgen.List(creates)); err != nil {
+	if err := loadgen.Execute(ctx, t.addrs, loadgen.ScriptOf(creates)); err != nil {
 		return Sample{}, err
 	}
 	sample, err := play(tree.script)
@@ -106,10 +106,10 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	s := &r.Settings
 	fmt.Fprintf(&b, "%s\n\nServers of each kind: %d. Every write is synced. Runs of each row: %d, of %v s after %v s unmeasured. A multi counts as one request.",
-		r.Describe(s.Heap), s.Servers, s.Rounds, s.Seconds, s.LeadSeconds)
-	if shape, rate := productionShape(s.Scale); slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Workload == Production }) {
-		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", Production, rate, shape,
-			scaled(productionGroups, s.Scale)*(1+groupLists*(1+listLength)+groupOthers))
+		r.Describe(s.JVMHeap), s.Servers, s.Rounds, s.Seconds, s.WarmupSeconds)
+	if shape, rate := productionShape(s.ProductionScale); slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Workload == ClickHouseProduction }) {
+		fmt.Fprintf(&b, " In the row %s, %.0f requests a second are due, of %s, on %d znodes.", ClickHouseProduction, rate, shape,
+			scaled(productionGroups, s.ProductionScale)*(1+groupLists*(1+listLength)+groupOthers))
 	}
 	b.WriteString("\n\n")
 	b.Header("load", "sessions", "requests/s: Troupe", "Apache", "ratio", "p99 ms: Troupe", "Apache", "server CPU us/request: Troupe", "Apache", "errors: Troupe", "Apache")
@@ -124,8 +124,8 @@ func (r ClickHouseReport) WriteMarkdown(w io.Writer) error {
 			}
 			return cells
 		}
-		b.Line(slices.Concat([]string{string(row.Workload), fmt.Sprint(row.Shape.Sessions)},
-			both("%.0f", func(s *Series) float64 { return s.Median.Rate }), []string{report.Ratio(row.Ratio(Troupe, Apache))},
+		b.Row(slices.Concat([]string{string(row.Workload), fmt.Sprint(row.Concurrency.Sessions)},
+			both("%.0f", func(s *Series) float64 { return s.Median.Rate }), []string{report.FormatRatio(row.Ratio(Troupe, Apache))},
 			both("%.1f", func(s *Series) float64 { return s.Median.P99 / 1000 }),
 			both("%.1f", func(s *Series) float64 { return s.Median.ServerCPU }), both("%.0f", (*Series).errors))...)
 	}

@@ -6,37 +6,37 @@ import (
 	"strings"
 )
 
-// Shape is a load's concurrency: the number of sessions, and of the requests that each keeps outstanding.
-type Shape struct {
+// Concurrency is a load's concurrency: the number of sessions, and of the requests that each keeps outstanding.
+type Concurrency struct {
 	Sessions    int `json:"sessions"`
 	Outstanding int `json:"outstanding"`
 }
 
-// Shapes are the concurrency levels of the published tables.
-var Shapes = []Shape{{1, 1}, {50, 1}, {10, 40}}
+// ConcurrencyLevels are the concurrency levels of the published tables.
+var ConcurrencyLevels = []Concurrency{{1, 1}, {50, 1}, {10, 40}}
 
 const (
 	maxSessions    = 10000
 	maxOutstanding = 1000 // per session; servers do not read further ahead than this
 )
 
-// ParseShape parses a shape such as 10x40: 10 sessions with 40 outstanding requests each.
-func ParseShape(s string) (Shape, error) {
+// ParseConcurrency parses a shape such as 10x40: 10 sessions with 40 outstanding requests each.
+func ParseConcurrency(s string) (Concurrency, error) {
 	bad := fmt.Errorf("shape %q: want sessions x outstanding, such as 10x40; at most %dx%d", s, maxSessions, maxOutstanding)
 	left, right, found := strings.Cut(s, "x")
 	sessions, err := strconv.Atoi(left)
 	if !found || err != nil || sessions < 1 || sessions > maxSessions {
-		return Shape{}, bad
+		return Concurrency{}, bad
 	}
 	outstanding, err := strconv.Atoi(right)
 	if err != nil || outstanding < 1 || outstanding > maxOutstanding {
-		return Shape{}, bad
+		return Concurrency{}, bad
 	}
-	return Shape{sessions, outstanding}, nil
+	return Concurrency{sessions, outstanding}, nil
 }
 
 // String is the shape's name in the tables.
-func (s Shape) String() string {
+func (s Concurrency) String() string {
 	switch {
 	case s.Outstanding > 1:
 		return fmt.Sprintf("%d sessions x %d outstanding", s.Sessions, s.Outstanding)

@@ -18,15 +18,15 @@ const multiSets = 4 // operations in a multi
 type dataset struct {
 	root    string
 	paths   []string // paths of the keys: the znodes that get and set choose from
-	keys    *loadgen.Keys
+	keys    *loadgen.KeyChooser
 	gets    []wire.Request // one per key; requests are immutable, so all sessions share them
 	exists  []wire.Request // one per key
-	values  loadgen.Values
+	values  loadgen.ValueGenerator
 	created []int // by session: how many znodes there are below the session's own parent
 }
 
-func newDataset(keys *loadgen.Keys, value, sessions int) *dataset {
-	d := &dataset{root: loadgen.UniqueRoot(), values: loadgen.NewValues(value), created: make([]int, sessions), keys: keys}
+func newDataset(keys *loadgen.KeyChooser, value, sessions int) *dataset {
+	d := &dataset{root: loadgen.UniqueRoot(), values: loadgen.NewValueGenerator(value), created: make([]int, sessions), keys: keys}
 	for i := range keys.N {
 		p := fmt.Sprintf("%s/k%05d", d.root, i)
 		d.paths = append(d.paths, p)
@@ -39,11 +39,11 @@ func newDataset(keys *loadgen.Keys, value, sessions int) *dataset {
 // script makes the requests of one session.
 func (d *dataset) script(w Workload, session int) loadgen.Script {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
-	get := func() wire.Request { return d.gets[d.keys.Draw(rng)] }
+	get := func() wire.Request { return d.gets[d.keys.Next(rng)] }
 	set := func() wire.Request {
-		return &wire.SetData{Path: d.paths[d.keys.Draw(rng)], Data: d.values.Draw(rng), Version: -1}
+		return &wire.SetData{Path: d.paths[d.keys.Next(rng)], Data: d.values.Next(rng), Version: -1}
 	}
-	if percent, mixed := w.Reads(); mixed {
+	if percent, mixed := w.ReadPercent(); mixed {
 		return func() wire.Request {
 			if rng.IntN(100) < percent {
 				return get()
@@ -57,7 +57,7 @@ func (d *dataset) script(w Workload, session int) loadgen.Script {
 	case Set:
 		return set
 	case Exists:
-		return func() wire.Request { return d.exists[d.keys.Draw(rng)] }
+		return func() wire.Request { return d.exists[d.keys.Next(rng)] }
 	case GetChildren:
 		list := &wire.GetChildren{Path: d.family(), WithStat: true}
 		return func() wire.Request { return list }
@@ -72,7 +72,7 @@ func (d *dataset) script(w Workload, session int) loadgen.Script {
 	case Create:
 		return func() wire.Request {
 			d.created[session]++
-			return loadgen.Create(d.child(session), d.values.Draw(rng))
+			return loadgen.CreateRequest(d.child(session), d.values.Next(rng))
 		}
 	case Delete:
 		return d.undo(session)
@@ -108,12 +108,12 @@ func (d *dataset) setUp() loadgen.Script {
 	rng := rand.New(rand.NewPCG(0, 1))
 	var reqs []wire.Request
 	for _, p := range d.inner() {
-		reqs = append(reqs, loadgen.Create(p, nil))
+		reqs = append(reqs, loadgen.CreateRequest(p, nil))
 	}
 	for _, p := range d.leaves() {
-		reqs = append(reqs, loadgen.Create(p, d.values.Draw(rng)))
+		reqs = append(reqs, loadgen.CreateRequest(p, d.values.Next(rng)))
 	}
-	return loadgen.List(reqs)
+	return loadgen.ScriptOf(reqs)
 }
 
 // tearDown deletes all znodes of setUp, children first.
@@ -124,7 +124,7 @@ func (d *dataset) tearDown() loadgen.Script {
 	for _, p := range all {
 		reqs = append(reqs, &wire.Delete{Path: p, Version: -1})
 	}
-	return loadgen.List(reqs)
+	return loadgen.ScriptOf(reqs)
 }
 
 // inner returns the znodes that have children, parents first.
@@ -138,8 +138,8 @@ func (d *dataset) inner() []string {
 
 func (d *dataset) leaves() []string {
 	paths := slices.Clone(d.paths)
-	for i := range ceiling.Children {
-		paths = append(paths, d.family()+"/"+ceiling.Child(i))
+	for i := range ceiling.NumChildren {
+		paths = append(paths, d.family()+"/"+ceiling.ChildName(i))
 	}
 	return paths
 }

@@ -13,7 +13,7 @@ type Driver struct{ t *target }
 
 // NewDriver creates keys znodes with value bytes of data each, for the workloads to choose from.
 func NewDriver(ctx context.Context, addrs []string, keys, value int) (*Driver, error) {
-	t := &target{addrs: addrs, data: newDataset(loadgen.NewKeys(keys, 0), value, warmShape.Sessions)}
+	t := &target{addrs: addrs, data: newDataset(loadgen.NewKeyChooser(keys, 0), value, warmShape.Sessions)}
 	return &Driver{t}, loadgen.Execute(ctx, addrs, t.data.setUp())
 }
 
@@ -29,11 +29,11 @@ func NewLocalDriver(ctx context.Context, s *servers.Server, keys, value int) (*D
 // Measure performs one run with 10 sessions x 40 outstanding requests: a warm-up of lead, then a measurement of long.
 // rate is the requests per second of an open loop; 0 selects a closed loop.
 func (r *Driver) Measure(ctx context.Context, w Workload, rate float64, lead, long time.Duration) (Sample, error) {
-	return r.t.measure(ctx, run{Workload: w, Shape: warmShape, rate: rate, lead: lead, long: long})
+	return r.t.measure(ctx, run{Workload: w, Concurrency: warmShape, rate: rate, lead: lead, long: long})
 }
 
-// Idle waits up to atMost until the server has used almost no CPU for two seconds. A server that is writing a large
+// WaitIdle waits up to atMost until the server has used almost no CPU for two seconds. A server that is writing a large
 // checkpoint can pause for less than that.
-func (r *Driver) Idle(ctx context.Context, atMost time.Duration) error {
+func (r *Driver) WaitIdle(ctx context.Context, atMost time.Duration) error {
 	return awaitIdle(ctx, []*target{r.t}, 2*time.Second, atMost)
 }

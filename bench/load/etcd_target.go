@@ -26,7 +26,7 @@ func (o *Options) checkEtcd() error {
 			return fmt.Errorf("target %s supports the workloads get, set, create and mixed, not %s", Etcd, w)
 		}
 	}
-	if o.TLS || o.Rate > 0 || o.Burst > 0 {
+	if o.TLS || o.Rate > 0 || o.BurstInterval > 0 {
 		return fmt.Errorf("target %s does not support --tls, --rate or --burst", Etcd)
 	}
 	return nil
@@ -40,7 +40,7 @@ func readShare(w Workload) (percent int, ok bool) {
 	case Set, Create:
 		return 0, true
 	}
-	return w.Reads()
+	return w.ReadPercent()
 }
 
 // fillEtcd creates the keys, and returns when every member has them.
@@ -48,7 +48,7 @@ func (t *target) fillEtcd(ctx context.Context) error {
 	return t.withEtcdClients(len(t.addrs), func(clients []*etcd.Client) error {
 		rng := rand.New(rand.NewPCG(0, 1))
 		for _, key := range t.data.paths {
-			if err := clients[0].Put(ctx, key, t.data.values.Draw(rng)); err != nil {
+			if err := clients[0].Put(ctx, key, t.data.values.Next(rng)); err != nil {
 				return err
 			}
 		}
@@ -73,7 +73,7 @@ func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error)
 	err = t.withEtcdClients(r.Sessions, func(clients []*etcd.Client) (err error) {
 		sample, err = t.playWorkers(ctx, r, len(rngs), func(ctx context.Context, i int) (time.Duration, error) {
 			c, rng, begun := clients[i%len(clients)], rngs[i], time.Now()
-			key := t.data.paths[t.data.keys.Draw(rng)]
+			key := t.data.paths[t.data.keys.Next(rng)]
 			if r.Workload == Create {
 				key = fmt.Sprintf("%s/%x", t.data.root, rand.Uint64())
 			}
@@ -81,7 +81,7 @@ func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error)
 			if rng.IntN(100) < reads {
 				err = c.Get(ctx, key, t.data.values.Size)
 			} else {
-				err = c.Put(ctx, key, t.data.values.Draw(rng))
+				err = c.Put(ctx, key, t.data.values.Next(rng))
 			}
 			return time.Since(begun), err
 		})

@@ -14,9 +14,9 @@ const etcdVersion = "3.4.16"
 
 // Every get checks the size of its reply, so a run without errors shows that etcd understood the requests.
 func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	program, err := servertest.FromCondaForge("etcd", etcdVersion, "etcd")
-	servertest.Require(t, err)
+	servertest.RequireDependency(t, err)
 	bin := t.TempDir()
 	if err := os.Symlink(program, filepath.Join(bin, "etcd")); err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkRows(t, report, o)
-	if got := report.Machine.Servers[load.Etcd]; got != etcdVersion {
+	if got := report.Machine.ServerVersions[load.Etcd]; got != etcdVersion {
 		t.Errorf("recorded version = %q, want %q", got, etcdVersion)
 	}
 }

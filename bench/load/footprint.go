@@ -31,14 +31,14 @@ type Footprint struct {
 // TargetFootprint holds one target's memory and startup results. Memory is the stable resident set size. Startup time
 // lasts until the first read of a new session is answered.
 type TargetFootprint struct {
-	Target     string    `json:"target"`
-	Empty      int64     `json:"emptyBytes"`
-	Filled     int64     `json:"filledBytes"`
-	Restarted  int64     `json:"restartedBytes"` // after a clean restart
-	FillRate   float64   `json:"fillRate"`       // creates per second
-	StartEmpty []float64 `json:"startEmptyMillis"`
-	StartClean []float64 `json:"startCleanMillis"` // startup times with a full tree, after SIGTERM
-	StartKill  []float64 `json:"startKillMillis"`  // startup times with a full tree, after SIGKILL
+	Target           string    `json:"target"`
+	EmptyRSS         int64     `json:"emptyBytes"`
+	FilledRSS        int64     `json:"filledBytes"`
+	RestartedRSS     int64     `json:"restartedBytes"` // after a clean restart
+	FillRate         float64   `json:"fillRate"`       // creates per second
+	EmptyStartMillis []float64 `json:"startEmptyMillis"`
+	CleanStartMillis []float64 `json:"startCleanMillis"` // startup times with a full tree, after SIGTERM
+	CrashStartMillis []float64 `json:"startKillMillis"`  // startup times with a full tree, after SIGKILL
 }
 
 // PerZnode is the growth of resident memory per znode, in bytes.
@@ -56,7 +56,7 @@ func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 		}
 	}()
 	for _, name := range o.Targets {
-		if name == Ceiling || name == Etcd {
+		if name == NoOpBaseline || name == Etcd {
 			continue
 		}
 		s, err := servers.Start(ctx, o.spec(name, filepath.Join(o.Dir, "footprint-"+name)))
@@ -76,7 +76,7 @@ func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 func (f *Footprint) measure(ctx context.Context, all []*servers.Server, o *Options) error {
 	starts := func(how func(context.Context, *servers.Server) error, into func(*TargetFootprint) *[]float64) error {
 		return o.Interleave(len(all), func(_, i int) error {
-			took, err := Restart(ctx, all[i], how)
+			took, err := MeasureRestart(ctx, all[i], how)
 			if err != nil {
 				return err
 			}
@@ -85,10 +85,10 @@ func (f *Footprint) measure(ctx context.Context, all []*servers.Server, o *Optio
 			return nil
 		})
 	}
-	if err := starts(stopClean, func(t *TargetFootprint) *[]float64 { return &t.StartEmpty }); err != nil {
+	if err := starts(stopClean, func(t *TargetFootprint) *[]float64 { return &t.EmptyStartMillis }); err != nil {
 		return err
 	}
-	if err := f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.Empty }); err != nil {
+	if err := f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.EmptyRSS }); err != nil {
 		return err
 	}
 	for i, s := range all {
@@ -96,23 +96,23 @@ func (f *Footprint) measure(ctx context.Context, all []*servers.Server, o *Optio
 			return err
 		}
 	}
-	if err := f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.Filled }); err != nil {
+	if err := f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.FilledRSS }); err != nil {
 		return err
 	}
 	// Kills come first, so that one start finds the log as it was written while the tree was filled.
-	if err := starts(stopKill, func(t *TargetFootprint) *[]float64 { return &t.StartKill }); err != nil {
+	if err := starts(stopKill, func(t *TargetFootprint) *[]float64 { return &t.CrashStartMillis }); err != nil {
 		return err
 	}
-	if err := starts(stopClean, func(t *TargetFootprint) *[]float64 { return &t.StartClean }); err != nil {
+	if err := starts(stopClean, func(t *TargetFootprint) *[]float64 { return &t.CleanStartMillis }); err != nil {
 		return err
 	}
-	return f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.Restarted })
+	return f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.RestartedRSS })
 }
 
 // weigh records each server's memory once it is stable.
 func (f *Footprint) weigh(ctx context.Context, all []*servers.Server, o *Options, into func(*TargetFootprint) *int64) error {
 	for i, s := range all {
-		rss, err := StableRSS(ctx, s, 2*o.Settle)
+		rss, err := StableRSS(ctx, s, 2*o.SettleTimeout)
 		if err != nil {
 			return err
 		}
@@ -135,13 +135,13 @@ func (f *Footprint) fill(ctx context.Context, addr string, t *TargetFootprint, o
 		return err
 	}
 	t.FillRate = float64(o.Znodes) / time.Since(began).Seconds()
-	f.PathBytes = tree.MeanPath()
+	f.PathBytes = tree.MeanPathLength()
 	return o.Progressf("%-9s filled with %d znodes, %.0f/s", t.Target, o.Znodes, t.FillRate)
 }
 
-// Restart ends a server with the function end, starts it, and returns how many milliseconds passed from its
+// MeasureRestart ends a server with the function end, starts it, and returns how many milliseconds passed from its
 // start until the first read of a new session was answered.
-func Restart(ctx context.Context, s *servers.Server, end func(context.Context, *servers.Server) error) (float64, error) {
+func MeasureRestart(ctx context.Context, s *servers.Server, end func(context.Context, *servers.Server) error) (float64, error) {
 	if err := end(ctx, s); err != nil {
 		return 0, err
 	}

@@ -10,11 +10,11 @@ import (
 	"troupe/wire"
 )
 
-// Production is the workload that RaftKeeper's authors published as that of a production ClickHouse cluster. It runs at
+// ClickHouseProduction is the workload that RaftKeeper's authors published as that of a production ClickHouse cluster. It runs at
 // a fixed rate.
-const Production Workload = "production"
+const ClickHouseProduction Workload = "production"
 
-// The Production workload at full scale. A group has 3,021 znodes: its root, its lists, their children, and some
+// The ClickHouseProduction workload at full scale. A group has 3,021 znodes: its root, its lists, their children, and some
 // further children.
 const (
 	productionGroups   = 1242
@@ -31,8 +31,8 @@ const (
 
 func scaled(n int, scale float64) int { return int(math.Ceil(float64(n) * scale)) }
 
-func productionShape(scale float64) (_ Shape, rate float64) {
-	return Shape{scaled(productionSessions, scale), 128}, scale * (productionReads + productionWrites)
+func productionShape(scale float64) (_ Concurrency, rate float64) {
+	return Concurrency{scaled(productionSessions, scale), 128}, scale * (productionReads + productionWrites)
 }
 
 func listPath(group, list int) string {
@@ -41,11 +41,11 @@ func listPath(group, list int) string {
 
 // fillProduction creates the tree, a list at a time.
 func (t *target) fillProduction(ctx context.Context, scale float64) error {
-	values, rng := loadgen.NewValues(productionValue), rand.New(rand.NewPCG(0, 1))
+	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(0, 1))
 	family := func(parent string, children int) wire.Request {
-		ops := []wire.Request{loadgen.Create(parent, nil)}
+		ops := []wire.Request{loadgen.CreateRequest(parent, nil)}
 		for i := range children {
-			ops = append(ops, loadgen.Create(fmt.Sprintf("%s/part-%d", parent, i), values.Draw(rng)))
+			ops = append(ops, loadgen.CreateRequest(fmt.Sprintf("%s/part-%d", parent, i), values.Next(rng)))
 		}
 		return &wire.Multi{Ops: ops}
 	}
@@ -55,7 +55,7 @@ func (t *target) fillProduction(ctx context.Context, scale float64) error {
 		next++
 		switch group, list := next/(groupLists+1), next%(groupLists+1); {
 		case next < 0:
-			return loadgen.Create(productionRoot, nil)
+			return loadgen.CreateRequest(productionRoot, nil)
 		case group >= t.groups:
 			return nil
 		case list == 0:
@@ -68,14 +68,14 @@ func (t *target) fillProduction(ctx context.Context, scale float64) error {
 
 // productionScript makes the requests of one session.
 func productionScript(groups int) loadgen.Script {
-	values, rng := loadgen.NewValues(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // each run leaves znodes of other names
+	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // each run leaves znodes of other names
 	return func() wire.Request {
 		list := listPath(rng.IntN(groups), rng.IntN(groupLists))
 		part := func() string { return fmt.Sprintf("%s/part-%d", list, rng.IntN(listLength)) }
-		set := func() wire.Request { return &wire.SetData{Path: part(), Data: values.Draw(rng), Version: -1} }
+		set := func() wire.Request { return &wire.SetData{Path: part(), Data: values.Next(rng), Version: -1} }
 		if n := rng.IntN(productionReads + productionWrites); n < productionWrites {
 			a, b := list+"/"+name(rng, 12), list+"/"+name(rng, 12)
-			ops := []wire.Request{loadgen.Create(a, values.Draw(rng)), loadgen.Create(b, values.Draw(rng)), set(),
+			ops := []wire.Request{loadgen.CreateRequest(a, values.Next(rng)), loadgen.CreateRequest(b, values.Next(rng)), set(),
 				&wire.Delete{Path: a, Version: -1}, &wire.Delete{Path: b, Version: -1}}
 			if n < productionLasting {
 				ops[4] = set()

@@ -40,14 +40,14 @@ var stresses = map[Workload]stress{
 // stressTree is the paths that are there when a run begins.
 type stressTree struct {
 	stress
-	values                 loadgen.Values
+	values                 loadgen.ValueGenerator
 	root, hot, churn, pool string
 	pooled                 []string
 }
 
 func newStressTree(s stress) *stressTree {
 	root, rng := loadgen.UniqueRoot(), rand.New(rand.NewPCG(0, 1))
-	t := &stressTree{stress: s, values: loadgen.NewValues(s.bytes.most), root: root, hot: root + "/hot", churn: root + "/churn", pool: root + "/pool"}
+	t := &stressTree{stress: s, values: loadgen.NewValueGenerator(s.bytes.most), root: root, hot: root + "/hot", churn: root + "/churn", pool: root + "/pool"}
 	for range 64 {
 		t.pooled = append(t.pooled, t.pool+"/"+name(rng, 12))
 	}
@@ -59,7 +59,7 @@ func (t *stressTree) paths() []string {
 	return append([]string{t.root, t.hot, t.churn, t.pool}, t.pooled...)
 }
 
-func (t *stressTree) value(rng *rand.Rand) []byte { return t.values.Draw(rng)[:t.bytes.draw(rng)] }
+func (t *stressTree) value(rng *rand.Rand) []byte { return t.values.Next(rng)[:t.bytes.draw(rng)] }
 
 // name returns a random name. With eight letters or more, collisions within a run are unlikely.
 func name(rng *rand.Rand, length int) string {
@@ -93,7 +93,7 @@ func (t *stressTree) script(session int) loadgen.Script {
 			return &wire.Delete{Path: path, Version: -1}
 		}
 		made = append(made, parent+"/"+name(rng, span{8, 16}.draw(rng)))
-		return loadgen.Create(made[len(made)-1], t.value(rng))
+		return loadgen.CreateRequest(made[len(made)-1], t.value(rng))
 	}
 	return func() wire.Request {
 		switch n := rng.IntN(t.get + t.list + t.create + t.set + t.multi); {

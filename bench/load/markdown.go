@@ -24,21 +24,21 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 }
 
 func (r *Report) heading(b *report.Markdown) {
-	b.WriteString(r.Describe(r.Settings.Heap) + "\n\n" + r.Settings.Describe() + "\n\n")
+	b.WriteString(r.Describe(r.Settings.JVMHeap) + "\n\n" + r.Settings.Describe() + "\n\n")
 }
 
 // Describe explains how the results were measured, for the text above the tables.
 func (s *Settings) Describe() string {
 	return fmt.Sprintf("Median of %d interleaved runs of %.1f s each, after %.1f s unmeasured and %.0f s of warming up; "+
 		"values of %d bytes, %d keys%s, fsync on. Spread is lowest to highest rate.%s%s%s",
-		s.Rounds, s.Seconds, s.LeadSeconds, s.WarmSeconds, s.Value, s.Keys, s.skew(), s.loop(), s.cores(), s.security())
+		s.Rounds, s.Seconds, s.WarmupSeconds, s.InitialWarmupSeconds, s.ValueBytes, s.Keys, s.skew(), s.loop(), s.cores(), s.security())
 }
 
 func (s *Settings) skew() string {
-	if s.Skew == 0 {
+	if s.ZipfExponent == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" by Zipf's law (%v)", s.Skew)
+	return fmt.Sprintf(" by Zipf's law (%v)", s.ZipfExponent)
 }
 
 func (s *Settings) loop() string {
@@ -53,8 +53,8 @@ func (s *Settings) loop() string {
 
 func (s *Settings) cores() string {
 	text := ""
-	if s.Processors > 0 {
-		text = fmt.Sprintf(" The servers of a target share %v CPUs.", s.Processors)
+	if s.CPUs > 0 {
+		text = fmt.Sprintf(" The servers of a target share %v CPUs.", s.CPUs)
 	}
 	if s.Procs > 0 {
 		text += fmt.Sprintf(" Troupe's servers use %d cores (GOMAXPROCS).", s.Procs)
@@ -86,12 +86,12 @@ func (r *Report) summary(b *report.Markdown) {
 		for _, t := range row.Targets {
 			cells = append(cells, fmt.Sprintf("%.0f", t.Median.Rate))
 		}
-		verdict := row.Verdict(r.Settings.Servers)
+		verdict := row.TargetVerdict(r.Settings.Servers)
 		if r.Settings.Rate > 0 || r.Settings.BurstSeconds > 0 {
 			verdict = "" // the rate was set by an option
 		}
-		cells = append(cells, report.Ratio(row.Ratio(Troupe, Apache)), report.Percent(row.Ratio(Troupe, Ceiling)), cmp.Or(verdict, "-"))
-		b.Line(cells...)
+		cells = append(cells, report.FormatRatio(row.Ratio(Troupe, Apache)), report.FormatPercent(row.Ratio(Troupe, NoOpBaseline)), cmp.Or(verdict, "-"))
+		b.Row(cells...)
 	}
 	b.WriteByte('\n')
 }
@@ -107,7 +107,7 @@ func (r *Report) details(b *report.Markdown) {
 			if m.ServerCPU > 0 {
 				server = fmt.Sprintf("%.1f", m.ServerCPU)
 			}
-			b.Line(r.Rows[i].title(), t.Target, fmt.Sprintf("%.0f", m.Rate),
+			b.Row(r.Rows[i].title(), t.Target, fmt.Sprintf("%.0f", m.Rate),
 				fmt.Sprintf("%.0f-%.0f", t.MinRate, t.MaxRate), fmt.Sprintf("%.0f", m.P50), fmt.Sprintf("%.0f", m.P90), fmt.Sprintf("%.0f", m.P99),
 				fmt.Sprintf("%.0f", m.P999), fmt.Sprintf("%.0f", m.Max), server, fmt.Sprintf("%.1f", m.ClientCPU), fmt.Sprintf("%.2f", m.ClientCores))
 		}
@@ -120,9 +120,9 @@ func (r *Report) slow(b *report.Markdown) {
 	begun := false
 	for i := range r.Rows {
 		for _, t := range r.Rows[i].Targets {
-			all := Slow{}
+			all := SlowRequestStats{}
 			for _, s := range t.Samples {
-				all.add(s.Slow)
+				all.add(s.SlowRequestStats)
 			}
 			if all.Requests == 0 {
 				continue
@@ -133,9 +133,9 @@ func (r *Report) slow(b *report.Markdown) {
 			}
 			cells := []string{r.Rows[i].title(), t.Target, strconv.Itoa(all.Requests)}
 			for _, stage := range slowStages {
-				cells = append(cells, report.Percent(all.share(stage)))
+				cells = append(cells, report.FormatPercent(all.share(stage)))
 			}
-			b.Line(cells...)
+			b.Row(cells...)
 		}
 	}
 	if begun {
@@ -143,7 +143,7 @@ func (r *Report) slow(b *report.Markdown) {
 	}
 }
 
-func (r *Row) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Shape) }
+func (r *Row) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Concurrency) }
 
 // tables writes a table with a column for each target.
 func (f *Footprint) tables(b *report.Markdown) {
@@ -157,11 +157,11 @@ func (f *Footprint) tables(b *report.Markdown) {
 		for i := range f.Targets {
 			cells = append(cells, cell(&f.Targets[i]))
 		}
-		b.Line(cells...)
+		b.Row(cells...)
 	}
 	per := func(resident func(*TargetFootprint) int64) func(*TargetFootprint) string {
 		return func(t *TargetFootprint) string {
-			each := f.PerZnode(resident(t), t.Empty)
+			each := f.PerZnode(resident(t), t.EmptyRSS)
 			return fmt.Sprintf("%.1f MiB, %.0f B per znode, %.0f beyond data and path", mebi(resident(t)), each,
 				each-float64(f.DataBytes)-f.PathBytes)
 		}
@@ -169,14 +169,14 @@ func (f *Footprint) tables(b *report.Markdown) {
 	millis := func(of func(*TargetFootprint) []float64) func(*TargetFootprint) string {
 		return func(t *TargetFootprint) string { return fmt.Sprintf("%.0f ms", report.Median(of(t))) }
 	}
-	add("resident, empty", func(t *TargetFootprint) string { return fmt.Sprintf("%.1f MiB", mebi(t.Empty)) })
+	add("resident, empty", func(t *TargetFootprint) string { return fmt.Sprintf("%.1f MiB", mebi(t.EmptyRSS)) })
 	filled := fmt.Sprintf("%d znodes of %d B", f.Znodes, f.DataBytes)
-	add("resident, "+filled, per(func(t *TargetFootprint) int64 { return t.Filled }))
-	add("the same after a restart", per(func(t *TargetFootprint) int64 { return t.Restarted }))
+	add("resident, "+filled, per(func(t *TargetFootprint) int64 { return t.FilledRSS }))
+	add("the same after a restart", per(func(t *TargetFootprint) int64 { return t.RestartedRSS }))
 	add("creates/s while filling", func(t *TargetFootprint) string { return fmt.Sprintf("%.0f", t.FillRate) })
-	add("start, empty", millis(func(t *TargetFootprint) []float64 { return t.StartEmpty }))
-	add("start, "+filled, millis(func(t *TargetFootprint) []float64 { return t.StartClean }))
-	add("the same after kill -9", millis(func(t *TargetFootprint) []float64 { return t.StartKill }))
+	add("start, empty", millis(func(t *TargetFootprint) []float64 { return t.EmptyStartMillis }))
+	add("start, "+filled, millis(func(t *TargetFootprint) []float64 { return t.CleanStartMillis }))
+	add("the same after kill -9", millis(func(t *TargetFootprint) []float64 { return t.CrashStartMillis }))
 	b.WriteByte('\n')
 }
 

@@ -34,8 +34,8 @@ type Sample struct {
 	WireBytes float64 `json:"wireBytes"`
 	Flushes   float64 `json:"flushes"`
 	// ClientCores is how many cores the load generator kept busy.
-	ClientCores float64 `json:"clientCores"`
-	Slow        *Slow   `json:"slow,omitempty"` // slow requests from the servers' logs, if Options.Slow is set
+	ClientCores      float64           `json:"clientCores"`
+	SlowRequestStats *SlowRequestStats `json:"slow,omitempty"` // slow requests from the servers' logs, if Options.SlowRequestMillis is set
 }
 
 // usage is a sample of the cumulative resource use of the processes and the machine.
@@ -68,7 +68,7 @@ func (t *target) usage() (usage, error) {
 // run holds the parameters of one benchmark run.
 type run struct {
 	Workload
-	Shape
+	Concurrency
 	rate       float64       // requests a second in an open loop; 0 is a closed one
 	burst      time.Duration // interval between bursts; 0 for a steady load
 	lead, long time.Duration // durations of the warm-up and of the measurement
@@ -81,7 +81,7 @@ func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 		return t.measureClickHouse(ctx, r)
 	}
 	if r.Workload == Delete { // the delete workload needs znodes to delete
-		stock := run{Workload: Create, Shape: r.Shape, long: stockShare * r.long}
+		stock := run{Workload: Create, Concurrency: r.Concurrency, long: stockShare * r.long}
 		r.lead = 0 // the sessions are already warm
 		if _, err := t.play(ctx, stock); err != nil {
 			return Sample{}, err
@@ -116,7 +116,7 @@ func (t *target) playScripts(ctx context.Context, r run, errors *atomic.Int64, s
 		scripts[i] = script(i)
 	}
 	var marks []usage
-	work := loadgen.Run{Outstanding: r.Outstanding, Rate: r.rate, Burst: r.burst, Warmup: r.lead, Duration: r.long, Errors: errors}
+	work := loadgen.Run{Outstanding: r.Outstanding, Rate: r.rate, BurstInterval: r.burst, Warmup: r.lead, Duration: r.long, Errors: errors}
 	all, err := work.Measure(ctx, t.options(), t.addrs, scripts, func() (time.Time, error) {
 		if len(marks) == 0 {
 			t.leader = t.leads(ctx)
@@ -138,7 +138,7 @@ func newSample(l loadgen.Latencies, before, after usage) Sample {
 	each := float64(max(ops, 1))
 	return Sample{
 		Seconds: seconds, Ops: uint64(ops), Rate: float64(ops) / seconds,
-		P50: l.Micros(50), P90: l.Micros(90), P99: l.Micros(99), P999: l.Micros(99.9), Max: l.Micros(100),
+		P50: l.PercentileMicros(50), P90: l.PercentileMicros(90), P99: l.PercentileMicros(99), P999: l.PercentileMicros(99.9), Max: l.PercentileMicros(100),
 		ServerCPU: report.Micros(after.server-before.server) / each, LeaderCPU: report.Micros(after.leader-before.leader) / each,
 		WireBytes: float64(after.wire-before.wire) / each, Flushes: float64(after.flushes-before.flushes) / each,
 		ClientCPU: report.Micros(client) / each, ClientCores: client.Seconds() / seconds,

@@ -12,8 +12,8 @@ import (
 	"troupe/wire/client"
 )
 
-// CeilingCommand is the subcommand of "troupe bench" that runs the no-op baseline server.
-const CeilingCommand = "ceiling-server"
+// BaselineCommand is the subcommand of "troupe bench" that runs the no-op baseline server.
+const BaselineCommand = "ceiling-server"
 
 // Options configure the load benchmark.
 type Options struct {
@@ -22,38 +22,38 @@ type Options struct {
 	// Servers is the number of servers per target: 1 for standalone, more for an ensemble, over which the sessions are
 	// spread.
 	Servers int
-	// Connect lists running servers, as host:port,host:port, to benchmark instead of Targets.
-	Connect string
-	// Client has the TLS settings and credentials for the servers in Connect.
-	Client    client.Options
-	Workloads []Workload
-	Shapes    []Shape
-	Duration  time.Duration // measured duration of a run
-	Warmup    time.Duration // unmeasured time at the start of a run
-	Warm      time.Duration // warm-up of every target before the first row
-	Settle    time.Duration // maximum wait before a run for the servers to be idle; twice that for stable memory
-	Value     int           // bytes of data per znode
-	Keys      int           // znodes that get and set choose from
-	Skew      float64       // exponent of Zipf's law for that choice; 0 chooses evenly
-	Rate      float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
-	Scale     float64       // size and rate of the Production workload, relative to the original
-	Burst     time.Duration // interval at which all sessions send at once; 0 for a steady load
-	Znodes    int           // tree size for the memory and startup benchmarks; 0 skips them
-	TLS       bool          // clients use TLS, which the baseline does not support
-	Procs     int           // GOMAXPROCS of a troupe server; 0 is all cores
+	// ExternalServers lists running servers, as host:port,host:port, to benchmark instead of Targets.
+	ExternalServers string
+	// Client has the TLS settings and credentials for the servers in ExternalServers.
+	Client            client.Options
+	Workloads         []Workload
+	ConcurrencyLevels []Concurrency
+	Duration          time.Duration // measured duration of a run
+	Warmup            time.Duration // unmeasured time at the start of a run
+	InitialWarmup     time.Duration // warm-up of every target before the first row
+	SettleTimeout     time.Duration // maximum wait before a run for the servers to be idle; twice that for stable memory
+	ValueBytes        int           // bytes of data per znode
+	Keys              int           // znodes that get and set choose from
+	ZipfExponent      float64       // exponent of Zipf's law for that choice; 0 chooses evenly
+	Rate              float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
+	ProductionScale   float64       // size and rate of the ClickHouseProduction workload, relative to the original
+	BurstInterval     time.Duration // interval at which all sessions send at once; 0 for a steady load
+	Znodes            int           // tree size for the memory and startup benchmarks; 0 skips them
+	TLS               bool          // clients use TLS, which the baseline does not support
+	GOMAXPROCS        int           // GOMAXPROCS of a troupe server; 0 is all cores
 	// CPUs limits each target's servers. A whole number pins them to the first CPUs, and the load generator to the
 	// rest; a fraction is a cgroup quota; 0 is no limit.
-	CPUs  float64
-	Slow  int          // threshold in milliseconds at which troupe logs a request's stages; 0 disables that
-	enter func() error // see servers.Spec.Enter
+	CPUs              float64
+	SlowRequestMillis int          // threshold in milliseconds at which troupe logs a request's stages; 0 disables that
+	enter             func() error // see servers.ServerSpec.Enter
 }
 
 // Defaults are the options that the published tables are measured with.
 func Defaults() Options {
 	return Options{
-		Options: runner.Defaults(Targets, 5), Workloads: slices.Clone(Workloads), Shapes: slices.Clone(Shapes),
-		Servers: 1, Duration: 3 * time.Second, Warmup: 500 * time.Millisecond, Warm: 12 * time.Second,
-		Settle: 10 * time.Second, Value: 1024, Keys: 1000, Znodes: 200000,
+		Options: runner.Defaults(Targets, 5), Workloads: slices.Clone(Workloads), ConcurrencyLevels: slices.Clone(ConcurrencyLevels),
+		Servers: 1, Duration: 3 * time.Second, Warmup: 500 * time.Millisecond, InitialWarmup: 12 * time.Second,
+		SettleTimeout: 10 * time.Second, ValueBytes: 1024, Keys: 1000, Znodes: 200000,
 	}
 }
 
@@ -68,39 +68,39 @@ const (
 // check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
-	wrong.Between("servers", o.Servers, 1, 9)
-	o.Check(&wrong, append(slices.Clone(Targets), Etcd))
-	wrong.Between("value", o.Value, 0, maxValue)
-	wrong.Between("keys", o.Keys, 1, maxKeys)
-	wrong.Between("znodes", o.Znodes, 0, maxZnodes)
-	wrong.Between("slow", o.Slow, 0, 60000)
-	wrong.Between("procs", o.Procs, 0, runtime.NumCPU())
+	wrong.CheckRange("servers", o.Servers, 1, 9)
+	o.Validate(&wrong, append(slices.Clone(Targets), Etcd))
+	wrong.CheckRange("value", o.ValueBytes, 0, maxValue)
+	wrong.CheckRange("keys", o.Keys, 1, maxKeys)
+	wrong.CheckRange("znodes", o.Znodes, 0, maxZnodes)
+	wrong.CheckRange("slow", o.SlowRequestMillis, 0, 60000)
+	wrong.CheckRange("procs", o.GOMAXPROCS, 0, runtime.NumCPU())
 	if slices.Contains(o.Workloads, Multi) {
-		wrong.Between("value", o.Value, 0, maxValue/multiSets) // all operations of a multi are in one frame
+		wrong.CheckRange("value", o.ValueBytes, 0, maxValue/multiSets) // all operations of a multi are in one frame
 	}
-	if o.Skew < 0 || o.Skew > maxSkew {
-		wrong = append(wrong, fmt.Errorf("skew is %v, want 0 to %v", o.Skew, maxSkew))
+	if o.ZipfExponent < 0 || o.ZipfExponent > maxSkew {
+		wrong = append(wrong, fmt.Errorf("skew is %v, want 0 to %v", o.ZipfExponent, maxSkew))
 	}
 	if o.Rate < 0 || o.Rate > maxRate {
 		wrong = append(wrong, fmt.Errorf("rate is %v, want 0 to %v", o.Rate, maxRate))
 	}
 	if !(o.CPUs >= 0 && o.CPUs <= float64(runtime.NumCPU())) || // also rejects NaN
-		o.CPUs > 0 && o.Connect != "" {
+		o.CPUs > 0 && o.ExternalServers != "" {
 		wrong = append(wrong, fmt.Errorf("processors is %v, want 0 to %d, for servers that are started here", o.CPUs, runtime.NumCPU()))
 	}
-	if o.Burst < 0 || o.Burst > 0 && o.Rate > 0 {
+	if o.BurstInterval < 0 || o.BurstInterval > 0 && o.Rate > 0 {
 		wrong = append(wrong, errors.New("the time between bursts must not be negative, and a rate is for a steady load"))
 	}
-	if o.Duration <= 0 || o.Warmup < 0 || o.Warm < 0 || o.Settle < 0 {
+	if o.Duration <= 0 || o.Warmup < 0 || o.InitialWarmup < 0 || o.SettleTimeout < 0 {
 		wrong = append(wrong, errors.New("the length of a run must be positive, other times not negative"))
 	}
-	if o.TLS && (o.Connect != "" || slices.Contains(o.Targets, Ceiling)) {
+	if o.TLS && (o.ExternalServers != "" || slices.Contains(o.Targets, NoOpBaseline)) {
 		wrong = append(wrong, fmt.Errorf("TLS is for the targets %s and %s that are started here", Troupe, Apache))
 	}
 	if slices.Contains(o.Targets, Etcd) {
 		wrong = append(wrong, o.checkEtcd())
 	}
-	if o.Connect == "" && len(o.Targets) == 0 {
+	if o.ExternalServers == "" && len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("no target: want some of %v, or a server to connect to", Targets))
 	}
 	return errors.Join(wrong...)

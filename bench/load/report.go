@@ -17,34 +17,34 @@ type Report struct {
 
 // Settings are the options that affect the results.
 type Settings struct {
-	Servers      int     `json:"servers"` // number of servers per target
-	Rounds       int     `json:"rounds"`
-	Seconds      float64 `json:"seconds"`
-	LeadSeconds  float64 `json:"leadSeconds"`
-	WarmSeconds  float64 `json:"warmSeconds"`
-	Value        int     `json:"valueBytes"`
-	Keys         int     `json:"keys"`
-	Skew         float64 `json:"skew"`                   // Zipf exponent of the key distribution; 0 is uniform
-	Rate         float64 `json:"rate"`                   // requests per second in an open loop; 0 is a closed loop
-	BurstSeconds float64 `json:"burstSeconds,omitempty"` // interval between bursts; 0 for a steady load
-	Processors   float64 `json:"processors,omitempty"`   // CPUs that a target's servers share; 0 is all
-	Scale        float64 `json:"scale,omitempty"`        // scale of the Production workload
-	Heap         string  `json:"heap"`
-	Procs        int     `json:"procs"` // cores that a troupe server uses; 0 is all
-	TLS          bool    `json:"tls,omitempty"`
+	Servers              int     `json:"servers"` // number of servers per target
+	Rounds               int     `json:"rounds"`
+	Seconds              float64 `json:"seconds"`
+	WarmupSeconds        float64 `json:"leadSeconds"`
+	InitialWarmupSeconds float64 `json:"warmSeconds"`
+	ValueBytes           int     `json:"valueBytes"`
+	Keys                 int     `json:"keys"`
+	ZipfExponent         float64 `json:"skew"`                   // Zipf exponent of the key distribution; 0 is uniform
+	Rate                 float64 `json:"rate"`                   // requests per second in an open loop; 0 is a closed loop
+	BurstSeconds         float64 `json:"burstSeconds,omitempty"` // interval between bursts; 0 for a steady load
+	CPUs                 float64 `json:"processors,omitempty"`   // CPUs that a target's servers share; 0 is all
+	ProductionScale      float64 `json:"scale,omitempty"`        // scale of the ClickHouseProduction workload
+	JVMHeap              string  `json:"heap"`
+	Procs                int     `json:"procs"` // cores that a troupe server uses; 0 is all
+	TLS                  bool    `json:"tls,omitempty"`
 }
 
 func settings(o *Options) Settings {
-	return Settings{Servers: o.Servers, Skew: o.Skew, Rate: o.Rate, Rounds: o.Rounds, Seconds: o.Duration.Seconds(), LeadSeconds: o.Warmup.Seconds(),
-		WarmSeconds: o.Warm.Seconds(), Value: o.Value, Keys: o.Keys, Heap: o.Heap, Procs: o.Procs, TLS: o.TLS,
-		BurstSeconds: o.Burst.Seconds(), Processors: o.CPUs, Scale: o.Scale}
+	return Settings{Servers: o.Servers, ZipfExponent: o.ZipfExponent, Rate: o.Rate, Rounds: o.Rounds, Seconds: o.Duration.Seconds(), WarmupSeconds: o.Warmup.Seconds(),
+		InitialWarmupSeconds: o.InitialWarmup.Seconds(), ValueBytes: o.ValueBytes, Keys: o.Keys, JVMHeap: o.JVMHeap, Procs: o.GOMAXPROCS, TLS: o.TLS,
+		BurstSeconds: o.BurstInterval.Seconds(), CPUs: o.CPUs, ProductionScale: o.ProductionScale}
 }
 
 // Row holds the results of one workload at one concurrency, for every target.
 type Row struct {
-	Workload Workload `json:"workload"`
-	Shape    Shape    `json:"shape"`
-	Targets  []Series `json:"targets"`
+	Workload    Workload    `json:"workload"`
+	Concurrency Concurrency `json:"shape"`
+	Targets     []Series    `json:"targets"`
 }
 
 // Series holds the runs of a row on one target. Each field of Median is the median of that field over all samples.

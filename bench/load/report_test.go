@@ -9,8 +9,8 @@ import (
 
 // rowOf is a row whose targets have these rates in their runs.
 func rowOf(rates map[string][]float64) Row {
-	row := Row{Workload: Set, Shape: Shape{1, 1}}
-	for _, name := range []string{Troupe, Apache, Ceiling} {
+	row := Row{Workload: Set, Concurrency: Concurrency{1, 1}}
+	for _, name := range []string{Troupe, Apache, NoOpBaseline} {
 		if rates[name] == nil {
 			continue
 		}
@@ -31,21 +31,21 @@ func TestRow_VerdictComparesWithApacheAndBaseline(t *testing.T) {
 		ratio   float64
 		verdict string
 	}{
-		"meets the aim":                {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, Ceiling: {500}}, 1, 1.5, "1.5 times Apache's"},
-		"misses that of three servers": {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, Ceiling: {500}}, 3, 1.5, "no, wants 2 times Apache's"},
-		"slower, but near the ceiling": {map[string][]float64{Troupe: {60}, Apache: {80}, Ceiling: {90, 110}}, 1, 0.75, "60 % of the ceiling"},
-		"slower":                       {map[string][]float64{Troupe: {59}, Apache: {80}, Ceiling: {100}}, 1, 0.7375, "no, wants 1.5 times Apache's"},
+		"meets the aim":                {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, NoOpBaseline: {500}}, 1, 1.5, "1.5 times Apache's"},
+		"misses that of three servers": {map[string][]float64{Troupe: {10, 50, 30}, Apache: {20, 1, 90}, NoOpBaseline: {500}}, 3, 1.5, "no, wants 2 times Apache's"},
+		"slower, but near the ceiling": {map[string][]float64{Troupe: {60}, Apache: {80}, NoOpBaseline: {90, 110}}, 1, 0.75, "60 % of the ceiling"},
+		"slower":                       {map[string][]float64{Troupe: {59}, Apache: {80}, NoOpBaseline: {100}}, 1, 0.7375, "no, wants 1.5 times Apache's"},
 		"without a ceiling":            {map[string][]float64{Troupe: {158}, Apache: {79, 79, 1e9, 0}}, 5, 2, "2 times Apache's"},
 		"alone":                        {map[string][]float64{Troupe: {79}}, 1, 0, ""},
 	} {
 		row := rowOf(c.rates)
-		if ratio, verdict := row.Ratio(Troupe, Apache), row.Verdict(c.servers); ratio != c.ratio || verdict != c.verdict {
+		if ratio, verdict := row.Ratio(Troupe, Apache), row.TargetVerdict(c.servers); ratio != c.ratio || verdict != c.verdict {
 			t.Errorf("%s: got %v, %q; want the ratio and verdict of the test case", name, ratio, verdict)
 		}
 	}
 	row := rowOf(map[string][]float64{Troupe: {100}, Apache: {99}})
 	row.Workload = Exists
-	if verdict := row.Verdict(1); verdict != "1 times Apache's" {
+	if verdict := row.TargetVerdict(1); verdict != "1 times Apache's" {
 		t.Errorf("a row without an aim of its own: %s", verdict)
 	}
 }
@@ -57,10 +57,10 @@ func TestSeries_SummarizeTakesMedians(t *testing.T) {
 	}
 }
 
-func TestReport_WriteMarkdown(t *testing.T) {
-	r := Report{Settings: Settings{Servers: 1}, Rows: []Row{rowOf(map[string][]float64{Troupe: {150}, Apache: {100}, Ceiling: {200}})},
+func TestReport_RendersAsMarkdown(t *testing.T) {
+	r := Report{Settings: Settings{Servers: 1}, Rows: []Row{rowOf(map[string][]float64{Troupe: {150}, Apache: {100}, NoOpBaseline: {200}})},
 		Footprint: &Footprint{Znodes: 1000, DataBytes: 100, PathBytes: 20,
-			Targets: []TargetFootprint{{Target: Troupe, Empty: 1 << 20, Filled: 1<<20 + 500000, StartEmpty: []float64{3, 1, 2}}}}}
+			Targets: []TargetFootprint{{Target: Troupe, EmptyRSS: 1 << 20, FilledRSS: 1<<20 + 500000, EmptyStartMillis: []float64{3, 1, 2}}}}}
 	var b bytes.Buffer
 	if err := r.WriteMarkdown(&b); err != nil {
 		t.Fatal(err)
@@ -77,14 +77,14 @@ func TestReport_WriteMarkdown(t *testing.T) {
 	}
 }
 
-func TestParseShape_AcceptsOnlySessionsTimesOutstanding(t *testing.T) {
-	for text, want := range map[string]Shape{"1x1": {1, 1}, "10x40": {10, 40}} {
-		if got, err := ParseShape(text); err != nil || got != want {
+func TestParseConcurrency_AcceptsOnlySessionsTimesOutstanding(t *testing.T) {
+	for text, want := range map[string]Concurrency{"1x1": {1, 1}, "10x40": {10, 40}} {
+		if got, err := ParseConcurrency(text); err != nil || got != want {
 			t.Errorf("%s: got %v, %v; want the shape of the test case", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "10", "x", "0x1", "1x0", "1x1x1", "1x", "99999x1", "-1x1", "1x99999"} {
-		if got, err := ParseShape(text); err == nil {
+		if got, err := ParseConcurrency(text); err == nil {
 			t.Errorf("%q: got %v; want an error", text, got)
 		}
 	}

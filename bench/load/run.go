@@ -15,7 +15,7 @@ import (
 // Run measures the rows and the footprint that the options ask for. When it returns, all servers that it
 // has started have ended. Their files stay below Options.Dir.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	if o.Connect != "" {
+	if o.ExternalServers != "" {
 		o.Targets = nil
 	}
 	if err := o.check(); err != nil {
@@ -39,7 +39,7 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	if r.Rows, err = o.rates(ctx, &r.Machine); err != nil {
 		return err
 	}
-	if o.Znodes > 0 && o.Connect == "" && o.Servers == 1 {
+	if o.Znodes > 0 && o.ExternalServers == "" && o.Servers == 1 {
 		r.Footprint, err = o.footprint(ctx)
 	}
 	return err
@@ -60,7 +60,7 @@ func (t *target) describe(ctx context.Context, m *report.Machine) error {
 		return nil
 	}
 	if err == nil {
-		m.Note(t.name, answer)
+		m.RecordVersion(t.name, answer)
 	}
 	return err
 }
@@ -82,7 +82,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 		}
 	}
 	for _, w := range o.Workloads {
-		for _, shape := range o.Shapes {
+		for _, shape := range o.ConcurrencyLevels {
 			row, err := o.row(ctx, targets, w, shape)
 			if err != nil {
 				return nil, err
@@ -90,7 +90,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 			rows = append(rows, row)
 		}
 	}
-	if o.Connect != "" {
+	if o.ExternalServers != "" {
 		err = loadgen.ExecuteWith(ctx, targets[0].options(), targets[0].addrs, targets[0].data.tearDown())
 	}
 	return rows, err
@@ -98,8 +98,8 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 
 // startAll starts the targets. If one of them fails, it returns those that run and the error.
 func (o *Options) startAll(ctx context.Context) ([]*target, error) {
-	if o.Connect != "" {
-		return []*target{{name: Connected, addrs: strings.Split(o.Connect, ","), client: o.Client, stop: func() error { return nil }}}, nil
+	if o.ExternalServers != "" {
+		return []*target{{name: ExternalTarget, addrs: strings.Split(o.ExternalServers, ","), client: o.Client, stop: func() error { return nil }}}, nil
 	}
 	var targets []*target
 	for _, name := range o.Targets {
@@ -113,7 +113,7 @@ func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 }
 
 // warmShape is the concurrency of the warm-up load.
-var warmShape = Shape{10, 40}
+var warmShape = Concurrency{10, 40}
 
 // maxNativeWarmup caps the warm-up of targets that have no JIT compiler.
 const maxNativeWarmup = 2 * time.Second
@@ -125,23 +125,23 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 		return err
 	}
 	sessions := warmShape.Sessions
-	for _, s := range o.Shapes {
+	for _, s := range o.ConcurrencyLevels {
 		sessions = max(sessions, s.Sessions)
 	}
-	t.data = newDataset(loadgen.NewKeys(o.Keys, o.Skew), o.Value, sessions)
+	t.data = newDataset(loadgen.NewKeyChooser(o.Keys, o.ZipfExponent), o.ValueBytes, sessions)
 	if err := t.fill(ctx, o.Workloads); err != nil {
 		return err
 	}
-	warmup := o.Warm
-	if t.name != Apache && t.name != Connected {
+	warmup := o.InitialWarmup
+	if t.name != Apache && t.name != ExternalTarget {
 		warmup = min(warmup, maxNativeWarmup)
 	}
 	for _, w := range o.Workloads {
 		share := warmup / time.Duration(len(o.Workloads))
-		if share == 0 || w == Production { // its large tree would slow down all other rows
+		if share == 0 || w == ClickHouseProduction { // its large tree would slow down all other rows
 			continue
 		}
-		if _, err := t.measure(ctx, run{Workload: w, Shape: warmShape, lead: share / 2, long: share / 2}); err != nil {
+		if _, err := t.measure(ctx, run{Workload: w, Concurrency: warmShape, lead: share / 2, long: share / 2}); err != nil {
 			return err
 		}
 	}
@@ -161,31 +161,31 @@ func (t *target) fill(ctx context.Context, workloads []Workload) error {
 }
 
 // row measures one row, alternating between the targets (A B B A).
-func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Shape) (Row, error) {
+func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Concurrency) (Row, error) {
 	rate := o.Rate
-	if w == Production {
-		shape, rate = productionShape(o.Scale)
+	if w == ClickHouseProduction {
+		shape, rate = productionShape(o.ProductionScale)
 		for _, t := range targets {
-			if err := t.fillProduction(ctx, o.Scale); err != nil {
+			if err := t.fillProduction(ctx, o.ProductionScale); err != nil {
 				return Row{}, fmt.Errorf("%s, %s: %w", w, t.name, t.explain(err))
 			}
 		}
 	}
-	row := Row{Workload: w, Shape: shape}
+	row := Row{Workload: w, Concurrency: shape}
 	for _, t := range targets {
 		row.Targets = append(row.Targets, Series{Target: t.name})
 	}
 	err := o.Interleave(len(targets), func(_, i int) error {
 		t := targets[i]
-		if err := awaitIdle(ctx, targets, 100*time.Millisecond, o.Settle); err != nil {
+		if err := awaitIdle(ctx, targets, 100*time.Millisecond, o.SettleTimeout); err != nil {
 			return err
 		}
-		sample, err := t.measure(ctx, run{w, shape, rate, o.Burst, o.Warmup, o.Duration})
+		sample, err := t.measure(ctx, run{w, shape, rate, o.BurstInterval, o.Warmup, o.Duration})
 		if err != nil {
 			return fmt.Errorf("%s, %s, %s: %w", w, shape, t.name, t.explain(err))
 		}
-		if o.Slow > 0 {
-			if sample.Slow, err = t.slow(); err != nil {
+		if o.SlowRequestMillis > 0 {
+			if sample.SlowRequestStats, err = t.slow(); err != nil {
 				return err
 			}
 		}
@@ -194,7 +194,7 @@ func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape 
 			w, shape, t.name, sample.Rate, sample.P50, sample.P99, sample.P999, sample.Max, sample.ServerCPU); err != nil {
 			return err
 		}
-		if s := sample.Slow; s != nil {
+		if s := sample.SlowRequestStats; s != nil {
 			if err := o.Progressf("       %s", s); err != nil {
 				return err
 			}

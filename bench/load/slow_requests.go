@@ -10,43 +10,43 @@ import (
 	"strings"
 )
 
-// Slow is what servers have logged about slow requests in a run.
-type Slow struct {
+// SlowRequestStats is what servers have logged about slow requests in a run.
+type SlowRequestStats struct {
 	Requests int `json:"requests"`
-	// Millis is the total time that these requests spent in each stage of a write.
-	Millis map[string]float64 `json:"millis"`
+	// StageMillis is the total time that these requests spent in each stage of a write.
+	StageMillis map[string]float64 `json:"millis"`
 }
 
 // slowStages are the stages of a write in their order, as the log names them.
 var slowStages = [...]string{"until ordered", "until logged", "until applied", "until answered"}
 
-func (s *Slow) add(other *Slow) {
+func (s *SlowRequestStats) add(other *SlowRequestStats) {
 	if other == nil {
 		return
 	}
 	s.Requests += other.Requests
-	for stage, millis := range other.Millis {
+	for stage, millis := range other.StageMillis {
 		s.spend(stage, millis)
 	}
 }
 
-func (s *Slow) spend(stage string, millis float64) {
-	if s.Millis == nil {
-		s.Millis = make(map[string]float64)
+func (s *SlowRequestStats) spend(stage string, millis float64) {
+	if s.StageMillis == nil {
+		s.StageMillis = make(map[string]float64)
 	}
-	s.Millis[stage] += millis
+	s.StageMillis[stage] += millis
 }
 
 // share returns the fraction of these requests' time that was spent in a stage.
-func (s *Slow) share(stage string) float64 {
+func (s *SlowRequestStats) share(stage string) float64 {
 	all := 0.0
-	for _, millis := range s.Millis {
+	for _, millis := range s.StageMillis {
 		all += millis
 	}
-	return s.Millis[stage] / max(all, 1e-9)
+	return s.StageMillis[stage] / max(all, 1e-9)
 }
 
-func (s *Slow) String() string {
+func (s *SlowRequestStats) String() string {
 	text := fmt.Sprintf("slow requests: %d", s.Requests)
 	for _, stage := range slowStages {
 		text += fmt.Sprintf(", %s %.0f %%", stage, 100*s.share(stage))
@@ -55,11 +55,11 @@ func (s *Slow) String() string {
 }
 
 // slow reads what the servers have logged since the last call; nil if that is nothing about slow requests.
-func (t *target) slow() (*Slow, error) {
+func (t *target) slow() (*SlowRequestStats, error) {
 	if len(t.told) == 0 {
 		t.told = make([]int64, len(t.servers))
 	}
-	found := &Slow{}
+	found := &SlowRequestStats{}
 	for i, s := range t.servers {
 		n, err := found.read(s.LogPath, t.told[i])
 		if t.told[i] += n; err != nil {
@@ -73,7 +73,7 @@ func (t *target) slow() (*Slow, error) {
 }
 
 // read adds the slow requests in a server's log from an offset on. It returns the length of the whole lines there.
-func (s *Slow) read(path string, from int64) (n int64, err error) {
+func (s *SlowRequestStats) read(path string, from int64) (n int64, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0, err

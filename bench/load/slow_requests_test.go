@@ -41,10 +41,10 @@ func TestTarget_ReadsNewSlowRequestsFromTheLog(t *testing.T) {
 	}
 }
 
-func TestReport_WriteMarkdown_Slow(t *testing.T) {
+func TestReport_MarkdownListsSlowRequests(t *testing.T) {
 	row := rowOf(map[string][]float64{Troupe: {150, 150, 150}, Apache: {100}})
 	for i := range 2 {
-		row.Targets[0].Samples[i].Slow = &Slow{Requests: 2, Millis: map[string]float64{"until logged": 30, "until answered": 10}}
+		row.Targets[0].Samples[i].SlowRequestStats = &SlowRequestStats{Requests: 2, StageMillis: map[string]float64{"until logged": 30, "until answered": 10}}
 	}
 	r := Report{Settings: Settings{Servers: 1}, Rows: []Row{row}}
 	var b strings.Builder

@@ -31,28 +31,28 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	servertest.Parallel(4)
+	servertest.SetParallelism(4)
 	os.Exit(servertest.Run(m))
 }
 
 // all has every kind of workload.
-var all = []load.Workload{load.Connect, load.Get, load.Set, load.Create, load.Delete, load.Exists, load.GetChildren, load.Multi, load.Mix(50)}
+var all = []load.Workload{load.Connect, load.Get, load.Set, load.Create, load.Delete, load.Exists, load.GetChildren, load.Multi, load.MixedWorkload(50)}
 
 // brief returns the options of the shortest run that covers every feature.
 func brief(t *testing.T, targets ...string) load.Options {
 	o := load.Defaults()
-	o.Targets, o.Self, o.Dir = targets, os.Args[0], t.TempDir()
-	o.Rounds, o.Duration, o.Warmup, o.Warm, o.Settle = 2, 5*time.Millisecond, 0, 0, 0
-	o.Shapes = []load.Shape{{1, 1}, {3, 5}}
-	o.Keys, o.Znodes, o.Heap = 20, 200, "128m"
+	o.Targets, o.HelperBinary, o.Dir = targets, os.Args[0], t.TempDir()
+	o.Rounds, o.Duration, o.Warmup, o.InitialWarmup, o.SettleTimeout = 2, 5*time.Millisecond, 0, 0, 0
+	o.ConcurrencyLevels = []load.Concurrency{{1, 1}, {3, 5}}
+	o.Keys, o.Znodes, o.JVMHeap = 20, 200, "128m"
 	return o
 }
 
-// TestRun_Smoke runs every row briefly, and reads the results back. It makes no assertion about timings.
-func TestRun_Smoke(t *testing.T) {
+// TestRun_MeasuresEveryWorkload runs every row briefly, and reads the results back. It makes no assertion about timings.
+func TestRun_MeasuresEveryWorkload(t *testing.T) {
 	t.Parallel()
-	o := brief(t, load.Troupe, load.Ceiling)
-	o.Binary, o.Workloads = servertest.Program(t), all
+	o := brief(t, load.Troupe, load.NoOpBaseline)
+	o.Binary, o.Workloads = servertest.TroupeBinary(t), all
 	var progress bytes.Buffer
 	o.Progress = &progress
 	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
@@ -65,8 +65,8 @@ func TestRun_Smoke(t *testing.T) {
 		t.Fatalf("footprint %+v; want one target and paths of at least 10 bytes", f)
 	}
 	for _, of := range f.Targets {
-		if of.Empty <= 0 || of.Filled <= 0 || of.Restarted <= 0 || of.FillRate <= 0 ||
-			len(of.StartEmpty) != o.Rounds || len(of.StartClean) != o.Rounds || len(of.StartKill) != o.Rounds {
+		if of.EmptyRSS <= 0 || of.FilledRSS <= 0 || of.RestartedRSS <= 0 || of.FillRate <= 0 ||
+			len(of.EmptyStartMillis) != o.Rounds || len(of.CleanStartMillis) != o.Rounds || len(of.CrashStartMillis) != o.Rounds {
 			t.Errorf("footprint %+v; want memory results and one startup time per round", of)
 		}
 	}
@@ -76,7 +76,7 @@ func TestRun_Smoke(t *testing.T) {
 // checkRows reports rows that are missing or whose results are inconsistent. No target of these tests has a leader.
 func checkRows(t *testing.T, report *load.Report, o load.Options) {
 	t.Helper()
-	if len(report.Rows) != len(o.Workloads)*len(o.Shapes) {
+	if len(report.Rows) != len(o.Workloads)*len(o.ConcurrencyLevels) {
 		t.Fatalf("got %d rows; want one per workload and shape", len(report.Rows))
 	}
 	total := uint64(0)
@@ -85,11 +85,11 @@ func checkRows(t *testing.T, report *load.Report, o load.Options) {
 			m := s.Median
 			if len(s.Samples) != o.Rounds || m.Seconds <= 0 || m.P99 < m.P50 || m.Max < m.P99 ||
 				s.MinRate > m.Rate || s.MaxRate < m.Rate || m.LeaderCPU != 0 {
-				t.Errorf("%s %s: %+v; want consistent statistics", row.Workload, row.Shape, s)
+				t.Errorf("%s %s: %+v; want consistent statistics", row.Workload, row.Concurrency, s)
 			}
 			// On a busy machine a whole run may pass without an operation, but not all runs.
 			if total += m.Ops; m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.Rate <= 0) {
-				t.Errorf("%s %s: %+v; want positive latency, CPU time and rate", row.Workload, row.Shape, s)
+				t.Errorf("%s %s: %+v; want positive latency, CPU time and rate", row.Workload, row.Concurrency, s)
 			}
 		}
 	}
@@ -109,10 +109,10 @@ func checkFormats(t *testing.T, r *load.Report) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !r.Began.Equal(again.Began) {
-		t.Errorf("Began is %v, but %v after a JSON round trip", r.Began, again.Began)
+	if !r.StartTime.Equal(again.StartTime) {
+		t.Errorf("Began is %v, but %v after a JSON round trip", r.StartTime, again.StartTime)
 	}
-	again.Began = r.Began // JSON leaves out the monotonic clock
+	again.StartTime = r.StartTime // JSON leaves out the monotonic clock
 	if !reflect.DeepEqual(r, again) {
 		t.Errorf("read  %+v\nwrote %+v", again, r)
 	}
@@ -128,7 +128,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 		columns = n
 	}
 	for _, row := range r.Rows {
-		if want := fmt.Sprintf("| %s, %s |", row.Workload, row.Shape); !strings.Contains(asMarkdown.String(), want) {
+		if want := fmt.Sprintf("| %s, %s |", row.Workload, row.Concurrency); !strings.Contains(asMarkdown.String(), want) {
 			t.Errorf("no %q in the tables", want)
 		}
 	}
@@ -137,7 +137,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 // TestRun_LeavesNoZnodesOnAnExternalServer loads a server that runs already, and leaves no znodes there.
 func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 	t.Parallel()
-	server, err := servers.Start(t.Context(), servers.Spec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: servertest.Program(t)})
+	server, err := servers.Start(t.Context(), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: servertest.TroupeBinary(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +147,7 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 		}
 	})
 	o := brief(t)
-	o.Connect, o.Rounds, o.Workloads, o.Skew = server.Addr, 1, all, 1
+	o.ExternalServers, o.Rounds, o.Workloads, o.ZipfExponent = server.Addr, 1, all, 1
 	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
@@ -163,12 +163,12 @@ func TestRun_LeavesNoZnodesOnAnExternalServer(t *testing.T) {
 	}
 }
 
-// TestRunClickHouse_Smoke: no request of any of these loads fails, and each has its line in the table.
-func TestRunClickHouse_Smoke(t *testing.T) {
+// TestRunClickHouse_MeasuresKeeperWorkloads: no request of any of these loads fails, and each has its line in the table.
+func TestRunClickHouse_MeasuresKeeperWorkloads(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe)
-	o.Binary, o.Workloads, o.Shapes = servertest.Program(t), load.ClickHouse, []load.Shape{{Sessions: 6, Outstanding: 2}}
-	o.Rounds, o.Duration, o.Scale, o.Znodes = 1, 50*time.Millisecond, 0.005, 0
+	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), load.ClickHouse, []load.Concurrency{{Sessions: 6, Outstanding: 2}}
+	o.Rounds, o.Duration, o.ProductionScale, o.Znodes = 1, 50*time.Millisecond, 0.005, 0
 	report, err := load.RunClickHouse(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +187,7 @@ func TestRunClickHouse_Smoke(t *testing.T) {
 
 func TestRun_SupportsAFixedRate(t *testing.T) {
 	t.Parallel()
-	o := brief(t, load.Ceiling)
+	o := brief(t, load.NoOpBaseline)
 	o.Rate, o.Workloads, o.Servers = 2000, all, 3
 	report, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
@@ -207,17 +207,17 @@ func TestRun_SupportsAFixedRate(t *testing.T) {
 func TestRun_SupportsBursts(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe)
-	o.Binary, o.Workloads, o.Shapes = servertest.Program(t), []load.Workload{load.Set}, []load.Shape{{Sessions: 20, Outstanding: 5}}
-	o.Duration, o.Burst, o.Slow, o.Znodes = 100*time.Millisecond, 20*time.Millisecond, 1, 0
-	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.Value *= 2 { // until one of 100 sets at once has taken a millisecond
+	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), []load.Workload{load.Set}, []load.Concurrency{{Sessions: 20, Outstanding: 5}}
+	o.Duration, o.BurstInterval, o.SlowRequestMillis, o.Znodes = 100*time.Millisecond, 20*time.Millisecond, 1, 0
+	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.ValueBytes *= 2 { // until one of 100 sets at once has taken a millisecond
 		o.Dir = t.TempDir()
 		report, err := load.Run(ctx, o)
 		if err != nil {
-			t.Fatalf("with values of %d bytes: %v", o.Value, err)
+			t.Fatalf("with values of %d bytes: %v", o.ValueBytes, err)
 		}
 		checkRows(t, report, o)
 		checkFormats(t, report)
-		told = slices.ContainsFunc(report.Rows[0].Targets[0].Samples, func(s load.Sample) bool { return s.Slow != nil && s.Slow.Requests > 0 })
+		told = slices.ContainsFunc(report.Rows[0].Targets[0].Samples, func(s load.Sample) bool { return s.SlowRequestStats != nil && s.SlowRequestStats.Requests > 0 })
 	}
 }
 
@@ -225,23 +225,23 @@ func TestRun_RefusesBadOptions(t *testing.T) {
 	for name, change := range map[string]func(*load.Options){
 		"no target":      func(o *load.Options) { o.Targets = nil },
 		"unknown target": func(o *load.Options) { o.Targets = []string{"etcd"} },
-		"the same twice": func(o *load.Options) { o.Targets = []string{load.Ceiling, load.Ceiling} },
+		"the same twice": func(o *load.Options) { o.Targets = []string{load.NoOpBaseline, load.NoOpBaseline} },
 		"no rounds":      func(o *load.Options) { o.Rounds = 0 },
 		"no time":        func(o *load.Options) { o.Duration = 0 },
-		"value too long": func(o *load.Options) { o.Value = 1 << 20 },
-		"multi too long": func(o *load.Options) { o.Workloads, o.Value = all, 100<<10 },
-		"negative skew":  func(o *load.Options) { o.Skew = -1 },
+		"value too long": func(o *load.Options) { o.ValueBytes = 1 << 20 },
+		"multi too long": func(o *load.Options) { o.Workloads, o.ValueBytes = all, 100<<10 },
+		"negative skew":  func(o *load.Options) { o.ZipfExponent = -1 },
 		"rate too high":  func(o *load.Options) { o.Rate = 1e9 },
 		"negative keys":  func(o *load.Options) { o.Keys = -1 },
 		"no processors":  func(o *load.Options) { o.CPUs = -1 },
 		"no number":      func(o *load.Options) { o.CPUs = math.NaN() },
 		"processors":     func(o *load.Options) { o.CPUs = 1e6 },
-		"not its server": func(o *load.Options) { o.Connect, o.CPUs = "127.0.0.1:1", 1 },
-		"burst and rate": func(o *load.Options) { o.Burst, o.Rate = time.Second, 10 },
-		"negative burst": func(o *load.Options) { o.Burst = -time.Second },
-		"negative slow":  func(o *load.Options) { o.Slow = -1 },
+		"not its server": func(o *load.Options) { o.ExternalServers, o.CPUs = "127.0.0.1:1", 1 },
+		"burst and rate": func(o *load.Options) { o.BurstInterval, o.Rate = time.Second, 10 },
+		"negative burst": func(o *load.Options) { o.BurstInterval = -time.Second },
+		"negative slow":  func(o *load.Options) { o.SlowRequestMillis = -1 },
 	} {
-		o := brief(t, load.Ceiling)
+		o := brief(t, load.NoOpBaseline)
 		change(&o)
 		if _, err := load.Run(t.Context(), o); err == nil {
 			t.Errorf("%s: accepted; want an error", name)
@@ -253,7 +253,7 @@ func TestRun_RefusesBadOptions(t *testing.T) {
 func TestRun_UnreachableServerIsNamedInTheError(t *testing.T) {
 	t.Parallel()
 	o := brief(t)
-	o.Connect = "127.0.0.1:1"
+	o.ExternalServers = "127.0.0.1:1"
 	if _, err := load.Run(wait.WithTimeout(t, 5*time.Minute), o); err == nil || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Fatalf("got %v; want an error that names the unreachable address", err)
 	}

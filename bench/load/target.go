@@ -22,26 +22,26 @@ import (
 	"troupe/wire/client"
 )
 
-// The names of targets. Connected are servers that were not started by the benchmark.
+// The names of targets. ExternalTarget stands for servers that were not started by the benchmark.
 const (
-	Troupe    = string(servers.Troupe)
-	Apache    = string(servers.Apache)
-	Ceiling   = "ceiling"
-	Etcd      = "etcd"
-	Connected = "connected"
+	Troupe         = string(servers.Troupe)
+	Apache         = string(servers.Apache)
+	NoOpBaseline   = "ceiling"
+	Etcd           = "etcd"
+	ExternalTarget = "connected"
 )
 
 // Targets are the ZooKeeper-protocol targets, which the benchmark starts by default.
-var Targets = []string{Troupe, Apache, Ceiling}
+var Targets = []string{Troupe, Apache, NoOpBaseline}
 
 // target is a server or an ensemble to be measured.
 type target struct {
 	name   string
 	addrs  []string     // where clients connect
-	pids   []int        // process ids of the servers; none for Connected
+	pids   []int        // process ids of the servers; none for ExternalTarget
 	stop   func() error // ends all processes; never nil
 	data   *dataset
-	groups int            // number of znode groups of the Production workload that exist
+	groups int            // number of znode groups of the ClickHouseProduction workload that exist
 	client client.Options // TLS settings and credentials
 
 	servers []*servers.Server // only for Troupe and Apache
@@ -54,7 +54,7 @@ type target struct {
 func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, err error) {
 	dir = filepath.Join(dir, name)
 	switch name {
-	case Ceiling:
+	case NoOpBaseline:
 		return startCeiling(dir, o)
 	case Etcd:
 		return startEtcd(ctx, dir, o)
@@ -67,7 +67,7 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 		}
 		t.client.TLS = client.SameTLS(settings)
 	}
-	e, err := servers.StartSome(ctx, spec, o.Servers)
+	e, err := servers.StartServers(ctx, spec, o.Servers)
 	if err != nil {
 		return nil, err
 	}
@@ -79,24 +79,24 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 }
 
 // spec extends the shared server configuration with the options of the load benchmark.
-func (o *Options) spec(name, dir string) servers.Spec {
+func (o *Options) spec(name, dir string) servers.ServerSpec {
 	s := o.Spec(name, dir)
-	s.Enter = o.enter
+	s.EnterNamespace = o.enter
 	if name == Troupe {
-		if o.Slow > 0 {
-			s.Config = append(s.Config, fmt.Sprintf("request.warningthresholdms=%d", o.Slow), "request.warningsPerMinute=1000000")
+		if o.SlowRequestMillis > 0 {
+			s.Config = append(s.Config, fmt.Sprintf("request.warningthresholdms=%d", o.SlowRequestMillis), "request.warningsPerMinute=1000000")
 		}
-		if o.Procs > 0 {
-			s.Env = []string{"GOMAXPROCS=" + strconv.Itoa(o.Procs)}
+		if o.GOMAXPROCS > 0 {
+			s.Env = []string{"GOMAXPROCS=" + strconv.Itoa(o.GOMAXPROCS)}
 		}
 	}
 	return s
 }
 
-// StartCeiling starts the no-op baseline for an ensemble of some servers, and returns its client address. Its reads
+// StartBaseline starts the no-op baseline for an ensemble of some servers, and returns its client address. Its reads
 // return value bytes. self is as in Options.
-func StartCeiling(dir, self string, servers, value int) (addr string, stop func() error, err error) {
-	t, err := startCeiling(dir, &Options{Options: runner.Options{Self: self}, Servers: servers, Value: value})
+func StartBaseline(dir, self string, servers, value int) (addr string, stop func() error, err error) {
+	t, err := startCeiling(dir, &Options{Options: runner.Options{HelperBinary: self}, Servers: servers, ValueBytes: value})
 	if err != nil {
 		return "", nil, err
 	}
@@ -105,7 +105,7 @@ func StartCeiling(dir, self string, servers, value int) (addr string, stop func(
 
 // startCeiling starts the baseline's replicas, and then the server that all sessions use.
 func startCeiling(dir string, o *Options) (*target, error) {
-	t := &target{name: Ceiling, dir: dir}
+	t := &target{name: NoOpBaseline, dir: dir}
 	var children []*subprocess.Child
 	t.stop = func() error {
 		var errs []error
@@ -116,7 +116,7 @@ func startCeiling(dir string, o *Options) (*target, error) {
 	}
 	var peers []string
 	for i := range o.Servers {
-		args := []string{"--value", strconv.Itoa(o.Value)}
+		args := []string{"--value", strconv.Itoa(o.ValueBytes)}
 		if i < o.Servers-1 {
 			args = []string{"--peer"}
 		} else if len(peers) > 0 {
@@ -142,7 +142,7 @@ func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, str
 		return nil, "", err
 	}
 	defer read.Close()
-	cmd := exec.Command(o.Self, append([]string{"bench", CeilingCommand, "--dir", dir}, args...)...)
+	cmd := exec.Command(o.HelperBinary, append([]string{"bench", BaselineCommand, "--dir", dir}, args...)...)
 	cmd.Stdout, cmd.Stderr = write, os.Stderr
 	child, err := subprocess.SpawnFrom(o.enter, cmd)
 	write.Close() // the child has a descriptor of its own

@@ -23,7 +23,7 @@ var netty = []string{"buffer", "codec", "common", "handler", "resolver", "transp
 
 // secure configures a server to accept both TLS and plaintext on its client port, and returns the clients' TLS
 // configuration. Servers and clients share one self-signed certificate.
-func secure(spec *servers.Spec) (*tls.Config, error) {
+func secure(spec *servers.ServerSpec) (*tls.Config, error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		return nil, err

@@ -26,9 +26,9 @@ func (t *target) playWorkers(ctx context.Context, r run, n int, operation func(c
 	})
 	t.leader = t.leads(ctx)
 	// Pause fails only if a worker has failed, and Stop returns that error.
-	_ = servers.Pause(workers, time.Until(start))
+	_ = servers.Sleep(workers, time.Until(start))
 	before, err := t.usage()
-	_ = servers.Pause(workers, time.Until(start.Add(r.long)))
+	_ = servers.Sleep(workers, time.Until(start.Add(r.long)))
 	if err = errors.Join(err, workers.Stop()); err != nil {
 		return Sample{}, err
 	}

@@ -16,7 +16,7 @@ const (
 	Create      Workload = "create" // a new znode every time
 	Delete      Workload = "delete" // deletes znodes that were created before the measurement
 	Exists      Workload = "exists"
-	GetChildren Workload = "getChildren" // lists a znode with ceiling.Children children
+	GetChildren Workload = "getChildren" // lists a znode with ceiling.NumChildren children
 	Multi       Workload = "multi"       // multiSets sets in one transaction
 	Mixed       Workload = "mixed:90"    // nine gets for each set
 	Connect     Workload = "connect"     // a new connection and session every time, which is then closed
@@ -27,11 +27,11 @@ var Workloads = []Workload{Get, Set, Create, Mixed}
 
 const mixedPrefix = "mixed"
 
-// Mix is a random mix of get and set. The argument is the share of reads in percent.
-func Mix(reads int) Workload { return Workload(fmt.Sprintf("%s:%d", mixedPrefix, reads)) }
+// MixedWorkload is a random mix of get and set. The argument is the share of reads in percent.
+func MixedWorkload(reads int) Workload { return Workload(fmt.Sprintf("%s:%d", mixedPrefix, reads)) }
 
-// Reads is the percentage of reads of a mix; false for other workloads.
-func (w Workload) Reads() (percent int, mixed bool) {
+// ReadPercent is the percentage of reads of a mix; false for other workloads.
+func (w Workload) ReadPercent() (percent int, mixed bool) {
 	name, share, found := strings.Cut(string(w), ":")
 	percent, err := strconv.Atoi(share)
 	return percent, found && name == mixedPrefix && err == nil && percent >= 0 && percent <= 100
@@ -39,7 +39,7 @@ func (w Workload) Reads() (percent int, mixed bool) {
 
 // String is the workload's name in the tables.
 func (w Workload) String() string {
-	if percent, mixed := w.Reads(); mixed {
+	if percent, mixed := w.ReadPercent(); mixed {
 		return fmt.Sprintf("mixed (%d %% reads)", percent)
 	}
 	return string(w)
@@ -53,8 +53,8 @@ func ParseWorkload(s string) (Workload, error) {
 	case mixedPrefix:
 		return Mixed, nil
 	default:
-		if percent, mixed := w.Reads(); mixed {
-			return Mix(percent), nil
+		if percent, mixed := w.ReadPercent(); mixed {
+			return MixedWorkload(percent), nil
 		}
 	}
 	return "", fmt.Errorf("workload %q: want get, set, create, delete, exists, getChildren, multi, connect, or mixed:R with R %% of reads", s)

@@ -6,17 +6,17 @@ import (
 	"sort"
 )
 
-// Keys draws random keys from 0 to N-1. All sessions may share it, each with its own random source.
-type Keys struct {
+// KeyChooser draws random keys from 0 to N-1. All sessions may share it, each with its own random source.
+type KeyChooser struct {
 	N int
 	// upTo[i] is the chance that a key is at most i; nil if all keys have the same chance.
 	upTo []float64
 }
 
-// NewKeys makes n keys. Key i is drawn in proportion to 1/(i+1)^skew (Zipf's law); with a skew of 0 all
+// NewKeyChooser makes n keys. Key i is drawn in proportion to 1/(i+1)^skew (Zipf's law); with a skew of 0 all
 // keys have the same chance.
-func NewKeys(n int, skew float64) *Keys {
-	k := &Keys{N: n}
+func NewKeyChooser(n int, skew float64) *KeyChooser {
+	k := &KeyChooser{N: n}
 	if skew == 0 {
 		return k
 	}
@@ -31,8 +31,8 @@ func NewKeys(n int, skew float64) *Keys {
 	return k
 }
 
-// Draw draws a key.
-func (k *Keys) Draw(rng *rand.Rand) int {
+// Next draws a key.
+func (k *KeyChooser) Next(rng *rand.Rand) int {
 	if k.upTo == nil {
 		return rng.IntN(k.N)
 	}

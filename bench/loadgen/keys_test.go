@@ -9,10 +9,10 @@ import (
 func TestKeys_FollowsZipf(t *testing.T) {
 	const keys, draws = 50, 200000
 	for _, skew := range []float64{0, 0.99, 1.5} {
-		c, rng := NewKeys(keys, skew), rand.New(rand.NewPCG(1, 2))
+		c, rng := NewKeyChooser(keys, skew), rand.New(rand.NewPCG(1, 2))
 		seen := make([]float64, keys)
 		for range draws {
-			seen[c.Draw(rng)]++
+			seen[c.Next(rng)]++
 		}
 		total := 0.0
 		for i := range keys {

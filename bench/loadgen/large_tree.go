@@ -11,8 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// WideParent is the parent of every fifth znode of a LargeTree. The others are in directories of perDirectory.
-const WideParent = "/large-wide"
+// ManyChildrenParent is the parent of every fifth znode of a LargeTree. The others are in directories of perDirectory.
+const ManyChildrenParent = "/large-wide"
 
 const (
 	directories  = "/large"
@@ -23,19 +23,19 @@ const (
 // LargeTree is a set of up to a billion znodes, numbered from 0. Unlike a Tree it is created in multis, which takes a
 // fraction of the time.
 type LargeTree struct {
-	Values
+	ValueGenerator
 	has int // znodes, without their parents
 }
 
 // NewLargeTree returns an empty tree, whose znodes will have value bytes of data each.
-func NewLargeTree(value int) *LargeTree { return &LargeTree{Values: NewValues(value)} }
+func NewLargeTree(value int) *LargeTree { return &LargeTree{ValueGenerator: NewValueGenerator(value)} }
 
 // Len returns the number of znodes.
 func (t *LargeTree) Len() int { return t.has }
 
 // Set returns a request that sets znode i.
 func (t *LargeTree) Set(i int, rng *rand.Rand) wire.Request {
-	return &wire.SetData{Path: largePath(i), Data: t.Draw(rng), Version: -1}
+	return &wire.SetData{Path: largePath(i), Data: t.Next(rng), Version: -1}
 }
 
 // GrowTo creates znodes until the tree has n.
@@ -43,7 +43,7 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 	from, rng := t.has, rand.New(rand.NewPCG(uint64(n), 1))
 	t.has = max(t.has, n)
 	return ExecuteInMultis(ctx, addr, func(yield func(wire.Request) bool) {
-		if from == 0 && !(yield(Create(directories, nil)) && yield(Create(WideParent, nil))) {
+		if from == 0 && !(yield(CreateRequest(directories, nil)) && yield(CreateRequest(ManyChildrenParent, nil))) {
 			return
 		}
 		for _, wide := range []bool{false, true} {
@@ -52,10 +52,10 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 					continue
 				}
 				path := largePath(i)
-				if parent, _ := wire.SplitPath(path); !wide && narrowIndex(i)%perDirectory == 0 && !yield(Create(parent, nil)) {
+				if parent, _ := wire.SplitPath(path); !wide && narrowIndex(i)%perDirectory == 0 && !yield(CreateRequest(parent, nil)) {
 					return
 				}
-				if !yield(Create(path, t.Draw(rng))) {
+				if !yield(CreateRequest(path, t.Next(rng))) {
 					return
 				}
 			}
@@ -63,12 +63,12 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 	})
 }
 
-// narrowIndex numbers the znodes that are not under WideParent.
+// narrowIndex numbers the znodes that are not under ManyChildrenParent.
 func narrowIndex(i int) int { return i - i/wideEvery - 1 }
 
 func largePath(i int) string {
 	if i%wideEvery == 0 {
-		return WideParent + "/" + strconv.Itoa(1e9+i)
+		return ManyChildrenParent + "/" + strconv.Itoa(1e9+i)
 	}
 	return directories + "/" + strconv.Itoa(1e6+narrowIndex(i)/perDirectory) + "/" + strconv.Itoa(1e9+i)
 }

@@ -26,7 +26,7 @@ func (l Latencies) Record(d time.Duration) {
 	}
 }
 
-// Micros is a percentile of the latencies, in microseconds; 0 if there are none.
-func (l Latencies) Micros(percent float64) float64 {
+// PercentileMicros is a percentile of the latencies, in microseconds; 0 if there are none.
+func (l Latencies) PercentileMicros(percent float64) float64 {
 	return float64(l.ValueAtPercentile(percent)) / float64(time.Microsecond)
 }

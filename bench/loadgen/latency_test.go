@@ -8,13 +8,13 @@ import (
 
 func TestLatencies_CountsOutliers(t *testing.T) {
 	l := NewLatencies()
-	if l.Micros(50) != 0 {
+	if l.PercentileMicros(50) != 0 {
 		t.Error("an empty histogram has a median")
 	}
 	for _, d := range []time.Duration{-time.Second, 100 * time.Microsecond, math.MaxInt64} {
 		l.Record(d)
 	}
-	if low, middle, high := l.Micros(0), l.Micros(50), l.Micros(100); low != 0 ||
+	if low, middle, high := l.PercentileMicros(0), l.PercentileMicros(50), l.PercentileMicros(100); low != 0 ||
 		math.Abs(middle-100) > 1 || math.Abs(high-60e6) > 60e6/100 {
 		t.Errorf("got %v, %v, %v; want quantiles within one percent", low, middle, high)
 	}

@@ -62,9 +62,9 @@ func (s *session) due() int {
 	return s.pace.owed
 }
 
-// TestPace_LatencyCountsFromWhenARequestWasDue: requests that become due while the server stalls are all sent
+// TestOpenLoop_LatencyCountsFromScheduledSendTime: requests that become due while the server stalls are all sent
 // later, and their latencies include the wait.
-func TestPace_LatencyCountsFromWhenARequestWasDue(t *testing.T) {
+func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)
@@ -94,7 +94,7 @@ func TestPace_LatencyCountsFromWhenARequestWasDue(t *testing.T) {
 	if n := int(l.TotalCount()); n < stalled || n != sent {
 		t.Errorf("%d latencies of %d requests", n, sent)
 	}
-	if p50 := l.Micros(50); p50 < 40000 {
+	if p50 := l.PercentileMicros(50); p50 < 40000 {
 		t.Errorf("the median is %v us, though half of them waited for 50 ms and more", p50)
 	}
 	if err := c.closeSessions(ctx); err != nil {
@@ -102,8 +102,8 @@ func TestPace_LatencyCountsFromWhenARequestWasDue(t *testing.T) {
 	}
 }
 
-// TestPace_BurstsAreEvenAcrossSessions: all sessions send equally many requests at each interval, and latencies count from its beginning.
-func TestPace_BurstsAreEvenAcrossSessions(t *testing.T) {
+// TestOpenLoop_BurstsAreEvenAcrossSessions: all sessions send equally many requests at each interval, and latencies count from its beginning.
+func TestOpenLoop_BurstsAreEvenAcrossSessions(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)
@@ -130,7 +130,7 @@ func TestPace_BurstsAreEvenAcrossSessions(t *testing.T) {
 		if n := s.latency.TotalCount(); n%requests != 0 || n < stalled*requests || n != c.sessions[0].latency.TotalCount() {
 			t.Errorf("session %d has sent %d requests, and the first one %d", i, n, c.sessions[0].latency.TotalCount())
 		}
-		if p50, maxLatency := s.latency.Micros(50), s.latency.Micros(100); p50 < 40000 || maxLatency < 90000 {
+		if p50, maxLatency := s.latency.PercentileMicros(50), s.latency.PercentileMicros(100); p50 < 40000 || maxLatency < 90000 {
 			t.Errorf("session %d: median %v us, longest %v, though the server stood still for 100 ms", i, p50, maxLatency)
 		}
 	}
@@ -139,12 +139,12 @@ func TestPace_BurstsAreEvenAcrossSessions(t *testing.T) {
 	}
 }
 
-// TestPace_EndsWithTheScript: a session ends when its script does, or with an error if its connection is lost.
-func TestPace_EndsWithTheScript(t *testing.T) {
+// TestOpenLoop_EndsWithTheScript: a session ends when its script does, or with an error if its connection is lost.
+func TestOpenLoop_EndsWithTheScript(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)
-	two := List([]wire.Request{&wire.GetData{Path: "/a"}, &wire.GetData{Path: "/b"}})
+	two := ScriptOf([]wire.Request{&wire.GetData{Path: "/a"}, &wire.GetData{Path: "/b"}})
 	addrs := []string{g.Addr().String()}
 	if err := func() error {
 		c, err := openSessions(ctx, client.Options{SessionTimeout: SessionTimeout}, addrs, []Script{two})

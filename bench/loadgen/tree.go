@@ -14,23 +14,23 @@ const (
 	noiseSize = 256 << 10 // bytes
 )
 
-// Values generates incompressible random data of one size for znodes.
-type Values struct {
+// ValueGenerator generates incompressible random data of one size for znodes.
+type ValueGenerator struct {
 	noise []byte
 	Size  int // in bytes
 }
 
-// NewValues makes values of size bytes.
-func NewValues(size int) Values {
-	v := Values{make([]byte, noiseSize+size), size}
+// NewValueGenerator makes values of size bytes.
+func NewValueGenerator(size int) ValueGenerator {
+	v := ValueGenerator{make([]byte, noiseSize+size), size}
 	for i := range v.noise {
 		v.noise[i] = byte(rand.Uint32())
 	}
 	return v
 }
 
-// Draw draws a value. Callers must not change it.
-func (v *Values) Draw(rng *rand.Rand) []byte {
+// Next draws a value. Callers must not change it.
+func (v *ValueGenerator) Next(rng *rand.Rand) []byte {
 	at := rng.IntN(noiseSize)
 	return v.noise[at : at+v.Size]
 }
@@ -38,8 +38,8 @@ func (v *Values) Draw(rng *rand.Rand) []byte {
 // UniqueRoot returns a path that no other run uses.
 func UniqueRoot() string { return fmt.Sprintf("/bench-%08x", rand.Uint32()) }
 
-// Create is the request for a persistent znode with an open ACL.
-func Create(path string, data []byte) wire.Request {
+// CreateRequest is the request for a persistent znode with an open ACL.
+func CreateRequest(path string, data []byte) wire.Request {
 	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: data, ACL: wire.OpenACL}
 }
 
@@ -47,18 +47,18 @@ func Create(path string, data []byte) wire.Request {
 type Tree struct {
 	addrs  []string
 	root   string
-	values Values
+	values ValueGenerator
 	has    int // znodes, without their parents
 }
 
 // NewTree begins an empty tree, whose znodes will have value bytes of data each.
 func NewTree(ctx context.Context, addrs []string, value int) (*Tree, error) {
-	t := &Tree{addrs: addrs, root: UniqueRoot(), values: NewValues(value)}
-	inner := []wire.Request{Create(t.root, nil)}
+	t := &Tree{addrs: addrs, root: UniqueRoot(), values: NewValueGenerator(value)}
+	inner := []wire.Request{CreateRequest(t.root, nil)}
 	for i := range parents {
-		inner = append(inner, Create(t.parent(i), nil))
+		inner = append(inner, CreateRequest(t.parent(i), nil))
 	}
-	return t, Execute(ctx, addrs, List(inner))
+	return t, Execute(ctx, addrs, ScriptOf(inner))
 }
 
 // GrowTo creates znodes until the tree has n.
@@ -71,7 +71,7 @@ func (t *Tree) GrowTo(ctx context.Context, n int) error {
 				return nil
 			}
 			next += fillers
-			return Create(t.path(next-fillers), t.values.Draw(rng))
+			return CreateRequest(t.path(next-fillers), t.values.Next(rng))
 		}
 	}
 	t.has = max(t.has, n)
@@ -82,8 +82,8 @@ func (t *Tree) parent(i int) string { return fmt.Sprintf("%s/c%d", t.root, i%par
 
 func (t *Tree) path(i int) string { return fmt.Sprintf("%s/%d", t.parent(i), i) }
 
-// MeanPath is the mean length of the znodes' paths, in bytes.
-func (t *Tree) MeanPath() float64 {
+// MeanPathLength is the mean length of the znodes' paths, in bytes.
+func (t *Tree) MeanPathLength() float64 {
 	total := 0
 	for i := range t.has {
 		total += len(t.path(i))

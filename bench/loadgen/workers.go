@@ -14,8 +14,8 @@ import (
 // Script returns a session's next request each time it is called, and nil at the end.
 type Script func() wire.Request
 
-// List is a script that returns these requests.
-func List(reqs []wire.Request) Script {
+// ScriptOf is a script that returns these requests.
+func ScriptOf(reqs []wire.Request) Script {
 	next := 0
 	return func() wire.Request {
 		if next == len(reqs) {
@@ -30,7 +30,7 @@ func List(reqs []wire.Request) Script {
 type Run struct {
 	Outstanding      int           // requests that each session keeps outstanding; the maximum in an open loop
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
-	Burst            time.Duration // if not 0, the interval at which all sessions send Outstanding requests at once
+	BurstInterval    time.Duration // if not 0, the interval at which all sessions send Outstanding requests at once
 	Warmup, Duration time.Duration // durations of the warm-up and of the measurement
 	// Errors, if not nil, counts requests that fail and sessions that are lost, from the beginning on. Otherwise the first one ends the run.
 	Errors *atomic.Int64
@@ -44,8 +44,8 @@ func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scri
 	if err != nil {
 		return Latencies{}, err
 	}
-	if w.errors = r.Errors; r.Burst > 0 {
-		w.beginBursts(r.Burst, r.Outstanding)
+	if w.errors = r.Errors; r.BurstInterval > 0 {
+		w.beginBursts(r.BurstInterval, r.Outstanding)
 	} else if r.Rate > 0 {
 		w.beginPaced(r.Rate, r.Outstanding)
 	} else {

@@ -15,7 +15,7 @@ import (
 // session is one error.
 func TestMeasure_CountsErrors(t *testing.T) {
 	o := client.Options{SessionTimeout: SessionTimeout}
-	failing := []wire.Request{&wire.GetData{Path: "/none"}, &wire.Multi{Ops: []wire.Request{Create("/a", nil), Create("/none/a", nil)}}}
+	failing := []wire.Request{&wire.GetData{Path: "/none"}, &wire.Multi{Ops: []wire.Request{CreateRequest("/a", nil), CreateRequest("/none/a", nil)}}}
 	for _, rate := range []float64{0, 1000} {
 		server, sent := zktest.Start(t), 0
 		addrs, now := []string{server.Addr()}, func() (time.Time, error) { return time.Now(), nil }
@@ -48,8 +48,8 @@ func TestMeasure_CountsLostSessions(t *testing.T) {
 	}
 }
 
-// TestWatch_ScriptMayEndAtOnceWithoutWarmup: without a warm-up, a script may end at once, however late the run first checks it.
-func TestWatch_ScriptMayEndAtOnceWithoutWarmup(t *testing.T) {
+// TestMeasure_AllowsEmptyScriptWithoutWarmup: without a warm-up, a script may end at once, however late the run first checks it.
+func TestMeasure_AllowsEmptyScriptWithoutWarmup(t *testing.T) {
 	for range 100 {
 		c := &workers{sessions: make([]*session, 1), ended: make(chan error, 1)}
 		c.ended <- nil

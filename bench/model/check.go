@@ -10,18 +10,18 @@ import (
 // Comparison compares the model's prediction with a measurement on the sweep's own machine, where servers and clients
 // share the cores.
 type Comparison struct {
-	Servers, Reads     int     // percent of reads
-	CPU, MeasuredCPU   float64 // microseconds of all servers per operation
-	Rate, MeasuredRate float64 // operations per second, with all cores busy
+	Servers, ReadPercent int     // percent of reads
+	CPU, MeasuredCPU     float64 // microseconds of all servers per operation
+	Rate, MeasuredRate   float64 // operations per second, with all cores busy
 }
 
 // RelativeError returns the predicted throughput's deviation, as a fraction of the measured one.
 func (c Comparison) RelativeError() float64 { return c.Rate/c.MeasuredRate - 1 }
 
-// Check compares the model with the sweep, for each size and share of reads. The model's rate keeps all cores busy
+// CompareWithSweep compares the model with the sweep, for each size and share of reads. The model's rate keeps all cores busy
 // with the servers' CPU time by the model and the clients' CPU time as measured.
-func Check(r *sweep.Report, target string) (all []Comparison) {
-	for _, percent := range r.Reads() {
+func CompareWithSweep(r *sweep.Report, target string) (all []Comparison) {
+	for _, percent := range r.ReadPercents() {
 		c, err := Fit(r, target, min(percent, most(r)))
 		if err != nil {
 			continue // too few ensemble sizes have this share
@@ -33,7 +33,7 @@ func Check(r *sweep.Report, target string) (all []Comparison) {
 				continue
 			}
 			cpu := c.TotalCPU(size.Servers, float64(percent)/100)
-			all = append(all, Comparison{Servers: size.Servers, Reads: percent, CPU: cpu, MeasuredCPU: s.Median.ServerCPU,
+			all = append(all, Comparison{Servers: size.Servers, ReadPercent: percent, CPU: cpu, MeasuredCPU: s.Median.ServerCPU,
 				Rate: float64(r.Machine.Cores) * 1e6 / (cpu + s.Median.ClientCPU), MeasuredRate: s.Median.Rate})
 		}
 	}
@@ -42,7 +42,7 @@ func Check(r *sweep.Report, target string) (all []Comparison) {
 
 // most returns the highest read percentage below 100.
 func most(r *sweep.Report) (percent int) {
-	for _, p := range r.Reads() {
+	for _, p := range r.ReadPercents() {
 		if p < 100 {
 			percent = p
 		}

@@ -10,13 +10,13 @@ import (
 // Costs are the costs of one operation: microseconds of CPU time, and bytes on the network.
 type Costs struct {
 	Target string
-	// Read is the CPU time of a read on the server that answers it.
-	Read float64
-	// Write is the leader's CPU time per write, and WritePeer the extra CPU time per follower.
-	Write, WritePeer float64
-	// Follow is a follower's CPU time per write, and FollowClient the extra CPU time on the server that the writing
+	// ReadCPU is the CPU time of a read on the server that answers it.
+	ReadCPU float64
+	// LeaderWriteCPU is the leader's CPU time per write, and LeaderCPUPerFollower the extra CPU time per follower.
+	LeaderWriteCPU, LeaderCPUPerFollower float64
+	// FollowerWriteCPU is a follower's CPU time per write, and ForwardingCPU the extra CPU time on the server that the writing
 	// client is connected to.
-	Follow, FollowClient float64
+	FollowerWriteCPU, ForwardingCPU float64
 	// ReadBytes and WriteBytes are the bytes between client and server, in both directions; PeerBytes are those
 	// between the leader and each other server for a write.
 	ReadBytes, WriteBytes, PeerBytes float64
@@ -33,7 +33,7 @@ func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
 			reads, readBytes = append(reads, read.Median.ServerCPU), append(readBytes, read.Median.WireBytes)
 		}
 	}
-	c.Read, c.ReadBytes = report.Median(reads), report.Median(readBytes)
+	c.ReadCPU, c.ReadBytes = report.Median(reads), report.Median(readBytes)
 	share := float64(percent) / 100
 	for i := range r.Sizes {
 		size := &r.Sizes[i]
@@ -45,20 +45,20 @@ func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
 		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) } // the cost of a write, given that of all operations and of a read
 		wires.add(others, of(m.WireBytes, c.ReadBytes))
 		if size.Servers == 1 {
-			leaders.add(0, of(m.ServerCPU, c.Read))
+			leaders.add(0, of(m.ServerCPU, c.ReadCPU))
 			continue
 		}
 		if m.LeaderCPU == 0 {
 			return c, fmt.Errorf("%s, %d servers: the sweep lacks the leader's CPU time", target, size.Servers)
 		}
-		leaders.add(others, of(m.LeaderCPU, c.Read/servers))
-		follows.add(1/servers, of((m.ServerCPU-m.LeaderCPU)/others, c.Read/servers))
+		leaders.add(others, of(m.LeaderCPU, c.ReadCPU/servers))
+		follows.add(1/servers, of((m.ServerCPU-m.LeaderCPU)/others, c.ReadCPU/servers))
 	}
 	if len(reads) < 2 || len(leaders.x) < 2 || len(follows.x) == 0 || percent >= 100 {
 		return c, fmt.Errorf("%s: the sweep needs %d %% and 100 %% of reads for two ensemble sizes, one of them larger than 1", target, percent)
 	}
-	c.Write, c.WritePeer = leaders.fit()
-	c.Follow, c.FollowClient = follows.fit()
+	c.LeaderWriteCPU, c.LeaderCPUPerFollower = leaders.fit()
+	c.FollowerWriteCPU, c.ForwardingCPU = follows.fit()
 	c.WriteBytes, c.PeerBytes = wires.fit()
 	return c, nil
 }

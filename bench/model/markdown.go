@@ -9,15 +9,15 @@ import (
 	"troupe/bench/sweep"
 )
 
-// Voters and Observers are the ensemble sizes in the tables. Ensembles with observers have
-// ObservedVoters voters.
+// VoterCounts and ObserverCounts are the ensemble sizes in the tables. Ensembles with observers have
+// VotersWithObservers voters.
 var (
-	Voters    = []int{1, 3, 5, 7, 9, 11, 13}
-	Observers = []int{0, 5, 10, 30, 100}
+	VoterCounts    = []int{1, 3, 5, 7, 9, 11, 13}
+	ObserverCounts = []int{0, 5, 10, 30, 100}
 )
 
-// ObservedVoters is the number of voters in predictions with observers.
-const ObservedVoters = 3
+// VotersWithObservers is the number of voters in predictions with observers.
+const VotersWithObservers = 3
 
 // Assumptions are the assumptions of all predictions.
 const Assumptions = `- Each server has a machine of its own, with cores as fast as those of the sweep, and uses all cores equally.
@@ -34,7 +34,7 @@ const Assumptions = `- Each server has a machine of its own, with cores as fast 
 // WriteMarkdown writes the costs of all targets of a sweep, their checks, and the predictions.
 func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) error {
 	var b report.Markdown
-	fmt.Fprintf(&b, "Costs from a sweep: %s\n\n%s\n\n", r.Describe(r.Settings.Heap), r.Settings.Describe())
+	fmt.Fprintf(&b, "Costs from a sweep: %s\n\n%s\n\n", r.Describe(r.Settings.JVMHeap), r.Settings.Describe())
 	all, err := fitAll(r, 0)
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) e
 		checks(&b, r, c.Target)
 	}
 	fmt.Fprintf(&b, "Predicted, every server with %v cores, %.3g Gbit/s, a sync of %v and a round trip of %v to the others, %d requests outstanding:\n\n%s\n",
-		m.Cores, m.Bytes*8/1e9, m.Sync, m.RoundTrip, outstanding, Assumptions)
+		m.Cores, m.BytesPerSecond*8/1e9, m.FsyncTime, m.RoundTrip, outstanding, Assumptions)
 	voters(&b, all, m, outstanding)
 	observers(&b, all, mixed, most(r), m, outstanding)
 	_, err = b.WriteTo(out)
@@ -70,13 +70,13 @@ func costs(b *report.Markdown, all []Costs) {
 		for i := range all {
 			cells = append(cells, fmt.Sprintf(format, of(&all[i])))
 		}
-		b.Line(cells...)
+		b.Row(cells...)
 	}
-	row("read, the server that answers, us", "%.1f", func(c *Costs) float64 { return c.Read })
-	row("write, the leader, us", "%.1f", func(c *Costs) float64 { return c.Write })
-	row("and for each other server, us", "%.2f", func(c *Costs) float64 { return c.WritePeer })
-	row("write, each other server, us", "%.1f", func(c *Costs) float64 { return c.Follow })
-	row("and for the one whose client it was, us", "%.1f", func(c *Costs) float64 { return c.FollowClient })
+	row("read, the server that answers, us", "%.1f", func(c *Costs) float64 { return c.ReadCPU })
+	row("write, the leader, us", "%.1f", func(c *Costs) float64 { return c.LeaderWriteCPU })
+	row("and for each other server, us", "%.2f", func(c *Costs) float64 { return c.LeaderCPUPerFollower })
+	row("write, each other server, us", "%.1f", func(c *Costs) float64 { return c.FollowerWriteCPU })
+	row("and for the one whose client it was, us", "%.1f", func(c *Costs) float64 { return c.ForwardingCPU })
 	row("read, bytes to and from the client", "%.0f", func(c *Costs) float64 { return c.ReadBytes })
 	row("write, bytes to and from the client", "%.0f", func(c *Costs) float64 { return c.WriteBytes })
 	row("write, bytes to and from each other server", "%.0f", func(c *Costs) float64 { return c.PeerBytes })
@@ -97,11 +97,11 @@ func fitAll(r *sweep.Report, percent int) (all []Costs, err error) {
 
 // checks writes the table that compares the model with the sweep's own machine.
 func checks(b *report.Markdown, r *sweep.Report, target string) {
-	all := Check(r, target)
+	all := CompareWithSweep(r, target)
 	fmt.Fprintf(b, "%s on the machine of the sweep, by the model and as measured; the rate is off by %.0f %% (median).\n\n", target, 100*MedianError(all))
 	b.Header("servers", "reads", "us per operation", "measured", "ops/s", "measured", "off")
 	for _, x := range all {
-		b.Linef("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%", x.Servers, x.Reads, x.CPU, x.MeasuredCPU, x.Rate, x.MeasuredRate, 100*x.RelativeError())
+		b.Rowf("%d | %d %% | %.1f | %.1f | %.0f | %.0f | %+.0f %%", x.Servers, x.ReadPercent, x.CPU, x.MeasuredCPU, x.Rate, x.MeasuredRate, 100*x.RelativeError())
 	}
 	b.WriteByte('\n')
 }
@@ -113,14 +113,14 @@ func voters(b *report.Markdown, all []Costs, m Machine, outstanding int) {
 		columns = append(columns, c.Target+", reads only", c.Target+", writes only", "limited by")
 	}
 	b.Header(append(columns, "the paper, reads", "writes")...)
-	for _, n := range Voters {
+	for _, n := range VoterCounts {
 		cells := []string{strconv.Itoa(n)}
 		for i := range all {
-			reads, _ := all[i].Predict(Ensemble{Voters: n, Reads: 1, Outstanding: outstanding}, m)
-			writes, by := all[i].Predict(Ensemble{Voters: n, Outstanding: outstanding}, m)
+			reads, _ := all[i].Predict(Ensemble{VoterCounts: n, ReadFraction: 1, Outstanding: outstanding}, m)
+			writes, by := all[i].Predict(Ensemble{VoterCounts: n, Outstanding: outstanding}, m)
 			cells = append(cells, rate(reads), rate(writes), string(by))
 		}
-		b.Line(append(cells, published(n)...)...)
+		b.Row(append(cells, published(n)...)...)
 	}
 	b.WriteByte('\n')
 }
@@ -139,23 +139,23 @@ func rate(perSecond float64) string { return fmt.Sprintf("%.0f", perSecond) }
 
 // observers writes the predictions by number of observers.
 func observers(b *report.Markdown, all, mixed []Costs, percent int, m Machine, outstanding int) {
-	columns := []string{fmt.Sprintf("%d voters and observers", ObservedVoters)}
+	columns := []string{fmt.Sprintf("%d voters and observers", VotersWithObservers)}
 	for _, c := range all {
 		columns = append(columns, c.Target+", reads only", fmt.Sprintf("%d %% reads", percent), "writes only")
 	}
 	b.Header(columns...)
-	for _, n := range Observers {
+	for _, n := range ObserverCounts {
 		cells := []string{strconv.Itoa(n)}
 		for i := range all {
-			e := Ensemble{Voters: ObservedVoters, Observers: n, Outstanding: outstanding}
+			e := Ensemble{VoterCounts: VotersWithObservers, ObserverCounts: n, Outstanding: outstanding}
 			writes, _ := all[i].Predict(e, m)
-			e.Reads = float64(percent) / 100
+			e.ReadFraction = float64(percent) / 100
 			both, _ := mixed[i].Predict(e, m)
-			e.Reads = 1
+			e.ReadFraction = 1
 			reads, _ := all[i].Predict(e, m)
 			cells = append(cells, rate(reads), rate(both), rate(writes))
 		}
-		b.Line(cells...)
+		b.Row(cells...)
 	}
 	b.WriteByte('\n')
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // truth holds the costs from which the synthetic sweeps are generated.
-var truth = Costs{Target: load.Troupe, Read: 10, Write: 40, WritePeer: 8, Follow: 20, FollowClient: 15,
+var truth = Costs{Target: load.Troupe, ReadCPU: 10, LeaderWriteCPU: 40, LeaderCPUPerFollower: 8, FollowerWriteCPU: 20, ForwardingCPU: 15,
 	ReadBytes: 1200, WriteBytes: 1300, PeerBytes: 1500}
 
 // made returns a synthetic sweep on two cores that follows the costs exactly, with 5 us of client CPU time per
@@ -21,15 +21,15 @@ var truth = Costs{Target: load.Troupe, Read: 10, Write: 40, WritePeer: 8, Follow
 func made(c Costs, sizes ...int) *sweep.Report {
 	r := &sweep.Report{Header: report.Header{Machine: report.Machine{Cores: 2}}}
 	for _, n := range sizes {
-		size := sweep.Size{Servers: n}
+		size := sweep.SizeResult{Servers: n}
 		for _, percent := range []int{0, 50, 100} {
 			w, others := 1-float64(percent)/100, float64(n-1)
 			m := load.Sample{ServerCPU: c.TotalCPU(n, 1-w), ClientCPU: 5, WireBytes: w*(c.WriteBytes+c.PeerBytes*others) + (1-w)*c.ReadBytes}
 			m.Rate = 2e6 / (m.ServerCPU + 5)
 			if n > 1 {
-				m.LeaderCPU = w*(c.Write+c.WritePeer*others) + (1-w)/float64(n)*c.Read
+				m.LeaderCPU = w*(c.LeaderWriteCPU+c.LeaderCPUPerFollower*others) + (1-w)/float64(n)*c.ReadCPU
 			}
-			size.Rows = append(size.Rows, load.Row{Workload: load.Mix(percent), Targets: []load.Series{{Target: c.Target, Median: m}}})
+			size.Rows = append(size.Rows, load.Row{Workload: load.MixedWorkload(percent), Targets: []load.Series{{Target: c.Target, Median: m}}})
 		}
 		r.Sizes = append(r.Sizes, size)
 	}
@@ -38,22 +38,22 @@ func made(c Costs, sizes ...int) *sweep.Report {
 
 func near(a, b float64) bool { return math.Abs(a-b) <= 1e-6*math.Max(math.Abs(a), math.Abs(b)) }
 
-func TestFit_FindsTheCosts(t *testing.T) {
+func TestFit_RecoversPerOperationCosts(t *testing.T) {
 	r := made(truth, 1, 3, 5, 7)
 	c, err := Fit(r, load.Troupe, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pair := range [][2]float64{{c.Read, truth.Read}, {c.Write, truth.Write}, {c.WritePeer, truth.WritePeer}, {c.Follow, truth.Follow},
-		{c.FollowClient, truth.FollowClient}, {c.ReadBytes, truth.ReadBytes}, {c.WriteBytes, truth.WriteBytes}, {c.PeerBytes, truth.PeerBytes}} {
+	for _, pair := range [][2]float64{{c.ReadCPU, truth.ReadCPU}, {c.LeaderWriteCPU, truth.LeaderWriteCPU}, {c.LeaderCPUPerFollower, truth.LeaderCPUPerFollower}, {c.FollowerWriteCPU, truth.FollowerWriteCPU},
+		{c.ForwardingCPU, truth.ForwardingCPU}, {c.ReadBytes, truth.ReadBytes}, {c.WriteBytes, truth.WriteBytes}, {c.PeerBytes, truth.PeerBytes}} {
 		if !near(pair[0], pair[1]) {
 			t.Errorf("got %+v, not %+v; want the fit to recover the true costs", c, truth)
 		}
 	}
-	if half, err := Fit(r, load.Troupe, 50); err != nil || !near(half.Write, truth.Write) || !near(half.Follow, truth.Follow) || !near(half.PeerBytes, truth.PeerBytes) {
+	if half, err := Fit(r, load.Troupe, 50); err != nil || !near(half.LeaderWriteCPU, truth.LeaderWriteCPU) || !near(half.FollowerWriteCPU, truth.FollowerWriteCPU) || !near(half.PeerBytes, truth.PeerBytes) {
 		t.Errorf("at half reads: %+v, %v", half, err)
 	}
-	all := Check(r, load.Troupe)
+	all := CompareWithSweep(r, load.Troupe)
 	if len(all) != 12 || MedianError(all) > 1e-6 {
 		t.Errorf("got %+v; want 12 predictions without error", all)
 	}
@@ -77,7 +77,7 @@ func TestFit_RefusesIncompleteSweeps(t *testing.T) {
 	}
 }
 
-func TestLine_HasNoNegativeCosts(t *testing.T) {
+func TestLinearFit_HasNoNegativeCosts(t *testing.T) {
 	for name, l := range map[string]line{"falling": {[]float64{1, 2}, []float64{4, 2}}, "from below 0": {[]float64{1, 2}, []float64{1, 4}}, "one point": {[]float64{1}, []float64{7}}} {
 		if at0, slope := l.fit(); at0 < 0 || slope < 0 || at0+slope == 0 {
 			t.Errorf("%s: got %v, %v; want a non-negative, non-zero line", name, at0, slope)
@@ -86,28 +86,28 @@ func TestLine_HasNoNegativeCosts(t *testing.T) {
 }
 
 func TestPredict_FindsEachBottleneck(t *testing.T) {
-	fast := Machine{Cores: 2, Bytes: 1e12}
+	fast := Machine{Cores: 2, BytesPerSecond: 1e12}
 	for name, x := range map[string]struct {
 		e    Ensemble
 		m    Machine
 		rate float64
 		by   Bottleneck
 	}{
-		"a server alone":        {Ensemble{Voters: 1, Outstanding: 1e6}, fast, 2e6 / 40, Leader},
-		"writes":                {Ensemble{Voters: 3, Outstanding: 1e6}, fast, 2e6 / 56, Leader},
-		"observers weigh alike": {Ensemble{Voters: 3, Observers: 10, Outstanding: 1e6}, fast, 2e6 / (40 + 8*12), Leader},
-		"reads":                 {Ensemble{Voters: 5, Reads: 1, Outstanding: 1}, fast, 5 * 2e6 / 10, Leader},
-		"network":               {Ensemble{Voters: 3, Outstanding: 1e6}, Machine{Cores: 2, Bytes: 1e6}, 1e6 / (1300.0/3 + 3000), Network},
-		"few outstanding":       {Ensemble{Voters: 3, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Millisecond / 2}, 4 / 2e-3, Waiting},
-		"alone, a sync":         {Ensemble{Voters: 1, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Second}, 4 / 1e-3, Waiting},
+		"a server alone":        {Ensemble{VoterCounts: 1, Outstanding: 1e6}, fast, 2e6 / 40, LeaderBound},
+		"writes":                {Ensemble{VoterCounts: 3, Outstanding: 1e6}, fast, 2e6 / 56, LeaderBound},
+		"observers weigh alike": {Ensemble{VoterCounts: 3, ObserverCounts: 10, Outstanding: 1e6}, fast, 2e6 / (40 + 8*12), LeaderBound},
+		"reads":                 {Ensemble{VoterCounts: 5, ReadFraction: 1, Outstanding: 1}, fast, 5 * 2e6 / 10, LeaderBound},
+		"network":               {Ensemble{VoterCounts: 3, Outstanding: 1e6}, Machine{Cores: 2, BytesPerSecond: 1e6}, 1e6 / (1300.0/3 + 3000), NetworkBound},
+		"few outstanding":       {Ensemble{VoterCounts: 3, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Millisecond / 2}, 4 / 2e-3, LatencyBound},
+		"alone, a sync":         {Ensemble{VoterCounts: 1, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Second}, 4 / 1e-3, LatencyBound},
 	} {
 		if rate, by := truth.Predict(x.e, x.m); !near(rate, x.rate) || by != x.by {
 			t.Errorf("%s: %v by %s, want %v by %s", name, rate, by, x.rate, x.by)
 		}
 	}
 	heavy := truth
-	heavy.Follow = 500
-	if rate, by := heavy.Predict(Ensemble{Voters: 3, Outstanding: 1e6}, fast); by != Others || !near(rate, 2e6/505) {
+	heavy.FollowerWriteCPU = 500
+	if rate, by := heavy.Predict(Ensemble{VoterCounts: 3, Outstanding: 1e6}, fast); by != FollowerBound || !near(rate, 2e6/505) {
 		t.Errorf("followers that do most: %v by %s", rate, by)
 	}
 }
@@ -115,7 +115,7 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 func TestWriteMarkdown_IncludesThePapersResults(t *testing.T) {
 	r := made(truth, 1, 3, 5)
 	var b bytes.Buffer
-	if err := WriteMarkdown(&b, r, Machine{Cores: 2, Bytes: 125e6, Sync: time.Millisecond}, 2000); err != nil {
+	if err := WriteMarkdown(&b, r, Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond}, 2000); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"| 13 |", "| 460000 | 8000 |", "| 100 |", "off by 0 %", "| write, the leader, us | 40.0 |"} {

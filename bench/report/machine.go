@@ -26,8 +26,8 @@ type Machine struct {
 	Java       string `json:"java,omitempty"`
 	Version    string `json:"version"`  // troupe's version
 	Revision   string `json:"revision"` // the commit that troupe was built from
-	// Servers is the version that each target's servers report.
-	Servers map[string]string `json:"servers,omitempty"`
+	// ServerVersions is the version that each target's servers report.
+	ServerVersions map[string]string `json:"servers,omitempty"`
 	// Load averages over a minute show how busy the machine was with other work.
 	LoadBefore string `json:"loadBefore"`
 	LoadAfter  string `json:"loadAfter"`
@@ -35,24 +35,24 @@ type Machine struct {
 
 // Header is the part that all reports have in common: date, duration and machine.
 type Header struct {
-	Began   time.Time `json:"began"`
-	Took    float64   `json:"tookSeconds"`
-	Machine Machine   `json:"machine"`
+	StartTime time.Time `json:"began"`
+	Seconds   float64   `json:"tookSeconds"`
+	Machine   Machine   `json:"machine"`
 }
 
-// Begin starts a report on servers that keep their data below dir. If java is set, it records the JVM's version.
-func Begin(ctx context.Context, dir string, java bool) Header {
-	return Header{Began: time.Now(), Machine: thisMachine(ctx, dir, java)}
+// NewHeader starts a report on servers that keep their data below dir. If java is set, it records the JVM's version.
+func NewHeader(ctx context.Context, dir string, java bool) Header {
+	return Header{StartTime: time.Now(), Machine: thisMachine(ctx, dir, java)}
 }
 
 // End notes how long the measurement took, and the machine's load at its end.
 func (h *Header) End() {
-	h.Took = time.Since(h.Began).Seconds()
+	h.Seconds = time.Since(h.StartTime).Seconds()
 	h.Machine.LoadAfter = loadAverage()
 }
 
 // Describe describes date, machine and programs, for the text above the tables.
-func (h *Header) Describe(heap string) string { return h.Machine.describe(h.Began, heap) }
+func (h *Header) Describe(heap string) string { return h.Machine.describe(h.StartTime, heap) }
 
 // thisMachine describes this machine and the file system that holds dir.
 func thisMachine(ctx context.Context, dir string, java bool) Machine {
@@ -74,22 +74,22 @@ func (m *Machine) describe(began time.Time, heap string) string {
 		java = fmt.Sprintf(", %s with a heap of %s", m.Java, heap)
 	}
 	versions := ""
-	for _, name := range slices.Sorted(maps.Keys(m.Servers)) {
-		versions += fmt.Sprintf(" %s version: %s.", name, m.Servers[name])
+	for _, name := range slices.Sorted(maps.Keys(m.ServerVersions)) {
+		versions += fmt.Sprintf(" %s version: %s.", name, m.ServerVersions[name])
 	}
 	return fmt.Sprintf("%s, %d cores (%s), Linux %s, data on %s, %s%s; troupe %s, source %s.%s Load average %s before, %s after.",
 		began.Format("2006-01-02 15:04"), m.Cores, m.Processor, cmp.Or(m.Kernel, "?"), cmp.Or(m.FileSystem, "?"), m.Go, java,
 		m.Version, cmp.Or(m.Revision, "?"), versions, cmp.Or(m.LoadBefore, "?"), cmp.Or(m.LoadAfter, "?"))
 }
 
-// Note records a target's version from a line such as the first of its reply to the four-letter word srvr.
-func (m *Machine) Note(target, answer string) {
+// RecordVersion records a target's version from a line such as the first of its reply to the four-letter word srvr.
+func (m *Machine) RecordVersion(target, answer string) {
 	_, version, _ := strings.Cut(answer, ": ") // Zookeeper version: 3.8.0-commit, built on date
 	version, _, _ = strings.Cut(version, ",")
-	if m.Servers == nil {
-		m.Servers = make(map[string]string)
+	if m.ServerVersions == nil {
+		m.ServerVersions = make(map[string]string)
 	}
-	m.Servers[target] = version
+	m.ServerVersions[target] = version
 }
 
 func firstLine(file string) string {

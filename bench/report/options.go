@@ -9,8 +9,8 @@ import (
 // OptionErrors collects the errors in a benchmark's options.
 type OptionErrors []error
 
-// Between adds an error if n is not within the bounds.
-func (w *OptionErrors) Between(what string, n, low, high int) {
+// CheckRange adds an error if n is not within the bounds.
+func (w *OptionErrors) CheckRange(what string, n, low, high int) {
 	if n < low || n > high {
 		*w = append(*w, fmt.Errorf("%s is %d, want %d to %d", what, n, low, high))
 	}

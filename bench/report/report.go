@@ -67,15 +67,15 @@ type Markdown struct{ strings.Builder }
 
 // Header begins a table.
 func (t *Markdown) Header(columns ...string) {
-	t.Line(columns...)
+	t.Row(columns...)
 	t.WriteString("|" + strings.Repeat("---|", len(columns)) + "\n")
 }
 
-// Line is a line of a table.
-func (t *Markdown) Line(cells ...string) { t.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
+// Row is a line of a table.
+func (t *Markdown) Row(cells ...string) { t.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
 
-// Linef is a line of a table whose cells are formatted together: in the format, " | " separates them.
-func (t *Markdown) Linef(format string, args ...any) { t.Line(fmt.Sprintf(format, args...)) }
+// Rowf is a line of a table whose cells are formatted together: in the format, " | " separates them.
+func (t *Markdown) Rowf(format string, args ...any) { t.Row(fmt.Sprintf(format, args...)) }
 
 // WriteTo writes the text.
 func (t *Markdown) WriteTo(w io.Writer) (int64, error) {
@@ -86,16 +86,16 @@ func (t *Markdown) WriteTo(w io.Writer) (int64, error) {
 	return int64(n), nil
 }
 
-// Ratio formats a ratio for a cell; 0 stands for an unknown one.
-func Ratio(x float64) string {
+// FormatRatio formats a ratio for a cell; 0 stands for an unknown one.
+func FormatRatio(x float64) string {
 	if x == 0 {
 		return "-"
 	}
 	return fmt.Sprintf("%.2f", x)
 }
 
-// Percent formats a share for a cell; 0 stands for an unknown one.
-func Percent(x float64) string {
+// FormatPercent formats a share for a cell; 0 stands for an unknown one.
+func FormatPercent(x float64) string {
 	if x == 0 {
 		return "-"
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMedian_OfOddEvenAndEmptyInput(t *testing.T) {
+func TestMedian_HandlesOddEvenAndEmptyInput(t *testing.T) {
 	for _, c := range []struct {
 		want   float64
 		values []float64
@@ -20,8 +20,8 @@ func TestMedian_OfOddEvenAndEmptyInput(t *testing.T) {
 func TestMarkdown_WritesTables(t *testing.T) {
 	var x Markdown
 	x.Header("a", "b")
-	x.Line(Ratio(0.5), Percent(0.25))
-	x.Line(Ratio(0), Percent(0))
+	x.Row(FormatRatio(0.5), FormatPercent(0.25))
+	x.Row(FormatRatio(0), FormatPercent(0))
 	var b bytes.Buffer
 	if _, err := x.WriteTo(&b); err != nil || b.String() != "| a | b |\n|---|---|\n| 0.50 | 25 % |\n| - | - |\n" {
 		t.Errorf("%v:\n%s; want a Markdown table with two rows", err, &b)
@@ -29,15 +29,15 @@ func TestMarkdown_WritesTables(t *testing.T) {
 }
 
 func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
-	h := Begin(t.Context(), t.TempDir(), false)
-	h.Machine.Note("troupe", "Zookeeper version: 3.9.0-x, built on a day\nLatency")
+	h := NewHeader(t.Context(), t.TempDir(), false)
+	h.Machine.RecordVersion("troupe", "Zookeeper version: 3.9.0-x, built on a day\nLatency")
 	h.End()
 	var b bytes.Buffer
 	if err := WriteJSON(&b, h); err != nil {
 		t.Fatal(err)
 	}
 	back, err := ReadJSON[Header](&b)
-	if err != nil || back.Machine.Servers["troupe"] != "3.9.0-x" || back.Machine.Cores < 1 || back.Took <= 0 {
+	if err != nil || back.Machine.ServerVersions["troupe"] != "3.9.0-x" || back.Machine.Cores < 1 || back.Seconds <= 0 {
 		t.Errorf("got %+v, %v; want the machine, version and duration to survive JSON", back, err)
 	}
 	if s := back.Describe(""); !strings.Contains(s, "troupe version: 3.9.0-x.") {
@@ -48,7 +48,7 @@ func TestHeader_DescribesTheMachineAndSurvivesJSON(t *testing.T) {
 	}
 }
 
-func TestPercentile(t *testing.T) {
+func TestPercentile_PicksRankedValue(t *testing.T) {
 	for percent, want := range map[int]float64{0: 1, 49: 2, 50: 3, 99: 4, 100: 4} {
 		if got := Percentile([]float64{4, 1, 3, 2}, percent); got != want {
 			t.Errorf("%d %%: %v, want %v", percent, got, want)

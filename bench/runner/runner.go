@@ -14,25 +14,25 @@ import (
 
 // Options are the options that all benchmarks have.
 type Options struct {
-	Targets   []string  // the kinds of servers to start, in the order of the first round
-	Rounds    int       // measurements of each row on each target
-	Config    []string  // further lines of every zoo.cfg
-	Heap      string    // -Xmx of the JVM
-	ClassPath string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
-	Binary    string    // path of the troupe binary to measure
-	Self      string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
-	Dir       string    // absolute path of the directory for the servers' data
-	Progress  io.Writer // receives one progress line per step
+	Targets      []string  // the kinds of servers to start, in the order of the first round
+	Rounds       int       // measurements of each row on each target
+	Config       []string  // further lines of every zoo.cfg
+	JVMHeap      string    // -Xmx of the JVM
+	ClassPath    string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
+	Binary       string    // path of the troupe binary to measure
+	HelperBinary string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
+	Dir          string    // absolute path of the directory for the servers' data
+	Progress     io.Writer // receives one progress line per step
 }
 
 // Defaults returns the default options for the given targets and number of rounds.
 func Defaults(targets []string, rounds int) Options {
-	return Options{Targets: slices.Clone(targets), Rounds: rounds, Heap: "1g", Progress: io.Discard}
+	return Options{Targets: slices.Clone(targets), Rounds: rounds, JVMHeap: "1g", Progress: io.Discard}
 }
 
-// Check adds the errors in the options to wrong. known lists the targets that the benchmark supports.
-func (o *Options) Check(wrong *report.OptionErrors, known []string) {
-	wrong.Between("rounds", o.Rounds, 1, 1000)
+// Validate adds the errors in the options to wrong. known lists the targets that the benchmark supports.
+func (o *Options) Validate(wrong *report.OptionErrors, known []string) {
+	wrong.CheckRange("rounds", o.Rounds, 1, 1000)
 	report.CheckNames(wrong, "target", o.Targets, known, "")
 }
 
@@ -41,11 +41,11 @@ func (o *Options) Check(wrong *report.OptionErrors, known []string) {
 func (o *Options) Run(ctx context.Context, header *report.Header, measure func() error) error {
 	java := slices.Contains(o.Targets, string(servers.Apache))
 	if java && o.ClassPath == "" {
-		if err := servers.Available(servers.Apache); err != nil {
+		if err := servers.CheckInstalled(servers.Apache); err != nil {
 			return err
 		}
 	}
-	*header = report.Begin(ctx, o.Dir, java)
+	*header = report.NewHeader(ctx, o.Dir, java)
 	if err := measure(); err != nil {
 		return err
 	}
@@ -55,8 +55,8 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 
 // Spec returns the configuration of a target's servers, with their data below dir. They have no connection limit, and
 // otherwise their default settings, so that both kinds sync every write.
-func (o *Options) Spec(target, dir string) servers.Spec {
-	s := servers.Spec{Kind: servers.Kind(target), Dir: dir, Heap: o.Heap, ClassPath: o.ClassPath,
+func (o *Options) Spec(target, dir string) servers.ServerSpec {
+	s := servers.ServerSpec{Kind: servers.Kind(target), Dir: dir, JVMHeap: o.JVMHeap, ClassPath: o.ClassPath,
 		Config: append([]string{"maxClientCnxns=0"}, o.Config...)}
 	if s.Kind == servers.Troupe {
 		s.Binary = o.Binary

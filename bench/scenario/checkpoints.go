@@ -35,7 +35,7 @@ func checkpoints(ctx context.Context, w *Env) (results []Result, err error) {
 		if err := tree.GrowTo(ctx, n); err != nil {
 			return nil, fmt.Errorf("%d znodes: %w", n, err)
 		}
-		s, err := rig.Measure(ctx, load.Set, w.Rate, warming, w.For)
+		s, err := rig.Measure(ctx, load.Set, w.Rate, warming, w.Duration)
 		if err != nil {
 			return nil, err
 		}
@@ -48,7 +48,7 @@ func checkpoints(ctx context.Context, w *Env) (results []Result, err error) {
 
 // rejoin kills a follower and starts it again while the others take writes at a fixed rate.
 func rejoin(ctx context.Context, w *Env) (results []Result, err error) {
-	followers := servers.InMode(ctx, w.Servers, "follower")
+	followers := servers.ServersInMode(ctx, w.Servers, "follower")
 	if len(followers) == 0 {
 		return nil, errors.New("no server follows")
 	}
@@ -92,11 +92,11 @@ func rejoin(ctx context.Context, w *Env) (results []Result, err error) {
 // outage kills a server after the warm-up, starts it later, and returns how many milliseconds passed from its
 // start until it served again.
 func (w *Env) outage(ctx context.Context, victim *servers.Server) (float64, error) {
-	if err := servers.Pause(ctx, warming+time.Second); err != nil {
+	if err := servers.Sleep(ctx, warming+time.Second); err != nil {
 		return 0, err
 	}
-	return load.Restart(ctx, victim, func(ctx context.Context, s *servers.Server) error {
-		return errors.Join(s.Kill(), servers.Pause(ctx, away))
+	return load.MeasureRestart(ctx, victim, func(ctx context.Context, s *servers.Server) error {
+		return errors.Join(s.Kill(), servers.Sleep(ctx, away))
 	})
 }
 

@@ -24,7 +24,7 @@ const (
 // locks measures how long a lock takes to go from one client to the next. It uses ZooKeeper's recipe: each
 // client creates a sequential ephemeral and watches the one before its own.
 func locks(ctx context.Context, w *Env) (results []Result, err error) {
-	all, err := loadgen.OpenAll(w.Contenders, w.Addrs, func(_ int, addrs []string) (c *contender, err error) {
+	all, err := loadgen.OpenAll(w.LockContenders, w.Addrs, func(_ int, addrs []string) (c *contender, err error) {
 		c = &contender{told: make(chan struct{}, 1)}
 		c.Conn, err = client.Dial(ctx, client.Options{Servers: addrs[:1], OnEvent: c.event})
 		return c, err
@@ -38,14 +38,14 @@ func locks(ctx context.Context, w *Env) (results []Result, err error) {
 	}
 	var l lock
 	shift := loadgen.StartWorkers(ctx, len(all), func(ctx context.Context, i int) error { return all[i].work(ctx, &l) })
-	handed, during := l.count(shift, w.For)
+	handed, during := l.count(shift, w.Duration)
 	if err := shift.Stop(); err != nil {
 		return nil, err
 	}
 	if handed == 0 {
 		return nil, fmt.Errorf("no client got the lock within %v", during)
 	}
-	return []Result{{fmt.Sprintf("%d contenders: from hand to hand", w.Contenders), "ms", report.Millis(during) / float64(handed)}}, nil
+	return []Result{{fmt.Sprintf("%d contenders: from hand to hand", w.LockContenders), "ms", report.Millis(during) / float64(handed)}}, nil
 }
 
 // lock counts the clients that hold the lock now, and how often it was taken.
@@ -54,11 +54,11 @@ type lock struct{ holders, handed atomic.Int64 }
 // count warms up for a quarter of the given time, and then counts lock acquisitions. If there are none, as on a stalled
 // machine, it keeps counting for up to lockTimeout.
 func (l *lock) count(ctx context.Context, long time.Duration) (handed int64, during time.Duration) {
-	if servers.Pause(ctx, long/4) != nil {
+	if servers.Sleep(ctx, long/4) != nil {
 		return 0, 0
 	}
 	before := l.handed.Load()
-	for handed == 0 && during < lockTimeout && servers.Pause(ctx, long) == nil {
+	for handed == 0 && during < lockTimeout && servers.Sleep(ctx, long) == nil {
 		handed, during = l.handed.Load()-before, during+long
 	}
 	return handed, during

@@ -19,57 +19,57 @@ type Options struct {
 	runner.Options
 	Sizes
 
-	Scenarios []string // empty for those of Names
-	Ensemble  int      // servers per target; 1 is standalone
+	Scenarios    []string // empty for those of Names
+	EnsembleSize int      // servers per target; 1 is standalone
 
-	Watchers   []int         // fan-out: numbers of sessions that watch
-	Sessions   int           // sessions: how many are idle
-	Loads      []string      // overload: a subset of LoadNames; empty for all
-	Contenders int           // locks: how many clients want the lock
-	Znodes     []int         // trees, writes, checkpoints: sizes of the tree, in ascending order
-	Rate       float64       // checkpoints, rejoin: writes a second; 0 is half of what Apache ZooKeeper reaches
-	For        time.Duration // writes, checkpoints, locks: the length of a measurement; overload: four times that
-	Settle     time.Duration // the longest wait for stable memory
+	Watchers       []int         // fan-out: numbers of sessions that watch
+	Sessions       int           // sessions: how many are idle
+	OverloadKinds  []string      // overload: a subset of LoadNames; empty for all
+	LockContenders int           // locks: how many clients want the lock
+	Znodes         []int         // trees, writes, checkpoints: sizes of the tree, in ascending order
+	Rate           float64       // checkpoints, rejoin: writes a second; 0 is half of what Apache ZooKeeper reaches
+	Duration       time.Duration // writes, checkpoints, locks: the length of a measurement; overload: four times that
+	SettleTimeout  time.Duration // the longest wait for stable memory
 
 }
 
 // Defaults are the options that the published tables are measured with.
 func Defaults() Options {
-	return Options{Options: runner.Defaults(Targets, 5), Sizes: defaultSizes(), Ensemble: 1,
-		Watchers: []int{1000, 10000}, Sessions: 10000, Contenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, For: 20 * time.Second, Settle: 20 * time.Second}
+	return Options{Options: runner.Defaults(Targets, 5), Sizes: defaultSizes(), EnsembleSize: 1,
+		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, Duration: 20 * time.Second, SettleTimeout: 20 * time.Second}
 }
 
 // check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
-	wrong.Between("servers", o.Ensemble, 1, maxServers)
-	o.Check(&wrong, Targets)
+	wrong.CheckRange("servers", o.EnsembleSize, 1, maxServers)
+	o.Validate(&wrong, Targets)
 	o.Sizes.check(&wrong)
 	for _, n := range o.Watchers {
-		wrong.Between("watchers", n, 1, 100_000)
+		wrong.CheckRange("watchers", n, 1, 100_000)
 	}
-	wrong.Between("sessions", o.Sessions, 1, 100_000)
-	wrong.Between("contenders", o.Contenders, 1, 10_000)
+	wrong.CheckRange("sessions", o.Sessions, 1, 100_000)
+	wrong.CheckRange("contenders", o.LockContenders, 1, 10_000)
 	for i, n := range o.Znodes {
-		wrong.Between("znodes", n, 1, 10_000_000)
+		wrong.CheckRange("znodes", n, 1, 10_000_000)
 		if i > 0 && n <= o.Znodes[i-1] {
 			wrong = append(wrong, fmt.Errorf("znodes are %v, want ascending sizes", o.Znodes))
 		}
 	}
-	if o.Rate < 0 || o.For <= 0 || o.Settle < 0 {
-		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number", o.Rate, o.For, o.Settle))
+	if o.Rate < 0 || o.Duration <= 0 || o.SettleTimeout < 0 {
+		wrong = append(wrong, fmt.Errorf("the rate is %v, measured for %v with up to %v for stable memory: want a positive length, and no negative number", o.Rate, o.Duration, o.SettleTimeout))
 	}
 	if o.paced() && o.Rate == 0 && !slices.Contains(o.Targets, load.Apache) {
 		wrong = append(wrong, errors.New("checkpoints and rejoin need a rate: set one, or measure Apache ZooKeeper too, half of whose highest rate is then used"))
 	}
-	if slices.Equal(o.Targets, []string{load.Ceiling}) && !slices.ContainsFunc(o.Scenarios, ceilingTakesPart) {
+	if slices.Equal(o.Targets, []string{load.NoOpBaseline}) && !slices.ContainsFunc(o.Scenarios, ceilingTakesPart) {
 		wrong = append(wrong, errors.New("the ceiling takes part in none of these scenarios"))
 	}
 	if len(o.Targets) == 0 {
 		wrong = append(wrong, fmt.Errorf("nothing to do: want targets of %v", Targets))
 	}
-	report.CheckNames(&wrong, "load", o.Loads, LoadNames(), "")
-	report.CheckNames(&wrong, "scenario", o.Scenarios, namesFor(o.Ensemble, slices.Concat(Scenarios, sizeScenarios)), fmt.Sprintf(", for %d servers", o.Ensemble))
+	report.CheckNames(&wrong, "load", o.OverloadKinds, LoadNames(), "")
+	report.CheckNames(&wrong, "scenario", o.Scenarios, namesFor(o.EnsembleSize, slices.Concat(Scenarios, sizeScenarios)), fmt.Sprintf(", for %d servers", o.EnsembleSize))
 	return errors.Join(wrong...)
 }
 

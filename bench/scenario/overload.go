@@ -39,7 +39,7 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect from %s, which has to be an address of this machine: %w", greedyAddress, err)
 	}
-	for _, q := range append(greedy.SetUp(), &wire.Create{Kind: wire.OpCreate, Path: "/quiet", ACL: wire.OpenACL}) {
+	for _, q := range append(greedy.SetupRequests(), &wire.Create{Kind: wire.OpCreate, Path: "/quiet", ACL: wire.OpenACL}) {
 		if _, err = c.Do(ctx, q); err != nil {
 			break
 		}
@@ -47,7 +47,7 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	if err = errors.Join(err, c.Close(ctx)); err != nil {
 		return nil, err
 	}
-	for _, l := range greedy.Saturating {
+	for _, l := range greedy.SaturatingLoads {
 		if name := l.Name + "-share"; w.wantsLoad(name) {
 			share, err := w.share(ctx, l.Name)
 			if err != nil {
@@ -70,7 +70,7 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 
 // LoadNames returns the parts of the scenario overload.
 func LoadNames() (names []string) {
-	for _, l := range greedy.Saturating {
+	for _, l := range greedy.SaturatingLoads {
 		names = append(names, l.Name+"-share")
 	}
 	for _, l := range greedy.Loads {
@@ -80,7 +80,7 @@ func LoadNames() (names []string) {
 }
 
 func (w *Env) wantsLoad(name string) bool {
-	return len(w.Loads) == 0 || slices.Contains(w.Loads, name)
+	return len(w.OverloadKinds) == 0 || slices.Contains(w.OverloadKinds, name)
 }
 
 // share returns the part of all operations that an application with 10 connections to one server gets beside one with 200
@@ -100,7 +100,7 @@ func (w *Env) share(ctx context.Context, load string) (share float64, err error)
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, large.stop()) }()
-	rates, err := w.during(ctx, func() error { return servers.Pause(ctx, w.For/4) }, small, large)
+	rates, err := w.during(ctx, func() error { return servers.Sleep(ctx, w.Duration/4) }, small, large)
 	if err != nil {
 		return 0, err
 	}
@@ -130,7 +130,7 @@ func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err 
 	rates, err := w.during(ctx, func() error {
 		var both sync.WaitGroup
 		for i := range conns {
-			both.Go(func() { p99[i], errs[i] = quiet(ctx, conns[i], requests[i], w.For/4) })
+			both.Go(func() { p99[i], errs[i] = quiet(ctx, conns[i], requests[i], w.Duration/4) })
 		}
 		both.Wait()
 		return errors.Join(errs...)
@@ -148,7 +148,7 @@ func settle(ctx context.Context, c *client.Conn) error {
 	const pause, maxPauses = 200 * time.Millisecond, 100
 	for range maxPauses {
 		before := c.LastZxid()
-		if err := servers.Pause(ctx, pause); err != nil {
+		if err := servers.Sleep(ctx, pause); err != nil {
 			return err
 		}
 		if _, err := c.Do(ctx, &wire.Exists{Path: "/quiet"}); err != nil || c.LastZxid() == before {
@@ -171,7 +171,7 @@ func (w *Env) during(ctx context.Context, measure func() error, apps ...*applica
 		}
 		return nil
 	}
-	if err := errors.Join(servers.Pause(ctx, min(w.For/10, time.Second)), count(-1)); err != nil {
+	if err := errors.Join(servers.Sleep(ctx, min(w.Duration/10, time.Second)), count(-1)); err != nil {
 		return nil, err
 	}
 	began := time.Now()
@@ -195,7 +195,7 @@ func quiet(ctx context.Context, c *client.Conn, q wire.Request, length time.Dura
 	results := make(chan result, n)
 	for i := range n {
 		due := began.Add(time.Duration(i) * quietInterval)
-		if err := servers.Pause(ctx, time.Until(due)); err != nil {
+		if err := servers.Sleep(ctx, time.Until(due)); err != nil {
 			return 0, err
 		}
 		if err := c.Go(q, func(r client.Reply) { results <- result{time.Since(due), r.Err()} }); err != nil {
@@ -236,7 +236,7 @@ func (w *Env) spawn(load string, sessions int, from string, addrs []string) (*ap
 	if err != nil {
 		return nil, errors.Join(err, ask.Close())
 	}
-	cmd := exec.Command(w.Self, "bench", greedy.Command, load, strconv.Itoa(sessions), from, strings.Join(addrs, ","))
+	cmd := exec.Command(w.HelperBinary, "bench", greedy.Command, load, strconv.Itoa(sessions), from, strings.Join(addrs, ","))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, os.Stderr
 	cmd.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", max(runtime.NumCPU()/2, 1))) // leaves CPUs to the servers
 	child, err := subprocess.Spawn(cmd)

@@ -12,10 +12,10 @@ import (
 // Report is the results of one call of Run.
 type Report struct {
 	report.Header
-	Ensemble int    `json:"servers"` // number of servers per target
-	Rounds   int    `json:"rounds"`
-	Heap     string `json:"heap"`
-	Rows     []Row  `json:"rows"`
+	EnsembleSize int    `json:"servers"` // number of servers per target
+	Rounds       int    `json:"rounds"`
+	JVMHeap      string `json:"heap"`
+	Rows         []Row  `json:"rows"`
 }
 
 // Row is one metric of a scenario. Values holds its value in each round, by target.
@@ -54,7 +54,7 @@ func (r *Row) Ratio() float64 {
 // share returns the baseline's median divided by troupe's, so 1 is as good as the baseline. It is 0 if either was not
 // measured.
 func (r *Row) share() float64 {
-	ours, most := r.Values[load.Troupe], r.Values[load.Ceiling]
+	ours, most := r.Values[load.Troupe], r.Values[load.NoOpBaseline]
 	if len(ours) == 0 || len(most) == 0 || report.Median(ours) == 0 {
 		return 0
 	}
@@ -65,16 +65,16 @@ func (r *Row) share() float64 {
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
 	servers := "one server alone"
-	if r.Ensemble > 1 {
-		servers = fmt.Sprintf("%d servers", r.Ensemble)
+	if r.EnsembleSize > 1 {
+		servers = fmt.Sprintf("%d servers", r.EnsembleSize)
 	}
 	fmt.Fprintf(&b, "%s\n\nMedian (lowest to highest) of %d interleaved runs, each on servers just started; %s.\n\n",
-		r.Describe(r.Heap), r.Rounds, servers)
+		r.Describe(r.JVMHeap), r.Rounds, servers)
 	b.Header("scenario", "figure", "troupe", "apache", "ceiling", "troupe/apache", "of the ceiling", "wanted")
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		b.Line(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
-			row.cell(load.Apache), row.cell(load.Ceiling), report.Ratio(row.Ratio()), report.Percent(row.share()), row.wanted())
+		b.Row(row.Scenario, row.Name+", "+row.Unit, row.cell(load.Troupe),
+			row.cell(load.Apache), row.cell(load.NoOpBaseline), report.FormatRatio(row.Ratio()), report.FormatPercent(row.share()), row.wanted())
 	}
 	_, err := b.WriteTo(w)
 	return err

@@ -16,12 +16,12 @@ import (
 // have ended, and their files are removed. After an error those of the failed run stay.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if len(o.Scenarios) == 0 {
-		o.Scenarios = Names(o.Ensemble)
+		o.Scenarios = Names(o.EnsembleSize)
 	}
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	r := &Report{Ensemble: o.Ensemble, Rounds: o.Rounds, Heap: o.Heap}
+	r := &Report{EnsembleSize: o.EnsembleSize, Rounds: o.Rounds, JVMHeap: o.JVMHeap}
 	if err := o.Run(ctx, &r.Header, func() error { return o.measure(ctx, r) }); err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 		s, _ := find(name)
 		err := o.Interleave(len(o.Targets), func(_, i int) error {
 			target := o.Targets[i]
-			if target == load.Ceiling && !s.ceiling {
+			if target == load.NoOpBaseline && !s.ceiling {
 				return nil
 			}
 			results, err := o.play(ctx, s, target)
@@ -94,8 +94,8 @@ func (o *Options) world(ctx context.Context, target string, collector bool) (w *
 }
 
 func (w *Env) start(ctx context.Context) (end func() error, err error) {
-	if w.Target == load.Ceiling {
-		addr, end, err := load.StartCeiling(w.Dir, w.Self, w.Ensemble, 0)
+	if w.Target == load.NoOpBaseline {
+		addr, end, err := load.StartBaseline(w.Dir, w.HelperBinary, w.EnsembleSize, 0)
 		w.Addrs = []string{addr}
 		return end, err
 	}
@@ -103,7 +103,7 @@ func (w *Env) start(ctx context.Context) (end func() error, err error) {
 	if w.collector {
 		logCollector(&spec)
 	}
-	e, err := servers.StartSome(ctx, spec, w.Ensemble)
+	e, err := servers.StartServers(ctx, spec, w.EnsembleSize)
 	if err != nil {
 		return nil, err
 	}

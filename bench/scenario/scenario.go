@@ -74,8 +74,8 @@ type Env struct {
 	collector bool              // the servers log the work of their garbage collector
 }
 
-// List has a line for each scenario.
-func List() string {
+// Descriptions has a line for each scenario.
+func Descriptions() string {
 	var b strings.Builder
 	for _, s := range Scenarios {
 		fmt.Fprintf(&b, "\n  %-12s %s", s.Name, s.Description)

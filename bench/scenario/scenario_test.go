@@ -13,12 +13,12 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(3)
+	servertest.SetParallelism(3)
 	os.Exit(servertest.Run(m))
 }
 
 func TestRow_ComparesMediansWithTheirTargets(t *testing.T) {
-	r := &Report{Ensemble: 1}
+	r := &Report{EnsembleSize: 1}
 	for _, v := range []float64{30, 10, 20} {
 		r.add("fan-out", "troupe", []Result{{"last of 1000 told", "ms", v}})
 		r.add("fan-out", "apache", []Result{{"last of 1000 told", "ms", 4 * v}, {"something else", "ms", v}})
@@ -71,12 +71,12 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 		"the ceiling":  func(o *Options) { o.Targets, o.Scenarios = []string{"ceiling"}, []string{"locks"} },
 		"scenario":     func(o *Options) { o.Scenarios = []string{"rain"} },
 		"no target":    func(o *Options) { o.Targets = nil },
-		"servers":      func(o *Options) { o.Ensemble = 0 },
+		"servers":      func(o *Options) { o.EnsembleSize = 0 },
 		"watchers":     func(o *Options) { o.Watchers = []int{0} },
 		"sessions":     func(o *Options) { o.Sessions = 0 },
-		"contenders":   func(o *Options) { o.Contenders = 0 },
+		"contenders":   func(o *Options) { o.LockContenders = 0 },
 		"shrinking":    func(o *Options) { o.Znodes = []int{10, 5} },
-		"no time":      func(o *Options) { o.For = 0 },
+		"no time":      func(o *Options) { o.Duration = 0 },
 		"too few":      func(o *Options) { o.Scenarios = []string{"rejoin"} },
 		"no rate":      func(o *Options) { o.Targets, o.Scenarios = []string{"troupe"}, []string{"checkpoints"} },
 	} {
@@ -88,17 +88,17 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	}
 }
 
-// TestRun_Smoke runs some scenarios with real servers and small sizes. It makes no assertion about timings.
-func TestRun_Smoke(t *testing.T) {
+// TestRun_MeasuresScenariosOnRealServers runs some scenarios with real servers and small sizes. It makes no assertion about timings.
+func TestRun_MeasuresScenariosOnRealServers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
-	binary := servertest.Program(t)
+	binary := servertest.TroupeBinary(t)
 	small := Defaults()
-	small.Targets, small.Rounds, small.Binary, small.Self = []string{"troupe", "ceiling"}, 1, binary, binary
-	small.Watchers, small.Sessions, small.Contenders, small.Znodes = []int{7}, 20, 3, []int{10, 50}
-	small.Loads = []string{"writes-share", "long-lists"}
-	small.Rate, small.For, small.Settle = 500, 300*time.Millisecond, 300*time.Millisecond
+	small.Targets, small.Rounds, small.Binary, small.HelperBinary = []string{"troupe", "ceiling"}, 1, binary, binary
+	small.Watchers, small.Sessions, small.LockContenders, small.Znodes = []int{7}, 20, 3, []int{10, 50}
+	small.OverloadKinds = []string{"writes-share", "long-lists"}
+	small.Rate, small.Duration, small.SettleTimeout = 500, 300*time.Millisecond, 300*time.Millisecond
 	small.Config = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
 	for _, test := range []struct {
 		scenario string
@@ -108,7 +108,7 @@ func TestRun_Smoke(t *testing.T) {
 		t.Run(test.scenario, func(t *testing.T) {
 			t.Parallel()
 			o := small
-			o.Scenarios, o.Ensemble, o.Dir = []string{test.scenario}, test.servers, t.TempDir()
+			o.Scenarios, o.EnsembleSize, o.Dir = []string{test.scenario}, test.servers, t.TempDir()
 			r, err := Run(t.Context(), o)
 			if err != nil {
 				t.Fatal(err)

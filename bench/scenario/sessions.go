@@ -37,7 +37,7 @@ func sessions(ctx context.Context, w *Env) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := servers.Pause(ctx, time.Until(began.Add(stormed+idleTimeouts*all[0].SessionTimeout()))); err != nil {
+	if err := servers.Sleep(ctx, time.Until(began.Add(stormed+idleTimeouts*all[0].SessionTimeout()))); err != nil {
 		return nil, err
 	}
 	lost := 0
@@ -64,7 +64,7 @@ func sessions(ctx context.Context, w *Env) (results []Result, err error) {
 // resident is the resident memory of all servers together once it is stable, in bytes.
 func (w *Env) resident(ctx context.Context) (sum int64, err error) {
 	for _, s := range w.Servers {
-		rss, err := load.StableRSS(ctx, s, w.Settle)
+		rss, err := load.StableRSS(ctx, s, w.SettleTimeout)
 		if err != nil {
 			return 0, err
 		}

@@ -44,14 +44,14 @@ func defaultSizes() Sizes {
 
 func (s *Sizes) check(wrong *report.OptionErrors) {
 	const maxSessions, maxEntries = 1_000_000, 1_000_000_000
-	wrong.Between("failover-sessions", s.FailoverSessions, 1, maxSessions)
-	wrong.Between("failover-watches", s.FailoverWatches, 1, min(maxEntries, max(s.FailoverSessions, 1)*1_000_000))
-	wrong.Between("storm-sessions", s.StormSessions, 1, maxSessions)
-	wrong.Between("join-znodes", s.JoinZnodes, 1, maxEntries)
-	wrong.Between("join-rate", s.JoinRate, 1, 1_000_000)
+	wrong.CheckRange("failover-sessions", s.FailoverSessions, 1, maxSessions)
+	wrong.CheckRange("failover-watches", s.FailoverWatches, 1, min(maxEntries, max(s.FailoverSessions, 1)*1_000_000))
+	wrong.CheckRange("storm-sessions", s.StormSessions, 1, maxSessions)
+	wrong.CheckRange("join-znodes", s.JoinZnodes, 1, maxEntries)
+	wrong.CheckRange("join-rate", s.JoinRate, 1, 1_000_000)
 	ascending := func(name string, sizes []int, least int) {
 		for _, n := range sizes {
-			wrong.Between(name, n, least, maxEntries)
+			wrong.CheckRange(name, n, least, maxEntries)
 			least = n + 1
 		}
 	}
@@ -130,15 +130,15 @@ func microsEach(d time.Duration, n int) float64 { return d.Seconds() * 1e6 / flo
 // awaitIdle waits until the servers have finished their checkpoints and compactions, which would otherwise count as the
 // cost of what is measured next. It gives up after ten times w.Settle.
 func (w *Env) awaitIdle(ctx context.Context, all []*servers.Server) error {
-	window := min(2*time.Second, w.For)
-	for deadline := time.Now().Add(10 * w.Settle); time.Now().Before(deadline); {
+	window := min(2*time.Second, w.Duration)
+	for deadline := time.Now().Add(10 * w.SettleTimeout); time.Now().Before(deadline); {
 		meter := newCPUMeter(pids(all)...)
-		if err := servers.Pause(ctx, window); err != nil {
+		if err := servers.Sleep(ctx, window); err != nil {
 			return err
 		}
 		if spent, err := meter.spent(); err != nil || spent <= window/10 {
 			return err
 		}
 	}
-	return w.Progressf("the servers are still busy %v after the last write; measuring anyway", 10*w.Settle)
+	return w.Progressf("the servers are still busy %v after the last write; measuring anyway", 10*w.SettleTimeout)
 }

@@ -39,8 +39,8 @@ func join(ctx context.Context, w *Env) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	before := period{time.Now().Add(w.For / 4), time.Now().Add(w.For)}
-	err = servers.Pause(ctx, w.For)
+	before := period{time.Now().Add(w.Duration / 4), time.Now().Add(w.Duration)}
+	err = servers.Sleep(ctx, w.Duration)
 	joins := make([]period, len(joinVariants))
 	for v := 0; v < len(joins) && err == nil; v++ {
 		joins[v], err = w.joinEmpty(ctx, i, joinVariants[v].nice)
@@ -73,7 +73,7 @@ func (w *Env) joinEmpty(ctx context.Context, i, nice int) (period, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	began := time.Now()
-	err := s.Spawn()
+	err := s.StartWithoutWaiting()
 	if err == nil && nice != 0 {
 		err = syscall.Setpriority(syscall.PRIO_PGRP, s.Pid(), nice) // all threads: a server leads its own process group
 	}

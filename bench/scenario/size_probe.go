@@ -37,9 +37,9 @@ func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err er
 	var creates []wire.Request
 	for i := range keys {
 		p.keys = append(p.keys, fmt.Sprintf("/probe-%d", i))
-		creates = append(creates, loadgen.Create(p.keys[i], nil))
+		creates = append(creates, loadgen.CreateRequest(p.keys[i], nil))
 	}
-	if err := errors.Join(loadgen.Execute(ctx, addrs, loadgen.List(creates)), syncAll(ctx, addrs)); err != nil {
+	if err := errors.Join(loadgen.Execute(ctx, addrs, loadgen.ScriptOf(creates)), syncAll(ctx, addrs)); err != nil {
 		return nil, err
 	}
 	if p.conns, err = loadgen.Connect(ctx, 2*len(addrs), addrs, client.Options{SessionTimeout: loadgen.SessionTimeout}); err != nil {
@@ -105,7 +105,7 @@ func (p *probe) p99(in period) (reads, writes float64) {
 			byWrite[s.write].Record(s.took)
 		}
 	}
-	return byWrite[false].Micros(99) / 1000, byWrite[true].Micros(99) / 1000
+	return byWrite[false].PercentileMicros(99) / 1000, byWrite[true].PercentileMicros(99) / 1000
 }
 
 // syncAll waits until every server has applied what has been written so far.

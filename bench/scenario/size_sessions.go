@@ -25,7 +25,7 @@ func storm(ctx context.Context, w *Env) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := swarm.Start(w.Self, swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout})
+	all, err := swarm.Start(w.HelperBinary, swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout})
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func storm(ctx context.Context, w *Env) (results []Result, err error) {
 		return nil, err
 	}
 	began, serverCPU, clientCPU := time.Now(), newCPUMeter(pids(w.Servers)...), newCPUMeter(all.Pids()...)
-	status, err := all.Await(ctx, func(s *swarm.Status) bool { return s.AllReady()+s.Expired == n })
+	status, err := all.Await(ctx, func(s *swarm.Status) bool { return s.TotalReady()+s.Expired == n })
 	ofServers, serverErr := serverCPU.spent()
 	ofClients, clientErr := clientCPU.spent()
 	if err := errors.Join(err, serverErr, clientErr, established.stop()); err != nil {
@@ -68,12 +68,12 @@ func failover(ctx context.Context, w *Env) (results []Result, err error) {
 	if err := createWatched(ctx, &plan); err != nil {
 		return nil, err
 	}
-	all, err := swarm.Start(w.Self, plan)
+	all, err := swarm.Start(w.HelperBinary, plan)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, all.Stop()) }()
-	before, err := all.Await(ctx, func(s *swarm.Status) bool { return s.AllReady() == n })
+	before, err := all.Await(ctx, func(s *swarm.Status) bool { return s.TotalReady() == n })
 	if err != nil {
 		return nil, fmt.Errorf("before the failover: %w", err)
 	}
@@ -91,7 +91,7 @@ func failover(ctx context.Context, w *Env) (results []Result, err error) {
 		return nil, err
 	}
 	written := time.Since(killed)
-	back, err := all.Await(ctx, func(s *swarm.Status) bool { return s.Ready[leader] == 0 && s.AllReady()+s.Expired == n })
+	back, err := all.Await(ctx, func(s *swarm.Status) bool { return s.Ready[leader] == 0 && s.TotalReady()+s.Expired == n })
 	spent, cpuErr := cpu.spent()
 	if err := errors.Join(err, cpuErr); err != nil {
 		return nil, fmt.Errorf("after the failover: %w", err)
@@ -124,7 +124,7 @@ func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p 
 	if err != nil && !errors.Is(err, swarm.ErrStalled) {
 		return swarm.Status{}, err
 	}
-	if err := servers.Pause(ctx, w.For*3/2-time.Since(began)); err != nil {
+	if err := servers.Sleep(ctx, w.Duration*3/2-time.Since(began)); err != nil {
 		return swarm.Status{}, err
 	}
 	return all.Status()
@@ -132,10 +132,10 @@ func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p 
 
 func createWatched(ctx context.Context, p *swarm.Plan) error {
 	create := func(yield func(wire.Request) bool) {
-		for g, more := 0, yield(loadgen.Create(swarm.Root, nil)); g < p.Groups && more; g++ {
-			more = yield(loadgen.Create(swarm.GroupPath(g), nil))
+		for g, more := 0, yield(loadgen.CreateRequest(swarm.WatchedRoot, nil)); g < p.Groups && more; g++ {
+			more = yield(loadgen.CreateRequest(swarm.GroupPath(g), nil))
 			for i := 0; i < p.Watches && more; i++ {
-				more = yield(loadgen.Create(swarm.Path(g, i), nil))
+				more = yield(loadgen.CreateRequest(swarm.Path(g, i), nil))
 			}
 		}
 	}
@@ -162,7 +162,7 @@ func setWatched(ctx context.Context, addrs []string, p *swarm.Plan, from, to int
 		if err == nil || time.Since(began) > electionTimeout {
 			return err
 		}
-		if err := servers.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := servers.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -14,10 +14,10 @@ func TestSizeScenarios_Smoke(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
-	binary := servertest.Program(t)
+	binary := servertest.TroupeBinary(t)
 	tiny := Defaults()
-	tiny.Targets, tiny.Rounds, tiny.Binary, tiny.Self = []string{"troupe"}, 1, binary, binary
-	tiny.For, tiny.Settle, tiny.Config = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
+	tiny.Targets, tiny.Rounds, tiny.Binary, tiny.HelperBinary = []string{"troupe"}, 1, binary, binary
+	tiny.Duration, tiny.SettleTimeout, tiny.Config = 300*time.Millisecond, 100*time.Millisecond, []string{"peerTimeout=10000"}
 	tiny.Sizes = Sizes{FailoverSessions: 300, FailoverWatches: 6000, StormSessions: 300, Watches: []int{1000, 20_000}, TreeZnodes: []int{12_000},
 		JoinZnodes: 2000, JoinRate: 200, SessionTimeout: 40 * time.Second}
 	for name, wantRows := range map[string]int{"failover": 7, "storm": 8, "watches": 4, "large-tree": 13, "join": 8} {
@@ -25,7 +25,7 @@ func TestSizeScenarios_Smoke(t *testing.T) {
 			t.Parallel()
 			o := tiny
 			s, _ := find(name)
-			o.Scenarios, o.Ensemble, o.Dir = []string{name}, s.least, t.TempDir()
+			o.Scenarios, o.EnsembleSize, o.Dir = []string{name}, s.least, t.TempDir()
 			r, err := Run(t.Context(), o)
 			if err != nil {
 				t.Fatal(err)

@@ -67,8 +67,8 @@ func (w *Env) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, e
 		return nil, err
 	}
 	add("CPU time to create one", "us", microsEach(spent, added))
-	add("memory of each", "B", float64(usage.Memory-empty)/float64(n))
-	add("disk space of each", "B", float64(usage.Disk)/float64(n))
+	add("memory of each", "B", float64(usage.MemoryBytes-empty)/float64(n))
+	add("disk space of each", "B", float64(usage.DiskBytes)/float64(n))
 	costs, err := w.writeCosts(ctx, tree)
 	if err != nil {
 		return results, err
@@ -98,11 +98,11 @@ var treeWrites = []struct {
 		return func() wire.Request { return t.Set(rng.IntN(t.Len()), rng) }
 	}},
 	{"a create or delete under the large parent", func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script {
-		prefix, n := fmt.Sprintf("%s/%016x-", loadgen.WideParent, rng.Uint64()), 0
+		prefix, n := fmt.Sprintf("%s/%016x-", loadgen.ManyChildrenParent, rng.Uint64()), 0
 		return func() wire.Request {
 			path := fmt.Sprint(prefix, n/2)
 			if n++; n%2 == 1 {
-				return loadgen.Create(path, t.Draw(rng))
+				return loadgen.CreateRequest(path, t.Next(rng))
 			}
 			return &wire.Delete{Path: path, Version: -1}
 		}
@@ -112,7 +112,7 @@ var treeWrites = []struct {
 // writeCosts returns the server's CPU time for each of treeWrites at full load, in microseconds.
 func (w *Env) writeCosts(ctx context.Context, tree *loadgen.LargeTree) (costs []float64, err error) {
 	const sessions = 10
-	run := loadgen.Run{Outstanding: 40, Warmup: w.For / 20, Duration: w.For / 4}
+	run := loadgen.Run{Outstanding: 40, Warmup: w.Duration / 20, Duration: w.Duration / 4}
 	for _, load := range treeWrites {
 		var scripts []loadgen.Script
 		for range sessions {

@@ -25,13 +25,13 @@ func watches(ctx context.Context, w *Env) (results []Result, err error) {
 			Watches: max((n-total+watchingSessions-1)/watchingSessions, 1), Groups: math.MaxInt32, Exist: true}
 		added := plan.Sessions * plan.Watches
 		total += added
-		all, startErr := swarm.Start(w.Self, plan)
+		all, startErr := swarm.Start(w.HelperBinary, plan)
 		if startErr != nil {
 			return results, startErr
 		}
 		defer func() { err = errors.Join(err, all.Stop()) }() // the watches stay for the later steps
 		cpu := newCPUMeter(pids(w.Servers)...)
-		_, addErr := all.Await(ctx, func(s *swarm.Status) bool { return s.AllReady() == plan.Sessions })
+		_, addErr := all.Await(ctx, func(s *swarm.Status) bool { return s.TotalReady() == plan.Sessions })
 		spent, cpuErr := cpu.spent()
 		full, memoryErr := w.resident(ctx)
 		if err := errors.Join(addErr, cpuErr, memoryErr, w.checkWatchCount(ctx, total)); err != nil {

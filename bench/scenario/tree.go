@@ -51,5 +51,5 @@ func trees(ctx context.Context, w *Env) (results []Result, err error) {
 
 // restart kills a server, starts it, and returns how many milliseconds it takes to serve again.
 func (w *Env) restart(ctx context.Context, s *servers.Server) (float64, error) {
-	return load.Restart(ctx, s, func(context.Context, *servers.Server) error { return s.Kill() })
+	return load.MeasureRestart(ctx, s, func(context.Context, *servers.Server) error { return s.Kill() })
 }

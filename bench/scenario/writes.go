@@ -41,7 +41,7 @@ func writes(ctx context.Context, w *Env) (results []Result, err error) {
 		if err := tree.GrowTo(ctx, n); err != nil {
 			return nil, fmt.Errorf("%d znodes: %w", n, err)
 		}
-		if err := rig.Idle(ctx, filled); err != nil {
+		if err := rig.WaitIdle(ctx, filled); err != nil {
 			return nil, err
 		}
 		name := func(what string) string { return fmt.Sprintf("%d znodes: %s", n, what) }
@@ -59,7 +59,7 @@ func writes(ctx context.Context, w *Env) (results []Result, err error) {
 		if err != nil {
 			return nil, err
 		}
-		sample, err := rig.Measure(ctx, load.Set, 0, 0, w.For)
+		sample, err := rig.Measure(ctx, load.Set, 0, 0, w.Duration)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +75,7 @@ func writes(ctx context.Context, w *Env) (results []Result, err error) {
 }
 
 // logCollector has a server log each garbage collection.
-func logCollector(spec *servers.Spec) {
+func logCollector(spec *servers.ServerSpec) {
 	if spec.Kind == servers.Apache {
 		spec.Args = append(spec.Args, "-Xlog:gc+cpu")
 		return

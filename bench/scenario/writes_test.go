@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestCollections_ParsesGoAndJavaGCLogs reads the lines of Go's collector and of Java's.
-func TestCollections_ParsesGoAndJavaGCLogs(t *testing.T) {
+// TestGCLog_ParsesGoAndJavaFormats reads the lines of Go's collector and of Java's.
+func TestGCLog_ParsesGoAndJavaFormats(t *testing.T) {
 	const log = `gc 20 @11.3s 0%: 0.63+7.7+0.006 ms clock, 1.2+0.5/3.5/5.2+0.1 ms cpu, 65->66->16 MB, 68 MB goal, 2 P
 gc 21 @11.6s 0%: 64+66+0.22 ms clock, 128+0/105/0.59+0.45 ms cpu, 64->65->16 MB, 67 MB goal, 2 P
 gc 22 @12.1s 0%: 0.5+8.2+0.005 ms clock, 1+2/2/7.1+0 ms cpu, 64->65->16 MB, 67 MB goal, 2 P

@@ -20,9 +20,9 @@ const ClassPath = zookeeperJar + ":" + slf4jJar
 
 const defaultHeap = "512m"
 
-// Available returns nil if servers of this kind can run on this machine, and otherwise an error that names what
+// CheckInstalled returns nil if servers of this kind can run on this machine, and otherwise an error that names what
 // is missing.
-func Available(kind Kind) error {
+func CheckInstalled(kind Kind) error {
 	program := "go"
 	if kind == Apache {
 		program = "java"
@@ -39,7 +39,7 @@ func Available(kind Kind) error {
 }
 
 // command is the command that starts the server.
-func command(spec Spec) (*exec.Cmd, error) {
+func command(spec ServerSpec) (*exec.Cmd, error) {
 	config := filepath.Join(spec.Dir, configName)
 	env := os.Environ()
 	var cmd *exec.Cmd
@@ -60,8 +60,8 @@ func command(spec Spec) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-func javaCommand(spec Spec, config string) *exec.Cmd {
-	java, heap := spec.Binary, spec.Heap
+func javaCommand(spec ServerSpec, config string) *exec.Cmd {
+	java, heap := spec.Binary, spec.JVMHeap
 	if java == "" {
 		java = "java"
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // zooCfg is the content of a server's zoo.cfg: the generated lines, merged with spec.Config.
-func zooCfg(spec Spec, port int) []byte {
+func zooCfg(spec ServerSpec, port int) []byte {
 	lines := []string{
 		"tickTime=2000",
 		"dataDir=" + filepath.Join(spec.Dir, "data"),
@@ -82,7 +82,7 @@ func makeDirectory(dir string) error {
 }
 
 // prepare creates a server's directory, chooses its client port, and writes its zoo.cfg. It does not start it.
-func prepare(spec Spec) (*Server, error) {
+func prepare(spec ServerSpec) (*Server, error) {
 	if err := makeDirectory(spec.Dir); err != nil {
 		return nil, err
 	}

@@ -19,28 +19,28 @@ type EnsembleSpec struct {
 	Dir string
 	// Servers is the number of servers with a vote, which come first. Observers is the number of those without.
 	Servers, Observers int
-	// Config has further lines of every zoo.cfg, as Spec.Config does. In addition to the lines of Spec, the
+	// Config has further lines of every zoo.cfg, as ServerSpec.Config does. In addition to the lines of ServerSpec, the
 	// server lines, initLimit and syncLimit are generated.
 	Config []string
-	// Binary, Args, Env, ClassPath, Heap and Enter are as in Spec.
-	Binary    string
-	Args      []string
-	Env       []string
-	ClassPath string
-	Heap      string
-	Enter     func() error
+	// Binary, Args, Env, ClassPath, JVMHeap and EnterNamespace are as in ServerSpec.
+	Binary         string
+	Args           []string
+	Env            []string
+	ClassPath      string
+	JVMHeap        string
+	EnterNamespace func() error
 }
 
 // Ensemble is the specification of an ensemble whose servers all vote and run like s, in directories below s.Dir.
-func (s Spec) Ensemble(servers int) EnsembleSpec {
+func (s ServerSpec) Ensemble(servers int) EnsembleSpec {
 	return EnsembleSpec{Kind: s.Kind, Dir: s.Dir, Servers: servers, Config: s.Config, Binary: s.Binary, Args: s.Args, Env: s.Env,
-		ClassPath: s.ClassPath, Heap: s.Heap, Enter: s.Enter}
+		ClassPath: s.ClassPath, JVMHeap: s.JVMHeap, EnterNamespace: s.EnterNamespace}
 }
 
 // Ensemble is a group of server processes. Starting and stopping are not safe for concurrent use; queries are.
 type Ensemble struct {
 	// Servers has server.1 at index 0, and so on; nil for one that was never started. Each can be killed, paused and
-	// restarted. Start and Launch replace them.
+	// restarted. Start and StartWithoutWaitingForQuorum replace them.
 	Servers []*Server
 
 	spec   EnsembleSpec
@@ -64,7 +64,7 @@ func StartEnsemble(ctx context.Context, spec EnsembleSpec) (*Ensemble, error) {
 	if spec.Servers < 1 || spec.Observers < 0 {
 		return nil, fmt.Errorf("an ensemble of %d servers and %d observers", spec.Servers, spec.Observers)
 	}
-	members, err := OnLoopback(spec.Servers + spec.Observers)
+	members, err := LoopbackMembers(spec.Servers + spec.Observers)
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +83,8 @@ func StartEnsemble(ctx context.Context, spec EnsembleSpec) (*Ensemble, error) {
 	return e, nil
 }
 
-// StartSome starts a standalone server if servers is 1, and an ensemble otherwise.
-func StartSome(ctx context.Context, spec Spec, servers int) (*Ensemble, error) {
+// StartServers starts a standalone server if servers is 1, and an ensemble otherwise.
+func StartServers(ctx context.Context, spec ServerSpec, servers int) (*Ensemble, error) {
 	if servers > 1 {
 		return StartEnsemble(ctx, spec.Ensemble(servers))
 	}
@@ -102,8 +102,8 @@ func (e *Ensemble) Start(ctx context.Context, which ...int) error {
 	return e.start(ctx, false, which)
 }
 
-// Launch is Start for servers that cannot serve yet: it waits only until they accept connections.
-func (e *Ensemble) Launch(ctx context.Context, which ...int) error {
+// StartWithoutWaitingForQuorum is Start for servers that cannot serve yet: it waits only until they accept connections.
+func (e *Ensemble) StartWithoutWaitingForQuorum(ctx context.Context, which ...int) error {
 	return e.start(ctx, true, which)
 }
 
@@ -199,20 +199,22 @@ func (e *Ensemble) Leader(ctx context.Context) (int, error) {
 	return leading[0], nil
 }
 
-// ResponsiveInMode is like InMode, but skips servers that do not answer within 200 ms, such as paused ones.
+// ResponsiveInMode is like ServersInMode, but skips servers that do not answer within 200 ms, such as paused ones.
 func (e *Ensemble) ResponsiveInMode(ctx context.Context, mode string) []int {
 	const waitTimeout = 200 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
-	return InMode(ctx, e.Servers, mode)
+	return ServersInMode(ctx, e.Servers, mode)
 }
 
 // Followers are the indices of the servers that follow now, without observers.
-func (e *Ensemble) Followers(ctx context.Context) []int { return InMode(ctx, e.Servers, "follower") }
+func (e *Ensemble) Followers(ctx context.Context) []int {
+	return ServersInMode(ctx, e.Servers, "follower")
+}
 
-// InMode is the indices of the servers that are in a mode: leader, follower or observer. It leaves out those that are
+// ServersInMode is the indices of the servers that are in a mode: leader, follower or observer. It leaves out those that are
 // nil, do not run, or do not answer before the context ends.
-func InMode(ctx context.Context, servers []*Server, mode string) (list []int) {
+func ServersInMode(ctx context.Context, servers []*Server, mode string) (list []int) {
 	modes := make([]string, len(servers))
 	var asking sync.WaitGroup
 	for i, s := range servers {

@@ -105,12 +105,12 @@ func TestEnsemble_WritesConfigAndMyidPerServer(t *testing.T) {
 	}
 }
 
-// TestSpec_EnsembleInheritsAllFields checks that Spec.Ensemble copies every field of the Spec.
+// TestSpec_EnsembleInheritsAllFields checks that ServerSpec.Ensemble copies every field of the ServerSpec.
 func TestSpec_EnsembleInheritsAllFields(t *testing.T) {
-	one := Spec{Kind: Apache, Dir: "/d", Config: []string{"a=1"}, Binary: "java", Args: []string{"-x"}, Env: []string{"A=1"},
-		ClassPath: "zookeeper.jar", Heap: "1g"}
+	one := ServerSpec{Kind: Apache, Dir: "/d", Config: []string{"a=1"}, Binary: "java", Args: []string{"-x"}, Env: []string{"A=1"},
+		ClassPath: "zookeeper.jar", JVMHeap: "1g"}
 	want := EnsembleSpec{Kind: Apache, Dir: "/d", Servers: 3, Config: one.Config, Binary: "java", Args: one.Args, Env: one.Env,
-		ClassPath: "zookeeper.jar", Heap: "1g"}
+		ClassPath: "zookeeper.jar", JVMHeap: "1g"}
 	if got := one.Ensemble(3); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
@@ -137,9 +137,9 @@ func TestStartEnsemble_ReportsServerThatExits(t *testing.T) {
 var quickJVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 
 func TestEnsemble_ApacheFailsOver(t *testing.T) {
-	servertest.Long(t) // a long test, because it starts six JVMs
-	servertest.Require(t, Available(Apache))
-	failover(t, EnsembleSpec{Kind: Apache, Dir: t.TempDir(), Servers: 3, Observers: 1, Heap: "128m",
+	servertest.SkipUnlessLong(t) // a long test, because it starts six JVMs
+	servertest.RequireDependency(t, CheckInstalled(Apache))
+	failover(t, EnsembleSpec{Kind: Apache, Dir: t.TempDir(), Servers: 3, Observers: 1, JVMHeap: "128m",
 		Config: []string{"tickTime=500"}, Args: quickJVM})
 }
 
@@ -148,7 +148,7 @@ func TestEnsemble_TroupeFailsOver(t *testing.T) {
 		t.Skip("builds and starts the program")
 	}
 	t.Parallel()
-	failover(t, EnsembleSpec{Kind: Troupe, Binary: servertest.Program(t), Dir: t.TempDir(), Servers: 3, Observers: 1})
+	failover(t, EnsembleSpec{Kind: Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3, Observers: 1})
 }
 
 // settled waits until one server leads, two follow, and the fourth observes. It returns the leader.
@@ -157,7 +157,7 @@ func settled(t *testing.T, e *Ensemble) (leader int) {
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	err := poll(ctx, nil, func(ctx context.Context) error {
-		leading, following, observing := InMode(ctx, e.Servers, "leader"), e.Followers(ctx), InMode(ctx, e.Servers, "observer")
+		leading, following, observing := ServersInMode(ctx, e.Servers, "leader"), e.Followers(ctx), ServersInMode(ctx, e.Servers, "observer")
 		if len(leading) != 1 || len(following) != 2 || slices.Contains(following, leading[0]) || !slices.Equal(observing, []int{3}) {
 			return fmt.Errorf("servers %v lead, %v follow, %v observe", leading, following, observing)
 		}

@@ -26,9 +26,9 @@ const (
 // ErrNotInjectable is the error for a program that was built without the tag.
 var ErrNotInjectable = errors.New("faults cannot be injected")
 
-// Injectable returns nil if faults can be injected into servers that run this troupe program. If they cannot, it
+// CheckFaultsBuild returns nil if faults can be injected into servers that run this troupe program. If they cannot, it
 // returns an ErrNotInjectable that says how to build one.
-func Injectable(binary string) error {
+func CheckFaultsBuild(binary string) error {
 	program, err := os.ReadFile(binary)
 	if err != nil {
 		return fmt.Errorf("read how %s was built: %w", binary, err)

@@ -11,27 +11,27 @@ import (
 
 // Member is a server's id and addresses in an ensemble.
 type Member struct {
-	ID                       int64 // the N of its line server.N
-	Host                     string
-	Client, Quorum, Election int    // the server's client, quorum and election ports
-	ExtraAddresses           string // further addresses for its server.N line, as "|host:port:port"
+	ID                                   int64 // the N of its line server.N
+	Host                                 string
+	ClientPort, QuorumPort, ElectionPort int    // the server's client, quorum and election ports
+	ExtraAddresses                       string // further addresses for its server.N line, as "|host:port:port"
 }
 
 // Layout has the addresses of an ensemble's servers, and their individual settings. Servers are identified by their
 // index in Members.
 type Layout struct {
 	Members []Member
-	// Route, if not nil, returns the address at which server from reaches server to.
-	Route func(from, to int) Member
-	// Adapt, if not nil, modifies a server's Spec before it is started.
-	Adapt func(server int, spec *Spec)
+	// RouteVia, if not nil, returns the address at which server from reaches server to.
+	RouteVia func(from, to int) Member
+	// AdjustSpec, if not nil, modifies a server's ServerSpec before it is started.
+	AdjustSpec func(server int, spec *ServerSpec)
 }
 
-// OnLoopback returns n members with the numbers 1, 2 and so on, and claims their ports.
-func OnLoopback(n int) (members []Member, err error) {
+// LoopbackMembers returns n members with the numbers 1, 2 and so on, and claims their ports.
+func LoopbackMembers(n int) (members []Member, err error) {
 	ports, err := FreePorts(3 * n)
 	for own := range slices.Chunk(ports, 3) {
-		members = append(members, Member{ID: int64(len(members)) + 1, Host: "127.0.0.1", Client: own[0], Quorum: own[1], Election: own[2]})
+		members = append(members, Member{ID: int64(len(members)) + 1, Host: "127.0.0.1", ClientPort: own[0], QuorumPort: own[1], ElectionPort: own[2]})
 	}
 	return members, err
 }
@@ -44,23 +44,23 @@ func (e *Ensemble) Dir(server int) string {
 // Addr is a server's client address. It is known before the server is started.
 func (e *Ensemble) Addr(server int) string {
 	m := &e.layout.Members[server]
-	return net.JoinHostPort(m.Host, strconv.Itoa(m.Client))
+	return net.JoinHostPort(m.Host, strconv.Itoa(m.ClientPort))
 }
 
-// SpecOf returns the Spec with which a server is started.
-func (e *Ensemble) SpecOf(server int) Spec {
+// SpecOf returns the ServerSpec with which a server is started.
+func (e *Ensemble) SpecOf(server int) ServerSpec {
 	all, m := &e.spec, &e.layout.Members[server]
-	lines := []string{fmt.Sprintf("clientPort=%d", m.Client), "initLimit=10", "syncLimit=5"}
+	lines := []string{fmt.Sprintf("clientPort=%d", m.ClientPort), "initLimit=10", "syncLimit=5"}
 	if server >= all.Servers {
 		lines = append(lines, "peerType=observer")
 	}
 	for other := range e.layout.Members {
 		lines = append(lines, e.line(server, other))
 	}
-	spec := Spec{Kind: all.Kind, Dir: e.Dir(server), Config: MergeConfig(lines, all.Config), Host: m.Host, Binary: all.Binary,
-		Args: all.Args, Env: all.Env, ClassPath: all.ClassPath, Heap: all.Heap, Enter: all.Enter}
-	if e.layout.Adapt != nil {
-		e.layout.Adapt(server, &spec)
+	spec := ServerSpec{Kind: all.Kind, Dir: e.Dir(server), Config: MergeConfig(lines, all.Config), Host: m.Host, Binary: all.Binary,
+		Args: all.Args, Env: all.Env, ClassPath: all.ClassPath, JVMHeap: all.JVMHeap, EnterNamespace: all.EnterNamespace}
+	if e.layout.AdjustSpec != nil {
+		e.layout.AdjustSpec(server, &spec)
 	}
 	return spec
 }
@@ -68,13 +68,13 @@ func (e *Ensemble) SpecOf(server int) Spec {
 // line returns the server.N line that describes server in the zoo.cfg of the server with index in.
 func (e *Ensemble) line(in, server int) string {
 	m, role := e.layout.Members[server], "participant"
-	if e.layout.Route != nil && in != server {
-		m = e.layout.Route(in, server)
+	if e.layout.RouteVia != nil && in != server {
+		m = e.layout.RouteVia(in, server)
 	}
 	if server >= e.spec.Servers {
 		role = "observer"
 	}
-	return fmt.Sprintf("server.%d=%s:%d:%d:%s%s", m.ID, m.Host, m.Quorum, m.Election, role, m.ExtraAddresses)
+	return fmt.Sprintf("server.%d=%s:%d:%d:%s%s", m.ID, m.Host, m.QuorumPort, m.ElectionPort, role, m.ExtraAddresses)
 }
 
 // identify writes a server's myid.

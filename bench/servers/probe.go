@@ -19,7 +19,7 @@ const (
 
 // FourLetterWord sends a four-letter word and returns the answer.
 func (s *Server) FourLetterWord(ctx context.Context, word string) (string, error) {
-	return probe.Word(ctx, s.Addr, word)
+	return probe.FourLetterWord(ctx, s.Addr, word)
 }
 
 // Mode is the server's mode: standalone, leader, follower or observer. It is an error if the server does not
@@ -59,8 +59,8 @@ func (s *Server) poll(ctx context.Context, what string, try func(context.Context
 
 var errExited = errors.New("the process has ended")
 
-// Pause waits for some time, or returns an error if the context ends before.
-func Pause(ctx context.Context, d time.Duration) error {
+// Sleep waits for some time, or returns an error if the context ends before.
+func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -32,8 +32,8 @@ const (
 	logTail      = 4096 // bytes of the log that an error quotes
 )
 
-// Spec describes a server to run.
-type Spec struct {
+// ServerSpec describes a server to run.
+type ServerSpec struct {
 	Kind Kind
 	// Dir is an absolute path, created if missing. It holds the server's zoo.cfg, data and log; data that is
 	// there already is used.
@@ -49,16 +49,16 @@ type Spec struct {
 	Env []string
 	// ClassPath is the class path of Apache ZooKeeper; that of Debian's packages if empty.
 	ClassPath string
-	// Heap is the JVM's -Xmx, "512m" if empty. Apache only.
-	Heap string
+	// JVMHeap is the JVM's -Xmx, "512m" if empty. Apache only.
+	JVMHeap string
 	// ListenOnly lets Start and Restart return when the port accepts connections, even if the server does not
 	// serve yet. It is for servers whose ensemble has no majority yet, and for those that refuse four-letter words.
 	ListenOnly bool
 	// Host is the server's address for clients; 127.0.0.1 if empty.
 	Host string
-	// Enter, if not nil, is called on the thread that then starts the process. It may move the thread into a
+	// EnterNamespace, if not nil, is called on the thread that then starts the process. It may move the thread into a
 	// network namespace, which the process inherits. The thread is used for nothing else.
-	Enter func() error
+	EnterNamespace func() error
 }
 
 // Server is a server that has been started. Its methods may be called from any goroutine, but only one of
@@ -71,7 +71,7 @@ type Server struct {
 	// LogPath is the file with the server's output. Restarts append to it.
 	LogPath string
 
-	spec Spec
+	spec ServerSpec
 
 	mu    sync.Mutex
 	child *subprocess.Child
@@ -79,7 +79,7 @@ type Server struct {
 
 // Start writes zoo.cfg, starts the server and waits until it serves clients. The context limits the wait, not
 // the server's life. If the server does not serve, it is killed, and the error quotes its log.
-func Start(ctx context.Context, spec Spec) (*Server, error) {
+func Start(ctx context.Context, spec ServerSpec) (*Server, error) {
 	s, err := prepare(spec)
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func Start(ctx context.Context, spec Spec) (*Server, error) {
 	return s, nil
 }
 
-func (spec Spec) host() string { return cmp.Or(spec.Host, "127.0.0.1") }
+func (spec ServerSpec) host() string { return cmp.Or(spec.Host, "127.0.0.1") }
 
 // Restart starts the server again with the same port and data, and waits until it serves. If it still runs, it
 // is stopped first.
@@ -103,8 +103,8 @@ func (s *Server) Restart(ctx context.Context) error {
 	return s.launch(ctx)
 }
 
-// Install sets the binary that the next Restart runs, to simulate an upgrade.
-func (s *Server) Install(binary string) { s.spec.Binary = binary }
+// SetBinary sets the binary that the next Restart runs, to simulate an upgrade.
+func (s *Server) SetBinary(binary string) { s.spec.Binary = binary }
 
 // Kill kills the server and reaps it. It returns nil if the server has ended already.
 func (s *Server) Kill() error {
@@ -170,8 +170,8 @@ func (s *Server) current() *subprocess.Child {
 	return s.child
 }
 
-// Spawn starts a stopped server again, and waits for nothing. It is for a start that may fail.
-func (s *Server) Spawn() error {
+// StartWithoutWaiting starts a stopped server again, and waits for nothing. It is for a start that may fail.
+func (s *Server) StartWithoutWaiting() error {
 	child, err := spawnServer(s.spec, s.LogPath)
 	if err != nil {
 		return fmt.Errorf("start %s server: %w", s.spec.Kind, err)
@@ -184,7 +184,7 @@ func (s *Server) Spawn() error {
 
 // launch starts the process and waits until it is ready. If that fails, it kills the process.
 func (s *Server) launch(ctx context.Context) error {
-	if err := s.Spawn(); err != nil {
+	if err := s.StartWithoutWaiting(); err != nil {
 		return err
 	}
 	ready := s.WaitServing
@@ -198,7 +198,7 @@ func (s *Server) launch(ctx context.Context) error {
 }
 
 // spawnServer starts the server's process with its output appended to the log.
-func spawnServer(spec Spec, logPath string) (*subprocess.Child, error) {
+func spawnServer(spec ServerSpec, logPath string) (*subprocess.Child, error) {
 	cmd, err := command(spec)
 	if err != nil {
 		return nil, err
@@ -209,7 +209,7 @@ func spawnServer(spec Spec, logPath string) (*subprocess.Child, error) {
 	}
 	defer out.Close() // the child process has its own copy of the descriptor
 	cmd.Stdout, cmd.Stderr = out, out
-	return subprocess.SpawnFrom(spec.Enter, cmd)
+	return subprocess.SpawnFrom(spec.EnterNamespace, cmd)
 }
 
 // LogTail is the last 4 KiB of the log, for errors.

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 			return
 		}
 	}
-	servertest.Parallel(8) // most tests wait for processes
+	servertest.SetParallelism(8) // most tests wait for processes
 	os.Exit(servertest.Run(m))
 }
 
@@ -84,7 +84,7 @@ func fakeMode(path, config string) string {
 
 // startAndHang starts a server, prints its process id, and waits to be killed.
 func startAndHang(dir string) {
-	s, err := Start(context.Background(), Spec{Kind: Troupe, Binary: os.Args[0], Dir: dir})
+	s, err := Start(context.Background(), ServerSpec{Kind: Troupe, Binary: os.Args[0], Dir: dir})
 	check(err)
 	fmt.Println(s.Pid())
 	select {}
@@ -96,11 +96,11 @@ func check(err error) {
 	}
 }
 
-func fakeSpec(t *testing.T) Spec {
-	return Spec{Kind: Troupe, Binary: os.Args[0], Dir: t.TempDir()}
+func fakeSpec(t *testing.T) ServerSpec {
+	return ServerSpec{Kind: Troupe, Binary: os.Args[0], Dir: t.TempDir()}
 }
 
-func mustStart(t *testing.T, spec Spec) *Server {
+func mustStart(t *testing.T, spec ServerSpec) *Server {
 	t.Helper()
 	s, err := Start(t.Context(), spec)
 	if err != nil {
@@ -178,7 +178,7 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 	defer cancel()
 	go func() { // cancel the start once the server listens and has ignored a few probes
 		defer cancel()
-		for asked := 0; asked < 3 && Pause(ctx, pollInterval) == nil; {
+		for asked := 0; asked < 3 && Sleep(ctx, pollInterval) == nil; {
 			log, _ := os.ReadFile(filepath.Join(spec.Dir, logName)) // the log file may not exist yet
 			asked = strings.Count(string(log), "asked\n")
 		}
@@ -202,7 +202,7 @@ func TestStart_KillsServerThatNeverServes(t *testing.T) {
 	mustStart(t, spec)
 }
 
-func TestStart_DiesWithParent(t *testing.T) {
+func TestStart_ServerDiesWithParentProcess(t *testing.T) {
 	t.Parallel()
 	parent := exec.Command(os.Args[0], "parent", t.TempDir())
 	out, err := parent.StdoutPipe()
@@ -239,7 +239,7 @@ func alive(pid int) bool {
 }
 
 func TestStart_RefusesInvalidSpecs(t *testing.T) {
-	for name, spec := range map[string]Spec{
+	for name, spec := range map[string]ServerSpec{
 		"relative directory": {Kind: Troupe, Binary: os.Args[0], Dir: "data"},
 		"bad port":           {Kind: Troupe, Binary: os.Args[0], Dir: t.TempDir(), Config: []string{"clientPort=x"}},
 		"no binary":          {Kind: Troupe, Dir: t.TempDir()},
@@ -260,8 +260,8 @@ func TestMergeConfig_KeepsValueEndingInEquals(t *testing.T) {
 	}
 }
 
-func TestZooCfg_OwnLinesReplaceGenerated(t *testing.T) {
-	got := string(zooCfg(Spec{Kind: Apache, Dir: "/d", Config: []string{"tickTime = 100", "snapCount=10"}}, 2345))
+func TestZooCfg_CustomLinesOverrideGeneratedOnes(t *testing.T) {
+	got := string(zooCfg(ServerSpec{Kind: Apache, Dir: "/d", Config: []string{"tickTime = 100", "snapCount=10"}}, 2345))
 	want := "dataDir=/d/data\nclientPort=2345\nclientPortAddress=127.0.0.1\n4lw.commands.whitelist=*\n" +
 		"admin.enableServer=false\ntickTime = 100\nsnapCount=10\n"
 	if got != want {
@@ -270,10 +270,10 @@ func TestZooCfg_OwnLinesReplaceGenerated(t *testing.T) {
 }
 
 func TestServer_RunsApacheZooKeeper(t *testing.T) {
-	servertest.Long(t) // a long test, because it starts two JVMs
-	servertest.Require(t, Available(Apache))
+	servertest.SkipUnlessLong(t) // a long test, because it starts two JVMs
+	servertest.RequireDependency(t, CheckInstalled(Apache))
 	t.Parallel()
-	s := mustStart(t, Spec{Kind: Apache, Dir: t.TempDir(), Heap: "128m", Config: []string{"tickTime=500"}, Args: quickJVM})
+	s := mustStart(t, ServerSpec{Kind: Apache, Dir: t.TempDir(), JVMHeap: "128m", Config: []string{"tickTime=500"}, Args: quickJVM})
 	if answer, err := s.FourLetterWord(t.Context(), "conf"); err != nil || !strings.Contains(answer, "tickTime=500\n") {
 		t.Fatalf("conf = %q, %v; want tickTime=500", answer, err)
 	}
@@ -288,9 +288,9 @@ func TestServer_RunsApacheZooKeeper(t *testing.T) {
 	}
 }
 
-// TestClaimPort_WhileProcessesStart: a server can listen on a port as soon as it is claimed, also if other processes are
+// TestClaimPort_IsUsableDuringConcurrentForks: a server can listen on a port as soon as it is claimed, also if other processes are
 // being started.
-func TestClaimPort_WhileProcessesStart(t *testing.T) {
+func TestClaimPort_IsUsableDuringConcurrentForks(t *testing.T) {
 	t.Parallel()
 	var starting sync.WaitGroup
 	defer starting.Wait()

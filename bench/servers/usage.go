@@ -14,10 +14,10 @@ import (
 
 // Usage is the resources that a server uses.
 type Usage struct {
-	Memory int64 `json:"memory"` // resident memory, in bytes
-	Files  int64 `json:"files"`  // open file descriptors
-	Tasks  int64 `json:"tasks"`  // goroutines, or threads of the JVM
-	Disk   int64 `json:"disk"`   // bytes of the files in its data directory
+	MemoryBytes int64 `json:"memory"` // resident memory, in bytes
+	OpenFiles   int64 `json:"files"`  // open file descriptors
+	Threads     int64 `json:"tasks"`  // goroutines, or threads of the JVM
+	DiskBytes   int64 `json:"disk"`   // bytes of the files in its data directory
 }
 
 var goroutinesLine = regexp.MustCompile(`(?m)^zk_goroutines\t(\d+)$`)
@@ -25,18 +25,18 @@ var goroutinesLine = regexp.MustCompile(`(?m)^zk_goroutines\t(\d+)$`)
 // Usage measures the server's resources. Linux only. It is an error if the server does not run, or if troupe does
 // not serve clients.
 func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
-	if u.Memory, err = s.RSS(); err != nil {
+	if u.MemoryBytes, err = s.RSS(); err != nil {
 		return u, err
 	}
 	open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", s.Pid()))
 	if err != nil {
 		return u, fmt.Errorf("open files: %w", err)
 	}
-	u.Files = int64(len(open))
-	if u.Tasks, err = s.tasks(ctx); err != nil {
+	u.OpenFiles = int64(len(open))
+	if u.Threads, err = s.tasks(ctx); err != nil {
 		return u, err
 	}
-	u.Disk, err = size(filepath.Join(s.Dir, "data"))
+	u.DiskBytes, err = size(filepath.Join(s.Dir, "data"))
 	return u, err
 }
 

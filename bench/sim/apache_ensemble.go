@@ -11,64 +11,64 @@ import (
 	"troupe/wire/schema"
 )
 
-// old models the Apache ZooKeeper ensemble that the servers follow before the takeover. It either has a leader or not:
+// apacheEnsemble models the Apache ZooKeeper ensemble that the servers follow before the takeover. It either has a leader or not:
 // replication among its own servers is not simulated.
-type old struct {
+type apacheEnsemble struct {
 	w         *world
-	log       []peermsg.Relayed // the records that the Apache leaders have proposed
-	done      int               // number of committed records in log
-	inherited int               // number of records that the current leader had when it was elected
+	log       []peermsg.ApacheTxn // the records that the Apache leaders have proposed
+	done      int                 // number of committed records in log
+	inherited int                 // number of records that the current leader had when it was elected
 	epoch     wire.Epoch
 	leads     bool
 	backed    bool // a quorum has acknowledged the leader's history
 	weak      bool // the leader lacked a quorum at its last tick
-	lines     []*line
+	lines     []*apacheConn
 }
 
-// line is a server's connection to the old leader.
-type line struct {
-	n      *node
-	inc    int
-	votes  bool // the server acknowledges proposals
-	synced bool // it receives the leader's proposals
-	ready  bool // it has acknowledged the leader's history
-	told   bool // it has received UPTODATE
-	acked  wire.Zxid
-	closed bool
-	free   [2]time.Duration // delivery time of the last packet, to the leader and to the server
+// apacheConn is a server's connection to the old leader.
+type apacheConn struct {
+	n                *node
+	inc              int
+	votes            bool // the server acknowledges proposals
+	synced           bool // it receives the leader's proposals
+	ready            bool // it has acknowledged the leader's history
+	maxSummaryEvents bool // it has received UPTODATE
+	acked            wire.Zxid
+	closed           bool
+	free             [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
-// quorumOfHeirs is how many of the three new servers must acknowledge the reconfiguration that removes all old ones.
-const quorumOfHeirs = 2
+// newServerQuorum is how many of the three new servers must acknowledge the reconfiguration that removes all old ones.
+const newServerQuorum = 2
 
-func newOld(w *world) *old {
-	o := &old{w: w}
+func newApacheEnsemble(w *world) *apacheEnsemble {
+	o := &apacheEnsemble{w: w}
 	o.elect()
 	o.tick()
 	return o
 }
 
 // ends reports whether a record is the old ensemble's cutover.
-func ends(t *peermsg.Relayed) bool {
-	return len(t.Servers) > 0 || apache.IsMarker(t.Session, apache.Last)
+func ends(t *peermsg.ApacheTxn) bool {
+	return len(t.Servers) > 0 || apache.IsMarker(t.Session, apache.MarkerCutover)
 }
 
 // dissolved reports whether the old ensemble has committed a reconfiguration that leaves none of its servers.
-func (o *old) dissolved() bool {
-	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.Relayed) bool { return len(t.Servers) > 0 })
+func (o *apacheEnsemble) dissolved() bool {
+	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return len(t.Servers) > 0 })
 }
 
 // over reports whether the old ensemble has handed over.
-func (o *old) over() bool {
-	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.Relayed) bool { return ends(&t) })
+func (o *apacheEnsemble) over() bool {
+	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return ends(&t) })
 }
 
 // pending returns the index of an uncommitted reconfiguration, or -1.
-func (o *old) pending() int {
-	return slices.IndexFunc(o.log, func(t peermsg.Relayed) bool { return len(t.Servers) > 0 && t.Zxid > o.committed() })
+func (o *apacheEnsemble) pending() int {
+	return slices.IndexFunc(o.log, func(t peermsg.ApacheTxn) bool { return len(t.Servers) > 0 && t.Zxid > o.committed() })
 }
 
-func (o *old) committed() wire.Zxid {
+func (o *apacheEnsemble) committed() wire.Zxid {
 	if o.done == 0 {
 		return 0
 	}
@@ -76,9 +76,9 @@ func (o *old) committed() wire.Zxid {
 }
 
 // count returns the number of live servers' connections that fit.
-func (o *old) count(fits func(*line) bool) (n int) {
+func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
 	for _, l := range o.lines {
-		if !l.closed && l.n.answers() && fits(l) {
+		if !l.closed && l.n.acceptsConnections() && fits(l) {
 			n++
 		}
 	}
@@ -86,22 +86,22 @@ func (o *old) count(fits func(*line) bool) (n int) {
 }
 
 // elect starts a new old-ensemble leader. Once the reconfiguration is logged, that needs the votes of the new servers.
-func (o *old) elect() {
+func (o *apacheEnsemble) elect() {
 	if o.leads || o.dissolved() {
 		return
 	}
 	if at := o.pending(); at >= 0 {
 		voting := 0
 		for _, n := range o.w.nodes {
-			if n.answers() && n.disk.votes && n.seeks {
+			if n.acceptsConnections() && n.disk.votes && n.seeks {
 				voting++
 			}
 		}
-		if voting < quorumOfHeirs {
+		if voting < newServerQuorum {
 			o.w.after(200*time.Millisecond, o.elect)
 			return
 		}
-		if o.w.odds(2) {
+		if o.w.oneIn(2) {
 			o.log = o.log[:at:at] // the electing quorum lacks the reconfiguration, so it is truncated
 		}
 	}
@@ -117,7 +117,7 @@ func (o *old) elect() {
 }
 
 // lose makes the old ensemble lose its leader.
-func (o *old) lose() {
+func (o *apacheEnsemble) lose() {
 	if !o.leads {
 		return
 	}
@@ -126,17 +126,17 @@ func (o *old) lose() {
 	for _, l := range o.lines {
 		l.hangUp()
 	}
-	o.w.after(o.w.between(100*time.Millisecond, time.Second), o.elect)
+	o.w.after(o.w.randBetween(100*time.Millisecond, time.Second), o.elect)
 }
 
 // tick proposes a client write, and deposes a leader that has lost its quorum.
-func (o *old) tick() {
-	o.w.after(o.w.upTo(100*time.Millisecond), o.tick)
+func (o *apacheEnsemble) tick() {
+	o.w.after(o.w.randUpTo(100*time.Millisecond), o.tick)
 	if !o.leads {
 		return
 	}
-	weak := o.pending() >= 0 && o.count(func(l *line) bool { return l.votes }) < quorumOfHeirs
-	if weak && o.weak && o.w.odds(10) {
+	weak := o.pending() >= 0 && o.count(func(l *apacheConn) bool { return l.votes }) < newServerQuorum
+	if weak && o.weak && o.w.oneIn(10) {
 		o.lose()
 		return
 	}
@@ -146,7 +146,7 @@ func (o *old) tick() {
 }
 
 // propose proposes a record with this request.
-func (o *old) propose(r schema.Record, q wire.Request, servers []wire.ServerID) {
+func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire.ServerID) {
 	last := wire.Zxid(0)
 	if k := len(o.log); k > 0 {
 		last = o.log[k-1].Zxid
@@ -158,25 +158,25 @@ func (o *old) propose(r schema.Record, q wire.Request, servers []wire.ServerID) 
 		e.EncodeRequest(q)
 		r.Op, r.Request, r.Body = q.Op(), q, e.Bytes()
 	}
-	o.log = append(o.log, peermsg.Relayed{Record: r, Servers: servers})
+	o.log = append(o.log, peermsg.ApacheTxn{Record: r, Servers: servers})
 	for _, l := range o.lines {
 		if l.synced && l.votes {
 			l.tell(peermsg.PacketProposal, r.Zxid, &o.log[len(o.log)-1])
 		}
 	}
-	o.w.after(o.w.upTo(o.w.params.lag+o.w.params.disk), o.commit)
+	o.w.after(o.w.randUpTo(o.w.params.lag+o.w.params.disk), o.commit)
 }
 
 // commit commits the proposals that have a quorum.
-func (o *old) commit() {
+func (o *apacheEnsemble) commit() {
 	for o.leads && o.backed && o.done < len(o.log) {
 		t := &o.log[o.done]
-		if len(t.Servers) > 0 && o.count(func(l *line) bool { return l.votes && l.acked >= t.Zxid }) < quorumOfHeirs {
+		if len(t.Servers) > 0 && o.count(func(l *apacheConn) bool { return l.votes && l.acked >= t.Zxid }) < newServerQuorum {
 			return
 		}
 		o.done++
-		if o.w.result.Terms > 0 && !o.over() {
-			o.w.fail(OneLeader, "the old ensemble commits %v, and its servers' heirs have a leader of their own", t.Zxid)
+		if o.w.result.Leaderships > 0 && !o.over() {
+			o.w.fail(OneLeader, "the old ensemble commits %v, and the new servers have a leader of their own", t.Zxid)
 		}
 		for _, l := range o.lines {
 			switch {
@@ -193,7 +193,7 @@ func (o *old) commit() {
 }
 
 // resign steps the leader down once its own removal is committed. Packets in flight still arrive.
-func (o *old) resign() {
+func (o *apacheEnsemble) resign() {
 	o.leads = false
 	for _, l := range o.lines {
 		l.carry(1, l.hangUp)
@@ -201,7 +201,7 @@ func (o *old) resign() {
 }
 
 // heard handles a packet from a new server.
-func (o *old) heard(l *line, p *peermsg.Packet) {
+func (o *apacheEnsemble) heard(l *apacheConn, p *peermsg.Packet) {
 	switch p.Kind {
 	case peermsg.PacketFollowerInfo, peermsg.PacketObserverInfo:
 		l.votes = p.Kind == peermsg.PacketFollowerInfo
@@ -223,9 +223,9 @@ func (o *old) heard(l *line, p *peermsg.Packet) {
 
 // bring synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
 // treats its initial history as committed, although others may lack it.
-func (o *old) bring(l *line, last wire.Zxid) {
-	from, common, known := 0, wire.Zxid(0), max(o.done, o.inherited)
-	for ; from < known && o.log[from].Zxid <= last; from++ {
+func (o *apacheEnsemble) bring(l *apacheConn, last wire.Zxid) {
+	from, common, knownBug := 0, wire.Zxid(0), max(o.done, o.inherited)
+	for ; from < knownBug && o.log[from].Zxid <= last; from++ {
 		common = o.log[from].Zxid
 	}
 	if common == last {
@@ -234,10 +234,10 @@ func (o *old) bring(l *line, last wire.Zxid) {
 		l.tell(peermsg.PacketTrunc, common, nil)
 	}
 	for i := from; i < len(o.log); i++ {
-		if i < known || l.votes {
+		if i < knownBug || l.votes {
 			l.tell(peermsg.PacketProposal, o.log[i].Zxid, &o.log[i])
 		}
-		if i < known {
+		if i < knownBug {
 			l.tell(peermsg.PacketCommit, o.log[i].Zxid, nil)
 		}
 	}
@@ -246,13 +246,13 @@ func (o *old) bring(l *line, last wire.Zxid) {
 }
 
 // admit sends UPTODATE once a quorum has the leader's history.
-func (o *old) admit() {
-	if !o.backed && o.count(func(l *line) bool { return l.votes && l.ready }) >= quorumOfHeirs {
+func (o *apacheEnsemble) admit() {
+	if !o.backed && o.count(func(l *apacheConn) bool { return l.votes && l.ready }) >= newServerQuorum {
 		o.backed, o.done = true, o.inherited
 	}
 	for _, l := range o.lines {
-		if o.backed && l.ready && !l.told {
-			l.told = true
+		if o.backed && l.ready && !l.maxSummaryEvents {
+			l.maxSummaryEvents = true
 			l.tell(peermsg.PacketUpToDate, 0, nil)
 		}
 	}
@@ -262,15 +262,15 @@ func (o *old) admit() {
 }
 
 // asked handles a request that a new server has forwarded.
-func (o *old) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
+func (o *apacheEnsemble) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	r := schema.Record{Session: session, Cxid: cxid}
 	switch {
 	case !o.backed || o.pending() >= 0:
 	case op == wire.OpCreateSession:
 		o.propose(r, &wire.CreateSession{Timeout: apache.MarkerTimeout, Password: make([]byte, wire.PasswordSize)}, nil)
 	case op == wire.OpReconfig:
-		f, servers := schema.Failure{Codes: []wire.ErrorCode{wire.NewConfigNoQuorum}}, []wire.ServerID(nil)
-		if o.count(func(l *line) bool { return l.votes && l.told }) >= quorumOfHeirs {
+		f, servers := schema.FailedWrite{Codes: []wire.ErrorCode{wire.NewConfigNoQuorum}}, []wire.ServerID(nil)
+		if o.count(func(l *apacheConn) bool { return l.votes && l.maxSummaryEvents }) >= newServerQuorum {
 			f.Codes[0], servers = wire.OK, o.w.successors()
 		}
 		r.Op, r.Body = wire.OpError, f.Bytes()
@@ -279,9 +279,9 @@ func (o *old) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 }
 
 // carry calls f at one end of the connection, after everything that was sent earlier.
-func (l *line) carry(side int, f func()) {
+func (l *apacheConn) carry(side int, f func()) {
 	w := l.n.w
-	l.free[side] = max(l.free[side], w.now+w.upTo(w.params.lag))
+	l.free[side] = max(l.free[side], w.now+w.randUpTo(w.params.lag))
 	w.at(l.free[side], func() {
 		if !l.closed {
 			f()
@@ -290,19 +290,19 @@ func (l *line) carry(side int, f func()) {
 }
 
 // tell sends a packet to the server.
-func (l *line) tell(k peermsg.PacketKind, z wire.Zxid, t *peermsg.Relayed) {
+func (l *apacheConn) tell(k peermsg.PacketKind, z wire.Zxid, t *peermsg.ApacheTxn) {
 	h := apache.Received{Packet: &peermsg.Packet{Kind: k, Zxid: z}}
 	if t != nil {
 		own := *t
 		h.Txn = &own
 	}
-	l.carry(1, func() { l.n.do(l.inc, func() { l.n.hears(l, h) }) })
+	l.carry(1, func() { l.n.do(l.inc, func() { l.n.receiveFromOld(l, h) }) })
 }
 
 // hangUp closes the connection.
-func (l *line) hangUp() {
+func (l *apacheConn) hangUp() {
 	if !l.closed {
 		l.closed = true
-		l.n.do(l.inc, func() { l.n.losesOld(l) })
+		l.n.do(l.inc, func() { l.n.oldLeaderLost(l) })
 	}
 }

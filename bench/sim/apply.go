@@ -14,7 +14,7 @@ import (
 
 // apply applies a record, and answers the clients and probes that wait for it.
 func (n *node) apply(r *schema.Record) {
-	r = n.byProgram(r)
+	r = n.asSeenByBinary(r)
 	out := n.applyInSlices(n.w.o.Mutation.applied(n, r))
 	if out.Panic != nil {
 		n.w.fail(Soundness, "%v: evaluating %v: %v", n, r.Zxid, out.Panic)
@@ -37,9 +37,9 @@ func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 	if r.Zxid%2 == 0 {
 		return n.responder.Apply(r)
 	}
-	n.responder.Begin(r, 1)
+	n.responder.BeginChunkedApply(r, 1)
 	for {
-		out, done := n.responder.Continue()
+		out, done := n.responder.RunNextChunk()
 		if done {
 			return out
 		}
@@ -53,7 +53,7 @@ func (n *node) applyInSlices(r *schema.Record) znode.Outcome {
 
 // tellDigest answers a leader's digest request once its zxid has been applied.
 func (n *node) tellDigest(z wire.Zxid) {
-	if z > n.tree.Applied() {
+	if z > n.tree.AppliedZxid() {
 		n.probed = append(n.probed, z)
 		return
 	}
@@ -64,8 +64,8 @@ func (n *node) tellDigest(z wire.Zxid) {
 
 // probe starts a comparison of tree digests, if this server is the leader.
 func (n *node) probe() {
-	if n.leader != nil && n.sessions.HasBegun() && n.w.o.Mutation != NeverCompare {
-		n.step(zab.OwnDigest{Zxid: n.tree.Applied(), Value: n.tree.Digest()})
+	if n.leader != nil && n.sessions.HasBegun() && n.w.o.Mutation != NeverCompareDigests {
+		n.step(zab.OwnDigest{Zxid: n.tree.AppliedZxid(), Value: n.tree.Digest()})
 	}
 }
 
@@ -73,37 +73,37 @@ func (n *node) probe() {
 func (n *node) corruptTree() {
 	n.tracef("has a damaged tree")
 	n.corrupt = true
-	last := &schema.Record{Zxid: n.tree.Applied(), ClusterVersion: n.tree.ClusterVersion()}
+	last := &schema.Record{Zxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion()}
 	corrupted := copyAt(n.tree, last.Zxid-1)
-	corrupted.Perform(last, &znode.Txn{Changes: []znode.Change{{Kind: znode.Put, Path: "/zookeeper/quota",
+	corrupted.ApplyTxn(last, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangePut, Path: "/zookeeper/quota",
 		Node: &schema.Znode{Data: []byte("spoilt"), ACL: &wire.OpenACL}}}}, nil)
 	*n.tree = *corrupted // overwrite in place, because the responder holds a pointer to the tree
 }
 
 // transfer sends a snapshot of the current tree to a learner, in several chunks.
 func (n *node) transfer(f zab.SendSnapshot) {
-	s := &state{tree: clone(n.tree), zxid: n.tree.Applied(), index: n.index, last: n.delivered}
+	s := &state{tree: clone(n.tree), zxid: n.tree.AppliedZxid(), index: n.index, last: n.delivered}
 	n.tracef("sends its state at %v to %d", s.zxid, f.Peer)
-	n.w.tell("server %d gets the whole state of server %d, at %v", f.Peer, n.id, s.zxid)
-	n.w.chain.states[f.Join] = s
-	n.send(f.Peer, &peermsg.TransferBegin{JoinID: f.Join, Zxid: s.zxid, Digest: s.tree.Digest()})
-	term, pieces := n.term, 1+n.w.rnd.IntN(5)
+	n.w.summarize("server %d gets the whole state of server %d, at %v", f.Peer, n.id, s.zxid)
+	n.w.chain.states[f.JoinID] = s
+	n.send(f.Peer, &peermsg.SnapshotBegin{JoinID: f.JoinID, Zxid: s.zxid, Digest: s.tree.Digest()})
+	term, pieces := n.roleID, 1+n.w.rnd.IntN(5)
 	var next func()
 	next = func() {
-		if n.term != term {
+		if n.roleID != term {
 			return
 		}
 		pieces--
-		n.send(f.Peer, &peermsg.TransferChunk{JoinID: f.Join, Last: pieces == 0})
+		n.send(f.Peer, &peermsg.SnapshotChunk{JoinID: f.JoinID, Last: pieces == 0})
 		if pieces > 0 {
-			n.after(n.w.upTo(100*time.Millisecond), next)
+			n.after(n.w.randUpTo(100*time.Millisecond), next)
 		}
 	}
-	n.after(n.w.upTo(100*time.Millisecond), next)
+	n.after(n.w.randUpTo(100*time.Millisecond), next)
 }
 
 // stateReceived stores a snapshot once all chunks have arrived, and restarts the server from it.
-func (n *node) stateReceived(m *peermsg.TransferChunk) {
+func (n *node) stateReceived(m *peermsg.SnapshotChunk) {
 	if !n.receiving || m.JoinID != n.join {
 		return
 	}
@@ -112,7 +112,7 @@ func (n *node) stateReceived(m *peermsg.TransferChunk) {
 		return
 	}
 	n.receiving = false
-	n.keepAside()
+	n.saveReplacedData()
 	n.disk.ask(operation{kind: replacing, state: n.w.chain.states[m.JoinID]})
 }
 
@@ -124,7 +124,7 @@ func (n *node) checkpoint() {
 }
 
 // clone returns a copy of a tree.
-func clone(t *znode.Tree) *znode.Tree { return copyAt(t, t.Applied()) }
+func clone(t *znode.Tree) *znode.Tree { return copyAt(t, t.AppliedZxid()) }
 
 // copyAt returns a copy of a tree with another last zxid.
 func copyAt(t *znode.Tree, z wire.Zxid) *znode.Tree {

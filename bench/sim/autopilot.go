@@ -18,24 +18,24 @@ import (
 
 // This file drives autopilot.Autopilot and bootstrap.MemberState for the members of a self-managed ensemble.
 
-// placed is the in-memory state of a self-managed member.
-type placed struct {
-	autopilot *autopilot.Autopilot
-	keptFor   int             // the term for which the autopilot was created
-	wanted    serverlist.List // the last membership that the autopilot proposed
-	leaving   bool            // this process has asked to leave
+// memberRuntime is the in-memory state of a self-managed member.
+type memberRuntime struct {
+	autopilot     *autopilot.Autopilot
+	autopilotTerm int                   // the term for which the autopilot was created
+	wanted        serverlist.Membership // the last membership that the autopilot proposed
+	leaving       bool                  // this process has asked to leave
 	locating
 }
 
 // list returns the server's membership and its version: see config.
-func (n *node) list() (serverlist.List, wire.Zxid) {
+func (n *node) list() (serverlist.Membership, wire.Zxid) {
 	c, version := n.config()
 	return c.list, version
 }
 
 // runsAutopilot reports whether the server leads, and has an autopilot.
 func (n *node) runsAutopilot() bool {
-	return n.leader != nil && n.autopilot != nil && n.keptFor == n.term
+	return n.leader != nil && n.autopilot != nil && n.autopilotTerm == n.roleID
 }
 
 // runAutopilot proposes the autopilot's next change, if this server is the leader.
@@ -44,93 +44,93 @@ func (n *node) runAutopilot() {
 		return
 	}
 	if !n.runsAutopilot() {
-		n.keptFor, n.wanted = n.term, serverlist.List{}
+		n.autopilotTerm, n.wanted = n.roleID, serverlist.Membership{}
 		n.autopilot = autopilot.New(autopilot.Options{Self: n.id, StabilizationTime: time.Second, BatchWindow: 200 * time.Millisecond, ReplaceAfter: 2 * time.Second})
 	}
 	c := n.autopilot.Reconcile(n.view())
 	if c == nil {
 		return
 	}
-	n.tracef("changes the list: %s", c.Why)
-	n.w.tell("server %d changes the list: %s", n.id, c.Why)
+	n.tracef("changes the list: %s", c.Reason)
+	n.w.summarize("server %d changes the list: %s", n.id, c.Reason)
 	_, version := n.list()
-	q := c.Request(version)
+	q := c.ReconfigRequest(version)
 	n.wanted = n.w.parse(q.NewMembers)
 	n.order([]schema.Record{sessions.NewRequest(0, 0, q)})
 	n.w.maybeCrash(n)
 }
 
 // view returns the leader's view for the autopilot.
-func (n *node) view() autopilot.View {
+func (n *node) view() autopilot.LeaderView {
 	c, version := n.config()
-	v, progress := autopilot.View{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), Last: c.list.LastID, Fresh: !n.w.o.Mutation.final(version, n.leader.Committed())}, n.leader.Stats().Progress
+	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), LastID: c.list.LastID, NotFinal: !n.w.o.Mutation.final(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
 	for i, s := range c.list.Servers {
-		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, Server: c.endpoints[i]}.WithProgress(n.id, progress))
-		v.Last = max(v.Last, s.ID)
+		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: c.endpoints[i]}.WithProgress(n.id, progress))
+		v.LastID = max(v.LastID, s.ID)
 	}
-	v.Moves, v.Unrecorded = n.moves, n.disk.restore.ID != "" && version == 0
+	v.AddressChanges, v.MembershipNotLogged = n.moves, n.disk.restore.ID != "" && version == 0
 	if !n.leader.Serving() {
-		v.Busy = "the leader does not serve yet"
+		v.BlockedReason = "the leader does not serve yet"
 	}
 	return v
 }
 
-// judgeOwn validates a reconfig request of the autopilot, as the tree does in a real server.
-func (n *node) judgeOwn(q *wire.Reconfig) zab.ServersChecked {
+// validateAutopilotReconfig validates a reconfig request of the autopilot, as the tree does in a real server.
+func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated {
 	list, version := n.list()
-	v := zab.ServersChecked{ChangeServers: schema.ChangeServers{From: list.String()}}
+	v := zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: list.String()}}
 	if !config.MatchesConfigVersion(q.ConfigID, version) {
 		v.Err = wire.BadVersion
 		return v
 	}
 	var err error
-	if v.To, err = serverlist.Reconfigure(v.From, q, serverlist.Rules{AssignsIDs: true}); err != nil {
-		n.w.fail(Members, "%v asks for a list that is refused: %v", n, err)
+	if v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsIDs: true}); err != nil {
+		n.w.fail(MembershipSafety, "%v asks for a list that is refused: %v", n, err)
 	}
 	return v
 }
 
-// notePlace updates the membership file after a disk write's delay.
-func (n *node) notePlace(serves bool, servedFor time.Duration) {
+// storeMemberState updates the membership file after a disk write's delay.
+func (n *node) storeMemberState(serves bool, servedFor time.Duration) {
 	if !n.managed || n.standalone {
 		return
 	}
-	if n.w.o.Mutation == ForgetLeaving {
+	if n.w.o.Mutation == ForgetLeaveRequest {
 		servedFor = bootstrap.LeaveExpiry
 	}
-	n.after(n.w.upTo(2*n.w.params.disk), func() {
+	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
 		c, version := n.config()
-		if n.disk.place.Observe(bootstrap.Observation{Servers: c.text, Listed: slices.Contains(c.quorum.All(), n.id),
-			Final: serves && n.w.o.Mutation.final(version, n.tree.Applied()), ServedFor: servedFor, Leaving: n.leaving}) {
-			n.startAgain()
+		if n.disk.memberState.Observe(bootstrap.Observation{Servers: c.text, InMembership: slices.Contains(c.quorum.AllServers(), n.id),
+			Final: serves && n.w.o.Mutation.final(version, n.tree.AppliedZxid()), ServedFor: servedFor, Leaving: n.leaving}) {
+			n.restart()
 		}
 	})
 }
 
-// stay is called when the server starts serving. It keeps the membership file current while a request to leave is open.
-func (n *node) stay() {
-	term, since := n.term, n.now()
+// trackPendingLeave is called when the server starts serving. It keeps the membership file current while a request to leave is open.
+func (n *node) trackPendingLeave() {
+	term, since := n.roleID, n.now()
 	var again func()
 	again = func() {
-		if n.term == term && n.disk.place.Leaving {
-			n.notePlace(true, n.now()-since)
+		if n.roleID == term && n.disk.memberState.Leaving {
+			n.storeMemberState(true, n.now()-since)
 			n.after(500*time.Millisecond, again)
 		}
 	}
-	n.notePlace(true, 0)
+	n.storeMemberState(true, 0)
 	again()
 }
 
 // leave asks the leader to remove this server, retries until it has, and then calls left.
 func (n *node) leave(left func()) {
 	n.leaving = true
-	n.disk.place.RequestLeave()
-	n.question(n.leaderAddress(), peermsg.NodeInfo{Request: peermsg.RequestLeave, ID: n.id}, func(c *peermsg.NodeInfo) {
+	n.disk.memberState.RequestLeave()
+	n.exchangeNodeInfo(n.leaderAddress(), peermsg.NodeInfo{Request: peermsg.RequestLeave, ID: n.id}, func(c *peermsg.NodeInfo) {
 		if c != nil && c.AssignedID != 0 {
-			n.disk.place.ConfirmLeave()
+			n.disk.memberState.ConfirmLeave()
 			left()
 			return
 		}
-		n.after(askPause, func() { n.leave(left) })
+		n.after(retryPause, func() { n.leave(left) })
 	})
 }

@@ -18,8 +18,8 @@ import (
 // id is 0.
 
 const (
-	askPause = 250 * time.Millisecond // between two attempts of a request
-	askLimit = 500 * time.Millisecond // timeout of a probe
+	retryPause      = 250 * time.Millisecond // between two attempts of a request
+	exchangeTimeout = 500 * time.Millisecond // timeout of a probe
 )
 
 // bootstrapState is the state of a self-managed server that is not a member yet.
@@ -53,44 +53,44 @@ func (n *node) discoveryAddresses() []string {
 	case n.w.now < n.staleUntil:
 		return []string{n.address()}
 	}
-	return n.w.named
+	return n.w.dnsRecords
 }
 
-// place returns the server's server.N line, without id and role.
-func (n *node) place() string { return n.address() + ":3888;0.0.0.0:2181" }
+// serverLine returns the server's server.N line, without id and role.
+func (n *node) serverLine() string { return n.address() + ":3888;0.0.0.0:2181" }
 
-// readPlace loads the server's id and membership from its disk. A server that is not a member gets a bootstrapper
+// loadMemberState loads the server's id and membership from its disk. A server that is not a member gets a bootstrapper
 // instead.
-func (n *node) readPlace() {
-	w, p := n.w, &n.disk.place
-	if n.bootstrapper, n.placed = nil, (placed{}); n.standalone || !n.managed && w.operating != nil && !n.isClone {
+func (n *node) loadMemberState() {
+	w, p := n.w, &n.disk.memberState
+	if n.bootstrapper, n.memberRuntime = nil, (memberRuntime{}); n.standalone || !n.managed && w.operating != nil && !n.isClone {
 		n.id = wire.ServerID(n.host)
 	}
 	if !n.managed || n.standalone {
 		return
 	}
-	if p.Number != 0 && (!p.HasLeft || n.trusted) {
-		n.id, n.file = p.Number, w.parse(p.Servers).Quorum()
+	if p.ServerID != 0 && (!p.HasLeft || n.trusted) {
+		n.id, n.file = p.ServerID, w.parse(p.Config).Quorum()
 		n.startLocating()
 		return
 	}
-	if p.Disk == "" {
-		p.Disk = fmt.Sprintf("disk-%x", w.rnd.Uint32())
+	if p.DiskID == "" {
+		p.DiskID = fmt.Sprintf("disk-%x", w.rnd.Uint32())
 	}
 	last, _ := n.disk.log.last()
-	info := peermsg.NodeInfo{ProcessID: n.process(), Size: n.size, HasData: last != 0 && !p.HasLeft}
+	info := peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: n.size, HasData: last != 0 && !p.HasLeft}
 	if n.onlyRestored() && !p.HasLeft {
 		info.HasData, info.Imported, info.Restore = false, true, n.disk.restore
 	}
-	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trusted || w.o.Mutation == KeepNumber)
+	n.id, n.bootstrapper = 0, p.Bootstrapper(info, n.trusted || w.o.Mutation == WipedServerKeepsID)
 	n.info, n.callers, n.listenUntil = n.bootstrapper.NodeInfo(), nil, n.now()+lifecycle.ListenTime(probeInterval)
 }
 
-func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.at) }
+func (n *node) process() uint64 { return uint64(n.inc)<<8 | uint64(n.slot) }
 
 // round resolves ensemble.servers, and probes all addresses.
 func (n *node) round() {
-	r := bootstrap.Round{Server: n.place(), Listening: n.now() < n.listenUntil}
+	r := bootstrap.DiscoveryRound{ServerLine: n.serverLine(), AwaitingProbes: n.now() < n.listenUntil}
 	addresses, ok := n.w.lookUp(n.discoveryAddresses())
 	seeds := len(addresses)
 	addresses = slices.Concat(addresses, n.callers)
@@ -98,10 +98,10 @@ func (n *node) round() {
 		r.DiscoveryError = "no answer"
 	}
 	if len(addresses) == 0 {
-		n.after(n.w.upTo(askLimit), func() { n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r))) })
+		n.after(n.w.randUpTo(exchangeTimeout), func() { n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r))) })
 	}
 	for i, address := range addresses {
-		n.question(address, n.info, func(c *peermsg.NodeInfo) {
+		n.exchangeNodeInfo(address, n.info, func(c *peermsg.NodeInfo) {
 			if r.Answers = append(r.Answers, bootstrap.Answer{Address: address, NodeInfo: c, FromCaller: i >= seeds}); len(r.Answers) == len(addresses) {
 				n.decide(n.bootstrapper.Step(n.w.o.Mutation.round(n, r)))
 			}
@@ -112,43 +112,43 @@ func (n *node) round() {
 // decide performs a step of the bootstrap, by the same driver as a real server.
 func (n *node) decide(step bootstrap.Step) {
 	n.tracef("at %s: %T%+v", n.address(), step, step)
-	bootstrap.Perform(n.bootstrapper, &n.disk.place, n, step)
+	bootstrap.Perform(n.bootstrapper, &n.disk.memberState, n, step)
 }
 
-// Store implements bootstrap.Host. The state is durable at once, but the server may crash before it announces it.
-func (n *node) Store() { n.w.maybeCrash(n) }
+// PersistState implements bootstrap.Host. The state is durable at once, but the server may crash before it announces it.
+func (n *node) PersistState() { n.w.maybeCrash(n) }
 
 // Join implements bootstrap.Host.
 func (n *node) Join(leader string, info peermsg.NodeInfo) {
 	n.info = info
-	n.question(leader, info, func(c *peermsg.NodeInfo) { n.decide(n.bootstrapper.JoinAnswered(leader, c, "")) })
+	n.exchangeNodeInfo(leader, info, func(c *peermsg.NodeInfo) { n.decide(n.bootstrapper.JoinAnswered(leader, c, "")) })
 }
 
 // Restart implements bootstrap.Host.
 func (n *node) Restart(b bootstrap.BecomeMember) {
-	n.w.checkNumber(n, b)
-	n.after(n.w.upTo(2*n.w.params.disk), n.startAgain)
+	n.w.checkServerID(n, b)
+	n.after(n.w.randUpTo(2*n.w.params.disk), n.restart)
 }
 
-// Report implements bootstrap.Host.
-func (n *node) Report(w bootstrap.Wait) { n.waiting = w }
+// ReportWait implements bootstrap.Host.
+func (n *node) ReportWait(w bootstrap.Wait) { n.waiting = w }
 
 // NextRound implements bootstrap.Host.
 func (n *node) NextRound(pause time.Duration) {
-	n.after(pause+n.w.upTo(2*n.w.params.disk), func() {
+	n.after(pause+n.w.randUpTo(2*n.w.params.disk), func() {
 		n.info = n.bootstrapper.NodeInfo()
 		n.round()
 	})
 }
 
-// startAgain restarts the server.
-func (n *node) startAgain() {
+// restart restarts the server.
+func (n *node) restart() {
 	n.crash(false)
 	n.boot()
 }
 
-// question sends a NodeInfo to an address. answered receives the answer, or nil on a timeout.
-func (n *node) question(address string, info peermsg.NodeInfo, answered func(*peermsg.NodeInfo)) {
+// exchangeNodeInfo sends a NodeInfo to an address. answered receives the answer, or nil on a timeout.
+func (n *node) exchangeNodeInfo(address string, info peermsg.NodeInfo, answered func(*peermsg.NodeInfo)) {
 	w, inc, over := n.w, n.inc, false
 	end := func(c *peermsg.NodeInfo) {
 		if !over {
@@ -156,17 +156,17 @@ func (n *node) question(address string, info peermsg.NodeInfo, answered func(*pe
 			answered(c)
 		}
 	}
-	n.after(askLimit, func() { end(nil) })
+	n.after(exchangeTimeout, func() { end(nil) })
 	to := w.nodeAt(address)
 	if to == nil || !to.managed {
 		return
 	}
-	w.after(w.upTo(2*w.params.lag), func() {
-		if !to.answers() || to.standalone || to != n && w.pairOf(n, to).blocked != [2]int{} {
+	w.after(w.randUpTo(2*w.params.lag), func() {
+		if !to.acceptsConnections() || to.standalone || to != n && w.pairOf(n, to).blocked != [2]int{} {
 			return
 		}
-		c := to.answer(info, n.inc == inc && n.answers())
-		w.after(w.upTo(2*w.params.lag), func() { n.do(inc, func() { end(&c) }) })
+		c := to.answer(info, n.inc == inc && n.acceptsConnections())
+		w.after(w.randUpTo(2*w.params.lag), func() { n.do(inc, func() { end(&c) }) })
 	})
 }
 
@@ -178,7 +178,7 @@ func (n *node) answer(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	}
 	c := n.memberInfo()
 	if q.Request != "" && confirmed && n.runsAutopilot() {
-		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, Disk: q.DiskID, Server: q.Server, ID: q.ID}, n.view())
+		c.AssignedID, c.PendingReason = n.autopilot.HandleRequest(membership.Request{Kind: q.Request, DiskID: q.DiskID, ServerLine: q.ServerLine, ID: q.ID}, n.view())
 	}
 	return c
 }
@@ -192,25 +192,25 @@ func (n *node) leaderAddress() string {
 	return ""
 }
 
-// checkNumber checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does not
+// checkServerID checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does not
 // count.
-func (w *world) checkNumber(n *node, b bootstrap.BecomeMember) {
+func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 	if w.operating != nil {
 		w.checkBootstrap(n, b)
 		return
 	}
-	disk := n.disk.place.Disk
-	w.tell("the server at %s gets number %d of %s", n.address(), b.Number, strings.ReplaceAll(w.parse(b.Servers).Quorum().Rule(), "\n", " "))
+	disk := n.disk.memberState.DiskID
+	w.summarize("the server at %s gets number %d of %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).Quorum().QuorumRuleText(), "\n", " "))
 	if len(w.chain.links) == 0 && b.InitialCluster != "" {
-		w.current = w.parse(b.Servers).Quorum()
+		w.current = w.parse(b.Membership).Quorum()
 		for id := range w.disks {
-			if number, _ := b.InitialCluster.Number(w.disks[id]); number != id {
+			if number, _ := b.InitialCluster.IDOf(w.disks[id]); number != id {
 				delete(w.disks, id)
 			}
 		}
 	}
-	if other := w.disks[b.Number]; other != "" && other != disk {
-		w.fail(Members, "the server at %s gets number %d, which another disk has had", n.address(), b.Number)
+	if other := w.disks[b.ID]; other != "" && other != disk {
+		w.fail(MembershipSafety, "the server at %s gets number %d, which another disk has had", n.address(), b.ID)
 	}
-	w.disks[b.Number], w.numbered[b.Number] = disk, n
+	w.disks[b.ID], w.byID[b.ID] = disk, n
 }

@@ -18,30 +18,30 @@ const (
 	PrimaryIntegrity   Check = "primary integrity"
 	PrefixConsistency  Check = "prefix consistency"
 
-	OneLeader       Check = "one leader"
-	Durability      Check = "durability"
-	Synchronization Check = "synchronization"
-	EqualTrees      Check = "equal trees"
-	Linearizability Check = "linearizability"
-	Requests        Check = "requests"
-	Sessions        Check = "sessions"
-	Events          Check = "events"
-	Versions        Check = "versions"
-	Members         Check = "members"
-	Progress        Check = "progress"
-	Soundness       Check = "soundness"
+	OneLeader        Check = "one leader"
+	Durability       Check = "durability"
+	Synchronization  Check = "synchronization"
+	EqualTrees       Check = "equal trees"
+	Linearizability  Check = "linearizability"
+	RequestSemantics Check = "requests"
+	SessionSemantics Check = "sessions"
+	WatchSemantics   Check = "events"
+	ClusterVersions  Check = "versions"
+	MembershipSafety Check = "members"
+	Progress         Check = "progress"
+	Soundness        Check = "soundness"
 
-	OneGroup       Check = "one writable group"
-	Bootstrap      Check = "bootstrap"
-	SameTree       Check = "same tree"
-	LastCopy       Check = "last copy"
-	IntactMajority Check = "intact majority"
-	Remedy         Check = "remedy"
+	OneWritableGroup Check = "one writable group"
+	Bootstrap        Check = "bootstrap"
+	SameTree         Check = "same tree"
+	LastCopyKept     Check = "last copy"
+	IntactMajority   Check = "intact majority"
+	RemediesWork     Check = "remedy"
 )
 
-// Holds states each invariant. The first ones are Zab's properties (Junqueira, Reed, Serafini, DSN'11; prefix
+// Invariants states each invariant. The first ones are Zab's properties (Junqueira, Reed, Serafini, DSN'11; prefix
 // consistency is from the protocol's TLA+ specification).
-var Holds = []struct {
+var Invariants = []struct {
 	Check Check
 	What  string
 }{
@@ -58,27 +58,27 @@ var Holds = []struct {
 	{Synchronization, "a server that joins a leader has that leader's history, and no other"},
 	{EqualTrees, "servers that have delivered the same records have equal trees"},
 	{Linearizability, "writes, and reads behind a sync, have an order that explains all answers"},
-	{Requests, "the requests of a session are carried out in the order in which it has sent them, and answered once"},
-	{Sessions, "a session lives as long as its client, and not much longer"},
-	{Events, "a client that watches a znode is told of a change before an answer shows it"},
-	{Versions, "servers of different versions understand each other, and evaluate records alike"},
-	{Members, "among servers without a list, a number belongs to one disk for good; in the end all are in the list, and an odd number votes"},
+	{RequestSemantics, "the requests of a session are carried out in the order in which it has sent them, and answered once"},
+	{SessionSemantics, "a session lives as long as its client, and not much longer"},
+	{WatchSemantics, "a client that watches a znode is told of a change before an answer shows it"},
+	{ClusterVersions, "servers of different versions understand each other, and evaluate records alike"},
+	{MembershipSafety, "among servers without a list, a number belongs to one disk for good; in the end all are in the list, and an odd number votes"},
 	{Progress, "once all faults are over, all servers serve, and end up with equal trees"},
 	{Soundness, "nothing panics, and what servers write can be read"},
 
-	{OneGroup, "of two groups that know of each other, at most one accepts writes ten seconds after the network has healed"},
+	{OneWritableGroup, "of two groups that know of each other, at most one accepts writes ten seconds after the network has healed"},
 	{Bootstrap, "no server bootstraps an ensemble while its discovery names a member of another, or such a member calls it"},
 	{SameTree, "a follower serves nothing that its leader does not have, whatever ran on its disk before"},
-	{LastCopy, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
+	{LastCopyKept, "neither a server nor a remedy deletes the last copy of an acknowledged write"},
 	{IntactMajority, "a majority that no mistake has touched serves its data again without an operator"},
-	{Remedy, "the remedies that waiting servers name, carried out literally, lead to a serving ensemble with the intact majority's data"},
+	{RemediesWork, "the remedies that waiting servers name, carried out literally, lead to a serving ensemble with the intact majority's data"},
 }
 
 // Failure is the error of a run that violates an invariant.
 type Failure struct {
-	At     time.Duration
-	Checks []Check // those that have failed in the same event
-	What   string  // the message of the first one
+	At      time.Duration
+	Checks  []Check // those that have failed in the same event
+	Message string  // the message of the first one
 }
 
-func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.What, f.Checks) }
+func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.Message, f.Checks) }

@@ -43,12 +43,12 @@ const (
 // tries servers that implement them but do not announce them yet.
 func (c *client) askKeeper() {
 	w := c.w
-	if c.features == notQueried || c.features == absent && (c.conn.n.program < schema.ClusterVersionKeeper || w.odds(2)) {
+	if c.features == notQueried || c.features == absent && (c.conn.n.maxVersion < schema.ClusterVersionKeeper || w.oneIn(2)) {
 		c.features = absent
 		c.ask(op{kind: gettingFeatures, path: znode.FeaturesPath, request: &wire.GetData{Path: znode.FeaturesPath}})
 		return
 	}
-	if c.onlyReads || w.odds(2) {
+	if c.onlyReads || w.oneIn(2) {
 		reads := []wire.Request{&wire.ListChildren{Path: subtree, Kind: wire.PersistentChildren}, &wire.ListRecursive{Path: subtree, Limit: 10},
 			&wire.ListChildren{Path: subtree, More: true, Stats: true, Data: true}}
 		if c.features == announced { // until the features are announced, multiRead has ZooKeeper's format
@@ -103,8 +103,8 @@ func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
 	return wire.OK, value
 }
 
-// checkBuilt compares the result of a Keeper write with the model, when the first server applies it.
-func (w *world) checkBuilt(r *schema.Record, out znode.Outcome) {
+// checkKeeperWrite compares the result of a Keeper write with the model, when the first server applies it.
+func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 	q, err := wire.DecodeRequest(r.Op, r.Body)
 	if err != nil {
 		w.fail(Soundness, "%v: %v", r.Zxid, err)
@@ -120,13 +120,13 @@ func (w *world) checkBuilt(r *schema.Record, out znode.Outcome) {
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
 	case r.ClusterVersion < schema.ClusterVersionKeeper && got == wire.OK:
-		w.fail(Versions, "%v %v is carried out, and has cluster version %d", r.Zxid, r.Op, r.ClusterVersion)
+		w.fail(ClusterVersions, "%v %v is carried out, and has cluster version %d", r.Zxid, r.Op, r.ClusterVersion)
 	case r.ClusterVersion < schema.ClusterVersionKeeper:
-		w.result.Early++
+		w.result.EarlyKeeperWrites++
 	case got != want:
 		w.fail(Linearizability, "%v %v comes to %v, want %v", r.Zxid, r.Op, got, want)
 	default:
-		w.result.Built++
+		w.result.KeeperWrites++
 		w.chain.subtree = append(w.chain.subtree, subtreeAt{r.Zxid, value})
 	}
 }
@@ -137,7 +137,7 @@ func (c *client) keeperAnswered(o *op, a *answer) {
 	case o.kind == gettingFeatures && a.err == wire.OK:
 		c.features = announced
 	case o.kind == building && o.announced && a.err == wire.Unimplemented:
-		c.w.fail(Versions, "client %d is refused %v, which its server has announced", c.id, o.request.Op())
+		c.w.fail(ClusterVersions, "client %d is refused %v, which its server has announced", c.id, o.request.Op())
 	case o.kind == listing:
 		results := []wire.Result{{Err: a.err, Body: a.body}}
 		if all, ok := a.body.(*wire.MultiReadReply); ok {

@@ -19,7 +19,7 @@ type op struct {
 	request   wire.Request
 	watch     bool  // a read that sets a watch
 	announced bool  // the server's feature flags include Keeper's operations
-	known     int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
+	knownBug  int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
 }
 
 func (o op) String() string { return fmt.Sprintf("%d: %v %s", o.xid, o.kind, o.path) }
@@ -50,7 +50,7 @@ func (o *op) frame(w *world) connection.Frame {
 	}
 	var e wire.Encoder
 	e.EncodeRequest(o.request)
-	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, Large: w.odds(8)}
+	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, IsLarge: w.oneIn(8)}
 }
 
 // answer is a reply, as the checks need it.
@@ -95,8 +95,8 @@ type client struct {
 
 func newClient(w *world, id int) *client {
 	least := 300 + 12*int(w.params.lag/time.Millisecond)
-	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))), onlyReads: w.odds(3) || id >= w.params.writers, acceptsReadOnly: w.odds(2), saw: make(map[*register]int32)}
-	w.after(w.upTo(500*time.Millisecond), c.wake)
+	c := &client{w: w, id: id, timeout: int32(least + w.rnd.IntN(pick(w, []int{400, 3000}))), onlyReads: w.oneIn(3) || id >= w.params.writers, acceptsReadOnly: w.oneIn(2), saw: make(map[*register]int32)}
+	w.after(w.randUpTo(500*time.Millisecond), c.wake)
 	return c
 }
 
@@ -114,7 +114,7 @@ func (c *client) wake() {
 	if c.finished {
 		return
 	}
-	w.after(w.upTo(2*w.params.think), c.wake)
+	w.after(w.randUpTo(2*w.params.think), c.wake)
 	switch {
 	case w.now < c.silent:
 	case c.conn == nil:
@@ -124,7 +124,7 @@ func (c *client) wake() {
 		c.connect(pick(w, w.nodes))
 	case !c.ready:
 	case c.resting:
-		c.rest()
+		c.keepAliveOrClose()
 	default:
 		c.work()
 	}
@@ -134,18 +134,18 @@ func (c *client) wake() {
 // connections.
 func (c *client) connect(n *node) {
 	w := c.w
-	if !n.answers() {
+	if !n.acceptsConnections() {
 		return
 	}
 	w.conns++
 	c.conn = newConn(n, w.conns, c)
 	c.watched, c.features = make(map[*register]int32), notQueried
-	if w.odds(4) || w.params.moving {
-		c.conn.slow = w.upTo(pick(w, []time.Duration{300, 1500}) * time.Millisecond)
+	if w.oneIn(4) || w.params.moving {
+		c.conn.slow = w.randUpTo(pick(w, []time.Duration{300, 1500}) * time.Millisecond)
 	}
 	if l := w.chain.sessions[c.session]; l != nil {
 		c.conn.floor = l.latest
-		if c.timeout < 8000 && w.odds(8) { // a client may ask for another timeout when it resumes its session
+		if c.timeout < 8000 && w.oneIn(8) { // a client may ask for another timeout when it resumes its session
 			c.timeout *= 2
 		}
 	}
@@ -159,18 +159,18 @@ func (c *client) connect(n *node) {
 // abandon drops the connection. Requests in flight may still reach the server, which may or may not see the close.
 func (c *client) abandon() {
 	c.tracef("abandons its connection")
-	if k := c.conn; c.w.odds(2) {
+	if k := c.conn; c.w.oneIn(2) {
 		k.toServerDo(k.hungUp)
 	}
 	c.conn, c.open = nil, nil
-	c.w.result.Moved++
+	c.w.result.AbandonedConnections++
 }
 
-// welcome handles the connect response. id is 0 if the session has expired.
-func (c *client) welcome(id wire.SessionID, readOnly bool) {
+// connected handles the connect response. id is 0 if the session has expired.
+func (c *client) connected(id wire.SessionID, readOnly bool) {
 	c.readOnly = readOnly
 	if id == 0 {
-		c.w.checkGone(c)
+		c.w.checkSessionExpired(c)
 		c.endSession()
 		return
 	}
@@ -205,7 +205,7 @@ func (c *client) work() {
 		return
 	}
 	switch n := w.rnd.IntN(40); {
-	case n > 2 && w.params.keeper && w.odds(2):
+	case n > 2 && w.params.keeper && w.oneIn(2):
 		c.askKeeper()
 	case n == 0:
 		c.ask(op{kind: closingSession, request: &wire.CloseSession{}})
@@ -234,10 +234,10 @@ func (c *client) work() {
 // misbehave sometimes sends an internal opcode, or goes silent for up to twice the session timeout.
 func (c *client) misbehave() {
 	w := c.w
-	if w.odds(5) {
+	if w.oneIn(5) {
 		c.ask(op{kind: forbidden})
-	} else if w.odds(3) {
-		c.silent = w.now + w.upTo(2*c.limit())
+	} else if w.oneIn(3) {
+		c.silent = w.now + w.randUpTo(2*c.limit())
 		c.tracef("is silent until %v", c.silent)
 	}
 }
@@ -247,7 +247,7 @@ func (c *client) createEphemeral() {
 	path := fmt.Sprintf("/e%d-%d", c.id, c.counter)
 	c.counter++
 	acl := wire.OpenACL
-	if c.w.odds(4) {
+	if c.w.oneIn(4) {
 		acl = newerACL
 	}
 	c.ask(op{kind: creatingEphemeral, path: path, request: &wire.Create{Kind: wire.OpCreate, Path: path, ACL: acl, Mode: wire.ModeEphemeral}})
@@ -259,30 +259,30 @@ func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
 // syncedRead sends a sync and a read, which has to see the latest version that any client knows.
 func (c *client) syncedRead() {
 	r := pick(c.w, c.w.chain.registers)
-	known := max(r.done, c.version(r))
+	knownBug := max(r.done, c.version(r))
 	if c.readOnly { // a read-only server may lack other clients' writes
-		known = c.version(r)
+		knownBug = c.version(r)
 	}
 	c.ask(op{kind: syncing, path: r.path, request: &wire.Sync{Path: r.path}})
-	c.read(r, known)
+	c.read(r, knownBug)
 }
 
 // read reads a register, and expects at least the version known.
-func (c *client) read(r *register, known int32) {
-	watch := c.w.odds(2)
-	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, known: known, request: &wire.GetData{Path: r.path, Watch: watch}})
+func (c *client) read(r *register, knownBug int32) {
+	watch := c.w.oneIn(2)
+	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, knownBug: knownBug, request: &wire.GetData{Path: r.path, Watch: watch}})
 }
 
 // write writes a value that no other request writes.
 func (c *client) write(r *register) {
 	c.counter++
-	o := op{kind: setting, reg: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), known: r.done}
+	o := op{kind: setting, reg: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownBug: r.done}
 	if r.done < 0 {
 		o.kind = creating
 		o.request = &wire.Create{Kind: wire.OpCreate2, Path: r.path, Data: []byte(o.value), ACL: wire.OpenACL}
 	} else {
 		version := int32(-1)
-		if c.w.odds(5) {
+		if c.w.oneIn(5) {
 			version = c.version(r)
 		}
 		o.request = &wire.SetData{Path: r.path, Data: []byte(o.value), Version: version}
@@ -300,8 +300,8 @@ func (c *client) ask(o op) {
 	k.toServerDo(func() { k.received(f) })
 }
 
-// rest keeps the session alive, or closes it.
-func (c *client) rest() {
+// keepAliveOrClose keeps the session alive, or closes it.
+func (c *client) keepAliveOrClose() {
 	if c.quitting && len(c.open) == 0 {
 		c.ask(op{kind: closingSession, request: &wire.CloseSession{}})
 	}
@@ -336,7 +336,7 @@ func (c *client) received(r *wire.Reply) {
 func (c *client) answered(a answer) {
 	w := c.w
 	if len(c.open) == 0 || c.open[0].xid != a.xid {
-		w.fail(Requests, "client %d gets an answer to %d, and waits for %v", c.id, a.xid, c.open)
+		w.fail(RequestSemantics, "client %d gets an answer to %d, and waits for %v", c.id, a.xid, c.open)
 		return
 	}
 	o := c.open[0]
@@ -344,7 +344,7 @@ func (c *client) answered(a answer) {
 	if int64(a.applied) > 0 { // -1 stands for no zxid
 		c.seen = max(c.seen, a.applied)
 	}
-	w.result.Answers++
+	w.result.Replies++
 	if c.readOnly && o.kind != forbidden {
 		c.checkRead(&o, &a)
 	}
@@ -368,9 +368,9 @@ func (c *client) checkError(o *op, a *answer) {
 	n := c.conn.n
 	switch {
 	case o.kind == forbidden && a.err != wire.Unimplemented:
-		c.w.fail(Requests, "client %d is answered %v to what clients may not ask for", c.id, a.err)
+		c.w.fail(RequestSemantics, "client %d is answered %v to what clients may not ask for", c.id, a.err)
 	case a.err == wire.EphemeralOnLocal && (o.kind != creatingEphemeral || n.upgradingEnabled || !n.localEnabled):
-		c.w.fail(Requests, "client %d is answered %v by %v", c.id, a.err, n)
+		c.w.fail(RequestSemantics, "client %d is answered %v by %v", c.id, a.err, n)
 	}
 }
 

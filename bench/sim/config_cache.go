@@ -10,7 +10,7 @@ import (
 // parsedConfig holds the forms of a membership configuration. It is shared, and must not be modified. Every tick and
 // probe needs one of them, and parsing each time would dominate the cost of a run.
 type parsedConfig struct {
-	list      serverlist.List
+	list      serverlist.Membership
 	text      string // list.String()
 	quorum    quorum.Config
 	addresses []string // quorum addresses, in the order of list.Servers
@@ -34,7 +34,7 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	return c
 }
 
-func (w *world) parse(text string) serverlist.List { return w.parseConfig(text).list }
+func (w *world) parse(text string) serverlist.Membership { return w.parseConfig(text).list }
 
 // treeConfig caches the membership in a tree, which can change only with the applied zxid.
 type treeConfig struct {
@@ -47,8 +47,8 @@ type treeConfig struct {
 // treeMembership returns the membership in the server's tree, or "" if it has never been reconfigured.
 func (n *node) treeMembership() (text string, version wire.Zxid) {
 	c := &n.treeConfig
-	if c.tree != n.tree || c.applied != n.tree.Applied() {
-		c.tree, c.applied = n.tree, n.tree.Applied()
+	if c.tree != n.tree || c.applied != n.tree.AppliedZxid() {
+		c.tree, c.applied = n.tree, n.tree.AppliedZxid()
 		c.text, c.version = n.tree.Membership()
 	}
 	return c.text, c.version
@@ -58,7 +58,7 @@ func (n *node) treeMembership() (text string, version wire.Zxid) {
 func (n *node) config() (*parsedConfig, wire.Zxid) {
 	text, version := n.treeMembership()
 	if text == "" {
-		text = n.disk.place.Servers
+		text = n.disk.memberState.Config
 	}
 	return n.w.parseConfig(text), version
 }

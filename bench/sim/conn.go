@@ -18,16 +18,16 @@ type conn struct {
 	connection.Conn
 	n          *node
 	inc        int
-	number     watch.Conn
+	number     watch.ConnID
 	client     *client
-	password   []byte             // the password for a new session
-	session    wire.SessionID     // 0 until the client is attached
-	generation schema.Generation  // the connection's generation; 0 until the client is attached
-	floor      schema.Generation  // the highest generation that the session had when the client connected
-	unread     []connection.Frame // requests that are handled together
-	term       int                // the leadership whose leader or follower handles the connection's requests
-	asks       *sessions.Clients  // the session handler of that leader or follower
-	sent       uint64             // number of requests to the leader; for mutations
+	password   []byte                   // the password for a new session
+	session    wire.SessionID           // 0 until the client is attached
+	generation schema.SessionGeneration // the connection's generation; 0 until the client is attached
+	floor      schema.SessionGeneration // the highest generation that the session had when the client connected
+	unread     []connection.Frame       // requests that are handled together
+	roleID     int                      // the leadership whose leader or follower handles the connection's requests
+	asks       *sessions.Clients        // the session handler of that leader or follower
+	sent       uint64                   // number of requests to the leader; for mutations
 	closed     bool
 	readOnly   bool // the server was in read-only mode when the client connected
 	local      bool // the session was local when it was attached
@@ -38,14 +38,14 @@ type conn struct {
 }
 
 // newConn returns a client's connection to a server.
-func newConn(n *node, number watch.Conn, c *client) *conn {
+func newConn(n *node, number watch.ConnID, c *client) *conn {
 	k := &conn{n: n, inc: n.inc, number: number, client: c, password: []byte{byte(c.id)}}
 	k.Conn = connection.New(number, n.limits(), k)
 	return k
 }
 
-// Identify implements connection.Authenticator. Clients here do not authenticate.
-func (c *conn) Identify(wire.Request) connection.AuthResult { return connection.AuthResult{} }
+// Authenticate implements connection.Authenticator. Clients here do not authenticate.
+func (c *conn) Authenticate(wire.Request) connection.AuthResult { return connection.AuthResult{} }
 
 // clock returns the time by which connections measure idleness.
 func (c *conn) clock() time.Time { return time.Unix(0, int64(c.n.now())) }
@@ -64,19 +64,19 @@ func (c *conn) in(last *time.Duration, delay time.Duration, f func()) {
 	})
 }
 
-// hop is the maximum latency between two actors of a server.
-const hop = 200 * time.Microsecond
+// maxActorDelay is the maximum latency between two actors of a server.
+const maxActorDelay = 200 * time.Microsecond
 
 // toServerDo calls f at the server, after everything that the client sent earlier.
 func (c *conn) toServerDo(f func()) {
 	w := c.n.w
-	c.in(&c.toServer, w.between(100*time.Microsecond, time.Millisecond)+w.upTo(c.slow), f)
+	c.in(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.slow), f)
 }
 
 // toClientDo calls f at the client, unless that has abandoned the connection.
 func (c *conn) toClientDo(f func()) {
 	w := c.n.w
-	c.toClient = max(c.toClient, w.now+w.between(100*time.Microsecond, time.Millisecond))
+	c.toClient = max(c.toClient, w.now+w.randBetween(100*time.Microsecond, time.Millisecond))
 	w.at(c.toClient, func() {
 		if c.client.conn == c {
 			c.client.lastHeard = w.now
@@ -90,7 +90,7 @@ func (c *conn) connected(q *wire.ConnectRequest) {
 	n := c.n
 	n.w.o.Mutation.connecting(q)
 	n.conns = append(n.conns, c)
-	c.term, c.asks, c.readOnly = n.term, n.clients, n.service() == connection.ServeReadOnly
+	c.roleID, c.asks, c.readOnly = n.roleID, n.clients, n.service() == connection.ServeReadOnly
 	c.do(c.Connect(q, n.service(), c.clock(), nil))
 }
 
@@ -103,14 +103,14 @@ func (c *conn) received(f connection.Frame) {
 		}
 	}
 	if c.unread = append(c.unread, f); len(c.unread) == 1 {
-		c.in(new(time.Duration), c.n.w.upTo(hop), c.read)
+		c.in(new(time.Duration), c.n.w.randUpTo(maxActorDelay), c.read)
 	}
 }
 
 func (c *conn) read() {
 	if all := c.unread; len(all) > 0 {
 		c.unread = nil
-		c.do(c.Requests(all, c.clock(), nil))
+		c.do(c.HandleRequests(all, c.clock(), nil))
 	}
 }
 
@@ -118,7 +118,7 @@ func (c *conn) read() {
 func (c *conn) hungUp() {
 	c.read()
 	if !c.closed {
-		c.do(c.HangUp(nil))
+		c.do(c.OnClientClosed(nil))
 	}
 }
 
@@ -140,7 +140,7 @@ func (c *conn) do(effects []connection.Effect) {
 		switch f := f.(type) {
 		case *responder.Connect:
 			v := n.responder.Connect(f)
-			c.toldByTree(&v)
+			c.fromResponder(&v)
 		case *responder.Requests:
 			n.responder.HandleRequests(f)
 			n.deliver()
@@ -156,61 +156,61 @@ func (c *conn) do(effects []connection.Effect) {
 		case *sessions.Submit:
 			n.submit(c.asks, f.Requests)
 		case *responder.Sync, *responder.Revalidate, *responder.DryRun:
-			if c.term == n.term {
+			if c.roleID == n.roleID {
 				n.ask(c.asks.Sync(f))
 			}
 		case *wire.ConnectResponse:
-			c.toClientDo(func() { c.client.welcome(f.Session, f.ReadOnly) })
+			c.toClientDo(func() { c.client.connected(f.Session, f.ReadOnly) })
 		case connection.WaitForLeader:
-			c.in(new(time.Duration), f.For, func() { c.do(c.LeaderWaitElapsed(f.Number, nil)) })
-		case connection.Finish:
-			c.close(f.End)
-		case connection.Stop:
-			c.close(f.End)
+			c.in(new(time.Duration), f.Timeout, func() { c.do(c.LeaderWaitElapsed(f.TimerID, nil)) })
+		case connection.FlushAndClose:
+			c.close(f.CloseReason)
+		case connection.CloseNow:
+			c.close(f.CloseReason)
 		}
 	}
 }
 
-// toldByTree delivers a message from the tree's actor, after a hop.
-func (c *conn) toldByTree(m any) {
+// fromResponder delivers a message from the tree's actor, after a hop.
+func (c *conn) fromResponder(m any) {
 	if m, ok := m.(*responder.Attached); ok {
-		c.session, c.generation, c.local = m.Session, m.Generation, m.Local && !c.n.w.readers[m.Session]
-		c.n.w.checkWelcome(c)
+		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.n.w.readers[m.Session]
+		c.n.w.checkAttached(c)
 		c.n.w.locals.welcomed(c)
 	}
-	c.in(&c.fromTree, c.n.w.upTo(hop), func() {
+	c.in(&c.fromTree, c.n.w.randUpTo(maxActorDelay), func() {
 		switch m := m.(type) {
-		case *responder.Verified:
-			c.do(c.Verified(m, nil))
+		case *responder.ConnectResult:
+			c.do(c.OnSessionVerified(m, nil))
 		case *responder.Attached:
 			c.do(c.AttachSession(m, nil))
 		case *responder.Deliver:
 			for _, r := range m.Replies {
 				c.toClientDo(func() { c.client.received(&r) })
 			}
-			c.do(c.SyncsAnswered(m.Syncs, nil))
+			c.do(c.OnSyncsAnswered(m.AnsweredSyncs, nil))
 		case *responder.NeedsProposal:
 			c.do(c.DryRunPassed(nil))
 		case *responder.Ended:
-			c.do(c.Closed(m, nil))
+			c.do(c.OnSessionEnded(m, nil))
 		case *responder.SessionGone:
-			c.do(c.Refused(nil))
+			c.do(c.OnSessionRefused(nil))
 		case *responder.Redirect:
-			c.do(c.Redirected(nil))
+			c.do(c.OnRedirect(nil))
 		case *responder.AnsweredCount:
-			c.do(c.AnswersCounted(m.Answered, nil))
+			c.do(c.OnAnsweredCount(m.Answered, nil))
 		}
 	})
 }
 
 // leaderLost and leaderFound tell the connection, after a hop, that the server has lost or found a leader.
 func (c *conn) leaderLost() {
-	c.in(&c.fromServer, c.n.w.upTo(hop), func() { c.do(c.LeaderLost(nil)) })
+	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() { c.do(c.LeaderLost(nil)) })
 }
 
 func (c *conn) leaderFound(term int) {
-	c.in(&c.fromServer, c.n.w.upTo(hop), func() {
-		if c.term = term; term == c.n.term {
+	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() {
+		if c.roleID = term; term == c.n.roleID {
 			c.asks = c.n.clients
 		}
 		c.do(c.LeaderFound(nil))
@@ -218,7 +218,7 @@ func (c *conn) leaderFound(term int) {
 }
 
 // close ends the connection from the server's side.
-func (c *conn) close(end *connection.End) {
+func (c *conn) close(end *connection.CloseReason) {
 	why := "by the client"
 	if end != nil {
 		why = string(end.Reason)

@@ -31,23 +31,23 @@ func (w *world) planDamage() {
 	w.rnd.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	k := (len(order) - 1) / 2
 	victims, behind, away := order[:k], order[k:2*k], order[2*k]
-	at := w.between(2*time.Second, w.params.faultsUntil)
-	if w.odds(2) { // only the victims and one more server get the next writes
+	at := w.randBetween(2*time.Second, w.params.faultsUntil)
+	if w.oneIn(2) { // only the victims and one more server get the next writes
 		w.at(at, func() { w.stopAll(behind...) })
 	}
-	at += w.between(time.Second, 2*time.Second)
+	at += w.randBetween(time.Second, 2*time.Second)
 	w.at(at, func() {
-		if w.odds(2) {
+		if w.oneIn(2) {
 			w.stop(away)
 		}
 		for _, n := range victims {
 			w.damage(n)
 		}
 		for _, n := range order[:2*k] {
-			w.after(w.upTo(300*time.Millisecond), n.boot)
+			w.after(w.randUpTo(300*time.Millisecond), n.boot)
 		}
 	})
-	at += w.between(time.Second, 4*time.Second)
+	at += w.randBetween(time.Second, 4*time.Second)
 	w.at(at, away.boot)
 	w.healed = max(w.healed, at+2*repairInterval)
 }
@@ -60,7 +60,7 @@ func (w *world) stopAll(all ...*node) {
 
 // damage gives a server's disk a random fault.
 func (w *world) damage(n *node) {
-	d, latent := n.disk, w.odds(4)
+	d, latent := n.disk, w.oneIn(4)
 	if !latent {
 		w.stop(n)
 	}
@@ -70,26 +70,26 @@ func (w *world) damage(n *node) {
 	mark.committed, mark.ensemble = min(d.committed, mark.last), d.ensemble
 	switch first := d.log.behind(d.state.zxid); {
 	case latent:
-		w.tell("the scrub finds damage on server %d", n.id)
+		w.summarize("the scrub finds damage on server %d", n.id)
 		d.damage.latent = true
-	case first < len(d.log.entries) && !w.odds(3):
+	case first < len(d.log.entries) && !w.oneIn(3):
 		keep := first + w.rnd.IntN(len(d.log.entries)-first)
 		d.log.entries = d.log.entries[:keep:keep]
 		last, _ := d.log.last()
-		if d.committed = min(d.committed, last); w.odds(2) { // an older version of the file also has older epochs
+		if d.committed = min(d.committed, last); w.oneIn(2) { // an older version of the file also has older epochs
 			d.accepted, d.current = min(d.accepted, last.Epoch()), min(d.current, last.Epoch())
 		}
 		d.crash() // the crash resets the disk's image to the truncated log
-		w.tell("the log of server %d loses the records from %v to %v", n.id, last+1, mark.last)
+		w.summarize("the log of server %d loses the records from %v to %v", n.id, last+1, mark.last)
 	default:
-		w.tell("a file of server %d fails its checksum", n.id)
+		w.summarize("a file of server %d fails its checksum", n.id)
 		d.damage.unreadable = true
 	}
-	if w.o.Mutation == TrustShortLog && !latent && !d.damage.unreadable {
+	if w.o.Mutation == VoteWithTruncatedLog && !latent && !d.damage.unreadable {
 		d.damage = nil
 		return
 	}
-	w.after(w.upTo(repairInterval), n.askForRepair)
+	w.after(w.randUpTo(repairInterval), n.askForRepair)
 }
 
 // awaitsRepair reports whether recovery finds damage, which keeps the server out of its ensemble.
@@ -104,16 +104,16 @@ func (n *node) askForRepair() {
 	var peers []repair.Peer
 	for _, p := range w.nodes {
 		if p != n && p.alive && p.paused == 0 && w.pairOf(n, p).blocked == [2]int{} {
-			peers = append(peers, repair.Peer{Config: p.servers(), Health: peermsg.Health{Server: p.id, Ensemble: p.disk.ensemble,
-				Serving: p.serving && p.disk.logIntact, Damaged: p.disk.damage != nil, Ends: p.disk.ends()}})
+			peers = append(peers, repair.Peer{Config: p.servers(), Health: peermsg.Health{Server: p.id, ClusterID: p.disk.ensemble,
+				Serving: p.serving && p.disk.logIntact, Damaged: p.disk.damage != nil, EpochEnds: p.disk.ends()}})
 		}
 	}
-	verdict, _ := repair.Decide(repair.Local{Self: n.id, Ensemble: mark.ensemble, Committed: mark.committed, Empty: mark.last == 0}, peers)
-	if verdict != repair.Confirmed {
+	verdict, _ := repair.Decide(repair.LocalData{Self: n.id, ClusterID: mark.ensemble, CommittedZxid: mark.committed, Empty: mark.last == 0}, peers)
+	if verdict != repair.SafeToRepair {
 		w.after(repairInterval, n.askForRepair)
 		return
 	}
-	w.after(w.upTo(2*w.params.lag), n.quarantine)
+	w.after(w.randUpTo(2*w.params.lag), n.quarantine)
 }
 
 // quarantine empties the disk, which must not have the last copy of a committed record.
@@ -128,10 +128,10 @@ func (n *node) quarantine() {
 			break
 		}
 	}
-	w.tell("server %d quarantines its files", n.id)
+	w.summarize("server %d quarantines its files", n.id)
 	rules := n.disk.rules
 	n.disk.wipe()
 	n.disk.rules = rules
 	w.result.Repairs++
-	w.after(w.upTo(100*time.Millisecond), n.boot)
+	w.after(w.randUpTo(100*time.Millisecond), n.boot)
 }

@@ -111,7 +111,7 @@ type disk struct {
 	logIntact         bool
 	rules             []string // the rules by which this server has counted votes: see quorum.Config.CountBy
 	state             *state
-	place             bootstrap.MemberState // the stored identity and membership of a self-managed server
+	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
 	followed
 	restored
@@ -147,7 +147,7 @@ func (d *disk) appendBatch(b *zab.Batch, committed wire.Zxid) {
 	}
 	d.image.entries = append(d.image.entries, o.entries...)
 	d.ask(o)
-	if d.w.o.Mutation == AckBeforeSync {
+	if d.w.o.Mutation == AckBeforeFsync {
 		n, inc := d.n, d.n.inc
 		d.w.after(0, func() { n.do(inc, func() { n.step(zab.Logged{Zxid: last}) }) })
 	}
@@ -172,7 +172,7 @@ func (d *disk) work() {
 		k++
 	}
 	d.busy = true
-	d.n.after(d.w.between(d.w.params.disk/2, d.w.params.disk*3/2)+d.latency+d.w.upTo(d.slow), func() {
+	d.n.after(d.w.randBetween(d.w.params.disk/2, d.w.params.disk*3/2)+d.latency+d.w.randUpTo(d.slow), func() {
 		d.busy = false
 		done := d.queue[:k]
 		d.queue = d.queue[k:]
@@ -182,9 +182,9 @@ func (d *disk) work() {
 		d.work()
 		d.tell(&done[k-1])
 		if len(d.queue) == 0 {
-			told := d.drained
+			maxSummaryEvents := d.drained
 			d.drained = nil
-			for _, f := range told {
+			for _, f := range maxSummaryEvents {
 				f()
 			}
 		}
@@ -233,7 +233,7 @@ func (d *disk) do(o *operation) {
 func (d *disk) tell(o *operation) {
 	switch o.kind {
 	case appending:
-		if d.n.line != nil {
+		if d.n.apacheConn != nil {
 			d.n.stepOld(apache.Logged{Zxid: o.entries[len(o.entries)-1].zxid})
 			return
 		}
@@ -272,9 +272,9 @@ func (d *disk) wipe() { *d = *newDisk(d.w, d.n) }
 // checkpoint stores the present tree, and trims a random part of the log before it. It does nothing unless the log has
 // all that the tree has.
 func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
-	z := t.Applied()
+	z := t.AppliedZxid()
 	_, ok := d.log.sumAt(z)
-	if !ok && d.w.o.Mutation == CheckpointAhead {
+	if !ok && d.w.o.Mutation == CheckpointAheadOfWAL {
 		d.state = &state{tree: clone(t), zxid: z, index: index, last: last}
 	}
 	if end, _ := d.log.last(); !ok || z > end || len(d.queue) > 0 {

@@ -5,7 +5,7 @@
 // The model:
 //
 //	sim.go, net.go, disk.go            clock and event queue, links, disks with unsynced writes
-//	node.go, host.go, role.go          a server, and the drivers of its state machines
+//	node.go, node_host.go, role.go          a server, and the drivers of its state machines
 //	apply.go, sessions.go, ...         its tree, sessions, local sessions and read-only mode
 //	bootstrap.go, autopilot.go, ...    its discovery, probes and membership
 //	client.go, conn.go                 client applications and their connections
@@ -14,8 +14,8 @@
 //
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
-//	operator.go, mistakes.go           an operator's mistakes
-//	remedies.go                        the remedies that waiting servers name
+//	operator.go, operator_mistakes.go           an operator's mistakes
+//	operator_remedies.go                        the remedies that waiting servers name
 //	mutate*.go                         planted bugs, which show that the checks find bugs
 //
 // What is checked:

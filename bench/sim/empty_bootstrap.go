@@ -12,34 +12,34 @@ import (
 // initTimeout is the servers' initLimit, for which empty servers wait for unreachable voters.
 const initTimeout = 3 * time.Second
 
-// meet tells the state machine whether a peer has data. A real server learns that from the Hello, just before the link
+// learnPeerData tells the state machine whether a peer has data. A real server learns that from the Hello, just before the link
 // is up.
-func (n *node) meet(other *node, peer wire.ServerID) {
+func (n *node) learnPeerData(other *node, peer wire.ServerID) {
 	d := other.disk
 	if last, _ := d.log.last(); last != 0 && d.logIntact {
 		older, effects := n.machine.PeerHasData(d.ensemble)
-		n.elect(election.PeerProbeResult{Peer: peer, Listening: true, HasData: true, Older: older})
+		n.elect(election.PeerProbeResult{Peer: peer, Listening: true, HasData: true, HasOlderData: older})
 		n.drive(effects)
 	}
 }
 
-// halfEmpty stops all servers, and wipes all but the one with the longest log. That one starts late, or is partitioned,
+// wipeMajority stops all servers, and wipes all but the one with the longest log. That one starts late, or is partitioned,
 // for up to two seconds. No server may serve without its data. Later the operator restarts the empty ones with
 // trustEmptyServers.
-func (w *world) halfEmpty() {
+func (w *world) wipeMajority() {
 	var full *node
 	var has peermsg.LogPosition
 	for _, n := range w.nodes {
 		if n.alive {
 			n.crash(false)
 		}
-		if p := n.position(); full == nil || quorum.Compare(p.LogPosition(), has) > 0 {
+		if p := n.position(); full == nil || quorum.ComparePositions(p.LogPosition(), has) > 0 {
 			full, has = n, p.LogPosition()
 		}
 	}
 	w.healed = max(w.healed, w.now+8*time.Second)
-	late := w.upTo(2 * time.Second)
-	if w.odds(2) {
+	late := w.randUpTo(2 * time.Second)
+	if w.oneIn(2) {
 		isolation(w, full, late)
 		late = 0
 	}
@@ -49,7 +49,7 @@ func (w *world) halfEmpty() {
 			continue
 		}
 		w.wipe(n)
-		w.after(w.between(4*time.Second, 6*time.Second), func() {
+		w.after(w.randBetween(4*time.Second, 6*time.Second), func() {
 			if n.trusted = true; n.alive {
 				n.crash(false)
 			}

@@ -31,55 +31,55 @@ var faults = []fault{
 	{"cut", 0, 0, cut},
 	{"isolation", 3 * time.Second, 0, isolation},
 	{"isolation", 3 * time.Second, 0, isolation},
-	{"deaf", 3 * time.Second, 0, deaf},
-	{"mute", 3 * time.Second, 0, mute},
+	{"deaf", 3 * time.Second, 0, blockInbound},
+	{"mute", 3 * time.Second, 0, blockOutbound},
 	{"one-way", 3 * time.Second, 0, oneWay},
 	{"split", 3 * time.Second, 0, split},
 	{"bridge", 3 * time.Second, 0, bridge},
 	{"slow disk", 2 * time.Second, 0, slowDisk},
-	{"desertion", 1200 * time.Millisecond, time.Second, desertion},
-	{"retirement", time.Second, time.Second, retirement},
+	{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite},
+	{"retirement", time.Second, time.Second, gracefulRestart},
 }
 
 // planFaults plans random faults. Half of them hit the leader.
 func (w *world) planFaults() {
 	for range 8 + w.rnd.IntN(12) {
-		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() {
+		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() {
 			n := pick(w, w.nodes)
-			if w.odds(2) {
+			if w.oneIn(2) {
 				for _, l := range w.nodes {
 					if l.leader != nil {
 						n = l
 					}
 				}
 			}
-			w.hit(pick(w, faults), n)
+			w.inject(pick(w, faults), n)
 		})
 	}
 }
 
-func (w *world) hit(f fault, n *node) {
+func (w *world) inject(f fault, n *node) {
 	w.result.Faults++
-	d := w.upTo(f.longest)
-	if w.odds(3) {
+	d := w.randUpTo(f.longest)
+	if w.oneIn(3) {
 		d /= 20
 	}
 	if w.tracing() {
 		w.tracef("FAULT %s of %d for %v", f.name, n.id, d)
 	}
-	w.tell("fault: %s of server %d for %v", f.name, n.id, d.Round(time.Millisecond))
+	w.summarize("fault: %s of server %d for %v", f.name, n.id, d.Round(time.Millisecond))
 	w.healed = max(w.healed, w.now+d+f.after)
 	f.begin(w, n, d)
 }
 
 // maybeCrash is a crash point: it may crash the server shortly after a critical step.
 func (w *world) maybeCrash(n *node) {
-	if w.params.crashOdds == 0 || w.now < w.params.faultsFrom || w.now > w.params.faultsUntil || !w.odds(w.params.crashOdds) {
+	if w.params.crashOdds == 0 || w.now < w.params.faultsFrom || w.now > w.params.faultsUntil || !w.oneIn(w.params.crashOdds) {
 		return
 	}
 	lag, disk := w.params.lag, w.params.disk
-	n.after(w.upTo(pick(w, []time.Duration{5 * disk, lag + disk, 3 * (lag + disk)})), func() {
-		w.hit(fault{"crash at a bad moment", time.Second, 0, crash}, n)
+	n.after(w.randUpTo(pick(w, []time.Duration{5 * disk, lag + disk, 3 * (lag + disk)})), func() {
+		w.inject(fault{"crash at a bad moment", time.Second, 0, crash}, n)
 	})
 }
 
@@ -96,57 +96,57 @@ func (n *node) crashFor(d time.Duration, power bool) {
 
 func powerCutOfAll(w *world, _ *node, d time.Duration) {
 	for _, n := range w.nodes {
-		n.crashFor(w.upTo(d), true)
+		n.crashFor(w.randUpTo(d), true)
 	}
 }
 
 func cut(w *world, n *node, _ time.Duration) {
-	w.each(n, func(p *pair) {
-		if p.stream != nil && w.odds(2) {
-			p.stream.tear([2]time.Duration{w.upTo(300 * time.Millisecond), w.upTo(300 * time.Millisecond)})
+	w.eachLink(n, func(p *pair) {
+		if p.stream != nil && w.oneIn(2) {
+			p.stream.sever([2]time.Duration{w.randUpTo(300 * time.Millisecond), w.randUpTo(300 * time.Millisecond)})
 		}
 	})
 }
 
-// strand drops a server's outgoing messages and then crashes it, so that only its own log has its last records.
-func strand(w *world, n *node, d time.Duration) {
-	mute(w, n, d)
-	n.after(w.upTo(200*time.Millisecond), func() { n.crashFor(d, false) })
+// muteAndCrash drops a server's outgoing messages and then crashes it, so that only its own log has its last records.
+func muteAndCrash(w *world, n *node, d time.Duration) {
+	blockOutbound(w, n, d)
+	n.after(w.randUpTo(200*time.Millisecond), func() { n.crashFor(d, false) })
 }
 
 func isolation(w *world, n *node, d time.Duration) {
 	late := time.Duration(0)
-	if w.odds(2) {
-		late = w.upTo(w.params.peerTimeout)
+	if w.oneIn(2) {
+		late = w.randUpTo(w.params.peerTimeout)
 	}
-	w.each(n, func(p *pair) {
+	w.eachLink(n, func(p *pair) {
 		p.block(p.side(n), d, late)
 		p.block(1-p.side(n), d, 0)
 	})
 }
 
-// lateNews partitions a server. The others notice in time and elect another leader, while this server notices as late
+// partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices as late
 // as possible.
-func lateNews(w *world, n *node, d time.Duration) {
-	w.each(n, func(p *pair) {
+func partitionUnnoticed(w *world, n *node, d time.Duration) {
+	w.eachLink(n, func(p *pair) {
 		s, late := p.stream, w.params.peerTimeout
 		p.block(0, 2*late+d, late)
 		p.block(1, 2*late+d, late)
 		w.after(late, func() {
 			if seen := [2]time.Duration{}; s != nil {
 				seen[p.side(n)] = late
-				s.tear(seen)
+				s.sever(seen)
 			}
 		})
 	})
 }
 
-func deaf(w *world, n *node, d time.Duration) {
-	w.each(n, func(p *pair) { p.block(p.side(n), d, 0) })
+func blockInbound(w *world, n *node, d time.Duration) {
+	w.eachLink(n, func(p *pair) { p.block(p.side(n), d, 0) })
 }
 
-func mute(w *world, n *node, d time.Duration) {
-	w.each(n, func(p *pair) { p.block(1-p.side(n), d, 0) })
+func blockOutbound(w *world, n *node, d time.Duration) {
+	w.eachLink(n, func(p *pair) { p.block(1-p.side(n), d, 0) })
 }
 
 func oneWay(w *world, n *node, d time.Duration) {
@@ -160,10 +160,10 @@ func split(w *world, _ *node, d time.Duration) { bridge(w, nil, d) }
 func bridge(w *world, n *node, d time.Duration) {
 	side := make([]bool, len(w.nodes)+1)
 	for i := range side {
-		side[i] = w.odds(2)
+		side[i] = w.oneIn(2)
 	}
 	for _, p := range w.pairs {
-		if a, b := p.n[0], p.n[1]; a != n && b != n && side[a.at] != side[b.at] {
+		if a, b := p.n[0], p.n[1]; a != n && b != n && side[a.slot] != side[b.slot] {
 			p.block(0, d, 0)
 			p.block(1, d, 0)
 		}
@@ -171,17 +171,17 @@ func bridge(w *world, n *node, d time.Duration) {
 }
 
 func slowDisk(w *world, n *node, d time.Duration) {
-	n.disk.slow = w.upTo(200 * time.Millisecond)
+	n.disk.slow = w.randUpTo(200 * time.Millisecond)
 	w.after(d, func() { n.disk.slow = 0 })
 }
 
-// retirement is a graceful restart.
-func retirement(w *world, n *node, d time.Duration) {
+// gracefulRestart is a graceful restart.
+func gracefulRestart(w *world, n *node, d time.Duration) {
 	if !n.alive || n.paused > 0 || n.machine.ShuttingDown() {
 		return
 	}
 	inc := n.inc
-	n.retire()
+	n.shutDown()
 	w.after(d+time.Second, func() {
 		if n.inc == inc && n.alive { // the shutdown has timed out
 			n.crash(false)
@@ -190,9 +190,9 @@ func retirement(w *world, n *node, d time.Duration) {
 	})
 }
 
-// desertion moves a client to the leader right after it has sent a write to a follower that is partitioned from the
+// abandonPendingWrite moves a client to the leader right after it has sent a write to a follower that is partitioned from the
 // leader. Then the leader crashes.
-func desertion(w *world, n *node, d time.Duration) {
+func abandonPendingWrite(w *world, n *node, d time.Duration) {
 	c := pick(w, w.clients)
 	if n.leader == nil || c.conn == nil || c.conn.n == n || !c.ready || c.onlyReads {
 		return
@@ -204,7 +204,7 @@ func desertion(w *world, n *node, d time.Duration) {
 	c.write(pick(w, w.chain.registers))
 	c.abandon()
 	c.connect(n)
-	n.after(d/2+w.upTo(d/2), func() { n.crashFor(w.upTo(time.Second), false) })
+	n.after(d/2+w.randUpTo(d/2), func() { n.crashFor(w.randUpTo(time.Second), false) })
 }
 
 // phase is the stage of a run.
@@ -226,11 +226,11 @@ func (w *world) heal() {
 		w.at(w.healed, w.heal)
 		return
 	}
-	if w.o.Scenario == ChangedWeights && w.replaceFiles() {
+	if w.o.Scenario == ChangedQuorumWeights && w.replaceFiles() {
 		w.at(w.healed, w.heal)
 		return
 	}
-	if w.old != nil && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) {
+	if w.apache != nil && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) {
 		w.after(time.Second, w.heal)
 		return
 	}
@@ -241,7 +241,7 @@ func (w *world) heal() {
 	w.tracef("all faults are over")
 	w.healed = w.now
 	w.ready()
-	w.after(2*time.Second, w.rest)
+	w.after(2*time.Second, w.endWorkload)
 }
 
 // recoveryTimeout is how long it may take until all servers serve, once all faults are over.
@@ -249,11 +249,11 @@ const recoveryTimeout = 6 * time.Second
 
 // ready waits until all servers serve.
 func (w *world) ready() {
-	w.result.Ready = w.now - w.healed
+	w.result.RecoveryTime = w.now - w.healed
 	for _, n := range w.nodes {
 		if !n.serving && w.result.Halted == 0 {
-			if w.result.Ready > recoveryTimeout+60*w.params.lag {
-				w.fail(Progress, "not all serve %v after the last fault: %s", w.result.Ready, w.describe())
+			if w.result.RecoveryTime > recoveryTimeout+60*w.params.lag {
+				w.fail(Progress, "not all serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
 			}
 			w.after(20*time.Millisecond, w.ready)
 			return
@@ -261,8 +261,8 @@ func (w *world) ready() {
 	}
 }
 
-// rest ends the clients' workload. Some close their sessions, some vanish, and some keep their sessions alive.
-func (w *world) rest() {
+// endWorkload ends the clients' workload. Some close their sessions, some vanish, and some keep their sessions alive.
+func (w *world) endWorkload() {
 	w.finish = ending
 	for i, c := range w.clients {
 		c.resting = true
@@ -303,8 +303,8 @@ func (w *world) unsettled() string {
 		return "nobody leads"
 	}
 	for _, n := range w.nodes {
-		if n.tree.Applied() != leader.leader.Proposed() || n.tree.Digest() != leader.tree.Digest() {
-			return fmt.Sprintf("%v is at %v with %x, the leader at %v with %x", n, n.tree.Applied(), n.tree.Digest(), leader.tree.Applied(), leader.tree.Digest())
+		if n.tree.AppliedZxid() != leader.leader.LastProposed() || n.tree.Digest() != leader.tree.Digest() {
+			return fmt.Sprintf("%v is at %v with %x, the leader at %v with %x", n, n.tree.AppliedZxid(), n.tree.Digest(), leader.tree.AppliedZxid(), leader.tree.Digest())
 		}
 	}
 	live, local := 0, 0
@@ -321,7 +321,7 @@ func (w *world) unsettled() string {
 			return fmt.Sprintf("client %d has no session, or has not closed it", c.id)
 		}
 	}
-	if have := leader.tree.Counts().Sessions - w.marks(leader.tree); have != live {
+	if have := leader.tree.Counts().Sessions - w.markerSessions(leader.tree); have != live {
 		return fmt.Sprintf("%d sessions of %d clients", have, live)
 	}
 	for _, n := range w.nodes {
@@ -345,7 +345,7 @@ func (w *world) checkEnd() {
 	ephemerals := 0
 	t.Sessions(func(_ wire.SessionID, _ schema.Session, k int) { ephemerals += k })
 	if t.Counts().Ephemerals != ephemerals {
-		w.fail(Sessions, "%d ephemerals, living sessions have %d", t.Counts().Ephemerals, ephemerals)
+		w.fail(SessionSemantics, "%d ephemerals, living sessions have %d", t.Counts().Ephemerals, ephemerals)
 	}
 	for _, r := range w.chain.registers {
 		version := int32(-1)
@@ -366,7 +366,7 @@ func (w *world) describe() string {
 			continue // this server was never started
 		}
 		s += fmt.Sprintf("; %v: alive %v, leads %v, follows %v, leader %d, serving %v, applied %v, elector %+v", n, n.alive, n.leader != nil,
-			n.follower != nil, n.leaderID, n.serving, n.tree.Applied(), n.elector.State())
+			n.follower != nil, n.leaderID, n.serving, n.tree.AppliedZxid(), n.elector.State())
 	}
 	return s
 }

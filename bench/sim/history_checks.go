@@ -35,12 +35,12 @@ type sessionState struct {
 	timeout time.Duration // the timeout with which the session was created
 	alive   bool
 	begun   time.Duration
-	cxid    wire.Xid                    // cxid of the session's last committed write
-	heard   []time.Duration             // when the leader last heard of the client
-	granted []time.Duration             // the timeout that each leader has granted
-	holder  []schema.Generation         // the generation of the session's connection
-	latest  schema.Generation           // the highest generation that was attached
-	agreed  map[schema.Generation]int32 // the timeout of each connection, in milliseconds
+	cxid    wire.Xid                           // cxid of the session's last committed write
+	heard   []time.Duration                    // when the leader last heard of the client
+	granted []time.Duration                    // the timeout that each leader has granted
+	holder  []schema.SessionGeneration         // the generation of the session's connection
+	latest  schema.SessionGeneration           // the highest generation that was attached
+	agreed  map[schema.SessionGeneration]int32 // the timeout of each connection, in milliseconds
 }
 
 // register is a znode that clients read and write. Its versions order those operations for the linearizability check.
@@ -124,27 +124,27 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 		w.checkChange(n, r)
 	}
 	if ofKeeper(r) {
-		w.checkBuilt(r, out)
+		w.checkKeeperWrite(r, out)
 	}
 	l := w.chain.sessions[r.Session]
 	switch {
 	case r.Flags&schema.FlagLocal != 0:
 		w.locals.committed(w, r, out)
 	case r.Op == wire.OpCreateSession:
-		if l != nil && w.old == nil { // an Apache ensemble may create a marker session twice
-			w.fail(Sessions, "session %v is created twice", r.Session)
+		if l != nil && w.apache == nil { // an Apache ensemble may create a marker session twice
+			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
-		w.chain.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now, agreed: make(map[schema.Generation]int32),
-			heard: make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.Generation, len(w.nodes)+1)}
+		w.chain.sessions[r.Session] = &sessionState{timeout: time.Duration(s.Timeout) * time.Millisecond, alive: true, begun: w.now, agreed: make(map[schema.SessionGeneration]int32),
+			heard: make([]time.Duration, len(w.nodes)+1), granted: make([]time.Duration, len(w.nodes)+1), holder: make([]schema.SessionGeneration, len(w.nodes)+1)}
 		for _, n := range w.nodes {
 			w.chain.granted(n, r.Session, s.Timeout)
 		}
 		w.locals.upgraded(w, r)
 	case l == nil:
 	case out.Err == wire.SessionExpired, !l.alive: // the write has no effect
-	case r.Cxid != 0 && r.Cxid <= l.cxid && !isMark(r.Session):
-		w.fail(Requests, "session %v: %d is committed after %d", r.Session, r.Cxid, l.cxid)
+	case r.Cxid != 0 && r.Cxid <= l.cxid && !isMarkerSession(r.Session):
+		w.fail(RequestSemantics, "session %v: %d is committed after %d", r.Session, r.Cxid, l.cxid)
 	case r.Cxid != 0:
 		l.cxid = r.Cxid
 	}
@@ -156,14 +156,14 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 // heard records that a leader has heard from a session's client.
 func (c *chain) heard(id wire.SessionID, n *node) {
 	if l := c.sessions[id]; l != nil && n.leader != nil {
-		l.heard[n.at] = n.w.now
+		l.heard[n.slot] = n.w.now
 	}
 }
 
 // arrived records that a heartbeat has reached a leader, which may be paused and handle it later. It does not revive a
 // session whose timeout had already elapsed.
 func (c *chain) arrived(id wire.SessionID, n *node) {
-	if l := c.sessions[id]; l != nil && n.w.now-l.heard[n.at] < l.granted[n.at] {
+	if l := c.sessions[id]; l != nil && n.w.now-l.heard[n.slot] < l.granted[n.slot] {
 		c.heard(id, n)
 	}
 }
@@ -171,33 +171,33 @@ func (c *chain) arrived(id wire.SessionID, n *node) {
 // restarted notes that a leader restarts the timeouts of all sessions.
 func (c *chain) restarted(n *node) {
 	for _, l := range c.sessions {
-		l.heard[n.at] = n.w.now
+		l.heard[n.slot] = n.w.now
 	}
 }
 
 // elected notes that a new leader knows only the timeouts with which sessions were created.
 func (c *chain) elected(n *node) {
 	for _, l := range c.sessions {
-		l.granted[n.at], l.holder[n.at] = l.timeout, 0
+		l.granted[n.slot], l.holder[n.slot] = l.timeout, 0
 	}
 }
 
 // granted notes the timeout with which a session is resumed.
 func (c *chain) granted(n *node, id wire.SessionID, timeout int32) {
 	if l := c.sessions[id]; l != nil {
-		l.granted[n.at] = time.Duration(timeout) * time.Millisecond
+		l.granted[n.slot] = time.Duration(timeout) * time.Millisecond
 	}
 }
 
 // reported records that a leader has learned the timeouts of sessions from their servers' connections. Outdated
 // connections are ignored.
-func (c *chain) reported(n *node, all []peermsg.Attachment) {
+func (c *chain) reported(n *node, all []peermsg.AttachedSession) {
 	for _, a := range all {
 		l := c.sessions[a.Session]
-		if l == nil || a.Generation < l.holder[n.at] {
+		if l == nil || a.Generation < l.holder[n.slot] {
 			continue
 		}
-		l.holder[n.at] = a.Generation
+		l.holder[n.slot] = a.Generation
 		if l.agreed[a.Generation] > 0 {
 			c.granted(n, a.Session, l.agreed[a.Generation])
 		}
@@ -208,22 +208,22 @@ func (c *chain) reported(n *node, all []peermsg.Attachment) {
 func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
 	w.chain.heard(a.Session, n)
 	if l := w.chain.sessions[a.Session]; l != nil {
-		l.holder[n.at] = a.Generation
+		l.holder[n.slot] = a.Generation
 	}
 	if n.ended[a.Session] {
-		w.fail(Sessions, "%v resumes session %v, whose end it has ordered", n, a.Session)
+		w.fail(SessionSemantics, "%v resumes session %v, whose end it has ordered", n, a.Session)
 	}
 }
 
-// checkWelcome checks that a newly attached connection has a higher generation than the client's earlier ones.
+// checkAttached checks that a newly attached connection has a higher generation than the client's earlier ones.
 // Otherwise writes that the client abandoned there could be ordered after those that it sends here.
-func (w *world) checkWelcome(c *conn) {
+func (w *world) checkAttached(c *conn) {
 	l := w.chain.sessions[c.session]
 	if l == nil {
 		return
 	}
 	if c.generation <= c.floor {
-		w.fail(Requests, "session %v: a connection has generation %x, an earlier one had %x", c.session, c.generation, c.floor)
+		w.fail(RequestSemantics, "session %v: a connection has generation %x, an earlier one had %x", c.session, c.generation, c.floor)
 	}
 	l.latest = max(l.latest, c.generation)
 	l.agreed[c.generation] = int32(c.Timeout() / time.Millisecond)
@@ -231,36 +231,36 @@ func (w *world) checkWelcome(c *conn) {
 
 // checkExpired is called when a leader expires a session.
 func (w *world) checkExpired(n *node, id wire.SessionID) {
-	w.result.Expired++
+	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
-	if l := w.chain.sessions[id]; l != nil && l.alive && w.now-l.heard[n.at] < l.granted[n.at]*95/100 {
-		w.fail(Sessions, "%v ends session %v of %v, which was heard of at %v", n, id, l.granted[n.at], l.heard[n.at])
+	if l := w.chain.sessions[id]; l != nil && l.alive && w.now-l.heard[n.slot] < l.granted[n.slot]*95/100 {
+		w.fail(SessionSemantics, "%v ends session %v of %v, which was heard of at %v", n, id, l.granted[n.slot], l.heard[n.slot])
 	}
 }
 
-// checkGone is called when a client is told that its session has expired.
-func (w *world) checkGone(c *client) {
+// checkSessionExpired is called when a client is told that its session has expired.
+func (w *world) checkSessionExpired(c *client) {
 	w.locals.checkGone(c)
 	if c.conn != nil && c.conn.readOnly {
 		return // a leaderless server reports every session that it does not know as expired
 	}
 	if l := w.chain.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
-		w.fail(Sessions, "client %d is told that session %v is over", c.id, c.session)
+		w.fail(SessionSemantics, "client %d is told that session %v is over", c.id, c.session)
 	}
 }
 
-func (n *node) termName() string { return fmt.Sprintf("%v, its term %d.%d", n, n.inc, n.term) }
+func (n *node) termName() string { return fmt.Sprintf("%v, its term %d.%d", n, n.inc, n.roleID) }
 
 // checkEnter checks that a server that enters an epoch is its leader, or has the history with which the epoch begins.
 func (w *world) checkEnter(n *node, e wire.Epoch) {
 	j := &n.disk.image
-	if n.leader != nil && w.elects() {
+	if n.leader != nil && w.startsNewEpochs() {
 		w.claim(w.chain.discovered, n, e)
 		last, sum := j.last()
 		w.chain.origins[e] = link{zxid: last, sum: sum}
 	}
-	o, known := w.chain.origins[e]
-	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.low && (!ok || sum != o.sum) {
+	o, knownBug := w.chain.origins[e]
+	if sum, ok := j.sumAt(o.zxid); knownBug && o.zxid >= j.low && (!ok || sum != o.sum) {
 		w.fail(Synchronization, "%v enters epoch %d without %v, with which it began", n, e, o.zxid)
 	}
 }
@@ -276,8 +276,8 @@ func (w *world) checkLogged(n *node, e *entry) {
 	w.checkBroadcast(n, e)
 }
 
-// elects reports whether each leader starts a new epoch. A standalone server does not.
-func (w *world) elects() bool { return len(w.voters) > 1 || w.nodes[0].canReconfigure() }
+// startsNewEpochs reports whether each leader starts a new epoch. A standalone server does not.
+func (w *world) startsNewEpochs() bool { return len(w.voters) > 1 || w.nodes[0].canReconfigure() }
 
 func (w *world) claim(epochs map[wire.Epoch]string, n *node, e wire.Epoch) {
 	name := n.termName()
@@ -295,13 +295,13 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 	if n.leader == nil {
 		return
 	}
-	w.result.Terms++
-	w.tell("server %d leads epoch %d, with all records up to %v", n.id, e, n.tree.Applied())
-	if w.elects() {
+	w.result.Leaderships++
+	w.summarize("server %d leads epoch %d, with all records up to %v", n.id, e, n.tree.AppliedZxid())
+	if w.startsNewEpochs() {
 		w.claim(w.chain.terms, n, e)
 	}
 	if !n.sessions.HasBegun() && n.index < len(w.chain.links) && w.chain.links[n.index].zxid.Epoch() < e {
-		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, %v was committed", n, e, n.tree.Applied(), w.chain.last())
+		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, %v was committed", n, e, n.tree.AppliedZxid(), w.chain.last())
 	}
 }
 
@@ -331,41 +331,41 @@ func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z w
 func (w *world) checkTruncate(n *node, after wire.Zxid) {
 	j := &n.disk.image
 	last, _ := j.last()
-	w.tell("server %d removes the records after %v from its log, which ended at %v", n.id, after, last)
+	w.summarize("server %d removes the records after %v from its log, which ended at %v", n.id, after, last)
 	if i := j.behind(after); i < len(j.entries) && w.chain.has(j.entries[i].zxid, j.entries[i].sum) {
 		w.fail(Durability, "%v truncates its log to %v, %v was committed", n, after, j.entries[i].zxid)
 	}
 }
 
-// checkOver is called when a server's role ends.
-func (w *world) checkOver(n *node, o zab.RoleEnded) {
+// checkRoleEnded is called when a server's role ends.
+func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 	for _, broken := range []string{"does not follow", "history ends"} {
 		switch {
-		case !strings.Contains(o.Why, broken):
-		case w.o.Scenario == Gaps:
-			w.result.Gaps++
+		case !strings.Contains(o.Reason, broken):
+		case w.o.Scenario == LogGaps:
+			w.result.DetectedGaps++
 		default:
-			w.fail(Synchronization, "%v: %s", n, o.Why)
+			w.fail(Synchronization, "%v: %s", n, o.Reason)
 		}
 	}
 	if (o.NeedSnapshot || o.Halt) && !w.o.Scenario.corrupts() {
-		w.fail(Synchronization, "%v: %s", n, o.Why)
+		w.fail(Synchronization, "%v: %s", n, o.Reason)
 	}
 }
 
 // wrote checks the answer to a write. Its version must be new, and higher than all versions that were known when the write was
 // sent.
 func (r *register) wrote(w *world, o *op, version int32) {
-	if version <= o.known {
-		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.known)
+	if version <= o.knownBug {
+		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.knownBug)
 	}
 	r.note(w, version, o.value)
 }
 
 // seen checks the answer to a read. Its version must be at least the one that the read has to see.
 func (r *register) seen(w *world, o *op, version int32, value string) {
-	if version < o.known {
-		w.fail(Linearizability, "%s: read at version %d, and version %d was known before", r.path, version, o.known)
+	if version < o.knownBug {
+		w.fail(Linearizability, "%s: read at version %d, and version %d was known before", r.path, version, o.knownBug)
 	}
 	if version >= 0 {
 		r.note(w, version, value)
@@ -374,7 +374,7 @@ func (r *register) seen(w *world, o *op, version int32, value string) {
 
 // note records the value of a version, and checks that it is the only one.
 func (r *register) note(w *world, version int32, value string) {
-	if other, known := r.values[version]; known && other != value {
+	if other, knownBug := r.values[version]; knownBug && other != value {
 		w.fail(Linearizability, "%s: version %d is %q, and %q", r.path, version, other, value)
 	}
 	r.values[version] = value

@@ -17,9 +17,9 @@ import (
 const fenceTime = 10 * time.Second
 
 // operatorChecks are the checks that hold however many histories an operator has made.
-var operatorChecks = []Check{OneGroup, Bootstrap, LastCopy, IntactMajority, Remedy, SameTree, Soundness}
+var operatorChecks = []Check{OneWritableGroup, Bootstrap, LastCopyKept, IntactMajority, RemediesWork, SameTree, Soundness}
 
-// ledger records the acknowledged writes of the scenario Operating. Each creates a znode below the root.
+// ledger records the acknowledged writes of the scenario OperatorMistakes. Each creates a znode below the root.
 type ledger struct {
 	writes                   int
 	acked                    map[string]time.Duration // the time of each write's acknowledgement, by its znode's name
@@ -56,7 +56,7 @@ func (w *world) checkInterleaved(n *node) {
 	switch term := n.address() + " " + n.termName(); {
 	case n.standalone || term == w.lastLeader:
 	case term == w.formerLeader && !w.separated && w.twoGroups():
-		w.fail(OneGroup, "two groups accept writes, although nothing has separated them: %s", w.describeAll())
+		w.fail(OneWritableGroup, "two groups accept writes, although nothing has separated them: %s", w.describeAll())
 	default:
 		w.lastLeader, w.formerLeader = term, w.lastLeader
 	}
@@ -90,11 +90,11 @@ func (w *world) twoGroups() bool {
 
 func knows(a, b *node) bool {
 	for _, n := range a.group() {
-		known := slices.Collect(maps.Values(n.addresses()))
+		knownBug := slices.Collect(maps.Values(n.addresses()))
 		if n.managed {
-			known = append(known, n.discoveryAddresses()...)
+			knownBug = append(knownBug, n.discoveryAddresses()...)
 		}
-		if slices.ContainsFunc(b.group(), func(o *node) bool { return slices.Contains(known, o.address()) }) {
+		if slices.ContainsFunc(b.group(), func(o *node) bool { return slices.Contains(knownBug, o.address()) }) {
 			return true
 		}
 	}
@@ -132,11 +132,11 @@ func (w *world) checkSameTree(n *node) {
 
 // checkBootstrap checks that a server does not bootstrap a second ensemble while it could know of the first.
 func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
-	if b.InitialCluster == "" || w.firstMistake == 0 || w.hasBegun(b.InitialCluster, n) {
+	if b.InitialCluster == "" || w.firstMistake == 0 || w.hasBootstrapped(b.InitialCluster, n) {
 		return
 	}
 	for _, o := range w.nodes[:w.plan.Servers] {
-		if p := o.disk.place; o == n || w.damaged[o] || p.Number == 0 || p.HasLeft {
+		if p := o.disk.memberState; o == n || w.damaged[o] || p.ServerID == 0 || p.HasLeft {
 			continue
 		}
 		named := slices.Contains(n.discoveryAddresses(), o.address()) && w.now > n.staleUntil+time.Second
@@ -152,11 +152,11 @@ func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
 // bootstrapping a second ensemble. Once a third server relates the two, they have fenceTime, as after a partition.
 func (w *world) unknownToMembers(n *node) (some bool) {
 	for _, o := range w.nodes {
-		if o == n || o.disk.place.Number == 0 || o.disk.place.HasLeft {
+		if o == n || o.disk.memberState.ServerID == 0 || o.disk.memberState.HasLeft {
 			continue
 		}
 		if slices.Contains(n.discoveryAddresses(), o.address()) || slices.Contains(o.discoveryAddresses(), n.address()) ||
-			strings.Contains(o.disk.place.Servers, "="+n.address()) {
+			strings.Contains(o.disk.memberState.Config, "="+n.address()) {
 			return false
 		}
 		some = true
@@ -164,10 +164,10 @@ func (w *world) unknownToMembers(n *node) (some bool) {
 	return some
 }
 
-// hasBegun reports whether a server other than n has already completed the bootstrap of an initial cluster.
-func (w *world) hasBegun(f bootstrap.InitialCluster, n *node) bool {
+// hasBootstrapped reports whether a server other than n has already completed the bootstrap of an initial cluster.
+func (w *world) hasBootstrapped(f bootstrap.InitialCluster, n *node) bool {
 	return slices.ContainsFunc(w.nodes, func(o *node) bool {
-		return o != n && o.disk.place.Number != 0 && o.disk.place.InitialCluster == string(f)
+		return o != n && o.disk.memberState.ServerID != 0 && o.disk.memberState.InitialCluster == string(f)
 	})
 }
 
@@ -201,17 +201,17 @@ func (w *world) copies(committed bool) map[string]bool {
 	return all
 }
 
-// excuseLost exempts the writes that the operator has just destroyed from the durability check. A copy that its server
+// forgetDestroyedWrites exempts the writes that the operator has just destroyed from the durability check. A copy that its server
 // does not know to be committed looks like any abandoned proposal, so nothing can protect it once the rest of its
 // quorum is gone.
-func (w *world) excuseLost() {
+func (w *world) forgetDestroyedWrites() {
 	copies := w.copies(true)
 	maps.DeleteFunc(w.acked, func(name string, _ time.Duration) bool { return !copies[name] })
 }
 
-// keepAside saves a server's data before the leader's snapshot replaces them, where a real server would.
-func (n *node) keepAside() {
-	if p := n.position(); n.w.operating != nil && (n.forked || p.MayHoldOnlyCopy()) && n.w.o.Mutation != DiscardForked {
+// saveReplacedData saves a server's data before the leader's snapshot replaces them, where a real server would.
+func (n *node) saveReplacedData() {
+	if p := n.position(); n.w.operating != nil && (n.forked || p.MayHoldOnlyCopy()) && n.w.o.Mutation != DiscardDivergedData {
 		n.w.setAside = append(n.w.setAside, *n.disk)
 	}
 }
@@ -220,7 +220,7 @@ func (w *world) checkLastCopies() {
 	copies := w.copies(false)
 	for _, name := range slices.Sorted(maps.Keys(w.acked)) {
 		if !copies[name] {
-			w.fail(LastCopy, "/%s was acknowledged at %v, and no copy is left", name, w.acked[name])
+			w.fail(LastCopyKept, "/%s was acknowledged at %v, and no copy is left", name, w.acked[name])
 			return
 		}
 	}
@@ -234,7 +234,7 @@ func (w *world) intact() bool {
 		return slices.ContainsFunc(w.plan.Mistakes, func(m Mistake) bool { return slices.Contains(kinds, m.Kind) })
 	}
 	switch {
-	case w.plan.Setup == Grown && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAll, Clone):
+	case w.plan.Setup == GrownFromOne && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAllServers, CloneServer):
 		return false // see "A stray ensemble that grows" in the manual
 	}
 	return w.plan.Setup != FromStandalone && len(w.damaged) <= (w.plan.Servers-1)/2 && !(grown && len(w.damaged) > 1)
@@ -272,7 +272,7 @@ func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
 func (w *world) checkHealed() {
 	w.tracef("HEALED: %s", w.describeAll())
 	if w.twoGroups() {
-		w.fail(OneGroup, "two groups accept writes %v after the network has healed: %s", fenceTime, w.describeAll())
+		w.fail(OneWritableGroup, "two groups accept writes %v after the network has healed: %s", fenceTime, w.describeAll())
 	}
 	if w.intact() && !slices.ContainsFunc(w.leaders(false), func(n *node) bool { return w.lacksOriginal(n) == "" }) {
 		w.fail(IntactMajority, "the intact majority does not serve its data: %s", w.describeAll())
@@ -287,10 +287,10 @@ func (w *world) checkRemedied() {
 	w.finish = done
 	w.checkLastCopies()
 	if w.twoGroups() {
-		w.fail(OneGroup, "two groups accept writes after the remedies: %s", w.describeAll())
+		w.fail(OneWritableGroup, "two groups accept writes after the remedies: %s", w.describeAll())
 	}
 	if w.intact() && !slices.ContainsFunc(w.leaders(false), func(n *node) bool { return w.lacksOriginal(n) == "" }) {
-		w.fail(Remedy, "the remedies have replaced the data of the intact majority: %s", w.describeAll())
+		w.fail(RemediesWork, "the remedies have replaced the data of the intact majority: %s", w.describeAll())
 	}
 }
 

@@ -16,21 +16,21 @@ import (
 
 // limits returns the server's settings for connections.
 func (n *node) limits() *connection.Limits {
-	return &connection.Limits{MaxTimeout: time.Minute, MaxWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
+	return &connection.Limits{MaxTimeout: time.Minute, MaxLeaderWait: 2 * time.Second, LocalSessions: n.local != nil, UpgradeSessions: n.upgradingEnabled}
 }
 
-// handOver passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
+// startServing passes the local sessions to the leader or follower, and starts serving clients after a short delay. The
 // role may end before then.
-func (n *node) handOver() {
-	n.settle()
+func (n *node) startServing() {
+	n.dropFormerRules()
 	n.elect(election.PositionChanged{LogPosition: n.has})
-	term := n.term
-	n.after(n.moment(), func() {
-		if n.term != term {
+	term := n.roleID
+	n.after(n.actorDelay(), func() {
+		if n.roleID != term {
 			return
 		}
 		if n.local != nil {
-			n.local.Created(n.created)
+			n.local.MarkGlobal(n.created)
 			n.created = nil
 			n.clients.OwnLocalSessions(n.local, n.now())
 		}
@@ -39,19 +39,19 @@ func (n *node) handOver() {
 			n.trusted = false // it was for one start
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
-		n.stay()
+		n.trackPendingLeave()
 		for _, c := range n.conns {
 			c.leaderFound(term)
 		}
 	})
 }
 
-// moment returns a random delay for a message to another actor of the server.
-func (n *node) moment() time.Duration {
-	if n.w.odds(4) {
-		return n.w.upTo(50 * time.Millisecond)
+// actorDelay returns a random delay for a message to another actor of the server.
+func (n *node) actorDelay() time.Duration {
+	if n.w.oneIn(4) {
+		return n.w.randUpTo(50 * time.Millisecond)
 	}
-	return n.w.upTo(hop)
+	return n.w.randUpTo(maxActorDelay)
 }
 
 // admit attaches a connection to a local session, or forwards the request to the leader.
@@ -98,7 +98,7 @@ func (n *node) isLocal(id wire.SessionID) bool {
 func (n *node) tickLocal() {
 	for _, id := range n.clients.Tick(n.now()) {
 		n.w.locals.expired(n, id)
-		n.responder.Expire(&responder.Expire{Session: id})
+		n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})
 	}
 	n.deliver()
 	if n.leader != nil {
@@ -126,10 +126,10 @@ func (l locals) welcomed(c *conn) {
 	if s == nil {
 		s = &local{n: c.n, inc: c.n.inc}
 		l[c.session] = s
-		c.n.w.result.Local++
+		c.n.w.result.LocalSessions++
 	}
 	if s.n != c.n || s.inc != c.n.inc || s.over {
-		c.n.w.fail(Sessions, "%v has local session %v, which has ended or is one of %v", c.n, c.session, s.n)
+		c.n.w.fail(SessionSemantics, "%v has local session %v, which has ended or is one of %v", c.n, c.session, s.n)
 	}
 	s.heard = c.n.w.now
 }
@@ -149,7 +149,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 	s.over = true
 	for _, c := range n.w.clients {
 		if c.session == id && n.w.now-s.heard < c.limit()*95/100 {
-			n.w.fail(Sessions, "%v ends local session %v of %v, which was heard of at %v", n, id, c.limit(), s.heard)
+			n.w.fail(SessionSemantics, "%v ends local session %v of %v, which was heard of at %v", n, id, c.limit(), s.heard)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
 	s := l[r.Session]
 	if s == nil || r.Cxid <= s.cxid || w.chain.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
-		w.fail(Requests, "local session %v: %d is committed after %+v", r.Session, r.Cxid, s)
+		w.fail(RequestSemantics, "local session %v: %d is committed after %+v", r.Session, r.Cxid, s)
 		return
 	}
 	s.cxid = r.Cxid
@@ -174,7 +174,7 @@ func (l locals) closed(id wire.SessionID) {
 // upgraded notes that a session is global from now on.
 func (l locals) upgraded(w *world, r *schema.Record) {
 	if s := l[r.Session]; s != nil {
-		w.result.Upgraded++
+		w.result.UpgradedSessions++
 		s.over = true
 		w.chain.sessions[r.Session].cxid = s.cxid
 	}
@@ -187,7 +187,7 @@ func (l locals) checkGone(c *client) {
 		return
 	}
 	if c.w.now-s.heard < c.limit()/2 {
-		c.w.fail(Sessions, "client %d is told by %v that local session %v is over", c.id, s.n, c.session)
+		c.w.fail(SessionSemantics, "client %d is told by %v that local session %v is over", c.id, s.n, c.session)
 	}
 }
 

@@ -22,172 +22,172 @@ type Mutation int
 
 // The planted bugs. The table bugs describes them.
 const (
-	None Mutation = iota
+	NoMutation Mutation = iota
 	VoteByCommitted
-	AckBeforeSync
-	LateRegistration
-	PhantomTail
-	CommitByCount
-	EarlyService
-	StaleClock
-	LostLogCounts
-	SyncWithoutRound
+	AckBeforeFsync
+	LearnerMissesFirstProposal
+	LearnerSkipsTruncation
+	CommitOldEpochByMajority
+	ServeBeforeQuorumSync
+	ExpireSessionsAfterPause
+	WipedServerVotes
+	SyncWithoutQuorumCheck
 	TrustOldConnections
-	LateEvents
-	CommitAlone
-	RaiseEarly
-	KeeperEarly
-	ResumeUnconfirmed
+	WatchEventAfterReply
+	CommitWithoutAcks
+	RaiseClusterVersionEarly
+	ApplyKeeperOpsBeforeUpgrade
+	ResumeWithoutQuorumCheck
 	ResumeEndedSessions
-	ForgetTimeouts
-	KeepSyncs
-	ForgetWrites
-	ReadAhead
+	ForgetResumedTimeouts
+	ReuseStaleSyncReply
+	IgnoreUnansweredWrites
+	ReadOvertakesWrite
 	KeepSilentSessions
-	IgnoreGroups
-	ForgetFormerRules
-	LinkAnyway
+	IgnoreQuorumGroups
+	ForgetOldQuorumRules
+	LinkDespiteDisjointQuorums
 	ServeReadsEarly
 	ForgetLocalSessions
-	AckHistoryEarly
-	EnterEarly
+	AckNewLeaderBeforeFsync
+	SetCurrentEpochBeforeSync
 	KeepTruncatedTail
-	TruncateOnlyDisk
+	VoteWithTruncatedZxid
 	HistoryWithGap
-	KeepEphemerals
-	CarryOutTwice
-	SkipWhileJoining
-	DeafToVotes
-	ApplyWhileJoining
-	TruncateFails
-	ClaimHistory
-	KeepPartialState
-	IndexAhead
-	OwnRules
-	TakeBack
-	LoseEvents
-	RepeatEvents
-	NeverCompare
-	ForgetTerms
-	BootstrapAtOnce
-	TrustShortLog
-	GoAlone
-	LeadCopies
-	ForgetVotes
-	TrustSilence
-	KeepNumber
-	ForgetLeaving
-	LeaveEarly
+	KeepEphemeralsDuringSync
+	ApplyRequestTwice
+	SkipCommitsDuringSync
+	IgnoreVotesAfterBadMessage
+	ApplyUncommittedDuringSync
+	IgnoreTruncateFailure
+	VoteWithLeadersZxid
+	KeepPartialSnapshot
+	CheckpointZxidAheadOfTree
+	NondeterministicApply
+	IgnoreLastZxidSeen
+	LoseWatchEvents
+	RepeatWatchEvents
+	NeverCompareDigests
+	IgnoreTenureHistory
+	BootstrapWithoutWaiting
+	VoteWithTruncatedLog
+	MemberRunsStandalone
+	LeadBeforeCutover
+	ForgetApacheVoterRole
+	BootstrapOnDNSFailure
+	WipedServerKeepsID
+	ForgetLeaveRequest
+	LeaverStopsVotingEarly
 	NeverFence
-	FenceBoth
-	LeadStale
-	IgnoreCallers
-	StandaloneSeedsAlone
+	FenceBothSides
+	LeadFromStaleSnapshot
+	BootstrapDespiteProbes
+	StandaloneBootstrapsWithoutPeers
 	TrustEqualZxids
-	DiscardForked
-	DialListedOnly
+	DiscardDivergedData
+	DialOnlyConfiguredAddress
 	RestoreDropsID
-	BlameWinner
-	ApplyEarlyCommit
-	CheckpointAhead
-	ElectUnflushed
-	Mutations // the number of mutations
+	DiscardSplitBrainWinner
+	ApplyBeforeNeededFsync
+	CheckpointAheadOfWAL
+	VoteBeforeWALFlush
+	NumMutations // the number of mutations
 )
 
 // bugs says what a server with each mutation does wrong.
-var bugs = [Mutations]string{
-	None: "none",
+var bugs = [NumMutations]string{
+	NoMutation: "none",
 
 	// Bugs in elections, and at the start of a leader's epoch.
-	VoteByCommitted:  "servers elect the one with the latest committed record, not the one with the latest logged record",
-	BootstrapAtOnce:  "two empty servers of three elect a leader before the third has said what data it has",
-	LostLogCounts:    "a server that may have lost its log votes like any other",
-	TrustShortLog:    "a server takes a truncated log for a torn write, and votes with it",
-	EarlyService:     "a leader serves clients before a quorum has acknowledged its history",
-	LateRegistration: "a server that joins misses the first record that is proposed after the leader has sent its history",
-	PhantomTail:      "a server that joins keeps records that the leader does not have",
+	VoteByCommitted:            "servers elect the one with the latest committed record, not the one with the latest logged record",
+	BootstrapWithoutWaiting:    "two empty servers of three elect a leader before the third has said what data it has",
+	WipedServerVotes:           "a server that may have lost its log votes like any other",
+	VoteWithTruncatedLog:       "a server takes a truncated log for a torn write, and votes with it",
+	ServeBeforeQuorumSync:      "a leader serves clients before a quorum has acknowledged its history",
+	LearnerMissesFirstProposal: "a server that joins misses the first record that is proposed after the leader has sent its history",
+	LearnerSkipsTruncation:     "a server that joins keeps records that the leader does not have",
 
 	// Bugs in committing.
-	AckBeforeSync: "a server acknowledges records before they are safely on its disk",
-	CommitByCount: "a new leader commits records of earlier epochs as soon as a majority has them, before its own epoch has begun",
-	CommitAlone:   "a leader tells a follower that records are committed when it sends them, before any server has acknowledged them",
+	AckBeforeFsync:           "a server acknowledges records before they are safely on its disk",
+	CommitOldEpochByMajority: "a new leader commits records of earlier epochs as soon as a majority has them, before its own epoch has begun",
+	CommitWithoutAcks:        "a leader tells a follower that records are committed when it sends them, before any server has acknowledged them",
 
 	// Bugs with slow disks.
-	ApplyEarlyCommit: "a follower applies records ahead of its log although the quorum for them needs its own copy",
-	CheckpointAhead:  "a server stores a checkpoint with records that its log has not synced",
-	ElectUnflushed:   "a server that has applied records ahead of its log joins an election before the log has them",
+	ApplyBeforeNeededFsync: "a follower applies records ahead of its log although the quorum for them needs its own copy",
+	CheckpointAheadOfWAL:   "a server stores a checkpoint with records that its log has not synced",
+	VoteBeforeWALFlush:     "a server that has applied records ahead of its log joins an election before the log has them",
 
 	// Bugs in hierarchical quorums and cluster versions.
-	IgnoreGroups:      "a majority of the servers is a quorum, whatever their groups and weights",
-	ForgetFormerRules: "a server whose file has new groups or weights forgets the former ones, by which others still count",
-	LeadCopies:        "servers that have only copied the data of an old ensemble lead once their files do not name it any more",
-	ForgetVotes:       "after a restart, a server does not know that the old ensemble needs its vote to finish the takeover",
-	GoAlone:           "a server goes on alone if its file lists no other one, although it belongs to an ensemble",
-	LinkAnyway:        "servers connect although they count votes by rules that allow two leaders",
-	KeeperEarly:       "a server carries out the requests of ClickHouse Keeper before all servers know them",
-	RaiseEarly:        "the leader writes records of a later cluster version before all servers can read them",
+	IgnoreQuorumGroups:          "a majority of the servers is a quorum, whatever their groups and weights",
+	ForgetOldQuorumRules:        "a server whose file has new groups or weights forgets the former ones, by which others still count",
+	LeadBeforeCutover:           "servers that have only copied the data of an old ensemble lead once their files do not name it any more",
+	ForgetApacheVoterRole:       "after a restart, a server does not know that the old ensemble needs its vote to finish the takeover",
+	MemberRunsStandalone:        "a server goes on alone if its file lists no other one, although it belongs to an ensemble",
+	LinkDespiteDisjointQuorums:  "servers connect although they count votes by rules that allow two leaders",
+	ApplyKeeperOpsBeforeUpgrade: "a server carries out the requests of ClickHouse Keeper before all servers know them",
+	RaiseClusterVersionEarly:    "the leader writes records of a later cluster version before all servers can read them",
 
 	// Self-managed servers.
-	TrustSilence:  "a server takes a failed DNS lookup for proof that no ensemble exists",
-	KeepNumber:    "a server that has lost its disk takes the id, and so the vote, that its address had",
-	LeaveEarly:    "a server that leaves stops voting when the new membership is committed, although those that stay may not know that yet",
-	ForgetLeaving: "a server that is killed while it leaves forgets that at once, although the leader may still remove it",
+	BootstrapOnDNSFailure:  "a server takes a failed DNS lookup for proof that no ensemble exists",
+	WipedServerKeepsID:     "a server that has lost its disk takes the id, and so the vote, that its address had",
+	LeaverStopsVotingEarly: "a server that leaves stops voting when the new membership is committed, although those that stay may not know that yet",
+	ForgetLeaveRequest:     "a server that is killed while it leaves forgets that at once, although the leader may still remove it",
 
 	// Bugs that an operator's mistake exposes.
-	NeverFence:           "a server that has started an ensemble of its own goes on once a client has written to it",
-	FenceBoth:            "both sides of a split brain stop",
-	LeadStale:            "a sole voter leads from an old snapshot, although the ensemble that it grew into reaches it",
-	IgnoreCallers:        "a server bootstraps if its discovery names no member, although members call it",
-	StandaloneSeedsAlone: "a server with standalone data bootstraps without waiting for the expected servers",
-	TrustEqualZxids:      "servers that each ran standalone take equal zxids for equal trees",
-	DiscardForked:        "a server whose history has forked gets the leader's data without keeping its own",
-	DialListedOnly:       "members are dialed only at their listed addresses",
-	RestoreDropsID:       "after a restore, every self-managed server takes itself for server 1",
-	BlameWinner:          "the remedy for a split brain discards the data of the established ensemble",
+	NeverFence:                       "a server that has started an ensemble of its own goes on once a client has written to it",
+	FenceBothSides:                   "both sides of a split brain stop",
+	LeadFromStaleSnapshot:            "a sole voter leads from an old snapshot, although the ensemble that it grew into reaches it",
+	BootstrapDespiteProbes:           "a server bootstraps if its discovery names no member, although members call it",
+	StandaloneBootstrapsWithoutPeers: "a server with standalone data bootstraps without waiting for the expected servers",
+	TrustEqualZxids:                  "servers that each ran standalone take equal zxids for equal trees",
+	DiscardDivergedData:              "a server whose history has forked gets the leader's data without keeping its own",
+	DialOnlyConfiguredAddress:        "members are dialed only at their listed addresses",
+	RestoreDropsID:                   "after a restore, every self-managed server takes itself for server 1",
+	DiscardSplitBrainWinner:          "the remedy for a split brain discards the data of the established ensemble",
 
 	// Bugs in session handling.
-	StaleClock:          "a leader that was paused expires sessions for the time in which it could not hear of them",
-	KeepSilentSessions:  "a leader gives all sessions their whole timeout again after each pause",
-	ResumeUnconfirmed:   "a server resumes sessions although there may be a newer leader, which has moved or ended them",
-	ResumeEndedSessions: "a client can resume a session that has ended",
-	ForgetTimeouts:      "a new leader is not told the timeouts that clients have asked for when they resumed their sessions",
-	TrustOldConnections: "a server does not notice that a session has moved to another connection, and goes on serving the old one",
-	ForgetLocalSessions: "a server without a leader forgets the local sessions of its clients",
+	ExpireSessionsAfterPause: "a leader that was paused expires sessions for the time in which it could not hear of them",
+	KeepSilentSessions:       "a leader gives all sessions their whole timeout again after each pause",
+	ResumeWithoutQuorumCheck: "a server resumes sessions although there may be a newer leader, which has moved or ended them",
+	ResumeEndedSessions:      "a client can resume a session that has ended",
+	ForgetResumedTimeouts:    "a new leader is not told the timeouts that clients have asked for when they resumed their sessions",
+	TrustOldConnections:      "a server does not notice that a session has moved to another connection, and goes on serving the old one",
+	ForgetLocalSessions:      "a server without a leader forgets the local sessions of its clients",
 
 	// Bugs in replies to clients.
-	SyncWithoutRound: "a leader answers a sync without asking a quorum whether it still leads",
-	KeepSyncs:        "a sync that is sent again to a new leader gets the answer of the former leader",
-	ForgetWrites:     "a connection goes on after a change of leader as if all its writes were answered, though some may be lost",
-	ReadAhead:        "a read is answered before the writes that the client sent earlier",
-	LateEvents:       "a client is told of a change after the reply that shows it",
-	ServeReadsEarly:  "a server serves reads before it knows whether its data is complete",
+	SyncWithoutQuorumCheck: "a leader answers a sync without asking a quorum whether it still leads",
+	ReuseStaleSyncReply:    "a sync that is sent again to a new leader gets the answer of the former leader",
+	IgnoreUnansweredWrites: "a connection goes on after a change of leader as if all its writes were answered, though some may be lost",
+	ReadOvertakesWrite:     "a read is answered before the writes that the client sent earlier",
+	WatchEventAfterReply:   "a client is told of a change after the reply that shows it",
+	ServeReadsEarly:        "a server serves reads before it knows whether its data is complete",
 
-	ForgetTerms: "servers take records with equal zxids for the same, although a disk has come back as it was before an epoch",
+	IgnoreTenureHistory: "servers take records with equal zxids for the same, although a disk has come back as it was before an epoch",
 
 	// Published ZooKeeper bugs.
-	AckHistoryEarly:   "a server that joins acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
-	EnterEarly:        "a server that joins stores the new epoch as its current one before it has the leader's history (ZOOKEEPER-4643)",
-	KeepTruncatedTail: "a server keeps the removed end of its log in memory, until the next leader has been elected (ZOOKEEPER-2845)",
-	TruncateOnlyDisk:  "a server that loses its leader after it has removed the end of its log stands for election as if it still had it (ZOOKEEPER-5094)",
-	HistoryWithGap:    "the history that a new leader sends lacks a record, and the server that joins does not notice (ZOOKEEPER-4925)",
-	KeepEphemerals:    "a server that joins keeps the ephemerals of sessions that have ended meanwhile (ZOOKEEPER-5010)",
-	SkipWhileJoining:  "a server that joins ignores what is committed before it serves (ZOOKEEPER-1551)",
-	DeafToVotes:       "a server that has got a damaged message in an election hears no other votes until it is started again (ZOOKEEPER-3769)",
+	AckNewLeaderBeforeFsync:    "a server that joins acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
+	SetCurrentEpochBeforeSync:  "a server that joins stores the new epoch as its current one before it has the leader's history (ZOOKEEPER-4643)",
+	KeepTruncatedTail:          "a server keeps the removed end of its log in memory, until the next leader has been elected (ZOOKEEPER-2845)",
+	VoteWithTruncatedZxid:      "a server that loses its leader after it has removed the end of its log stands for election as if it still had it (ZOOKEEPER-5094)",
+	HistoryWithGap:             "the history that a new leader sends lacks a record, and the server that joins does not notice (ZOOKEEPER-4925)",
+	KeepEphemeralsDuringSync:   "a server that joins keeps the ephemerals of sessions that have ended meanwhile (ZOOKEEPER-5010)",
+	SkipCommitsDuringSync:      "a server that joins ignores what is committed before it serves (ZOOKEEPER-1551)",
+	IgnoreVotesAfterBadMessage: "a server that has got a damaged message in an election hears no other votes until it is started again (ZOOKEEPER-3769)",
 
-	ApplyWhileJoining: "a server that joins applies all records that it gets, also those that are not committed (ZOOKEEPER-4394)",
-	TruncateFails:     "a server goes on although it could not remove the end of its log (ZOOKEEPER-3701)",
-	ClaimHistory:      "a server that loses its leader while it joins stands for election as if it had all of that leader's history (ZOOKEEPER-2355)",
-	KeepPartialState:  "a server that loses its leader while it gets its state keeps a part of it (ZOOKEEPER-3642)",
+	ApplyUncommittedDuringSync: "a server that joins applies all records that it gets, also those that are not committed (ZOOKEEPER-4394)",
+	IgnoreTruncateFailure:      "a server goes on although it could not remove the end of its log (ZOOKEEPER-3701)",
+	VoteWithLeadersZxid:        "a server that loses its leader while it joins stands for election as if it had all of that leader's history (ZOOKEEPER-2355)",
+	KeepPartialSnapshot:        "a server that loses its leader while it gets its state keeps a part of it (ZOOKEEPER-3642)",
 
 	// Published etcd and ClickHouse Keeper bugs.
-	IndexAhead:   "a checkpoint says that it has later records than its tree has (etcd #13766)",
-	OwnRules:     "a server evaluates records by what only this server knows (etcd #14571, ClickHouse #48595)",
-	TakeBack:     "a server that is cut off serves clients that have seen a later state than it has (etcd #15271)",
-	LoseEvents:   "an event is lost when there are many (etcd #17529)",
-	RepeatEvents: "an event is sent twice (etcd #17247)",
-	NeverCompare: "a leader with a wrong tree goes on (ClickHouse #81780)",
+	CheckpointZxidAheadOfTree: "a checkpoint says that it has later records than its tree has (etcd #13766)",
+	NondeterministicApply:     "a server evaluates records by what only this server knows (etcd #14571, ClickHouse #48595)",
+	IgnoreLastZxidSeen:        "a server that is cut off serves clients that have seen a later state than it has (etcd #15271)",
+	LoseWatchEvents:           "an event is lost when there are many (etcd #17529)",
+	RepeatWatchEvents:         "an event is sent twice (etcd #17247)",
+	NeverCompareDigests:       "a leader with a wrong tree goes on (ClickHouse #81780)",
 
-	CarryOutTwice: "a request is carried out twice",
+	ApplyRequestTwice: "a request is carried out twice",
 }
 
 // String describes the planted bug.
@@ -197,40 +197,40 @@ func (m Mutation) String() string { return bugs[m] }
 func (m Mutation) position(n *node, p *zab.Position) {
 	m.remembers(n, p)
 	m.claims(n, p)
-	if m == LostLogCounts {
+	if m == WipedServerVotes {
 		p.LostLog = false
 	}
-	if m == IgnoreGroups {
+	if m == IgnoreQuorumGroups {
 		p.Config.Groups = quorum.Groups{}
 	}
 }
 
-// awaits returns how long empty servers wait for unreachable voters before they bootstrap.
-func (m Mutation) awaits() time.Duration {
-	if m == BootstrapAtOnce {
+// bootstrapWait returns how long empty servers wait for unreachable voters before they bootstrap.
+func (m Mutation) bootstrapWait() time.Duration {
+	if m == BootstrapWithoutWaiting {
 		return 0
 	}
 	return initTimeout
 }
 
 // round alters the result of a discovery round.
-func (m Mutation) round(n *node, r bootstrap.Round) bootstrap.Round {
-	if m == TrustSilence && r.DiscoveryError != "" {
-		n.bootstrapper, r.DiscoveryError = n.disk.place.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), Size: 1}, false), ""
+func (m Mutation) round(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
+	if m == BootstrapOnDNSFailure && r.DiscoveryError != "" {
+		n.bootstrapper, r.DiscoveryError = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: 1}, false), ""
 	}
 	return m.bootstraps(n, r)
 }
 
 // final is membership.ConfigIsFinal, unless the mutation lets removed servers stop early.
 func (m Mutation) final(version, committed wire.Zxid) bool {
-	return m == LeaveEarly || membership.ConfigIsFinal(version, committed)
+	return m == LeaverStopsVotingEarly || membership.ConfigIsFinal(version, committed)
 }
 
 // booted is called when a server has started, and its disk has not been read yet. ServeReadsEarly tells the server that its data is
 // complete.
 func (m Mutation) booted(n *node) {
 	if m == ServeReadsEarly {
-		n.machine.Flushed(zab.Disk{LogIntact: true})
+		n.machine.Flushed(zab.DiskState{LogIntact: true})
 	}
 }
 
@@ -244,60 +244,60 @@ func (m Mutation) localSessions(n *node) *sessions.Local {
 
 // former returns the quorum rules that a server used before its configuration file changed.
 func (m Mutation) former(rules []string) []string {
-	if m == ForgetFormerRules || m == GoAlone {
+	if m == ForgetOldQuorumRules || m == MemberRunsStandalone {
 		return nil
 	}
 	return rules
 }
 
-// credentials returns the log position that a server announces in an election.
-func (m Mutation) credentials(p *zab.Position) peermsg.LogPosition {
+// logPosition returns the log position that a server announces in an election.
+func (m Mutation) logPosition(p *zab.Position) peermsg.LogPosition {
 	c := p.LogPosition()
 	if m == VoteByCommitted {
-		c.Last = p.Committed
+		c.LastZxid = p.CommittedZxid
 	}
 	return c
 }
 
-// reads returns the highest cluster version that a server announces. With RaiseEarly, all announce the latest, so that
+// reads returns the highest cluster version that a server announces. With RaiseClusterVersionEarly, all announce the latest, so that
 // the leader activates it.
 func (m Mutation) reads(n *node) uint8 {
-	if m == RaiseEarly {
+	if m == RaiseClusterVersionEarly {
 		return schema.MaxClusterVersion
 	}
-	return n.program
+	return n.maxVersion
 }
 
 // sent mutates a message to another server. It returns nil if the message is dropped.
 func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
 	switch p := p.(type) {
 	case *peermsg.TenureHistory:
-		if m == ForgetTerms {
+		if m == IgnoreTenureHistory {
 			return nil
 		}
 	case *peermsg.AckEpoch:
 		if m == VoteByCommitted {
-			p.LogPosition.Last = n.tree.Applied()
+			p.LogPosition.LastZxid = n.tree.AppliedZxid()
 		}
 	case *peermsg.Truncate: // asks for the removal of records that the leader does not have
-		if m == PhantomTail {
+		if m == LearnerSkipsTruncation {
 			return nil
 		}
 	case *peermsg.NewLeader: // ends the leader's history
 		switch {
-		case m == LateRegistration:
+		case m == LearnerMissesFirstProposal:
 			n.late = to
-		case m == EarlyService && !n.leader.Serving():
+		case m == ServeBeforeQuorumSync && !n.leader.Serving():
 			n.forgeAck(to, p)
 		}
 	case *peermsg.UpToDate:
 		n.late = wire.Nobody
 	case *peermsg.Propose:
 		p = m.joins(n, to, p)
-		if k := len(p.Entries); m == CommitAlone && k > 0 {
+		if k := len(p.Entries); m == CommitWithoutAcks && k > 0 {
 			p.Committed = p.Entries[k-1].Zxid
 		}
-		if m == LateRegistration && n.late == to {
+		if m == LearnerMissesFirstProposal && n.late == to {
 			n.late = wire.Nobody
 			return nil
 		}
@@ -309,20 +309,20 @@ func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg
 // forgeAck fakes a learner's acknowledgement of the history that the leader has just sent, and the leader's own
 // persistence of the new epoch.
 func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
-	term, z := n.term, n.leader.Proposed()
+	term, z := n.roleID, n.leader.LastProposed()
 	n.after(0, func() {
-		if n.term == term {
+		if n.roleID == term {
 			n.step(zab.CurrentEpochStored{Epoch: p.Epoch})
 			n.step(zab.Received{From: to, Message: &peermsg.AckNewLeader{JoinID: p.JoinID, Zxid: z}, Now: n.now()})
 		}
 	})
 }
 
-// leading is called after a leader's step. Until the leader serves, CommitByCount counts which records each server has: those that it
+// leading is called after a leader's step. Until the leader serves, CommitOldEpochByMajority counts which records each server has: those that it
 // acknowledges, and those that it has when it joins.
 func (m Mutation) leading(n *node, e zab.Event) {
 	h, heard := e.(zab.Received)
-	if m != CommitByCount || !heard || n.leader.Serving() {
+	if m != CommitOldEpochByMajority || !heard || n.leader.Serving() {
 		return
 	}
 	switch ack := h.Message.(type) {
@@ -346,8 +346,8 @@ func (n *node) shared(o *node) wire.Zxid {
 
 // commitByCount notes that a server has the records up to z. It applies them if a majority has them, whatever their epochs.
 func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
-	if n.counted.term != n.term {
-		n.counted.term, n.counted.has = n.term, make(map[wire.ServerID]wire.Zxid)
+	if n.counted.term != n.roleID {
+		n.counted.term, n.counted.has = n.roleID, make(map[wire.ServerID]wire.Zxid)
 	}
 	n.counted.has[from] = z
 	have := 1 // count this server itself
@@ -357,7 +357,7 @@ func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 		}
 	}
 	if j := &n.disk.log; have > len(n.w.voters)/2 {
-		for i := j.behind(n.tree.Applied()); i < j.behind(z); i++ {
+		for i := j.behind(n.tree.AppliedZxid()); i < j.behind(z); i++ {
 			n.apply(&j.entries[i].record)
 		}
 	}
@@ -365,19 +365,19 @@ func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 
 // repeats reports whether the leader commits a record that commitByCount has applied already.
 func (m Mutation) repeats(n *node, r *schema.Record) bool {
-	return m == CommitByCount && r.Zxid <= n.tree.Applied()
+	return m == CommitOldEpochByMajority && r.Zxid <= n.tree.AppliedZxid()
 }
 
 // confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session. Two
 // mutations skip that, one for each purpose.
-func (m Mutation) confirm(n *node, t *sessions.Ticket) {
-	id, _ := t.Resumes()
+func (m Mutation) confirm(n *node, t *sessions.PendingRequest) {
+	id, _ := t.ResumedSession()
 	switch {
-	case (m == ResumeUnconfirmed || m == TakeBack) && id != 0:
+	case (m == ResumeWithoutQuorumCheck || m == IgnoreLastZxidSeen) && id != 0:
 		n.syncPoint(zab.SyncPoint{Ticket: t})
-	case m == SyncWithoutRound && id == 0:
+	case m == SyncWithoutQuorumCheck && id == 0:
 		n.step(zab.Flush{Now: n.now()}) // the sync has to wait for all requests before it
-		n.syncPoint(zab.SyncPoint{Ticket: t, Zxid: n.leader.Proposed()})
+		n.syncPoint(zab.SyncPoint{Ticket: t, Zxid: n.leader.LastProposed()})
 	default:
 		n.step(zab.Sync{Ticket: t})
 	}
@@ -387,38 +387,38 @@ func (m Mutation) confirm(n *node, t *sessions.Ticket) {
 // session.
 func (m Mutation) admitted(n *node, id wire.SessionID, f sessions.Effect) {
 	if a := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); m == ResumeEndedSessions && a.Session == 0 {
-		a.Session, a.Generation = id, schema.Generation(n.leader.Epoch())<<32+1<<31
+		a.Session, a.Generation = id, schema.SessionGeneration(n.leader.Epoch())<<32+1<<31
 	}
 }
 
 // attached mutates the list of connections that a server reports to a leader.
-func (m Mutation) attached(all []peermsg.Attachment) []peermsg.Attachment {
+func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	for i := range all {
-		if m == ForgetTimeouts {
+		if m == ForgetResumedTimeouts {
 			all[i].Timeout = 0
 		}
 	}
 	return all
 }
 
-// reached is called with each answer of package sessions. KeepSyncs notes the answers to syncs.
+// reached is called with each answer of package sessions. ReuseStaleSyncReply notes the answers to syncs.
 func (m Mutation) reached(n *node, a sessions.Answer) {
-	if r, ok := a.(sessions.Reach); ok && m == KeepSyncs {
+	if r, ok := a.(sessions.AwaitZxid); ok && m == ReuseStaleSyncReply {
 		if n.synced == nil {
 			n.synced = make(map[any]wire.Zxid)
 		}
-		n.synced[r.Waiting] = r.Zxid
+		n.synced[r.Request] = r.Zxid
 	}
 }
 
 // wanted is called with each effect of a connection, before it is performed. It counts the connection's requests to the leader for
-// ForgetWrites.
+// IgnoreUnansweredWrites.
 func (m Mutation) wanted(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
 		c.sent++
-		if z, again := c.n.synced[f]; again && m == KeepSyncs {
-			c.n.responder.AnswerWhenApplied(&responder.Reached{Waiting: f, Zxid: z})
+		if z, again := c.n.synced[f]; again && m == ReuseStaleSyncReply {
+			c.n.responder.AnswerWhenApplied(&responder.AwaitZxid{Request: f, Zxid: z})
 		}
 	case *responder.DryRun:
 		c.sent++
@@ -426,8 +426,8 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 		c.sent += uint64(len(f.Requests))
 	case *responder.Requests:
 		for i := range f.Items {
-			if m == ReadAhead {
-				f.Items[i].After = 0 // the number of earlier writes to wait for
+			if m == ReadOvertakesWrite {
+				f.Items[i].PrecedingWrites = 0 // the number of earlier writes to wait for
 			}
 		}
 	}
@@ -438,19 +438,19 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	if m == TrustOldConnections && r.Op != wire.OpCreateSession {
 		for _, c := range n.conns {
-			if c.session == r.Session && c.generation < r.Generation {
-				old := *r
-				old.Generation = 0 // the responder now takes the old connection for the current one
-				return &old
+			if c.session == r.Session && c.generation < r.SessionGeneration {
+				apacheEnsemble := *r
+				apacheEnsemble.SessionGeneration = 0 // the responder now takes the old connection for the current one
+				return &apacheEnsemble
 			}
 		}
 	}
-	if m == KeeperEarly && ofKeeper(r) {
+	if m == ApplyKeeperOpsBeforeUpgrade && ofKeeper(r) {
 		early := *r
-		early.ClusterVersion = n.program
+		early.ClusterVersion = n.maxVersion
 		return &early
 	}
-	if m == OwnRules && n.id == 0 && r.Op == wire.OpSetData {
+	if m == NondeterministicApply && n.id == 0 && r.Op == wire.OpSetData {
 		own := *r
 		own.Time++
 		return &own
@@ -462,12 +462,12 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 func (m Mutation) delivered(c *conn, what any) {
 	switch w := what.(type) {
 	case *responder.Deliver:
-		if m == LateEvents {
+		if m == WatchEventAfterReply {
 			w.Replies = eventsLast(w.Replies)
 		}
 		w.Replies = m.events(c.n, w.Replies)
 	case *responder.AnsweredCount:
-		if m == ForgetWrites { // after a change of leader, the connection learns how many of its requests were answered
+		if m == IgnoreUnansweredWrites { // after a change of leader, the connection learns how many of its requests were answered
 			w.Answered = c.sent
 		}
 	}
@@ -481,9 +481,9 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 	return append(replies, events...)
 }
 
-// recalls alters the migration state that a server reads from its disk.
-func (m Mutation) recalls(d *disk) {
-	if m == ForgetVotes {
+// migrationState alters the migration state that a server reads from its disk.
+func (m Mutation) migrationState(d *disk) {
+	if m == ForgetApacheVoterRole {
 		d.votes = false
 	}
 }

@@ -11,7 +11,7 @@ import (
 // clock step, sessions get time for their clients to be heard again.
 func (m Mutation) expired(n *node) []wire.SessionID {
 	switch m {
-	case StaleClock:
+	case ExpireSessionsAfterPause:
 		return n.expiredInSmallSteps()
 	case KeepSilentSessions:
 		if n.ticked < n.now()-time.Second {

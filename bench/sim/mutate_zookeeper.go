@@ -32,8 +32,8 @@ func (m Mutation) remembers(n *node, p *zab.Position) {
 		return
 	}
 	switch m {
-	case TruncateOnlyDisk:
-		p.Last, p.EpochEnds = n.stale.last, n.stale.ends
+	case VoteWithTruncatedZxid:
+		p.LastZxid, p.EpochEnds = n.stale.last, n.stale.ends
 	case KeepTruncatedTail:
 		p.Tail = n.stale.tail
 	}
@@ -42,19 +42,19 @@ func (m Mutation) remembers(n *node, p *zab.Position) {
 // entering is called when a server has the leader's history, and stores the epoch.
 func (m Mutation) entering(n *node, f zab.SetCurrentEpoch) {
 	n.stale, n.joined = remembered{}, remembered{}
-	if m == ApplyWhileJoining && n.follower != nil && !n.serving {
-		for _, e := range n.disk.image.entries[n.disk.image.behind(n.tree.Applied()):] {
+	if m == ApplyUncommittedDuringSync && n.follower != nil && !n.serving {
+		for _, e := range n.disk.image.entries[n.disk.image.behind(n.tree.AppliedZxid()):] {
 			n.apply(&e.record)
 		}
 	}
-	if last, _ := n.disk.image.last(); m == AckHistoryEarly && n.follower != nil && !n.serving {
+	if last, _ := n.disk.image.last(); m == AckNewLeaderBeforeFsync && n.follower != nil && !n.serving {
 		n.send(n.leaderID, &peermsg.AckNewLeader{JoinID: n.join, Zxid: last, LogIntact: f.LogIntact})
 	}
 }
 
 // promising is called when a server promises an epoch.
 func (m Mutation) promising(n *node, e wire.Epoch) {
-	if m == EnterEarly && n.follower != nil && !n.serving {
+	if m == SetCurrentEpochBeforeSync && n.follower != nil && !n.serving {
 		n.disk.ask(operation{kind: entering, epoch: e, ensemble: n.disk.ensemble, markIntact: n.disk.logIntact})
 	}
 }
@@ -69,43 +69,43 @@ func (m Mutation) joins(n *node, to wire.ServerID, p *peermsg.Propose) *peermsg.
 	if err != nil || r.Op != wire.OpSetData {
 		return p
 	}
-	r.Op, r.Body, r.Request = wire.OpError, schema.Failure{Codes: []wire.ErrorCode{wire.SystemError}}.Bytes(), nil
+	r.Op, r.Body, r.Request = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{wire.SystemError}}.Bytes(), nil
 	q := *p
 	q.Entries = slices.Clone(p.Entries)
-	q.Entries[0].Data = n.w.packer.Record(nil, r)
+	q.Entries[0].Data = n.w.packer.PackRecord(nil, r)
 	return &q
 }
 
 // ignores reports whether a server ignores a record that is committed.
 func (m Mutation) ignores(n *node, r *schema.Record) bool {
-	return m == SkipWhileJoining && n.follower != nil && !n.serving || m == ApplyWhileJoining && r.Zxid <= n.tree.Applied()
+	return m == SkipCommitsDuringSync && n.follower != nil && !n.serving || m == ApplyUncommittedDuringSync && r.Zxid <= n.tree.AppliedZxid()
 }
 
-// truncates reports whether the end of a log is removed. With TruncateFails, one in three attempts fails.
-func (m Mutation) truncates(d *disk) bool { return m != TruncateFails || !d.w.odds(3) }
+// truncates reports whether the end of a log is removed. With IgnoreTruncateFailure, one in three attempts fails.
+func (m Mutation) truncates(d *disk) bool { return m != IgnoreTruncateFailure || !d.w.oneIn(3) }
 
 // claims mutates the log position that a server reports after it lost its leader during synchronization. With
-// ClaimHistory, it reports the leader's position.
+// VoteWithLeadersZxid, it reports the leader's position.
 func (m Mutation) claims(n *node, p *zab.Position) {
-	if m == ClaimHistory && n.joined.last != 0 && n.joined.inc == n.inc {
-		p.Last, p.EpochEnds = n.joined.last, n.joined.ends
+	if m == VoteWithLeadersZxid && n.joined.last != 0 && n.joined.inc == n.inc {
+		p.LastZxid, p.EpochEnds = n.joined.last, n.joined.ends
 	}
 }
 
 // joining is called when a server that joins gets records.
 func (m Mutation) joining(n *node) {
-	if m != ClaimHistory {
+	if m != VoteWithLeadersZxid {
 		return
 	}
 	if l := n.w.node(n.leaderID); l.leader != nil && !n.serving {
-		n.joined = remembered{inc: n.inc, last: l.leader.Proposed(), ends: l.disk.ends()}
+		n.joined = remembered{inc: n.inc, last: l.leader.LastProposed(), ends: l.disk.ends()}
 	}
 }
 
-// partial is called when a server has received part of its leader's snapshot. With KeepPartialState, it treats that
+// partial is called when a server has received part of its leader's snapshot. With KeepPartialSnapshot, it treats that
 // part as the whole snapshot.
 func (m Mutation) partial(n *node, s *state) {
-	if m == KeepPartialState {
+	if m == KeepPartialSnapshot {
 		n.receiving = false
 		part := *s
 		part.tree = copyAt(n.tree, s.zxid)
@@ -113,35 +113,35 @@ func (m Mutation) partial(n *node, s *state) {
 	}
 }
 
-// deaf reports whether a server drops another server's vote. With DeafToVotes, one in a hundred votes is corrupt.
-func (m Mutation) deaf(n *node) bool {
-	if m == DeafToVotes && n.w.odds(100) {
+// blockInbound reports whether a server drops another server's vote. With IgnoreVotesAfterBadMessage, one in a hundred votes is corrupt.
+func (m Mutation) blockInbound(n *node) bool {
+	if m == IgnoreVotesAfterBadMessage && n.w.oneIn(100) {
 		n.deafSince = n.inc
 	}
-	return m == DeafToVotes && n.deafSince == n.inc
+	return m == IgnoreVotesAfterBadMessage && n.deafSince == n.inc
 }
 
-// submitted mutates the clients' writes. With CarryOutTwice, every fifth write is proposed twice, and the client gets
+// submitted mutates the clients' writes. With ApplyRequestTwice, every fifth write is proposed twice, and the client gets
 // the reply to the first.
 func (m Mutation) submitted(requests []schema.Record) []schema.Record {
-	if m != CarryOutTwice {
+	if m != ApplyRequestTwice {
 		return requests
 	}
 	var all []schema.Record
 	for _, d := range requests {
 		all = append(all, d)
 		if d.Op == wire.OpSetData && d.Cxid%5 == 0 {
-			d.Generation = 0
+			d.SessionGeneration = 0
 			all = append(all, d)
 		}
 	}
 	return all
 }
 
-// ends turns a session's close into a no-op. With KeepEphemerals, a synchronizing follower does so, and keeps the
+// ends turns a session's close into a no-op. With KeepEphemeralsDuringSync, a synchronizing follower does so, and keeps the
 // ephemerals.
 func (m Mutation) ends(n *node, r *schema.Record) *schema.Record {
-	if m != KeepEphemerals || r.Op != wire.OpCloseSession || n.follower == nil || n.serving {
+	if m != KeepEphemeralsDuringSync || r.Op != wire.OpCloseSession || n.follower == nil || n.serving {
 		return r
 	}
 	nobody := *r

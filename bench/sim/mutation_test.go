@@ -9,101 +9,101 @@ import (
 
 // shownBy has a run that finds each mutation. Seed 0 finds those that are not listed.
 var shownBy = map[Mutation]Options{
-	VoteByCommitted:     {Seed: 79, Scenario: CrashPoints},
-	LateRegistration:    {Seed: 1},
-	CommitByCount:       {Seed: 1317, Scenario: CrashPoints},
-	EarlyService:        {Seed: 106},
-	StaleClock:          {Seed: 1, Scenario: LeaderPaused},
-	SyncWithoutRound:    {Seed: 38, Scenario: DeposedLeader},
-	LostLogCounts:       {Seed: 6, Scenario: WipedOne},
-	TrustOldConnections: {Seed: 14, Scenario: MovingClients},
-	CommitAlone:         {Seed: 33, Scenario: WipedTwo},
-	RaiseEarly:          {Seed: 1, Scenario: Upgrading},
-	ResumeUnconfirmed:   {Seed: 63, Scenario: MovingClients},
-	ResumeEndedSessions: {Seed: 5, Scenario: MovingClients},
-	KeepSyncs:           {Seed: 22},
-	KeepSilentSessions:  {Seed: 13, Scenario: OneVoterPaused},
-	IgnoreGroups:        {Seed: 3, Scenario: Reconfiguring},
-	ForgetFormerRules:   {Seed: 1, Scenario: ChangedWeights},
-	LinkAnyway:          {Seed: 45, Scenario: ChangedWeights},
-	ServeReadsEarly:     {Seed: 17},
-	ForgetLocalSessions: {Seed: 21},
-	ForgetTerms:         {Scenario: StaleDisk},
-	BootstrapAtOnce:     {Scenario: MajorityWiped},
-	TrustShortLog:       {Seed: 3, Scenario: Damaged},
-	GoAlone:             {Scenario: LeftAlone},
-	LeadCopies:          {Scenario: TakingOver},
-	ForgetVotes:         {Seed: 33, Scenario: TakingOver},
-	PhantomTail:         {Seed: 1},
-	ForgetTimeouts:      {Seed: 10},
-	ForgetWrites:        {Seed: 6},
-	KeeperEarly:         {Scenario: Upgrading},
-	TrustSilence:        {Seed: 3, Scenario: SelfManagedScaling},
-	KeepNumber:          {Seed: 1, Scenario: SelfManagedScaling},
-	ForgetLeaving:       {Seed: 3, Scenario: SelfManagedScaling},
-	ApplyEarlyCommit:    {Scenario: SlowDisks},
-	CheckpointAhead:     {Seed: 4, Scenario: SlowDisks},
-	ElectUnflushed:      {Seed: 30, Scenario: SlowDisks},
-	LeaveEarly:          {Seed: 152, Scenario: SelfManagedScaling},
+	VoteByCommitted:             {Seed: 79, Scenario: CrashPoints},
+	LearnerMissesFirstProposal:  {Seed: 1},
+	CommitOldEpochByMajority:    {Seed: 1317, Scenario: CrashPoints},
+	ServeBeforeQuorumSync:       {Seed: 106},
+	ExpireSessionsAfterPause:    {Seed: 1, Scenario: LeaderPaused},
+	SyncWithoutQuorumCheck:      {Seed: 38, Scenario: DeposedLeader},
+	WipedServerVotes:            {Seed: 6, Scenario: OneDiskWiped},
+	TrustOldConnections:         {Seed: 14, Scenario: ReconnectingClients},
+	CommitWithoutAcks:           {Seed: 33, Scenario: TwoDisksWiped},
+	RaiseClusterVersionEarly:    {Seed: 1, Scenario: Upgrading},
+	ResumeWithoutQuorumCheck:    {Seed: 63, Scenario: ReconnectingClients},
+	ResumeEndedSessions:         {Seed: 5, Scenario: ReconnectingClients},
+	ReuseStaleSyncReply:         {Seed: 22},
+	KeepSilentSessions:          {Seed: 13, Scenario: OneVoterPaused},
+	IgnoreQuorumGroups:          {Seed: 3, Scenario: Reconfiguring},
+	ForgetOldQuorumRules:        {Seed: 1, Scenario: ChangedQuorumWeights},
+	LinkDespiteDisjointQuorums:  {Seed: 45, Scenario: ChangedQuorumWeights},
+	ServeReadsEarly:             {Seed: 17},
+	ForgetLocalSessions:         {Seed: 21},
+	IgnoreTenureHistory:         {Scenario: StaleDisk},
+	BootstrapWithoutWaiting:     {Scenario: MajorityWiped},
+	VoteWithTruncatedLog:        {Seed: 3, Scenario: DiskCorruption},
+	MemberRunsStandalone:        {Scenario: MemberWithStandaloneConfig},
+	LeadBeforeCutover:           {Scenario: ApacheTakeover},
+	ForgetApacheVoterRole:       {Seed: 33, Scenario: ApacheTakeover},
+	LearnerSkipsTruncation:      {Seed: 1},
+	ForgetResumedTimeouts:       {Seed: 10},
+	IgnoreUnansweredWrites:      {Seed: 6},
+	ApplyKeeperOpsBeforeUpgrade: {Scenario: Upgrading},
+	BootstrapOnDNSFailure:       {Seed: 3, Scenario: SelfManagedScaling},
+	WipedServerKeepsID:          {Seed: 1, Scenario: SelfManagedScaling},
+	ForgetLeaveRequest:          {Seed: 3, Scenario: SelfManagedScaling},
+	ApplyBeforeNeededFsync:      {Scenario: SlowDisks},
+	CheckpointAheadOfWAL:        {Seed: 4, Scenario: SlowDisks},
+	VoteBeforeWALFlush:          {Seed: 30, Scenario: SlowDisks},
+	LeaverStopsVotingEarly:      {Seed: 152, Scenario: SelfManagedScaling},
 
-	NeverFence:           mistake(Grown, Mistake{WipeDisk, 0, true}),
-	FenceBoth:            mistake(Grown, Mistake{WipeDisk, 0, true}),
-	BlameWinner:          mistake(Grown, Mistake{WipeDisk, 0, true}),
-	IgnoreCallers:        mistake(Grown, Mistake{WipeDisk, 0, false}),
-	LeadStale:            mistake(Grown, Mistake{OldestSnapshot, 0, false}),
-	StandaloneSeedsAlone: mistake(SelfManaged, Mistake{RunStandalone, 2, true}),
-	DialListedOnly:       mistake(SelfManaged, Mistake{MoveAll, 0, false}),
-	RestoreDropsID:       mistake(SelfManaged, Mistake{RestoreAll, 0, false}),
-	TrustEqualZxids:      mistake(FromStandalone),
-	DiscardForked:        {Seed: 1, Scenario: Operating, Plan: &Plan{Setup: FromStandalone, Servers: 3}},
+	NeverFence:                       mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
+	FenceBothSides:                   mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
+	DiscardSplitBrainWinner:          mistake(GrownFromOne, Mistake{WipeDisk, 0, true}),
+	BootstrapDespiteProbes:           mistake(GrownFromOne, Mistake{WipeDisk, 0, false}),
+	LeadFromStaleSnapshot:            mistake(GrownFromOne, Mistake{RestoreOldestVolumeSnapshot, 0, false}),
+	StandaloneBootstrapsWithoutPeers: mistake(SelfManaged, Mistake{RunStandalone, 2, true}),
+	DialOnlyConfiguredAddress:        mistake(SelfManaged, Mistake{MoveAllServers, 0, false}),
+	RestoreDropsID:                   mistake(SelfManaged, Mistake{RestoreAllServers, 0, false}),
+	TrustEqualZxids:                  mistake(FromStandalone),
+	DiscardDivergedData:              {Seed: 1, Scenario: OperatorMistakes, Plan: &Plan{Setup: FromStandalone, Servers: 3}},
 }
 
 func mistake(setup Setup, mistakes ...Mistake) Options {
-	return Options{Scenario: Operating, Plan: &Plan{setup, 3, mistakes}}
+	return Options{Scenario: OperatorMistakes, Plan: &Plan{setup, 3, mistakes}}
 }
 
 // scenarioFor has the scenario in which a mutation is found soonest, if that is not the ordinary one.
 var scenarioFor = map[Mutation]Scenario{
-	BootstrapAtOnce:     MajorityWiped,
-	LostLogCounts:       WipedOne,
-	SyncWithoutRound:    DeposedLeader,
-	VoteByCommitted:     CrashPoints,
-	CommitAlone:         WipedTwo,
-	CommitByCount:       CrashPoints,
-	StaleClock:          LeaderPaused,
-	TrustOldConnections: MovingClients,
-	RaiseEarly:          Upgrading,
-	KeeperEarly:         Upgrading,
-	ResumeUnconfirmed:   MovingClients,
-	ResumeEndedSessions: MovingClients,
-	KeepSilentSessions:  OneVoterPaused,
-	IgnoreGroups:        Reconfiguring,
-	ForgetFormerRules:   ChangedWeights,
-	LinkAnyway:          ChangedWeights,
-	ForgetTerms:         StaleDisk,
-	TrustShortLog:       Damaged,
-	GoAlone:             LeftAlone,
-	LeadCopies:          TakingOver,
-	ForgetVotes:         TakingOver,
-	AckHistoryEarly:     BrokenJoins,
-	EnterEarly:          BrokenJoins,
-	KeepTruncatedTail:   BrokenJoins,
-	TruncateOnlyDisk:    BrokenJoins,
-	HistoryWithGap:      BrokenJoins,
-	TrustSilence:        SelfManagedScaling,
-	KeepNumber:          SelfManagedScaling,
-	LeaveEarly:          SelfManagedScaling,
-	ForgetLeaving:       SelfManagedScaling,
-	ApplyEarlyCommit:    SlowDisks,
-	CheckpointAhead:     SlowDisks,
-	ElectUnflushed:      SlowDisks,
+	BootstrapWithoutWaiting:     MajorityWiped,
+	WipedServerVotes:            OneDiskWiped,
+	SyncWithoutQuorumCheck:      DeposedLeader,
+	VoteByCommitted:             CrashPoints,
+	CommitWithoutAcks:           TwoDisksWiped,
+	CommitOldEpochByMajority:    CrashPoints,
+	ExpireSessionsAfterPause:    LeaderPaused,
+	TrustOldConnections:         ReconnectingClients,
+	RaiseClusterVersionEarly:    Upgrading,
+	ApplyKeeperOpsBeforeUpgrade: Upgrading,
+	ResumeWithoutQuorumCheck:    ReconnectingClients,
+	ResumeEndedSessions:         ReconnectingClients,
+	KeepSilentSessions:          OneVoterPaused,
+	IgnoreQuorumGroups:          Reconfiguring,
+	ForgetOldQuorumRules:        ChangedQuorumWeights,
+	LinkDespiteDisjointQuorums:  ChangedQuorumWeights,
+	IgnoreTenureHistory:         StaleDisk,
+	VoteWithTruncatedLog:        DiskCorruption,
+	MemberRunsStandalone:        MemberWithStandaloneConfig,
+	LeadBeforeCutover:           ApacheTakeover,
+	ForgetApacheVoterRole:       ApacheTakeover,
+	AckNewLeaderBeforeFsync:     InterruptedSyncs,
+	SetCurrentEpochBeforeSync:   InterruptedSyncs,
+	KeepTruncatedTail:           InterruptedSyncs,
+	VoteWithTruncatedZxid:       InterruptedSyncs,
+	HistoryWithGap:              InterruptedSyncs,
+	BootstrapOnDNSFailure:       SelfManagedScaling,
+	WipedServerKeepsID:          SelfManagedScaling,
+	LeaverStopsVotingEarly:      SelfManagedScaling,
+	ForgetLeaveRequest:          SelfManagedScaling,
+	ApplyBeforeNeededFsync:      SlowDisks,
+	CheckpointAheadOfWAL:        SlowDisks,
+	VoteBeforeWALFlush:          SlowDisks,
 }
 
-// TestMutation_IsFound plants one bug at a time. The run that is known to find it must fail, and must pass without it.
+// TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must pass without it.
 // TestKnown covers the bugs of other projects.
-func TestMutation_IsFound(t *testing.T) {
-	for m := None + 1; m < Mutations; m++ {
-		if slices.ContainsFunc(knownBugs, func(b known) bool { return b.put == m }) {
+func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
+	for m := NoMutation + 1; m < NumMutations; m++ {
+		if slices.ContainsFunc(knownBugs, func(b knownBug) bool { return b.put == m }) {
 			continue
 		}
 		t.Run(fmt.Sprint(m), func(t *testing.T) {
@@ -114,7 +114,7 @@ func TestMutation_IsFound(t *testing.T) {
 				o, err = search(t, m)
 			}
 			t.Logf("%.300s", err)
-			o.Mutation = None
+			o.Mutation = NoMutation
 			if _, err := Run(o); err != nil {
 				t.Errorf("seed %d fails without it, too: %v", o.Seed, err)
 			}
@@ -125,35 +125,35 @@ func TestMutation_IsFound(t *testing.T) {
 // finds maps each check to a mutation that violates it.
 var finds = map[Check]Mutation{
 	Integrity:          HistoryWithGap,
-	Agreement:          PhantomTail,
-	TotalOrder:         SkipWhileJoining,
-	LocalPrimaryOrder:  SkipWhileJoining,
-	GlobalPrimaryOrder: ForgetTerms,
-	PrimaryIntegrity:   EarlyService,
+	Agreement:          LearnerSkipsTruncation,
+	TotalOrder:         SkipCommitsDuringSync,
+	LocalPrimaryOrder:  SkipCommitsDuringSync,
+	GlobalPrimaryOrder: IgnoreTenureHistory,
+	PrimaryIntegrity:   ServeBeforeQuorumSync,
 	PrefixConsistency:  HistoryWithGap,
-	OneLeader:          BootstrapAtOnce,
-	Durability:         AckBeforeSync,
-	Synchronization:    LateRegistration,
-	EqualTrees:         KeepEphemerals,
-	Linearizability:    SyncWithoutRound,
-	Requests:           ReadAhead,
-	Sessions:           StaleClock,
-	Events:             LateEvents,
-	Versions:           RaiseEarly,
-	Members:            KeepNumber,
-	Progress:           DeafToVotes,
+	OneLeader:          BootstrapWithoutWaiting,
+	Durability:         AckBeforeFsync,
+	Synchronization:    LearnerMissesFirstProposal,
+	EqualTrees:         KeepEphemeralsDuringSync,
+	Linearizability:    SyncWithoutQuorumCheck,
+	RequestSemantics:   ReadOvertakesWrite,
+	SessionSemantics:   ExpireSessionsAfterPause,
+	WatchSemantics:     WatchEventAfterReply,
+	ClusterVersions:    RaiseClusterVersionEarly,
+	MembershipSafety:   WipedServerKeepsID,
+	Progress:           IgnoreVotesAfterBadMessage,
 	Soundness:          KeepTruncatedTail,
-	OneGroup:           NeverFence,
-	Bootstrap:          StandaloneSeedsAlone,
+	OneWritableGroup:   NeverFence,
+	Bootstrap:          StandaloneBootstrapsWithoutPeers,
 	SameTree:           TrustEqualZxids,
-	LastCopy:           DiscardForked,
-	IntactMajority:     FenceBoth,
-	Remedy:             BlameWinner,
+	LastCopyKept:       DiscardDivergedData,
+	IntactMajority:     FenceBothSides,
+	RemediesWork:       DiscardSplitBrainWinner,
 }
 
-// TestCheck_EachFindsABug checks that every invariant detects at least one planted bug.
-func TestCheck_EachFindsABug(t *testing.T) {
-	for _, h := range Holds {
+// TestChecks_EachDetectsAPlantedBug checks that every invariant detects at least one planted bug.
+func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
+	for _, h := range Invariants {
 		t.Run(string(h.Check), func(t *testing.T) {
 			m := finds[h.Check]
 			for seed := range 1000 {
@@ -176,7 +176,7 @@ func TestCheck_EachFindsABug(t *testing.T) {
 func runFor(m Mutation, seed int) Options {
 	o := Options{Seed: uint64(seed), Scenario: scenarioFor[m], Mutation: m}
 	if o.Plan = shownBy[m].Plan; o.Plan != nil {
-		o.Scenario = Operating
+		o.Scenario = OperatorMistakes
 	}
 	return o
 }

@@ -41,28 +41,28 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	if s == nil || s.broken {
 		return
 	}
-	if w.odds(4) {
-		m = w.coded(m)
+	if w.oneIn(4) {
+		m = w.roundTrip(m)
 	}
 	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link gets these fields from the Hello
-		told := *info
-		told.ClusterVersion = w.o.Mutation.reads(from)
-		m = &told
+		maxSummaryEvents := *info
+		maxSummaryEvents.ClusterVersion = w.o.Mutation.reads(from)
+		m = &maxSummaryEvents
 	}
 	side := 1 - s.p.side(from)
 	if s.p.blocked[side] > 0 || len(s.stuck[side]) > 0 {
 		s.stuck[side] = append(s.stuck[side], m)
 		return
 	}
-	s.carry(side, m)
+	s.deliver(side, m)
 }
 
-// carry schedules the delivery of a message, after all earlier ones.
-func (s *stream) carry(side int, m peermsg.PeerMessage) {
+// deliver schedules the delivery of a message, after all earlier ones.
+func (s *stream) deliver(side int, m peermsg.PeerMessage) {
 	w := s.p.w
-	at := max(s.p.free[side], w.now+w.params.lag/4+w.upTo(w.params.lag))
-	if w.odds(50) {
-		at += w.upTo(20 * w.params.lag)
+	at := max(s.p.free[side], w.now+w.params.lag/4+w.randUpTo(w.params.lag))
+	if w.oneIn(50) {
+		at += w.randUpTo(20 * w.params.lag)
 	}
 	s.p.free[side] = at
 	to, from := s.p.n[side], s.ids[1-side]
@@ -80,15 +80,15 @@ func (s *stream) carry(side int, m peermsg.PeerMessage) {
 	})
 }
 
-// tear breaks a stream. seen is the delay after which each side notices.
-func (s *stream) tear(seen [2]time.Duration) {
+// sever breaks a stream. seen is the delay after which each side notices.
+func (s *stream) sever(seen [2]time.Duration) {
 	if s.broken {
 		return
 	}
 	w, p := s.p.w, s.p
 	s.broken, p.stream, s.stuck = true, nil, [2][]peermsg.PeerMessage{}
 	for side, n := range p.n {
-		s.lostAfter[side] = w.now + w.upTo(seen[side])
+		s.lostAfter[side] = w.now + w.randUpTo(seen[side])
 		at := max(p.free[side], w.now+seen[side])
 		p.free[side] = at
 		inc, peer := n.inc, s.ids[1-side]
@@ -100,16 +100,16 @@ func (s *stream) tear(seen [2]time.Duration) {
 			})
 		})
 	}
-	p.kick()
+	p.reconnect()
 }
 
-// kick schedules a connection attempt, unless the servers are connected.
-func (p *pair) kick() {
+// reconnect schedules a connection attempt, unless the servers are connected.
+func (p *pair) reconnect() {
 	if p.trying || p.stream != nil {
 		return
 	}
 	p.trying = true
-	p.w.at(max(p.w.now, p.free[0], p.free[1])+p.w.between(time.Millisecond, 30*time.Millisecond), p.connect)
+	p.w.at(max(p.w.now, p.free[0], p.free[1])+p.w.randBetween(time.Millisecond, 30*time.Millisecond), p.connect)
 }
 
 // connect opens a stream if the servers can reach and accept each other. Otherwise kick is called again when that may
@@ -117,17 +117,17 @@ func (p *pair) kick() {
 func (p *pair) connect() {
 	w := p.w
 	p.trying = false
-	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].answers() || !p.n[1].answers() || !w.countAlike(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
+	if p.stream != nil || p.blocked[0]+p.blocked[1] > 0 || !p.n[0].acceptsConnections() || !p.n[1].acceptsConnections() || !w.quorumsIntersect(p.n[0], p.n[1]) || !w.mayLink(p.n[0], p.n[1]) {
 		return
 	}
 	if !shakeHands(p.n[0], p.n[1]) {
-		w.after(time.Second, p.kick)
+		w.after(time.Second, p.reconnect)
 		return
 	}
 	s := &stream{p: p, ids: [2]wire.ServerID{p.n[0].id, p.n[1].id}}
 	p.stream = s
 	for side, n := range p.n {
-		at := max(p.free[side], w.now+w.upTo(w.params.lag))
+		at := max(p.free[side], w.now+w.randUpTo(w.params.lag))
 		p.free[side] = at
 		inc, peer := n.inc, p.n[1-side].id
 		w.at(at, func() {
@@ -142,11 +142,11 @@ func (p *pair) block(side int, d, late time.Duration) {
 	w := p.w
 	p.blocked[side]++
 	if s := p.stream; s != nil {
-		w.after(w.params.peerTimeout+w.upTo(50*time.Millisecond)+late, func() {
+		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond)+late, func() {
 			if p.stream == s && p.blocked[side] > 0 {
-				seen := [2]time.Duration{w.upTo(w.params.peerTimeout), w.upTo(w.params.peerTimeout)}
+				seen := [2]time.Duration{w.randUpTo(w.params.peerTimeout), w.randUpTo(w.params.peerTimeout)}
 				seen[side] = 0 // the server that hears nothing notices first
-				s.tear(seen)
+				s.sever(seen)
 			}
 		})
 	}
@@ -158,32 +158,32 @@ func (p *pair) block(side int, d, late time.Duration) {
 			stuck := s.stuck[side]
 			s.stuck[side] = nil
 			for _, m := range stuck {
-				s.carry(side, m)
+				s.deliver(side, m)
 			}
 		}
-		p.kick()
+		p.reconnect()
 	})
 }
 
-// silent breaks the streams of a paused or powered-off server after peerTimeout, if still returns true then.
-func (w *world) silent(n *node, still func() bool) {
-	w.each(n, func(p *pair) {
+// timeOutLinks breaks the streams of a paused or powered-off server after peerTimeout, if still returns true then.
+func (w *world) timeOutLinks(n *node, still func() bool) {
+	w.eachLink(n, func(p *pair) {
 		s, other := p.stream, 1-p.side(n)
 		if s == nil {
 			return
 		}
-		w.after(w.params.peerTimeout+w.upTo(50*time.Millisecond), func() {
+		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond), func() {
 			if p.stream == s && still() {
 				var seen [2]time.Duration
-				seen[1-other] = w.upTo(20 * time.Millisecond)
-				s.tear(seen)
+				seen[1-other] = w.randUpTo(20 * time.Millisecond)
+				s.sever(seen)
 			}
 		})
 	})
 }
 
-// each calls f for a server's pairs.
-func (w *world) each(n *node, f func(*pair)) {
+// eachLink calls f for a server's pairs.
+func (w *world) eachLink(n *node, f func(*pair)) {
 	for _, p := range w.pairs {
 		if p.n[0] == n || p.n[1] == n {
 			f(p)
@@ -191,9 +191,9 @@ func (w *world) each(n *node, f func(*pair)) {
 	}
 }
 
-// coded encodes and decodes a message, as a real link does.
-func (w *world) coded(m peermsg.PeerMessage) peermsg.PeerMessage {
-	got, err := peermsg.UnpackPeer(w.peerPacker.Peer(nil, m))
+// roundTrip encodes and decodes a message, as a real link does.
+func (w *world) roundTrip(m peermsg.PeerMessage) peermsg.PeerMessage {
+	got, err := peermsg.UnpackPeer(w.peerPacker.PackPeer(nil, m))
 	if err != nil {
 		w.fail(Soundness, "%T: %v", m, err)
 		return m

@@ -21,16 +21,16 @@ const tickEvery = 100 * time.Millisecond
 
 // node is a simulated server. It drives the same state machines as the actors of a real server.
 type node struct {
-	w      *world
-	at     int // index in world.nodes
-	id     wire.ServerID
-	voter  bool
-	file   quorum.Config // the membership in the configuration file
-	counts quorum.Config // file, plus the former quorum rules that still apply
-	disk   *disk
+	w          *world
+	slot       int // index in world.nodes
+	id         wire.ServerID
+	voter      bool
+	file       quorum.Config // the membership in the configuration file
+	quorumRule quorum.Config // file, plus the former quorum rules that still apply
+	disk       *disk
 
-	program   uint8 // the highest cluster version that the running binary supports
-	installed uint8 // the same for the binary that runs after the next restart
+	maxVersion       uint8 // the highest cluster version that the running binary supports
+	installedVersion uint8 // the same for the binary that runs after the next restart
 
 	alive  bool
 	inc    int      // incremented at each crash; events for an earlier incarnation are dropped
@@ -45,18 +45,18 @@ type node struct {
 	responder *responder.Responder // the responder for the server's tree
 	corrupt   bool
 
-	elector  *election.Elector
-	told     time.Duration             // when the elector's last message arrives
-	streams  map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
-	machine  *lifecycle.Machine
-	started  bool                // machine.Start has been called
-	looks    uint64              // Number of the last StartElection
-	has      peermsg.LogPosition // log position when the role became ready to serve
-	tail     []*zab.Batch
-	diverged bool // the disk has committed records that the other servers have lost: see planOldDisk
-	trusted  bool // the server was started with trustEmptyServers
+	elector          *election.Elector
+	maxSummaryEvents time.Duration             // when the elector's last message arrives
+	streams          map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
+	machine          *lifecycle.Machine
+	started          bool                // machine.Start has been called
+	elections        uint64              // Number of the last StartElection
+	has              peermsg.LogPosition // log position when the role became ready to serve
+	tail             []*zab.Batch
+	diverged         bool // the disk has committed records that the other servers have lost: see planStaleDisk
+	trusted          bool // the server was started with trustEmptyServers
 
-	term      int // incremented with each role; events for an earlier role are dropped
+	roleID    int // incremented with each role; events for an earlier role are dropped
 	leaderID  wire.ServerID
 	leader    *zab.Leader
 	follower  *zab.Follower
@@ -80,16 +80,16 @@ type node struct {
 	silent    map[wire.SessionID]int  // ticks since this leader last heard from each session
 
 	// State that only planted bugs use.
-	late    wire.ServerID // LateRegistration: the server that misses the next record
-	counted struct {      // CommitByCount: the last record that each server is known to have, under this leader
+	late    wire.ServerID // LearnerMissesFirstProposal: the server that misses the next record
+	counted struct {      // CommitOldEpochByMajority: the last record that each server is known to have, under this leader
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}
-	ticked    time.Duration     // StaleClock, KeepSilentSessions: up to when time has passed for the sessions
-	synced    map[any]wire.Zxid // KeepSyncs: the answers to syncs
+	ticked    time.Duration     // ExpireSessionsAfterPause, KeepSilentSessions: up to when time has passed for the sessions
+	synced    map[any]wire.Zxid // ReuseStaleSyncReply: the answers to syncs
 	stale     remembered        // what the log had before its end was removed
-	joined    remembered        // ClaimHistory: what the leader had when this server began to join
-	deafSince int               // DeafToVotes: the incarnation that hears no votes
+	joined    remembered        // VoteWithLeadersZxid: what the leader had when this server began to join
+	deafSince int               // IgnoreVotesAfterBadMessage: the incarnation that hears no votes
 
 	treeConfig treeConfig
 
@@ -100,7 +100,7 @@ type node struct {
 	conflict  *peermsg.Lineage // the peer of the split brain that this server reports
 
 	bootstrapState
-	placed
+	memberRuntime
 	following
 
 	conns []*conn
@@ -120,9 +120,9 @@ type machineConfig struct {
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
-	n := &node{w: w, at: int(id), machineConfig: machineConfig{host: int(id), managed: w.o.Scenario == SelfManagedScaling}, id: id, installed: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current, rate: 1 + (w.rnd.Float64()-0.5)/20, ahead: w.rnd.Int64N(5000)}
+	n := &node{w: w, slot: int(id), machineConfig: machineConfig{host: int(id), managed: w.o.Scenario == SelfManagedScaling}, id: id, installedVersion: schema.MaxClusterVersion, leaderID: wire.Nobody, late: wire.Nobody, voter: voter, file: w.current, rate: 1 + (w.rnd.Float64()-0.5)/20, ahead: w.rnd.Int64N(5000)}
 	n.disk = newDisk(w, n)
-	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.odds(w.params.localOdds), w.odds(4) != w.params.upgrades
+	n.localEnabled, n.upgradingEnabled = w.params.localOdds > 0 && w.oneIn(w.params.localOdds), w.oneIn(4) != w.params.upgrades
 	return n
 }
 
@@ -138,8 +138,8 @@ func (n *node) tracef(format string, args ...any) {
 func (n *node) now() time.Duration { return time.Duration(float64(n.w.now) * n.rate) }
 func (n *node) wall() int64        { return 1_700_000_000_000 + n.w.now.Milliseconds() + n.ahead }
 
-// answers reports whether the server accepts connections.
-func (n *node) answers() bool { return n.alive && n.paused == 0 }
+// acceptsConnections reports whether the server accepts connections.
+func (n *node) acceptsConnections() bool { return n.alive && n.paused == 0 }
 
 // do calls f now or, if the server is paused, when it resumes. It drops f if the server has crashed since incarnation
 // inc.
@@ -164,7 +164,7 @@ func (n *node) pause(d time.Duration) {
 	n.paused++
 	inc := n.inc
 	n.tracef("pauses for %v", d)
-	n.w.silent(n, func() bool { return n.inc == inc && n.paused > 0 })
+	n.w.timeOutLinks(n, func() bool { return n.inc == inc && n.paused > 0 })
 	n.w.after(d, func() {
 		if n.paused--; n.paused > 0 {
 			return
@@ -175,30 +175,30 @@ func (n *node) pause(d time.Duration) {
 			n.held = n.held[1:]
 			f()
 		}
-		n.w.each(n, (*pair).kick)
+		n.w.eachLink(n, (*pair).reconnect)
 	})
 }
 
 // boot starts the server from its disk.
 func (n *node) boot() {
-	if n.alive || n.refusesAlone() || n.awaitsRepair() {
+	if n.alive || n.refusesStandalone() || n.awaitsRepair() {
 		return
 	}
 	n.setAsideUnused()
 	w, d := n.w, n.disk
 	n.alive = true
-	if d.refuses(n.installed) {
+	if d.refuses(n.installedVersion) {
 		n.tracef("has records that its program does not read, and gets the later one")
-		n.installed = schema.MaxClusterVersion
+		n.installedVersion = schema.MaxClusterVersion
 	}
-	n.program = n.installed
-	n.readPlace()
+	n.maxVersion = n.installedVersion
+	n.loadMemberState()
 	n.tree, n.index, n.delivered = clone(d.state.tree), d.state.index, d.state.last
 	n.responder = responder.New(n.tree, 0, "")
-	if n.program >= schema.ClusterVersionKeeper {
+	if n.maxVersion >= schema.ClusterVersionKeeper {
 		n.responder.SetKeeper(responder.KeeperInfo{Features: wire.AllFeatures})
 	}
-	if n.local = nil; n.localEnabled && n.program >= schema.ClusterVersionLocalSessions {
+	if n.local = nil; n.localEnabled && n.maxVersion >= schema.ClusterVersionLocalSessions {
 		n.local = sessions.NewLocal(n.id, 2*tickEvery, n.now(), n.wall())
 	}
 	n.readRules()
@@ -212,7 +212,7 @@ func (n *node) boot() {
 	last, _ := d.log.last()
 	n.tracef("starts: %s", d)
 	upTo := max(min(d.committed, last), d.state.zxid)
-	for _, e := range d.log.entries[d.log.behind(n.tree.Applied()):d.log.behind(upTo)] {
+	for _, e := range d.log.entries[d.log.behind(n.tree.AppliedZxid()):d.log.behind(upTo)] {
 		n.apply(&e.record)
 	}
 	n.tail = nil
@@ -224,11 +224,11 @@ func (n *node) boot() {
 		}
 		n.tail = []*zab.Batch{b}
 	}
-	w.each(n, func(p *pair) {
+	w.eachLink(n, func(p *pair) {
 		if p.stream != nil {
-			p.stream.tear([2]time.Duration{w.upTo(5 * time.Millisecond), w.upTo(5 * time.Millisecond)})
+			p.stream.sever([2]time.Duration{w.randUpTo(5 * time.Millisecond), w.randUpTo(5 * time.Millisecond)})
 		}
-		p.kick()
+		p.reconnect()
 	})
 	n.next = n.now() + tickEvery
 	n.after(tickEvery, n.tick)
@@ -240,8 +240,8 @@ func (n *node) boot() {
 		return
 	}
 	w.o.Mutation.booted(n)
-	if w.odds(8) && w.operating == nil {
-		n.after(w.upTo(time.Second), n.start) // a slow recovery
+	if w.oneIn(8) && w.operating == nil {
+		n.after(w.randUpTo(time.Second), n.start) // a slow recovery
 		return
 	}
 	n.start()
@@ -249,26 +249,26 @@ func (n *node) boot() {
 
 func (d *disk) String() string {
 	last, _ := d.log.last()
-	return fmt.Sprintf("log (%v, %v], committed %v, accepted %d, current %d, vouches %v, state %v", d.log.low, last, d.committed,
+	return fmt.Sprintf("log (%v, %v], committed %v, accepted %d, current %d, intact %v, checkpoint %v", d.log.low, last, d.committed,
 		d.accepted, d.current, d.logIntact, d.state.zxid)
 }
 
-// die ends the incarnation. Only what is on disk survives.
-func (n *node) die() {
+// endIncarnation ends the incarnation. Only what is on disk survives.
+func (n *node) endIncarnation() {
 	n.tracef("dies")
 	n.disk.crash()
 	n.alive, n.started, n.forked, n.winner, n.conflict, n.refusedBy = false, false, false, "", nil, nil
 	n.inc++
-	n.term++
+	n.roleID++
 	n.held = nil
 	n.leader, n.follower, n.sessions, n.serving, n.flushing = nil, nil, nil, false, false
 	n.probed, n.receiving, n.reader = nil, false, nil
-	if n.line != nil {
-		n.line.closed = true
+	if n.apacheConn != nil {
+		n.apacheConn.closed = true
 	}
 	n.following = following{early: n.early}
 	for _, c := range n.conns {
-		c.broken(n.w.upTo(10 * time.Millisecond))
+		c.broken(n.w.randUpTo(10 * time.Millisecond))
 	}
 	n.conns = nil
 }
@@ -276,28 +276,28 @@ func (n *node) die() {
 // crash kills the server's process, which breaks its links at once, or cuts its power, which peers notice only by
 // timeout.
 func (n *node) crash(power bool) {
-	n.die()
+	n.endIncarnation()
 	if power {
 		inc := n.inc
-		n.w.silent(n, func() bool { return n.inc == inc })
+		n.w.timeOutLinks(n, func() bool { return n.inc == inc })
 		return
 	}
-	n.tearAll()
+	n.severAll()
 }
 
-func (n *node) tearAll() {
-	n.w.each(n, func(p *pair) {
+func (n *node) severAll() {
+	n.w.eachLink(n, func(p *pair) {
 		if p.stream != nil {
-			p.stream.tear([2]time.Duration{n.w.upTo(5 * time.Millisecond), n.w.upTo(5 * time.Millisecond)})
+			p.stream.sever([2]time.Duration{n.w.randUpTo(5 * time.Millisecond), n.w.randUpTo(5 * time.Millisecond)})
 		}
 	})
 }
 
 // rebuild restarts the server from a snapshot that it has received.
 func (n *node) rebuild() {
-	n.w.result.Transfers++
-	n.die()
-	n.tearAll()
+	n.w.result.SnapshotTransfers++
+	n.endIncarnation()
+	n.severAll()
 	n.boot()
 }
 
@@ -305,7 +305,7 @@ func (n *node) rebuild() {
 func (n *node) up(peer wire.ServerID, s *stream) {
 	n.tracef("up %d", peer)
 	n.streams[peer] = s
-	n.meet(s.p.n[1-s.p.side(n)], peer)
+	n.learnPeerData(s.p.n[1-s.p.side(n)], peer)
 	n.machine.PeerConnected(peer)
 	n.elect(election.PeerConnected{Peer: peer})
 }
@@ -320,7 +320,7 @@ func (n *node) down(peer wire.ServerID) {
 
 // arrived records session heartbeats that have reached this server, even while it is paused.
 func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
-	if t, ok := m.(*peermsg.TouchRequest); ok {
+	if t, ok := m.(*peermsg.TouchSessions); ok {
 		for _, id := range t.Sessions {
 			n.w.chain.arrived(id, n)
 		}
@@ -329,21 +329,21 @@ func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 
 // received handles a peer's message.
 func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
-	if peermsg.MinClusterVersion(m) > n.program {
-		n.w.fail(Versions, "%v gets a %T from %d, which its program can't read", n, m, from)
+	if peermsg.MinClusterVersion(m) > n.maxVersion {
+		n.w.fail(ClusterVersions, "%v gets a %T from %d, which its binary can't read", n, m, from)
 	}
 	if n.w.tracing() {
 		n.tracef("<- %d %s", from, show(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
 		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // one of the two has received data since the handshake
-			s.tear([2]time.Duration{})
+			s.sever([2]time.Duration{})
 			return
 		}
-		if n.w.o.Mutation.deaf(n) {
+		if n.w.o.Mutation.blockInbound(n) {
 			return
 		}
-		n.elect(election.Received{From: from, What: m})
+		n.elect(election.Received{From: from, Notification: m})
 	}
 	pass, answer := n.machine.Received(from, m)
 	if answer != nil {
@@ -395,8 +395,8 @@ func show(m peermsg.PeerMessage) string {
 // tick advances the clocks of the state machines. Some ticks are late.
 func (n *node) tick() {
 	late := time.Duration(0)
-	if n.w.odds(20) {
-		late = n.w.upTo(3 * tickEvery)
+	if n.w.oneIn(20) {
+		late = n.w.randUpTo(3 * tickEvery)
 	}
 	n.next += tickEvery
 	if n.next < n.now() {

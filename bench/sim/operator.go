@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// In the scenario Operating, an operator makes mistakes, and then follows the remedies that waiting servers name.
+// In the scenario OperatorMistakes, an operator makes mistakes, and then follows the remedies that waiting servers name.
 // Several histories may exist at once, so the checks in invariants.go replace those that assume a single one.
 //
 //	form the ensemble -> mistakes -> the network heals -> 10 s -> check -> remedies, one at a time -> check
@@ -22,9 +22,9 @@ type Setup int
 const (
 	Static         Setup = iota // server.N lines
 	SelfManaged                 // ensemble.servers, bootstrapped by all servers
-	Grown                       // ensemble.servers and ensemble.size=1 on the first server; the others joined it
+	GrownFromOne                // ensemble.servers and ensemble.size=1 on the first server; the others joined it
 	FromStandalone              // server.N lines on servers that have each run standalone
-	Setups                      // the number of setups
+	NumSetups                   // the number of setups
 )
 
 func (s Setup) String() string {
@@ -57,20 +57,20 @@ type operating struct {
 func (w *world) drawPlan() Plan {
 	p := Plan{Setup: Setup(w.rnd.IntN(int(FromStandalone))), Servers: pick(w, []int{3, 3, 5, 7})}
 	for range 1 + w.rnd.IntN(8) {
-		p.Mistakes = append(p.Mistakes, Mistake{Kind: MistakeKind(w.rnd.IntN(int(MistakeKinds))), Server: w.rnd.IntN(p.Servers), Partitioned: w.odds(3)})
+		p.Mistakes = append(p.Mistakes, Mistake{Kind: MistakeKind(w.rnd.IntN(int(NumMistakeKinds))), Server: w.rnd.IntN(p.Servers), Partitioned: w.oneIn(3)})
 	}
 	return p
 }
 
-// shapeOperating sets the parameters of the scenario. The only faults are the operator's, and the only client is the ledger's writer.
-func (w *world) shapeOperating(voters, observers *int) {
+// configureOperating sets the parameters of the scenario. The only faults are the operator's, and the only client is the ledger's writer.
+func (w *world) configureOperating(voters, observers *int) {
 	w.operating = &operating{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool), ledger: ledger{acked: make(map[string]time.Duration)}}
 	if w.o.Plan != nil {
 		w.plan = *w.o.Plan
 	} else {
 		w.plan = w.drawPlan()
 	}
-	w.tell("plan: %v", w.plan)
+	w.summarize("plan: %v", w.plan)
 	*voters, *observers = w.plan.Servers, spares
 	p := &w.params
 	p.clients, p.crashOdds, p.reads, p.localOdds, p.lastCounter, p.faultsUntil = 0, 0, 0, 0, 0, 0
@@ -82,24 +82,24 @@ func (w *world) planOperating() {
 	members := w.nodes[:w.plan.Servers]
 	for _, n := range w.nodes {
 		if w.params.trims {
-			w.trimming(n)
+			w.trimPeriodically(n)
 		}
 	}
 	for _, n := range members {
-		w.named = append(w.named, n.address())
+		w.dnsRecords = append(w.dnsRecords, n.address())
 	}
 	for i, n := range members {
 		w.configure(n)
 		switch {
 		case w.plan.Setup == FromStandalone:
 			w.runStandalone(n)
-		case w.plan.Setup == Grown && i == 0:
+		case w.plan.Setup == GrownFromOne && i == 0:
 			n.size, n.seeds = 1, []string{n.address()}
 			n.boot()
-		case w.plan.Setup == Grown:
+		case w.plan.Setup == GrownFromOne:
 			w.at(4*time.Second, n.boot)
 		default:
-			w.at(w.upTo(200*time.Millisecond), n.boot)
+			w.at(w.randUpTo(200*time.Millisecond), n.boot)
 		}
 	}
 	w.write()
@@ -112,7 +112,7 @@ func (w *world) planOperating() {
 
 // configure gives a server the ensemble's proper configuration.
 func (w *world) configure(n *node) {
-	n.managed, n.standalone = w.plan.Setup == SelfManaged || w.plan.Setup == Grown, false
+	n.managed, n.standalone = w.plan.Setup == SelfManaged || w.plan.Setup == GrownFromOne, false
 	n.seeds, n.size, n.file = nil, w.plan.Servers, quorum.Config{Voters: w.voters}
 }
 
@@ -121,7 +121,7 @@ func (w *world) awaitEnsemble() {
 	members := w.nodes[:w.plan.Servers]
 	w.snapshotAll()
 	complete := !slices.ContainsFunc(members, func(n *node) bool {
-		return !n.serving || len(n.servers().Voters) != membership.VoterCount(len(members)) || len(n.servers().All()) != len(members)
+		return !n.serving || len(n.servers().Voters) != membership.VoterCount(len(members)) || len(n.servers().AllServers()) != len(members)
 	})
 	if !complete {
 		w.after(time.Second, w.awaitEnsemble)
@@ -151,10 +151,10 @@ func (w *world) makeMistakes(rest []Mistake) {
 	}
 	w.result.Faults++
 	w.tracef("MISTAKE %v", rest[0])
-	w.tell("the operator's mistake: %v", rest[0])
+	w.summarize("the operator's mistake: %v", rest[0])
 	w.snapshotAll()
-	w.make(rest[0])
-	w.after(w.upTo(pick(w, []time.Duration{100 * time.Millisecond, 6 * time.Second})), func() { w.makeMistakes(rest[1:]) })
+	w.makeMistake(rest[0])
+	w.after(w.randUpTo(pick(w, []time.Duration{100 * time.Millisecond, 6 * time.Second})), func() { w.makeMistakes(rest[1:]) })
 }
 
 // mayLink reports whether two servers can connect. Each dials the other at the address that its configuration has for that id or, if
@@ -179,7 +179,7 @@ func (w *world) mayLink(a, b *node) bool {
 func (w *world) reconnect() {
 	for _, p := range w.pairs {
 		if p.n[0].member() && p.n[1].member() {
-			p.kick()
+			p.reconnect()
 		}
 	}
 }
@@ -195,7 +195,7 @@ func (n *node) state() string {
 		return fmt.Sprintf("%s is %v of %q, led by %d", n.address(), n, n.disk.ensemble, n.leaderID)
 	}
 	d := n.diagnose()
-	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.Cause, d.Unreachable, d.Empty)
+	return fmt.Sprintf("%s is %v of %q, and waits: cause %d, unreachable %v, empty %v", n.address(), n, n.disk.ensemble, d.UnavailableCause, d.Unreachable, d.EmptyVoters)
 }
 
 // aloneIn returns a static configuration with only one server.

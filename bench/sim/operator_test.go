@@ -12,9 +12,9 @@ func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 	if only := number(t, "TROUPE_SIM_SEED", seed); only != seed {
 		return
 	}
-	o := Options{Seed: uint64(seed), Scenario: Operating, Plan: plan}
+	o := Options{Seed: uint64(seed), Scenario: OperatorMistakes, Plan: plan}
 	if os.Getenv("TROUPE_SIM_TRACE") != "" {
-		o.Trace = func(line string) { fmt.Println(line) }
+		o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 	}
 	r, err := Run(o)
 	if err != nil {
@@ -25,7 +25,7 @@ func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 
 // mistakes returns every mistake on some servers, with and without a partition.
 func mistakes(servers ...int) (all []Mistake) {
-	for kind := range MistakeKinds {
+	for kind := range NumMistakeKinds {
 		for _, s := range servers {
 			all = append(all, Mistake{kind, s, false}, Mistake{kind, s, true})
 		}
@@ -42,8 +42,8 @@ func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
 			operate(t, &sum, seed, &Plan{setup, 3, []Mistake{m}})
 		}
 	}
-	if t.Logf("%d runs: %+v", seed, sum); sum.Fenced == 0 || sum.Remedies == 0 || sum.Unused == 0 {
-		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.Fenced, sum.Remedies, sum.Unused)
+	if t.Logf("%d runs: %+v", seed, sum); sum.FencedServers == 0 || sum.Remedies == 0 || sum.Unused == 0 {
+		t.Errorf("%d servers fenced, %d remedies, %d unused disks; want some of each", sum.FencedServers, sum.Remedies, sum.Unused)
 	}
 }
 
@@ -52,9 +52,9 @@ func distinct(setup Setup, m Mistake) bool {
 	switch m.Kind {
 	case ScaleUp: // partitions the new server, not m.Server
 		return setup != Static && m.Server == 0
-	case StaleDNS, EditSize, ScaleDown: // without discovery: nothing, a restart like MoveServer, and ScaleDownAbrupt
+	case StaleDNS, SetSizeToOne, ScaleDown: // without discovery: nothing, a restart like MoveServer, and ScaleDownAbrupt
 		return setup != Static
-	case MoveAll, RestoreAll, RestoreOnEmpty:
+	case MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
 		return m.Partitioned || m.Server == 0
 	}
 	return true
@@ -102,24 +102,24 @@ func TestOperator_SequencesThatOnceFailedAreSurvived(t *testing.T) {
 		"a trusted server has a moved member's address":    {38, nil},
 		"the same after a restore":                         {118, nil},
 		"a leftover of the former ensemble has a known id": {257, nil},
-		"the first server returns at a new address":        {10381, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
-		"a snapshot of a member that was replaced":         {9253, &Plan{Grown, 3, []Mistake{{WipeDisk, 0, false}, {OldestSnapshot, 0, false}}}},
+		"the first server returns at a new address":        {10381, &Plan{GrownFromOne, 3, []Mistake{{RunStandalone, 0, false}, {MoveServer, 0, false}}}},
+		"a snapshot of a member that was replaced":         {9253, &Plan{GrownFromOne, 3, []Mistake{{WipeDisk, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
 		"a clone has called and was stopped":               {256, nil},
 		"the serving member is not in DNS":                 {467, nil},
 		"an empty snapshot of a replaced member":           {508, nil},
 		"the later configuration is lost":                  {686, nil},
 		"restored servers have disjoint addresses":         {724, nil},
 		"only observers have data":                         {744, nil},
-		"two servers swap addresses during a restore":      {13447, &Plan{Grown, 3, []Mistake{{RestoreAll, 0, true}, {SwapAddresses, 2, false}}}},
-		"the only voter of a restore is rolled back":       {13605, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {OldestSnapshot, 0, false}}}},
-		"the only voter of a restore is replaced":          {13618, &Plan{Grown, 3, []Mistake{{RestoreOnEmpty, 0, false}, {RunStandalone, 0, true}}}},
-		"live data meet their backup at the same zxid":     {8569, &Plan{SelfManaged, 3, []Mistake{{RestoreOne, 2, false}, {WipeDisk, 0, false}}}},
-		"the same, after running standalone":               {8653, &Plan{SelfManaged, 3, []Mistake{{RestoreOne, 2, true}, {RunStandalone, 0, false}}}},
-		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAll, 0, false}, {MoveServer, 2, false}}}},
-		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAll, 0, false}}}},
-		"all servers return at new addresses":              {10389, &Plan{Grown, 3, []Mistake{{RunStandalone, 0, false}, {MoveAll, 0, false}}}},
-		"a rolled-back leader assigns an id again":         {9872, &Plan{Grown, 3, []Mistake{{AnySnapshot, 0, true}, {AnySnapshot, 1, true}}}},
-		"a third server relates two ensembles of one":      {11083, &Plan{Grown, 3, []Mistake{{EditSeeds, 1, false}, {RestoreOnEmpty, 1, false}}}},
+		"two servers swap addresses during a restore":      {13447, &Plan{GrownFromOne, 3, []Mistake{{RestoreAllServers, 0, true}, {SwapAddresses, 2, false}}}},
+		"the only voter of a restore is rolled back":       {13605, &Plan{GrownFromOne, 3, []Mistake{{RestoreOnEmptyDisks, 0, false}, {RestoreOldestVolumeSnapshot, 0, false}}}},
+		"the only voter of a restore is replaced":          {13618, &Plan{GrownFromOne, 3, []Mistake{{RestoreOnEmptyDisks, 0, false}, {RunStandalone, 0, true}}}},
+		"live data meet their backup at the same zxid":     {8569, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, false}, {WipeDisk, 0, false}}}},
+		"the same, after running standalone":               {8653, &Plan{SelfManaged, 3, []Mistake{{RestoreOneServer, 2, true}, {RunStandalone, 0, false}}}},
+		"a server moves during a restore":                  {8751, &Plan{SelfManaged, 3, []Mistake{{RestoreAllServers, 0, false}, {MoveServer, 2, false}}}},
+		"a majority loses its disks and moves":             {1, &Plan{SelfManaged, 3, []Mistake{{WipeDisk, 0, true}, {WipeDisk, 1, true}, {MoveAllServers, 0, false}}}},
+		"all servers return at new addresses":              {10389, &Plan{GrownFromOne, 3, []Mistake{{RunStandalone, 0, false}, {MoveAllServers, 0, false}}}},
+		"a rolled-back leader assigns an id again":         {9872, &Plan{GrownFromOne, 3, []Mistake{{RestoreAnyVolumeSnapshot, 0, true}, {RestoreAnyVolumeSnapshot, 1, true}}}},
+		"a third server relates two ensembles of one":      {11083, &Plan{GrownFromOne, 3, []Mistake{{SetSelfAsOnlySeed, 1, false}, {RestoreOnEmptyDisks, 1, false}}}},
 	} {
 		t.Run(name, func(t *testing.T) { operate(t, new(Result), c.seed, c.plan) })
 	}
@@ -130,7 +130,7 @@ func TestOperator_StandaloneTreesAreNotMerged(t *testing.T) {
 	for seed := range 6 {
 		operate(t, &sum, seed, &Plan{Setup: FromStandalone, Servers: 3 + seed%2*2})
 	}
-	if sum.Remedies == 0 || sum.Transfers == 0 {
-		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced", sum.Remedies, sum.Transfers)
+	if sum.Remedies == 0 || sum.SnapshotTransfers == 0 {
+		t.Errorf("%d remedies and %d snapshot transfers, want some of each: untrimmed logs are refused, and trimmed ones replaced", sum.Remedies, sum.SnapshotTransfers)
 	}
 }

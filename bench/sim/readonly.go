@@ -11,7 +11,7 @@ import (
 )
 
 // service returns which requests the server serves.
-func (n *node) service() connection.Service {
+func (n *node) service() connection.ServiceLevel {
 	switch {
 	case n.serving:
 		return connection.ServeAll
@@ -26,7 +26,7 @@ func (n *node) tickReader() {
 	if n.serving {
 		n.since = n.now()
 	}
-	if n.machine.Read(n.now() - n.since) {
+	if n.machine.EnterReadOnly(n.now() - n.since) {
 		n.tracef("serves reads")
 		if at := n.position(); at.NeedSnapshot || at.LostLog {
 			n.w.fail(Durability, "%v serves reads, and its data may be lost or wrong: %+v", n, at.LogPosition())
@@ -36,16 +36,16 @@ func (n *node) tickReader() {
 	if n.reader != nil {
 		for _, id := range n.reader.Tick(n.now()) {
 			n.w.locals.expired(n, id)
-			n.responder.Expire(&responder.Expire{Session: id})
+			n.responder.ExpireLocalSession(&responder.ExpireLocalSession{Session: id})
 		}
 		n.deliver()
 	}
 }
 
-// StopReader implements node.Host. It stops the read-only role, after a short delay.
-func (n *node) StopReader() {
+// StopReadOnlyRole implements node.Host. It stops the read-only role, after a short delay.
+func (n *node) StopReadOnlyRole() {
 	reader := n.reader
-	n.after(n.moment(), func() {
+	n.after(n.actorDelay(), func() {
 		if reader != nil && n.reader == reader {
 			n.reader = nil
 			n.drive(n.machine.ReaderStopped())
@@ -53,8 +53,8 @@ func (n *node) StopReader() {
 	})
 }
 
-// EndReads implements lifecycle.Host.
-func (n *node) EndReads() {
+// EndReadOnlyMode implements lifecycle.Host.
+func (n *node) EndReadOnlyMode() {
 	if n.reader != nil {
 		n.reader = nil
 		n.drive(n.machine.ReaderStopped())
@@ -80,7 +80,7 @@ func (c *conn) askReader(f connection.Effect) {
 		a := n.reader.Admit(f, n.now())
 		if at, ok := a.(sessions.Attach); ok {
 			n.w.readers[at.Session] = !n.isLocal(at.Session)
-			n.w.result.Readers++
+			n.w.result.ReadOnlySessions++
 		}
 		n.tellTree(a)
 	case *sessions.Touch:
@@ -91,21 +91,21 @@ func (c *conn) askReader(f connection.Effect) {
 			n.w.locals.closed(id)
 		}
 	default:
-		n.w.fail(Requests, "%v serves only reads, and a connection asks for %T", n, f)
+		n.w.fail(RequestSemantics, "%v serves only reads, and a connection asks for %T", n, f)
 	}
 }
 
 // checkRead checks that a read-only server rejects everything but reads.
 func (c *client) checkRead(o *op, a *answer) {
 	if changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing; changes != (a.err == wire.NotReadOnly) {
-		c.w.fail(Requests, "client %d is answered %v to %v by a server without a leader", c.id, a.err, o.kind)
+		c.w.fail(RequestSemantics, "client %d is answered %v to %v by a server without a leader", c.id, a.err, o.kind)
 	}
 }
 
 // checkResumed checks that no leader resumes a session that should have ended with read-only mode.
 func (w *world) checkResumed(n *node, a *peermsg.OpenSessionReply) {
-	if a.Session != 0 && !a.Fresh && w.readers[a.Session] {
-		w.fail(Sessions, "%v resumes session %v, which should have ended with the reads", n, a.Session)
+	if a.Session != 0 && !a.IsNew && w.readers[a.Session] {
+		w.fail(SessionSemantics, "%v resumes session %v, which should have ended with the reads", n, a.Session)
 	}
 }
 

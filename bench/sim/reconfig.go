@@ -16,7 +16,7 @@ import (
 func (n *node) servers() quorum.Config {
 	text, _ := n.treeMembership()
 	if text == "" {
-		return n.counts
+		return n.quorumRule
 	}
 	return n.w.parseConfig(text).quorum
 }
@@ -24,7 +24,7 @@ func (n *node) servers() quorum.Config {
 // list returns a membership as text.
 func list(c quorum.Config) string {
 	var b strings.Builder
-	for _, id := range c.All() {
+	for _, id := range c.AllServers() {
 		role := "observer"
 		if slices.Contains(c.Voters, id) {
 			role = "participant"
@@ -37,14 +37,14 @@ func list(c quorum.Config) string {
 // planChanges schedules random reconfig requests.
 func (w *world) planChanges() {
 	for range 4 + w.rnd.IntN(12) {
-		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), w.change)
+		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), w.change)
 	}
 }
 
 // change sends a random reconfig request to every server that believes that it leads.
 func (w *world) change() {
 	for _, n := range w.nodes {
-		if n.leader == nil || !n.serving || w.odds(4) {
+		if n.leader == nil || !n.serving || w.oneIn(4) {
 			continue
 		}
 		next := list(w.randomConfig())
@@ -67,10 +67,10 @@ func (w *world) randomConfig() (c quorum.Config) {
 			c.Observers = append(c.Observers, n.id)
 		}
 	}
-	if w.odds(2) {
+	if w.oneIn(2) {
 		c.Groups = w.randomGroups(c.Voters)
 	}
-	if len(c.Voters) == 0 || c.Groups.Decides(c.Voters) != nil {
+	if len(c.Voters) == 0 || c.Groups.CheckQuorumPossible(c.Voters) != nil {
 		return w.randomConfig()
 	}
 	return c
@@ -81,18 +81,18 @@ func (w *world) randomGroups(voters []wire.ServerID) (g quorum.Groups) {
 	g.Of, g.Weights = make(map[wire.ServerID]int64), make(map[wire.ServerID]int64)
 	for _, id := range voters {
 		g.Of[id] = int64(w.rnd.IntN(3))
-		if w.odds(2) {
+		if w.oneIn(2) {
 			g.Weights[id] = int64(w.rnd.IntN(4))
 		}
 	}
 	return g
 }
 
-// judge answers CheckServers. It accepts the request or, rarely, denies it as if by an ACL.
-func (n *node) judge(request schema.Record) {
-	term := n.term
-	n.after(n.w.upTo(time.Millisecond), func() {
-		if n.term != term {
+// validateReconfig answers CheckServers. It accepts the request or, rarely, denies it as if by an ACL.
+func (n *node) validateReconfig(request schema.Record) {
+	term := n.roleID
+	n.after(n.w.randUpTo(time.Millisecond), func() {
+		if n.roleID != term {
 			return
 		}
 		req, err := wire.DecodeRequest(request.Op, request.Body)
@@ -101,44 +101,44 @@ func (n *node) judge(request schema.Record) {
 			return
 		}
 		if n.managed {
-			n.step(n.judgeOwn(req.(*wire.Reconfig)))
+			n.step(n.validateAutopilotReconfig(req.(*wire.Reconfig)))
 			return
 		}
-		n.step(zab.ServersChecked{ChangeServers: schema.ChangeServers{From: list(n.servers()), To: req.(*wire.Reconfig).NewMembers}, Denied: n.w.odds(20)})
+		n.step(zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: list(n.servers()), NewMembership: req.(*wire.Reconfig).NewMembers}, Denied: n.w.oneIn(20)})
 	})
 }
 
 // checkChange is called once a reconfiguration is final, so that the removed servers are no longer needed. It powers
 // some of them off, and wipes some.
 func (w *world) checkChange(n *node, r *schema.Record) {
-	if answer, err := schema.DecodeReconfigured(r.Body); err != nil || answer.Err != wire.OK {
+	if answer, err := schema.DecodeReconfigResult(r.Body); err != nil || answer.Err != wire.OK {
 		return
 	}
-	if w.result.Changes++; w.o.Scenario == SelfManagedScaling {
+	if w.result.Reconfigs++; w.o.Scenario == SelfManagedScaling {
 		return
 	}
-	now := n.servers().All()
+	now := n.servers().AllServers()
 	for _, gone := range w.nodes {
-		if slices.Contains(now, gone.id) || !w.odds(3) {
+		if slices.Contains(now, gone.id) || !w.oneIn(3) {
 			continue
 		}
-		w.after(w.upTo(10*time.Millisecond), func() {
+		w.after(w.randUpTo(10*time.Millisecond), func() {
 			// A server that has just confirmed that it is reachable may be needed in the next membership.
-			if gone.alive && w.now-w.asked > time.Second && !slices.ContainsFunc(w.lists(), func(c quorum.Config) bool { return slices.Contains(c.All(), gone.id) }) {
+			if gone.alive && w.now-w.asked > time.Second && !slices.ContainsFunc(w.pendingConfigs(), func(c quorum.Config) bool { return slices.Contains(c.AllServers(), gone.id) }) {
 				w.tracef("SWITCHED OFF %d", gone.id)
-				gone.crash(w.odds(2))
-				if w.odds(2) {
+				gone.crash(w.oneIn(2))
+				if w.oneIn(2) {
 					gone.disk.wipe()
 					gone.file = w.current // with its old zoo.cfg, the wiped server might bootstrap an ensemble by itself
 				}
-				w.at(w.between(w.now, w.params.faultsUntil), gone.boot)
+				w.at(w.randBetween(w.now, w.params.faultsUntil), gone.boot)
 			}
 		})
 	}
 }
 
-// lists returns the active membership, and the logged ones that may still become active.
-func (w *world) lists() []quorum.Config {
+// pendingConfigs returns the active membership, and the logged ones that may still become active.
+func (w *world) pendingConfigs() []quorum.Config {
 	all := []quorum.Config{w.current}
 	for _, n := range w.nodes {
 		for _, e := range n.disk.image.entries[n.disk.image.behind(w.chain.last()):] {
@@ -146,7 +146,7 @@ func (w *world) lists() []quorum.Config {
 				continue
 			}
 			lists, err := schema.DecodeChangeServers(e.record.Body)
-			to, err1 := quorum.ParseConfig(lists.To)
+			to, err1 := quorum.ParseConfig(lists.NewMembership)
 			if err != nil || err1 != nil {
 				w.fail(Soundness, "a change does not decode: %v, %v", err, err1)
 			}

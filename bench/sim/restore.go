@@ -24,9 +24,9 @@ func (w *world) takeBackup() {
 	for _, leader := range w.leaders(false) {
 		n = leader
 	}
-	r, at := znode.NewRestorer(zookeeper.Password), n.tree.Applied()
+	r, at := znode.NewRestorer(zookeeper.SessionPassword), n.tree.AppliedZxid()
 	for path, z := range n.tree.All() {
-		r.Insert(path, z)
+		r.ChangeInsert(path, z)
 	}
 	w.backup = &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
 }
@@ -41,20 +41,20 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 	for _, n := range nodes {
 		if n.alive {
 			w.stop(n)
-			w.after(w.upTo(500*time.Millisecond), n.boot)
+			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
-		at, old, d := w.backup.zxid, n.disk, newDisk(w, n)
+		at, apacheEnsemble, d := w.backup.zxid, n.disk, newDisk(w, n)
 		d.state, d.log, d.accepted, d.current = w.backup, journal{low: at}, highest+1, at.Epoch()
 		d.logIntact, d.isCopy, d.restore = true, true, peermsg.RestorePoint{ID: at.String()}
-		if !empty && old.ensemble != "" {
-			d.replaced = append(slices.Clone(old.replaced), old.ensemble)
+		if !empty && apacheEnsemble.ensemble != "" {
+			d.replaced = append(slices.Clone(apacheEnsemble.replaced), apacheEnsemble.ensemble)
 		}
-		if p := old.place; !empty && p.Number != 0 && !p.HasLeft && w.o.Mutation != RestoreDropsID {
-			d.place = bootstrap.MemberState{Disk: p.Disk, Number: p.Number, Servers: p.Servers, InitialCluster: p.InitialCluster, Met: p.Met}
+		if p := apacheEnsemble.memberState; !empty && p.ServerID != 0 && !p.HasLeft && w.o.Mutation != RestoreDropsID {
+			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, SeenEnsemble: p.SeenEnsemble}
 		} else if w.o.Mutation == RestoreDropsID && n.managed {
-			d.place = bootstrap.MemberState{Number: 1, Servers: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
+			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
-		w.setAside = append(w.setAside, *old)
+		w.setAside = append(w.setAside, *apacheEnsemble)
 		n.standalone = false
 		n.install(*d)
 	}

@@ -14,19 +14,19 @@ import (
 // position returns the state of the server's log and tree.
 func (n *node) position() zab.Position {
 	p := zab.Position{NeedSnapshot: n.machine.NeedSnapshot()}
-	p.Resume(zab.CarryOver{Tail: n.tail, Applied: n.tree.Applied(), ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
+	p.Resume(zab.CarryOver{Tail: n.tail, AppliedZxid: n.tree.AppliedZxid(), ClusterVersion: n.tree.ClusterVersion(), Config: n.servers()})
 	p.Load(n.stored())
 	n.w.o.Mutation.position(n, &p)
 	return p
 }
 
 // stored returns the server's persistent Zab state.
-func (n *node) stored() zab.Disk {
+func (n *node) stored() zab.DiskState {
 	d := n.disk
 	last, _ := d.log.last()
 	adopted := d.isCopy && d.restore.ID != ""
-	return zab.Disk{Imported: adopted, UnverifiedImport: adopted, Accepted: d.accepted, Current: d.current, Last: last, EpochEnds: d.ends(), History: d.history.Known(max(d.current, last.Epoch())),
-		Ensemble: d.ensemble, LogIntact: d.logIntact, TrustEmpty: n.trusted}
+	return zab.DiskState{Imported: adopted, UnverifiedImport: adopted, AcceptedEpoch: d.accepted, CurrentEpoch: d.current, LastZxid: last, EpochEnds: d.ends(), History: d.history.TrustedPart(max(d.current, last.Epoch())),
+		ClusterID: d.ensemble, LogIntact: d.logIntact, TrustEmpty: n.trusted}
 }
 
 // elect gives the elector an event, and performs its effects.
@@ -35,26 +35,26 @@ func (n *node) elect(e election.Event) {
 	for _, f := range n.elector.Step(e, nil) {
 		switch f := f.(type) {
 		case election.Send:
-			n.send(f.To, f.What)
-		case election.Wait:
-			n.after(election.FinalizeWait, func() { n.elect(election.Expired{Wait: f.Number}) })
+			n.send(f.To, f.Notification)
+		case election.StartFinalizeTimer:
+			n.after(election.FinalizeWait, func() { n.elect(election.TimerExpired{TimerID: f.TimerID}) })
 		case election.AwaitAbsentVoters:
-			n.after(n.w.o.Mutation.awaits(), func() { n.elect(election.Expired{Wait: f.Number}) })
+			n.after(n.w.o.Mutation.bootstrapWait(), func() { n.elect(election.TimerExpired{TimerID: f.TimerID}) })
 		case election.Elected:
 			elected = f.Leader
 		case election.LeaderLost:
-			n.tell(func() { n.leaderLost(f.By) })
+			n.tell(func() { n.leaderLost(f.ReportedBy) })
 		}
 	}
-	if look := n.looks; elected != wire.Nobody {
+	if look := n.elections; elected != wire.Nobody {
 		n.tell(func() { n.drive(n.machine.Elected(look, elected)) })
 	}
 }
 
 // tell delivers a message of the elector, in order and after a short delay.
 func (n *node) tell(f func()) {
-	n.told = max(n.told, n.w.now+n.w.upTo(time.Millisecond))
-	n.after(n.told-n.w.now, f)
+	n.maxSummaryEvents = max(n.maxSummaryEvents, n.w.now+n.w.randUpTo(time.Millisecond))
+	n.after(n.maxSummaryEvents-n.w.now, f)
 }
 
 // leaderLost ends the role if the elector reports that the server's leader has stepped down or is outvoted.
@@ -76,7 +76,7 @@ func (n *node) ensembleName() string {
 // step gives the leader or follower an event, and performs its effects.
 func (n *node) step(e zab.Event) {
 	var effects []zab.Effect
-	term := n.term
+	term := n.roleID
 	switch {
 	case n.leader != nil:
 		effects = n.leader.Step(e, nil)
@@ -85,21 +85,21 @@ func (n *node) step(e zab.Event) {
 		effects = n.follower.Step(n.w.o.Mutation.heard(e), nil)
 	}
 	for _, f := range effects {
-		if n.term == term {
+		if n.roleID == term {
 			n.perform(f)
 		}
 	}
 	if _, flush := e.(zab.Flush); !flush && n.leader != nil && !n.flushing {
 		n.flushing = true
-		n.flush(n.w.upTo(200 * time.Microsecond))
+		n.flush(n.w.randUpTo(200 * time.Microsecond))
 	}
 }
 
 // flush makes the leader propose its pending requests, after a delay.
 func (n *node) flush(d time.Duration) {
-	term := n.term
+	term := n.roleID
 	n.after(d, func() {
-		if n.term == term {
+		if n.roleID == term {
 			n.flushing = false
 			n.step(zab.Flush{Now: n.now()})
 		}
@@ -111,7 +111,7 @@ func (n *node) perform(f zab.Effect) {
 	case zab.Send:
 		n.send(f.To, f.Message)
 	case zab.Append:
-		n.disk.appendBatch(f.Batch, n.tree.Applied())
+		n.disk.appendBatch(f.Batch, n.tree.AppliedZxid())
 	case zab.TruncateLog:
 		n.w.checkTruncate(n, f.After)
 		n.w.o.Mutation.truncating(n)
@@ -127,7 +127,7 @@ func (n *node) perform(f zab.Effect) {
 		if n.leader != nil {
 			n.w.maybeCrash(n)
 		}
-		n.disk.ask(operation{kind: entering, epoch: f.Epoch, ensemble: f.Ensemble, markIntact: f.LogIntact})
+		n.disk.ask(operation{kind: entering, epoch: f.Epoch, ensemble: f.ClusterID, markIntact: f.LogIntact})
 	case zab.Commit:
 		n.clients.Committed(f.Records)
 		for i := range f.Records {
@@ -139,12 +139,12 @@ func (n *node) perform(f zab.Effect) {
 		}
 	case zab.Serve:
 		n.serve(f.Epoch)
-	case zab.Joined:
-		n.w.chain.reported(n, f.Attached)
-		for _, a := range f.Attached {
+	case zab.LearnerJoined:
+		n.w.chain.reported(n, f.AttachedSessions)
+		for _, a := range f.AttachedSessions {
 			n.heardOf(a.Session)
 		}
-		n.follow(n.sessions.Joined(f, n.now(), nil))
+		n.follow(n.sessions.OnLearnerJoined(f, n.now(), nil))
 	case zab.FlushWithin:
 		n.flush(f.Delay * 11 / 10) // a margin, because the server's clock may be slow
 	case zab.SyncPoint:
@@ -154,42 +154,42 @@ func (n *node) perform(f zab.Effect) {
 	case zab.SendSnapshot:
 		n.transfer(f)
 		n.w.maybeCrash(n)
-	case zab.CheckServers:
-		n.judge(f.Request)
-	case zab.Configured:
+	case zab.ValidateReconfig:
+		n.validateReconfig(f.Request)
+	case zab.ConfigChanged:
 		n.tracef("has the servers %+v", f.Config)
-		n.elect(election.Configured{Config: f.Config})
-		n.notePlace(false, 0)
-		n.w.interrupt(n, f.Config)
+		n.elect(election.ConfigChanged{Config: f.Config})
+		n.storeMemberState(false, 0)
+		n.w.crashRemainingVoters(n, f.Config)
 	case zab.SendDigest:
 		n.tellDigest(f.Zxid)
 	case zab.SetEpochHistory:
 		n.inherit(f)
 	case zab.LogDiverged:
 		n.forked = true
-		n.w.checkForked(n, f)
+		n.w.checkDiverged(n, f)
 	case zab.StepDown:
 		n.drive(n.machine.StepDown(false))
 	case zab.RoleEnded:
-		n.over(f)
+		n.endRole(f)
 	}
 }
 
 // inherit stores the leader's tenure history, once the server has received it.
 func (n *node) inherit(f zab.SetEpochHistory) {
-	n.w.halve(n)
-	if n.program >= schema.ClusterVersionHistory {
+	n.w.interruptSync(n)
+	if n.maxVersion >= schema.ClusterVersionHistory {
 		n.disk.ask(operation{kind: inheriting, history: f.History})
 	}
 }
 
 // readLog reads records from the disk for a learner.
 func (n *node) readLog(f zab.ReadLog) {
-	term := n.term
-	n.after(n.w.upTo(2*n.w.params.disk), func() {
-		if n.term == term {
+	term := n.roleID
+	n.after(n.w.randUpTo(2*n.w.params.disk), func() {
+		if n.roleID == term {
 			entries, trimmed := n.disk.read(f.After)
-			n.step(zab.LogRead{Peer: f.Peer, Join: f.Join, Entries: entries, Trimmed: trimmed})
+			n.step(zab.LogRead{Peer: f.Peer, JoinID: f.JoinID, Entries: entries, Trimmed: trimmed})
 		}
 	})
 }
@@ -198,7 +198,7 @@ func (n *node) readLog(f zab.ReadLog) {
 // zab.
 func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
-	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchRequest, *peermsg.SyncRequest:
+	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest:
 		n.asked(from, q)
 		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks { // it only saves waiting for a disk
 			n.step(zab.Forwarded{From: from})
@@ -223,10 +223,10 @@ func (n *node) followerReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	case *peermsg.Propose:
 		n.w.o.Mutation.joining(n)
 		n.step(zab.Received{From: from, Message: m, Now: n.now()})
-	case *peermsg.TransferBegin:
+	case *peermsg.SnapshotBegin:
 		n.step(zab.Received{From: from, Message: m, Now: n.now()})
 		n.receiving = n.receiving || q.JoinID == n.join
-	case *peermsg.TransferChunk:
+	case *peermsg.SnapshotChunk:
 		n.stateReceived(q)
 	default:
 		n.step(zab.Received{From: from, Message: m, Now: n.now()})

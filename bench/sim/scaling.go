@@ -13,35 +13,35 @@ import (
 // scaling is the environment of self-managed servers: unreliable DNS, an operator who scales up and down, and lost
 // disks.
 type scaling struct {
-	numbered map[wire.ServerID]*node  // the server that has, or had, each id
-	disks    map[wire.ServerID]string // the disk id of each server id
-	named    []string                 // the addresses in DNS
-	lies     bool                     // DNS currently gives wrong answers
-	changing bool                     // the last record that was committed changes the membership
-	lost     int                      // number of lost disks
+	byID          map[wire.ServerID]*node  // the server that has, or had, each id
+	disks         map[wire.ServerID]string // the disk id of each server id
+	dnsRecords    []string                 // the addresses in DNS
+	dnsUnreliable bool                     // DNS currently gives wrong answers
+	changing      bool                     // the last record that was committed changes the membership
+	lost          int                      // number of lost disks
 }
 
 // planScaling starts the servers that bootstrap the ensemble, and schedules scaling and faults. Later servers only
 // join, as in the Helm chart.
 func (w *world) planScaling() {
-	w.scaling = scaling{numbered: make(map[wire.ServerID]*node), disks: make(map[wire.ServerID]string)}
+	w.scaling = scaling{byID: make(map[wire.ServerID]*node), disks: make(map[wire.ServerID]string)}
 	for _, n := range w.nodes[:len(w.voters)] {
-		n.size, w.named = len(w.voters), append(w.named, n.address())
-		w.at(w.upTo(time.Second), n.boot)
+		n.size, w.dnsRecords = len(w.voters), append(w.dnsRecords, n.address())
+		w.at(w.randUpTo(time.Second), n.boot)
 	}
 	for _, n := range w.nodes[len(w.voters):] {
-		w.at(w.upTo(w.params.faultsUntil/2), func() { w.scaleUp(n) })
+		w.at(w.randUpTo(w.params.faultsUntil/2), func() { w.scaleUp(n) })
 	}
 	for range 6 {
-		w.at(w.upTo(w.params.faultsUntil), func() { w.lies = !w.lies })
+		w.at(w.randUpTo(w.params.faultsUntil), func() { w.dnsUnreliable = !w.dnsUnreliable })
 	}
-	w.at(w.params.faultsUntil, func() { w.lies = false })
+	w.at(w.params.faultsUntil, func() { w.dnsUnreliable = false })
 	for range 1 + w.rnd.IntN(4) {
-		w.at(w.upTo(w.params.faultsUntil), w.scaleDown)
+		w.at(w.randUpTo(w.params.faultsUntil), w.scaleDown)
 	}
-	w.at(w.upTo(3*time.Second), w.loseDisk)
+	w.at(w.randUpTo(3*time.Second), w.loseDisk)
 	for range 3 {
-		w.at(w.upTo(w.params.faultsUntil), w.loseDisk)
+		w.at(w.randUpTo(w.params.faultsUntil), w.loseDisk)
 	}
 }
 
@@ -49,14 +49,14 @@ func (w *world) planScaling() {
 // address.
 func (w *world) lookUp(named []string) ([]string, bool) {
 	switch {
-	case !w.lies:
+	case !w.dnsUnreliable:
 		return named, true
-	case w.odds(3):
+	case w.oneIn(3):
 		return nil, false
-	case w.odds(3):
+	case w.oneIn(3):
 		return append(slices.Clone(named), "gone:2888"), true
 	}
-	return slices.DeleteFunc(slices.Clone(named), func(string) bool { return w.odds(2) }), true
+	return slices.DeleteFunc(slices.Clone(named), func(string) bool { return w.oneIn(2) }), true
 }
 
 // scaleUp starts another server, once the ensemble has bootstrapped.
@@ -65,7 +65,7 @@ func (w *world) scaleUp(n *node) {
 		w.after(time.Second, func() { w.scaleUp(n) })
 		return
 	}
-	w.named = append(w.named, n.address())
+	w.dnsRecords = append(w.dnsRecords, n.address())
 	n.boot()
 }
 
@@ -73,11 +73,11 @@ func (w *world) scaleUp(n *node) {
 // with its disk.
 func (w *world) scaleDown() {
 	for _, n := range w.nodes {
-		if !n.serving || n.leaving || w.odds(2) {
+		if !n.serving || n.leaving || w.oneIn(2) {
 			continue
 		}
-		w.tell("server %d is to leave", n.id)
-		grace, away := w.upTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second})), w.upTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
+		w.summarize("server %d is to leave", n.id)
+		grace, away := w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second})), w.randUpTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
 		w.healed = max(w.healed, w.now+grace+away)
 		inc := n.inc
 		end := func() {
@@ -90,16 +90,16 @@ func (w *world) scaleDown() {
 	}
 }
 
-// interrupt is called when a membership becomes active on a server. If it removes that server, the remaining voters may
+// crashRemainingVoters is called when a membership becomes active on a server. If it removes that server, the remaining voters may
 // crash before they learn of it.
-func (w *world) interrupt(n *node, list quorum.Config) {
-	if w.o.Scenario != SelfManagedScaling || w.now > w.params.faultsUntil || slices.Contains(list.All(), n.id) || w.odds(2) {
+func (w *world) crashRemainingVoters(n *node, list quorum.Config) {
+	if w.o.Scenario != SelfManagedScaling || w.now > w.params.faultsUntil || slices.Contains(list.AllServers(), n.id) || w.oneIn(2) {
 		return
 	}
 	w.after(0, func() {
 		for _, id := range list.Voters {
 			if stays := w.node(id); stays != nil { // a server may not have its id yet
-				w.hit(fault{"crash at a bad moment", time.Second, 0, crash}, stays)
+				w.inject(fault{"crash at a bad moment", time.Second, 0, crash}, stays)
 			}
 		}
 	})
@@ -108,10 +108,10 @@ func (w *world) interrupt(n *node, list quorum.Config) {
 // loseDisk wipes a random server's disk, if the ensemble must survive that.
 func (w *world) loseDisk() {
 	n := pick(w, w.nodes)
-	if n.disk.place.Disk == "" || !w.survives(n) {
+	if n.disk.memberState.DiskID == "" || !w.survives(n) {
 		return
 	}
-	w.result.Lost++
+	w.result.LostDisks++
 	if w.lost++; w.lost >= len(w.voters) { // so many empty servers could legitimately bootstrap another ensemble
 		n.size = 0
 	}
@@ -127,15 +127,15 @@ func (w *world) survives(lost *node) bool {
 	if w.changing { // some servers may still need a quorum of the last membership, too
 		return false
 	}
-	kept, lists := make(map[wire.ServerID]bool), w.lists()
+	kept, lists := make(map[wire.ServerID]bool), w.pendingConfigs()
 	for _, n := range w.nodes {
-		kept[n.disk.place.Number] = n != lost && n.disk.logIntact
+		kept[n.disk.memberState.ServerID] = n != lost && n.disk.logIntact
 		if n.runsAutopilot() && len(n.wanted.Servers) > 0 {
 			lists = append(lists, n.wanted.Quorum())
 		}
 	}
 	for _, l := range lists {
-		if !l.Quorum().Won(kept) {
+		if !l.Quorum().IsQuorum(kept) {
 			return false
 		}
 	}
@@ -148,16 +148,16 @@ const convergeTimeout = 25 * time.Second
 // membershipConverged reports whether all servers are members, with the right number of voters.
 func (w *world) membershipConverged() bool {
 	why := ""
-	if all := len(w.nodes); len(w.current.All()) != all || len(w.current.Voters) != membership.VoterCount(all) {
+	if all := len(w.nodes); len(w.current.AllServers()) != all || len(w.current.Voters) != membership.VoterCount(all) {
 		why = fmt.Sprintf("of %d servers, %v vote and %v observe", all, w.current.Voters, w.current.Observers)
 	}
 	for _, n := range w.nodes {
-		if !n.alive || n.bootstrapper != nil || n.disk.place.Leaving || !slices.Contains(w.current.All(), n.id) {
+		if !n.alive || n.bootstrapper != nil || n.disk.memberState.Leaving || !slices.Contains(w.current.AllServers(), n.id) {
 			why = fmt.Sprintf("the server at %s is no member", n.address())
 		}
 	}
 	if why != "" && w.now > max(w.healed, w.params.faultsUntil)+convergeTimeout {
-		w.fail(Members, "%v after the last fault, %s: %s", convergeTimeout, why, w.describe())
+		w.fail(MembershipSafety, "%v after the last fault, %s: %s", convergeTimeout, why, w.describe())
 	}
 	return why == ""
 }

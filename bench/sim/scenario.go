@@ -14,67 +14,67 @@ type Scenario int
 
 // The scenarios of the simulator.
 const (
-	Ordinary             Scenario = iota
-	FirstStart                    // at first, only as many servers start as a quorum needs
-	WipedOne                      // one of three servers loses its disk
-	WipedTwo                      // two of five servers lose their disks
-	EpochRollover                 // the zxid counter overflows frequently
-	CorruptFollower               // a follower's tree differs from the others'
-	CorruptLeader                 // the leader's tree differs from the others'
-	OneVoter                      // one voter and one observer
-	CrashPoints                   // servers crash at every crash point
-	LeaderPaused                  // the leader is paused repeatedly
-	MovingClients                 // clients often move to other servers, and their earlier requests arrive late
-	Upgrading                     // a rolling upgrade, with some rollbacks
-	BrokenJoins                   // followers often lose the leader right after truncating their log
-	DeposedLeader                 // the leader is partitioned repeatedly, and notices late that it is deposed
-	HalfStarts                    // a new leader fails when only one follower has its history
-	Scenarios                     // number of scenarios that TestSim cycles through
-	InterruptedBootstrap          // servers crash while the ensemble starts for the first time
-	Reconfiguring                 // servers are added and removed
-	AllWiped                      // all servers lose their disks at once, and clients come back
-	OneVoterPaused                // the only voter is paused repeatedly
-	MajorityWiped                 // all servers stop, all but one lose their disks, and that one comes back late
-	ChangedWeights                // a rolling change of voters, groups and weights in the configuration files
-	StaleDisk                     // a server comes back with an old copy of its disk
-	SelfManagedScaling            // self-managed servers bootstrap an ensemble, which grows, shrinks and heals by itself
-	LeadershipTransfers           // followers request leadership repeatedly
-	LeftAlone                     // a member gets a configuration file that lists no other server
-	ClickHouse                    // clients send the requests of ClickHouse Keeper, as they do in Upgrading
-	Gaps                          // like BrokenJoins, and a leader's DIFF often lacks a record
-	TakingOver                    // the servers take over from an Apache ZooKeeper ensemble
-	Operating                     // an operator makes mistakes, and then follows the remedies
-	Damaged                       // the disks of a minority are damaged
-	SlowDisks                     // syncs take up to a second, and the power fails meanwhile
-	SlowLeader                    // the leader's disk, or every disk, is slow for a long time
+	Ordinary                   Scenario = iota
+	FirstStart                          // at first, only as many servers start as a quorum needs
+	OneDiskWiped                        // one of three servers loses its disk
+	TwoDisksWiped                       // two of five servers lose their disks
+	EpochRollover                       // the zxid counter overflows frequently
+	CorruptFollower                     // a follower's tree differs from the others'
+	CorruptLeader                       // the leader's tree differs from the others'
+	OneVoter                            // one voter and one observer
+	CrashPoints                         // servers crash at every crash point
+	LeaderPaused                        // the leader is paused repeatedly
+	ReconnectingClients                 // clients often move to other servers, and their earlier requests arrive late
+	Upgrading                           // a rolling upgrade, with some rollbacks
+	InterruptedSyncs                    // followers often lose the leader right after truncating their log
+	DeposedLeader                       // the leader is partitioned repeatedly, and notices late that it is deposed
+	LeaderFailsDuringSync               // a new leader fails when only one follower has its history
+	NumDefaultScenarios                 // number of scenarios that TestSim cycles through
+	InterruptedBootstrap                // servers crash while the ensemble starts for the first time
+	Reconfiguring                       // servers are added and removed
+	AllWiped                            // all servers lose their disks at once, and clients come back
+	OneVoterPaused                      // the only voter is paused repeatedly
+	MajorityWiped                       // all servers stop, all but one lose their disks, and that one comes back late
+	ChangedQuorumWeights                // a rolling change of voters, groups and weights in the configuration files
+	StaleDisk                           // a server comes back with an old copy of its disk
+	SelfManagedScaling                  // self-managed servers bootstrap an ensemble, which grows, shrinks and heals by itself
+	LeadershipTransfers                 // followers request leadership repeatedly
+	MemberWithStandaloneConfig          // a member gets a configuration file that lists no other server
+	ClickHouse                          // clients send the requests of ClickHouse Keeper, as they do in Upgrading
+	LogGaps                             // like InterruptedSyncs, and a leader's DIFF often lacks a record
+	ApacheTakeover                      // the servers take over from an Apache ZooKeeper ensemble
+	OperatorMistakes                    // an operator makes mistakes, and then follows the remedies
+	DiskCorruption                      // the disks of a minority are damaged
+	SlowDisks                           // syncs take up to a second, and the power fails meanwhile
+	SlowLeader                          // the leader's disk, or every disk, is slow for a long time
 )
 
-// shape sets the parameters that the scenario needs.
-func (s Scenario) shape(w *world, voters, observers *int) {
+// configure sets the parameters that the scenario needs.
+func (s Scenario) configure(w *world, voters, observers *int) {
 	switch s {
 	case InterruptedBootstrap:
 		w.params.faultsFrom, w.params.crashOdds = 0, 2
 	case AllWiped:
 		*voters, *observers = 3, 0
-	case MajorityWiped, Damaged:
+	case MajorityWiped, DiskCorruption:
 		*voters, *observers = pick(w, []int{3, 3, 5}), 0
-	case WipedOne:
+	case OneDiskWiped:
 		*voters = 3
 		if w.rnd.IntN(2) == 0 { // the server may then also have lost its accepted epoch
-			EpochRollover.shape(w, voters, observers)
+			EpochRollover.configure(w, voters, observers)
 		}
 	case CorruptFollower, CorruptLeader:
 		*voters = 3
-	case StaleDisk, LeftAlone:
+	case StaleDisk, MemberWithStandaloneConfig:
 		*voters, *observers = 3, 0
-	case TakingOver:
+	case ApacheTakeover:
 		*voters, *observers = 3, 0
 		w.params.reads, w.params.localOdds = 0, 0
-	case WipedTwo, HalfStarts:
+	case TwoDisksWiped, LeaderFailsDuringSync:
 		*voters = 5
 	case EpochRollover:
 		w.params.lastCounter = uint32(3 + w.rnd.IntN(20))
-	case BrokenJoins, Gaps:
+	case InterruptedSyncs, LogGaps:
 		*voters, *observers = 3, 0
 		w.params.think, w.params.pipelined = 10*time.Millisecond, 4
 	case DeposedLeader:
@@ -88,9 +88,9 @@ func (s Scenario) shape(w *world, voters, observers *int) {
 		w.params.lag, w.params.disk = 80*time.Millisecond, 2*time.Millisecond
 	case ClickHouse, Upgrading:
 		w.params.keeper = true
-	case MovingClients:
+	case ReconnectingClients:
 		w.params.moving = true
-	case ChangedWeights:
+	case ChangedQuorumWeights:
 		*voters, *observers = pick(w, []int{3, 4, 5}), 0
 	case OneVoter, OneVoterPaused:
 		*voters, *observers = 1, 1
@@ -103,8 +103,8 @@ func (s Scenario) shape(w *world, voters, observers *int) {
 	case SlowLeader:
 		w.params.faultsFrom, w.params.faultsUntil = slowLeaderUntil, slowLeaderUntil+time.Second
 		w.params.lag, w.params.windowBytes, w.params.keepBytes, w.params.lastCounter = time.Millisecond, 1<<20, 1<<20, 0
-	case Operating:
-		w.shapeOperating(voters, observers)
+	case OperatorMistakes:
+		w.configureOperating(voters, observers)
 	case Reconfiguring:
 		*voters, *observers = pick(w, []int{1, 3, 3}), 2+w.rnd.IntN(2)
 	}
@@ -123,12 +123,12 @@ func (s Scenario) prepare(w *world) {
 		if s == SelfManagedScaling {
 			n.id = 0
 		} else if i < late {
-			w.at(w.between(2*time.Second, 4*time.Second), n.boot)
+			w.at(w.randBetween(2*time.Second, 4*time.Second), n.boot)
 		} else {
-			w.at(w.upTo(200*time.Millisecond), n.boot)
+			w.at(w.randUpTo(200*time.Millisecond), n.boot)
 		}
 		if w.params.trims {
-			w.trimming(n)
+			w.trimPeriodically(n)
 		}
 	}
 	s.planAccident(w)
@@ -136,38 +136,38 @@ func (s Scenario) prepare(w *world) {
 
 func (s Scenario) planAccident(w *world) {
 	switch s {
-	case WipedOne:
-		w.at(w.between(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:3])) })
-	case WipedTwo:
-		w.at(w.between(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:5])) })
-		w.at(w.between(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:5])) })
+	case OneDiskWiped:
+		w.at(w.randBetween(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:3])) })
+	case TwoDisksWiped:
+		w.at(w.randBetween(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:5])) })
+		w.at(w.randBetween(2*time.Second, 8*time.Second), func() { w.wipe(pick(w, w.nodes[:5])) })
 	case AllWiped:
-		w.at(w.between(w.params.faultsUntil, w.params.faultsUntil+time.Second), w.empty)
+		w.at(w.randBetween(w.params.faultsUntil, w.params.faultsUntil+time.Second), w.wipeAll)
 	case MajorityWiped:
-		w.at(w.params.faultsUntil, w.halfEmpty)
+		w.at(w.params.faultsUntil, w.wipeMajority)
 	case LeaderPaused:
-		w.harass(stall)
-	case BrokenJoins, Gaps:
-		w.harass(fault{"stranded records", 600 * time.Millisecond, time.Second, strand})
+		w.injectIntoLeader(stall)
+	case InterruptedSyncs, LogGaps:
+		w.injectIntoLeader(fault{"stranded records", 600 * time.Millisecond, time.Second, muteAndCrash})
 	case DeposedLeader:
-		w.harass(fault{"late news", 3 * time.Second, 0, lateNews})
-	case HalfStarts:
-		w.harass(fault{"half a start", 100 * time.Millisecond, 4 * time.Second, w.halfStart})
+		w.injectIntoLeader(fault{"late news", 3 * time.Second, 0, partitionUnnoticed})
+	case LeaderFailsDuringSync:
+		w.injectIntoLeader(fault{"half a start", 100 * time.Millisecond, 4 * time.Second, w.planPartialSync})
 	case OneVoterPaused:
-		w.harass(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
+		w.injectIntoLeader(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
 	case LeadershipTransfers:
-		w.harass(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).step(zab.RequestLeadership{}) }})
+		w.injectIntoLeader(fault{"succession", 0, 2500 * time.Millisecond, func(w *world, _ *node, _ time.Duration) { pick(w, w.nodes).step(zab.RequestLeadership{}) }})
 	case SlowDisks:
 		w.planSlowDisks()
 	case SlowLeader:
 		w.planSlowLeader()
-	case Damaged:
+	case DiskCorruption:
 		w.planDamage()
 	case StaleDisk:
-		w.planOldDisk()
-	case LeftAlone:
-		w.planAlone()
-	case TakingOver:
+		w.planStaleDisk()
+	case MemberWithStandaloneConfig:
+		w.planLoneConfig()
+	case ApacheTakeover:
 		w.planTakeover()
 	case Upgrading:
 		w.planUpgrades()
@@ -175,42 +175,42 @@ func (s Scenario) planAccident(w *world) {
 		w.planChanges()
 	case SelfManagedScaling:
 		w.planScaling()
-	case ChangedWeights:
+	case ChangedQuorumWeights:
 		w.planFiles()
-	case MovingClients:
-		w.harass(fault{"desertion", 1200 * time.Millisecond, time.Second, desertion})
+	case ReconnectingClients:
+		w.injectIntoLeader(fault{"desertion", 1200 * time.Millisecond, time.Second, abandonPendingWrite})
 	case CorruptFollower, CorruptLeader:
-		w.at(w.between(1500*time.Millisecond, 8*time.Second), w.corruptOneTree)
+		w.at(w.randBetween(1500*time.Millisecond, 8*time.Second), w.corruptOneTree)
 	}
 }
 
 // truncated is called when a synchronizing follower truncates its log.
 func (s Scenario) truncated(n *node) {
-	if w := n.w; s == BrokenJoins && w.odds(2) {
-		n.after(w.upTo(w.params.lag), func() { cut(w, n, 0) })
+	if w := n.w; s == InterruptedSyncs && w.oneIn(2) {
+		n.after(w.randUpTo(w.params.lag), func() { cut(w, n, 0) })
 	}
 }
 
 // sent alters a message to another server, if the scenario requires that.
 func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg.PeerMessage {
 	p, ok := m.(*peermsg.Propose)
-	if w := n.w; s != Gaps || !ok || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) || w.now > w.params.faultsUntil || w.odds(2) {
+	if w := n.w; s != LogGaps || !ok || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) || w.now > w.params.faultsUntil || w.oneIn(2) {
 		return m
 	}
 	q, at := *p, n.w.rnd.IntN(len(p.Entries)-1)
 	if z := p.Entries[at].Zxid; z.Counter() == 0 || z.Epoch() != p.Entries[at+1].Zxid.Epoch() {
 		return m // zxids don't show that a record is missing between two epochs
 	}
-	n.w.tell("the records that server %d sends to server %d lack %v", n.id, to, p.Entries[at].Zxid)
+	n.w.summarize("the records that server %d sends to server %d lack %v", n.id, to, p.Entries[at].Zxid)
 	q.Entries = slices.Delete(slices.Clone(p.Entries), at, at+1)
 	return &q
 }
 
-// trimming makes a server write a checkpoint and trim its log at random intervals.
-func (w *world) trimming(n *node) {
-	w.after(w.upTo(3*time.Second), func() {
+// trimPeriodically makes a server write a checkpoint and trim its log at random intervals.
+func (w *world) trimPeriodically(n *node) {
+	w.after(w.randUpTo(3*time.Second), func() {
 		n.checkpoint()
-		w.trimming(n)
+		w.trimPeriodically(n)
 	})
 }
 
@@ -220,13 +220,13 @@ func (w *world) wipe(n *node) {
 		n.crash(false)
 	}
 	w.tracef("WIPED %d", n.id)
-	w.tell("server %d loses its disk", n.id)
+	w.summarize("server %d loses its disk", n.id)
 	n.disk.wipe()
-	w.after(w.upTo(time.Second), n.boot)
+	w.after(w.randUpTo(time.Second), n.boot)
 }
 
-// empty wipes all disks. The checks are reset, since every acknowledged write is lost.
-func (w *world) empty() {
+// wipeAll wipes all disks. The checks are reset, since every acknowledged write is lost.
+func (w *world) wipeAll() {
 	w.chain = w.newChain(w.params.registers)
 	for _, c := range w.clients {
 		c.conn, c.open = nil, nil
@@ -254,13 +254,13 @@ func (w *world) corruptOneTree() {
 	w.after(100*time.Millisecond, w.corruptOneTree)
 }
 
-// harass injects a fault into the current leader twelve times.
-func (w *world) harass(f fault) {
+// injectIntoLeader injects a fault into the current leader twelve times.
+func (w *world) injectIntoLeader(f fault) {
 	for range 12 {
-		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() {
+		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() {
 			for _, n := range w.nodes {
 				if n.leader != nil {
-					w.hit(f, n)
+					w.inject(f, n)
 					return
 				}
 			}

@@ -24,9 +24,9 @@ func (w *world) checkOverdue(n *node) {
 			continue
 		}
 		n.silent[id]++
-		whole := l.granted[n.at] + sessions.TimeoutSlack(l.granted[n.at])
+		whole := l.granted[n.slot] + sessions.TimeoutSlack(l.granted[n.slot])
 		if time.Duration(n.silent[id])*tickEvery > 2*whole+time.Second {
-			w.fail(Sessions, "%v keeps a session of %v, of which it has not heard for %d ticks: session %v", n, l.granted[n.at], n.silent[id], id)
+			w.fail(SessionSemantics, "%v keeps a session of %v, of which it has not heard for %d ticks: session %v", n, l.granted[n.slot], n.silent[id], id)
 			return
 		}
 	}

@@ -18,19 +18,19 @@ import (
 func (n *node) lead(e wire.Epoch) {
 	if n.sessions.HasBegun() {
 		n.sessions.EnterEpoch(e)
-		n.w.result.Steps++
+		n.w.result.EpochRollovers++
 		return
 	}
 	here := n.responder.Sessions()
-	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions, Attached: n.w.o.Mutation.attached(inOrder(here.Attached)), Tick: tickEvery, Wall: n.wall()}
+	p := sessions.SessionList{Epoch: e, Sessions: here.Sessions, AttachedSessions: n.w.o.Mutation.attached(inOrder(here.AttachedSessions)), TickInterval: tickEvery, WallMillis: n.wall()}
 	n.ticked, n.silent = n.now(), nil
 	n.w.chain.restarted(n)
-	n.w.chain.reported(n, p.Attached)
+	n.w.chain.reported(n, p.AttachedSessions)
 	n.follow(n.sessions.Begin(p, n.now(), nil))
-	term := n.term
+	term := n.roleID
 	var again func()
 	again = func() {
-		if n.term == term {
+		if n.roleID == term {
 			n.probe()
 			n.after(time.Second, again)
 		}
@@ -39,8 +39,8 @@ func (n *node) lead(e wire.Epoch) {
 }
 
 // inOrder sorts connections by session, so that a run can be repeated.
-func inOrder(all []peermsg.Attachment) []peermsg.Attachment {
-	slices.SortFunc(all, func(a, b peermsg.Attachment) int { return cmp.Compare(a.Session, b.Session) })
+func inOrder(all []peermsg.AttachedSession) []peermsg.AttachedSession {
+	slices.SortFunc(all, func(a, b peermsg.AttachedSession) int { return cmp.Compare(a.Session, b.Session) })
 	return all
 }
 
@@ -55,7 +55,7 @@ func (n *node) ask(m peermsg.PeerMessage) {
 
 // asked handles a session request on the leader.
 func (n *node) asked(from wire.ServerID, m peermsg.PeerMessage) {
-	if t, ok := m.(*peermsg.TouchRequest); ok {
+	if t, ok := m.(*peermsg.TouchSessions); ok {
 		for _, id := range t.Sessions {
 			n.heardOf(id)
 		}
@@ -70,7 +70,7 @@ func (n *node) follow(effects []sessions.Effect) {
 		case sessions.Propose:
 			n.order(f.Requests)
 		case sessions.VerifyLeader:
-			n.w.o.Mutation.confirm(n, f.Ticket)
+			n.w.o.Mutation.confirm(n, f.PendingRequest)
 		case sessions.Send:
 			if a, ok := f.Message.(*peermsg.OpenSessionReply); ok {
 				n.w.checkAdmitted(n, a)
@@ -99,21 +99,21 @@ func (n *node) tellTree(answer sessions.Answer) {
 
 // handle gives the responder a message about sessions, and delivers its messages to connections.
 func (n *node) handle(m any) {
-	n.responder.Handle(m, func(id watch.Conn) bool { return n.conn(id) != nil })
+	n.responder.HandleSessionMessage(m, func(id watch.ConnID) bool { return n.conn(id) != nil })
 	n.deliver()
 }
 
 // deliver passes the responder's messages on to the connections.
 func (n *node) deliver() {
-	n.responder.Flush(func(to watch.Conn, m any) {
+	n.responder.Flush(func(to watch.ConnID, m any) {
 		if c := n.conn(to); c != nil {
 			n.w.o.Mutation.delivered(c, m)
-			c.toldByTree(m)
+			c.fromResponder(m)
 		}
 	})
 }
 
-func (n *node) conn(number watch.Conn) *conn {
+func (n *node) conn(number watch.ConnID) *conn {
 	for _, c := range n.conns {
 		if c.number == number {
 			return c
@@ -128,7 +128,7 @@ func (n *node) order(requests []schema.Record) {
 			n.ended[requests[i].Session] = true
 		}
 	}
-	n.step(zab.Submit{Requests: n.w.o.Mutation.submitted(requests), Now: n.wall()})
+	n.step(zab.Submit{Requests: n.w.o.Mutation.submitted(requests), NowMillis: n.wall()})
 }
 
 // tickSessions expires sessions on the leader, or sends the leader this server's heartbeats.
@@ -146,7 +146,7 @@ func (n *node) tickSessions() {
 		}
 	}
 	if n.follower != nil && n.serving {
-		if m := n.clients.Touched(); m != nil {
+		if m := n.clients.TakeTouched(); m != nil {
 			n.send(n.leaderID, m)
 		}
 	}
@@ -165,9 +165,9 @@ func (n *node) touch(by *sessions.Clients, id wire.SessionID) {
 }
 
 func (n *node) syncPoint(f zab.SyncPoint) {
-	t := f.Ticket.(*sessions.Ticket)
-	effects := n.sessions.Confirmed(t, f.Zxid, n.now(), nil)
-	if id, timeout := t.Resumes(); id != 0 && len(effects) > 0 {
+	t := f.Ticket.(*sessions.PendingRequest)
+	effects := n.sessions.OnLeaderVerified(t, f.Zxid, n.now(), nil)
+	if id, timeout := t.ResumedSession(); id != 0 && len(effects) > 0 {
 		n.w.o.Mutation.admitted(n, id, effects[0])
 		n.w.chain.granted(n, id, timeout)
 	}

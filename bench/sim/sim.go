@@ -20,38 +20,38 @@ type Options struct {
 	Seed     uint64
 	Scenario Scenario
 	Mutation Mutation
-	Plan     *Plan // for the scenario Operating; nil for a random plan
+	Plan     *Plan // for the scenario OperatorMistakes; nil for a random plan
 	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
 	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil for none.
-	Trace   func(line string)
+	Trace   func(apacheConn string)
 	Summary *Summary // receives the events that led to a failure; may be nil
 }
 
 // Result has the statistics of a run.
 type Result struct {
-	Servers, Observers    int
-	Events, Faults, Terms int
-	Commits, Answers      int
-	Transfers, Steps      int
-	Expired, Moved        int
-	Took                  time.Duration // simulated time
-	Ready                 time.Duration // from the end of all faults until all servers serve
-	Halted                int           // 1 if the ensemble has halted on a digest mismatch
-	Queued                int           // writes and syncs that have waited for their turn at the leader
-	Notified              int           // watch events that clients got
-	Changes               int           // changes of the membership
-	Built, Early          int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
-	Gaps                  int           // gaps in a leader's proposals that a follower detected
-	Lost                  int           // disks that self-managed servers lost
-	Forked                int           // servers with committed records that their leader lacked
-	Repairs               int           // damaged disks that were quarantined
-	Fenced                int           // servers that have lost a split brain
-	Unused                int           // standalone servers whose data were moved aside because no client had written
-	Remedies              int           // remedies that the operator carried out
-	Manual                int           // 1 if the run has ended at a remedy that the simulator cannot carry out
-	Readers               int           // sessions on read-only servers
-	Local, Upgraded       int           // local sessions, and those of them that became global
+	Servers, Observers                    int
+	WatchSemantics, Faults, Leaderships   int
+	Commits, Replies                      int
+	SnapshotTransfers, EpochRollovers     int
+	ExpiredSessions, AbandonedConnections int
+	SimulatedTime                         time.Duration // simulated time
+	RecoveryTime                          time.Duration // from the end of all faults until all servers serve
+	Halted                                int           // 1 if the ensemble has halted on a digest mismatch
+	Queued                                int           // writes and syncs that have waited for their turn at the leader
+	WatchEvents                           int           // watch events that clients got
+	Reconfigs                             int           // changes of the membership
+	KeeperWrites, EarlyKeeperWrites       int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
+	DetectedGaps                          int           // gaps in a leader's proposals that a follower detected
+	LostDisks                             int           // disks that self-managed servers lost
+	Diverged                              int           // servers with committed records that their leader lacked
+	Repairs                               int           // damaged disks that were quarantined
+	FencedServers                         int           // servers that have lost a split brain
+	Unused                                int           // standalone servers whose data were moved aside because no client had written
+	Remedies                              int           // remedies that the operator carried out
+	NeedsManualRemedy                     int           // 1 if the run has ended at a remedy that the simulator cannot carry out
+	ReadOnlySessions                      int           // sessions on read-only servers
+	LocalSessions, UpgradedSessions       int           // local sessions, and those of them that became global
 }
 
 // event is a function scheduled for a simulated time.
@@ -63,32 +63,32 @@ type event struct {
 
 // world is the state of a run: the clock, the event queue, the servers, the network and the clients.
 type world struct {
-	o          Options
-	rnd        *rand.Rand
-	now        time.Duration
-	seq        uint64
-	heap       []event
-	nodes      []*node
-	voters     []wire.ServerID
-	current    quorum.Config // the last committed membership
-	asked      time.Duration // when a client last requested a reconfiguration
-	pairs      []*pair
-	clients    []*client
-	conns      watch.Conn // number of the last connection
-	configs    map[string]*parsedConfig
-	chain      chain
-	locals     locals
-	readers    map[wire.SessionID]bool // sessions on read-only servers: true if they end with read-only mode, false for local sessions
-	packer     *schema.Packer
-	peerPacker *peermsg.Packer
-	params     params
-	healed     time.Duration // when all faults are, or will be, over
-	joined     time.Duration // when the last server began to serve
-	written    time.Duration // when the last record was committed
-	halved     *node         // the next leader whose synchronization is interrupted: see halfStart
-	stays      []bool        // servers that keep the earlier binary: see planUpgrades
-	next       quorum.Config // the servers in the new configuration files: see planFiles
-	old        *old          // the Apache ZooKeeper ensemble of a takeover; nil if there is none
+	o                 Options
+	rnd               *rand.Rand
+	now               time.Duration
+	seq               uint64
+	heap              []event
+	nodes             []*node
+	voters            []wire.ServerID
+	current           quorum.Config // the last committed membership
+	asked             time.Duration // when a client last requested a reconfiguration
+	pairs             []*pair
+	clients           []*client
+	conns             watch.ConnID // number of the last connection
+	configs           map[string]*parsedConfig
+	chain             chain
+	locals            locals
+	readers           map[wire.SessionID]bool // sessions on read-only servers: true if they end with read-only mode, false for local sessions
+	packer            *schema.Packer
+	peerPacker        *peermsg.Packer
+	params            params
+	healed            time.Duration   // when all faults are, or will be, over
+	joined            time.Duration   // when the last server began to serve
+	written           time.Duration   // when the last record was committed
+	interruptedLeader *node           // the next leader whose synchronization is interrupted: see planPartialSync
+	neverUpgraded     []bool          // servers that keep the earlier binary: see planUpgrades
+	next              quorum.Config   // the servers in the new configuration files: see planFiles
+	apache            *apacheEnsemble // the Apache ZooKeeper ensemble of a takeover; nil if there is none
 	scaling
 	*operating // nil in other scenarios
 	finish     phase
@@ -107,7 +107,7 @@ type params struct {
 	think                         time.Duration // average time between a client's actions
 	trims                         bool          // logs are trimmed now and then
 	keeper                        bool          // clients also send the requests of ClickHouse Keeper
-	moving                        bool          // see MovingClients
+	moving                        bool          // see ReconnectingClients
 	reads                         time.Duration // time without a leader after which servers serve reads; 0: they never do
 	localOdds                     int           // one in localOdds servers has local sessions; 0: none has
 	upgrades                      bool          // most of those servers have localSessionsUpgradingEnabled
@@ -125,7 +125,7 @@ func Run(o Options) (r Result, err error) {
 	w := &world{o: o, rnd: rand.New(rand.NewPCG(o.Seed, 0x5eed)), configs: make(map[string]*parsedConfig), packer: schema.NewPacker(), peerPacker: peermsg.NewPacker()}
 	defer func() {
 		if p := recover(); p != nil {
-			w.tell("panic: %v", p)
+			w.summarize("panic: %v", p)
 			r, err = w.result, &Failure{w.now, []Check{Soundness}, fmt.Sprintf("panic: %v\n%s", p, debug.Stack())}
 		}
 	}()
@@ -133,15 +133,15 @@ func Run(o Options) (r Result, err error) {
 	for w.failed == nil && w.finish != done && len(w.heap) > 0 {
 		e := w.pop()
 		w.now = e.at
-		w.result.Events++
+		w.result.WatchSemantics++
 		e.do()
 		if w.operating != nil && w.now > 4*deadline {
-			w.fail(Remedy, "the run is not over in time: %s", w.describeAll())
+			w.fail(RemediesWork, "the run is not over in time: %s", w.describeAll())
 		} else if w.now > deadline && w.operating == nil {
 			w.fail(Progress, "the run is not over in time: %s", w.describe())
 		}
 	}
-	w.result.Took = w.now
+	w.result.SimulatedTime = w.now
 	if w.failed == nil && w.finish != done {
 		w.fail(Progress, "nothing happens any more: %s", w.describe())
 	}
@@ -159,8 +159,8 @@ func (w *world) fail(c Check, format string, args ...any) {
 	what := fmt.Sprintf(format, args...)
 	w.tracef("FAILED %s: %s", c, what)
 	if w.failed == nil {
-		w.failed = &Failure{At: w.now, What: what}
-		w.tell("%s", what)
+		w.failed = &Failure{At: w.now, Message: what}
+		w.summarize("%s", what)
 	}
 	if !slices.Contains(w.failed.Checks, c) {
 		w.failed.Checks = append(w.failed.Checks, c)
@@ -214,19 +214,19 @@ func (w *world) pop() event {
 	}
 }
 
-// upTo returns a random duration in [0, d).
-func (w *world) upTo(d time.Duration) time.Duration {
+// randUpTo returns a random duration in [0, d).
+func (w *world) randUpTo(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
 	}
 	return time.Duration(w.rnd.Int64N(int64(d)))
 }
 
-// between returns a random duration in [a, b).
-func (w *world) between(a, b time.Duration) time.Duration { return a + w.upTo(b-a) }
+// randBetween returns a random duration in [a, b).
+func (w *world) randBetween(a, b time.Duration) time.Duration { return a + w.randUpTo(b-a) }
 
-// odds returns true with probability 1/n.
-func (w *world) odds(n int) bool { return w.rnd.IntN(n) == 0 }
+// oneIn returns true with probability 1/n.
+func (w *world) oneIn(n int) bool { return w.rnd.IntN(n) == 0 }
 
 func pick[T any](w *world, from []T) T { return from[w.rnd.IntN(len(from))] }
 
@@ -241,7 +241,7 @@ func (w *world) build() {
 		lag:                   pick(w, []time.Duration{ms / 5, ms, ms, 5 * ms, 25 * ms}),
 		disk:                  pick(w, []time.Duration{ms / 5, ms, 2 * ms, 10 * ms}),
 		think:                 pick(w, []time.Duration{10 * ms, 20 * ms, 50 * ms, 100 * ms}),
-		trims:                 w.odds(2),
+		trims:                 w.oneIn(2),
 		registers:             1 + w.rnd.IntN(4),
 		clients:               4 + w.rnd.IntN(5),
 		pipelined:             1 + w.rnd.IntN(4),
@@ -249,17 +249,17 @@ func (w *world) build() {
 		faultsFrom:            1500 * ms,
 		faultsUntil:           14 * time.Second,
 	}
-	if w.odds(2) {
+	if w.oneIn(2) {
 		w.params.crashOdds = 2 + w.rnd.IntN(8)
 	}
-	if w.odds(4) {
+	if w.oneIn(4) {
 		w.params.lastCounter = uint32(5 + w.rnd.IntN(60))
 	}
 	w.params.reads, w.readers = w.drawReads(), make(map[wire.SessionID]bool)
-	w.params.localOdds, w.params.upgrades = pick(w, []int{0, 0, 1, 2}), w.odds(2)
+	w.params.localOdds, w.params.upgrades = pick(w, []int{0, 0, 1, 2}), w.oneIn(2)
 	voters := pick(w, []int{3, 3, 5})
 	observers := pick(w, []int{0, 0, 0, 1})
-	w.o.Scenario.shape(w, &voters, &observers)
+	w.o.Scenario.configure(w, &voters, &observers)
 	w.result.Servers, w.result.Observers = voters+observers, observers
 	for i := range voters {
 		w.voters = append(w.voters, wire.ServerID(i))
@@ -294,14 +294,14 @@ func (w *world) build() {
 
 // node returns the server with an id. Ids are indexes into w.nodes, except in a self-managed ensemble.
 func (w *world) node(id wire.ServerID) *node {
-	if w.numbered != nil {
-		return w.numbered[id]
+	if w.byID != nil {
+		return w.byID[id]
 	}
 	return w.nodes[id]
 }
 
 // pairOf returns the link between two servers.
 func (w *world) pairOf(a, b *node) *pair {
-	i, j := max(a.at, b.at), min(a.at, b.at)
+	i, j := max(a.slot, b.slot), min(a.slot, b.slot)
 	return w.pairs[i*(i-1)/2+j]
 }

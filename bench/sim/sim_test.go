@@ -30,8 +30,8 @@ func number(t *testing.T, name string, otherwise int) int {
 
 // seeded returns the options for a seed. Every other seed has a special scenario.
 func seeded(seed int) Options {
-	o := Options{Seed: uint64(seed), Scenario: Scenario(seed % int(2*Scenarios))}
-	if o.Scenario >= Scenarios {
+	o := Options{Seed: uint64(seed), Scenario: Scenario(seed % int(2*NumDefaultScenarios))}
+	if o.Scenario >= NumDefaultScenarios {
 		o.Scenario = Ordinary
 	}
 	return o
@@ -42,7 +42,7 @@ func TestSim(t *testing.T) {
 	if one := number(t, "TROUPE_SIM_SEED", -1); one >= 0 {
 		o := seeded(one)
 		if testing.Verbose() {
-			o.Trace = func(line string) { fmt.Println(line) }
+			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 		}
 		r, err := Run(o)
 		t.Logf("%+v", r)
@@ -71,8 +71,8 @@ func runSeeds(t *testing.T, first, seeds int) {
 				r, err := Run(seeded(seed))
 				if err != nil {
 					t.Errorf("seed %d: %v\nreplay: TROUPE_SIM_SEED=%d go test ./bench/sim -run 'TestSim$' -v", seed, err, seed)
-				} else if r.Events < 2000 || r.Faults < 5 {
-					t.Errorf("seed %d has had only %d events and %d faults", seed, r.Events, r.Faults)
+				} else if r.WatchSemantics < 2000 || r.Faults < 5 {
+					t.Errorf("seed %d has had only %d events and %d faults", seed, r.WatchSemantics, r.Faults)
 				}
 				lock.Lock()
 				sum.add(r)
@@ -82,45 +82,45 @@ func runSeeds(t *testing.T, first, seeds int) {
 	}
 	all.Wait()
 	t.Logf("%d seeds in %v: %+v", seeds, time.Since(begun).Round(time.Millisecond), sum)
-	if seeds >= 100 && (sum.Transfers == 0 || sum.Steps == 0 || sum.Expired == 0 || sum.Moved == 0 || sum.Notified == 0 || sum.Local == 0 || sum.Upgraded == 0 || sum.Readers == 0) {
+	if seeds >= 100 && (sum.SnapshotTransfers == 0 || sum.EpochRollovers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 || sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0) {
 		t.Errorf("something never happens in these seeds: %+v", sum)
 	}
 }
 
-// add adds the statistics of another run. For Ready it keeps the maximum.
+// add adds the statistics of another run. For RecoveryTime it keeps the maximum.
 func (r *Result) add(o Result) {
-	r.Events += o.Events
+	r.WatchSemantics += o.WatchSemantics
 	r.Faults += o.Faults
-	r.Terms += o.Terms
+	r.Leaderships += o.Leaderships
 	r.Commits += o.Commits
-	r.Answers += o.Answers
-	r.Transfers += o.Transfers
-	r.Steps += o.Steps
-	r.Expired += o.Expired
-	r.Moved += o.Moved
+	r.Replies += o.Replies
+	r.SnapshotTransfers += o.SnapshotTransfers
+	r.EpochRollovers += o.EpochRollovers
+	r.ExpiredSessions += o.ExpiredSessions
+	r.AbandonedConnections += o.AbandonedConnections
 	r.Halted += o.Halted
 	r.Unused += o.Unused
-	r.Notified += o.Notified
-	r.Changes += o.Changes
-	r.Local += o.Local
-	r.Upgraded += o.Upgraded
-	r.Readers += o.Readers
-	r.Built += o.Built
-	r.Early += o.Early
-	r.Gaps += o.Gaps
-	r.Lost += o.Lost
-	r.Fenced += o.Fenced
+	r.WatchEvents += o.WatchEvents
+	r.Reconfigs += o.Reconfigs
+	r.LocalSessions += o.LocalSessions
+	r.UpgradedSessions += o.UpgradedSessions
+	r.ReadOnlySessions += o.ReadOnlySessions
+	r.KeeperWrites += o.KeeperWrites
+	r.EarlyKeeperWrites += o.EarlyKeeperWrites
+	r.DetectedGaps += o.DetectedGaps
+	r.LostDisks += o.LostDisks
+	r.FencedServers += o.FencedServers
 	r.Remedies += o.Remedies
-	r.Manual += o.Manual
-	r.Forked += o.Forked
-	r.Took += o.Took
-	r.Ready = max(r.Ready, o.Ready)
+	r.NeedsManualRemedy += o.NeedsManualRemedy
+	r.Diverged += o.Diverged
+	r.SimulatedTime += o.SimulatedTime
+	r.RecoveryTime = max(r.RecoveryTime, o.RecoveryTime)
 }
 
 // TestSim_SameSeedGivesSameRun: a seed always gives the same run, so that a failure can be looked into.
 func TestSim_SameSeedGivesSameRun(t *testing.T) {
 	seeds := 3
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		seeds = 6
 	}
 	for seed := range seeds {
@@ -128,7 +128,7 @@ func TestSim_SameSeedGivesSameRun(t *testing.T) {
 		for i := range hashes {
 			h := fnv.New64a()
 			o := seeded(seed)
-			o.Trace = func(line string) { h.Write([]byte(line)) }
+			o.Trace = func(apacheConn string) { h.Write([]byte(apacheConn)) }
 			if _, err := Run(o); err != nil {
 				t.Fatal(err)
 			}
@@ -169,7 +169,7 @@ func TestSim_DivergedServerRejoins(t *testing.T) {
 		}
 		sum.add(r)
 	}
-	if sum.Forked == 0 {
+	if sum.Diverged == 0 {
 		t.Errorf("no history has forked: %+v", sum)
 	}
 }
@@ -178,7 +178,7 @@ func TestSim_DivergedServerRejoins(t *testing.T) {
 // serve, and rejoins once they are restored.
 func TestSim_MemberWithStandaloneConfigDoesNotServe(t *testing.T) {
 	for seed := range number(t, "TROUPE_SIM_DISKS", 8) {
-		if _, err := Run(Options{Seed: uint64(seed), Scenario: LeftAlone}); err != nil {
+		if _, err := Run(Options{Seed: uint64(seed), Scenario: MemberWithStandaloneConfig}); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
@@ -189,9 +189,9 @@ func TestSim_MemberWithStandaloneConfigDoesNotServe(t *testing.T) {
 func TestSim_TakeoverSurvivesCrashes(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_DISKS", 8); seed++ {
-		o := Options{Seed: uint64(seed), Scenario: TakingOver}
+		o := Options{Seed: uint64(seed), Scenario: ApacheTakeover}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(line string) { fmt.Println(line) }
+			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -208,13 +208,13 @@ func TestSim_LeadershipTransfersSurviveCrashes(t *testing.T) {
 	}
 }
 
-// TestSim_WipedMajorityWaitsForTheLastCopy: servers that have lost their disks wait for the one that has all data.
-func TestSim_WipedMajorityWaitsForTheLastCopy(t *testing.T) {
+// TestSim_WipedMajorityWaitsForTheServerWithData: servers that have lost their disks wait for the one that has all data.
+func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_EMPTIED", 5); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: MajorityWiped}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(line string) { fmt.Println(line) }
+			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -225,21 +225,21 @@ func TestSim_WipedMajorityWaitsForTheLastCopy(t *testing.T) {
 // TestSim_UpgradesKeepMixedVersionsConsistent: servers of two versions work together during a rolling upgrade.
 // ClickHouse Keeper requests arrive both before and after their cluster version is active.
 func TestSim_UpgradesKeepMixedVersionsConsistent(t *testing.T) {
-	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.Early == 0 || sum.Built == 0 {
+	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.EarlyKeeperWrites == 0 || sum.KeeperWrites == 0 {
 		t.Errorf("something never happens: %+v", sum)
 	}
 }
 
 // TestSim_RecordsWithGapsAreRefused: a server that gets records with a gap refuses them, and joins again.
 func TestSim_RecordsWithGapsAreRefused(t *testing.T) {
-	if sum := runScenario(t, Gaps, "TROUPE_SIM_EMPTIED"); sum.Gaps == 0 {
+	if sum := runScenario(t, LogGaps, "TROUPE_SIM_EMPTIED"); sum.DetectedGaps == 0 {
 		t.Errorf("no gap was noticed: %+v", sum)
 	}
 }
 
-// TestSim_ClickHouse: ClickHouse Keeper's requests give the same results as a model, alone and in multis.
-func TestSim_ClickHouse(t *testing.T) {
-	if sum := runScenario(t, ClickHouse, "TROUPE_SIM_UPGRADES"); sum.Built == 0 {
+// TestSim_KeeperRequestsMatchTheModel: ClickHouse Keeper's requests give the same results as a model, alone and in multis.
+func TestSim_KeeperRequestsMatchTheModel(t *testing.T) {
+	if sum := runScenario(t, ClickHouse, "TROUPE_SIM_UPGRADES"); sum.KeeperWrites == 0 {
 		t.Errorf("none was carried out: %+v", sum)
 	}
 }
@@ -249,9 +249,9 @@ func TestSim_ClickHouse(t *testing.T) {
 func TestSim_RollingQuorumChangesAreSafe(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_FILES", 8); seed++ {
-		o := Options{Seed: uint64(seed), Scenario: ChangedWeights}
+		o := Options{Seed: uint64(seed), Scenario: ChangedQuorumWeights}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(line string) { fmt.Println(line) }
+			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -261,7 +261,7 @@ func TestSim_RollingQuorumChangesAreSafe(t *testing.T) {
 
 // TestSim_ReconfigSurvivesCrashes: servers are added and removed at random moments, and crash meanwhile.
 func TestSim_ReconfigSurvivesCrashes(t *testing.T) {
-	if sum := runScenario(t, Reconfiguring, "TROUPE_SIM_CHANGES"); sum.Changes == 0 {
+	if sum := runScenario(t, Reconfiguring, "TROUPE_SIM_CHANGES"); sum.Reconfigs == 0 {
 		t.Error("no server was added or removed")
 	}
 }
@@ -269,7 +269,7 @@ func TestSim_ReconfigSurvivesCrashes(t *testing.T) {
 // TestSim_SelfManagedEnsembleConverges: self-managed servers bootstrap an ensemble, join it and leave it, despite
 // unreliable DNS and lost disks.
 func TestSim_SelfManagedEnsembleConverges(t *testing.T) {
-	if sum := runScenario(t, SelfManagedScaling, "TROUPE_SIM_CHANGES"); sum.Changes == 0 || sum.Lost == 0 {
+	if sum := runScenario(t, SelfManagedScaling, "TROUPE_SIM_CHANGES"); sum.Reconfigs == 0 || sum.LostDisks == 0 {
 		t.Errorf("something never happens: %+v", sum)
 	}
 }
@@ -281,7 +281,7 @@ func runScenario(t *testing.T, s Scenario, variable string) (sum Result) {
 	for seed := first; seed < first+number(t, variable, 8); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: s}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(line string) { fmt.Println(line) }
+			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
 		}
 		r, err := Run(o)
 		if err != nil {

@@ -13,18 +13,18 @@ import (
 // slow server or all servers lose power meanwhile.
 func (w *world) planSlowDisks() {
 	for range 4 {
-		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() {
-			w.hit(fault{"very slow disk", 7 * time.Second, 2 * time.Second, verySlowDisk}, pick(w, w.nodes))
+		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() {
+			w.inject(fault{"very slow disk", 7 * time.Second, 2 * time.Second, verySlowDisk}, pick(w, w.nodes))
 		})
 	}
 }
 
 func verySlowDisk(w *world, n *node, d time.Duration) {
-	n.disk.latency = w.between(100*time.Millisecond, 1200*time.Millisecond)
+	n.disk.latency = w.randBetween(100*time.Millisecond, 1200*time.Millisecond)
 	w.after(d, func() { n.disk.latency = 0 })
-	if w.odds(2) {
-		w.after(w.upTo(d), func() {
-			pick(w, []func(*world, *node, time.Duration){powerCut, powerCutOfAll})(w, n, w.upTo(time.Second))
+	if w.oneIn(2) {
+		w.after(w.randUpTo(d), func() {
+			pick(w, []func(*world, *node, time.Duration){powerCut, powerCutOfAll})(w, n, w.randUpTo(time.Second))
 		})
 	}
 }
@@ -36,19 +36,19 @@ const slowLeaderFrom, slowLeaderUntil = 3 * time.Second, 14 * time.Second
 // leadership has to stay.
 func (w *world) planSlowLeader() {
 	w.at(slowLeaderFrom, func() {
-		all, latency := w.odds(2), w.between(400*time.Millisecond, 700*time.Millisecond)
+		all, latency := w.oneIn(2), w.randBetween(400*time.Millisecond, 700*time.Millisecond)
 		var leader *node
 		for _, n := range w.nodes {
 			if n.leader != nil {
 				leader = n
 			}
 			if all || n.leader != nil {
-				n.disk.latency, n.disk.slow = latency, w.upTo(latency)
+				n.disk.latency, n.disk.slow = latency, w.randUpTo(latency)
 			}
 		}
-		term := leader.term
+		term := leader.roleID
 		w.at(slowLeaderUntil, func() {
-			if stayed := leader.leader != nil; all && leader.term != term || !all && stayed {
+			if stayed := leader.leader != nil; all && leader.roleID != term || !all && stayed {
 				w.fail(Progress, "%v led when disks became slow (all disks: %v), and leads now: %v", leader, all, stayed)
 			}
 			for _, n := range w.nodes {
@@ -59,7 +59,7 @@ func (w *world) planSlowLeader() {
 }
 
 // noteDurable records that a server has synced an entry.
-func (c *chain) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.at }
+func (c *chain) noteDurable(n *node, e *entry) { c.synced[e.sum] |= 1 << n.slot }
 
 // checkAhead is called before a server applies a record that is not durable in its own log.
 func (w *world) checkAhead(n *node, r *schema.Record) {
@@ -70,15 +70,15 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 	}
 	has := make(map[wire.ServerID]bool)
 	for _, o := range w.nodes {
-		has[o.id] = has[o.id] || w.chain.synced[e.sum]&(1<<o.at) != 0
+		has[o.id] = has[o.id] || w.chain.synced[e.sum]&(1<<o.slot) != 0
 	}
 	counter := n // servers may have different configurations, and the leader's decides
 	for _, o := range w.nodes {
-		if o.id == n.leaderID && o.tree != nil && w.o.Scenario == ChangedWeights {
+		if o.id == n.leaderID && o.tree != nil && w.o.Scenario == ChangedQuorumWeights {
 			counter = o
 		}
 	}
-	if !counter.servers().WithoutFormer().Quorum().Won(has) {
+	if !counter.servers().WithoutFormer().Quorum().IsQuorum(has) {
 		w.fail(Durability, "%v applies %v, which neither it nor a quorum has synced: %v", n, r.Zxid, has)
 	}
 }
@@ -92,7 +92,7 @@ func (w *world) checkStored(d *disk) {
 
 // heard mutates an event for a leader or follower.
 func (m Mutation) heard(e zab.Event) zab.Event {
-	if r, ok := e.(zab.Received); ok && m == ApplyEarlyCommit {
+	if r, ok := e.(zab.Received); ok && m == ApplyBeforeNeededFsync {
 		if c, ok := r.Message.(*peermsg.Commit); ok {
 			r.Message = &peermsg.QuorumCommit{JoinID: c.JoinID, Zxid: c.Zxid}
 			return r
@@ -101,9 +101,9 @@ func (m Mutation) heard(e zab.Event) zab.Event {
 	return e
 }
 
-// flushesFirst reports whether a server waits for its log before an election. With ElectUnflushed, one that has applied
+// flushesFirst reports whether a server waits for its log before an election. With VoteBeforeWALFlush, one that has applied
 // records ahead of its log does not.
 func (m Mutation) flushesFirst(n *node) bool {
 	last, _ := n.disk.log.last()
-	return m != ElectUnflushed || n.tree.Applied() <= last
+	return m != VoteBeforeWALFlush || n.tree.AppliedZxid() <= last
 }

@@ -6,11 +6,11 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestSim_SlowDisks: servers that apply records ahead of their logs keep every invariant, and leadership leaves a slow
+// TestSim_SlowDisksKeepEveryInvariant: servers that apply records ahead of their logs keep every invariant, and leadership leaves a slow
 // disk only for a faster one.
-func TestSim_SlowDisks(t *testing.T) {
+func TestSim_SlowDisksKeepEveryInvariant(t *testing.T) {
 	seeds := 10
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		seeds = 30
 	}
 	for _, s := range []Scenario{SlowDisks, SlowLeader} {

@@ -6,12 +6,12 @@ import (
 	"troupe/cluster/zab"
 )
 
-// planOldDisk rolls one of three servers back to an old copy of its disk. It forms a quorum with a server that was
+// planStaleDisk rolls one of three servers back to an old copy of its disk. It forms a quorum with a server that was
 // down, so the ensemble continues without the latest records. The third server has them, and returns later with a
 // diverged log.
-func (w *world) planOldDisk() {
-	old := w.rnd.IntN(3)
-	v, away, forked := w.nodes[old], w.nodes[(old+1)%3], w.nodes[(old+2)%3]
+func (w *world) planStaleDisk() {
+	apacheEnsemble := w.rnd.IntN(3)
+	v, away, forked := w.nodes[apacheEnsemble], w.nodes[(apacheEnsemble+1)%3], w.nodes[(apacheEnsemble+2)%3]
 	at := w.params.faultsUntil + 3*time.Second
 	var saved disk
 	w.at(at, func() {
@@ -20,19 +20,19 @@ func (w *world) planOldDisk() {
 		saved = v.disk.copied()
 		v.boot()
 	})
-	at += w.between(2*time.Second, 4*time.Second)
+	at += w.randBetween(2*time.Second, 4*time.Second)
 	w.at(at, func() {
 		w.stop(v)
 		w.stop(forked)
 		w.tracef("OLD DISK of %d", v.id)
 		*v.disk = saved
 		v.disk.crash() // the crash resets the disk's image to the copied log
-		w.forget(v, away)
+		w.resetChecksTo(v, away)
 		forked.diverged = true
 		v.boot()
 		away.boot()
 	})
-	w.healed = at + w.between(2*time.Second, 6*time.Second)
+	w.healed = at + w.randBetween(2*time.Second, 6*time.Second)
 	w.at(w.healed, forked.boot)
 }
 
@@ -50,8 +50,8 @@ func (d *disk) copied() disk {
 	return c
 }
 
-// forget resets the checks to the records that a or b has. All later records are lost.
-func (w *world) forget(a, b *node) {
+// resetChecksTo resets the checks to the records that a or b has. All later records are lost.
+func (w *world) resetChecksTo(a, b *node) {
 	links, trees, kept := w.chain.links, w.chain.trees, 0
 	primaries, broadcast := w.chain.primaries, w.chain.broadcast
 	for i, l := range links {
@@ -65,7 +65,7 @@ func (w *world) forget(a, b *node) {
 	}
 	w.chain.links, w.chain.trees = links[:kept:kept], trees[:kept:kept]
 	w.chain.primaries, w.chain.broadcast = primaries, broadcast
-	w.chain.bury()
+	w.chain.endAllPrimaries()
 	for _, c := range w.clients {
 		c.conn, c.open = nil, nil
 	}
@@ -77,11 +77,11 @@ func has(n *node, l link) bool {
 	return ok && sum == l.sum || l.zxid <= n.disk.state.zxid
 }
 
-// checkForked is called when a leader tells a server that its log has diverged, which must not happen unless a disk was
+// checkDiverged is called when a leader tells a server that its log has diverged, which must not happen unless a disk was
 // rolled back.
-func (w *world) checkForked(n *node, f zab.LogDiverged) {
-	w.result.Forked++
+func (w *world) checkDiverged(n *node, f zab.LogDiverged) {
+	w.result.Diverged++
 	if !n.diverged {
-		w.fail(Durability, "%v has committed %v, which its leader lacks", n, f.Own)
+		w.fail(Durability, "%v has committed %v, which its leader lacks", n, f.LearnerZxid)
 	}
 }

@@ -14,16 +14,16 @@ import (
 	"troupe/wire/schema"
 )
 
-// In the scenario TakingOver, the servers first follow an Apache ZooKeeper ensemble, as package actors/ensemble/apache
+// In the scenario ApacheTakeover, the servers first follow an Apache ZooKeeper ensemble, as package actors/ensemble/apache
 // does. An operator requests the takeover until it has happened. Meanwhile servers are killed, often all at once.
 
 // following is a server's in-memory state while it follows the old ensemble.
 type following struct {
-	learner *apache.Learner
-	line    *line // nil while there is no leader
-	seeks   bool  // it is searching for the old leader, and votes in its election if necessary
-	asks    bool  // it was asked to take over by a reconfiguration
-	early   bool  // follow has been removed from its configuration
+	learner    *apache.Learner
+	apacheConn *apacheConn // nil while there is no leader
+	seeks      bool        // it is searching for the old leader, and votes in its election if necessary
+	asks       bool        // it was asked to take over by a reconfiguration
+	early      bool        // follow has been removed from its configuration
 }
 
 // followed is the migration state on a server's disk.
@@ -45,19 +45,19 @@ func successor(id wire.ServerID) wire.ServerID { return 200 + id }
 
 // planTakeover creates the old ensemble, and schedules the takeover.
 func (w *world) planTakeover() {
-	w.old = newOld(w)
+	w.apache = newApacheEnsemble(w)
 	for _, n := range w.nodes {
 		n.disk.isCopy = true
 	}
 	for range 3 {
-		w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), w.old.lose)
+		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), w.apache.lose)
 	}
-	if w.odds(3) {
-		w.at(w.upTo(w.params.faultsFrom), func() { w.unfollow(true) })
-		w.at(w.params.faultsFrom+w.upTo(2*time.Second), func() { w.unfollow(false) })
+	if w.oneIn(3) {
+		w.at(w.randUpTo(w.params.faultsFrom), func() { w.unfollow(true) })
+		w.at(w.params.faultsFrom+w.randUpTo(2*time.Second), func() { w.unfollow(false) })
 	}
-	mark := pick(w, []apache.Mark{apache.Last, apache.Vote, apache.Vote})
-	w.at(w.between(w.params.faultsFrom, w.params.faultsUntil), func() { w.takeOver(mark) })
+	mark := pick(w, []apache.MarkerKind{apache.MarkerCutover, apache.Vote, apache.Vote})
+	w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() { w.takeOver(mark) })
 }
 
 // unfollow restarts all servers without follow in their configuration, or with it again.
@@ -70,49 +70,49 @@ func (w *world) unfollow(early bool) {
 }
 
 // takeOver asks a server to take over, unless one has.
-func (w *world) takeOver(mark apache.Mark) {
-	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) || w.result.Terms > 0 {
+func (w *world) takeOver(mark apache.MarkerKind) {
+	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) || w.result.Leaderships > 0 {
 		return
 	}
-	if n := pick(w, w.nodes); n.answers() && n.line != nil && n.learner.Serving() {
-		w.tell("server %d is asked to take over", n.id)
+	if n := pick(w, w.nodes); n.acceptsConnections() && n.apacheConn != nil && n.learner.Serving() {
+		w.summarize("server %d is asked to take over", n.id)
 		n.asks = mark == apache.Vote
-		n.stepOld(apache.SetMark{Mark: mark})
-		if w.now < w.params.faultsUntil && w.odds(2) {
-			w.after(w.upTo(20*(w.params.lag+w.params.disk)), func() { w.hit(fault{"kill of all", time.Second, 0, powerCutOfAll}, n) })
+		n.stepOld(apache.CreateMarker{MarkerKind: mark})
+		if w.now < w.params.faultsUntil && w.oneIn(2) {
+			w.after(w.randUpTo(20*(w.params.lag+w.params.disk)), func() { w.inject(fault{"kill of all", time.Second, 0, powerCutOfAll}, n) })
 		}
 	}
-	w.after(w.between(time.Second, 3*time.Second), func() { w.takeOver(mark) })
+	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })
 }
 
 // hasTakenOver reports, at a start, whether the server belongs to the new ensemble. If not, it starts following the old
 // one.
 func (n *node) hasTakenOver() bool {
-	if n.w.old == nil || !n.disk.isCopy {
+	if n.w.apache == nil || !n.disk.isCopy {
 		return true
 	}
-	n.w.o.Mutation.recalls(n.disk)
-	o := n.learns()
+	n.w.o.Mutation.migrationState(n.disk)
+	o := n.learnerOptions()
 	marked := false
 	for id := range o.Sessions {
-		marked = marked || apache.IsMarker(id, apache.Last)
+		marked = marked || apache.IsMarker(id, apache.MarkerCutover)
 	}
-	if marked || o.Ended(n.disk.cut) || n.early && n.w.o.Mutation == LeadCopies {
-		n.succeeds()
+	if marked || o.CutoverCommitted(n.disk.cut) || n.early && n.w.o.Mutation == LeadBeforeCutover {
+		n.startAsMember()
 	} else {
-		n.seek(n.w.now)
+		n.findOldLeader(n.w.now)
 	}
 	return false
 }
 
-// learns returns the options with which this server connects to the old leader.
-func (n *node) learns() apache.Options {
+// learnerOptions returns the options with which this server connects to the old leader.
+func (n *node) learnerOptions() apache.Options {
 	d := n.disk
 	last, _ := d.log.last()
-	o := apache.Options{Self: byte(successor(n.id)), Successors: n.w.successors(), Votes: d.votes, Accepted: d.accepted, Current: last.Epoch(), Last: last,
-		Committed: n.tree.Applied(), Sessions: make(map[wire.SessionID]int32), Clock: n.wall()}
-	for _, e := range d.log.entries[d.log.behind(n.tree.Applied()):] {
-		o.Tail = append(o.Tail, &peermsg.Relayed{Record: e.record})
+	o := apache.Options{Self: byte(successor(n.id)), NewServerIDs: n.w.successors(), IsVoter: d.votes, AcceptedEpoch: d.accepted, CurrentEpoch: last.Epoch(), LastZxid: last,
+		CommittedZxid: n.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), NowMillis: n.wall()}
+	for _, e := range d.log.entries[d.log.behind(n.tree.AppliedZxid()):] {
+		o.UnappliedTxns = append(o.UnappliedTxns, &peermsg.ApacheTxn{Record: e.record})
 	}
 	for id, s := range n.responder.Sessions().Sessions {
 		o.Sessions[id] = s
@@ -124,11 +124,11 @@ func (n *node) learns() apache.Options {
 // provisional: see replica.ensemble.id.
 func (d *disk) endsMarked() bool {
 	k := len(d.log.entries)
-	return k > 0 && apache.IsMarker(d.log.entries[k-1].record.Session, apache.Last)
+	return k > 0 && apache.IsMarker(d.log.entries[k-1].record.Session, apache.MarkerCutover)
 }
 
-// succeeds starts the server as a member of the new ensemble, once it has all records of the old one.
-func (n *node) succeeds() {
+// startAsMember starts the server as a member of the new ensemble, once it has all records of the old one.
+func (n *node) startAsMember() {
 	n.crash(false)
 	d := n.disk
 	d.committed, _ = d.log.last()
@@ -137,29 +137,29 @@ func (n *node) succeeds() {
 	n.boot()
 }
 
-// seek looks for the old leader.
-func (n *node) seek(since time.Duration) {
+// findOldLeader looks for the old leader.
+func (n *node) findOldLeader(since time.Duration) {
 	w := n.w
 	n.seeks = true
 	others := slices.ContainsFunc(w.nodes, func(o *node) bool { return o.serving })
 	switch {
-	case w.now-since > time.Second && (others || n.disk.votes && w.old.dissolved() && !n.early):
-		n.joinsHeirs()
-	case w.old.leads && !n.early && len(n.disk.queue) == 0:
+	case w.now-since > time.Second && (others || n.disk.votes && w.apache.dissolved() && !n.early):
+		n.joinNewEnsemble()
+	case w.apache.leads && !n.early && len(n.disk.queue) == 0:
 		n.seeks = false
-		l := &line{n: n, inc: n.inc}
-		w.old.lines = append(w.old.lines, l)
-		n.line, n.learner = l, apache.New(n.learns())
+		l := &apacheConn{n: n, inc: n.inc}
+		w.apache.lines = append(w.apache.lines, l)
+		n.apacheConn, n.learner = l, apache.New(n.learnerOptions())
 		n.writes(l, n.learner.Start())
 	default:
-		n.after(100*time.Millisecond, func() { n.seek(since) })
+		n.after(100*time.Millisecond, func() { n.findOldLeader(since) })
 	}
 }
 
-// joinsHeirs handles the news that the other new servers have taken over.
-func (n *node) joinsHeirs() {
-	if o := n.learns(); o.EndsMarked() {
-		n.succeeds()
+// joinNewEnsemble handles the news that the other new servers have taken over.
+func (n *node) joinNewEnsemble() {
+	if o := n.learnerOptions(); o.EndsWithCutoverMarker() {
+		n.startAsMember()
 		return
 	}
 	n.crash(false)
@@ -167,45 +167,45 @@ func (n *node) joinsHeirs() {
 	n.boot()
 }
 
-func (n *node) writes(l *line, x apache.Effect) {
-	p := x.(apache.Write).Packet
+func (n *node) writes(l *apacheConn, x apache.Effect) {
+	p := x.(apache.SendPacket).Packet
 	l.carry(0, func() {
-		if n.w.old.leads {
-			n.w.old.heard(l, &p)
+		if n.w.apache.leads {
+			n.w.apache.heard(l, &p)
 		}
 	})
 }
 
-// hears handles a packet from the old leader.
-func (n *node) hears(l *line, h apache.Received) {
-	if n.line == l {
+// receiveFromOld handles a packet from the old leader.
+func (n *node) receiveFromOld(l *apacheConn, h apache.Received) {
+	if n.apacheConn == l {
 		n.stepOld(h)
 	}
 }
 
-// losesOld handles the loss of the old leader.
-func (n *node) losesOld(l *line) {
-	if n.line == l {
-		l.closed, n.line = true, nil
-		n.seek(n.w.now)
+// oldLeaderLost handles the loss of the old leader.
+func (n *node) oldLeaderLost(l *apacheConn) {
+	if n.apacheConn == l {
+		l.closed, n.apacheConn = true, nil
+		n.findOldLeader(n.w.now)
 	}
 }
 
 func (n *node) stepOld(e apache.Event) {
-	l := n.line
+	l := n.apacheConn
 	for _, x := range n.learner.Step(e) {
-		if n.line == l {
+		if n.apacheConn == l {
 			n.performOld(l, x)
 		}
 	}
 }
 
-func (n *node) performOld(l *line, x apache.Effect) {
+func (n *node) performOld(l *apacheConn, x apache.Effect) {
 	switch x := x.(type) {
-	case apache.Write:
+	case apache.SendPacket:
 		n.writes(l, x)
 	case apache.Append:
-		data := n.w.packer.Record(nil, &x.Record)
+		data := n.w.packer.PackRecord(nil, &x.Record)
 		n.w.chain.relayed(xxhash.Sum64(data), x.Zxid)
 		n.disk.appendBatch(&zab.Batch{Records: []schema.Record{x.Record}, Entries: []schema.Entry{{Zxid: x.Zxid, Data: data}}}, x.Committed)
 	case apache.Commit:
@@ -216,50 +216,50 @@ func (n *node) performOld(l *line, x apache.Effect) {
 	case apache.Serve:
 		n.disk.ask(operation{kind: promising, epoch: x.Epoch})
 		n.reconfigures()
-	case apache.Revote:
-		n.after(n.w.upTo(10*time.Millisecond), func() {
+	case apache.RejoinAsVoter:
+		n.after(n.w.randUpTo(10*time.Millisecond), func() {
 			n.disk.votes = true
-			n.losesOld(l)
+			n.oldLeaderLost(l)
 		})
-	case apache.Marked:
+	case apache.VoteMarkerCreated:
 		n.reconfigures()
-	case apache.Denied:
+	case apache.ReconfigDenied:
 		n.after(100*time.Millisecond, n.reconfigures)
 	case apache.Cutover:
-		n.cuts(x)
+		n.cutOver(x)
 	case apache.RoleEnded:
-		if x.NeedState {
-			n.w.fail(Synchronization, "%v: the old leader %s", n, x.Why)
+		if x.NeedSnapshot {
+			n.w.fail(Synchronization, "%v: the old leader %s", n, x.Reason)
 		}
-		n.losesOld(l)
+		n.oldLeaderLost(l)
 	}
 }
 
 // reconfigures asks the old leader for the reconfiguration that removes all old servers.
 func (n *node) reconfigures() {
-	if n.asks && n.line != nil && n.learner.Serving() && n.disk.votes {
+	if n.asks && n.apacheConn != nil && n.learner.Serving() && n.disk.votes {
 		n.after(0, func() {
-			if n.line != nil {
+			if n.apacheConn != nil {
 				n.stepOld(apache.Reconfigure{})
 			}
 		})
 	}
 }
 
-// cuts performs the cutover, once the old ensemble has handed over.
-func (n *node) cuts(x apache.Cutover) {
-	if !n.w.old.over() || n.w.old.committed() < x.Zxid {
+// cutOver performs the cutover, once the old ensemble has handed over.
+func (n *node) cutOver(x apache.Cutover) {
+	if !n.w.apache.over() || n.w.apache.committed() < x.Zxid {
 		n.w.fail(Durability, "%v takes over at %v, which the old ensemble has not committed", n, x.Zxid)
 	}
-	n.w.tell("server %d knows that the old ensemble has handed over at %v", n.id, x.Zxid)
-	n.line.closed, n.line = true, nil
+	n.w.summarize("server %d knows that the old ensemble has handed over at %v", n.id, x.Zxid)
+	n.apacheConn.closed, n.apacheConn = true, nil
 	epoch := x.Zxid.Epoch() + 1
 	n.disk.ask(operation{kind: promising, epoch: epoch})
 	n.disk.ask(operation{kind: entering, epoch: epoch, markIntact: true})
-	n.after(n.w.upTo(10*time.Millisecond), func() { n.disk.cut = x.Zxid })
+	n.after(n.w.randUpTo(10*time.Millisecond), func() { n.disk.cut = x.Zxid })
 	n.tail = nil
 	n.disk.whenDrained(func() {
-		n.w.each(n, (*pair).kick)
+		n.w.eachLink(n, (*pair).reconnect)
 		n.start()
 	})
 }
@@ -270,21 +270,21 @@ func (c *chain) relayed(hash uint64, z wire.Zxid) {
 	c.broadcast[hash] = origin{k, int(z.Counter())}
 }
 
-// apart reports whether the server still follows the old ensemble, and so has no links to its peers.
-func (n *node) apart() bool {
-	return n.alone() || n.bootstrapper != nil || n.w.old != nil && n.disk.isCopy
+// followsOld reports whether the server still follows the old ensemble, and so has no links to its peers.
+func (n *node) followsOld() bool {
+	return n.hasLoneConfig() || n.bootstrapper != nil || n.w.apache != nil && n.disk.isCopy
 }
 
-// isMark reports whether a session is a marker, by which a new server signals the others through the old ensemble's
+// isMarkerSession reports whether a session is a marker, by which a new server signals the others through the old ensemble's
 // log.
-func isMark(id wire.SessionID) bool {
-	return apache.IsMarker(id, apache.Last) || apache.IsMarker(id, apache.Vote)
+func isMarkerSession(id wire.SessionID) bool {
+	return apache.IsMarker(id, apache.MarkerCutover) || apache.IsMarker(id, apache.Vote)
 }
 
-// marks counts the marker sessions, which expire after a minute.
-func (w *world) marks(t *znode.Tree) (marks int) {
+// markerSessions counts the marker sessions, which expire after a minute.
+func (w *world) markerSessions(t *znode.Tree) (marks int) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
-		if isMark(id) {
+		if isMarkerSession(id) {
 			marks++
 		}
 	})

@@ -17,20 +17,20 @@ var newerACL = []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: ":
 // while, and one may never be upgraded.
 func (w *world) planUpgrades() {
 	stays := -1
-	if w.odds(3) {
+	if w.oneIn(3) {
 		stays = w.rnd.IntN(len(w.nodes))
 	}
 	for i, n := range w.nodes {
-		n.installed = schema.ClusterVersionFirst
-		if w.stays = append(w.stays, i == stays); i == stays {
+		n.installedVersion = schema.ClusterVersionFirst
+		if w.neverUpgraded = append(w.neverUpgraded, i == stays); i == stays {
 			continue
 		}
-		at := w.between(w.params.faultsFrom, w.params.faultsUntil)
+		at := w.randBetween(w.params.faultsFrom, w.params.faultsUntil)
 		w.at(at, func() { w.install(n, schema.MaxClusterVersion) })
-		if w.odds(3) {
-			back := at + w.upTo(4*time.Second)
+		if w.oneIn(3) {
+			back := at + w.randUpTo(4*time.Second)
 			w.at(back, func() { w.install(n, schema.ClusterVersionFirst) })
-			w.at(back+w.upTo(4*time.Second), func() { w.install(n, schema.MaxClusterVersion) })
+			w.at(back+w.randUpTo(4*time.Second), func() { w.install(n, schema.MaxClusterVersion) })
 		}
 	}
 }
@@ -38,16 +38,16 @@ func (w *world) planUpgrades() {
 // install replaces a server's binary, and restarts it.
 func (w *world) install(n *node, program uint8) {
 	w.tracef("INSTALLS %d on %d", program, n.id)
-	n.installed = program
+	n.installedVersion = program
 	w.restart(n)
 }
 
 // restart stops a server briefly, gracefully or by a crash.
 func (w *world) restart(n *node) {
-	d := w.upTo(500 * time.Millisecond)
+	d := w.randUpTo(500 * time.Millisecond)
 	w.healed = max(w.healed, w.now+d+time.Second)
-	if w.odds(2) && n.alive && n.paused == 0 && !n.machine.ShuttingDown() {
-		retirement(w, n, d)
+	if w.oneIn(2) && n.alive && n.paused == 0 && !n.machine.ShuttingDown() {
+		gracefulRestart(w, n, d)
 	} else {
 		n.crashFor(d, false)
 	}
@@ -57,7 +57,7 @@ func (w *world) restart(n *node) {
 func (w *world) upgradeAll() bool {
 	missing := false
 	for i, n := range w.nodes {
-		if min(n.program, n.installed) < schema.MaxClusterVersion && !w.stays[i] {
+		if min(n.maxVersion, n.installedVersion) < schema.MaxClusterVersion && !w.neverUpgraded[i] {
 			w.install(n, schema.MaxClusterVersion)
 			missing = true
 		}
@@ -74,22 +74,22 @@ func (d *disk) refuses(program uint8) bool {
 	return newest > program
 }
 
-// byProgram returns a record as this server's binary interprets it.
-func (n *node) byProgram(r *schema.Record) *schema.Record {
-	if r.ClusterVersion <= n.program && n.program < schema.ClusterVersionKeeper && ofKeeper(r) { // the binary cannot decode the request
+// asSeenByBinary returns a record as this server's binary interprets it.
+func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
+	if r.ClusterVersion <= n.maxVersion && n.maxVersion < schema.ClusterVersionKeeper && ofKeeper(r) { // the binary cannot decode the request
 		refused := *r
-		refused.Op, refused.Body, refused.Request = wire.OpError, schema.Failure{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes(), nil
+		refused.Op, refused.Body, refused.Request = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{wire.Unimplemented}}.Bytes(), nil
 		return &refused
 	}
-	if r.ClusterVersion <= n.program {
+	if r.ClusterVersion <= n.maxVersion {
 		return r
 	}
-	if n.w.o.Mutation != RaiseEarly { // this mutation must be detected by the comparison of trees
-		n.w.fail(Versions, "%v applies %v of cluster version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.program)
+	if n.w.o.Mutation != RaiseClusterVersionEarly { // this mutation must be detected by the comparison of trees
+		n.w.fail(ClusterVersions, "%v applies %v of cluster version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
 	}
-	old := *r
-	old.ClusterVersion = n.program
-	return &old
+	apacheEnsemble := *r
+	apacheEnsemble.ClusterVersion = n.maxVersion
+	return &apacheEnsemble
 }
 
 // checkVersion checks at the end of a run that the new cluster version is active if and only if all servers support it.
@@ -100,13 +100,13 @@ func (w *world) checkVersion() {
 	}
 	want := uint8(schema.MaxClusterVersion)
 	for i, n := range w.nodes {
-		if n.program < want && w.stays[i] {
-			want = n.program
+		if n.maxVersion < want && w.neverUpgraded[i] {
+			want = n.maxVersion
 		}
 	}
 	for _, n := range w.nodes {
 		if n.tree.ClusterVersion() != want {
-			w.fail(Versions, "%v has records of cluster version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
+			w.fail(ClusterVersions, "%v has records of cluster version %d at the end, want %d", n, n.tree.ClusterVersion(), want)
 		}
 	}
 }

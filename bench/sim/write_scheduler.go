@@ -28,8 +28,8 @@ func (n *node) schedule(r forwarded) {
 		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))
 		return
 	}
-	if n.scheduler == nil || n.scheduler.term != n.term {
-		n.scheduler = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.term}
+	if n.scheduler == nil || n.scheduler.term != n.roleID {
+		n.scheduler = &scheduledWrites{WriteScheduler: fair.NewWriteScheduler[forwarded](), term: n.roleID}
 	}
 	s, admitted := n.scheduler, true
 	switch q := r.message.(type) {
@@ -49,9 +49,9 @@ func (n *node) schedule(r forwarded) {
 }
 
 func (n *node) proceed(s *scheduledWrites, r forwarded) {
-	before := n.leader.Proposed()
-	if n.follow(n.sessions.Received(r.from, r.message, n.now(), nil)); n.term == s.term && n.leader.Proposed() != before {
-		s.Proposed(n.leader.Proposed())
+	before := n.leader.LastProposed()
+	if n.follow(n.sessions.Received(r.from, r.message, n.now(), nil)); n.roleID == s.term && n.leader.LastProposed() != before {
+		s.Proposed(n.leader.LastProposed())
 	} else {
 		s.Proposed(0)
 	}
@@ -59,7 +59,7 @@ func (n *node) proceed(s *scheduledWrites, r forwarded) {
 
 // proceedQueued proposes the writes whose turn it is, and has the tree report its progress a moment later.
 func (n *node) proceedQueued(s *scheduledWrites) {
-	for n.term == s.term {
+	for n.roleID == s.term {
 		r, ok := s.Next(n.now())
 		if !ok {
 			break
@@ -70,9 +70,9 @@ func (n *node) proceedQueued(s *scheduledWrites) {
 		return
 	}
 	s.polling = true
-	n.after(hop+n.moment(), func() {
-		if s.polling = false; n.term == s.term {
-			s.Applied(n.tree.Applied(), n.now())
+	n.after(maxActorDelay+n.actorDelay(), func() {
+		if s.polling = false; n.roleID == s.term {
+			s.Applied(n.tree.AppliedZxid(), n.now())
 			n.proceedQueued(s)
 		}
 	})

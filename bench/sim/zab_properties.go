@@ -55,8 +55,8 @@ func (w *world) checkBroadcast(n *node, e *entry) {
 // record. Up to n.index, the server has delivered the same records as all others.
 func (w *world) checkDelivered(n *node, l link) {
 	c, last := &w.chain, n.delivered
-	from, known := c.broadcast[l.record]
-	if !known {
+	from, knownBug := c.broadcast[l.record]
+	if !knownBug {
 		w.fail(Integrity, "%v delivers %v, which no leader has broadcast", n, l.zxid)
 		return
 	}
@@ -105,8 +105,8 @@ func (c *chain) place(l link) int {
 	return -1
 }
 
-// bury ends all primaries after their disks are lost, together with the broadcast records that no server has kept.
-func (c *chain) bury() {
+// endAllPrimaries ends all primaries after their disks are lost, together with the broadcast records that no server has kept.
+func (c *chain) endAllPrimaries() {
 	for i := range c.primaries {
 		c.primaries[i].began = math.MaxInt
 	}

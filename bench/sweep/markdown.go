@@ -12,24 +12,24 @@ import (
 // WriteMarkdown writes the report as tables.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var b report.Markdown
-	fmt.Fprintf(&b, "%s\n\n%s %s; ensembles of one size at a time.\n\n", r.Describe(r.Settings.Heap),
+	fmt.Fprintf(&b, "%s\n\n%s %s; ensembles of one size at a time.\n\n", r.Describe(r.Settings.JVMHeap),
 		r.Settings.Describe(), r.Shape)
 	targets := r.Targets()
 	for _, target := range targets {
-		r.pivot(&b, target+", ops/s", func(s *Size, percent int) string {
+		r.pivot(&b, target+", ops/s", func(s *SizeResult, percent int) string {
 			return figure(s.Series(percent, target), "%.0f", func(m *load.Sample) float64 { return m.Rate })
 		})
 	}
 	if slices.Contains(targets, load.Troupe) && slices.Contains(targets, load.Apache) {
-		r.pivot(&b, "troupe/apache", func(s *Size, percent int) string {
-			return report.Ratio(s.row(percent).Ratio(load.Troupe, load.Apache))
+		r.pivot(&b, "troupe/apache", func(s *SizeResult, percent int) string {
+			return report.FormatRatio(s.row(percent).Ratio(load.Troupe, load.Apache))
 		})
 	}
 	for _, target := range targets {
-		if target == load.Connected {
+		if target == load.ExternalTarget {
 			continue // the CPU time of external servers is unknown
 		}
-		r.pivot(&b, target+", server CPU us/op", func(s *Size, percent int) string {
+		r.pivot(&b, target+", server CPU us/op", func(s *SizeResult, percent int) string {
 			return figure(s.Series(percent, target), "%.1f", func(m *load.Sample) float64 { return m.ServerCPU })
 		})
 	}
@@ -40,19 +40,19 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 }
 
 // pivot writes a table with a line for each ensemble size and a column for each share of reads, as in the paper.
-func (r *Report) pivot(b *report.Markdown, what string, cell func(*Size, int) string) {
+func (r *Report) pivot(b *report.Markdown, what string, cell func(*SizeResult, int) string) {
 	columns := []string{what}
-	for _, percent := range r.Reads() {
+	for _, percent := range r.ReadPercents() {
 		columns = append(columns, fmt.Sprintf("%d %% reads", percent))
 	}
 	b.Header(columns...)
 	for i := range r.Sizes {
 		s := &r.Sizes[i]
 		cells := []string{count(s.Servers)}
-		for _, percent := range r.Reads() {
+		for _, percent := range r.ReadPercents() {
 			cells = append(cells, cell(s, percent))
 		}
-		b.Line(cells...)
+		b.Row(cells...)
 	}
 	b.WriteByte('\n')
 }
@@ -63,7 +63,7 @@ const few, many = 3, 7
 // losses describes how much write throughput drops with more servers.
 func (r *Report) losses(b *report.Markdown) {
 	for _, target := range r.Targets() {
-		if share, known := r.Loss(target, 0, few, many); known {
+		if share, known := r.ThroughputDrop(target, 0, few, many); known {
 			fmt.Fprintf(b, "Writes lost from %d to %d servers, %s: %.0f %%.\n\n", few, many, target, 100*share)
 		}
 	}
@@ -77,9 +77,9 @@ func (r *Report) details(b *report.Markdown) {
 	for i := range r.Sizes {
 		for j := range r.Sizes[i].Rows {
 			row := &r.Sizes[i].Rows[j]
-			percent, _ := row.Workload.Reads()
+			percent, _ := row.Workload.ReadPercent()
 			for k := range row.Targets {
-				b.Line(append([]string{fmt.Sprint(r.Sizes[i].Servers), fmt.Sprintf("%d %%", percent)}, cells(&row.Targets[k])...)...)
+				b.Row(append([]string{fmt.Sprint(r.Sizes[i].Servers), fmt.Sprintf("%d %%", percent)}, cells(&row.Targets[k])...)...)
 			}
 		}
 	}

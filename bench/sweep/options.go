@@ -11,20 +11,20 @@ import (
 
 // Options configure a sweep.
 type Options struct {
-	// Servers are the ensemble sizes; 1 is standalone.
-	Servers []int
-	// Reads are the shares of reads, in percent.
-	Reads []int
-	// Load has the options of each run, with exactly one shape. Run sets Servers, Workloads and Znodes itself.
+	// EnsembleSizes are the ensemble sizes; 1 is standalone.
+	EnsembleSizes []int
+	// ReadPercents are the shares of reads, in percent.
+	ReadPercents []int
+	// Load has the options of each run, with exactly one shape. Run sets EnsembleSizes, Workloads and Znodes itself.
 	Load load.Options
 }
 
 // Defaults are the options that the published tables are measured with. There are 21 sessions, because
 // 1, 3 and 7 servers can share these evenly, and 5 servers nearly so.
 func Defaults() Options {
-	o := Options{Servers: []int{1, 3, 5, 7}, Reads: []int{0, 25, 50, 75, 90, 100}, Load: load.Defaults()}
+	o := Options{EnsembleSizes: []int{1, 3, 5, 7}, ReadPercents: []int{0, 25, 50, 75, 90, 100}, Load: load.Defaults()}
 	o.Load.Targets = []string{load.Troupe, load.Apache}
-	o.Load.Shapes = []load.Shape{{Sessions: 21, Outstanding: 20}}
+	o.Load.ConcurrencyLevels = []load.Concurrency{{Sessions: 21, Outstanding: 20}}
 	return o
 }
 
@@ -43,9 +43,9 @@ func (o *Options) check() error {
 			}
 		}
 	}
-	list("servers", o.Servers, 1, maxServers)
-	list("reads", o.Reads, 0, 100)
-	if len(o.Load.Shapes) != 1 {
+	list("servers", o.EnsembleSizes, 1, maxServers)
+	list("reads", o.ReadPercents, 0, 100)
+	if len(o.Load.ConcurrencyLevels) != 1 {
 		wrong = append(wrong, errors.New("a sweep has one shape"))
 	}
 	return errors.Join(wrong...)
@@ -55,11 +55,11 @@ func (o *Options) check() error {
 func (o *Options) size(servers int) load.Options {
 	l := o.Load
 	l.Servers, l.Znodes, l.Workloads = servers, 0, nil
-	for _, percent := range o.Reads {
-		l.Workloads = append(l.Workloads, load.Mix(percent))
+	for _, percent := range o.ReadPercents {
+		l.Workloads = append(l.Workloads, load.MixedWorkload(percent))
 	}
 	return l
 }
 
 // connected is the number of servers in Load.Connect.
-func (o *Options) connected() int { return 1 + strings.Count(o.Load.Connect, ",") }
+func (o *Options) connected() int { return 1 + strings.Count(o.Load.ExternalServers, ",") }

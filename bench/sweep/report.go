@@ -12,13 +12,13 @@ import (
 // Report is the results of one sweep.
 type Report struct {
 	report.Header
-	Settings load.Settings `json:"settings"` // the same for all sizes, so Servers is 0
-	Shape    load.Shape    `json:"shape"`
-	Sizes    []Size        `json:"sizes"` // by number of servers
+	Settings load.Settings    `json:"settings"` // the same for all sizes, so Servers is 0
+	Shape    load.Concurrency `json:"shape"`
+	Sizes    []SizeResult     `json:"sizes"` // by number of servers
 }
 
-// Size holds the runs for one ensemble size.
-type Size struct {
+// SizeResult holds the runs for one ensemble size.
+type SizeResult struct {
 	Servers int        `json:"servers"`
 	Rows    []load.Row `json:"rows"` // one for each share of reads, lowest first
 }
@@ -26,10 +26,10 @@ type Size struct {
 // add adds the results of one size.
 func (r *Report) add(servers int, found *load.Report) {
 	if len(r.Sizes) == 0 {
-		r.Machine, r.Settings, r.Shape = found.Machine, found.Settings, found.Rows[0].Shape
+		r.Machine, r.Settings, r.Shape = found.Machine, found.Settings, found.Rows[0].Concurrency
 		r.Settings.Servers = 0
 	}
-	r.Sizes = append(r.Sizes, Size{servers, found.Rows})
+	r.Sizes = append(r.Sizes, SizeResult{servers, found.Rows})
 }
 
 // Targets are all targets of the sweep, including those that only some sizes have.
@@ -46,17 +46,17 @@ func (r *Report) Targets() (names []string) {
 	return names
 }
 
-// Reads are the shares of reads in percent, lowest first.
-func (r *Report) Reads() (percents []int) {
+// ReadPercents are the shares of reads in percent, lowest first.
+func (r *Report) ReadPercents() (percents []int) {
 	for _, row := range r.Sizes[0].Rows {
-		percent, _ := row.Workload.Reads()
+		percent, _ := row.Workload.ReadPercent()
 		percents = append(percents, percent)
 	}
 	return percents
 }
 
 // Series is the runs with a share of reads against a target; nil if there are none.
-func (s *Size) Series(percent int, target string) *load.Series {
+func (s *SizeResult) Series(percent int, target string) *load.Series {
 	row := s.row(percent)
 	if row == nil {
 		return nil
@@ -64,9 +64,9 @@ func (s *Size) Series(percent int, target string) *load.Series {
 	return row.Series(target)
 }
 
-func (s *Size) row(percent int) *load.Row {
+func (s *SizeResult) row(percent int) *load.Row {
 	for i := range s.Rows {
-		if s.Rows[i].Workload == load.Mix(percent) {
+		if s.Rows[i].Workload == load.MixedWorkload(percent) {
 			return &s.Rows[i]
 		}
 	}
@@ -74,7 +74,7 @@ func (s *Size) row(percent int) *load.Row {
 }
 
 // size is the results for an ensemble size; nil if there are none.
-func (r *Report) size(servers int) *Size {
+func (r *Report) size(servers int) *SizeResult {
 	for i := range r.Sizes {
 		if r.Sizes[i].Servers == servers {
 			return &r.Sizes[i]
@@ -83,9 +83,9 @@ func (r *Report) size(servers int) *Size {
 	return nil
 }
 
-// Loss returns the fraction by which a target's throughput drops from one ensemble size to another. known is false if
+// ThroughputDrop returns the fraction by which a target's throughput drops from one ensemble size to another. known is false if
 // either was not measured.
-func (r *Report) Loss(target string, percent, from, to int) (share float64, known bool) {
+func (r *Report) ThroughputDrop(target string, percent, from, to int) (share float64, known bool) {
 	a, b := r.size(from), r.size(to)
 	if a == nil || b == nil {
 		return 0, false

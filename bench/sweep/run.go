@@ -15,16 +15,16 @@ import (
 // Run measures all ensemble sizes. When it returns, all servers that it has started have ended, and
 // their files are removed. After an error those of the last size stay.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	if o.Load.Connect != "" {
-		o.Servers = []int{o.connected()}
+	if o.Load.ExternalServers != "" {
+		o.EnsembleSizes = []int{o.connected()}
 	}
-	o.Reads = slices.Sorted(slices.Values(o.Reads))
-	o.Servers = slices.Sorted(slices.Values(o.Servers))
+	o.ReadPercents = slices.Sorted(slices.Values(o.ReadPercents))
+	o.EnsembleSizes = slices.Sorted(slices.Values(o.EnsembleSizes))
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	r := &Report{Header: report.Header{Began: time.Now()}}
-	for _, servers := range o.Servers {
+	r := &Report{Header: report.Header{StartTime: time.Now()}}
+	for _, servers := range o.EnsembleSizes {
 		l := o.size(servers)
 		l.Dir = filepath.Join(o.Load.Dir, fmt.Sprintf("servers-%d", servers))
 		if err := r.measure(ctx, servers, l); err != nil {

@@ -21,29 +21,29 @@ func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
 // brief is the options of a short sweep over two sizes and two shares of reads.
 func brief(t *testing.T) Options {
 	o := Defaults()
-	o.Servers, o.Reads = []int{3, 1}, []int{100, 0}
+	o.EnsembleSizes, o.ReadPercents = []int{3, 1}, []int{100, 0}
 	l := &o.Load
-	l.Targets, l.Self, l.Dir = []string{load.Troupe}, os.Args[0], t.TempDir()
-	l.Rounds, l.Duration, l.Warmup, l.Warm, l.Settle, l.Keys = 2, 5*time.Millisecond, 0, 0, 0, 20
+	l.Targets, l.HelperBinary, l.Dir = []string{load.Troupe}, os.Args[0], t.TempDir()
+	l.Rounds, l.Duration, l.Warmup, l.InitialWarmup, l.SettleTimeout, l.Keys = 2, 5*time.Millisecond, 0, 0, 0, 20
 	l.Config = []string{"peerTimeout=10000"} // long timeouts: a pause of seconds must not cause an election
 	return o
 }
 
-// TestRun_Smoke runs a short sweep. It makes no assertion about timings.
-func TestRun_Smoke(t *testing.T) {
+// TestRun_MeasuresEveryEnsembleSize runs a short sweep. It makes no assertion about timings.
+func TestRun_MeasuresEveryEnsembleSize(t *testing.T) {
 	t.Parallel()
 	o := brief(t)
-	o.Load.Binary = servertest.Program(t)
+	o.Load.Binary = servertest.TroupeBinary(t)
 	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(report.Sizes) != 2 || report.Sizes[0].Servers != 1 || report.Sizes[1].Servers != 3 ||
-		!slices.Equal(report.Reads(), []int{0, 100}) || report.Machine.Servers[load.Troupe] == "" {
+		!slices.Equal(report.ReadPercents(), []int{0, 100}) || report.Machine.ServerVersions[load.Troupe] == "" {
 		t.Fatalf("got %+v; want every requested size and read percentage, and the server's version", report)
 	}
 	for _, size := range report.Sizes {
-		for _, percent := range report.Reads() {
+		for _, percent := range report.ReadPercents() {
 			if s := size.Series(percent, load.Troupe); s == nil || len(s.Samples) != 2 || s.Median.Seconds <= 0 {
 				t.Errorf("%d servers, %d %% reads: got %+v, want 2 measured samples", size.Servers, percent, s)
 			}
@@ -58,7 +58,7 @@ func TestRun_Smoke(t *testing.T) {
 // TestRun_BenchmarksAnExternalServer loads a server that runs already.
 func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 	t.Parallel()
-	server, err := servers.Start(t.Context(), servers.Spec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: servertest.Program(t)})
+	server, err := servers.Start(t.Context(), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir(), Binary: servertest.TroupeBinary(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,17 +68,17 @@ func TestRun_BenchmarksAnExternalServer(t *testing.T) {
 		}
 	})
 	o := brief(t)
-	o.Load.Connect = server.Addr
+	o.Load.ExternalServers = server.Addr
 	report, err := Run(wait.WithTimeout(t, 5*time.Minute), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(report.Sizes) != 1 || report.Sizes[0].Servers != 1 || !slices.Equal(report.Targets(), []string{load.Connected}) {
+	if len(report.Sizes) != 1 || report.Sizes[0].Servers != 1 || !slices.Equal(report.Targets(), []string{load.ExternalTarget}) {
 		t.Errorf("got %+v; want one size and only the connected target", report)
 	}
-	o.Load.Connect = "a:1,b:2,c:3"
+	o.Load.ExternalServers = "a:1,b:2,c:3"
 	if n := o.connected(); n != 3 {
-		t.Errorf("counted %d servers in %s, want 3", n, o.Load.Connect)
+		t.Errorf("counted %d servers in %s, want 3", n, o.Load.ExternalServers)
 	}
 }
 
@@ -92,10 +92,10 @@ func checkJSON(t *testing.T, found *Report) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !found.Began.Equal(again.Began) {
-		t.Errorf("Began is %v, but %v after a JSON round trip", found.Began, again.Began)
+	if !found.StartTime.Equal(again.StartTime) {
+		t.Errorf("Began is %v, but %v after a JSON round trip", found.StartTime, again.StartTime)
 	}
-	again.Began = found.Began // JSON leaves out the monotonic clock
+	again.StartTime = found.StartTime // JSON leaves out the monotonic clock
 	if !reflect.DeepEqual(found, again) {
 		t.Errorf("read  %+v\nwrote %+v", again, found)
 	}
@@ -106,13 +106,13 @@ func checkJSON(t *testing.T, found *Report) {
 
 func TestRun_RefusesBadOptions(t *testing.T) {
 	for name, change := range map[string]func(*Options){
-		"no server":      func(o *Options) { o.Servers = []int{0} },
-		"no size":        func(o *Options) { o.Servers = nil },
-		"a size twice":   func(o *Options) { o.Servers = []int{3, 3} },
-		"many servers":   func(o *Options) { o.Servers = []int{99} },
-		"no share":       func(o *Options) { o.Reads = nil },
-		"101 % reads":    func(o *Options) { o.Reads = []int{101} },
-		"two shapes":     func(o *Options) { o.Load.Shapes = load.Shapes },
+		"no server":      func(o *Options) { o.EnsembleSizes = []int{0} },
+		"no size":        func(o *Options) { o.EnsembleSizes = nil },
+		"a size twice":   func(o *Options) { o.EnsembleSizes = []int{3, 3} },
+		"many servers":   func(o *Options) { o.EnsembleSizes = []int{99} },
+		"no share":       func(o *Options) { o.ReadPercents = nil },
+		"101 % reads":    func(o *Options) { o.ReadPercents = []int{101} },
+		"two shapes":     func(o *Options) { o.Load.ConcurrencyLevels = load.ConcurrencyLevels },
 		"unknown target": func(o *Options) { o.Load.Targets = []string{"etcd"} },
 	} {
 		o := brief(t)
@@ -123,11 +123,11 @@ func TestRun_RefusesBadOptions(t *testing.T) {
 	}
 }
 
-func TestReport_WriteMarkdown(t *testing.T) {
+func TestReport_RendersAsMarkdown(t *testing.T) {
 	r := Report{}
 	for _, servers := range []int{1, 3, 7} {
 		rate := 700 - 100*float64(servers)
-		row := load.Row{Workload: load.Mix(0), Shape: load.Shape{Sessions: 2, Outstanding: 3}}
+		row := load.Row{Workload: load.MixedWorkload(0), Concurrency: load.Concurrency{Sessions: 2, Outstanding: 3}}
 		row.Targets = []load.Series{
 			{Target: load.Troupe, MinRate: 1, MaxRate: 9999, Median: load.Sample{Rate: 2 * rate, ServerCPU: 20, P50: 50, P99: 99}},
 			{Target: load.Apache, Median: load.Sample{Rate: rate, ServerCPU: 80}},
@@ -136,7 +136,7 @@ func TestReport_WriteMarkdown(t *testing.T) {
 			row.Targets[0].Median.Rate = 600
 			row.Targets = row.Targets[:1]
 		}
-		r.Sizes = append(r.Sizes, Size{servers, []load.Row{row}})
+		r.Sizes = append(r.Sizes, SizeResult{servers, []load.Row{row}})
 	}
 	var b bytes.Buffer
 	if err := r.WriteMarkdown(&b); err != nil {

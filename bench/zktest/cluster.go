@@ -133,7 +133,7 @@ func (c *Cluster) Advance(by time.Duration) {
 	}
 	c.ahead.Add(int64(by))
 	for _, s := range c.Servers {
-		s.world.Advance(by)
+		s.world.AdvanceClock(by)
 	}
 	c.expire(0, by)
 	c.onLeader(func(s *Server, r *instance) error {

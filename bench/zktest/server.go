@@ -25,7 +25,7 @@ type Server struct {
 	cluster     *Cluster
 	config      config.Config
 	log         zerolog.Logger
-	world       inject.World             // the server's clock offset and pause state, which survive a restart
+	world       inject.TestControl       // the server's clock offset and pause state, which survive a restart
 	disk        *faultfs.Disk            // the server's in-memory disk
 	instance    atomic.Pointer[instance] // nil while the server is killed
 	paused, cut atomic.Bool

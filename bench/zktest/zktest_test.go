@@ -23,7 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(8) // most tests wait for timeouts
+	servertest.SetParallelism(8) // most tests wait for timeouts
 	os.Exit(m.Run())
 }
 

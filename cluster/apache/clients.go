@@ -14,12 +14,12 @@ const noZxid = ^wire.Zxid(0)
 
 // clients contains the sessions, and the requests of this server's clients to the leader.
 type clients struct {
-	sessions map[wire.SessionID]int32             // all sessions of the ensemble, with their timeouts
-	attached map[wire.SessionID]schema.Generation // sessions with a connection to this server
+	sessions map[wire.SessionID]int32                    // all sessions of the ensemble, with their timeouts
+	attached map[wire.SessionID]schema.SessionGeneration // sessions with a connection to this server
 	touched  map[wire.SessionID]struct{}
 	waiting  []*request // unanswered requests, in arrival order
 	claims   int        // number of connections whose sessions are being revalidated
-	next     schema.Generation
+	next     schema.SessionGeneration
 	ids      int64 // timestamp and counter part of the last session id that this server generated
 }
 
@@ -33,12 +33,12 @@ type request struct {
 }
 
 func newClients(o *Options) clients {
-	c := clients{sessions: o.Sessions, attached: make(map[wire.SessionID]schema.Generation), touched: make(map[wire.SessionID]struct{}),
-		next: schema.Generation(uint32(o.Clock / 100)), ids: o.Clock << 16}
+	c := clients{sessions: o.Sessions, attached: make(map[wire.SessionID]schema.SessionGeneration), touched: make(map[wire.SessionID]struct{}),
+		next: schema.SessionGeneration(uint32(o.NowMillis / 100)), ids: o.NowMillis << 16}
 	if c.sessions == nil {
 		c.sessions = make(map[wire.SessionID]int32)
 	}
-	for _, a := range o.Attached {
+	for _, a := range o.AttachedSessions {
 		c.attached[a.Session] = a.Generation
 		c.next = max(c.next, a.Generation&(1<<32-1)) // new connections must get higher generations than the existing ones
 	}
@@ -47,9 +47,9 @@ func newClients(o *Options) clients {
 
 // generation returns a higher generation than all before. Its low half comes from the clock, so that
 // other servers of this ensemble order a client's connections in the same way.
-func (l *Learner) generation() schema.Generation {
+func (l *Learner) generation() schema.SessionGeneration {
 	l.next++
-	return schema.Generation(l.epoch)<<32 | l.next&(1<<32-1)
+	return schema.SessionGeneration(l.epoch)<<32 | l.next&(1<<32-1)
 }
 
 // asked forwards a client request to the leader.
@@ -57,19 +57,19 @@ func (l *Learner) asked(e Event) {
 	switch e := e.(type) {
 	case Submit:
 		for i := range e.Requests {
-			if d := &e.Requests[i]; l.attached[d.Session] == d.Generation {
+			if d := &e.Requests[i]; l.attached[d.Session] == d.SessionGeneration {
 				l.waiting = append(l.waiting, &request{record: d})
 				op, body := d.Op, d.Body
 				if op.OfKeeper() { // the old leader ignores unknown operations, but answers an invalid multi with an error
 					op, body = wire.OpMulti, nil
 				}
-				l.request(d.Session, d.Cxid|passedOn, op, body, d.Auth)
+				l.request(d.Session, d.Cxid|forwardedBit, op, body, d.Auth)
 			}
 		}
 	case Admit:
 		l.admit(e.Admit)
 	case Sync:
-		l.waiting = append(l.waiting, &request{ask: e.Waiting})
+		l.waiting = append(l.waiting, &request{ask: e.Request})
 		var b wire.Encoder
 		b.EncodeRequest(&wire.Sync{Path: "/"})
 		l.request(0, 0, wire.OpSync, b.Bytes(), []wire.ID{})
@@ -92,13 +92,13 @@ func (l *Learner) request(s wire.SessionID, cxid wire.Xid, op wire.OpCode, body 
 func (l *Learner) admit(q *sessions.Admit) {
 	if q.Session != 0 {
 		l.waiting = append(l.waiting, &request{admit: q, id: q.Session})
-		l.revalidate(q.Session, q.Timeout)
+		l.revalidate(q.Session, q.TimeoutMillis)
 		return
 	}
 	l.ids++
 	id := wire.SessionID(uint64(l.o.Self)<<56 | uint64(l.ids)&(1<<56-1))
 	l.waiting = append(l.waiting, &request{admit: q, id: id})
-	l.request(id, 0, wire.OpCreateSession, timeout(q.Timeout), nil)
+	l.request(id, 0, wire.OpCreateSession, timeout(q.TimeoutMillis), nil)
 }
 
 func timeout(ms int32) []byte {
@@ -157,25 +157,25 @@ func (l *Learner) revalidated(data []byte) {
 	case r == nil:
 	case r.claim:
 		if l.claims--; !valid {
-			l.expel(id)
+			l.closeMoved(id)
 		}
 		l.serve()
 	case !valid:
-		l.do(Answer{sessions.Refuse{Conn: r.admit.Conn}})
+		l.do(Answer{sessions.RefuseSession{Conn: r.admit.Conn}})
 	default:
 		l.attach(r, false)
 	}
 }
 
-func (l *Learner) attach(r *request, fresh bool) schema.Generation {
+func (l *Learner) attach(r *request, fresh bool) schema.SessionGeneration {
 	g := l.generation()
 	l.attached[r.id] = g
-	l.do(Answer{sessions.Attach{Admit: r.admit, Session: r.id, Generation: g, Fresh: fresh}})
+	l.do(Answer{sessions.Attach{Admit: r.admit, Session: r.id, Generation: g, IsNew: fresh}})
 	return g
 }
 
-// expel closes the connection of a session that has moved to another server. The session's pending writes get no reply.
-func (l *Learner) expel(id wire.SessionID) {
+// closeMoved closes the connection of a session that has moved to another server. The session's pending writes get no reply.
+func (l *Learner) closeMoved(id wire.SessionID) {
 	if _, here := l.attached[id]; here {
 		delete(l.attached, id)
 		l.forget(id)
@@ -185,13 +185,13 @@ func (l *Learner) expel(id wire.SessionID) {
 
 func (l *Learner) synced() {
 	if r := l.take(func(r *request) bool { return r.ask != nil }); r != nil {
-		l.do(Answer{sessions.Reach{Waiting: r.ask, Zxid: l.committed}})
+		l.do(Answer{sessions.AwaitZxid{Request: r.ask, Zxid: l.committed}})
 	}
 }
 
-// heardOf encodes the sessions that were active since the last PING, for the reply to a PING. The leader expires
+// activeSessions encodes the sessions that were active since the last PING, for the reply to a PING. The leader expires
 // sessions that no server reports.
-func (l *Learner) heardOf() []byte {
+func (l *Learner) activeSessions() []byte {
 	b := wire.NewEncoder([]byte{}) // a null buffer would kill Apache's LearnerHandler thread
 	for _, id := range sorted(l.touched) {
 		if timeout, known := l.sessions[id]; known {
@@ -205,12 +205,12 @@ func (l *Learner) heardOf() []byte {
 
 // apply passes a transaction to the tree. If a connection of this server has asked for it, the tree
 // sends the answer.
-func (l *Learner) apply(t *peermsg.Relayed) {
+func (l *Learner) apply(t *peermsg.ApacheTxn) {
 	switch t.Op {
 	case wire.OpCreateSession:
 		l.sessions[t.Session] = t.Request.(*wire.CreateSession).Timeout
 		if r := l.take(func(r *request) bool { return r.id == t.Session && r.admit != nil && r.admit.Session == 0 }); r != nil {
-			t.Generation = l.attach(r, true)
+			t.SessionGeneration = l.attach(r, true)
 		}
 	default:
 		l.answer(t)
@@ -235,20 +235,20 @@ func (l *Learner) forget(id wire.SessionID) {
 
 // answer finds the request to which a transaction belongs. The leader may also close a session without
 // a request.
-func (l *Learner) answer(t *peermsg.Relayed) {
+func (l *Learner) answer(t *peermsg.ApacheTxn) {
 	if _, here := l.attached[t.Session]; !here {
 		return
 	}
 	r := l.take(func(r *request) bool {
-		return r.record != nil && r.record.Session == t.Session && r.record.Cxid&^passedOn == t.Cxid && (t.Op != wire.OpCloseSession || r.record.Op == t.Op)
+		return r.record != nil && r.record.Session == t.Session && r.record.Cxid&^forwardedBit == t.Cxid && (t.Op != wire.OpCloseSession || r.record.Op == t.Op)
 	})
 	if r == nil {
 		return
 	}
-	t.Cxid, t.Generation = r.record.Cxid, r.record.Generation
-	if f, err := schema.DecodeFailure(t.Body); t.Op == wire.OpError && err == nil && !f.Multi && f.Codes[0] == wire.SessionMoved {
-		t.Generation = 0
-		l.expel(t.Session)
+	t.Cxid, t.SessionGeneration = r.record.Cxid, r.record.SessionGeneration
+	if f, err := schema.DecodeFailedWrite(t.Body); t.Op == wire.OpError && err == nil && !f.Multi && f.Codes[0] == wire.SessionMoved {
+		t.SessionGeneration = 0
+		l.closeMoved(t.Session)
 	}
 }
 

@@ -15,7 +15,7 @@ type (
 	// Received is a packet from the leader, with its transaction, if it has one.
 	Received struct {
 		*peermsg.Packet
-		Txn *peermsg.Relayed
+		Txn *peermsg.ApacheTxn
 	}
 	// Logged says that all transactions up to Zxid are on disk.
 	Logged struct{ Zxid wire.Zxid }
@@ -23,41 +23,41 @@ type (
 	Submit struct{ Requests []schema.Record }
 	// Admit asks to attach a connection to its session.
 	Admit struct{ *sessions.Admit }
-	// Sync is a sync: it is answered by a sessions.Reach that carries Waiting and the zxid to wait for.
-	Sync struct{ Waiting any }
+	// Sync is a sync: it is answered by a sessions.AwaitZxid that carries Request and the zxid to wait for.
+	Sync struct{ Request any }
 	// Touch says that a session's client has sent something.
 	Touch struct{ Session wire.SessionID }
-	// SetMark creates a marker session.
-	SetMark struct{ Mark Mark }
+	// CreateMarker creates a marker session.
+	CreateMarker struct{ MarkerKind MarkerKind }
 	// Reconfigure asks the leader to replace the membership with Members, in Apache's server list format. It is sent by
-	// a follower that has created its Vote marker session. Answered by Cutover or Denied.
+	// a follower that has created its vote marker session. Answered by Cutover or ReconfigDenied.
 	Reconfigure struct{ Members string }
 )
 
-func (Received) event()    {}
-func (Logged) event()      {}
-func (Submit) event()      {}
-func (Admit) event()       {}
-func (Sync) event()        {}
-func (Touch) event()       {}
-func (SetMark) event()     {}
-func (Reconfigure) event() {}
+func (Received) event()     {}
+func (Logged) event()       {}
+func (Submit) event()       {}
+func (Admit) event()        {}
+func (Sync) event()         {}
+func (Touch) event()        {}
+func (CreateMarker) event() {}
+func (Reconfigure) event()  {}
 
 // Effect is an action for a Learner's driver, which must perform effects in order.
 type Effect interface{ effect() }
 
 // The effects that a Learner returns.
 type (
-	// Write sends a packet to the leader.
-	Write struct{ peermsg.Packet }
+	// SendPacket sends a packet to the leader.
+	SendPacket struct{ peermsg.Packet }
 	// Append writes a record to the log; answered by Logged. All transactions up to Committed are
 	// committed.
 	Append struct {
-		*peermsg.Relayed
+		*peermsg.ApacheTxn
 		Committed wire.Zxid
 	}
 	// Commit applies a record, which is already in the WAL, to the tree.
-	Commit struct{ *peermsg.Relayed }
+	Commit struct{ *peermsg.ApacheTxn }
 	// Truncate removes the records after a zxid from the log. They were never committed.
 	Truncate struct{ After wire.Zxid }
 	// Answer is the answer to a request of this server's clients.
@@ -65,39 +65,39 @@ type (
 	// Serve says that clients can be served, in this epoch.
 	Serve struct{ Epoch wire.Epoch }
 	// OldMembership contains the old ensemble's membership, in the form of /zookeeper/config. Version 3.4 does not send it.
-	OldMembership struct{ List string }
-	// Cutover reports the cutover at Zxid. Unanswered holds the client requests that the old ensemble did not execute,
-	// in order: a *schema.Record for a write, a *sessions.Admit for a connection, or the Waiting of a Sync. Sessions
+	OldMembership struct{ Config string }
+	// Cutover reports the cutover at Zxid. UnansweredRequests holds the client requests that the old ensemble did not execute,
+	// in order: a *schema.PackRecord for a write, a *sessions.Admit for a connection, or the Request of a Sync. Sessions
 	// maps every session to its timeout.
 	Cutover struct {
-		Zxid       wire.Zxid
-		Unanswered []any
-		Sessions   map[wire.SessionID]int32
+		Zxid               wire.Zxid
+		UnansweredRequests []any
+		Sessions           map[wire.SessionID]int32
 	}
-	// Revote asks the driver to reconnect as a follower instead of an observer.
-	Revote struct{}
-	// Marked says that this server's Vote marker session has been created, and that the server is connected as a
+	// RejoinAsVoter asks the driver to reconnect as a follower instead of an observer.
+	RejoinAsVoter struct{}
+	// VoteMarkerCreated says that this server's Vote marker session has been created, and that the server is connected as a
 	// follower.
-	Marked struct{}
-	// Denied says that the old ensemble refuses to be reconfigured.
-	Denied struct{ Err wire.ErrorCode }
-	// RoleEnded ends the learner. NeedState means that this server needs a snapshot, because the leader's log cannot bring
+	VoteMarkerCreated struct{}
+	// ReconfigDenied says that the old ensemble refuses to be reconfigured.
+	ReconfigDenied struct{ Err wire.ErrorCode }
+	// RoleEnded ends the learner. NeedSnapshot means that this server needs a snapshot, because the leader's log cannot bring
 	// it up to date.
 	RoleEnded struct {
-		Why       string
-		NeedState bool
+		Reason       string
+		NeedSnapshot bool
 	}
 )
 
-func (Write) effect()         {}
-func (Append) effect()        {}
-func (Commit) effect()        {}
-func (Truncate) effect()      {}
-func (Answer) effect()        {}
-func (Serve) effect()         {}
-func (OldMembership) effect() {}
-func (Cutover) effect()       {}
-func (Revote) effect()        {}
-func (Marked) effect()        {}
-func (Denied) effect()        {}
-func (RoleEnded) effect()     {}
+func (SendPacket) effect()        {}
+func (Append) effect()            {}
+func (Commit) effect()            {}
+func (Truncate) effect()          {}
+func (Answer) effect()            {}
+func (Serve) effect()             {}
+func (OldMembership) effect()     {}
+func (Cutover) effect()           {}
+func (RejoinAsVoter) effect()     {}
+func (VoteMarkerCreated) effect() {}
+func (ReconfigDenied) effect()    {}
+func (RoleEnded) effect()         {}

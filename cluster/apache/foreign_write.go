@@ -9,10 +9,10 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// passedOn is a bit set in the xid of every write that a Troupe server forwards to the old leader. The leader copies
+// forwardedBit is a bit set in the xid of every write that a Troupe server forwards to the old leader. The leader copies
 // the xid into the transaction, so every learner can tell forwarded writes from those made at an old server. Clients do
 // not set the bit: they count xids from 1, or from the Unix time in seconds.
-const passedOn = wire.Xid(-1 << 31)
+const forwardedBit = wire.Xid(-1 << 31)
 
 // ForeignWrite is a write or a session creation by a client that is connected to an old server. The zero value means
 // none.
@@ -33,21 +33,21 @@ func (o ForeignWrite) String() string {
 		time.UnixMilli(o.Time).Format(time.TimeOnly), o.Zxid)
 }
 
-// origin records t if it is a ForeignWrite, and clears passedOn from its xid. Transactions that the old ensemble
+// origin records t if it is a ForeignWrite, and clears forwardedBit from its xid. Transactions that the old ensemble
 // generates by itself are ignored: closing sessions, and deleting containers and TTL nodes.
-func (l *Learner) origin(t *peermsg.Relayed) {
+func (l *Learner) origin(t *peermsg.ApacheTxn) {
 	own := t.Cxid < 0
-	t.Cxid &^= passedOn
+	t.Cxid &^= forwardedBit
 	switch {
-	case t.Session == 0, IsMarker(t.Session, Last), IsMarker(t.Session, Vote), t.Op == wire.OpCloseSession:
+	case t.Session == 0, IsMarker(t.Session, MarkerCutover), IsMarker(t.Session, Vote), t.Op == wire.OpCloseSession:
 		return
 	case t.Op == wire.OpCreateSession:
-		own = slices.Contains(l.o.Successors, wire.ServerID(uint64(t.Session)>>56))
+		own = slices.Contains(l.o.NewServerIDs, wire.ServerID(uint64(t.Session)>>56))
 	}
 	if !own {
-		l.outside = ForeignWrite{Zxid: t.Zxid, Time: t.Time, Session: t.Session, Op: t.Op}
+		l.foreignWrite = ForeignWrite{Zxid: t.Zxid, Time: t.Time, Session: t.Session, Op: t.Op}
 	}
 }
 
 // ForeignWrite returns the last foreign write seen.
-func (l *Learner) ForeignWrite() ForeignWrite { return l.outside }
+func (l *Learner) ForeignWrite() ForeignWrite { return l.foreignWrite }

@@ -14,32 +14,36 @@ type Options struct {
 	// Self is this server's id in the old ensemble, which no voter there may have. It is the first byte of its session
 	// ids.
 	Self byte
-	// Successors are the ids, in the old ensemble, of all servers that take over.
-	Successors []wire.ServerID
-	// Votes makes the learner a follower, which acknowledges the records that it has on disk.
-	Votes bool
-	// Accepted and Current are the epochs on this server's disk, and Last is the end of its log.
-	Accepted, Current wire.Epoch
-	Last              wire.Zxid
-	// Committed is the last transaction applied to the tree, and Tail holds the logged transactions after it.
-	Committed wire.Zxid
-	Tail      []*peermsg.Relayed
-	// Sessions are all sessions with their timeouts in milliseconds, and Attached those with a
+	// NewServerIDs are the ids, in the old ensemble, of all servers that take over.
+	NewServerIDs []wire.ServerID
+	// IsVoter makes the learner a follower, which acknowledges the records that it has on disk.
+	IsVoter bool
+	// AcceptedEpoch and CurrentEpoch are the epochs on this server's disk, and LastZxid is the end of its log.
+	AcceptedEpoch, CurrentEpoch wire.Epoch
+	LastZxid                    wire.Zxid
+	// CommittedZxid is the last transaction applied to the tree, and UnappliedTxns holds the logged transactions after it.
+	CommittedZxid wire.Zxid
+	UnappliedTxns []*peermsg.ApacheTxn
+	// Sessions are all sessions with their timeouts in milliseconds, and AttachedSessions those with a
 	// connection to this server.
-	Sessions map[wire.SessionID]int32
-	Attached []peermsg.Attachment
+	Sessions         map[wire.SessionID]int32
+	AttachedSessions []peermsg.AttachedSession
 	// ForeignWrite is carried over from the previous Learner.
 	ForeignWrite ForeignWrite
-	// Clock is the Unix time in milliseconds. It seeds session ids and generations.
-	Clock int64
+	// NowMillis is the Unix time in milliseconds. It seeds session ids and generations.
+	NowMillis int64
 }
 
-// EndsMarked reports whether the log ends with a cutover marker that has not been applied.
-func (o *Options) EndsMarked() bool { return len(o.Tail) > 0 && isLast(o.Tail[len(o.Tail)-1]) }
+// EndsWithCutoverMarker reports whether the log ends with a cutover marker that has not been applied.
+func (o *Options) EndsWithCutoverMarker() bool {
+	return len(o.UnappliedTxns) > 0 && isLast(o.UnappliedTxns[len(o.UnappliedTxns)-1])
+}
 
-// Ended reports whether the server knew before a crash that the cutover marker was committed, so that it need not ask
+// CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it need not ask
 // the old leader again. cut is the persisted zxid of the cutover, or 0.
-func (o *Options) Ended(cut wire.Zxid) bool { return cut != 0 && o.Last == cut && o.EndsMarked() }
+func (o *Options) CutoverCommitted(cut wire.Zxid) bool {
+	return cut != 0 && o.LastZxid == cut && o.EndsWithCutoverMarker()
+}
 
 // phase is a learner's progress through the handshake.
 type phase int
@@ -56,25 +60,25 @@ const (
 
 // Learner is the state machine of a connection to the old ensemble's leader.
 type Learner struct {
-	o         Options
-	phase     phase
-	epoch     wire.Epoch
-	queue     []*peermsg.Relayed // transactions that are not applied yet
-	last      wire.Zxid          // last transaction that was appended to the log
-	logged    wire.Zxid
-	acked     wire.Zxid // last proposal that was acknowledged
-	committed wire.Zxid
-	applied   wire.Zxid // last transaction that was applied
-	common    wire.Zxid // last transaction in this server's log that the leader has, too
-	entered   wire.Zxid // zxid of NEWLEADER until that is acknowledged, then 0
-	outside   ForeignWrite
-	effects   []Effect
+	o            Options
+	phase        phase
+	epoch        wire.Epoch
+	queue        []*peermsg.ApacheTxn // transactions that are not applied yet
+	last         wire.Zxid            // last transaction that was appended to the log
+	logged       wire.Zxid
+	acked        wire.Zxid // last proposal that was acknowledged
+	committed    wire.Zxid
+	applied      wire.Zxid // last transaction that was applied
+	common       wire.Zxid // last transaction in this server's log that the leader has, too
+	entered      wire.Zxid // zxid of NEWLEADER until that is acknowledged, then 0
+	foreignWrite ForeignWrite
+	effects      []Effect
 	clients
 }
 
 // New returns a Learner. Send the effect of Start first.
 func New(o Options) *Learner {
-	return &Learner{o: o, queue: o.Tail, last: o.Last, logged: o.Last, committed: o.Committed, applied: o.Committed, outside: o.ForeignWrite, clients: newClients(&o)}
+	return &Learner{o: o, queue: o.UnappliedTxns, last: o.LastZxid, logged: o.LastZxid, committed: o.CommittedZxid, applied: o.CommittedZxid, foreignWrite: o.ForeignWrite, clients: newClients(&o)}
 }
 
 // protocolVersion is the version that Apache's servers have used since 3.4.
@@ -87,14 +91,14 @@ func (l *Learner) Start() Effect {
 	e.Int32(protocolVersion)
 	e.Int64(0) // version of the configuration that this server knows: none
 	kind := peermsg.PacketObserverInfo
-	if l.o.Votes {
+	if l.o.IsVoter {
 		kind = peermsg.PacketFollowerInfo
 	}
-	return Write{peermsg.Packet{Kind: kind, Zxid: wire.MakeZxid(l.o.Accepted, 0), Data: e.Bytes()}}
+	return SendPacket{peermsg.Packet{Kind: kind, Zxid: wire.MakeZxid(l.o.AcceptedEpoch, 0), Data: e.Bytes()}}
 }
 
-// Loaded resets the learner to the snapshot that the driver has loaded after a SNAP.
-func (l *Learner) Loaded(at wire.Zxid, sessions map[wire.SessionID]int32) {
+// SnapshotLoaded resets the learner to the snapshot that the driver has loaded after a SNAP.
+func (l *Learner) SnapshotLoaded(at wire.Zxid, sessions map[wire.SessionID]int32) {
 	l.phase, l.queue, l.last, l.logged, l.committed, l.applied = syncing, nil, at, at, at, at
 	l.sessions = sessions
 }
@@ -106,7 +110,7 @@ func (l *Learner) Applied() wire.Zxid { return l.applied }
 func (l *Learner) Serving() bool { return l.phase == serving }
 
 // Unapplied returns the transactions that are in the log and not applied yet, for the next learner.
-func (l *Learner) Unapplied() []*peermsg.Relayed { return l.queue }
+func (l *Learner) Unapplied() []*peermsg.ApacheTxn { return l.queue }
 
 // Epoch returns the leader's epoch.
 func (l *Learner) Epoch() wire.Epoch { return l.epoch }
@@ -125,8 +129,8 @@ func (l *Learner) Step(e Event) []Effect {
 		l.logged = max(l.logged, e.Zxid)
 		l.acknowledge()
 		l.advance()
-	case SetMark:
-		l.request(Marker(l.o.Self, e.Mark), 0, wire.OpCreateSession, timeout(MarkerTimeout), super)
+	case CreateMarker:
+		l.request(MarkerSessionID(l.o.Self, e.MarkerKind), 0, wire.OpCreateSession, timeout(MarkerTimeout), super)
 	case Reconfigure:
 		l.reconfigure(e)
 	default:
@@ -136,11 +140,11 @@ func (l *Learner) Step(e Event) []Effect {
 }
 
 func (l *Learner) do(x Effect)            { l.effects = append(l.effects, x) }
-func (l *Learner) write(p peermsg.Packet) { l.do(Write{p}) }
+func (l *Learner) write(p peermsg.Packet) { l.do(SendPacket{p}) }
 
 func (l *Learner) end(needState bool, why string, args ...any) {
 	l.phase = over
-	l.do(RoleEnded{Why: fmt.Sprintf(why, args...), NeedState: needState})
+	l.do(RoleEnded{Reason: fmt.Sprintf(why, args...), NeedSnapshot: needState})
 }
 
 func (l *Learner) heard(p Received) {
@@ -170,7 +174,7 @@ func (l *Learner) heard(p Received) {
 		if l.phase <= entering {
 			return // the leader expects the ACK of NEWLEADER first, and would disconnect on any other packet
 		}
-		l.write(peermsg.Packet{Kind: peermsg.PacketPing, Zxid: p.Zxid, Data: l.heardOf()})
+		l.write(peermsg.Packet{Kind: peermsg.PacketPing, Zxid: p.Zxid, Data: l.activeSessions()})
 	case peermsg.PacketRevalidate:
 		l.revalidated(p.Data)
 	case peermsg.PacketSync:
@@ -181,14 +185,14 @@ func (l *Learner) heard(p Received) {
 }
 
 func (l *Learner) greeted(epoch wire.Epoch) {
-	if epoch < l.o.Accepted {
-		l.end(false, "it leads epoch %d, and this server has accepted the later epoch %d", epoch, l.o.Accepted)
+	if epoch < l.o.AcceptedEpoch {
+		l.end(false, "it leads epoch %d, and this server has accepted the later epoch %d", epoch, l.o.AcceptedEpoch)
 		return
 	}
 	l.epoch, l.phase = epoch, choosing
 	var e wire.Encoder
-	if epoch > l.o.Accepted {
-		e.Int32(int32(l.o.Current))
+	if epoch > l.o.AcceptedEpoch {
+		e.Int32(int32(l.o.CurrentEpoch))
 	} else {
 		e.Int32(-1) // this server has accepted the epoch before, so this is no new promise
 	}
@@ -218,14 +222,14 @@ func (l *Learner) chosen(p Received) {
 }
 
 // append appends a transaction to the log.
-func (l *Learner) append(t *peermsg.Relayed) {
+func (l *Learner) append(t *peermsg.ApacheTxn) {
 	if n := len(l.queue); t.Zxid <= l.last || n > 0 && isLast(l.queue[n-1]) {
 		return // the leader may resend a transaction, and everything after the cutover is discarded
 	}
 	l.last = t.Zxid
 	l.origin(t)
 	if l.o.succeeds(t.Servers) {
-		t.Op, t.Session, t.Cxid = wire.OpCreateSession, Marker(byte(t.Servers[0]), Last), 0 // the cutover record must be identical on all new servers
+		t.Op, t.Session, t.Cxid = wire.OpCreateSession, MarkerSessionID(byte(t.Servers[0]), MarkerCutover), 0 // the cutover record must be identical on all new servers
 		q := &wire.CreateSession{Timeout: MarkerTimeout, Password: make([]byte, wire.PasswordSize)}
 		var e wire.Encoder
 		e.EncodeRequest(q)
@@ -235,14 +239,14 @@ func (l *Learner) append(t *peermsg.Relayed) {
 	l.do(Append{t, min(l.committed, t.Zxid)})
 }
 
-// succeeds reports whether a new membership consists only of Successors, which makes its reconfiguration the cutover.
+// succeeds reports whether a new membership consists only of NewServerIDs, which makes its reconfiguration the cutover.
 func (o *Options) succeeds(servers []wire.ServerID) bool {
-	return len(servers) > 0 && !slices.ContainsFunc(servers, func(id wire.ServerID) bool { return !slices.Contains(o.Successors, id) })
+	return len(servers) > 0 && !slices.ContainsFunc(servers, func(id wire.ServerID) bool { return !slices.Contains(o.NewServerIDs, id) })
 }
 
 // acknowledge acknowledges each proposal that is on disk.
 func (l *Learner) acknowledge() {
-	if !l.o.Votes || l.phase <= entering {
+	if !l.o.IsVoter || l.phase <= entering {
 		return
 	}
 	for _, t := range l.queue {
@@ -263,7 +267,7 @@ func (l *Learner) advance() {
 		l.queue = l.queue[1:]
 		if l.apply(t); isLast(t) {
 			l.phase = over
-			l.do(Cutover{Zxid: t.Zxid, Unanswered: l.unanswered(), Sessions: l.sessions})
+			l.do(Cutover{Zxid: t.Zxid, UnansweredRequests: l.unanswered(), Sessions: l.sessions})
 			return
 		}
 		l.marked(t)
@@ -276,16 +280,16 @@ func (l *Learner) advance() {
 }
 
 // marked handles the transactions of Vote marker sessions.
-func (l *Learner) marked(t *peermsg.Relayed) {
+func (l *Learner) marked(t *peermsg.ApacheTxn) {
 	switch {
 	case !IsMarker(t.Session, Vote):
-	case t.Op == wire.OpCreateSession && !l.o.Votes:
-		l.do(Revote{})
-	case t.Op == wire.OpCreateSession && t.Session == Marker(l.o.Self, Vote):
-		l.do(Marked{})
-	case t.Op == wire.OpError && t.Session == Marker(l.o.Self, Vote) && t.Servers == nil:
-		if f, err := schema.DecodeFailure(t.Body); err == nil && f.Codes[0] != wire.OK {
-			l.do(Denied{f.Codes[0]})
+	case t.Op == wire.OpCreateSession && !l.o.IsVoter:
+		l.do(RejoinAsVoter{})
+	case t.Op == wire.OpCreateSession && t.Session == MarkerSessionID(l.o.Self, Vote):
+		l.do(VoteMarkerCreated{})
+	case t.Op == wire.OpError && t.Session == MarkerSessionID(l.o.Self, Vote) && t.Servers == nil:
+		if f, err := schema.DecodeFailedWrite(t.Body); err == nil && f.Codes[0] != wire.OK {
+			l.do(ReconfigDenied{f.Codes[0]})
 		}
 	}
 }
@@ -312,7 +316,7 @@ var super = []wire.ID{{Scheme: "super"}}
 
 // reconfigure requests the cutover reconfiguration, in this server's Vote marker session.
 func (l *Learner) reconfigure(e Reconfigure) {
-	id := Marker(l.o.Self, Vote)
+	id := MarkerSessionID(l.o.Self, Vote)
 	l.revalidate(id, MarkerTimeout) // the marker session was created over an earlier connection
 	var b wire.Encoder
 	b.EncodeRequest(&wire.Reconfig{NewMembers: e.Members, ConfigID: -1})
@@ -323,6 +327,6 @@ func (l *Learner) reconfigure(e Reconfigure) {
 func (l *Learner) Idle() bool { return len(l.waiting) == 0 }
 
 // isLast reports whether a transaction is the cutover marker.
-func isLast(t *peermsg.Relayed) bool {
-	return t.Op == wire.OpCreateSession && IsMarker(t.Session, Last)
+func isLast(t *peermsg.ApacheTxn) bool {
+	return t.Op == wire.OpCreateSession && IsMarker(t.Session, MarkerCutover)
 }

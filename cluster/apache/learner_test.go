@@ -23,7 +23,7 @@ type stage struct {
 
 func begin(t *testing.T, o Options) *stage {
 	t.Helper()
-	o.Self, o.Successors, o.Clock = me, []wire.ServerID{me, 202}, 1_000
+	o.Self, o.NewServerIDs, o.NowMillis = me, []wire.ServerID{me, 202}, 1_000
 	s := &stage{T: t, Learner: New(o)}
 	s.show(s.Start())
 	return s
@@ -31,20 +31,20 @@ func begin(t *testing.T, o Options) *stage {
 
 func (s *stage) show(x Effect) {
 	switch x := x.(type) {
-	case Write:
+	case SendPacket:
 		s.done = append(s.done, fmt.Sprintf("send %d %v", x.Kind, x.Zxid))
 	case Append:
 		s.done = append(s.done, fmt.Sprintf("append %v/%v", x.Zxid, x.Committed))
 	case Commit:
-		s.done = append(s.done, fmt.Sprintf("commit %v %v %v", x.Zxid, x.Session, uint32(x.Generation)))
+		s.done = append(s.done, fmt.Sprintf("commit %v %v %v", x.Zxid, x.Session, uint32(x.SessionGeneration)))
 	case Truncate:
 		s.done = append(s.done, fmt.Sprintf("truncate %v", x.After))
 	case Answer:
 		s.done = append(s.done, strings.TrimPrefix(fmt.Sprintf("%T", x.Answer), "sessions."))
 	case Cutover:
-		s.done = append(s.done, fmt.Sprintf("cut %v %d", x.Zxid, len(x.Unanswered)))
+		s.done = append(s.done, fmt.Sprintf("cut %v %d", x.Zxid, len(x.UnansweredRequests)))
 	case RoleEnded:
-		s.done = append(s.done, fmt.Sprintf("over %t", x.NeedState))
+		s.done = append(s.done, fmt.Sprintf("over %t", x.NeedSnapshot))
 	default:
 		s.done = append(s.done, strings.TrimPrefix(fmt.Sprintf("%T", x), "apache."))
 	}
@@ -72,7 +72,7 @@ func packet(k peermsg.PacketKind, z wire.Zxid) Received {
 }
 
 func txn(k peermsg.PacketKind, r schema.Record) Received {
-	return Received{&peermsg.Packet{Kind: k, Zxid: r.Zxid}, &peermsg.Relayed{Record: r}}
+	return Received{&peermsg.Packet{Kind: k, Zxid: r.Zxid}, &peermsg.ApacheTxn{Record: r}}
 }
 
 func opens(z wire.Zxid, id wire.SessionID) schema.Record {
@@ -88,7 +88,7 @@ const z = wire.Zxid(2 << 32)
 // serves returns a learner that has begun to serve at 0x200000005.
 func serves(t *testing.T, o Options) *stage {
 	t.Helper()
-	o.Last, o.Committed = z+5, z+5
+	o.LastZxid, o.CommittedZxid = z+5, z+5
 	s := begin(t, o)
 	s.tell(packet(peermsg.PacketLeaderInfo, z), packet(peermsg.PacketDiff, z+5), packet(peermsg.PacketNewLeader, z), packet(peermsg.PacketUpToDate, 0))
 	if i := slices.Index(s.done, "Serve"); i != len(s.done)-1 || i < 0 {
@@ -98,9 +98,9 @@ func serves(t *testing.T, o Options) *stage {
 	return s
 }
 
-// TestLearner_Joins: a learner serves clients once it has logged and applied everything that the leader had when it joined.
-func TestLearner_Joins(t *testing.T) {
-	s := begin(t, Options{Accepted: 1, Current: 1, Last: 1<<32 + 7, Committed: 1<<32 + 7})
+// TestLearner_ServesOnceSynchronized: a learner serves clients once it has logged and applied everything that the leader had when it joined.
+func TestLearner_ServesOnceSynchronized(t *testing.T) {
+	s := begin(t, Options{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: 1<<32 + 7, CommittedZxid: 1<<32 + 7})
 	s.want("send 16 0x100000000")
 	s.tell(packet(peermsg.PacketLeaderInfo, z))
 	s.want("send 18 0x100000007")
@@ -122,7 +122,7 @@ func TestLearner_Joins(t *testing.T) {
 
 // TestLearner_RefusesDivergedHistory: a learner may remove transactions that the leader lacks, but no committed ones.
 func TestLearner_RefusesDivergedHistory(t *testing.T) {
-	tail := []*peermsg.Relayed{{Record: sets(8, 0, 0)}}
+	tail := []*peermsg.ApacheTxn{{Record: sets(8, 0, 0)}}
 	for _, c := range []struct {
 		what Received
 		want string
@@ -132,13 +132,13 @@ func TestLearner_RefusesDivergedHistory(t *testing.T) {
 		{packet(peermsg.PacketTrunc, 7), "truncate 0x7"},
 		{packet(99, 0), "over false"},
 	} {
-		s := begin(t, Options{Last: 8, Committed: 7, Tail: tail})
+		s := begin(t, Options{LastZxid: 8, CommittedZxid: 7, UnappliedTxns: tail})
 		s.tell(packet(peermsg.PacketLeaderInfo, 1<<32))
 		s.done = nil
 		s.tell(c.what)
 		s.want(c.want)
 	}
-	s := begin(t, Options{Accepted: 3})
+	s := begin(t, Options{AcceptedEpoch: 3})
 	s.done = nil
 	s.tell(packet(peermsg.PacketLeaderInfo, z))
 	s.want("over false")
@@ -147,7 +147,7 @@ func TestLearner_RefusesDivergedHistory(t *testing.T) {
 // TestLearner_ServesClients: each answer goes to the connection that has asked.
 func TestLearner_ServesClients(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
-	s.tell(Admit{&sessions.Admit{Conn: 1, Timeout: 4000}}, Admit{&sessions.Admit{Conn: 2, Session: 7, Timeout: 4000}})
+	s.tell(Admit{&sessions.Admit{Conn: 1, TimeoutMillis: 4000}}, Admit{&sessions.Admit{Conn: 2, Session: 7, TimeoutMillis: 4000}})
 	fresh := s.waiting[0].id
 	s.want("send 1 0xffffffffffffffff", "send 6 0x0")
 	if uint64(fresh)>>56 != me {
@@ -161,21 +161,21 @@ func TestLearner_ServesClients(t *testing.T) {
 	s.tell(Received{Packet: &peermsg.Packet{Kind: peermsg.PacketRevalidate, Data: valid.Bytes()}})
 	s.want("Attach")
 	now := s.attached[7]
-	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, Generation: now}, {Op: wire.OpSetData, Session: 7, Cxid: 4, Generation: now - 1}}})
+	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: now}, {Op: wire.OpSetData, Session: 7, Cxid: 4, SessionGeneration: now - 1}}})
 	s.want("send 1 0xffffffffffffffff") // the other write is from an earlier connection of the session
 	s.tell(Sync{"a sync"}, txn(peermsg.PacketInform, sets(z+7, 8, 5)), txn(peermsg.PacketInform, sets(z+8, 7, 5)), packet(peermsg.PacketSync, 0), Logged{z + 8})
-	s.want("send 1 0xffffffffffffffff", "append 0x200000007/0x200000007", "append 0x200000008/0x200000008", "Reach",
+	s.want("send 1 0xffffffffffffffff", "append 0x200000007/0x200000007", "append 0x200000008/0x200000008", "AwaitZxid",
 		"commit 0x200000007 0x0 0", "commit 0x200000008 0x7 12")
-	moved := schema.Record{Zxid: z + 9, Op: wire.OpError, Session: 7, Cxid: 6, Body: schema.Failure{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}
-	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 6, Generation: now}}}, txn(peermsg.PacketInform, moved), Logged{z + 9})
+	moved := schema.Record{Zxid: z + 9, Op: wire.OpError, Session: 7, Cxid: 6, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}
+	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: now}}}, txn(peermsg.PacketInform, moved), Logged{z + 9})
 	s.want("send 1 0xffffffffffffffff", "append 0x200000009/0x200000009", "SessionMoved", "commit 0x200000009 0x7 0")
 }
 
-// TestLearner_ClaimsSessions: before a learner serves, it asks the new leader to revalidate the sessions whose
+// TestLearner_RevalidatesOpenSessions: before a learner serves, it asks the new leader to revalidate the sessions whose
 // connections stayed open.
-func TestLearner_ClaimsSessions(t *testing.T) {
+func TestLearner_RevalidatesOpenSessions(t *testing.T) {
 	for _, valid := range []bool{true, false} {
-		s := begin(t, Options{Last: 5, Committed: 5, Sessions: map[wire.SessionID]int32{7: 4000}, Attached: []peermsg.Attachment{{Session: 7, Generation: 3}}})
+		s := begin(t, Options{LastZxid: 5, CommittedZxid: 5, Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 3}}})
 		s.tell(packet(peermsg.PacketLeaderInfo, 1<<32), packet(peermsg.PacketDiff, 5), packet(peermsg.PacketNewLeader, 1<<32))
 		s.done = nil
 		s.tell(packet(peermsg.PacketUpToDate, 0))
@@ -194,24 +194,24 @@ func TestLearner_ClaimsSessions(t *testing.T) {
 
 // TestLearner_CutoverHandsOverUnansweredRequests: transactions after the last one are ignored, and requests without an answer are handed over.
 func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
-	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, Attached: nil})
+	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: nil})
 	s.attached[7] = 1
-	s.tell(SetMark{Last}, Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, Generation: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, Generation: 1}}},
-		Sync{"a sync"}, Admit{&sessions.Admit{Conn: 3, Timeout: 4000}})
+	s.tell(CreateMarker{MarkerCutover}, Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
+		Sync{"a sync"}, Admit{&sessions.Admit{Conn: 3, TimeoutMillis: 4000}})
 	s.done = nil
-	s.tell(txn(peermsg.PacketInform, sets(z+6, 7, 5)), txn(peermsg.PacketInform, opens(z+7, Marker(202, Last))), txn(peermsg.PacketInform, sets(z+8, 7, 6)))
+	s.tell(txn(peermsg.PacketInform, sets(z+6, 7, 5)), txn(peermsg.PacketInform, opens(z+7, MarkerSessionID(202, MarkerCutover))), txn(peermsg.PacketInform, sets(z+8, 7, 6)))
 	s.want("append 0x200000006/0x200000006", "append 0x200000007/0x200000007")
 	s.tell(Logged{z + 7})
-	s.want("commit 0x200000006 0x7 1", "commit 0x200000007 "+Marker(202, Last).String()+" 0", "cut 0x200000007 3")
+	s.want("commit 0x200000006 0x7 1", "commit 0x200000007 "+MarkerSessionID(202, MarkerCutover).String()+" 0", "cut 0x200000007 3")
 	s.tell(txn(peermsg.PacketInform, sets(z+9, 7, 6)))
 	s.want()
 }
 
 // TestLearner_CutoverByReconfiguration: a reconfiguration that leaves only the servers that take over ends the old ensemble.
 func TestLearner_CutoverByReconfiguration(t *testing.T) {
-	s := serves(t, Options{Votes: true})
+	s := serves(t, Options{IsVoter: true})
 	reconfigures := func(at wire.Zxid, servers ...wire.ServerID) Received {
-		h := txn(peermsg.PacketProposal, schema.Record{Zxid: at, Op: wire.OpError, Body: schema.Failure{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
+		h := txn(peermsg.PacketProposal, schema.Record{Zxid: at, Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
 		h.Txn.Servers = servers
 		return h
 	}
@@ -220,95 +220,95 @@ func TestLearner_CutoverByReconfiguration(t *testing.T) {
 	s.tell(reconfigures(z+7, me, 202), Logged{z + 7}, txn(peermsg.PacketProposal, sets(z+8, 0, 1)))
 	s.want("append 0x200000007/0x200000006", "send 3 0x200000007")
 	s.tell(packet(peermsg.PacketCommitAndActivate, z+7))
-	s.want("commit 0x200000007 "+Marker(me, Last).String()+" 0", "cut 0x200000007 0")
+	s.want("commit 0x200000007 "+MarkerSessionID(me, MarkerCutover).String()+" 0", "cut 0x200000007 0")
 }
 
 // TestLearner_CutoverWaitsForAQuorum: a new leader sends the reconfiguration in its log as committed before a quorum
 // has it. That leader may fail, and the next leader may lack the record.
 func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
-	s := begin(t, Options{Votes: true, Accepted: 1, Current: 1, Last: 1<<32 + 7, Committed: 1<<32 + 7})
-	end := txn(peermsg.PacketProposal, schema.Record{Zxid: 1<<32 + 8, Op: wire.OpError, Body: schema.Failure{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
+	s := begin(t, Options{IsVoter: true, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: 1<<32 + 7, CommittedZxid: 1<<32 + 7})
+	end := txn(peermsg.PacketProposal, schema.Record{Zxid: 1<<32 + 8, Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()})
 	end.Txn.Servers = []wire.ServerID{me, 202}
 	s.tell(packet(peermsg.PacketLeaderInfo, z), packet(peermsg.PacketDiff, 1<<32+8), end, packet(peermsg.PacketCommit, 1<<32+8))
 	s.done = nil
 	s.tell(packet(peermsg.PacketNewLeader, z), Logged{1<<32 + 8})
 	s.want("send 3 0x200000000")
 	s.tell(packet(peermsg.PacketUpToDate, 0))
-	s.want("send 3 0x200000000", "send 3 0x100000008", "commit 0x100000008 "+Marker(me, Last).String()+" 0", "cut 0x100000008 0")
+	s.want("send 3 0x200000000", "send 3 0x100000008", "commit 0x100000008 "+MarkerSessionID(me, MarkerCutover).String()+" 0", "cut 0x100000008 0")
 }
 
-// TestLearner_Revotes: every learner that gets the marker Vote joins again as a follower, and then asks for the reconfiguration.
-func TestLearner_Revotes(t *testing.T) {
+// TestLearner_RejoinsAsVoterOnVoteMarker: every learner that gets the marker Vote joins again as a follower, and then asks for the reconfiguration.
+func TestLearner_RejoinsAsVoterOnVoteMarker(t *testing.T) {
 	s := serves(t, Options{})
-	s.tell(SetMark{Vote}, txn(peermsg.PacketInform, opens(z+6, Marker(202, Vote))), Logged{z + 6})
-	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+Marker(202, Vote).String()+" 0", "Revote")
-	mine := Marker(me, Vote)
-	s = serves(t, Options{Votes: true, Sessions: map[wire.SessionID]int32{mine: MarkerTimeout}})
+	s.tell(CreateMarker{Vote}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, Vote))), Logged{z + 6})
+	s.want("send 1 0xffffffffffffffff", "append 0x200000006/0x200000006", "commit 0x200000006 "+MarkerSessionID(202, Vote).String()+" 0", "RejoinAsVoter")
+	mine := MarkerSessionID(me, Vote)
+	s = serves(t, Options{IsVoter: true, Sessions: map[wire.SessionID]int32{mine: MarkerTimeout}})
 	s.tell(txn(peermsg.PacketInform, opens(z+6, mine)), Logged{z + 6})
-	s.want("append 0x200000006/0x200000006", "send 3 0x200000006", "commit 0x200000006 "+mine.String()+" 0", "Marked")
+	s.want("append 0x200000006/0x200000006", "send 3 0x200000006", "commit 0x200000006 "+mine.String()+" 0", "VoteMarkerCreated")
 	s.tell(Reconfigure{"server.201=a:1:2:participant;3"})
 	s.want("send 6 0x0", "send 1 0xffffffffffffffff")
 	for at, code := range []wire.ErrorCode{wire.OK, wire.ReconfigDisabled} {
-		r := schema.Record{Zxid: z + 7 + wire.Zxid(at), Op: wire.OpError, Session: mine, Cxid: 1, Body: schema.Failure{Codes: []wire.ErrorCode{code}}.Bytes()}
+		r := schema.Record{Zxid: z + 7 + wire.Zxid(at), Op: wire.OpError, Session: mine, Cxid: 1, Body: schema.FailedWrite{Codes: []wire.ErrorCode{code}}.Bytes()}
 		s.tell(txn(peermsg.PacketProposal, r), packet(peermsg.PacketCommit, r.Zxid))
 		s.done = nil
 		s.tell(Logged{r.Zxid})
 	}
-	s.want("send 3 0x200000008", "commit 0x200000008 "+mine.String()+" 0", "Denied")
+	s.want("send 3 0x200000008", "commit 0x200000008 "+mine.String()+" 0", "ReconfigDenied")
 }
 
-func TestMarker(t *testing.T) {
-	for id, want := range map[wire.SessionID]bool{Marker(1, Last): true, Marker(254, Last): true, Marker(1, Vote): false, 0x100005295a90000: false, 0: false} {
-		if IsMarker(id, Last) != want {
+func TestMarkerSessionID_EncodesServerAndKind(t *testing.T) {
+	for id, want := range map[wire.SessionID]bool{MarkerSessionID(1, MarkerCutover): true, MarkerSessionID(254, MarkerCutover): true, MarkerSessionID(1, Vote): false, 0x100005295a90000: false, 0: false} {
+		if IsMarker(id, MarkerCutover) != want {
 			t.Errorf("IsMarker(%v) = %v, want %v", id, !want, want)
 		}
 	}
 }
 
-// TestLearner_DetectsForeignWrites: a learner distinguishes a client's write at an old server from a write that a new
+// TestLearner_DetectsWritesAtOldServers: a learner distinguishes a client's write at an old server from a write that a new
 // server has forwarded, and from the old ensemble's own transactions.
-func TestLearner_DetectsForeignWrites(t *testing.T) {
+func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 	const client = 0x100005295a90000
 	const own = wire.SessionID((202 - 256) << 56)
 	for _, c := range []struct {
 		name string
 		schema.Record
-		outside bool
+		foreignWrite bool
 	}{
 		{"a write at an old server", sets(0, client, 5), true},
-		{"a write that fails there", schema.Record{Op: wire.OpError, Session: client, Cxid: 5, Body: schema.Failure{Codes: []wire.ErrorCode{wire.NoNode}}.Bytes()}, true},
+		{"a write that fails there", schema.Record{Op: wire.OpError, Session: client, Cxid: 5, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.NoNode}}.Bytes()}, true},
 		{"a new session there", opens(0, client), true},
-		{"a write at a new server", sets(0, client, 5|passedOn), false},
+		{"a write at a new server", sets(0, client, 5|forwardedBit), false},
 		{"a new session at a new server", opens(0, own), false},
 		{"the end of a session", schema.Record{Op: wire.OpCloseSession, Session: client}, false},
 		{"a container that is empty", schema.Record{Op: wire.OpDelete}, false},
-		{"the beginning of a takeover", opens(0, Marker(202, Vote)), false},
+		{"the beginning of a takeover", opens(0, MarkerSessionID(202, Vote)), false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := serves(t, Options{})
 			c.Zxid = z + 6
 			s.tell(txn(peermsg.PacketInform, c.Record), Logged{z + 6})
-			if o := s.ForeignWrite(); (o.Zxid != 0) != c.outside || c.outside && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
-				t.Errorf("foreign write = %v, want detected = %v, with the client's session at server 1", o, c.outside)
+			if o := s.ForeignWrite(); (o.Zxid != 0) != c.foreignWrite || c.foreignWrite && (o.Session != client || !strings.Contains(o.String(), "server 1")) {
+				t.Errorf("foreign write = %v, want detected = %v, with the client's session at server 1", o, c.foreignWrite)
 			}
 		})
 	}
 }
 
-// TestLearner_MarksWrites: a forwarded write carries passedOn, and its record has the client's original xid again.
-func TestLearner_MarksWrites(t *testing.T) {
+// TestLearner_FlagsForwardedWrites: a forwarded write carries forwardedBit, and its record has the client's original xid again.
+func TestLearner_FlagsForwardedWrites(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
-	request := s.Step(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, Generation: 1}}})[0].(Write)
+	request := s.Step(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}}})[0].(SendPacket)
 	d := wire.NewDecoder(request.Data)
 	d.Int64()
 	sent := wire.Xid(d.Int32())
-	if sent == 5 || sent&^passedOn != 5 {
+	if sent == 5 || sent&^forwardedBit != 5 {
 		t.Errorf("the request was forwarded with xid %d, want 5 with the forwarding bit set", sent)
 	}
 	s.Step(txn(peermsg.PacketInform, sets(z+6, 7, sent)))
 	for _, x := range s.Step(Logged{z + 6}) {
-		if c, ok := x.(Commit); !ok || c.Cxid != 5 || c.Generation != 1 {
+		if c, ok := x.(Commit); !ok || c.Cxid != 5 || c.SessionGeneration != 1 {
 			t.Errorf("effect = %+v, want a Commit with the client's xid 5 and generation 1", x)
 		}
 	}
@@ -321,9 +321,9 @@ func TestLearner_MarksWrites(t *testing.T) {
 func TestLearner_IsIdleAfterASessionMoves(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
-	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, Generation: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, Generation: 1}}},
-		txn(peermsg.PacketInform, schema.Record{Zxid: z + 6, Op: wire.OpError, Session: 7, Cxid: 5 | passedOn, Body: schema.Failure{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
-		txn(peermsg.PacketInform, schema.Record{Zxid: z + 7, Op: wire.OpError, Session: 7, Cxid: 6 | passedOn, Body: schema.Failure{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
+	s.tell(Submit{[]schema.Record{{Op: wire.OpSetData, Session: 7, Cxid: 5, SessionGeneration: 1}, {Op: wire.OpSetData, Session: 7, Cxid: 6, SessionGeneration: 1}}},
+		txn(peermsg.PacketInform, schema.Record{Zxid: z + 6, Op: wire.OpError, Session: 7, Cxid: 5 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
+		txn(peermsg.PacketInform, schema.Record{Zxid: z + 7, Op: wire.OpError, Session: 7, Cxid: 6 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
 		Logged{z + 7})
 	if !s.Idle() {
 		t.Error("a write still waits")

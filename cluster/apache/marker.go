@@ -6,26 +6,26 @@ import "troupe/wire"
 // it.
 const marker = uint64('T')<<48 | uint64('R')<<40 | uint64('O')<<32 | uint64('U')<<24 | uint64('P')<<16 | uint64('E')<<8
 
-// Mark is what a marker session signals to the servers that follow the old ensemble.
-type Mark byte
+// MarkerKind is what a marker session signals to the servers that follow the old ensemble.
+type MarkerKind byte
 
 // The kinds of marker sessions.
 const (
-	// Last marks the last transaction of the old ensemble.
-	Last Mark = iota
+	// MarkerCutover marks the last transaction of the old ensemble.
+	MarkerCutover MarkerKind = iota
 	// Vote makes every learner join the leader again as a follower, so that a reconfiguration can make
 	// it a voter.
 	Vote
 )
 
-// Marker returns the id of a marker session. Creating that session broadcasts m to all learners at one point in the
+// MarkerSessionID returns the id of a marker session. Creating that session broadcasts m to all learners at one point in the
 // transaction order. Clients cannot forge it, because servers choose session ids.
-func Marker(self byte, m Mark) wire.SessionID {
+func MarkerSessionID(self byte, m MarkerKind) wire.SessionID {
 	return wire.SessionID(uint64(self)<<56 | marker | uint64(m))
 }
 
 // IsMarker reports whether a session is a marker with this mark.
-func IsMarker(id wire.SessionID, m Mark) bool {
+func IsMarker(id wire.SessionID, m MarkerKind) bool {
 	return uint64(id)&(1<<56-1) == marker|uint64(m)
 }
 

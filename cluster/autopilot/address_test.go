@@ -12,31 +12,31 @@ import (
 )
 
 // move reports that a member has moved to the address that lineOf gives for another id.
-func move(id, to wire.ServerID) membership.Move {
-	return membership.Move{ID: id, From: membership.QuorumAddress(lineOf(id)), Server: lineOf(to)}
+func move(id, to wire.ServerID) membership.AddressChange {
+	return membership.AddressChange{ID: id, OldAddress: membership.QuorumAddress(lineOf(id)), ServerLine: lineOf(to)}
 }
 
 func (e *ensemble) addresses() string {
 	var all []string
 	for _, m := range e.v.Members {
-		all = append(all, fmt.Sprintf("%d@%s/%t", m.ID, membership.QuorumAddress(m.Server), m.Voter))
+		all = append(all, fmt.Sprintf("%d@%s/%t", m.ID, membership.QuorumAddress(m.ServerLine), m.Voter))
 	}
 	return fmt.Sprint(all)
 }
 
 func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 	for name, c := range map[string]struct {
-		moves []membership.Move
+		moves []membership.AddressChange
 		away  wire.ServerID
 		want  string
 	}{
-		"swap":              {moves: []membership.Move{move(1, 2), move(2, 1)}, want: "[1@zk-2:2888/true 2@zk-1:2888/true 3@zk-3:2888/true]"},
-		"chain to absentee": {moves: []membership.Move{move(1, 2), move(2, 3)}, away: 3, want: "[1@zk-2:2888/true 2@zk-3:2888/true 3@zk-1:2888/true]"},
-		"one is blocked":    {moves: []membership.Move{move(1, 9), move(2, 3)}, away: -1, want: "[1@zk-9:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
-		"does not serve":    {moves: []membership.Move{move(3, 9)}, away: 3, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"swap":              {moves: []membership.AddressChange{move(1, 2), move(2, 1)}, want: "[1@zk-2:2888/true 2@zk-1:2888/true 3@zk-3:2888/true]"},
+		"chain to absentee": {moves: []membership.AddressChange{move(1, 2), move(2, 3)}, away: 3, want: "[1@zk-2:2888/true 2@zk-3:2888/true 3@zk-1:2888/true]"},
+		"one is blocked":    {moves: []membership.AddressChange{move(1, 9), move(2, 3)}, away: -1, want: "[1@zk-9:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
+		"does not serve":    {moves: []membership.AddressChange{move(3, 9)}, away: 3, want: "[1@zk-1:2888/true 2@zk-2:2888/true 3@zk-3:2888/true]"},
 	} {
 		e := begin(t, 3, 0)
-		e.v.Moves, e.away[c.away] = c.moves, true
+		e.v.AddressChanges, e.away[c.away] = c.moves, true
 		e.pass(time.Minute)
 		if got := e.addresses(); got != c.want || len(e.why) > 1 {
 			t.Errorf("%s: membership = %s after %q, want %s after one change at most", name, got, e.why, c.want)
@@ -44,12 +44,12 @@ func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 	}
 }
 
-func (e *ensemble) askToJoin(disk string, at wire.ServerID) {
-	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Disk: disk, Server: lineOf(at)}, e.v)
+func (e *ensemble) askToJoin(disk string, indexByAddress wire.ServerID) {
+	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(indexByAddress)}, e.v)
 	e.pass(3 * time.Second)
 }
 
-func TestJoin_OneDiskJoinsOnce(t *testing.T) {
+func TestJoin_SameDiskIDIsAddedOnlyOnce(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.away[4] = true // the new server never learns its id
 	e.askToJoin("disk", 7)
@@ -61,14 +61,14 @@ func TestJoin_OneDiskJoinsOnce(t *testing.T) {
 
 func TestJoin_DoesNotReplaceAMemberThatHasMoved(t *testing.T) {
 	e := begin(t, 3, 0)
-	e.v.Moves, e.away[3] = []membership.Move{move(3, 9)}, true
+	e.v.AddressChanges, e.away[3] = []membership.AddressChange{move(3, 9)}, true
 	e.askToJoin("disk", 3)
 	if len(e.why) > 0 {
 		t.Errorf("changes = %q, want none while server 3 catches up at its new address", e.why)
 	}
 }
 
-func TestShrink_DemotesTwoVotersThatAreGone(t *testing.T) {
+func TestScaleDown_DemotesTwoUnreachableVoters(t *testing.T) {
 	e := begin(t, 5, 0)
 	voters := func() int {
 		return len(slices.DeleteFunc(slices.Clone(e.v.Members), func(m membership.Member) bool { return !m.Voter }))
@@ -88,9 +88,9 @@ func TestShrink_DemotesTwoVotersThatAreGone(t *testing.T) {
 	}
 }
 
-func TestRecord_LogsTheMembershipOnlyIfAMemberStaysAway(t *testing.T) {
+func TestRestore_MembershipIsLoggedOnlyIfAMemberIsUnreachable(t *testing.T) {
 	e := begin(t, 3, 0)
-	e.v.Unrecorded = true
+	e.v.MembershipNotLogged = true
 	if e.pass(time.Minute); len(e.why) != 0 {
 		t.Fatalf("changes = %q, want none while all serve", e.why)
 	}

@@ -18,15 +18,15 @@ import (
 // new voters, so none loses an acknowledged write. It removes only servers that ask to leave and servers whose disk has
 // been replaced. An unreachable voter is demoted to observer, and can be promoted again.
 type Autopilot struct {
-	o       Options
-	now     time.Duration
-	health  map[wire.ServerID]*health
-	asked   []request
-	since   time.Duration            // when the oldest request in asked arrived
-	given   map[joiner]wire.ServerID // ids assigned to joining servers
-	pending time.Duration            // when the last change was proposed; 0 if none is in flight
-	version string                   // the membership on which that change is based
-	why     string                   // why a request to leave cannot be granted yet
+	o        Options
+	now      time.Duration
+	health   map[wire.ServerID]*health
+	requests []request
+	since    time.Duration            // when the oldest request in asked arrived
+	assigned map[joiner]wire.ServerID // ids assigned to joining servers
+	pending  time.Duration            // when the last change was proposed; 0 if none is in flight
+	version  string                   // the membership on which that change is based
+	why      string                   // why a request to leave cannot be granted yet
 }
 
 // Options are the settings of an Autopilot.
@@ -42,135 +42,137 @@ const RetryTimeout = 5 * time.Second
 
 type request struct {
 	membership.Request
-	at time.Duration // when it was last repeated
+	indexByAddress time.Duration // when it was last repeated
 }
 
 // joiner is a new server: its disk id, and the address under which it has asked.
 type joiner struct{ disk, address string }
 
-func joinerOf(q membership.Request) joiner { return joiner{q.Disk, membership.QuorumAddress(q.Server)} }
-
-// View is the leader's current view of the ensemble.
-type View struct {
-	Now     time.Duration
-	Members []membership.Member // sorted by id
-	Last    wire.ServerID       // the highest id ever assigned
-	Fresh   bool                // the membership is not final yet: see membership.ConfigIsFinal
-	Paused  bool                // by 'troupe ensemble hold'
-	Busy    string              // why no reconfiguration is possible now; "" if one is
-	Moves   []membership.Move   // members that have been found at other addresses
-	// Unrecorded says that the data were restored, and that the log has no membership yet.
-	Unrecorded bool
+func joinerOf(q membership.Request) joiner {
+	return joiner{q.DiskID, membership.QuorumAddress(q.ServerLine)}
 }
 
-// Change is a new membership.
-type Change struct {
+// LeaderView is the leader's current view of the ensemble.
+type LeaderView struct {
+	Now            time.Duration
+	Members        []membership.Member        // sorted by id
+	LastID         wire.ServerID              // the highest id ever assigned
+	NotFinal       bool                       // the membership is not final yet: see membership.ConfigIsFinal
+	Paused         bool                       // by 'troupe ensemble hold'
+	BlockedReason  string                     // why no reconfiguration is possible now; "" if one is
+	AddressChanges []membership.AddressChange // members that have been found at other addresses
+	// MembershipNotLogged says that the data were restored, and that the log has no membership yet.
+	MembershipNotLogged bool
+}
+
+// MembershipChange is a new membership.
+type MembershipChange struct {
 	Members []membership.Member
-	Last    wire.ServerID
+	LastID  wire.ServerID
 	Paused  bool
-	Why     string // for operators; no commas, because those separate the lines of a reconfig request
+	Reason  string // for operators; no commas, because those separate the lines of a reconfig request
 }
 
-// Request returns the reconfig request for the change, conditional on the version of the active membership.
-func (c *Change) Request(version wire.Zxid) *wire.Reconfig {
+// ReconfigRequest returns the reconfig request for the change, conditional on the version of the active membership.
+func (c *MembershipChange) ReconfigRequest(version wire.Zxid) *wire.Reconfig {
 	var b strings.Builder
 	for _, m := range c.Members {
 		b.WriteString(m.Line())
 	}
-	fmt.Fprintf(&b, "last=%d\nheld=%t\nwhy=%s\n", c.Last, c.Paused, c.Why)
+	fmt.Fprintf(&b, "last=%d\nheld=%t\nwhy=%s\n", c.LastID, c.Paused, c.Reason)
 	return &wire.Reconfig{NewMembers: b.String(), ConfigID: int64(version)}
 }
 
 type health struct {
-	current, away time.Duration // since when the member has been up to date, or unreachable; 0 if it is not
+	upToDateSince, unreachableSince time.Duration // since when the member has been up to date, or unreachable; 0 if it is not
 }
 
 // New returns an Autopilot for one leader's tenure.
 func New(o Options) *Autopilot {
-	return &Autopilot{o: o, health: make(map[wire.ServerID]*health), given: make(map[joiner]wire.ServerID)}
+	return &Autopilot{o: o, health: make(map[wire.ServerID]*health), assigned: make(map[joiner]wire.ServerID)}
 }
 
 // HandleRequest queues a request to join or leave. It returns the server's id once the request is fulfilled, and
 // otherwise 0 and, if known, the cause of the delay. Servers repeat the call until then.
-func (a *Autopilot) HandleRequest(q membership.Request, v View) (number wire.ServerID, why string) {
-	if a.granted(v.Members, q) {
-		if q.Kind == peermsg.RequestLeave && v.Fresh {
+func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (number wire.ServerID, why string) {
+	if a.fulfilled(v.Members, q) {
+		if q.Kind == peermsg.RequestLeave && v.NotFinal {
 			return 0, ""
 		}
-		return a.numberOf(q), ""
+		return a.idOf(q), ""
 	}
 	if q.Kind == peermsg.RequestJoin {
-		if other := a.occupied(v.Members, v.Moves, q); other != 0 {
+		if other := a.occupied(v.Members, v.AddressChanges, q); other != 0 {
 			return 0, fmt.Sprintf("server %d has this address, and serves", other)
 		}
 	}
-	if len(a.asked) == 0 {
+	if len(a.requests) == 0 {
 		a.since = v.Now
 	}
-	if i := slices.IndexFunc(a.asked, func(r request) bool { return r.Request == q }); i >= 0 {
-		a.asked[i].at = v.Now
+	if i := slices.IndexFunc(a.requests, func(r request) bool { return r.Request == q }); i >= 0 {
+		a.requests[i].indexByAddress = v.Now
 	} else {
-		a.asked = append(a.asked, request{q, v.Now})
+		a.requests = append(a.requests, request{q, v.Now})
 	}
 	switch {
 	case v.Paused:
 		return 0, "an operator has stopped the changes of the list: 'troupe ensemble resume' allows them"
-	case v.Busy != "":
-		return 0, v.Busy
+	case v.BlockedReason != "":
+		return 0, v.BlockedReason
 	case q.Kind == peermsg.RequestLeave:
 		return 0, a.why
 	}
 	return 0, ""
 }
 
-// granted reports whether a membership fulfils a request.
-func (a *Autopilot) granted(members []membership.Member, q membership.Request) bool {
-	number := a.numberOf(q)
-	i := index(members, number)
-	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == at(members, q.Server))
+// fulfilled reports whether a membership fulfils a request.
+func (a *Autopilot) fulfilled(members []membership.Member, q membership.Request) bool {
+	number := a.idOf(q)
+	i := indexByID(members, number)
+	return number != 0 && (q.Kind == peermsg.RequestLeave && i < 0 || q.Kind == peermsg.RequestJoin && i >= 0 && i == indexByAddress(members, q.ServerLine))
 }
 
 // occupied returns the id of the live member that has a joining server's address, or 0. A member that was found at
 // another address has not lost its disk, so it keeps the address until its move is committed.
-func (a *Autopilot) occupied(members []membership.Member, moves []membership.Move, q membership.Request) wire.ServerID {
-	i := at(members, q.Server)
-	if i < 0 || members[i].ID == a.numberOf(q) {
+func (a *Autopilot) occupied(members []membership.Member, moves []membership.AddressChange, q membership.Request) wire.ServerID {
+	i := indexByAddress(members, q.ServerLine)
+	if i < 0 || members[i].ID == a.idOf(q) {
 		return 0
 	}
-	if members[i].Present || slices.ContainsFunc(moves, func(m membership.Move) bool { return m.ID == members[i].ID }) {
+	if members[i].Serving || slices.ContainsFunc(moves, func(m membership.AddressChange) bool { return m.ID == members[i].ID }) {
 		return members[i].ID
 	}
 	return 0
 }
 
-func (a *Autopilot) numberOf(q membership.Request) wire.ServerID {
+func (a *Autopilot) idOf(q membership.Request) wire.ServerID {
 	if q.ID != 0 {
 		return q.ID
 	}
-	return a.given[joinerOf(q)]
+	return a.assigned[joinerOf(q)]
 }
 
-func index(members []membership.Member, id wire.ServerID) int {
+func indexByID(members []membership.Member, id wire.ServerID) int {
 	return slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == id })
 }
 
-func at(members []membership.Member, server string) int {
+func indexByAddress(members []membership.Member, server string) int {
 	return slices.IndexFunc(members, func(m membership.Member) bool {
-		return membership.QuorumAddress(m.Server) == membership.QuorumAddress(server)
+		return membership.QuorumAddress(m.ServerLine) == membership.QuorumAddress(server)
 	})
 }
 
 // Reconcile returns the next reconfiguration to propose, or nil.
-func (a *Autopilot) Reconcile(v View) *Change {
+func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	a.now = max(v.Now, 1)
-	a.watch(v)
-	a.asked = slices.DeleteFunc(a.asked, func(r request) bool { return a.now-r.at > membership.RequestTTL })
+	a.updateHealth(v)
+	a.requests = slices.DeleteFunc(a.requests, func(r request) bool { return a.now-r.indexByAddress > membership.RequestTTL })
 	version := roles(v.Members)
 	if a.pending != 0 && version == a.version && a.now-a.pending < RetryTimeout {
 		return nil
 	}
 	a.pending = 0
-	if v.Paused || v.Busy != "" {
+	if v.Paused || v.BlockedReason != "" {
 		return nil
 	}
 	c := a.relocate(v)
@@ -199,26 +201,26 @@ func (a *Autopilot) Reconcile(v View) *Change {
 func roles(members []membership.Member) string {
 	var b strings.Builder
 	for _, m := range members {
-		fmt.Fprintln(&b, m.ID, m.Voter, m.Server)
+		fmt.Fprintln(&b, m.ID, m.Voter, m.ServerLine)
 	}
 	return b.String()
 }
 
-// watch records since when each member has been up to date, or unreachable.
-func (a *Autopilot) watch(v View) {
-	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *health) bool { return index(v.Members, id) < 0 })
+// updateHealth records since when each member has been up to date, or unreachable.
+func (a *Autopilot) updateHealth(v LeaderView) {
+	maps.DeleteFunc(a.health, func(id wire.ServerID, _ *health) bool { return indexByID(v.Members, id) < 0 })
 	for _, m := range v.Members {
 		h := a.health[m.ID]
 		if h == nil {
 			h = &health{}
 			a.health[m.ID] = h
 		}
-		note(&h.current, m.Current, a.now)
-		note(&h.away, !m.Present, a.now)
+		trackSince(&h.upToDateSince, m.CaughtUp, a.now)
+		trackSince(&h.unreachableSince, !m.Serving, a.now)
 	}
 }
 
-func note(since *time.Duration, is bool, now time.Duration) {
+func trackSince(since *time.Duration, is bool, now time.Duration) {
 	if !is {
 		*since = 0
 	} else if *since == 0 {
@@ -226,32 +228,32 @@ func note(since *time.Duration, is bool, now time.Duration) {
 	}
 }
 
-// settled reports whether a member has been up to date for StabilizationTime.
-func (a *Autopilot) settled(m membership.Member) bool {
+// stable reports whether a member has been up to date for StabilizationTime.
+func (a *Autopilot) stable(m membership.Member) bool {
 	h := a.health[m.ID]
-	return m.Current && h != nil && h.current != 0 && a.now-h.current >= a.o.StabilizationTime
+	return m.CaughtUp && h != nil && h.upToDateSince != 0 && a.now-h.upToDateSince >= a.o.StabilizationTime
 }
 
-// expected reports whether a member may soon be eligible for promotion. One that is receiving a snapshot is not serving
+// catchingUp reports whether a member may soon be eligible for promotion. One that is receiving a snapshot is not serving
 // yet, and cannot be told from an unreachable one.
-func (a *Autopilot) expected(m membership.Member) bool {
-	return !a.settled(m) && !a.gone(m)
+func (a *Autopilot) catchingUp(m membership.Member) bool {
+	return !a.stable(m) && !a.dead(m)
 }
 
-// gone reports whether a member has been unreachable for ReplaceAfter.
-func (a *Autopilot) gone(m membership.Member) bool {
-	return !m.Present && a.o.ReplaceAfter != 0 && a.now-a.health[m.ID].away >= a.o.ReplaceAfter
+// dead reports whether a member has been unreachable for ReplaceAfter.
+func (a *Autopilot) dead(m membership.Member) bool {
+	return !m.Serving && a.o.ReplaceAfter != 0 && a.now-a.health[m.ID].unreachableSince >= a.o.ReplaceAfter
 }
 
 // applyRequests combines all queued requests into one change. If the removals would lose the quorum, the additions go
 // ahead without them, since the new servers may make the removals possible.
-func (a *Autopilot) applyRequests(v View) *Change {
-	if len(a.asked) == 0 || a.now-a.since < a.o.BatchWindow {
+func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
+	if len(a.requests) == 0 || a.now-a.since < a.o.BatchWindow {
 		return nil
 	}
-	c, why := Change{Members: slices.Clone(v.Members), Last: v.Last}, []string(nil)
-	for _, q := range a.asked {
-		if i := index(c.Members, q.ID); q.Kind == peermsg.RequestLeave && i >= 0 {
+	c, why := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}, []string(nil)
+	for _, q := range a.requests {
+		if i := indexByID(c.Members, q.ID); q.Kind == peermsg.RequestLeave && i >= 0 {
 			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves for good", q.ID))
 		}
 	}
@@ -259,15 +261,15 @@ func (a *Autopilot) applyRequests(v View) *Change {
 		c.Members, why = slices.Clone(v.Members), nil
 		a.why = "too few of the other servers are up to date to go on without this one"
 	}
-	for _, q := range a.asked {
-		if q.Kind == peermsg.RequestJoin && !a.granted(c.Members, q.Request) && a.occupied(c.Members, v.Moves, q.Request) == 0 {
+	for _, q := range a.requests {
+		if q.Kind == peermsg.RequestJoin && !a.fulfilled(c.Members, q.Request) && a.occupied(c.Members, v.AddressChanges, q.Request) == 0 {
 			why = append(why, a.addObserver(&c, q.Request))
 		}
 	}
-	if a.asked = nil; len(why) == 0 {
+	if a.requests = nil; len(why) == 0 {
 		return nil
 	}
-	c.Why = strings.Join(why, "; ")
+	c.Reason = strings.Join(why, "; ")
 	return &c
 }
 
@@ -275,7 +277,7 @@ func (a *Autopilot) applyRequests(v View) *Change {
 func hasQuorum(members []membership.Member) bool {
 	ahead := 0
 	for _, m := range members {
-		if m.Voter && m.Present {
+		if m.Voter && m.Serving {
 			ahead++
 		} else if m.Voter {
 			ahead--
@@ -285,86 +287,88 @@ func hasQuorum(members []membership.Member) bool {
 }
 
 // addObserver adds a server that wants to join, as an observer.
-func (a *Autopilot) addObserver(c *Change, q membership.Request) (why string) {
-	m := membership.Member{ID: a.numberOf(q), Server: q.Server}
-	if i := at(c.Members, q.Server); i >= 0 && c.Members[i].ID != m.ID {
+func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why string) {
+	m := membership.Member{ID: a.idOf(q), ServerLine: q.ServerLine}
+	if i := indexByAddress(c.Members, q.ServerLine); i >= 0 && c.Members[i].ID != m.ID {
 		why = fmt.Sprintf(" in place of server %d (its disk is gone)", c.Members[i].ID)
 		c.Members = slices.Delete(c.Members, i, i+1)
 	}
 	if q.ID == 0 {
-		a.dropEarlier(c, joinerOf(q))
+		a.dropDuplicateJoin(c, joinerOf(q))
 	}
 	if m.ID == 0 || q.ID == 0 && slices.ContainsFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID }) {
-		c.Last++
-		m.ID = c.Last
-		a.given[joinerOf(q)] = m.ID
+		c.LastID++
+		m.ID = c.LastID
+		a.assigned[joinerOf(q)] = m.ID
 	}
-	c.Last = max(c.Last, m.ID)
+	c.LastID = max(c.LastID, m.ID)
 	c.Members = slices.DeleteFunc(c.Members, func(o membership.Member) bool { return o.ID == m.ID })
 	c.Members = append(c.Members, m)
 	slices.SortFunc(c.Members, func(x, y membership.Member) int { return int(x.ID - y.ID) })
-	return fmt.Sprintf("server %d joins at %s%s", m.ID, membership.QuorumAddress(q.Server), why)
+	return fmt.Sprintf("server %d joins at %s%s", m.ID, membership.QuorumAddress(q.ServerLine), why)
 }
 
-// dropEarlier removes the observer entry that the same disk was given under another address, if the server never
+// dropDuplicateJoin removes the observer entry that the same disk was given under another address, if the server never
 // learned of it: one disk joins once. The id is not reused, because the earlier request may have come from a clone of
 // the disk.
-func (a *Autopilot) dropEarlier(c *Change, j joiner) {
-	for earlier, id := range a.given {
+func (a *Autopilot) dropDuplicateJoin(c *MembershipChange, j joiner) {
+	for earlier, id := range a.assigned {
 		if earlier.disk == j.disk && earlier != j {
-			c.Members = slices.DeleteFunc(c.Members, func(m membership.Member) bool { return m.ID == id && !m.Voter && !m.Present })
+			c.Members = slices.DeleteFunc(c.Members, func(m membership.Member) bool { return m.ID == id && !m.Voter && !m.Serving })
 		}
 	}
 }
 
 // shrink demotes two dead voters that no observer can replace, which restores the failure tolerance of the rest. It
 // leaves at least three healthy voters.
-func (a *Autopilot) shrink(v View) *Change {
+func (a *Autopilot) shrink(v LeaderView) *MembershipChange {
 	gone, healthy := []int(nil), 0
 	for i, m := range v.Members {
-		if m.Voter && a.gone(m) {
+		if m.Voter && a.dead(m) {
 			gone = append(gone, i)
-		} else if m.Voter && a.settled(m) {
+		} else if m.Voter && a.stable(m) {
 			healthy++
 		}
 	}
 	if len(gone) < 2 || healthy < 3 {
 		return nil
 	}
-	c := Change{Members: slices.Clone(v.Members), Last: v.Last}
+	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
 	c.Members[gone[0]].Voter, c.Members[gone[1]].Voter = false, false
-	c.Why = fmt.Sprintf("two voters have been away for %v: %s", a.o.ReplaceAfter, votes(v.Members, c.Members))
+	c.Reason = fmt.Sprintf("two voters have been away for %v: %s", a.o.ReplaceAfter, describeRoleChanges(v.Members, c.Members))
 	return &c
 }
 
 // replaceDeadVoter swaps the roles of a dead voter and an up-to-date observer.
-func (a *Autopilot) replaceDeadVoter(v View) *Change {
-	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.settled(m) })
-	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.gone(m) })
+func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
+	spare := slices.IndexFunc(v.Members, func(m membership.Member) bool { return !m.Voter && a.stable(m) })
+	dead := slices.IndexFunc(v.Members, func(m membership.Member) bool { return m.Voter && a.dead(m) })
 	if spare < 0 || dead < 0 {
 		return nil
 	}
-	c := Change{Members: slices.Clone(v.Members), Last: v.Last}
+	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
 	c.Members[spare].Voter, c.Members[dead].Voter = true, false
-	c.Why = fmt.Sprintf("server %d has been away for %v: server %d votes in its place", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
+	c.Reason = fmt.Sprintf("server %d has been away for %v: server %d votes in its place", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
 	return &c
 }
 
 // rebalanceVoters adjusts the number of voters while all of them are healthy. It demotes none while a server is
 // catching up that could be promoted instead.
-func (a *Autopilot) rebalanceVoters(v View) *Change {
-	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.settled(m) }) {
+func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
+	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.stable(m) }) {
 		return nil
 	}
-	c := Change{Members: slices.Clone(v.Members), Last: v.Last}
+	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
 	if !a.balance(c.Members) || slices.Equal(c.Members, v.Members) {
 		return nil
 	}
-	fewer := slices.ContainsFunc(c.Members, func(m membership.Member) bool { return !m.Voter && v.Members[at(v.Members, m.Server)].Voter })
-	if fewer && slices.ContainsFunc(v.Members, a.expected) {
+	fewer := slices.ContainsFunc(c.Members, func(m membership.Member) bool {
+		return !m.Voter && v.Members[indexByAddress(v.Members, m.ServerLine)].Voter
+	})
+	if fewer && slices.ContainsFunc(v.Members, a.catchingUp) {
 		return nil
 	}
-	c.Why = "an odd number of servers votes: " + votes(v.Members, c.Members)
+	c.Reason = "an odd number of servers votes: " + describeRoleChanges(v.Members, c.Members)
 	return &c
 }
 
@@ -375,7 +379,7 @@ func (a *Autopilot) balance(members []membership.Member) bool {
 	for i, m := range members {
 		if m.Voter {
 			voters = append(voters, i)
-		} else if a.settled(m) {
+		} else if a.stable(m) {
 			spares = append(spares, i)
 		}
 	}
@@ -399,14 +403,14 @@ func (a *Autopilot) keepPriority(m membership.Member) int {
 	switch {
 	case m.ID == a.o.Self:
 		return 1
-	case !m.Present:
+	case !m.Serving:
 		return -1 << 62
 	}
 	return -int(m.ID)
 }
 
-// votes describes the promotions and demotions between two memberships.
-func votes(before, after []membership.Member) string {
+// describeRoleChanges describes the promotions and demotions between two memberships.
+func describeRoleChanges(before, after []membership.Member) string {
 	var gets, loses []string
 	for i, m := range after {
 		switch {
@@ -427,15 +431,15 @@ func votes(before, after []membership.Member) string {
 }
 
 // Health summarizes the membership for operators.
-func (a *Autopilot) Health(v View) membership.Health {
+func (a *Autopilot) Health(v LeaderView) membership.Health {
 	s := membership.Health{Paused: v.Paused}
 	for _, m := range v.Members {
 		switch {
-		case m.Voter && !m.Present:
+		case m.Voter && !m.Serving:
 			s.Voters, s.Unreachable = s.Voters+1, s.Unreachable+1
 		case m.Voter:
 			s.Voters++
-		case m.Current:
+		case m.CaughtUp:
 			s.Standbys++
 		}
 	}

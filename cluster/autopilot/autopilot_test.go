@@ -18,7 +18,7 @@ type ensemble struct {
 	t    *testing.T
 	k    *Autopilot
 	now  time.Duration
-	v    View
+	v    LeaderView
 	why  []string
 	away map[wire.ServerID]bool
 }
@@ -30,7 +30,7 @@ func begin(t *testing.T, voters, observers int) *ensemble {
 	e := &ensemble{t: t, away: make(map[wire.ServerID]bool)}
 	for i := range voters + observers {
 		id := wire.ServerID(i + 1)
-		e.v.Members, e.v.Last = append(e.v.Members, membership.Member{ID: id, Voter: i < voters, Server: lineOf(id)}), id
+		e.v.Members, e.v.LastID = append(e.v.Members, membership.Member{ID: id, Voter: i < voters, ServerLine: lineOf(id)}), id
 	}
 	e.lead(1)
 	return e
@@ -48,14 +48,14 @@ func (e *ensemble) pass(d time.Duration) {
 		e.v.Now = e.now
 		for i := range e.v.Members {
 			m := &e.v.Members[i]
-			m.Present, m.Current = !e.away[m.ID], !e.away[m.ID]
+			m.Serving, m.CaughtUp = !e.away[m.ID], !e.away[m.ID]
 		}
 		if !e.led() {
 			continue
 		}
 		if c := e.k.Reconcile(e.v); c != nil {
-			e.v.Members, e.v.Last = c.Members, c.Last
-			e.why = append(e.why, c.Why)
+			e.v.Members, e.v.LastID = c.Members, c.LastID
+			e.why = append(e.why, c.Reason)
 		}
 		if e.String() == "" || strings.HasPrefix(e.String(), " ") {
 			e.t.Fatalf("there is no voter: %v", e.why)
@@ -104,8 +104,8 @@ func (e *ensemble) is(want string) {
 	}
 }
 
-func (e *ensemble) join(disk string, at wire.ServerID) wire.ServerID {
-	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Disk: disk, Server: lineOf(at)}, e.v)
+func (e *ensemble) join(disk string, indexByAddress wire.ServerID) wire.ServerID {
+	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(indexByAddress)}, e.v)
 	return n
 }
 
@@ -141,15 +141,15 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	}
 	e.pass(2 * time.Second)
 	e.is("2")
-	if e.v.Fresh = true; e.leave(1) {
+	if e.v.NotFinal = true; e.leave(1) {
 		t.Error("it has left, and the others may still need its vote")
 	}
-	if e.v.Fresh = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
+	if e.v.NotFinal = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
 		t.Errorf("membership changes = %q, want one, after which servers 1 and 3 have left", e.why)
 	}
 	e.lead(2)
 	e.join("new", 7)
-	if n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Server: lineOf(3), ID: 3}, e.v); n != 0 {
+	if n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, ServerLine: lineOf(3), ID: 3}, e.v); n != 0 {
 		t.Errorf("assigned id = %v, want none", n)
 	}
 	e.pass(5 * time.Second)
@@ -189,7 +189,7 @@ func TestAutopilot_ReplacesDeadVoterWithStandby(t *testing.T) {
 func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
-	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Disk: "new", Server: lineOf(2)}, e.v); !strings.Contains(why, "server 2 has this address") {
+	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(2)}, e.v); !strings.Contains(why, "server 2 has this address") {
 		t.Errorf("a server that serves is replaced: %q", why)
 	}
 	e.away[2] = true
@@ -226,7 +226,7 @@ func TestAutopilot_RepeatedRequestIsIdempotent(t *testing.T) {
 	before := e.v
 	e.pass(2 * time.Second)
 	before.Now = e.now
-	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, Disk: "new", Server: lineOf(4)}, before)
+	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(4)}, before)
 	e.pass(time.Minute)
 	e.is("1 2 3 / 4")
 }
@@ -300,9 +300,9 @@ func TestAutopilot_ConvergesAfterRandomEvents(t *testing.T) {
 				e.leave(m.ID)
 			case 2:
 				disk := fmt.Sprint("disk", i)
-				at := wire.ServerID(rnd.IntN(12) + 1)
+				indexByAddress := wire.ServerID(rnd.IntN(12) + 1)
 				for range 20 {
-					if n := e.join(disk, at); n != 0 {
+					if n := e.join(disk, indexByAddress); n != 0 {
 						if disks[n] != "" {
 							t.Fatalf("seed %d: number %d is given twice", seed, n)
 						}

@@ -20,25 +20,25 @@ import (
 // same phase or already members. A missing answer, from a server or from DNS, proves nothing, so servers wait
 // indefinitely.
 type Bootstrapper struct {
-	info       peermsg.NodeInfo
-	promised   InitialCluster
-	met        bool // a member of an ensemble has answered; from then on, this server only joins
-	trustEmpty bool
+	info         peermsg.NodeInfo
+	promised     InitialCluster
+	ensembleSeen bool // a member of an ensemble has answered; from then on, this server only joins
+	trustEmpty   bool
 }
 
 // Options are the initial state of a Bootstrapper.
 type Options struct {
-	NodeInfo peermsg.NodeInfo // of this server
-	Promised InitialCluster   // from the membership file
-	Met      bool             // from the membership file: an ensemble is known to exist
+	NodeInfo        peermsg.NodeInfo // of this server
+	PromisedCluster InitialCluster   // from the membership file
+	SeenEnsemble    bool             // from the membership file: an ensemble is known to exist
 	// TrustEmpty lets an empty server take the id, and so the vote, of a member whose disk is lost.
 	TrustEmpty bool
 }
 
 // New returns a Bootstrapper.
 func New(o Options) *Bootstrapper {
-	o.NodeInfo.Bootstrap = string(o.Promised)
-	return &Bootstrapper{info: o.NodeInfo, promised: o.Promised, met: o.Met, trustEmpty: o.TrustEmpty}
+	o.NodeInfo.InitialCluster = string(o.PromisedCluster)
+	return &Bootstrapper{info: o.NodeInfo, promised: o.PromisedCluster, ensembleSeen: o.SeenEnsemble, trustEmpty: o.TrustEmpty}
 }
 
 // NodeInfo returns this server's answer to discovery probes.
@@ -48,95 +48,95 @@ func (f *Bootstrapper) NodeInfo() peermsg.NodeInfo { return f.info }
 type Answer struct {
 	Address  string
 	NodeInfo *peermsg.NodeInfo // nil: there was no answer
-	Why      string            // the error, if there was no answer
+	Error    string            // the error, if there was no answer
 	// FromCaller says that the address is not a discovery address, but was advertised by a member. It may be outdated.
 	FromCaller bool
 }
 
-// Round is the result of probing all addresses once.
-type Round struct {
+// DiscoveryRound is the result of probing all addresses once.
+type DiscoveryRound struct {
 	DiscoveryError string // why ensemble.servers did not resolve; "" if it did
-	Server         string // this server's server.N line without id and role; "" while its address is unknown
+	ServerLine     string // this server's server.N line without id and role; "" while its address is unknown
 	Answers        []Answer
-	// Listening says that members which know this server's address may not have probed it yet: see node.ListenTime. Those that have are
+	// AwaitingProbes says that members which know this server's address may not have probed it yet: see node.ListenTime. Those that have are
 	// among the Answers, whether discovery names them or not.
-	Listening bool
+	AwaitingProbes bool
 }
 
-// Step is the Bootstrapper's decision after a Round.
+// Step is the Bootstrapper's decision after a DiscoveryRound.
 type Step interface{ perform(*Bootstrapper, Host) }
 
 // The actions of a Bootstrapper.
 type (
-	// Promise persists the initial cluster before it is announced. The next round starts at once.
-	Promise struct{ InitialCluster InitialCluster }
+	// PromiseInitialCluster persists the initial cluster before it is announced. The next round starts at once.
+	PromiseInitialCluster struct{ InitialCluster InitialCluster }
 	// MarkEnsembleSeen persists that an ensemble exists, so that this server never bootstraps one. The next round
 	// starts at once.
 	MarkEnsembleSeen struct{}
 	// BecomeMember makes this server a member.
 	BecomeMember struct {
-		Number         wire.ServerID
-		Servers        string // the membership, in the format of /zookeeper/config
+		ID             wire.ServerID
+		Membership     string // the membership, in the format of /zookeeper/config
 		InitialCluster InitialCluster
 	}
 	// RequestJoin asks the leader at an address to add this server. The answer goes to JoinAnswered.
 	RequestJoin struct{ Leader string }
 	// Wait reports why the server is waiting. The next round starts after RoundInterval.
 	Wait struct {
-		For   Cause
-		Who   []string // addresses of the servers concerned
-		What  string   // details, such as an error
-		Among int      // a server count: expected, found, or a peer's ensemble.size, depending on For
+		Cause     WaitCause
+		Addresses []string // addresses of the servers concerned
+		Detail    string   // details, such as an error
+		Count     int      // a server count: expected, found, or a peer's ensemble.size, depending on Cause
 	}
 )
 
-// Cause is why a bootstrap cannot proceed yet.
-type Cause int
+// WaitCause is why a bootstrap cannot proceed yet.
+type WaitCause int
 
 // The causes of a wait.
 const (
-	DiscoveryFailed      Cause = iota // ensemble.servers does not resolve
-	OwnAddressUnknown                 // none of the addresses is this server's
-	PeersUnreachable                  // some discovery addresses do not answer
-	WrongServerCount                  // there are more or fewer servers than expected
-	SizeMismatch                      // the servers disagree on ensemble.size
-	AwaitingAgreement                 // all servers answer, but have not agreed on the initial cluster yet
-	PeerHasData                       // another server has standalone data, and is in no ensemble yet
-	MembersUnreachable                // there is an ensemble, and none of its servers answers
-	Leaderless                        // there is an ensemble, and it has no leader
-	JoinPending                       // the leader has not admitted this server yet
-	PromisedPeersMissing              // most servers of the promised initial cluster are missing
-	HasOwnData                        // there is an ensemble, and this server has data of its own
-	Listening                         // all servers agree so far, and this one still listens for members of an existing ensemble
-	OnlyObserverHasData               // this server has the address of the only voter, without its data
-	RestoreConflict                   // this server was restored from a backup, and the ensemble has other data
+	DiscoveryFailed      WaitCause = iota // ensemble.servers does not resolve
+	OwnAddressUnknown                     // none of the addresses is this server's
+	PeersUnreachable                      // some discovery addresses do not answer
+	WrongServerCount                      // there are more or fewer servers than expected
+	SizeMismatch                          // the servers disagree on ensemble.size
+	AwaitingAgreement                     // all servers answer, but have not agreed on the initial cluster yet
+	PeerHasData                           // another server has standalone data, and is in no ensemble yet
+	MembersUnreachable                    // there is an ensemble, and none of its servers answers
+	Leaderless                            // there is an ensemble, and it has no leader
+	JoinPending                           // the leader has not admitted this server yet
+	PromisedPeersMissing                  // most servers of the promised initial cluster are missing
+	HasStandaloneData                     // there is an ensemble, and this server has data of its own
+	AwaitingProbes                        // all servers agree so far, and this one still listens for members of an existing ensemble
+	OnlyObserverHasData                   // this server has the address of the only voter, without its data
+	RestoreConflict                       // this server was restored from a backup, and the ensemble has other data
 )
 
 // Step decides what to do after a round.
-func (f *Bootstrapper) Step(r Round) Step {
-	f.info.Server = r.Server
+func (f *Bootstrapper) Step(r DiscoveryRound) Step {
+	f.info.ServerLine = r.ServerLine
 	servers := f.others(r)
-	if step := f.follow(servers, !slices.ContainsFunc(r.Answers, func(a Answer) bool { return a.NodeInfo == nil && !a.FromCaller })); step != nil {
+	if step := f.joinExisting(servers, !slices.ContainsFunc(r.Answers, func(a Answer) bool { return a.NodeInfo == nil && !a.FromCaller })); step != nil {
 		return step
 	}
-	switch missing := silent(r); {
-	case f.met || f.info.Size == 0 && f.info.Restore.ID == "":
-		return Wait{For: MembersUnreachable, Who: missing, What: why(r)}
+	switch missing := unanswered(r); {
+	case f.ensembleSeen || f.info.EnsembleSize == 0 && f.info.Restore.ID == "":
+		return Wait{Cause: MembersUnreachable, Addresses: missing, Detail: firstError(r)}
 	case r.DiscoveryError != "":
-		return Wait{For: DiscoveryFailed, What: r.DiscoveryError}
-	case f.info.Server == "" && len(missing) == 0:
-		return Wait{For: OwnAddressUnknown}
+		return Wait{Cause: DiscoveryFailed, Detail: r.DiscoveryError}
+	case f.info.ServerLine == "" && len(missing) == 0:
+		return Wait{Cause: OwnAddressUnknown}
 	case len(missing) > 0:
 		f.info.SeenDisks = nil
-		return Wait{For: PeersUnreachable, Who: missing, What: why(r), Among: f.info.Size}
+		return Wait{Cause: PeersUnreachable, Addresses: missing, Detail: firstError(r), Count: f.info.EnsembleSize}
 	case f.info.HasData:
-		return f.seed(servers, r.Listening)
+		return f.seedFromStandalone(servers, r.AwaitingProbes)
 	}
-	return f.agree(servers, r.Listening)
+	return f.agree(servers, r.AwaitingProbes)
 }
 
 // others returns the answers of the other servers. A server that answers at several addresses appears once.
-func (f *Bootstrapper) others(r Round) (all []Answer) {
+func (f *Bootstrapper) others(r DiscoveryRound) (all []Answer) {
 	for _, a := range r.Answers {
 		if a.NodeInfo != nil && a.NodeInfo.ProcessID != f.info.ProcessID && !slices.ContainsFunc(all, func(o Answer) bool { return o.NodeInfo.ProcessID == a.NodeInfo.ProcessID }) {
 			all = append(all, a)
@@ -145,7 +145,7 @@ func (f *Bootstrapper) others(r Round) (all []Answer) {
 	return all
 }
 
-func silent(r Round) (all []string) {
+func unanswered(r DiscoveryRound) (all []string) {
 	for _, a := range r.Answers {
 		if a.NodeInfo == nil {
 			all = append(all, a.Address)
@@ -154,45 +154,45 @@ func silent(r Round) (all []string) {
 	return all
 }
 
-// why returns the error of the first address that did not answer.
-func why(r Round) string {
+// firstError returns the error of the first address that did not answer.
+func firstError(r DiscoveryRound) string {
 	for _, a := range r.Answers {
 		if a.NodeInfo == nil {
-			return a.Why
+			return a.Error
 		}
 	}
 	return ""
 }
 
-// follow decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
-func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
+// joinExisting decides how to join if any answer is from a member of an ensemble. Otherwise it returns nil.
+func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 	leader, leaderless, cause := "", []string(nil), Leaderless
 	for _, s := range servers {
-		if !s.NodeInfo.Member {
+		if !s.NodeInfo.IsMember {
 			continue
 		}
 		if f.info.HasData && !f.info.Imported { // standalone data have no cluster id, so the leader could mistake them for a prefix of its log
-			return Wait{For: HasOwnData, Who: []string{s.Address}}
+			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
 		}
 		if initialMember, conflict := restore.DecideJoin(f.info, *s.NodeInfo); initialMember != 0 {
-			return BecomeMember{initialMember, s.NodeInfo.Servers, ""}
+			return BecomeMember{initialMember, s.NodeInfo.Membership, ""}
 		} else if conflict != "" {
-			return Wait{For: RestoreConflict, Who: []string{s.Address}, What: conflict}
+			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
 		// A server that has left keeps its id, but must ask to rejoin: this member's configuration may be out of date.
-		if number, ok := InitialCluster(s.NodeInfo.Bootstrap).Number(f.info.DiskID); ok && f.info.ID == 0 && membership.Listed(s.NodeInfo.Servers, number, f.info.Server) {
-			return BecomeMember{number, s.NodeInfo.Servers, InitialCluster(s.NodeInfo.Bootstrap)}
+		if number, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(f.info.DiskID); ok && f.info.ID == 0 && membership.HasMemberAt(s.NodeInfo.Membership, number, f.info.ServerLine) {
+			return BecomeMember{number, s.NodeInfo.Membership, InitialCluster(s.NodeInfo.InitialCluster)}
 		}
-		number, listed := membership.IDAt(s.NodeInfo.Servers, f.info.Server)
+		number, listed := membership.ServerIDAtAddress(s.NodeInfo.Membership, f.info.ServerLine)
 		owner := memberWithID(servers, number)
 		if listed && owner != nil { // that member has moved: the missing id is the one listed at its new address
-			number, listed = membership.IDAt(s.NodeInfo.Servers, owner.Server)
+			number, listed = membership.ServerIDAtAddress(s.NodeInfo.Membership, owner.ServerLine)
 			listed = listed && memberWithID(servers, number) == nil
 		}
-		if listed && f.info.ID == 0 && !f.info.HasData && membership.SoleVoter(s.NodeInfo.Servers, number) {
+		if listed && f.info.ID == 0 && !f.info.HasData && membership.IsSoleVoter(s.NodeInfo.Membership, number) {
 			cause = OnlyObserverHasData // as the sole voter, it would elect itself and serve an empty tree
 		} else if listed && f.trustEmpty && owner == nil {
-			return BecomeMember{number, s.NodeInfo.Servers, ""}
+			return BecomeMember{number, s.NodeInfo.Membership, ""}
 		}
 		if leader = s.NodeInfo.Leader; leader != "" {
 			break
@@ -202,16 +202,16 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 	switch {
 	case leader == "" && leaderless == nil:
 		return nil
-	case !f.met:
-		f.met = true
+	case !f.ensembleSeen:
+		f.ensembleSeen = true
 		return MarkEnsembleSeen{}
 	case leader == "":
 		if b, ok := f.replaceMovedVoter(servers); ok && allAnswered {
 			return b
 		}
-		return Wait{For: cause, Who: leaderless}
-	case f.info.Server == "":
-		return Wait{For: OwnAddressUnknown}
+		return Wait{Cause: cause, Addresses: leaderless}
+	case f.info.ServerLine == "":
+		return Wait{Cause: OwnAddressUnknown}
 	}
 	return RequestJoin{leader}
 }
@@ -220,35 +220,35 @@ func (f *Bootstrapper) follow(servers []Answer, allAnswered bool) Step {
 // address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
 // addresses of the servers concerned, so no two take the same one, provided that every discovery address has answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
-	if !f.trustEmpty || f.info.ID != 0 || f.info.Server == "" || slices.ContainsFunc(servers, func(s Answer) bool { return s.NodeInfo.Server == "" }) {
+	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" || slices.ContainsFunc(servers, func(s Answer) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
 	}
-	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.Member })].NodeInfo.Servers
+	config := servers[slices.IndexFunc(servers, func(s Answer) bool { return s.NodeInfo.IsMember })].NodeInfo.Membership
 	missing, rank := membership.Voters(config), 0
 	if len(missing) < 2 { // a sole voter would serve its empty tree
 		return BecomeMember{}, false
 	}
 	for _, s := range servers {
-		id, taken := s.NodeInfo.ID, s.NodeInfo.Member
+		id, taken := s.NodeInfo.ID, s.NodeInfo.IsMember
 		if !taken {
-			id, taken = membership.IDAt(config, s.NodeInfo.Server)
+			id, taken = membership.ServerIDAtAddress(config, s.NodeInfo.ServerLine)
 		}
 		if taken {
 			missing = slices.DeleteFunc(missing, func(voter wire.ServerID) bool { return voter == id })
-		} else if compareNames(s.NodeInfo.Server, f.info.Server) < 0 {
+		} else if compareNames(s.NodeInfo.ServerLine, f.info.ServerLine) < 0 {
 			rank++
 		}
 	}
 	if rank >= len(missing) {
 		return BecomeMember{}, false
 	}
-	return BecomeMember{Number: missing[rank], Servers: config}, true
+	return BecomeMember{ID: missing[rank], Membership: config}, true
 }
 
 // memberWithID returns the answer of the member with an id, or nil.
 func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 	for _, s := range servers {
-		if s.NodeInfo.Member && s.NodeInfo.ID == id {
+		if s.NodeInfo.IsMember && s.NodeInfo.ID == id {
 			return s.NodeInfo
 		}
 	}
@@ -256,35 +256,35 @@ func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 }
 
 // JoinAnswered decides on the leader's answer to RequestJoin. If answer is nil, why is the error.
-func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, why string) Step {
+func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, firstError string) Step {
 	if answer != nil && answer.AssignedID != 0 {
-		return BecomeMember{Number: answer.AssignedID, Servers: answer.Servers}
+		return BecomeMember{ID: answer.AssignedID, Membership: answer.Membership}
 	}
 	if answer != nil {
-		why = answer.PendingReason
+		firstError = answer.PendingReason
 	}
-	return Wait{For: JoinPending, Who: []string{leader}, What: why}
+	return Wait{Cause: JoinPending, Addresses: []string{leader}, Detail: firstError}
 }
 
-// seed makes a server with standalone data the first member of a new ensemble, once all expected servers have answered
+// seedFromStandalone makes a server with standalone data the first member of a new ensemble, once all expected servers have answered
 // that they are in none. If another server has data too, only the operator can choose between them.
-func (f *Bootstrapper) seed(servers []Answer, listening bool) Step {
+func (f *Bootstrapper) seedFromStandalone(servers []Answer, listening bool) Step {
 	for _, s := range servers {
 		switch {
 		case s.NodeInfo.HasData, s.NodeInfo.Imported:
-			return Wait{For: PeerHasData, Who: []string{s.Address}}
+			return Wait{Cause: PeerHasData, Addresses: []string{s.Address}}
 		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
-			return Wait{For: MembersUnreachable}
+			return Wait{Cause: MembersUnreachable}
 		}
 	}
 	switch {
-	case len(servers)+1 < f.info.Size:
-		return Wait{For: WrongServerCount, Among: len(servers) + 1}
+	case len(servers)+1 < f.info.EnsembleSize:
+		return Wait{Cause: WrongServerCount, Count: len(servers) + 1}
 	case listening:
-		return Wait{For: Listening}
+		return Wait{Cause: AwaitingProbes}
 	}
-	alone := newInitialCluster([]initialMember{{f.info.DiskID, f.info.Server}})
-	return BecomeMember{1, alone.Servers(), alone}
+	alone := newInitialCluster([]initialMember{{f.info.DiskID, f.info.ServerLine}})
+	return BecomeMember{1, alone.Membership(), alone}
 }
 
 // agree runs the first phase of a bootstrap. All servers have answered, and none is a member.
@@ -292,11 +292,11 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	members, importers, sees := []initialMember(nil), []initialMember(nil), []string(nil)
 	size, restored := 0, f.info.Restore.ID != ""
 	for _, s := range append([]Answer{{NodeInfo: &f.info}}, servers...) {
-		members, sees = append(members, initialMember{s.NodeInfo.DiskID, s.NodeInfo.Server}), append(sees, s.NodeInfo.DiskID)
+		members, sees = append(members, initialMember{s.NodeInfo.DiskID, s.NodeInfo.ServerLine}), append(sees, s.NodeInfo.DiskID)
 		if s.NodeInfo.Imported {
 			importers = append(importers, members[len(members)-1])
 		}
-		size, restored = max(size, s.NodeInfo.Size), restored && s.NodeInfo.Restore.ID == f.info.Restore.ID
+		size, restored = max(size, s.NodeInfo.EnsembleSize), restored && s.NodeInfo.Restore.ID == f.info.Restore.ID
 	}
 	slices.Sort(sees)
 	f.info.SeenDisks = sees
@@ -304,26 +304,26 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	for _, s := range servers {
 		switch {
 		case s.NodeInfo.HasData:
-			return Wait{For: PeerHasData, Who: []string{s.Address}}
+			return Wait{Cause: PeerHasData, Addresses: []string{s.Address}}
 		case s.NodeInfo.ID != 0: // this peer has left an existing ensemble
-			return Wait{For: MembersUnreachable}
-		case s.NodeInfo.Size != f.info.Size && !restored:
-			return Wait{For: SizeMismatch, Who: []string{s.Address}, Among: s.NodeInfo.Size}
+			return Wait{Cause: MembersUnreachable}
+		case s.NodeInfo.EnsembleSize != f.info.EnsembleSize && !restored:
+			return Wait{Cause: SizeMismatch, Addresses: []string{s.Address}, Count: s.NodeInfo.EnsembleSize}
 		}
 	}
 	switch {
 	case size == 0:
-		return Wait{For: MembersUnreachable}
+		return Wait{Cause: MembersUnreachable}
 	case len(members) < size || len(members) > size && !restored:
-		return Wait{For: WrongServerCount, Among: len(members)}
+		return Wait{Cause: WrongServerCount, Count: len(members)}
 	}
 	for _, s := range servers {
-		if s.NodeInfo.Server == "" || !slices.Equal(s.NodeInfo.SeenDisks, sees) {
-			return Wait{For: AwaitingAgreement}
+		if s.NodeInfo.ServerLine == "" || !slices.Equal(s.NodeInfo.SeenDisks, sees) {
+			return Wait{Cause: AwaitingAgreement}
 		}
 	}
 	if listening {
-		return Wait{For: Listening}
+		return Wait{Cause: AwaitingProbes}
 	}
 	if len(importers) > 0 { // the empty servers join afterwards: as voters, they could keep the imported data from a quorum
 		members = importers
@@ -336,18 +336,18 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 func (f *Bootstrapper) promise(all InitialCluster, servers []Answer) Step {
 	if f.promised != all {
 		if f.promised != "" && !f.promised.mayBecome(all) && !f.trustEmpty {
-			return Wait{For: PromisedPeersMissing}
+			return Wait{Cause: PromisedPeersMissing}
 		}
-		f.promised, f.info.Bootstrap = all, string(all)
-		return Promise{all}
+		f.promised, f.info.InitialCluster = all, string(all)
+		return PromiseInitialCluster{all}
 	}
 	for _, s := range servers {
-		if s.NodeInfo.Bootstrap != string(all) {
-			return Wait{For: AwaitingAgreement}
+		if s.NodeInfo.InitialCluster != string(all) {
+			return Wait{Cause: AwaitingAgreement}
 		}
 	}
-	if number, initial := all.Number(f.info.DiskID); initial {
-		return BecomeMember{number, all.Servers(), all}
+	if number, initial := all.IDOf(f.info.DiskID); initial {
+		return BecomeMember{number, all.Membership(), all}
 	}
-	return Wait{For: AwaitingAgreement}
+	return Wait{Cause: AwaitingAgreement}
 }

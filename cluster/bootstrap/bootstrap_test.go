@@ -50,7 +50,7 @@ func (w *world) start(s *server) {
 		w.marks++
 		s.disk.mark = fmt.Sprint("disk", w.marks)
 	}
-	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, Size: s.size}, Promised: s.disk.promised, Met: s.disk.met})
+	s.f = New(Options{NodeInfo: peermsg.NodeInfo{ProcessID: w.rnd.Uint64(), DiskID: s.disk.mark, EnsembleSize: s.size}, PromisedCluster: s.disk.promised, SeenEnsemble: s.disk.met})
 }
 
 // wipe empties a server's disk.
@@ -66,7 +66,7 @@ func (s *server) info() *peermsg.NodeInfo {
 	}
 	c := s.f.NodeInfo()
 	if b := s.disk.begun; b != nil {
-		c.Member, c.ID, c.Servers, c.Bootstrap = true, b.Number, b.Servers, string(b.InitialCluster)
+		c.IsMember, c.ID, c.Membership, c.InitialCluster = true, b.ID, b.Membership, string(b.InitialCluster)
 	}
 	return &c
 }
@@ -76,13 +76,13 @@ func (w *world) round(s *server) Step {
 	if s.f == nil || s.disk.begun != nil {
 		return nil
 	}
-	r := Round{Server: strings.Replace(s.name, ":2888", ":2888:3888;2181", 1)}
+	r := DiscoveryRound{ServerLine: strings.Replace(s.name, ":2888", ":2888:3888;2181", 1)}
 	if w.names == nil {
 		r.DiscoveryError = "SERVFAIL"
 	}
 	for _, name := range w.names {
 		i := slices.IndexFunc(w.servers, func(o *server) bool { return o.name == name })
-		a := Answer{Address: name, Why: "silent"}
+		a := Answer{Address: name, Error: "silent"}
 		if i >= 0 {
 			a.NodeInfo = w.servers[i].info()
 		}
@@ -90,7 +90,7 @@ func (w *world) round(s *server) Step {
 	}
 	step := s.f.Step(r)
 	switch e := step.(type) {
-	case Promise:
+	case PromiseInitialCluster:
 		s.disk.promised = e.InitialCluster
 	case MarkEnsembleSeen:
 		s.disk.met = true
@@ -110,7 +110,7 @@ func (w *world) rounds(n int) {
 func (w *world) begun() (all []InitialCluster) {
 	count := map[InitialCluster]int{}
 	for _, s := range w.servers {
-		if b := s.disk.begun; b != nil && int(b.Number) <= membership.VoterCount(len(b.InitialCluster.members())) {
+		if b := s.disk.begun; b != nil && int(b.ID) <= membership.VoterCount(len(b.InitialCluster.members())) {
 			count[b.InitialCluster]++
 		}
 	}
@@ -129,11 +129,11 @@ func TestBootstrapper_AllServersAgreeOnOneCluster(t *testing.T) {
 		w := newWorld(t, uint64(n), n)
 		w.rounds(60 * n)
 		for i, s := range w.servers {
-			if s.disk.begun == nil || s.disk.begun.Number != wire.ServerID(i+1) || s.disk.begun.Servers != w.servers[0].disk.begun.Servers {
+			if s.disk.begun == nil || s.disk.begun.ID != wire.ServerID(i+1) || s.disk.begun.Membership != w.servers[0].disk.begun.Membership {
 				t.Fatalf("%d servers: %s bootstrapped with the wrong id or membership: %+v", n, s.name, s.disk.begun)
 			}
 		}
-		voters := strings.Count(w.servers[0].disk.begun.Servers, ":participant;")
+		voters := strings.Count(w.servers[0].disk.begun.Membership, ":participant;")
 		if want := min(n-1+n%2, membership.MaxVoters); voters != want {
 			t.Errorf("%d of %d servers vote, want %d", voters, n, want)
 		}
@@ -157,7 +157,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w.servers[3].size = 3 // this server still has an outdated ensemble.size
 	w.start(w.servers[3])
 	w.rounds(100)
-	if got := w.round(w.servers[0]); got.(Wait).For != SizeMismatch || got.(Wait).Among != 3 {
+	if got := w.round(w.servers[0]); got.(Wait).Cause != SizeMismatch || got.(Wait).Count != 3 {
 		t.Errorf("step = %+v, want to wait for SizeMismatch among 3", got)
 	}
 	w.servers[3].size = 4
@@ -228,10 +228,10 @@ func TestInitialCluster_SortsNamesNumerically(t *testing.T) {
 // TestBootstrapper_DepartedServerAsksToJoin: a server that has left asks to join, although the first member that answers still lists it.
 func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
-	left := MemberState{Disk: "b", Number: 2, InitialCluster: string(f), HasLeft: true}
-	stale := &peermsg.NodeInfo{ProcessID: 3, Member: true, Bootstrap: string(f), Servers: f.Servers()}
-	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 3}, false).Step(Round{Server: lineOf(2), Answers: []Answer{{Address: "zk-3:2888", NodeInfo: stale}}})
-	if wait, ok := step.(Wait); !ok || wait.For != Leaderless {
+	left := MemberState{DiskID: "b", ServerID: 2, InitialCluster: string(f), HasLeft: true}
+	stale := &peermsg.NodeInfo{ProcessID: 3, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}
+	step := left.Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3}, false).Step(DiscoveryRound{ServerLine: lineOf(2), Answers: []Answer{{Address: "zk-3:2888", NodeInfo: stale}}})
+	if wait, ok := step.(Wait); !ok || wait.Cause != Leaderless {
 		t.Errorf("step = %+v, want to wait because there is no leader", step)
 	}
 }
@@ -240,18 +240,18 @@ func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 // whose data would replace its own. Imported data have a cluster id, so the link handshake decides about them.
 func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
-	round := func(leader string) Round {
-		return Round{Server: lineOf(2), Answers: []Answer{{Address: "zk-1:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 1, Member: true, Servers: f.Servers(), Leader: leader}}}}
+	round := func(leader string) DiscoveryRound {
+		return DiscoveryRound{ServerLine: lineOf(2), Answers: []Answer{{Address: "zk-1:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 1, IsMember: true, Membership: f.Membership(), Leader: leader}}}}
 	}
 	for _, leader := range []string{"", "zk-1:2888"} {
 		for _, trustEmpty := range []bool{false, true} {
-			lone := (&MemberState{Disk: "d"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 3, HasData: true}, trustEmpty)
-			if wait, _ := lone.Step(round(leader)).(Wait); wait.For != HasOwnData {
+			lone := (&MemberState{DiskID: "d"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true}, trustEmpty)
+			if wait, _ := lone.Step(round(leader)).(Wait); wait.Cause != HasStandaloneData {
 				t.Errorf("with leader %q and trustEmpty %t: %+v", leader, trustEmpty, wait)
 			}
 		}
 	}
-	restored := (&MemberState{Disk: "d", Met: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 3, HasData: true, Imported: true}, false)
+	restored := (&MemberState{DiskID: "d", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true, Imported: true}, false)
 	if step := restored.Step(round("zk-1:2888")); step != (RequestJoin{"zk-1:2888"}) {
 		t.Errorf("with imported data: %+v", step)
 	}
@@ -260,25 +260,25 @@ func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 // TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter: an empty server does not take the place of the only voter, where it would serve an empty tree at once.
 func TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}})
-	observer := &peermsg.NodeInfo{ProcessID: 2, Member: true, Bootstrap: string(f), Servers: f.Servers()}
+	observer := &peermsg.NodeInfo{ProcessID: 2, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}
 	for _, trustEmpty := range []bool{false, true} {
-		emptied := (&MemberState{Disk: "c", Met: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 2}, trustEmpty)
-		step := emptied.Step(Round{Server: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: observer}}})
-		if wait, _ := step.(Wait); wait.For != OnlyObserverHasData {
+		emptied := (&MemberState{DiskID: "c", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, trustEmpty)
+		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: observer}}})
+		if wait, _ := step.(Wait); wait.Cause != OnlyObserverHasData {
 			t.Errorf("trustEmpty = %t: got %+v, want a wait for OnlyObserverHasData", trustEmpty, step)
 		}
 	}
 }
 
-func TestBootstrapper_TrustedServerDoesNotTakeTheIDOfAMovedMember(t *testing.T) {
+func TestBootstrapper_EmptyServerDoesNotTakeIDOfMovedMember(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	for _, moved := range []bool{false, true} {
-		member := &peermsg.NodeInfo{ProcessID: 2, Member: true, ID: 2, Servers: f.Servers()}
+		member := &peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, Membership: f.Membership()}
 		if moved {
 			member.ID = 1
 		}
-		emptied := (&MemberState{Disk: "d", Met: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 3}, true)
-		step := emptied.Step(Round{Server: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: member}}})
+		emptied := (&MemberState{DiskID: "d", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 3}, true)
+		step := emptied.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: member}}})
 		if _, takes := step.(BecomeMember); takes == moved {
 			t.Errorf("server %d answers: step = %+v, want BecomeMember: %t", member.ID, step, !moved)
 		}
@@ -288,10 +288,10 @@ func TestBootstrapper_TrustedServerDoesNotTakeTheIDOfAMovedMember(t *testing.T) 
 // TestBootstrapper_DepartedPeerPreventsBootstrap: a peer that has left proves that an ensemble exists, so an empty
 // server does not report an imminent bootstrap.
 func TestBootstrapper_DepartedPeerPreventsBootstrap(t *testing.T) {
-	left := (&MemberState{Disk: "b", Number: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, Size: 2, Server: lineOf(2)}, false).NodeInfo()
-	empty := (&MemberState{Disk: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, Size: 2}, false)
-	step := empty.Step(Round{Server: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: &left}}})
-	if wait, _ := step.(Wait); wait.For != MembersUnreachable {
+	left := (&MemberState{DiskID: "b", ServerID: 2, HasLeft: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 2, ServerLine: lineOf(2)}, false).NodeInfo()
+	empty := (&MemberState{DiskID: "c"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 1, EnsembleSize: 2}, false)
+	step := empty.Step(DiscoveryRound{ServerLine: lineOf(1), Answers: []Answer{{Address: "zk-2:2888", NodeInfo: &left}}})
+	if wait, _ := step.(Wait); wait.Cause != MembersUnreachable {
 		t.Errorf("step = %+v, want to wait because the members are unreachable", step)
 	}
 }
@@ -304,7 +304,7 @@ func TestBootstrapper_ImportingServerIsInitialVoter(t *testing.T) {
 		last := w.servers[n-1]
 		last.f.info.Imported = true
 		w.rounds(60 * n)
-		if b := last.disk.begun; b == nil || b.Number != 1 || len(w.begun()) != 1 {
+		if b := last.disk.begun; b == nil || b.ID != 1 || len(w.begun()) != 1 {
 			t.Errorf("%d servers: got %+v, want exactly one bootstrap, as server 1", n, b)
 		}
 	}
@@ -315,10 +315,10 @@ func lineOf(n wire.ServerID) string { return fmt.Sprintf("zk-%d:2888:3888;2181",
 func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
 	const config = "server.1=old1:2888:3888:participant;2181\nserver.2=old2:2888:3888:participant;2181\nserver.3=old3:2888:3888:participant;2181\n"
 	empty := func(process uint64, host string) Answer {
-		return Answer{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, Server: host + ":2888:3888;2181"}}
+		return Answer{Address: host + ":2888", NodeInfo: &peermsg.NodeInfo{ProcessID: process, ServerLine: host + ":2888:3888;2181"}}
 	}
 	a, b := empty(1, "a"), empty(2, "b")
-	survivor := Answer{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, Member: true, ID: 2, Servers: config, Server: "c:2888:3888;2181"}}
+	survivor := Answer{Address: "c:2888", NodeInfo: &peermsg.NodeInfo{ProcessID: 3, IsMember: true, ID: 2, Membership: config, ServerLine: "c:2888:3888;2181"}}
 	for name, c := range map[string]struct {
 		self, other Answer
 		trusted     bool
@@ -330,9 +330,9 @@ func TestBootstrapper_TrustedServersAtNewAddressesTakeTheLostIDs(t *testing.T) {
 		"not trusted":                       {a, b, false, 0},
 		"the other may have just taken one": {b, Answer{Address: a.Address}, true, 0},
 	} {
-		f := New(Options{NodeInfo: *c.self.NodeInfo, Met: true, TrustEmpty: c.trusted})
-		step := f.Step(Round{Server: c.self.NodeInfo.Server, Answers: []Answer{c.other, survivor}})
-		if got, _ := step.(BecomeMember); got.Number != c.want {
+		f := New(Options{NodeInfo: *c.self.NodeInfo, SeenEnsemble: true, TrustEmpty: c.trusted})
+		step := f.Step(DiscoveryRound{ServerLine: c.self.NodeInfo.ServerLine, Answers: []Answer{c.other, survivor}})
+		if got, _ := step.(BecomeMember); got.ID != c.want {
 			t.Errorf("%s: step = %+v, want id %d", name, step, c.want)
 		}
 	}
@@ -344,8 +344,8 @@ func TestMemberState_RemembersARequestToLeaveUntilItHasExpired(t *testing.T) {
 		want   MemberState
 		rejoin bool
 	}{
-		"still listed":          {Observation{Listed: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
-		"request has expired":   {Observation{Listed: true, ServedFor: LeaveExpiry}, MemberState{}, false},
+		"still listed":          {Observation{InMembership: true, ServedFor: LeaveExpiry - 1}, MemberState{Leaving: true}, false},
+		"request has expired":   {Observation{InMembership: true, ServedFor: LeaveExpiry}, MemberState{}, false},
 		"removal is not final":  {Observation{}, MemberState{Leaving: true}, false},
 		"removed as requested":  {Observation{Final: true, Leaving: true}, MemberState{Leaving: true, HasLeft: true}, false},
 		"removed after restart": {Observation{Final: true}, MemberState{Leaving: true, HasLeft: true}, true},

@@ -11,17 +11,17 @@ const RoundInterval = 250 * time.Millisecond
 
 // Host is the environment of a Bootstrapper. The server and the simulator both implement it.
 type Host interface {
-	// Store makes the MemberState durable.
-	Store()
+	// PersistState makes the MemberState durable.
+	PersistState()
 	// Join sends a join request to a leader. Until the result goes to Bootstrapper.JoinAnswered, the server answers
 	// probes with the same NodeInfo, so that the leader can verify the request.
 	Join(leader string, info peermsg.NodeInfo)
 	// Restart restarts the server with the id and the membership in its MemberState.
 	Restart(BecomeMember)
-	// Report tells operators why the server waits.
-	Report(Wait)
+	// ReportWait tells operators why the server waits.
+	ReportWait(Wait)
 	// NextRound publishes the Bootstrapper's NodeInfo, and starts the next round after a pause.
-	// Invariant: neither happens before an earlier Store is durable.
+	// Invariant: neither happens before an earlier PersistState is durable.
 	NextRound(pause time.Duration)
 }
 
@@ -31,18 +31,18 @@ func Perform(f *Bootstrapper, state *MemberState, h Host, s Step) {
 	s.perform(f, h)
 }
 
-func (Promise) perform(_ *Bootstrapper, h Host) {
-	h.Store()
+func (PromiseInitialCluster) perform(_ *Bootstrapper, h Host) {
+	h.PersistState()
 	h.NextRound(0)
 }
 
 func (MarkEnsembleSeen) perform(_ *Bootstrapper, h Host) {
-	h.Store()
+	h.PersistState()
 	h.NextRound(0)
 }
 
 func (s BecomeMember) perform(_ *Bootstrapper, h Host) {
-	h.Store()
+	h.PersistState()
 	h.Restart(s)
 }
 
@@ -53,6 +53,6 @@ func (s RequestJoin) perform(f *Bootstrapper, h Host) {
 }
 
 func (s Wait) perform(_ *Bootstrapper, h Host) {
-	h.Report(s)
+	h.ReportWait(s)
 	h.NextRound(RoundInterval)
 }

@@ -34,18 +34,18 @@ func (f InitialCluster) members() (all []initialMember) {
 	return all
 }
 
-// Number returns the id of the initial member with a disk id, or false if there is none.
-func (f InitialCluster) Number(disk string) (wire.ServerID, bool) {
+// IDOf returns the id of the initial member with a disk id, or false if there is none.
+func (f InitialCluster) IDOf(disk string) (wire.ServerID, bool) {
 	i := slices.IndexFunc(f.members(), func(s initialMember) bool { return s.disk == disk })
 	return wire.ServerID(i + 1), i >= 0 && disk != ""
 }
 
-// Servers returns the membership, as in /zookeeper/config.
-func (f InitialCluster) Servers() string {
+// Membership returns the membership, as in /zookeeper/config.
+func (f InitialCluster) Membership() string {
 	var b strings.Builder
 	members := f.members()
 	for i, s := range members {
-		b.WriteString(membership.Member{ID: wire.ServerID(i + 1), Voter: i < membership.VoterCount(len(members)), Server: s.server}.Line())
+		b.WriteString(membership.Member{ID: wire.ServerID(i + 1), Voter: i < membership.VoterCount(len(members)), ServerLine: s.server}.Line())
 	}
 	return b.String()
 }
@@ -56,7 +56,7 @@ func (f InitialCluster) mayBecome(other InitialCluster) bool {
 	members := f.members()
 	voters, missing := membership.VoterCount(len(members)), 0
 	for _, s := range members[:voters] {
-		if _, there := other.Number(s.disk); !there {
+		if _, there := other.IDOf(s.disk); !there {
 			missing++
 		}
 	}
@@ -66,8 +66,8 @@ func (f InitialCluster) mayBecome(other InitialCluster) bool {
 // compareNames compares names so that zk-10 follows zk-9.
 func compareNames(a, b string) int {
 	for a != "" && b != "" {
-		one, restA := part(a)
-		other, restB := part(b)
+		one, restA := splitRun(a)
+		other, restB := splitRun(b)
 		if isDigit(one[0]) && isDigit(other[0]) {
 			one, other = strings.TrimLeft(one, "0"), strings.TrimLeft(other, "0")
 			if c := cmp.Compare(len(one), len(other)); c != 0 {
@@ -82,8 +82,8 @@ func compareNames(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// part splits off a name's leading run of digits, or of non-digits.
-func part(name string) (first, rest string) {
+// splitRun splits off a name's leading run of digits, or of non-digits.
+func splitRun(name string) (first, rest string) {
 	digits := isDigit(name[0])
 	for i := range len(name) {
 		if isDigit(name[i]) != digits {

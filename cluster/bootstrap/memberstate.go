@@ -11,27 +11,27 @@ import (
 // MemberState is a server's persistent identity and membership. It mirrors metadata.Membership, which documents the
 // fields.
 type MemberState struct {
-	Disk                    string
-	Number                  wire.ServerID
-	Servers, InitialCluster string
-	Met, Leaving, HasLeft   bool
+	DiskID                         string
+	ServerID                       wire.ServerID
+	Config, InitialCluster         string
+	SeenEnsemble, Leaving, HasLeft bool
 }
 
 // Bootstrapper returns the Bootstrapper of a server that is not a member. info has the fields that are not persisted.
 func (p *MemberState) Bootstrapper(info peermsg.NodeInfo, trustEmpty bool) *Bootstrapper {
-	info.DiskID, info.ID = p.Disk, p.Number
-	return New(Options{NodeInfo: info, Promised: InitialCluster(p.InitialCluster), Met: p.Met || p.HasLeft, TrustEmpty: trustEmpty})
+	info.DiskID, info.ID = p.DiskID, p.ServerID
+	return New(Options{NodeInfo: info, PromisedCluster: InitialCluster(p.InitialCluster), SeenEnsemble: p.SeenEnsemble || p.HasLeft, TrustEmpty: trustEmpty})
 }
 
 // RecordStep applies a Bootstrapper's decision to the state.
 func (p *MemberState) RecordStep(s Step) {
 	switch s := s.(type) {
-	case Promise:
+	case PromiseInitialCluster:
 		p.InitialCluster = string(s.InitialCluster)
 	case MarkEnsembleSeen:
-		p.Met = true
+		p.SeenEnsemble = true
 	case BecomeMember: // a deposed leader may still list a server that has left, so that stays Leaving until LeaveExpiry
-		p.Number, p.Servers, p.InitialCluster, p.Leaving, p.HasLeft = s.Number, s.Servers, string(s.InitialCluster), p.HasLeft, false
+		p.ServerID, p.Config, p.InitialCluster, p.Leaving, p.HasLeft = s.ID, s.Membership, string(s.InitialCluster), p.HasLeft, false
 	}
 }
 
@@ -40,8 +40,8 @@ const LeaveExpiry = 2 * membership.RequestTTL
 
 // Observation is what a member sees of its own place in the ensemble.
 type Observation struct {
-	Servers string // the active configuration
-	Listed  bool   // it has this server
+	Servers      string // the active configuration
+	InMembership bool   // it has this server
 	// Final says that the server is serving, and that membership.ConfigIsFinal. A server that is catching up also sees
 	// outdated configurations.
 	Final     bool
@@ -56,8 +56,8 @@ type Observation struct {
 // Invariant: Leaving stays set while any leader may still carry out a request to leave.
 func (p *MemberState) Observe(o Observation) (rejoin bool) {
 	switch {
-	case o.Listed:
-		p.Servers, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
+	case o.InMembership:
+		p.Config, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
 	case o.Final: // Servers remains the last configuration with this server
 		p.HasLeft = p.HasLeft || p.Leaving
 		return p.Leaving && !o.Leaving

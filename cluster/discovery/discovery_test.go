@@ -15,9 +15,9 @@ const list = "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:pa
 
 // member returns the NodeInfo of a member whose process has the number of its id.
 func member(id wire.ServerID, advertised string) *peermsg.NodeInfo {
-	c := &peermsg.NodeInfo{ProcessID: uint64(id), Member: true, ID: id, Ensemble: "a", Servers: list, CallerHost: "10.0.0.9"}
+	c := &peermsg.NodeInfo{ProcessID: uint64(id), IsMember: true, ID: id, ClusterID: "a", Membership: list, CallerHost: "10.0.0.9"}
 	if advertised != "" {
-		c.Server = advertised + ":3888;2181"
+		c.ServerLine = advertised + ":3888;2181"
 	}
 	return c
 }
@@ -30,9 +30,9 @@ func changed(c *peermsg.NodeInfo, change func(*peermsg.NodeInfo)) *peermsg.NodeI
 func answer(address string, c *peermsg.NodeInfo) Probe { return Probe{Address: address, Info: c} }
 
 func TestLocate_FollowsIDsNotAddresses(t *testing.T) {
-	down := []Peer{{ID: 2, Listed: "b:1", Dialed: "b:1"}, {ID: 3, Listed: "c:1", Dialed: "c:1"}}
+	down := []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}, {ID: 3, ConfiguredAddress: "c:1", DialedAddress: "c:1"}}
 	clone := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID = 99 })
-	leftover := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID, c.Ensemble = 99, "" })
+	leftover := changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ProcessID, c.ClusterID = 99, "" })
 	for name, c := range map[string]struct {
 		peers  []Peer
 		probes []Probe
@@ -43,16 +43,16 @@ func TestLocate_FollowsIDsNotAddresses(t *testing.T) {
 		"seed is an alias":    {down, []Probe{answer("10.0.0.2:1", member(2, "b:1")), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
 		"name lags behind":    {down, []Probe{answer("10.0.0.2:1", member(2, "new:1")), {Address: "new:1"}}, "2 at 10.0.0.2:1;"},
 		"earlier release":     {down, []Probe{answer("10.0.0.2:1", member(2, "")), answer("b:1", member(2, ""))}, "2 at b:1;"},
-		"other ensemble":      {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Ensemble = "b" }))}, ""},
-		"no cluster id yet":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Ensemble = "" }))}, "2 moves to x:1;"},
-		"no id, other list":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Ensemble, c.Servers = "", "server.1=y:1:2\n" }))}, ""},
+		"other ensemble":      {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "b" }))}, ""},
+		"no cluster id yet":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = "" }))}, "2 moves to x:1;"},
+		"no id, other list":   {down, []Probe{answer("x:1", changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID, c.Membership = "", "server.1=y:1:2\n" }))}, ""},
 		"no id, and a twin":   {down, []Probe{answer("x:1", leftover), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
-		"clone of linked one": {[]Peer{{ID: 2, Listed: "b:1", Dialed: "b:1", Process: 2}}, []Probe{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
+		"clone of linked one": {[]Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1", ProcessID: 2}}, []Probe{answer("x:1", clone), answer("b:1", member(2, "b:1"))}, "2 at b:1;"},
 	} {
 		got := ""
 		for _, l := range Locate(*member(1, "a:1"), c.peers, c.probes) {
 			if l.Move != nil {
-				got += fmt.Sprintf("%d moves to %s;", l.ID, membership.QuorumAddress(l.Move.Server))
+				got += fmt.Sprintf("%d moves to %s;", l.ID, membership.QuorumAddress(l.Move.ServerLine))
 			} else {
 				got += fmt.Sprintf("%d at %s;", l.ID, l.Address)
 			}
@@ -63,15 +63,15 @@ func TestLocate_FollowsIDsNotAddresses(t *testing.T) {
 	}
 }
 
-func TestHint_NeedsTheSameClusterID(t *testing.T) {
+func TestAdvertisedAddress_NeedsTheSameClusterID(t *testing.T) {
 	for cluster, want := range map[string]string{"a": "x:1", "b": "", "": ""} {
-		if got := AdvertisedAddress(*member(1, "a:1"), *changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.Ensemble = cluster })); got != want {
+		if got := AdvertisedAddress(*member(1, "a:1"), *changed(member(2, "x:1"), func(c *peermsg.NodeInfo) { c.ClusterID = cluster })); got != want {
 			t.Errorf("AdvertisedAddress of cluster %q = %q, want %q", cluster, got, want)
 		}
 	}
 }
 
-func TestUnlisted_NeverTakesAnIPWhileANameMayAppear(t *testing.T) {
+func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 	first := answer("zk1:2888", member(1, "zk1:2888"))
 	for name, c := range map[string]struct {
 		srv    bool
@@ -86,13 +86,13 @@ func TestUnlisted_NeverTakesAnIPWhileANameMayAppear(t *testing.T) {
 		"name may be stale":      {other: Probe{Address: "zk2:2888"}, waited: DNSGrace - 1},
 		"member is gone":         {other: Probe{Address: "zk2:2888", Unresolved: true}, waited: DNSGrace, want: "10.0.0.9:2888"},
 	} {
-		if got := (Self{Process: 9, SRV: c.srv, Port: "2888"}).Unlisted([]Probe{first, c.other}, c.waited); got != c.want {
+		if got := (AddressSelector{ProcessID: 9, SRV: c.srv, Port: "2888"}).NonSeedAddress([]Probe{first, c.other}, c.waited); got != c.want {
 			t.Errorf("%s: Unlisted = %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestMember_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
+func TestMemberAddress_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 	self, other := member(1, ""), member(2, "")
 	for name, c := range map[string]struct {
 		listed        string
@@ -107,13 +107,13 @@ func TestMember_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 		"own name lags":       {"zk1:1", []Probe{answer("zk2:1", other)}, []Probe{answer("10.0.0.9:1", self)}, "zk1:1"},
 		"wildcard line":       {"0.0.0.0:1", []Probe{answer("10.0.0.1:1", self)}, []Probe{answer("0.0.0.0:1", self)}, "10.0.0.1:1"},
 	} {
-		if got := (Self{Process: 1, Port: "1"}).Member(c.listed, c.seeds, c.others); got != c.want {
+		if got := (AddressSelector{ProcessID: 1, Port: "1"}).MemberAddress(c.listed, c.seeds, c.others); got != c.want {
 			t.Errorf("%s: Member = %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestUsable_DropsOnlyTheUnreachableFamily(t *testing.T) {
+func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 	up := member(1, "")
 	for name, c := range map[string]struct {
 		probes []Probe
@@ -140,10 +140,10 @@ func TestUsable_DropsOnlyTheUnreachableFamily(t *testing.T) {
 // A restored server whose first leader failed keeps a cluster id that no other server has.
 func TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember(t *testing.T) {
 	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
-	own := peermsg.NodeInfo{ProcessID: 1, Member: true, ID: 1, Ensemble: "zookeeper-final", Servers: config}
+	own := peermsg.NodeInfo{ProcessID: 1, IsMember: true, ID: 1, ClusterID: "zookeeper-final", Membership: config}
 	for _, imported := range []bool{true, false} {
-		moved := peermsg.NodeInfo{ProcessID: 2, Member: true, ID: 2, Ensemble: "zookeeper-first", Servers: config, Server: "c:1:2;3", Imported: imported}
-		if got := Locate(own, []Peer{{ID: 2, Listed: "b:1", Dialed: "b:1"}}, []Probe{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
+		moved := peermsg.NodeInfo{ProcessID: 2, IsMember: true, ID: 2, ClusterID: "zookeeper-first", Membership: config, ServerLine: "c:1:2;3", Imported: imported}
+		if got := Locate(own, []Peer{{ID: 2, ConfiguredAddress: "b:1", DialedAddress: "b:1"}}, []Probe{{Address: "c:1", Info: &moved}}); (len(got) == 1) != imported {
 			t.Errorf("Locate = %+v for a server with only restored data = %t, want it found only then", got, imported)
 		}
 	}

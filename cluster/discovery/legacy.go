@@ -6,7 +6,7 @@ import "troupe/wire/peermsg"
 // moved. Members of such a release leave their own address out of their responses.
 func LegacyLeader(own peermsg.NodeInfo, probes []Probe) (Probe, bool) {
 	for _, p := range probes {
-		if i := p.Info; i != nil && i.Member && i.Server == "" && i.Leader == p.Address && i.Ensemble != "" && i.Ensemble == own.Ensemble {
+		if i := p.Info; i != nil && i.IsMember && i.ServerLine == "" && i.Leader == p.Address && i.ClusterID != "" && i.ClusterID == own.ClusterID {
 			return p, true
 		}
 	}

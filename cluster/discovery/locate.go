@@ -12,10 +12,10 @@ import (
 
 // Peer is another member, as this server knows it.
 type Peer struct {
-	ID      wire.ServerID
-	Listed  string // its address in the membership
-	Dialed  string // the address that its link dials
-	Process uint64 // id of the process at the other end of the link; 0 while the link is down
+	ID                wire.ServerID
+	ConfiguredAddress string // its address in the membership
+	DialedAddress     string // the address that its link dials
+	ProcessID         uint64 // id of the process at the other end of the link; 0 while the link is down
 }
 
 // Location is the address at which a member has answered.
@@ -24,7 +24,7 @@ type Location struct {
 	Address string
 	// Move is the address change to commit. It is nil unless the member advertises Address and is listed at another
 	// one.
-	Move *membership.Move
+	Move *membership.AddressChange
 }
 
 // Locate returns the locations of the peers that have answered. own is this server's NodeInfo.
@@ -36,14 +36,14 @@ type Location struct {
 func Locate(own peermsg.NodeInfo, peers []Peer, probes []Probe) (all []Location) {
 	for _, peer := range peers {
 		isPeer := func(p Probe) bool {
-			return isFellow(own, p.Info) && p.Info.ID == peer.ID && (peer.Process == 0 || p.Info.ProcessID == peer.Process)
+			return isFellowMember(own, p.Info) && p.Info.ID == peer.ID && (peer.ProcessID == 0 || p.Info.ProcessID == peer.ProcessID)
 		}
 		i := slices.IndexFunc(probes, isPeer)
 		if i < 0 {
 			continue
 		}
-		listed := slices.IndexFunc(probes, func(p Probe) bool { return p.Address == peer.Listed && isPeer(p) })
-		if first := probes[i].Info; listed >= 0 && !probes[listed].answeredBy(first.ProcessID) && (own.Ensemble == "" || first.Ensemble == "") {
+		listed := slices.IndexFunc(probes, func(p Probe) bool { return p.Address == peer.ConfiguredAddress && isPeer(p) })
+		if first := probes[i].Info; listed >= 0 && !probes[listed].answeredBy(first.ProcessID) && (own.ClusterID == "" || first.ClusterID == "") {
 			i = listed
 		}
 		info := probes[i].Info
@@ -51,37 +51,37 @@ func Locate(own peermsg.NodeInfo, peers []Peer, probes []Probe) (all []Location)
 			return slices.ContainsFunc(probes, func(p Probe) bool { return p.Address == address && p.answeredBy(info.ProcessID) })
 		}
 		l := Location{ID: peer.ID, Address: probes[i].Address}
-		switch advertised := membership.QuorumAddress(info.Server); {
+		switch advertised := membership.QuorumAddress(info.ServerLine); {
 		case answersAt(advertised):
-			if l.Address = advertised; advertised != peer.Listed {
-				l.Move = &membership.Move{ID: peer.ID, From: peer.Listed, Server: info.Server}
+			if l.Address = advertised; advertised != peer.ConfiguredAddress {
+				l.Move = &membership.AddressChange{ID: peer.ID, OldAddress: peer.ConfiguredAddress, ServerLine: info.ServerLine}
 			}
-		case answersAt(peer.Dialed):
-			l.Address = peer.Dialed
+		case answersAt(peer.DialedAddress):
+			l.Address = peer.DialedAddress
 		}
 		all = append(all, l)
 	}
 	return all
 }
 
-// isFellow reports whether a NodeInfo is that of another member of the same ensemble. A server has no cluster id until the first election
+// isFellowMember reports whether a NodeInfo is that of another member of the same ensemble. A server has no cluster id until the first election
 // after a bootstrap, a restore or a snapshot transfer. Until then, both memberships must list one of the two servers at the same address.
-func isFellow(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
+func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	switch {
-	case c == nil || !c.Member || c.ProcessID == own.ProcessID || c.ID == own.ID:
+	case c == nil || !c.IsMember || c.ProcessID == own.ProcessID || c.ID == own.ID:
 		return false
-	case own.Ensemble != "" && own.Ensemble == c.Ensemble:
+	case own.ClusterID != "" && own.ClusterID == c.ClusterID:
 		return true
-	case own.Ensemble != "" && c.Ensemble != "" && !own.Imported && !c.Imported: // the id is provisional until a write follows the import
+	case own.ClusterID != "" && c.ClusterID != "" && !own.Imported && !c.Imported: // the id is provisional until a write follows the import
 		return false
 	}
 	ids := []wire.ServerID{own.ID, c.ID}
 	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID { // both may have moved since, so any voter will do
-		ids = append(ids, membership.Voters(own.Servers)...)
+		ids = append(ids, membership.Voters(own.Membership)...)
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {
-		listed := listedAt(own.Servers, id)
-		return listed != "" && listed == listedAt(c.Servers, id)
+		listed := listedAt(own.Membership, id)
+		return listed != "" && listed == listedAt(c.Membership, id)
 	})
 }
 
@@ -99,13 +99,13 @@ func listedAt(servers string, id wire.ServerID) string {
 // members.
 func AddressesToProbe(own peermsg.NodeInfo, probes []Probe) (addresses []string) {
 	for _, p := range probes {
-		if !isFellow(own, p.Info) {
+		if !isFellowMember(own, p.Info) {
 			continue
 		}
-		if advertised := membership.QuorumAddress(p.Info.Server); advertised != "" {
+		if advertised := membership.QuorumAddress(p.Info.ServerLine); advertised != "" {
 			addresses = append(addresses, advertised)
 		}
-		addresses = append(addresses, p.Info.Peers...)
+		addresses = append(addresses, p.Info.MovedPeers...)
 	}
 	return addresses
 }
@@ -113,9 +113,9 @@ func AddressesToProbe(own peermsg.NodeInfo, probes []Probe) (addresses []string)
 // AdvertisedAddress returns the address that a caller advertises, or "" if the caller is not a member of this ensemble.
 // That address is not in any configuration, so the cluster id or the restored backup must match.
 func AdvertisedAddress(own, caller peermsg.NodeInfo) string {
-	same := own.Ensemble != "" && own.Ensemble == caller.Ensemble || own.Restore.ID != "" && own.Restore.ID == caller.Restore.ID
-	if !same || !isFellow(own, &caller) {
+	same := own.ClusterID != "" && own.ClusterID == caller.ClusterID || own.Restore.ID != "" && own.Restore.ID == caller.Restore.ID
+	if !same || !isFellowMember(own, &caller) {
 		return ""
 	}
-	return membership.QuorumAddress(caller.Server)
+	return membership.QuorumAddress(caller.ServerLine)
 }

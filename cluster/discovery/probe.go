@@ -11,7 +11,7 @@ import (
 type Probe struct {
 	Address    string            // host:port
 	Info       *peermsg.NodeInfo // nil if nobody answered
-	Why        string            // why nobody answered
+	Error      string            // why nobody answered
 	Unresolved bool              // the host name did not resolve
 }
 

@@ -18,7 +18,7 @@ const maxAwaits = 10
 
 // bootstrapState is the elector's state while no reachable voter has data, so that the ensemble may have to bootstrap.
 type bootstrapState struct {
-	served  bool                              // see StartElection.Served
+	served  bool                              // see StartElection.HasServed
 	probed  map[wire.ServerID]PeerProbeResult // latest probe of each server; cleared when it connects
 	await   uint64                            // id of the pending AwaitAbsentVoters; 0 if there is none
 	awaited int                               // periods completed since a quorum became reachable
@@ -39,8 +39,8 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 	for _, id := range e.config.AllVoters() {
 		n, up := e.peers[id]
 		o := e.probed[id]
-		switch hasData := o.HasData || n != nil && n.Last != 0; {
-		case id == e.self || hasData && begun(candidate) && !o.Older: // its data was written by the candidate's own ensemble
+		switch hasData := o.HasData || n != nil && n.LastZxid != 0; {
+		case id == e.self || hasData && begun(candidate) && !o.HasOlderData: // its data was written by the candidate's own ensemble
 		case hasData:
 			return false, out
 		case n != nil && n.State != peermsg.Observing: // an Observing voter is still loading its data, or has just stepped down
@@ -67,21 +67,21 @@ func (e *Elector) wouldIgnoreData(candidate peermsg.LogPosition) bool {
 	if !e.bootstraps(candidate) {
 		return false
 	}
-	return slices.ContainsFunc(e.config.All(), func(id wire.ServerID) bool {
+	return slices.ContainsFunc(e.config.AllServers(), func(id wire.ServerID) bool {
 		o, n := e.probed[id], e.peers[id]
-		observed := n != nil && n.Last != 0 && !e.config.IsVoter(id) // a connected voter with data wins the election anyway
-		return (o.HasData || observed) && (o.Older || !begun(candidate))
+		observed := n != nil && n.LastZxid != 0 && !e.config.IsVoter(id) // a connected voter with data wins the election anyway
+		return (o.HasData || observed) && (o.HasOlderData || !begun(candidate))
 	})
 }
 
 // bootstraps reports whether electing this candidate would start a new, empty ensemble.
 func (e *Elector) bootstraps(candidate peermsg.LogPosition) bool {
-	return candidate.Last == 0 && !(e.served && begun(e.mine.LogPosition))
+	return candidate.LastZxid == 0 && !(e.served && begun(e.mine.LogPosition))
 }
 
-// begun reports whether an empty server has entered an epoch and has not had it reset (zab.Disk.ResetEpochs), which
+// begun reports whether an empty server has entered an epoch and has not had it reset (zab.DiskState.ResetEpochs), which
 // means that no data older than its ensemble is known.
-func begun(c peermsg.LogPosition) bool { return !c.LostLog && (c.LogIntact || c.Current != 0) }
+func begun(c peermsg.LogPosition) bool { return !c.LostLog && (c.LogIntact || c.CurrentEpoch != 0) }
 
 // onProbeResult records a probe of a server that is not connected.
 func (e *Elector) onProbeResult(o PeerProbeResult) {
@@ -89,7 +89,7 @@ func (e *Elector) onProbeResult(o PeerProbeResult) {
 	if was.Listening && !o.Listening && e.reading > 0 && e.await != 0 {
 		e.reading = e.awaited + 1
 	}
-	o.HasData, o.Older = o.HasData || was.HasData, o.Older || was.Older
+	o.HasData, o.HasOlderData = o.HasData || was.HasData, o.HasOlderData || was.HasOlderData
 	e.probed[o.Peer] = o
 }
 

@@ -21,16 +21,16 @@ func empty(t *testing.T, l StartElection) (e *Elector, await uint64) {
 	if got := elected(out); got != wire.Nobody || !waits {
 		t.Fatalf("elected %d without server 3: %v", got, out)
 	}
-	return e, f.Number
+	return e, f.TimerID
 }
 
 // TestBootstrap_WaitsForAbsentVoter: two empty servers wait for the third for exactly one AwaitAbsentVoters period.
 func TestBootstrap_WaitsForAbsentVoter(t *testing.T) {
 	e, await := empty(t, StartElection{LogPosition: nothing})
-	if got := elected(e.Step(Expired{await - 1}, nil)); got != wire.Nobody {
+	if got := elected(e.Step(TimerExpired{await - 1}, nil)); got != wire.Nobody {
 		t.Fatalf("another wait is over, and %d is elected", got)
 	}
-	if got := elected(e.Step(Expired{await}, nil)); got != 2 {
+	if got := elected(e.Step(TimerExpired{await}, nil)); got != 2 {
 		t.Fatalf("elected server %d, want 2", got)
 	}
 	if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing}, nil)); got != 2 {
@@ -74,7 +74,7 @@ func TestBootstrap_WaitsForVoterWithData(t *testing.T) {
 		for _, mine := range []peermsg.LogPosition{nothing, {}} {
 			e, await := empty(t, StartElection{LogPosition: mine})
 			learn(e)
-			if got := elected(e.Step(Expired{await}, nil)); got != wire.Nobody {
+			if got := elected(e.Step(TimerExpired{await}, nil)); got != wire.Nobody {
 				t.Errorf("%s, %+v: elected server %d, want none", name, mine, got)
 			}
 		}
@@ -86,7 +86,7 @@ func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
 	e, await := empty(t, StartElection{LogPosition: nothing})
 	e.Step(PeerProbeResult{Peer: 3, Listening: true}, nil)
 	for n := 1; ; n++ {
-		out := e.Step(Expired{await}, nil)
+		out := e.Step(TimerExpired{await}, nil)
 		if elected(out) == 2 {
 			if n != maxAwaits {
 				t.Errorf("elected after %d times", n)
@@ -97,7 +97,7 @@ func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
 		if !waits {
 			t.Fatalf("neither elected nor waiting: %v", out)
 		}
-		await = f.Number
+		await = f.TimerID
 	}
 }
 
@@ -125,7 +125,7 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 			if n > c.reads && elected(e.Step(PeerProbeResult{Peer: 3}, nil)) != wire.Nobody {
 				t.Fatalf("%s: elected when its port ceases to answer", name)
 			}
-			out := e.Step(Expired{await}, nil)
+			out := e.Step(TimerExpired{await}, nil)
 			if elected(out) == 2 {
 				if n != c.want {
 					t.Errorf("%s: elected after %d times, want %d", name, n, c.want)
@@ -133,36 +133,36 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 				break
 			}
 			f, _ := find[AwaitAbsentVoters](out)
-			await = f.Number
+			await = f.TimerID
 		}
 	}
 }
 
 // TestBootstrap_DoesNotWaitAgainAfterServing: an ensemble that has begun without data elects its next leader at once.
 func TestBootstrap_DoesNotWaitAgainAfterServing(t *testing.T) {
-	served := peermsg.LogPosition{Current: 1, LogIntact: true}
+	served := peermsg.LogPosition{CurrentEpoch: 1, LogIntact: true}
 	e := New(2, three)
 	e.Step(PeerConnected{1}, nil)
-	e.Step(StartElection{Config: three, LogPosition: served, Served: true}, nil)
+	e.Step(StartElection{Config: three, LogPosition: served, HasServed: true}, nil)
 	if got := elected(e.Step(Received{1, looking(2, served)}, nil)); got != 2 {
 		t.Errorf("elected server %d, want 2", got)
 	}
 	empty(t, StartElection{LogPosition: served}) // but not after a restart of all
 }
 
-// TestBootstrap_StopsForOlderData: a server that knows of data older than its ensemble does not bootstrap, even if it
+// TestBootstrap_AbortsIfAPeerHasOlderData: a server that knows of data older than its ensemble does not bootstrap, even if it
 // has served, or is already followed by a server that does not know of that data.
-func TestBootstrap_StopsForOlderData(t *testing.T) {
+func TestBootstrap_AbortsIfAPeerHasOlderData(t *testing.T) {
 	follows := looking(2, nothing)
 	follows.State = peermsg.Following
 	for _, served := range []bool{false, true} {
-		e, _ := empty(t, StartElection{LogPosition: peermsg.LogPosition{Current: 1, LogIntact: true}})
-		for _, ev := range []Event{PeerProbeResult{Peer: 3, Listening: true, HasData: true, Older: true}, PositionChanged{nothing}} {
+		e, _ := empty(t, StartElection{LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LogIntact: true}})
+		for _, ev := range []Event{PeerProbeResult{Peer: 3, Listening: true, HasData: true, HasOlderData: true}, PositionChanged{nothing}} {
 			if got := elected(e.Step(ev, nil)); got != wire.Nobody {
 				t.Errorf("after %+v: elected server %d, want none", ev, got)
 			}
 		}
-		if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing, Served: served}, nil)); got != wire.Nobody {
+		if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing, HasServed: served}, nil)); got != wire.Nobody {
 			t.Errorf("served = %v: elected server %d, want none", served, got)
 		}
 		if got := elected(e.Step(Received{1, follows}, nil)); got != wire.Nobody {
@@ -179,7 +179,7 @@ func TestBootstrap_WithholdsVoteFromEmptyCandidate(t *testing.T) {
 		e.Step(PeerConnected{3 - self}, nil)
 		e.Step(StartElection{Config: three, LogPosition: nothing}, nil)
 		e.Step(Received{3 - self, looking(2, nothing)}, nil)
-		e.Step(PeerProbeResult{Peer: 3, Listening: true, HasData: true, Older: true}, nil)
+		e.Step(PeerProbeResult{Peer: 3, Listening: true, HasData: true, HasOlderData: true}, nil)
 		if vote := e.State().Leader; vote != wire.Nobody {
 			t.Errorf("server %d votes for %d", self, vote)
 		}

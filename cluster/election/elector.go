@@ -26,70 +26,70 @@ type (
 	PeerDisconnected struct{ Peer wire.ServerID }
 	// Received is a notification from another server.
 	Received struct {
-		From wire.ServerID
-		What *peermsg.Notification
+		From         wire.ServerID
+		Notification *peermsg.Notification
 	}
 	// StartElection enters the Looking state, with this server's log position and the membership according to its log.
 	//
 	// An Ineligible server must not become leader. UnverifiedImport means that the tree comes from a backup or another
 	// implementation; the server then defers to any reachable candidate that has all its records and has served
-	// clients. Served means that this process has already served clients under some leader.
+	// clients. HasServed means that this process has already served clients under some leader.
 	StartElection struct {
-		LogPosition                          peermsg.LogPosition
-		Config                               quorum.Config
-		Ineligible, UnverifiedImport, Served bool
+		LogPosition                             peermsg.LogPosition
+		Config                                  quorum.Config
+		Ineligible, UnverifiedImport, HasServed bool
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
-	// data, and Older that the data predates this server's ensemble. HasData and Older stay set until the peer
+	// data, and HasOlderData that the data predates this server's ensemble. HasData and HasOlderData stay set until the peer
 	// connects.
 	PeerProbeResult struct {
-		Peer                      wire.ServerID
-		Listening, HasData, Older bool
+		Peer                             wire.ServerID
+		Listening, HasData, HasOlderData bool
 	}
-	// Configured says that another membership is in effect while this server follows or leads.
-	Configured struct{ Config quorum.Config }
+	// ConfigChanged says that another membership is in effect while this server follows or leads.
+	ConfigChanged struct{ Config quorum.Config }
 	// PositionChanged updates this server's log position while it follows or leads.
 	PositionChanged struct{ LogPosition peermsg.LogPosition }
 	// SteppedDown says that this server has stopped leading but has not started an election yet, so that no peer tries
 	// to follow it.
 	SteppedDown struct{}
-	// Expired says that the timer of a Wait or AwaitAbsentVoters has fired.
-	Expired struct{ Wait uint64 }
+	// TimerExpired says that the timer of a StartFinalizeTimer or AwaitAbsentVoters has fired.
+	TimerExpired struct{ TimerID uint64 }
 )
 
 type (
 	// Send sends a notification to another server.
 	Send struct {
-		To   wire.ServerID
-		What *peermsg.Notification
+		To           wire.ServerID
+		Notification *peermsg.Notification
 	}
 	// Elected ends an election: this server leads if it is Leader, and otherwise joins Leader.
 	Elected struct{ Leader wire.ServerID }
-	// LeaderLost says that this server must start a new election: its chosen leader By has stopped leading, or will not
-	// lead after all. If By is this server, a quorum follows another leader.
-	LeaderLost struct{ By wire.ServerID }
-	// Wait asks for an Expired with the same number after FinalizeWait.
-	Wait struct{ Number uint64 }
-	// AwaitAbsentVoters asks for an Expired with the same number after one period of waiting for absent voters, before
+	// LeaderLost says that this server must start a new election: its chosen leader ReportedBy has stopped leading, or will not
+	// lead after all. If ReportedBy is this server, a quorum follows another leader.
+	LeaderLost struct{ ReportedBy wire.ServerID }
+	// StartFinalizeTimer asks for a TimerExpired with the same number after FinalizeWait.
+	StartFinalizeTimer struct{ TimerID uint64 }
+	// AwaitAbsentVoters asks for a TimerExpired with the same number after one period of waiting for absent voters, before
 	// an empty quorum bootstraps without them: see maxAwaits.
-	AwaitAbsentVoters struct{ Number uint64 }
+	AwaitAbsentVoters struct{ TimerID uint64 }
 )
 
-func (PeerConnected) event()      {}
-func (PeerDisconnected) event()   {}
-func (Received) event()           {}
-func (StartElection) event()      {}
-func (PositionChanged) event()    {}
-func (Configured) event()         {}
-func (SteppedDown) event()        {}
-func (Expired) event()            {}
-func (PeerProbeResult) event()    {}
-func (Send) effect()              {}
-func (Elected) effect()           {}
-func (LeaderLost) effect()        {}
-func (Wait) effect()              {}
-func (AwaitAbsentVoters) effect() {}
+func (PeerConnected) event()       {}
+func (PeerDisconnected) event()    {}
+func (Received) event()            {}
+func (StartElection) event()       {}
+func (PositionChanged) event()     {}
+func (ConfigChanged) event()       {}
+func (SteppedDown) event()         {}
+func (TimerExpired) event()        {}
+func (PeerProbeResult) event()     {}
+func (Send) effect()               {}
+func (Elected) effect()            {}
+func (LeaderLost) effect()         {}
+func (StartFinalizeTimer) effect() {}
+func (AwaitAbsentVoters) effect()  {}
 
 // Elector is one server's part in elections.
 type Elector struct {
@@ -138,15 +138,15 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		what := e.mine
 		out = append(out, Send{ev.Peer, &what})
 	case PeerDisconnected:
-		if n := e.peers[ev.Peer]; n != nil && n.Last != 0 {
+		if n := e.peers[ev.Peer]; n != nil && n.LastZxid != 0 {
 			e.probed[ev.Peer] = PeerProbeResult{Peer: ev.Peer, HasData: true}
 		}
 		delete(e.peers, ev.Peer)
 		e.order = without(e.order, ev.Peer)
 	case Received:
 		if last, up := e.peers[ev.From]; up {
-			e.peers[ev.From] = ev.What
-			if e.mine.State != peermsg.Looking && e.mine.Leader == ev.From && resigned(ev.From, last, ev.What) {
+			e.peers[ev.From] = ev.Notification
+			if e.mine.State != peermsg.Looking && e.mine.Leader == ev.From && resigned(ev.From, last, ev.Notification) {
 				out = append(out, LeaderLost{ev.From})
 			}
 			if e.mine.State == peermsg.Leading && e.outvoted() {
@@ -157,18 +157,18 @@ func (e *Elector) Step(ev Event, out []Effect) []Effect {
 		e.configure(ev.Config)
 		e.mine.LogPosition = ev.LogPosition
 		e.mine.State, e.mine.Leader, e.ineligible, e.unverified = peermsg.Looking, wire.Nobody, ev.Ineligible, ev.UnverifiedImport
-		e.asked, e.waited, e.served = false, false, ev.Served
+		e.asked, e.waited, e.served = false, false, ev.HasServed
 	case PeerProbeResult:
 		e.onProbeResult(ev)
 	case PositionChanged:
 		e.mine.LogPosition = ev.LogPosition
-	case Configured:
+	case ConfigChanged:
 		e.configure(ev.Config)
 	case SteppedDown:
 		e.mine.State, e.mine.Leader = peermsg.Observing, wire.Nobody
-	case Expired:
-		e.waited = e.waited || e.asked && ev.Wait == e.wait
-		e.onAwaited(ev.Wait)
+	case TimerExpired:
+		e.waited = e.waited || e.asked && ev.TimerID == e.wait
+		e.onAwaited(ev.TimerID)
 	}
 	if !e.reachesQuorum() {
 		e.await, e.awaited, e.reading = 0, 0, 0
@@ -229,7 +229,7 @@ func (e *Elector) vote(out []Effect) (wire.ServerID, []Effect) {
 			e.asked = true
 			e.waits++
 			e.wait = e.waits
-			out = append(out, Wait{e.wait})
+			out = append(out, StartFinalizeTimer{e.wait})
 		}
 		return wire.Nobody, out
 	}
@@ -273,7 +273,7 @@ func (e *Elector) outvoted() bool {
 			with[id] = true
 		}
 	}
-	return leader != wire.Nobody && e.quorum.Won(with)
+	return leader != wire.Nobody && e.quorum.IsQuorum(with)
 }
 
 func (e *Elector) reachesQuorum() bool {
@@ -281,7 +281,7 @@ func (e *Elector) reachesQuorum() bool {
 	for id := range e.peers {
 		reached[id] = true
 	}
-	return e.quorum.Won(reached)
+	return e.quorum.IsQuorum(reached)
 }
 
 // reachesVerified reports whether there is a candidate whose tree has been served to clients, which should win over
@@ -290,7 +290,7 @@ func (e *Elector) reachesQuorum() bool {
 // neither looking nor following this server, since it may be waiting for an operator.
 func (e *Elector) reachesVerified() bool {
 	for _, n := range e.peers {
-		if n == nil || !n.Electable || !n.LogIntact || n.Last == 0 || quorum.Compare(n.LogPosition, e.mine.LogPosition) < 0 {
+		if n == nil || !n.Electable || !n.LogIntact || n.LastZxid == 0 || quorum.ComparePositions(n.LogPosition, e.mine.LogPosition) < 0 {
 			continue
 		}
 		if n.State == peermsg.Looking || n.State == peermsg.Following && n.Leader == e.self {
@@ -332,7 +332,7 @@ func better(a peermsg.LogPosition, aID wire.ServerID, b peermsg.LogPosition, bID
 	if a.LostLog != b.LostLog {
 		return b.LostLog
 	}
-	return cmp.Or(quorum.Compare(a, b), cmp.Compare(aID, bID)) > 0
+	return cmp.Or(quorum.ComparePositions(a, b), cmp.Compare(aID, bID)) > 0
 }
 
 // votesAlike reports whether a peer votes for this server's candidate.
@@ -367,9 +367,9 @@ func (e *Elector) agreed() bool {
 		return false
 	}
 	if quorum.MayBootstrap(len(known) == len(e.config.AllVoters()), known...) {
-		return e.quorum.Won(all)
+		return e.quorum.IsQuorum(all)
 	}
-	return e.quorum.Won(intact)
+	return e.quorum.IsQuorum(intact)
 }
 
 // unanimous reports whether all reachable voters vote as this server does.

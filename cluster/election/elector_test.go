@@ -11,7 +11,7 @@ import (
 var three = quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 
 func has(e wire.Epoch, counter uint32) peermsg.LogPosition {
-	return peermsg.LogPosition{Current: e, Last: wire.MakeZxid(e, counter), LogIntact: true}
+	return peermsg.LogPosition{CurrentEpoch: e, LastZxid: wire.MakeZxid(e, counter), LogIntact: true}
 }
 
 // candidate is server 2 of three. It reaches the others, and runs an election.
@@ -97,24 +97,24 @@ func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
 		t.Fatal("it does not lead")
 	}
 	said, ok := find[Send](e.Step(SteppedDown{}, nil))
-	if !ok || said.What.State == peermsg.Leading {
-		t.Fatalf("the server announces %+v, want a state other than Leading", said.What)
+	if !ok || said.Notification.State == peermsg.Leading {
+		t.Fatalf("the server announces %+v, want a state other than Leading", said.Notification)
 	}
 	other := New(3, three)
 	other.Step(PeerConnected{2}, nil)
 	other.Step(PeerConnected{1}, nil)
 	other.Step(StartElection{Config: three, LogPosition: has(1, 4)}, nil)
-	if l := elected(other.Step(Received{2, said.What}, nil)); l != wire.Nobody || other.State().Leader != 3 {
+	if l := elected(other.Step(Received{2, said.Notification}, nil)); l != wire.Nobody || other.State().Leader != 3 {
 		t.Fatalf("another joins %d, and votes for %d", l, other.State().Leader)
 	}
 }
 
-func TestElector_VotesForTheBest(t *testing.T) {
+func TestElector_VotesForTheMostRecentLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		theirs peermsg.LogPosition
 		vote   wire.ServerID
 	}{"higher id": {has(1, 5), 3}, "more records": {has(1, 6), 3}, "fewer records": {has(1, 4), 2}, "a later epoch": {has(2, 0), 3},
-		"cannot vouch": {peermsg.LogPosition{Current: 9, LostLog: true}, 2}} {
+		"cannot vouch": {peermsg.LogPosition{CurrentEpoch: 9, LostLog: true}, 2}} {
 		t.Run(name, func(t *testing.T) {
 			e := candidate(has(1, 5))
 			e.Step(Received{3, looking(wire.Nobody, c.theirs)}, nil)
@@ -128,22 +128,22 @@ func TestElector_VotesForTheBest(t *testing.T) {
 func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 	e := candidate(has(1, 5))
 	out := e.Step(Received{3, looking(3, has(1, 5))}, nil)
-	wait, waits := find[Wait](out)
+	wait, waits := find[StartFinalizeTimer](out)
 	if elected(out) != wire.Nobody || !waits {
 		t.Fatalf("server 1 has not voted: %v", out)
 	}
 	if out = e.Step(Received{1, looking(3, has(1, 5))}, nil); elected(out) != 3 {
 		t.Fatalf("all have voted: %v", out)
 	}
-	if out = e.Step(Expired{wait.Number}, nil); len(out) != 0 {
+	if out = e.Step(TimerExpired{wait.TimerID}, nil); len(out) != 0 {
 		t.Fatalf("the election was decided a second time: %v", out)
 	}
 }
 
 func TestElector_WaitsForRemainingVotes(t *testing.T) {
 	e := candidate(has(1, 5))
-	wait, _ := find[Wait](e.Step(Received{3, looking(3, has(1, 5))}, nil))
-	if out := e.Step(Expired{wait.Number}, nil); elected(out) != 3 {
+	wait, _ := find[StartFinalizeTimer](e.Step(Received{3, looking(3, has(1, 5))}, nil))
+	if out := e.Step(TimerExpired{wait.TimerID}, nil); elected(out) != 3 {
 		t.Fatalf("effects = %v, want server 3 elected", out)
 	}
 }
@@ -186,7 +186,7 @@ func TestElector_ReportsCandidateThatDoesNotLead(t *testing.T) {
 		t.Fatalf("it may still lead, since it only has not decided yet: %v", out)
 	}
 	out := e.Step(Received{3, looking(1, has(1, 5))}, nil)
-	if f, ok := find[LeaderLost](out); !ok || f.By != 3 {
+	if f, ok := find[LeaderLost](out); !ok || f.ReportedBy != 3 {
 		t.Fatalf("effects = %v, want LeaderLost by server 3", out)
 	}
 }
@@ -202,7 +202,7 @@ func TestElector_ReportsLeaderThatStepsDown(t *testing.T) {
 	if out := e.Step(Received{3, leads}, nil); len(out) != 0 {
 		t.Fatalf("it still leads: %v", out)
 	}
-	if f, ok := find[LeaderLost](e.Step(Received{3, looking(3, has(1, 5))}, nil)); !ok || f.By != 3 {
+	if f, ok := find[LeaderLost](e.Step(Received{3, looking(3, has(1, 5))}, nil)); !ok || f.ReportedBy != 3 {
 		t.Fatal("it follows on")
 	}
 }
@@ -223,16 +223,16 @@ func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 			t.Fatalf("no quorum is with another: %v", out)
 		}
 	}
-	if f, ok := find[LeaderLost](tells(1, 3, peermsg.Following)); !ok || f.By != 2 {
+	if f, ok := find[LeaderLost](tells(1, 3, peermsg.Following)); !ok || f.ReportedBy != 2 {
 		t.Fatal("it does not notice that a quorum follows another")
 	}
 }
 
 func TestElector_LostLogsDoNotFormAQuorum(t *testing.T) {
 	lostLog := peermsg.LogPosition{LostLog: true}
-	begun := peermsg.LogPosition{Current: 1, LostLog: true}
-	imported := peermsg.LogPosition{Last: 5}
-	empty := peermsg.LogPosition{Current: 3, LogIntact: true}
+	begun := peermsg.LogPosition{CurrentEpoch: 1, LostLog: true}
+	imported := peermsg.LogPosition{LastZxid: 5}
+	empty := peermsg.LogPosition{CurrentEpoch: 3, LogIntact: true}
 	for name, c := range map[string]struct {
 		mine, first, third peermsg.LogPosition
 		leader             wire.ServerID

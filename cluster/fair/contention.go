@@ -19,10 +19,10 @@ const (
 	usageHalfLife = time.Second
 )
 
-// Contention detects whether work has to be scheduled: when several clients are active, or when a light connection is
+// ContentionDetector detects whether work has to be scheduled: when several clients are active, or when a light connection is
 // active beside a heavy one. Applications that share an address, and do not authenticate, differ only in the second way.
 // The zero value is ready for use.
-type Contention struct {
+type ContentionDetector struct {
 	last      Client
 	lastUntil time.Duration // last is active until then
 	until     time.Duration // there is contention until then
@@ -31,7 +31,7 @@ type Contention struct {
 }
 
 // ObserveClient records that a client is active.
-func (c *Contention) ObserveClient(client Client, now time.Duration) {
+func (c *ContentionDetector) ObserveClient(client Client, now time.Duration) {
 	if client != c.last {
 		c.last, c.until = client, max(c.until, c.lastUntil)
 	}
@@ -39,7 +39,7 @@ func (c *Contention) ObserveClient(client Client, now time.Duration) {
 }
 
 // Observe records a request of a client on a connection, and adds its cost to the connection's usage.
-func (c *Contention) Observe(client Client, conn *Usage, cost float64, now time.Duration) {
+func (c *ContentionDetector) Observe(client Client, conn *Usage, cost float64, now time.Duration) {
 	c.ObserveClient(client, now)
 	conn.cost = conn.at(now) + cost
 	switch used, heavy := conn.cost, c.heavy.at(now); {
@@ -53,7 +53,7 @@ func (c *Contention) Observe(client Client, conn *Usage, cost float64, now time.
 }
 
 // Contended reports whether work has to be scheduled.
-func (c *Contention) Contended(now time.Duration) bool { return now < c.until }
+func (c *ContentionDetector) Contended(now time.Duration) bool { return now < c.until }
 
 // Usage is the cost that a connection has recently used. The zero value is ready for use.
 type Usage struct {

@@ -17,7 +17,7 @@ func TestContention_ArisesBetweenUnequalConnectionsOfOneClient(t *testing.T) {
 		{"unequal but light", []float64{0.5, 0.01}, false},
 		{"light beside heavy", []float64{100, 100, 1}, true},
 	} {
-		var contention Contention
+		var contention ContentionDetector
 		conns, now := make([]Usage, len(c.costs)), time.Duration(0)
 		for ; now < 5*time.Second; now += time.Millisecond {
 			for i, cost := range c.costs {

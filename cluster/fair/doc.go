@@ -2,9 +2,9 @@
 // admission drives it for a server's connections, and the leader drives it for the writes of the whole ensemble.
 //
 //	Policy          which client a connection belongs to, and that client's weight and rate limit
-//	Contention      whether anything has to be scheduled
+//	ContentionDetector      whether anything has to be scheduled
 //	Queue           a weighted fair queue in front of a limited resource
-//	Bucket          a token bucket, for rate limits
+//	TokenBucket          a token bucket, for rate limits
 //	WriteScheduler  the leader's Queue, with a window that adapts to the commit latency
 //
 // Work is measured in cost units: one for each operation, and one for each UnitBytes of request or reply.

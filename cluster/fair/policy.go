@@ -18,8 +18,8 @@ func (c Client) String() string {
 	return c.Scheme + ":" + c.Name
 }
 
-// Everyone is the key of the rule for clients that no other rule matches.
-const Everyone = "*"
+// DefaultRuleKey is the key of the rule for clients that no other rule matches.
+const DefaultRuleKey = "*"
 
 // Policy is the operator's configuration. The zero value gives all clients equal weights and no rate limits. A Policy
 // is immutable once it is in use.
@@ -30,7 +30,7 @@ type Policy struct {
 }
 
 // Rules assign numbers to clients. A key is a user with or without scheme, the common name of a certificate, an IP
-// address or CIDR range in canonical form, or Everyone.
+// address or CIDR range in canonical form, or DefaultRuleKey.
 type Rules map[string]int
 
 // ClientOf returns the client that a connection with these identities belongs to.
@@ -82,7 +82,7 @@ func (r Rules) of(c Client) int {
 	if n, ok := find(c); ok {
 		return n
 	}
-	return r[Everyone]
+	return r[DefaultRuleKey]
 }
 
 func (r Rules) user(c Client) (int, bool) {
@@ -90,7 +90,7 @@ func (r Rules) user(c Client) (int, bool) {
 		return 0, false
 	}
 	for _, key := range [...]string{c.String(), c.Name, commonName(c)} {
-		if n, ok := r[key]; ok && key != Everyone && !isAddress(key) { // a user can't borrow a rule by its choice of name
+		if n, ok := r[key]; ok && key != DefaultRuleKey && !isAddress(key) { // a user can't borrow a rule by its choice of name
 			return n, true
 		}
 	}

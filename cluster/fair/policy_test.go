@@ -8,7 +8,7 @@ import (
 )
 
 func TestPolicy_ClientIsAnAuthenticatedUserOrElseTheAddress(t *testing.T) {
-	p := &Policy{Limits: Rules{"bob": 5, Everyone: 9, "10.0.0.9": 0}}
+	p := &Policy{Limits: Rules{"bob": 5, DefaultRuleKey: 9, "10.0.0.9": 0}}
 	for _, c := range []struct {
 		ids  []wire.ID
 		want string
@@ -28,7 +28,7 @@ func TestPolicy_ClientIsAnAuthenticatedUserOrElseTheAddress(t *testing.T) {
 }
 
 func TestPolicy_MostSpecificRuleApplies(t *testing.T) {
-	p := &Policy{Limits: Rules{Everyone: 1, "10.0.0.0/8": 2, "10.1.0.0/16": 3, "10.1.0.1": 0, "::1": 4, "app": 5, "sasl:app": 6, "a,b": 7}}
+	p := &Policy{Limits: Rules{DefaultRuleKey: 1, "10.0.0.0/8": 2, "10.1.0.0/16": 3, "10.1.0.1": 0, "::1": 4, "app": 5, "sasl:app": 6, "a,b": 7}}
 	for c, want := range map[Client]int{
 		{"ip", "192.0.2.1"}: 1, {"ip", "10.2.0.1"}: 2, {"ip", "10.1.0.2"}: 3, {"ip", "10.1.0.1"}: 0, {"ip", "0:0:0:0:0:0:0:1"}: 4,
 		{"x509", "O=Acme,CN=app"}: 5, {"sasl", "app"}: 6, {"x509", `CN=a\,b,O=c`}: 7, {"sasl", "other"}: 1,
@@ -40,7 +40,7 @@ func TestPolicy_MostSpecificRuleApplies(t *testing.T) {
 }
 
 func TestBucket_HoldsTheRateAfterAnIdleHour(t *testing.T) {
-	var b Bucket
+	var b TokenBucket
 	b.SetRate(1000, 0)
 	spent := 0
 	for now := time.Hour; now < time.Hour+10*time.Second; now += b.Delay(now) {
@@ -57,7 +57,7 @@ func TestBucket_HoldsTheRateAfterAnIdleHour(t *testing.T) {
 }
 
 func TestContention_NeedsTwoActiveClients(t *testing.T) {
-	var c Contention
+	var c ContentionDetector
 	a, b := Client{"ip", "a"}, Client{"ip", "b"}
 	for _, step := range []struct {
 		client Client

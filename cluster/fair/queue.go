@@ -61,8 +61,8 @@ type Flow[T any] struct {
 // served when the request is due, as in weighted fair queuing.
 type Turn float64
 
-// Held returns the cost that the flow has been granted and has not released.
-func (f *Flow[T]) Held() int { return f.held }
+// InFlight returns the cost that the flow has been granted and has not released.
+func (f *Flow[T]) InFlight() int { return f.held }
 
 // Idle reports whether the flow neither holds nor waits, so that it may be discarded.
 func (f *Flow[T]) Idle() bool { return !f.active }
@@ -75,8 +75,8 @@ func NewQueue[T any](o Options) *Queue[T] {
 	return &Queue[T]{o: o, backlog: backlog[T]{discipline: o.Discipline}}
 }
 
-// Held returns the cost that all flows hold.
-func (q *Queue[T]) Held() int { return q.held }
+// InFlight returns the cost that all flows hold.
+func (q *Queue[T]) InFlight() int { return q.held }
 
 // Backlogged reports whether any request waits.
 func (q *Queue[T]) Backlogged() bool { return len(q.backlog.flows) > 0 }

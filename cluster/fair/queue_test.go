@@ -81,7 +81,7 @@ func TestQueue_LightClientPassesAFullQueue(t *testing.T) {
 	}
 }
 
-func TestQueue_IdleClientSavesUpOnlyTheBurst(t *testing.T) {
+func TestQueue_IdleClientAccumulatesAtMostTheBurst(t *testing.T) {
 	q := NewQueue[*app](Options{Limit: 10, Burst: 100})
 	busy, idle := &app{connections: 1, cost: 10, weight: 1}, &app{connections: 50, cost: 10, weight: 1}
 	for range 100_000 {
@@ -140,8 +140,8 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 			for r, ok := q.Next(); ok; r, ok = q.Next() {
 				admit(r)
 			}
-			if q.Held() != held || q.Backlogged() && held < limit {
-				t.Fatalf("seed %d: Held() = %d, want %d; backlogged: %v", seed, q.Held(), held, q.Backlogged())
+			if q.InFlight() != held || q.Backlogged() && held < limit {
+				t.Fatalf("seed %d: Held() = %d, want %d; backlogged: %v", seed, q.InFlight(), held, q.Backlogged())
 			}
 		}
 		if asked != admitted || q.active != 0 || q.weights != 0 {

@@ -16,8 +16,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Local describes the server that checks a Hello.
-type Local struct {
+// LocalState describes the server that checks a Hello.
+type LocalState struct {
 	// Hello is its own. Stored.Ensemble must be set even if its log is empty.
 	Hello peermsg.Hello
 	// RetiredClusters are the ids of the ensembles whose data a restore has replaced on it.
@@ -38,14 +38,14 @@ const (
 )
 
 // CheckData compares the data of two servers. Unless it accepts the peer, the error says why.
-func CheckData(own Local, peer peermsg.Hello) (Verdict, error) {
-	if err := restore.Check(own.Hello, peer, own.RetiredClusters); err != nil {
+func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
+	if err := restore.CheckCompatible(own.Hello, peer, own.RetiredClusters); err != nil {
 		return RestoreConflict, err
 	}
-	if peer.Stored.Last != 0 && node.HaveUnrelatedData(own.Hello.Ensemble, peer, own.MayInclude) {
+	if peer.StoredData.LastZxid != 0 && node.HaveUnrelatedData(own.Hello.ClusterID, peer, own.MayInclude) {
 		return UnrelatedData, fmt.Errorf("server %d has data of another ensemble", peer.Server)
 	}
-	if err := CheckClusterID(own.Hello.Ensemble, peer); err != nil {
+	if err := CheckClusterID(own.Hello.ClusterID, peer); err != nil {
 		return OtherCluster, err
 	}
 	return Accepted, nil
@@ -53,7 +53,7 @@ func CheckData(own Local, peer peermsg.Hello) (Verdict, error) {
 
 // CheckClusterID rejects a server whose cluster id does not fit own. The error names the remedy.
 func CheckClusterID(own string, peer peermsg.Hello) error {
-	theirs := peer.Ensemble
+	theirs := peer.ClusterID
 	switch {
 	case node.SameCluster(own, theirs):
 		return nil
@@ -88,7 +88,7 @@ func CheckQuorumRule(own, peer peermsg.Hello) error {
 		return err
 	}
 	theirs, err := quorumRule(peer)
-	if err != nil || quorum.Intersect(mine, theirs) {
+	if err != nil || quorum.QuorumsIntersect(mine, theirs) {
 		return err
 	}
 	return fmt.Errorf("server %d and server %d count votes differently, and could elect two leaders: server %[1]d has %[3]s, server %[2]d has %[4]s; "+
@@ -115,7 +115,7 @@ func quorumRule(h peermsg.Hello) (c quorum.Config, err error) {
 
 // DescribeGroups returns the groups and weights of a configuration in one line.
 func DescribeGroups(c quorum.Config) string {
-	if !c.Groups.Any() {
+	if !c.Groups.IsHierarchical() {
 		return "no groups"
 	}
 	return strings.Join(strings.Fields(c.Groups.String(c.Voters)), " ")

@@ -8,11 +8,11 @@ import (
 	"troupe/wire/peermsg"
 )
 
-func TestCheckData_NamesWhatKeepsTwoServersApart(t *testing.T) {
+func TestCheckData_ExplainsWhyTwoServersMustNotLink(t *testing.T) {
 	live := func(cluster string) peermsg.Hello {
-		return peermsg.Hello{Ensemble: cluster, Leaderless: true, Stored: peermsg.DataSummary{Ensemble: cluster, Last: 7}}
+		return peermsg.Hello{ClusterID: cluster, Leaderless: true, StoredData: peermsg.DataSummary{ClusterID: cluster, LastZxid: 7}}
 	}
-	own := Local{Hello: live("a"), MayInclude: func(wire.Zxid) bool { return false }}
+	own := LocalState{Hello: live("a"), MayInclude: func(wire.Zxid) bool { return false }}
 	for name, c := range map[string]struct {
 		peer peermsg.Hello
 		want Verdict
@@ -21,8 +21,8 @@ func TestCheckData_NamesWhatKeepsTwoServersApart(t *testing.T) {
 		"empty":                   {peermsg.Hello{}, Accepted},
 		"other cluster":           {live("b"), UnrelatedData},
 		"standalone data":         {live(""), UnrelatedData},
-		"other cluster, lost log": {peermsg.Hello{Ensemble: "b"}, OtherCluster},
-		"restored":                {peermsg.Hello{Ensemble: node.ImportedID, Restore: peermsg.RestorePoint{ID: "x"}}, RestoreConflict},
+		"other cluster, lost log": {peermsg.Hello{ClusterID: "b"}, OtherCluster},
+		"restored":                {peermsg.Hello{ClusterID: node.ImportedID, Restore: peermsg.RestorePoint{ID: "x"}}, RestoreConflict},
 	} {
 		if got, err := CheckData(own, c.peer); got != c.want || (err == nil) != (got == Accepted) {
 			t.Errorf("%s: CheckData = %d, %v; want %d", name, got, err, c.want)

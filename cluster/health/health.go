@@ -46,9 +46,9 @@ const (
 
 // Release describes the binary and the upgrade policy of a server.
 type Release struct {
-	Version           string `json:"version,omitempty"`             // "" if the server has not announced it
-	MaxClusterVersion uint8  `json:"max_cluster_version,omitempty"` // 0 if the server was never reached
-	Hold              bool   `json:"holds_cluster_version"`
+	Version             string `json:"version,omitempty"`             // "" if the server has not announced it
+	MaxClusterVersion   uint8  `json:"max_cluster_version,omitempty"` // 0 if the server was never reached
+	HoldsClusterVersion bool   `json:"holds_cluster_version"`
 }
 
 // Member is one server of the ensemble.
@@ -93,16 +93,16 @@ type Report struct {
 
 // View is what one server knows.
 type View struct {
-	Self   wire.ServerID
-	Leader wire.ServerID // wire.Nobody unless this server serves clients under a leader
-	Why    string        // why there is no leader
+	Self             wire.ServerID
+	Leader           wire.ServerID // wire.Nobody unless this server serves clients under a leader
+	LeaderlessReason string        // why there is no leader
 	// Members have their identity, vote and release filled in.
 	Members []Member
 	Quorum  quorum.Quorum
-	// Progress is the leader's last report on its learners. Reported is false if there is none.
-	Progress  []peermsg.LearnerProgress
-	Reported  bool
-	ReportAge time.Duration
+	// Progress is the leader's last report on its learners. HasProgressReport is false if there is none.
+	Progress          []peermsg.LearnerProgress
+	HasProgressReport bool
+	ReportAge         time.Duration
 	// WantVoters is the number of voters that an ensemble with automatic membership should have, otherwise 0.
 	WantVoters     int
 	ClusterVersion uint8
@@ -112,14 +112,14 @@ type View struct {
 func Assess(v View) Report {
 	r := Report{Problems: []string{}, Warnings: []string{}, LeaderID: v.Leader, ReportedBy: v.Self, ClusterVersion: v.ClusterVersion,
 		Members: append([]Member{}, v.Members...)}
-	if v.Reported && v.Leader != v.Self && v.Leader != wire.Nobody {
+	if v.HasProgressReport && v.Leader != v.Self && v.Leader != wire.Nobody {
 		r.ReportAgeMillis = v.ReportAge.Milliseconds()
 	}
 	healthy := make(map[wire.ServerID]bool)
 	for i := range r.Members {
 		m := &r.Members[i]
 		v.observe(m)
-		r.ClusterVersionHeld = r.ClusterVersionHeld || m.Hold
+		r.ClusterVersionHeld = r.ClusterVersionHeld || m.HoldsClusterVersion
 		if m.Voter {
 			r.Voters++
 		}
@@ -132,7 +132,7 @@ func Assess(v View) Report {
 	}
 	r.HealthyVoters = len(healthy)
 	if v.Leader == wire.Nobody {
-		r.Status, r.Problems = Unavailable, []string{v.Why}
+		r.Status, r.Problems = Unavailable, []string{v.LeaderlessReason}
 		return r
 	}
 	if r.Voters < v.WantVoters { // no problem, since an operator may have removed servers
@@ -143,7 +143,7 @@ func Assess(v View) Report {
 	}
 	r.FailureTolerance = tolerance(v.Quorum, healthy)
 	switch {
-	case v.fresh() && !v.Quorum.Won(r.votersIn(Serving, Lagging)): // the leader is still sending a snapshot to the voter that it needs
+	case v.fresh() && !v.Quorum.IsQuorum(r.votersIn(Serving, Lagging)): // the leader is still sending a snapshot to the voter that it needs
 		r.Status = Unavailable
 	case len(r.Problems) > 0:
 		r.Status = Degraded
@@ -154,7 +154,7 @@ func Assess(v View) Report {
 }
 
 func (v View) fresh() bool {
-	return v.Leader == v.Self || v.Reported && v.ReportAge <= maxReportAge
+	return v.Leader == v.Self || v.HasProgressReport && v.ReportAge <= maxReportAge
 }
 
 // observe sets a member's state and lag.
@@ -174,10 +174,10 @@ func (v View) observe(m *Member) {
 		m.State = Down
 	default:
 		p := v.Progress[i]
-		m.State, m.LagWrites, m.LagMillis = Serving, p.Missing, time.Duration(p.Behind).Milliseconds()
+		m.State, m.LagWrites, m.LagMillis = Serving, p.MissingRecords, time.Duration(p.LagNanos).Milliseconds()
 		if !p.Serving {
 			m.State = Syncing
-		} else if time.Duration(p.Behind) > MaxLag {
+		} else if time.Duration(p.LagNanos) > MaxLag {
 			m.State = Lagging
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // view returns what leader 1 knows of an ensemble in which the given learners serve. Ids after the voters are observers.
 func view(voters, observers int, serving ...wire.ServerID) View {
-	v := View{Self: 1, Leader: 1, Reported: true, Why: "no leader"}
+	v := View{Self: 1, Leader: 1, HasProgressReport: true, LeaderlessReason: "no leader"}
 	var majority quorum.Majority
 	for id := wire.ServerID(1); int(id) <= voters+observers; id++ {
 		v.Members = append(v.Members, Member{ID: id, Voter: int(id) <= voters, Release: Release{MaxClusterVersion: schema.MaxClusterVersion}})
@@ -50,7 +50,7 @@ func TestAssess_StatusToleranceAndSafeToStop(t *testing.T) {
 		{"four of five", view(5, 0, 2, 3, 4), Degraded, 1, ids{1, 2, 3, 4, 5}},
 		{"observer down", view(3, 1, 2, 3), Degraded, 1, ids{1, 2, 3, 4}},
 		{"an observer is no voter", view(3, 1, 2, 4), Degraded, 0, ids{3, 4}},
-		{"lagging", with(view(3, 0, 2, 3), func(v *View) { v.Progress[1].Behind = int64(time.Minute) }), Degraded, 0, ids{3}},
+		{"lagging", with(view(3, 0, 2, 3), func(v *View) { v.Progress[1].LagNanos = int64(time.Minute) }), Degraded, 0, ids{3}},
 		{"syncing", with(view(3, 0, 2, 3), func(v *View) { v.Progress[1].Serving = false }), Degraded, 0, ids{3}},
 		{"the quorum is syncing", with(view(3, 0, 2), func(v *View) { v.Progress[0].Serving = false }), Unavailable, 0, nil},
 		{"no leader", with(view(3, 0, 2, 3), func(v *View) { v.Leader = wire.Nobody }), Unavailable, 0, nil},
@@ -76,7 +76,7 @@ type weighted struct {
 	weights map[wire.ServerID]int
 }
 
-func (w weighted) Won(votes map[wire.ServerID]bool) bool {
+func (w weighted) IsQuorum(votes map[wire.ServerID]bool) bool {
 	balance := 0
 	for id, weight := range w.weights {
 		if balance -= weight; votes[id] {
@@ -96,7 +96,7 @@ func TestAssess_ToleranceAssumesTheWorstFailure(t *testing.T) {
 	}
 }
 
-func TestCanFinalize_NamesTheServerInTheWay(t *testing.T) {
+func TestCanFinalize_NamesTheBlockingServer(t *testing.T) {
 	earlier := with(view(3, 0, 2, 3), func(v *View) { v.Members[1].MaxClusterVersion = schema.ClusterVersionPrevious })
 	for want, v := range map[string]View{"server 4 is down": view(3, 1, 2, 3), "server 2 runs an earlier release": earlier} {
 		if err := Assess(v).CanFinalize(schema.MaxClusterVersion); err == nil || !strings.Contains(err.Error(), want) {
@@ -105,10 +105,10 @@ func TestCanFinalize_NamesTheServerInTheWay(t *testing.T) {
 	}
 }
 
-func TestSuccessor_IsAHealthyVoter(t *testing.T) {
+func TestTransferTarget_IsAHealthyVoter(t *testing.T) {
 	r := Assess(view(3, 1, 3, 4))
 	for asked, want := range map[wire.ServerID]wire.ServerID{wire.Nobody: 3, 1: 1, 2: wire.Nobody, 3: 3, 4: wire.Nobody, 5: wire.Nobody} {
-		if got, err := r.Successor(asked); got != want || (err != nil) != (want == wire.Nobody) {
+		if got, err := r.TransferTarget(asked); got != want || (err != nil) != (want == wire.Nobody) {
 			t.Errorf("Successor(%d) = %d, %v; want %d", asked, got, err, want)
 		}
 	}

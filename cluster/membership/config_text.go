@@ -10,9 +10,9 @@ import (
 	"troupe/wire"
 )
 
-// Listed reports whether a configuration, in the format of /zookeeper/config, has the given server id at that address.
-func Listed(list string, number wire.ServerID, server string) bool {
-	at, ok := IDAt(list, server)
+// HasMemberAt reports whether a configuration, in the format of /zookeeper/config, has the given server id at that address.
+func HasMemberAt(list string, number wire.ServerID, server string) bool {
+	at, ok := ServerIDAtAddress(list, server)
 	return ok && at == number
 }
 
@@ -27,13 +27,13 @@ func Voters(list string) (ids []wire.ServerID) {
 	return ids
 }
 
-// SoleVoter reports whether a configuration has no voter other than the given server.
-func SoleVoter(list string, id wire.ServerID) bool {
+// IsSoleVoter reports whether a configuration has no voter other than the given server.
+func IsSoleVoter(list string, id wire.ServerID) bool {
 	return !slices.ContainsFunc(Voters(list), func(voter wire.ServerID) bool { return voter != id })
 }
 
-// IDAt returns the id of the server that a configuration lists at an address.
-func IDAt(list, server string) (wire.ServerID, bool) {
+// ServerIDAtAddress returns the id of the server that a configuration lists at an address.
+func ServerIDAtAddress(list, server string) (wire.ServerID, bool) {
 	address := QuorumAddress(server)
 	for line := range strings.Lines(list) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")

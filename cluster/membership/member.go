@@ -22,28 +22,28 @@ func VoterCount(n int) int {
 
 // Member is a server of the membership, as the leader sees it.
 type Member struct {
-	ID      wire.ServerID
-	Voter   bool
-	Server  string // the member's server.N line, without id and role
-	Present bool   // the member is serving clients
-	Current bool   // the member is serving, and lags by less than maxLag
+	ID         wire.ServerID
+	Voter      bool
+	ServerLine string // the member's server.N line, without id and role
+	Serving    bool   // the member is serving clients
+	CaughtUp   bool   // the member is serving, and lags by less than maxLag
 }
 
 // maxLag is the replication lag below which a server counts as up to date.
 const maxLag = time.Second
 
-// WithProgress returns m with Present and Current set from the leader's progress report.
+// WithProgress returns m with Serving and CaughtUp set from the leader's progress report.
 func (m Member) WithProgress(leader wire.ServerID, progress []peermsg.LearnerProgress) Member {
-	m.Present, m.Current = m.ID == leader, m.ID == leader
+	m.Serving, m.CaughtUp = m.ID == leader, m.ID == leader
 	if i := slices.IndexFunc(progress, func(s peermsg.LearnerProgress) bool { return s.Server == m.ID }); i >= 0 && progress[i].Serving {
-		m.Present, m.Current = true, time.Duration(progress[i].Behind) < maxLag
+		m.Serving, m.CaughtUp = true, time.Duration(progress[i].LagNanos) < maxLag
 	}
 	return m
 }
 
 // Line returns the member's server.N line, including the newline.
 func (m Member) Line() string {
-	address, clients, _ := strings.Cut(m.Server, ";")
+	address, clients, _ := strings.Cut(m.ServerLine, ";")
 	role := "observer"
 	if m.Voter {
 		role = "participant"
@@ -56,10 +56,10 @@ const RequestTTL = 3 * time.Second
 
 // Request is a server's request to join or leave the ensemble.
 type Request struct {
-	Kind   peermsg.MembershipRequest // peermsg.RequestJoin or peermsg.RequestLeave
-	Disk   string                    // disk id of a new server
-	Server string                    // the requester's server.N line, without id and role
-	ID     wire.ServerID             // id of a server that leaves or rejoins
+	Kind       peermsg.MembershipRequest // peermsg.RequestJoin or peermsg.RequestLeave
+	DiskID     string                    // disk id of a new server
+	ServerLine string                    // the requester's server.N line, without id and role
+	ID         wire.ServerID             // id of a server that leaves or rejoins
 }
 
 // ConfigIsFinal reports whether the servers that a configuration removed are no longer needed. That is so once a record

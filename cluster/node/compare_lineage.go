@@ -7,13 +7,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Verdict is the outcome, for this server, of comparing its lineage with another server's.
-type Verdict int
+// LineageVerdict is the outcome, for this server, of comparing its lineage with another server's.
+type LineageVerdict int
 
 // The outcomes of a lineage comparison.
 const (
 	// Compatible: the lineages do not conflict. Package handshake may still reject the link.
-	Compatible Verdict = iota
+	Compatible LineageVerdict = iota
 	// Superseded means that this server must not lead until it has the peer's newer configuration.
 	Superseded
 	// Mismatched: both servers have data from running standalone, and the data differ.
@@ -24,21 +24,21 @@ const (
 	SplitBrainLost
 )
 
-// Refuses reports whether the two servers must not link, because an election could replace either history with the
+// RefusesLink reports whether the two servers must not link, because an election could replace either history with the
 // other.
-func (v Verdict) Refuses() bool { return v >= Mismatched }
+func (v LineageVerdict) RefusesLink() bool { return v >= Mismatched }
 
 // CompareLineage compares this server's lineage with a peer's. The two are related by having met: one has the other's
 // address in its configuration or among its discovery addresses.
 //
 // Invariant: CompareLineage(a, b) and CompareLineage(b, a) are never both SplitBrainLost.
-func CompareLineage(self, peer peermsg.Lineage) Verdict {
+func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
 	switch {
 	case self.Fenced && peer.Fenced:
 		return Compatible
-	case self.Cluster != "" && self.Cluster == peer.Cluster:
-		return judgeSameCluster(self, peer)
-	case differ(self.Standalone, peer.Standalone):
+	case self.ClusterID != "" && self.ClusterID == peer.ClusterID:
+		return compareSameCluster(self, peer)
+	case differ(self.StandaloneLog, peer.StandaloneLog):
 		return Mismatched
 	case yields(self, peer):
 		return SplitBrainLost
@@ -51,28 +51,28 @@ func CompareLineage(self, peer peermsg.Lineage) Verdict {
 	case peer.Fenced:
 		return SplitBrainWon
 	case writable(self) && writable(peer):
-		return contest(compareClaims(self, peer), peer)
+		return contest(comparePrecedence(self, peer), peer)
 	case (writable(self) || writable(peer)) && !(slices.Contains(self.Members, peer.Address) && slices.Contains(peer.Members, self.Address)):
 		return SplitBrainWon // no rejected link would alert the operators of both groups, so report it here
 	}
 	return Compatible
 }
 
-// judgeSameCluster compares two members of one cluster.
-func judgeSameCluster(self, peer peermsg.Lineage) Verdict {
+// compareSameCluster compares two members of one cluster.
+func compareSameCluster(self, peer peermsg.Lineage) LineageVerdict {
 	behind, ahead := lacksConfig(self, peer), lacksConfig(peer, self)
-	clones := self.Alone && peer.Alone && self.Version == peer.Version // two clones of a sole voter diverge with their next writes
+	clones := self.IsSoleVoter && peer.IsSoleVoter && self.ConfigVersion == peer.ConfigVersion // two clones of a sole voter diverge with their next writes
 	if !diverged(self, peer) && !clones {
 		if behind {
 			return Superseded
 		}
 		return Compatible
 	}
-	order := cmp.Or(cmp.Compare(kept(self, peer), kept(peer, self)), compareBools(ahead, behind))
+	order := cmp.Or(cmp.Compare(lastSharedZxid(self, peer), lastSharedZxid(peer, self)), compareBools(ahead, behind))
 	if clones { // the original has been serving for longer
 		order = cmp.Or(order, compareBools(self.Serving, peer.Serving), cmp.Compare(len(peer.History), len(self.History)))
 	}
-	order = cmp.Or(order, compareClaims(self, peer))
+	order = cmp.Or(order, comparePrecedence(self, peer))
 	switch {
 	case self.Fenced:
 		return SplitBrainLost
@@ -87,57 +87,59 @@ func judgeSameCluster(self, peer peermsg.Lineage) Verdict {
 }
 
 // contest decides a split brain. order is positive if this server's group takes precedence.
-func contest(order int, peer peermsg.Lineage) Verdict {
+func contest(order int, peer peermsg.Lineage) LineageVerdict {
 	if order < 0 && writable(peer) {
 		return SplitBrainLost
 	}
 	return SplitBrainWon
 }
 
-// compareClaims returns a positive number if a's group takes precedence over b's. It uses only facts on which all
+// comparePrecedence returns a positive number if a's group takes precedence over b's. It uses only facts on which all
 // members of a group agree, so that every pair of servers picks the same group.
-func compareClaims(a, b peermsg.Lineage) int {
+func comparePrecedence(a, b peermsg.Lineage) int {
 	return cmp.Or(
 		compareBools(unused(b), unused(a)),
 		// A group that runs at the address of the other group's member was formed later.
-		compareBools(overlap(a.Members, b.Linked), overlap(b.Members, a.Linked)),
+		compareBools(overlap(a.Members, b.LinkedMembers), overlap(b.Members, a.LinkedMembers)),
 		compareBools(meantToJoin(b, a), meantToJoin(a, b)),
 		cmp.Compare(a.Voters, b.Voters),
-		cmp.Compare(a.Cluster, b.Cluster),
+		cmp.Compare(a.ClusterID, b.ClusterID),
 		cmp.Compare(lastTerm(a), lastTerm(b)),
 		cmp.Compare(a.Address, b.Address))
 }
 
 // meantToJoin reports whether a is a single-member ensemble whose discovery addresses lead to b. The rule cannot apply
 // to larger groups: their members' addresses may differ, so the two groups could fence each other.
-func meantToJoin(a, b peermsg.Lineage) bool { return len(a.Members) == 1 && overlap(a.Seeds, b.Linked) }
+func meantToJoin(a, b peermsg.Lineage) bool {
+	return len(a.Members) == 1 && overlap(a.Seeds, b.LinkedMembers)
+}
 
 // yields reports whether a is an empty single-member ensemble, and b another ensemble with data, even without a quorum.
 // Most likely a has lost its disk, and would serve its clients an empty tree.
 func yields(a, b peermsg.Lineage) bool {
-	return a.Alone && len(a.Members) == 1 && unused(a) && b.Cluster != "" && b.Version != 0 && b.Znodes > 0 && !b.Fenced
+	return a.IsSoleVoter && len(a.Members) == 1 && unused(a) && b.ClusterID != "" && b.ConfigVersion != 0 && b.Znodes > 0 && !b.Fenced
 }
 
 // unused reports whether a group has no client znodes, and has never been reconfigured.
-func unused(l peermsg.Lineage) bool { return l.Version == 0 && l.Znodes == 0 }
+func unused(l peermsg.Lineage) bool { return l.ConfigVersion == 0 && l.Znodes == 0 }
 
 // established reports whether a server's data permanently belong to one group. The second condition is for the sole
 // server of a static configuration, which has no cluster id.
 func established(l peermsg.Lineage) bool {
-	return l.Cluster != "" || len(l.Members) == 1 && (l.Serving || l.Fenced)
+	return l.ClusterID != "" || len(l.Members) == 1 && (l.Serving || l.Fenced)
 }
 
 // writable reports whether a server accepts writes, or could do so without any other server.
-func writable(l peermsg.Lineage) bool { return !l.Fenced && (l.Serving || l.Alone) }
+func writable(l peermsg.Lineage) bool { return !l.Fenced && (l.Serving || l.IsSoleVoter) }
 
 // differ reports whether two standalone logs are known not to be copies of one another.
-func differ(a, b peermsg.Fingerprint) bool {
+func differ(a, b peermsg.LogFingerprint) bool {
 	unequal := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
-	return unequal(a.First, b.First) || a.Zxid == b.Zxid && unequal(a.Last, b.Last)
+	return unequal(a.FirstRecordHash, b.FirstRecordHash) || a.Zxid == b.Zxid && unequal(a.LastRecordHash, b.LastRecordHash)
 }
 
 func lastTerm(l peermsg.Lineage) uint64 {
-	if h := through(l.History, l.Applied); len(h) > 0 {
+	if h := historyUpTo(l.History, l.AppliedZxid); len(h) > 0 {
 		return h[len(h)-1].Number
 	}
 	return 0

@@ -13,25 +13,25 @@ import (
 // An empty server has joined a group that was then fenced and emptied. Starting "the others" cannot help it.
 func TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{other}, Observers: []wire.ServerID{self}}
-	facts := Facts{Config: config, Addresses: map[wire.ServerID]string{self: "self:1", other: "gone:1"}}
-	serving := &peermsg.Lineage{Server: 2, Address: "a:1", Cluster: "e", Members: []string{"a:1", "b:1"}, Serving: true}
+	facts := LocalState{Config: config, Addresses: map[wire.ServerID]string{self: "self:1", other: "gone:1"}}
+	serving := &peermsg.Lineage{Server: 2, Address: "a:1", ClusterID: "e", Members: []string{"a:1", "b:1"}, Serving: true}
 	m, position := New(Options{Self: self, SelfManaged: true, ProbeInterval: time.Second}), &zab.Position{}
 	position.Resume(zab.CarryOver{Config: config})
 	for _, phase := range []struct {
 		name   string
 		lasts  time.Duration
 		answer *peermsg.Lineage
-		want   Cause
+		want   UnavailableCause
 	}{
 		{"the ensemble may still link", linkTimeout - time.Second, serving, NoQuorum},
 		{"it has not linked", time.Second, serving, Removed},
 		{"it has stopped answering", conflictTimeout, nil, NoQuorum},
 	} {
 		for range phase.lasts / time.Second {
-			m.Probed(facts, "a:1", phase.answer)
+			m.OnProbeResult(facts, "a:1", phase.answer)
 			m.Tick(facts)
 		}
-		if got := m.Diagnose(position).Cause; got != phase.want {
+		if got := m.Diagnose(position).UnavailableCause; got != phase.want {
 			t.Errorf("%s: cause = %d, want %d", phase.name, got, phase.want)
 		}
 	}

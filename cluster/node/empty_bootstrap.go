@@ -13,32 +13,32 @@ import (
 
 // emptyState is the state of a server with an empty log, whose ensemble may have to bootstrap.
 type emptyState struct {
-	disk                   zab.Disk               // as of the start of the last election
+	disk                   zab.DiskState          // as of the start of the last election
 	served                 bool                   // this process has served clients, and has not reset its epochs since
-	histories              map[string]bool        // cluster ids of the data that other servers have
-	asked                  map[wire.ServerID]bool // servers that have reported their log position
+	peerClusters           map[string]bool        // cluster ids of the data that other servers have
+	answered               map[wire.ServerID]bool // servers that have reported their log position
 	unreachableAtBootstrap []wire.ServerID        // voters that had not done so at an empty bootstrap; cleared once reported
 }
 
 // MayBootstrap reports whether this server runs an election, has no data, and has not served.
-func (m *Machine) MayBootstrap() bool { return m.looking && !m.served && m.disk.Last == 0 }
+func (m *Machine) MayBootstrap() bool { return m.looking && !m.served && m.disk.LastZxid == 0 }
 
 // PeerHasData records that another server has data with a cluster id. older is true if those data predate this server's
 // bootstrap, so that it may have lost its own. The host must tell the elector before it performs the effects.
 func (m *Machine) PeerHasData(ensemble string) (older bool, out []Effect) {
-	older, m.histories[ensemble] = m.disk.PredatedBy(ensemble), true
+	older, m.peerClusters[ensemble] = m.disk.PredatedBy(ensemble), true
 	if !older || !m.looking {
 		return older, nil
 	}
-	out = m.load()
-	return true, append(out, Reload{m.disk})
+	out = m.checkAgainstPeers()
+	return true, append(out, ReloadDiskState{m.disk})
 }
 
-// load resets the epochs if another server's data predate this server's empty bootstrap, and decides whether reads may
+// checkAgainstPeers resets the epochs if another server's data predate this server's empty bootstrap, and decides whether reads may
 // be served.
-func (m *Machine) load() (out []Effect) {
-	for ensemble := range m.histories {
-		if m.disk.PredatedBy(ensemble) && (m.disk.LogIntact || m.disk.Current != 0) {
+func (m *Machine) checkAgainstPeers() (out []Effect) {
+	for ensemble := range m.peerClusters {
+		if m.disk.PredatedBy(ensemble) && (m.disk.LogIntact || m.disk.CurrentEpoch != 0) {
 			m.disk.ResetEpochs()
 			m.served, out = false, []Effect{ResetEpochs{}}
 		}
@@ -49,10 +49,10 @@ func (m *Machine) load() (out []Effect) {
 	return out
 }
 
-// began records the voters that were unreachable, if this server starts serving with an empty log. A self-managed
+// recordEmptyBootstrap records the voters that were unreachable, if this server starts serving with an empty log. A self-managed
 // bootstrap has reached all voters.
-func (m *Machine) began(f Facts) []Effect {
-	if f.Last == 0 && !m.o.SelfManaged && m.o.ProbeInterval != 0 {
+func (m *Machine) recordEmptyBootstrap(f LocalState) []Effect {
+	if f.LastZxid == 0 && !m.o.SelfManaged && m.o.ProbeInterval != 0 {
 		m.unreachableAtBootstrap = slices.Clone(f.Config.AllVoters())
 	}
 	return m.reportUnreachable()
@@ -61,7 +61,7 @@ func (m *Machine) began(f Facts) []Effect {
 // reportUnreachable reports those voters once InitTimeout has passed. Before that, a follower may merely lack a link to
 // a voter that its leader has reached.
 func (m *Machine) reportUnreachable() []Effect {
-	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.asked[id] })
+	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.answered[id] })
 	if len(m.unreachableAtBootstrap) == 0 || m.uptime+2*m.o.ProbeInterval < m.o.InitTimeout {
 		return nil
 	}

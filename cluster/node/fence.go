@@ -5,16 +5,16 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Fence says why a server must not serve: it has lost a split brain against Winner or, if that is nil, for the reason Why.
+// Fence says why a server must not serve: it has lost a split brain against Winner or, if that is nil, for the given Reason.
 type Fence struct {
 	Self   peermsg.Lineage
 	Winner *peermsg.Lineage
-	Why    string
+	Reason string
 }
 
 // Fence ends this server's term, and prevents further terms. The data stay untouched.
 func (m *Machine) Fence(f Fence) []Effect {
-	if m.fence != nil || m.retiring {
+	if m.fence != nil || m.shuttingDown {
 		return nil
 	}
 	if m.fence = &f; m.hasRole() {
@@ -27,11 +27,11 @@ func (m *Machine) Fence(f Fence) []Effect {
 // the ensemble's.
 func (m *Machine) halt() (out []Effect) {
 	if m.reading {
-		m.reading, out = false, append(out, EndReads{})
+		m.reading, out = false, append(out, EndReadOnlyMode{})
 	}
 	h := Halt{Fence: *m.fence}
 	for _, j := range m.held {
-		h.Answers = append(h.Answers, zab.NotLeading(j.From, j.Info))
+		h.JoinRejections = append(h.JoinRejections, zab.NotLeaderReply(j.From, j.Info))
 	}
 	m.halted, m.held = true, nil
 	return append(out, h)

@@ -8,21 +8,21 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Facts is a host's description of its server's disk and configuration.
-type Facts struct {
-	// Applied must be read before History, so that History covers it.
-	Applied, Last wire.Zxid
-	Current       wire.Epoch
-	History       peermsg.History
-	Ensemble      string // the cluster id on disk
-	LogIntact     bool
-	Imported      bool  // no record follows the data of a backup or an import
-	Znodes        int64 // number of znodes that clients have created
-	Standalone    peermsg.Fingerprint
+// LocalState is a host's description of its server's disk and configuration.
+type LocalState struct {
+	// AppliedZxid must be read before History, so that History covers it.
+	AppliedZxid, LastZxid wire.Zxid
+	CurrentEpoch          wire.Epoch
+	History               peermsg.History
+	StoredClusterID       string // the cluster id on disk
+	LogIntact             bool
+	Imported              bool  // no record follows the data of a backup or an import
+	Znodes                int64 // number of znodes that clients have created
+	StandaloneLog         peermsg.LogFingerprint
 
-	Config    quorum.Config // the committed configuration
-	Version   wire.Zxid
-	Addresses map[wire.ServerID]string // addresses of the configuration's members, and of this server
+	Config        quorum.Config // the committed configuration
+	ConfigVersion wire.Zxid
+	Addresses     map[wire.ServerID]string // addresses of the configuration's members, and of this server
 }
 
 // Status is the part of a lineage that the Machine knows. It is immutable, so a host may pass it to other goroutines.
@@ -43,33 +43,33 @@ func (m *Machine) Status() Status {
 }
 
 // Lineage returns the lineage that the server sends in handshakes and probes.
-func (s Status) Lineage(f Facts) peermsg.Lineage {
-	l := peermsg.Lineage{Server: s.self, Address: f.Addresses[s.self], Applied: f.Applied, Last: f.Last, History: f.History.Known(max(f.Current, f.Last.Epoch())),
-		Znodes: f.Znodes, Version: f.Version, Voters: len(f.Config.Voters), Seeds: s.seeds,
-		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, Alone: alone(s.self, f.Config), Fenced: s.fenced}
-	for _, id := range f.Config.All() {
+func (s Status) Lineage(f LocalState) peermsg.Lineage {
+	l := peermsg.Lineage{Server: s.self, Address: f.Addresses[s.self], AppliedZxid: f.AppliedZxid, LastZxid: f.LastZxid, History: f.History.TrustedPart(max(f.CurrentEpoch, f.LastZxid.Epoch())),
+		Znodes: f.Znodes, ConfigVersion: f.ConfigVersion, Voters: len(f.Config.Voters), Seeds: s.seeds,
+		Serving: s.serving && !s.fenced, Leading: s.leading && !s.fenced, IsSoleVoter: alone(s.self, f.Config), Fenced: s.fenced}
+	for _, id := range f.Config.AllServers() {
 		l.Members = append(l.Members, f.Addresses[id])
 		if id == s.self || slices.Contains(s.linked, id) {
-			l.Linked = append(l.Linked, f.Addresses[id])
+			l.LinkedMembers = append(l.LinkedMembers, f.Addresses[id])
 		}
 	}
-	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.Alone)) { // a quorum has stored the cluster id
-		l.Cluster = f.Ensemble
+	if !f.Imported && (f.ClusterID() != "" || f.LogIntact && (s.serving || s.fenced || l.IsSoleVoter)) { // a quorum has stored the cluster id
+		l.ClusterID = f.StoredClusterID
 	}
-	if f.Ensemble == "" && f.Last == f.Standalone.Zxid {
-		l.Standalone = f.Standalone
+	if f.StoredClusterID == "" && f.LastZxid == f.StandaloneLog.Zxid {
+		l.StandaloneLog = f.StandaloneLog
 	}
 	return l
 }
 
 // alone reports whether a server's own vote is a quorum.
 func alone(self wire.ServerID, c quorum.Config) bool {
-	return len(c.Voters) > 0 && c.Quorum().Won(map[wire.ServerID]bool{self: true})
+	return len(c.Voters) > 0 && c.Quorum().IsQuorum(map[wire.ServerID]bool{self: true})
 }
 
-// through returns the prefix of a history up to the term of z. Later terms may have been abandoned without committing
+// historyUpTo returns the prefix of a history up to the term of z. Later terms may have been abandoned without committing
 // anything.
-func through(h peermsg.History, z wire.Zxid) peermsg.History {
+func historyUpTo(h peermsg.History, z wire.Zxid) peermsg.History {
 	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
 		h = h[:len(h)-1]
 	}
@@ -79,37 +79,37 @@ func through(h peermsg.History, z wire.Zxid) peermsg.History {
 // contains reports whether a log with history h that ends at last may contain entry z of the history other. In doubt,
 // it returns true.
 func contains(h peermsg.History, last wire.Zxid, other peermsg.History, z wire.Zxid) bool {
-	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !through(h, last).Lacks(z)
+	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !historyUpTo(h, last).IsAbandoned(z)
 }
 
 // diverged reports whether two members of one cluster have committed different entries, so that neither log is a prefix
 // of the other.
 func diverged(a, b peermsg.Lineage) bool {
-	if a.Applied < b.Applied {
+	if a.AppliedZxid < b.AppliedZxid {
 		a, b = b, a
 	}
-	return !contains(a.History, a.Applied, b.History, b.Applied)
+	return !contains(a.History, a.AppliedZxid, b.History, b.AppliedZxid)
 }
 
 // lacksConfig reports whether a's log lacks b's committed configuration.
 func lacksConfig(a, b peermsg.Lineage) bool {
-	last := a.Last
-	if n := len(a.History); a.Leading && n > 0 && b.Version.Epoch() >= a.History[n-1].First {
-		last = max(last, b.Version) // followers may commit a leader's record before its own disk has it
+	last := a.LastZxid
+	if n := len(a.History); a.Leading && n > 0 && b.ConfigVersion.Epoch() >= a.History[n-1].First {
+		last = max(last, b.ConfigVersion) // followers may commit a leader's record before its own disk has it
 	}
 	// The version of a restored configuration is not the zxid of any record.
-	return contains(b.History, b.Applied, b.History, b.Version) && !contains(a.History, last, b.History, b.Version)
+	return contains(b.History, b.AppliedZxid, b.History, b.ConfigVersion) && !contains(a.History, last, b.History, b.ConfigVersion)
 }
 
-// kept returns the last zxid that a has of the last term that it shares with b, or 0 if no such term is known. A copy
+// lastSharedZxid returns the last zxid that a has of the last term that it shares with b, or 0 if no such term is known. A copy
 // of a disk never has more of that term than the original, which identifies the original.
-func kept(a, b peermsg.Lineage) wire.Zxid {
-	mine, theirs := through(a.History, a.Applied), through(b.History, b.Applied)
+func lastSharedZxid(a, b peermsg.Lineage) wire.Zxid {
+	mine, theirs := historyUpTo(a.History, a.AppliedZxid), historyUpTo(b.History, b.AppliedZxid)
 	for i, t := range slices.Backward(mine) {
 		switch {
 		case t.Number == 0 || isMark(mine, i) || !slices.Contains(theirs, t):
 		case i == len(mine)-1:
-			return a.Applied
+			return a.AppliedZxid
 		case isMark(mine, i+1):
 			return wire.Zxid(mine[i+1].Number)
 		default: // an epoch rollover

@@ -11,8 +11,8 @@ import (
 // Options are the settings of a Machine.
 type Options struct {
 	Self wire.ServerID
-	// ReadsAfter is the time without a leader after which the server serves reads. If it is 0, the server never does.
-	ReadsAfter time.Duration
+	// ReadOnlyDelay is the time without a leader after which the server serves reads. If it is 0, the server never does.
+	ReadOnlyDelay time.Duration
 	// ProbeInterval is the interval of Tick. It is 0 for a standalone server, which has no quorum port.
 	ProbeInterval time.Duration
 	InitTimeout   time.Duration // how long empty servers wait for absent voters before they bootstrap without them
@@ -20,7 +20,7 @@ type Options struct {
 	SelfManaged   bool          // members are found by discovery
 	JoinOnly      bool          // the server must not lead while it is empty
 	// CompareLineage replaces the function of that name, so that the simulator can plant bugs. It is nil otherwise.
-	CompareLineage func(self, peer peermsg.Lineage) Verdict
+	CompareLineage func(self, peer peermsg.Lineage) LineageVerdict
 }
 
 // Machine is the part of a server's state that outlives its terms.
@@ -38,16 +38,16 @@ type Machine struct {
 	needSnapshot bool   // the tree may be wrong
 	halted       bool   // no term begins until an operator has intervened
 	yielding     bool   // ineligible for now, so that another server becomes the leader
-	split        bool   // it has stepped down, since its log and a voter's have diverged
+	diverged     bool   // it has stepped down, since its log and a voter's have diverged
 	fence        *Fence // why this server must not serve; nil if it may
-	retiring     bool
-	retired      bool
+	shuttingDown bool
+	stopped      bool
 
 	peers map[wire.ServerID]*peermsg.Notification // the linked servers, with their last notifications; nil before the first
 
 	emptyState
 	prober
-	reads
+	readOnlyState
 	joiners
 }
 
@@ -56,8 +56,8 @@ func New(o Options) *Machine {
 	if o.CompareLineage == nil {
 		o.CompareLineage = CompareLineage
 	}
-	return &Machine{o: o, leader: wire.Nobody, reads: reads{after: o.ReadsAfter}, peers: make(map[wire.ServerID]*peermsg.Notification),
-		emptyState: emptyState{histories: make(map[string]bool), asked: make(map[wire.ServerID]bool)},
+	return &Machine{o: o, leader: wire.Nobody, readOnlyState: readOnlyState{after: o.ReadOnlyDelay}, peers: make(map[wire.ServerID]*peermsg.Notification),
+		emptyState: emptyState{peerClusters: make(map[string]bool), answered: make(map[wire.ServerID]bool)},
 		prober: prober{suspects: make(map[string]time.Duration), inFlight: make(map[string]bool),
 			mismatched: make(map[wire.ServerID]bool), identical: make(map[wire.ServerID]bool)}}
 }
@@ -65,8 +65,8 @@ func New(o Options) *Machine {
 // Leader returns the current leader, or wire.Nobody during an election.
 func (m *Machine) Leader() wire.ServerID { return m.leader }
 
-// Serves reports whether the leader or follower serves clients.
-func (m *Machine) Serves() bool { return m.serving }
+// IsServing reports whether the leader or follower serves clients.
+func (m *Machine) IsServing() bool { return m.serving }
 
 // NeedSnapshot reports whether this server's tree must be replaced by the leader's snapshot.
 func (m *Machine) NeedSnapshot() bool { return m.needSnapshot }
@@ -75,35 +75,35 @@ func (m *Machine) NeedSnapshot() bool { return m.needSnapshot }
 func (m *Machine) Halted() bool { return m.halted }
 
 // ShuttingDown reports whether Shutdown has been called.
-func (m *Machine) ShuttingDown() bool { return m.retiring }
+func (m *Machine) ShuttingDown() bool { return m.shuttingDown }
 
 // Stopped reports whether the shutdown is complete.
-func (m *Machine) Stopped() bool { return m.retired }
+func (m *Machine) Stopped() bool { return m.stopped }
 
 func (m *Machine) hasRole() bool { return m.leader != wire.Nobody }
 
 // Flushed answers AwaitLog with the state of the disk, and starts an election.
-func (m *Machine) Flushed(d zab.Disk) []Effect {
-	if m.retired || m.halted || m.hasRole() {
+func (m *Machine) Flushed(d zab.DiskState) []Effect {
+	if m.stopped || m.halted || m.hasRole() {
 		return nil
 	}
 	m.disk, m.looking = d, true
-	out := m.load()
+	out := m.checkAgainstPeers()
 	m.elections++
-	if s := m.superseded; s != nil && contains(d.History, d.Last, s.History, s.Version) {
+	if s := m.superseded; s != nil && contains(d.History, d.LastZxid, s.History, s.ConfigVersion) {
 		m.superseded = nil
 	}
 	ineligible := m.needSnapshot || m.yielding || m.listening || m.superseded != nil || m.joinsOnly()
-	return append(out, StartElection{Number: m.elections, Disk: m.disk, Ineligible: ineligible, Served: m.served})
+	return append(out, StartElection{ElectionID: m.elections, Disk: m.disk, Ineligible: ineligible, HasServed: m.served})
 }
 
 // joinsOnly reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
-func (m *Machine) joinsOnly() bool { return m.o.JoinOnly && m.disk.Last == 0 && !m.disk.LogIntact }
+func (m *Machine) joinsOnly() bool { return m.o.JoinOnly && m.disk.LastZxid == 0 && !m.disk.LogIntact }
 
 // unverified reports whether this server's tree may differ from a leader's at equal zxids. Every standalone server counts from zxid 1.
 func (m *Machine) unverified(leader wire.ServerID) bool {
 	d := &m.disk
-	return leader != m.o.Self && d.Ensemble == "" && d.LogIntact && !d.Imported && d.Last != 0 && d.Last.Epoch() == 0 && !m.identical[leader]
+	return leader != m.o.Self && d.ClusterID == "" && d.LogIntact && !d.Imported && d.LastZxid != 0 && d.LastZxid.Epoch() == 0 && !m.identical[leader]
 }
 
 // Elected starts a term, unless a later election has been started since.
@@ -111,7 +111,7 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 	switch {
 	case look != m.elections:
 		return nil
-	case m.retiring:
+	case m.shuttingDown:
 		return m.leave(nil)
 	case m.halted:
 		return []Effect{ResignLeadership{}}
@@ -123,26 +123,26 @@ func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 	return []Effect{StartRole{leader, held}}
 }
 
-// Serving reports that the leader or follower is ready for clients. A read-only role must stop first.
-func (m *Machine) Serving() []Effect {
+// OnRoleServing reports that the leader or follower is ready for clients. A read-only role must stop first.
+func (m *Machine) OnRoleServing() []Effect {
 	if m.fence != nil || m.superseded != nil && m.leader == m.o.Self { // the role is about to end
 		return nil
 	}
 	if m.reading = false; m.reader {
 		m.ready = true
-		return []Effect{StopReader{}}
+		return []Effect{StopReadOnlyRole{}}
 	}
-	s := Serve{First: !m.serving, Fresh: !m.served}
+	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.served}
 	m.needSnapshot, m.yielding = false, false // not earlier: the others may still regard a leader that has stepped down as theirs
-	m.serving, m.served, m.split = true, true, false
+	m.serving, m.served, m.diverged = true, true, false
 	m.superseded, m.listening, m.rejections = nil, false, 0
 	return []Effect{s}
 }
 
 // RoleEnded handles the end of a leader or follower, and starts a new election unless this server is halted.
 func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
-	if m.distrusts(o) || m.ready {
-		m.ready, out = false, append(out, EndReads{})
+	if m.onRoleEnded(o) || m.ready {
+		m.ready, out = false, append(out, EndReadOnlyMode{})
 	}
 	if m.leader == m.o.Self {
 		out = append(out, ResignLeadership{})
@@ -154,15 +154,15 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 		m.serving, m.failed, out = false, 0, append(out, Suspend{})
 	}
 	switch {
-	case m.retiring:
+	case m.shuttingDown:
 		return m.leave(out)
 	case m.fence != nil:
 		return append(out, m.halt()...)
-	case o.Yield:
-		m.split = true
+	case o.SuspendCandidacy:
+		m.diverged = true
 		return append(out, m.suspendCandidacy(), m.restartElection())
 	case o.Halt:
-		return append(out, NeedsOperator{o.Why})
+		return append(out, NeedsOperator{o.Reason})
 	}
 	return append(out, m.restartElection())
 }
@@ -180,5 +180,5 @@ func (m *Machine) restartElection() Effect {
 		return AwaitLog{}
 	}
 	const doublings = 5 // enough to reach maxPause, and without overflow
-	return Pause{min(minPause<<min(m.failed-2, doublings), maxPause)}
+	return DelayElection{min(minPause<<min(m.failed-2, doublings), maxPause)}
 }

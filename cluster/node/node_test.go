@@ -13,7 +13,7 @@ import (
 const self, other = 9, 1
 
 // whole is a disk with an intact log.
-var whole = zab.Disk{LogIntact: true, Last: 1, Ensemble: "e"}
+var whole = zab.DiskState{LogIntact: true, LastZxid: 1, ClusterID: "e"}
 
 // server is a Machine under test.
 type server struct {
@@ -22,7 +22,7 @@ type server struct {
 }
 
 func start(t *testing.T, readsAfter time.Duration) server {
-	return server{New(Options{Self: self, ReadsAfter: readsAfter}), t}
+	return server{New(Options{Self: self, ReadOnlyDelay: readsAfter}), t}
 }
 
 // does checks the effects of an event.
@@ -43,17 +43,17 @@ func (s server) elect(leader wire.ServerID) []Effect {
 // role only if it has served them.
 func TestMachine_OnlyTheLastElectionCounts(t *testing.T) {
 	s := start(t, 0)
-	s.does(s.Flushed(whole), StartElection{Number: 1, Disk: whole})
-	s.does(s.Flushed(whole), StartElection{Number: 2, Disk: whole})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 1, Disk: whole})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole})
 	s.does(s.Elected(1, other))
 	s.does(s.Elected(2, self), StartRole{Leader: self})
 	s.does(s.Flushed(whole))
-	s.does(s.Serving(), Serve{First: true, Fresh: true})
-	s.does(s.Serving(), Serve{})
+	s.does(s.OnRoleServing(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
+	s.does(s.OnRoleServing(), Serve{})
 	s.does(s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}), ResignLeadership{}, Suspend{}, AwaitLog{})
-	s.does(s.Flushed(whole), StartElection{Number: 3, Disk: whole, Ineligible: true, Served: true})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 3, Disk: whole, Ineligible: true, HasServed: true})
 	s.Elected(3, other)
-	s.does(s.RoleEnded(zab.RoleEnded{Halt: true, Why: "no quorum agrees"}), NeedsOperator{"no quorum agrees"})
+	s.does(s.RoleEnded(zab.RoleEnded{Halt: true, Reason: "no quorum agrees"}), NeedsOperator{"no quorum agrees"})
 	s.does(s.Flushed(whole))
 	s.does(s.Elected(3, self), ResignLeadership{})
 }
@@ -65,28 +65,28 @@ func TestMachine_BacksOffAfterFailedRoles(t *testing.T) {
 	s.does(s.RoleEnded(zab.RoleEnded{}), AwaitLog{})
 	for pause := range 100 {
 		s.elect(other)
-		s.does(s.RoleEnded(zab.RoleEnded{}), Pause{min(minPause<<min(pause, 10), maxPause)})
+		s.does(s.RoleEnded(zab.RoleEnded{}), DelayElection{min(minPause<<min(pause, 10), maxPause)})
 	}
 	s.elect(other)
-	s.Serving()
+	s.OnRoleServing()
 	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, AwaitLog{})
 }
 
-// TestYield_StandsAgainIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is elected.
-func TestYield_StandsAgainIfNobodyTookOver(t *testing.T) {
+// TestStepDown_ResumesCandidacyIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is elected.
+func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
 	s.does(s.Yield(true))
 	s.does(s.Yield(false), StopRole{}, SuspendCandidacy{yieldTime})
 	s.RoleEnded(zab.RoleEnded{})
-	s.does(s.Flushed(whole), StartElection{Number: 2, Disk: whole, Ineligible: true})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole, Ineligible: true})
 	s.does(s.ResumeCandidacy(), AwaitLog{})
 	s.elect(other)
 	s.does(s.Yield(false))
 	s.does(s.StepDown(false), SuspendCandidacy{yieldTime})
 	s.does(s.ResumeCandidacy())
-	s.Serving()
-	s.does(s.RoleEnded(zab.RoleEnded{Yield: true}), Suspend{}, SuspendCandidacy{yieldTime}, AwaitLog{})
+	s.OnRoleServing()
+	s.does(s.RoleEnded(zab.RoleEnded{SuspendCandidacy: true}), Suspend{}, SuspendCandidacy{yieldTime}, AwaitLog{})
 }
 
 // TestShutdown_StopsTheRoleFirst: the role ends before the server closes its links, which it does only once.
@@ -94,48 +94,48 @@ func TestShutdown_StopsTheRoleFirst(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
 	s.does(s.Shutdown(), StopRole{})
-	s.does(s.Fence(Fence{Why: "too late"}))
+	s.does(s.Fence(Fence{Reason: "too late"}))
 	s.does(s.RoleEnded(zab.RoleEnded{}), Leave{})
 	s.does(s.Shutdown())
 	s.does(s.elect(self))
 }
 
 func TestFence_EndsTheRoleAndStartsNoOther(t *testing.T) {
-	s, f := start(t, 0), Fence{Why: "others have data"}
+	s, f := start(t, 0), Fence{Reason: "others have data"}
 	s.elect(other)
 	s.does(s.Fence(f), ResignLeadership{}, StopRole{})
-	s.does(s.Serving())
+	s.does(s.OnRoleServing())
 	s.does(s.RoleEnded(zab.RoleEnded{}), Halt{Fence: f})
 	s.does(s.Fence(f))
 	s.does(s.Flushed(whole))
 }
 
-func TestFence_EndsReads(t *testing.T) {
+func TestFence_EndsReadOnlyMode(t *testing.T) {
 	s := start(t, time.Second)
 	s.Flushed(whole)
-	s.Read(time.Second)
-	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReads{}, Halt{})
+	s.EnterReadOnly(time.Second)
+	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReadOnlyMode{}, Halt{})
 }
 
 // TestEmptyServer_ResetsEpochsForOlderData: a server without records forgets its epochs when it hears of older data, at once or when it runs an election next.
 func TestEmptyServer_ResetsEpochsForOlderData(t *testing.T) {
-	begun := zab.Disk{Accepted: 1, Current: 1, Ensemble: "new", LogIntact: true}
+	begun := zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true}
 	s := start(t, 0)
 	s.Flushed(begun)
 	if older, effects := s.PeerHasData("new"); older || effects != nil {
 		t.Errorf("its own ensemble is older: %v", effects)
 	}
 	_, effects := s.PeerHasData("old")
-	s.does(effects, ResetEpochs{}, Reload{zab.Disk{Accepted: 1}})
+	s.does(effects, ResetEpochs{}, ReloadDiskState{zab.DiskState{AcceptedEpoch: 1}})
 	s.Elected(1, self)
-	s.Serving()
+	s.OnRoleServing()
 	s.RoleEnded(zab.RoleEnded{})
-	s.does(s.Flushed(begun), ResetEpochs{}, StartElection{Number: 2, Disk: zab.Disk{Accepted: 1}})
+	s.does(s.Flushed(begun), ResetEpochs{}, StartElection{ElectionID: 2, Disk: zab.DiskState{AcceptedEpoch: 1}})
 }
 
-// TestJoiners_AreHeldUntilThereIsALeader: join requests are queued until there is a leader, unless their senders
+// TestJoinRequests_AreQueuedUntilALeaderIsElected: join requests are queued until there is a leader, unless their senders
 // withdraw them or disconnect.
-func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
+func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 	s := start(t, 0)
 	hears := func(from wire.ServerID, m peermsg.PeerMessage, pass, answer bool) {
 		t.Helper()
@@ -161,59 +161,59 @@ func TestJoiners_AreHeldUntilThereIsALeader(t *testing.T) {
 	s.RoleEnded(zab.RoleEnded{})
 	hears(2, &peermsg.Ack{}, false, false)
 	hears(2, &peermsg.FollowerInfo{JoinID: 40}, false, false)
-	if told := s.Fence(Fence{})[1].(Halt).Answers; len(told) != 1 || told[0].To != 2 {
+	if told := s.Fence(Fence{})[1].(Halt).JoinRejections; len(told) != 1 || told[0].To != 2 {
 		t.Errorf("answers = %+v, want one to server 2", told)
 	}
 	hears(2, &peermsg.FollowerInfo{JoinID: 50}, false, true)
 }
 
-// TestReads_NeedCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost and all
+// TestReadOnlyMode_NeedsCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost and all
 // of them are committed.
-func TestReads_NeedCompleteCommittedData(t *testing.T) {
+func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(s server)
 		want bool
 	}{
 		"the disk has not been read": {func(server) {}, false},
 		"the disk has been read":     {func(s server) { s.Flushed(whole) }, true},
-		"the data is lost":           {func(s server) { s.Flushed(zab.Disk{}) }, false},
+		"the data is lost":           {func(s server) { s.Flushed(zab.DiskState{}) }, false},
 		"the data is wrong":          {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{NeedSnapshot: true}); s.Flushed(whole) }, false},
 		"a term has begun":           {func(s server) { s.elect(other) }, false},
 		"a term is over":             {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{}) }, false},
 		"the disk was read again":    {func(s server) { s.elect(other); s.RoleEnded(zab.RoleEnded{}); s.Flushed(whole) }, true},
 		"nobody serves":              {func(s server) { s.Flushed(whole); s.Fence(Fence{}) }, false},
-		"it serves reads already":    {func(s server) { s.Flushed(whole); s.Read(time.Hour) }, false},
+		"it serves reads already":    {func(s server) { s.Flushed(whole); s.EnterReadOnly(time.Hour) }, false},
 	} {
 		s := start(t, time.Second)
-		if c.do(s); s.Read(time.Second-1) || s.Read(time.Second) != c.want {
+		if c.do(s); s.EnterReadOnly(time.Second-1) || s.EnterReadOnly(time.Second) != c.want {
 			t.Errorf("%s: reads are served: %t", name, !c.want)
 		}
 		never := start(t, 0)
-		if c.do(never); never.Read(time.Hour) {
+		if c.do(never); never.EnterReadOnly(time.Hour) {
 			t.Errorf("%s: reads are served although they are not allowed", name)
 		}
 	}
 }
 
-// TestReads_EndBeforeARoleServes: read-only mode outlasts a role that fails before serving, unless the tree may be
+// TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes: read-only mode outlasts a role that fails before serving, unless the tree may be
 // wrong. It ends before a leader or follower serves.
-func TestReads_EndBeforeARoleServes(t *testing.T) {
+func TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes(t *testing.T) {
 	reading := func() server {
 		s := start(t, time.Second)
 		s.Flushed(whole)
-		s.Read(time.Second)
+		s.EnterReadOnly(time.Second)
 		s.elect(other)
 		return s
 	}
 	s := reading()
 	s.does(s.RoleEnded(zab.RoleEnded{}), AwaitLog{})
-	s.does(reading().RoleEnded(zab.RoleEnded{NeedSnapshot: true}), EndReads{}, AwaitLog{})
-	s.does(reading().RoleEnded(zab.RoleEnded{Halt: true}), EndReads{}, NeedsOperator{})
+	s.does(reading().RoleEnded(zab.RoleEnded{NeedSnapshot: true}), EndReadOnlyMode{}, AwaitLog{})
+	s.does(reading().RoleEnded(zab.RoleEnded{Halt: true}), EndReadOnlyMode{}, NeedsOperator{})
 	s = reading()
-	s.does(s.Serving(), StopReader{})
-	s.does(s.ReaderStopped(), Serve{First: true, Fresh: true})
+	s.does(s.OnRoleServing(), StopReadOnlyRole{})
+	s.does(s.ReaderStopped(), Serve{FirstOfLeadership: true, FirstOfProcess: true})
 	s = reading()
-	s.Serving()
-	s.does(s.RoleEnded(zab.RoleEnded{}), EndReads{}, AwaitLog{})
+	s.OnRoleServing()
+	s.does(s.RoleEnded(zab.RoleEnded{}), EndReadOnlyMode{}, AwaitLog{})
 	s.does(s.ReaderStopped())
 }

@@ -51,7 +51,7 @@ type prober struct {
 }
 
 // Start starts the state machine. It must be the first event.
-func (m *Machine) Start(f Facts) []Effect {
+func (m *Machine) Start(f LocalState) []Effect {
 	if m.o.ProbeInterval == 0 {
 		return []Effect{AwaitLog{}}
 	}
@@ -62,16 +62,16 @@ func (m *Machine) Start(f Facts) []Effect {
 }
 
 // Tick is the timer event that drives probing.
-func (m *Machine) Tick(f Facts) (out []Effect) {
-	if m.retired {
+func (m *Machine) Tick(f LocalState) (out []Effect) {
+	if m.stopped {
 		return nil
 	}
 	m.uptime += m.o.ProbeInterval
 	if m.listening && m.uptime >= ListenTime(m.o.ProbeInterval) {
-		m.listening, out = false, m.reconsider()
+		m.listening, out = false, m.restartIfIdle()
 	}
 	if m.conflict != nil && m.uptime > m.conflictUntil {
-		m.conflict, out = nil, append(out, Conflict{})
+		m.conflict, out = nil, append(out, ReportSplitBrain{})
 	}
 	maps.DeleteFunc(m.suspects, func(_ string, until time.Duration) bool { return m.uptime > until })
 	return slices.Concat(out, m.reportUnreachable(), m.probe(f))
@@ -80,10 +80,10 @@ func (m *Machine) Tick(f Facts) (out []Effect) {
 // probe probes the unlinked members and the suspects, and starts a discovery every discoverEvery. While a member is
 // missing, it starts one on every tick: the member may be back at another address without its data, where it waits only
 // ListenTime before it bootstraps.
-func (m *Machine) probe(f Facts) []Effect {
+func (m *Machine) probe(f LocalState) []Effect {
 	self := m.Status().Lineage(f)
 	out := m.probeAll(self, slices.Concat(self.Members, slices.Sorted(maps.Keys(m.suspects))))
-	missing := len(self.Linked) < len(self.Members)
+	missing := len(self.LinkedMembers) < len(self.Members)
 	if m.o.SelfManaged && !m.discovering && (missing || m.uptime >= m.nextDiscover) {
 		m.discovering, m.nextDiscover, out = true, m.uptime+discoverEvery, append(out, Discover{})
 	}
@@ -92,7 +92,7 @@ func (m *Machine) probe(f Facts) []Effect {
 
 func (m *Machine) probeAll(self peermsg.Lineage, addresses []string) (out []Effect) {
 	for _, address := range addresses {
-		if address != self.Address && !slices.Contains(self.Linked, address) && !m.inFlight[address] {
+		if address != self.Address && !slices.Contains(self.LinkedMembers, address) && !m.inFlight[address] {
 			m.inFlight[address], out = true, append(out, Probe{address})
 		}
 	}
@@ -100,35 +100,35 @@ func (m *Machine) probeAll(self peermsg.Lineage, addresses []string) (out []Effe
 }
 
 // Discovered probes the discovery addresses. If there are none, as after a failed lookup, it probes the last known ones.
-func (m *Machine) Discovered(f Facts, addresses []string) []Effect {
+func (m *Machine) Discovered(f LocalState, addresses []string) []Effect {
 	if m.discovering = false; len(addresses) > 0 {
 		m.seeds = slices.Clone(addresses[:min(len(addresses), maxAddresses)])
 	}
 	return m.probeAll(m.Status().Lineage(f), m.seeds)
 }
 
-// Probed answers a Probe. peer is nil if no member has answered.
-func (m *Machine) Probed(f Facts, address string, peer *peermsg.Lineage) []Effect {
+// OnProbeResult answers a Probe. peer is nil if no member has answered.
+func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Lineage) []Effect {
 	if delete(m.inFlight, address); peer == nil {
 		return nil
 	}
-	return m.Observed(f, *peer, true)
+	return m.OnPeerLineage(f, *peer, true)
 }
 
-// Observed handles the lineage of another server, from a handshake or a probe. trusted says that the server has authenticated, or was
+// OnPeerLineage handles the lineage of another server, from a handshake or a probe. trusted says that the server has authenticated, or was
 // dialed by this one: nobody else may make this server dial further addresses.
-func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect {
+func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool) []Effect {
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
-	if slices.Contains(f.Config.All(), peer.Server) {
+	if slices.Contains(f.Config.AllServers(), peer.Server) {
 		m.mismatched[peer.Server] = verdict == Mismatched
-		if self.Standalone.Last != 0 && self.Standalone == peer.Standalone {
+		if self.StandaloneLog.LastRecordHash != 0 && self.StandaloneLog == peer.StandaloneLog {
 			m.identical[peer.Server] = true
 		}
 	}
 	// An outdated self-managed member may be listed at its address, under a later id.
 	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
-	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.Last == 0 || f.Imported || verdict == Superseded) {
+	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == Superseded) {
 		if m.uptime >= m.excludedUntil {
 			m.excludedSince = m.uptime
 		}
@@ -145,7 +145,7 @@ func (m *Machine) Observed(f Facts, peer peermsg.Lineage, trusted bool) []Effect
 	case Superseded:
 		return m.supersede(peer)
 	case SplitBrainWon:
-		return m.contest(peer)
+		return m.reportSplitBrain(peer)
 	case SplitBrainLost:
 		return m.Fence(Fence{Self: self, Winner: &peer})
 	}
@@ -173,18 +173,18 @@ func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	return []Effect{ResignLeadership{}, AwaitLog{}}
 }
 
-// contest reports a split brain when it begins, and when the other group's state changes.
-func (m *Machine) contest(peer peermsg.Lineage) []Effect {
+// reportSplitBrain reports a split brain when it begins, and when the other group's state changes.
+func (m *Machine) reportSplitBrain(peer peermsg.Lineage) []Effect {
 	m.conflictUntil = m.uptime + conflictTimeout
 	if was := m.conflict; was != nil && (was.Address != peer.Address || was.Fenced == peer.Fenced && was.Serving == peer.Serving) {
 		return nil
 	}
 	m.conflict = &peer
-	return []Effect{Conflict{&peer}}
+	return []Effect{ReportSplitBrain{&peer}}
 }
 
-// reconsider starts the election again, since this server may have become eligible.
-func (m *Machine) reconsider() []Effect {
+// restartIfIdle starts the election again, since this server may have become eligible.
+func (m *Machine) restartIfIdle() []Effect {
 	if m.hasRole() || m.halted {
 		return nil
 	}

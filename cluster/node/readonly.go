@@ -6,8 +6,8 @@ import (
 	"troupe/cluster/zab"
 )
 
-// reads is the state of read-only mode.
-type reads struct {
+// readOnlyState is the state of read-only mode.
+type readOnlyState struct {
 	after    time.Duration // time without a leader after which reads are served; 0: they never are
 	readable bool          // the disk has been read, and all data in the tree was committed
 	reading  bool
@@ -15,10 +15,10 @@ type reads struct {
 	ready    bool // a leader or follower is waiting for the read-only role to stop
 }
 
-// Read reports whether this server must enter read-only mode now, after waited without a leader. It then serves only
+// EnterReadOnly reports whether this server must enter read-only mode now, after waited without a leader. It then serves only
 // committed data. It may have missed writes, and rejects clients that have seen later ones. A server whose data may be
 // incomplete or wrong never enters the mode.
-func (m *Machine) Read(waited time.Duration) bool {
+func (m *Machine) EnterReadOnly(waited time.Duration) bool {
 	if m.after == 0 || waited < m.after || m.reading || m.reader || m.hasRole() || m.halted || !m.readable {
 		return false
 	}
@@ -32,11 +32,11 @@ func (m *Machine) ReaderStopped() []Effect {
 	if m.reader, m.ready = false, false; !ready {
 		return nil
 	}
-	return m.Serving()
+	return m.OnRoleServing()
 }
 
-// distrusts handles the end of a term. It reports whether read-only mode must end, because the tree may be wrong.
-func (r *reads) distrusts(o zab.RoleEnded) (stop bool) {
+// onRoleEnded handles the end of a term. It reports whether read-only mode must end, because the tree may be wrong.
+func (r *readOnlyState) onRoleEnded(o zab.RoleEnded) (stop bool) {
 	if r.readable = false; o.NeedSnapshot || o.Halt {
 		stop, r.reading = r.reading, false
 	}

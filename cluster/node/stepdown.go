@@ -8,7 +8,7 @@ const yieldTime = 2 * time.Second
 // Yield steps down gracefully if this server is the leader, and makes it ineligible for yieldTime. alone is true if
 // there is no other server.
 func (m *Machine) Yield(alone bool) []Effect {
-	if m.leader != m.o.Self || m.retiring || alone {
+	if m.leader != m.o.Self || m.shuttingDown || alone {
 		return nil
 	}
 	return []Effect{StopRole{}, m.suspendCandidacy()}
@@ -33,21 +33,21 @@ func (m *Machine) ResumeCandidacy() []Effect {
 		return nil
 	}
 	m.yielding = false
-	return m.reconsider()
+	return m.restartIfIdle()
 }
 
 // Shutdown ends the term gracefully, so that another server can take over, and then stops this server.
 func (m *Machine) Shutdown() []Effect {
-	if m.retiring = true; m.hasRole() {
+	if m.shuttingDown = true; m.hasRole() {
 		return []Effect{StopRole{}}
 	}
 	return m.leave(nil)
 }
 
 func (m *Machine) leave(out []Effect) []Effect {
-	if m.retired {
+	if m.stopped {
 		return out
 	}
-	m.retired = true
+	m.stopped = true
 	return append(out, Leave{})
 }

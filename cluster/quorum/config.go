@@ -15,7 +15,7 @@ type Config struct {
 	Groups            Groups // the voters' groups and weights
 	// Next is the incoming configuration during a reconfiguration, otherwise nil. See Quorum.
 	Next *Config
-	// Former holds earlier static configurations whose quorums are still required: see After.
+	// Former holds earlier static configurations whose quorums are still required: see WithFormer.
 	Former []Config
 	// Unconfirmed is true if this server may be the only one that knows that the configuration is active. It may then
 	// lead even if it has been removed, because the others may need its longer log.
@@ -26,7 +26,7 @@ type Config struct {
 // consensus), so that any two quorums intersect, whichever of these configurations a server knows.
 func (c Config) Quorum() Quorum {
 	var mine Quorum = Majority{c.Voters}
-	if c.Groups.Any() {
+	if c.Groups.IsHierarchical() {
 		mine = c.Groups.quorum(c.Voters)
 	}
 	for _, f := range c.Former {
@@ -66,11 +66,11 @@ func (c Config) AllVoters() []wire.ServerID {
 	return all
 }
 
-// All returns the voters and observers of this and the next configuration.
-func (c Config) All() []wire.ServerID {
+// AllServers returns the voters and observers of this and the next configuration.
+func (c Config) AllServers() []wire.ServerID {
 	all := union(c.Voters, c.Observers)
 	if c.Next != nil {
-		all = union(all, c.Next.All())
+		all = union(all, c.Next.AllServers())
 	}
 	return all
 }
@@ -89,8 +89,10 @@ func (b Joint) Committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 	return min(b[0].Committed(acked), b[1].Committed(acked))
 }
 
-// Won implements Quorum.
-func (b Joint) Won(votes map[wire.ServerID]bool) bool { return b[0].Won(votes) && b[1].Won(votes) }
+// IsQuorum implements Quorum.
+func (b Joint) IsQuorum(votes map[wire.ServerID]bool) bool {
+	return b[0].IsQuorum(votes) && b[1].IsQuorum(votes)
+}
 
 // ParseConfig parses a membership in the form of /zookeeper/config: a line for each server, with its
 // role after the ports, and lines for groups and weights.

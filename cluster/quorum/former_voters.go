@@ -13,11 +13,11 @@ import (
 // could miss committed records. So a server persists the quorum rules that it has used. Until it has served clients
 // under the new rule, it also requires a quorum under each former one.
 
-// After returns c with Former set to those of the given configurations whose quorums may not intersect c's.
-func (c Config) After(former []Config) Config {
+// WithFormer returns c with Former set to those of the given configurations whose quorums may not intersect c's.
+func (c Config) WithFormer(former []Config) Config {
 	c.Former = nil
 	for _, f := range former {
-		if !Intersect(c, f) {
+		if !QuorumsIntersect(c, f) {
 			c.Former = append(c.Former, f)
 		}
 	}
@@ -36,10 +36,10 @@ func (c Config) CountBy(used []string) (counted Config, store []string, err erro
 		}
 		former = append(former, f)
 	}
-	if rule := c.Rule(); len(used) > 0 && !slices.Contains(used, rule) {
+	if rule := c.QuorumRuleText(); len(used) > 0 && !slices.Contains(used, rule) {
 		used = append(slices.Clip(used), rule)
 	}
-	return c.After(former), used, nil
+	return c.WithFormer(former), used, nil
 }
 
 // OtherVoters returns the voters of the most recent rule in used that has a voter other than self, or nil if there is
@@ -64,18 +64,18 @@ func (c Config) WithoutFormer() Config {
 	return c
 }
 
-// maxCompared is the largest number of voters for which Intersect enumerates all subsets.
+// maxCompared is the largest number of voters for which QuorumsIntersect enumerates all subsets.
 const maxCompared = 12
 
-// Intersect reports whether every quorum of a intersects every quorum of b. With groups and more than maxCompared
+// QuorumsIntersect reports whether every quorum of a intersects every quorum of b. With groups and more than maxCompared
 // voters, it conservatively reports true only for identical rules.
-func Intersect(a, b Config) bool {
-	if !a.Groups.Any() && !b.Groups.Any() {
+func QuorumsIntersect(a, b Config) bool {
+	if !a.Groups.IsHierarchical() && !b.Groups.IsHierarchical() {
 		return intersectByCount(a.Voters, b.Voters)
 	}
 	all := union(a.Voters, b.Voters)
-	if a.Rule() == b.Rule() || len(all) > maxCompared {
-		return a.Rule() == b.Rule()
+	if a.QuorumRuleText() == b.QuorumRuleText() || len(all) > maxCompared {
+		return a.QuorumRuleText() == b.QuorumRuleText()
 	}
 	one, other := a.Quorum(), b.Quorum()
 	for set := range 1 << len(all) {
@@ -83,14 +83,14 @@ func Intersect(a, b Config) bool {
 		for i, id := range all {
 			in[id], out[id] = set>>i&1 == 1, set>>i&1 == 0
 		}
-		if one.Won(in) && other.Won(out) {
+		if one.IsQuorum(in) && other.IsQuorum(out) {
 			return false
 		}
 	}
 	return true
 }
 
-// intersectByCount is Intersect for majorities. Each majority needs a minimum number of the voters common to both sets.
+// intersectByCount is QuorumsIntersect for majorities. Each majority needs a minimum number of the voters common to both sets.
 // If the two minimums add up to more than there are common voters, the majorities must overlap.
 func intersectByCount(a, b []wire.ServerID) bool {
 	common := 0
@@ -103,9 +103,9 @@ func intersectByCount(a, b []wire.ServerID) bool {
 	return missing(a)+missing(b) > common
 }
 
-// Rule returns what quorums depend on: the voters, the groups and the weights, a line for each. ParseConfig
+// QuorumRuleText returns what quorums depend on: the voters, the groups and the weights, a line for each. ParseConfig
 // reads it.
-func (c Config) Rule() string {
+func (c Config) QuorumRuleText() string {
 	var b strings.Builder
 	for _, id := range c.Voters {
 		fmt.Fprintf(&b, "server.%d=participant\n", id)

@@ -9,7 +9,7 @@ import (
 	"troupe/wire"
 )
 
-// TestIntersect_MatchesBruteForce compares Intersect with a search through all pairs of disjoint sets.
+// TestIntersect_MatchesBruteForce compares QuorumsIntersect with a search through all pairs of disjoint sets.
 func TestIntersect_MatchesBruteForce(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	meet := 0
@@ -20,11 +20,11 @@ func TestIntersect_MatchesBruteForce(t *testing.T) {
 				c.Groups = Groups{}
 			}
 		}
-		got := Intersect(a, b)
+		got := QuorumsIntersect(a, b)
 		if got {
 			meet++
 		}
-		if want := !apart(a, b); got != want || Intersect(b, a) != want {
+		if want := !apart(a, b); got != want || QuorumsIntersect(b, a) != want {
 			t.Fatalf("%+v and %+v: %v, want %v", a, b, got, want)
 		}
 	}
@@ -45,7 +45,7 @@ func apart(a, b Config) bool {
 				out[id] = true
 			}
 		}
-		if a.Quorum().Won(in) && b.Quorum().Won(out) {
+		if a.Quorum().IsQuorum(in) && b.Quorum().IsQuorum(out) {
 			return true
 		}
 	}
@@ -61,33 +61,33 @@ func TestIntersect_HandlesManyVoters(t *testing.T) {
 	for _, id := range many.Voters {
 		weighted.Groups.Of[id] = 1
 	}
-	if !Intersect(many, fewer) || !Intersect(weighted, weighted) || Intersect(many, weighted) {
-		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", Intersect(many, fewer), Intersect(weighted, weighted), Intersect(many, weighted))
+	if !QuorumsIntersect(many, fewer) || !QuorumsIntersect(weighted, weighted) || QuorumsIntersect(many, weighted) {
+		t.Errorf("Intersect(many, fewer) = %v, (weighted, weighted) = %v, (many, weighted) = %v; want true, true, false", QuorumsIntersect(many, fewer), QuorumsIntersect(weighted, weighted), QuorumsIntersect(many, weighted))
 	}
 }
 
-// TestConfig_FormerRuleCountsUntilItsQuorumAgrees: a server that weighs more than the others together decides alone only once a quorum by the former
+// TestConfig_OldQuorumIsRequiredUntilItAgrees: a server that weighs more than the others together decides alone only once a quorum by the former
 // rule agrees.
-func TestConfig_FormerRuleCountsUntilItsQuorumAgrees(t *testing.T) {
+func TestConfig_OldQuorumIsRequiredUntilItAgrees(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
 	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
-	c := heavy.After([]Config{same, heavy})
+	c := heavy.WithFormer([]Config{same, heavy})
 	alone, two := map[wire.ServerID]bool{1: true}, map[wire.ServerID]bool{1: true, 3: true}
-	if !heavy.Quorum().Won(alone) || c.Quorum().Won(alone) || !c.Quorum().Won(two) {
+	if !heavy.Quorum().IsQuorum(alone) || c.Quorum().IsQuorum(alone) || !c.Quorum().IsQuorum(two) {
 		t.Errorf("config = %+v, want the former quorum rule to count besides the new one", c)
 	}
-	if !c.WithoutFormer().Quorum().Won(alone) {
+	if !c.WithoutFormer().Quorum().IsQuorum(alone) {
 		t.Error("the former rule counts for ever")
 	}
-	if one := same.After([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
+	if one := same.WithFormer([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
 		t.Errorf("any two majorities meet: %+v", one)
 	}
 }
 
-// TestConfig_ChangedFileKeepsBothRules: after the configuration file changes, a server persists both rules. A server with no persisted
+// TestConfig_EditedZooCfgNeedsOldAndNewQuorum: after the configuration file changes, a server persists both rules. A server with no persisted
 // rule has never served.
-func TestConfig_ChangedFileKeepsBothRules(t *testing.T) {
+func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
 	heavy.Groups = Groups{Of: map[wire.ServerID]int64{1: 1, 2: 1, 3: 1}, Weights: map[wire.ServerID]int64{1: 3}}
@@ -96,9 +96,9 @@ func TestConfig_ChangedFileKeepsBothRules(t *testing.T) {
 		former      int
 	}{
 		"the first file":     {nil, nil, 0},
-		"the same file":      {[]string{heavy.Rule()}, []string{heavy.Rule()}, 0},
-		"a new file":         {[]string{same.Rule()}, []string{same.Rule(), heavy.Rule()}, 1},
-		"the new file again": {[]string{same.Rule(), heavy.Rule()}, []string{same.Rule(), heavy.Rule()}, 1},
+		"the same file":      {[]string{heavy.QuorumRuleText()}, []string{heavy.QuorumRuleText()}, 0},
+		"a new file":         {[]string{same.QuorumRuleText()}, []string{same.QuorumRuleText(), heavy.QuorumRuleText()}, 1},
+		"the new file again": {[]string{same.QuorumRuleText(), heavy.QuorumRuleText()}, []string{same.QuorumRuleText(), heavy.QuorumRuleText()}, 1},
 	} {
 		if counted, store, err := heavy.CountBy(c.used); err != nil || len(counted.Former) != c.former || !slices.Equal(store, c.store) {
 			t.Errorf("%s: CountBy = %+v, %q, %v; want %d former configurations and %q", name, counted, store, err, c.former, c.store)
@@ -113,8 +113,8 @@ func TestConfig_RuleRoundTrips(t *testing.T) {
 	rnd := rand.New(rand.NewSource(2))
 	for range 100 {
 		c := grouped(rnd)
-		got, err := ParseConfig(c.Rule())
-		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.Rule() != c.Rule() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
+		got, err := ParseConfig(c.QuorumRuleText())
+		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
 			t.Fatalf("%+v came back as %+v, %v", c, got, err)
 		}
 	}

@@ -20,8 +20,8 @@ type Groups struct {
 	Weights map[wire.ServerID]int64 // weights of the servers with a weight line; the default is 1
 }
 
-// Any reports whether there are groups or weights.
-func (g Groups) Any() bool { return len(g.Of)+len(g.Weights) > 0 }
+// IsHierarchical reports whether there are groups or weights.
+func (g Groups) IsHierarchical() bool { return len(g.Of)+len(g.Weights) > 0 }
 
 // IsGroupKey reports whether a configuration key sets a group or a weight. Like Apache ZooKeeper, it checks only the
 // prefix.
@@ -70,7 +70,7 @@ func (g Groups) weight(id wire.ServerID) int64 {
 
 // Check returns an error if there are groups, and a voter is in none of them.
 func (g Groups) Check(voters []wire.ServerID) error {
-	if !g.Any() {
+	if !g.IsHierarchical() {
 		return nil
 	}
 	for _, id := range voters {
@@ -81,13 +81,13 @@ func (g Groups) Check(voters []wire.ServerID) error {
 	return nil
 }
 
-// Decides returns an error if not even all voters together form a quorum.
-func (g Groups) Decides(voters []wire.ServerID) error {
+// CheckQuorumPossible returns an error if not even all voters together form a quorum.
+func (g Groups) CheckQuorumPossible(voters []wire.ServerID) error {
 	all := make(map[wire.ServerID]bool)
 	for _, id := range voters {
 		all[id] = true
 	}
-	if g.Any() && !g.quorum(voters).Won(all) {
+	if g.IsHierarchical() && !g.quorum(voters).IsQuorum(all) {
 		return errors.New("the voters together are no quorum: too few groups have a voter with a weight above 0")
 	}
 	return nil
@@ -105,7 +105,7 @@ func (g Groups) Without(ids []wire.ServerID) Groups {
 
 // String returns the settings as /zookeeper/config has them, with the weights of all voters.
 func (g Groups) String(voters []wire.ServerID) string {
-	if !g.Any() {
+	if !g.IsHierarchical() {
 		return ""
 	}
 	members, weights := make(map[int64][]string), maps.Clone(g.Weights)
@@ -187,8 +187,8 @@ func (g group) committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 	return 0
 }
 
-// Won implements Quorum.
-func (h Hierarchy) Won(votes map[wire.ServerID]bool) bool {
+// IsQuorum implements Quorum.
+func (h Hierarchy) IsQuorum(votes map[wire.ServerID]bool) bool {
 	won := 0
 	for _, g := range h.groups {
 		sum := int64(0)

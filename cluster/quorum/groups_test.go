@@ -38,7 +38,7 @@ func TestHierarchy_MatchesBruteForce(t *testing.T) {
 		for z := wire.Zxid(1); z < 6; z++ {
 			if have := reached(acked, z); wins(c, have) {
 				want = z
-			} else if c.Quorum().Won(have) {
+			} else if c.Quorum().IsQuorum(have) {
 				t.Fatalf("%+v: %v win", c, have)
 			}
 		}
@@ -86,7 +86,7 @@ func TestHierarchy_AnyTwoQuorumsIntersect(t *testing.T) {
 			one[id] = rnd.Intn(2) == 0
 			other[id] = !one[id]
 		}
-		if q := c.Quorum(); q.Won(one) && q.Won(other) {
+		if q := c.Quorum(); q.IsQuorum(one) && q.IsQuorum(other) {
 			t.Fatalf("%+v: both %v and all others win", c, one)
 		}
 	}
@@ -117,7 +117,7 @@ func TestGroups_RoundTripAsText(t *testing.T) {
 	} {
 		c, err := ParseConfig(servers + lines)
 		if err == nil {
-			err = cmp.Or(c.Groups.Check(c.Voters), c.Groups.Decides(c.Voters))
+			err = cmp.Or(c.Groups.Check(c.Voters), c.Groups.CheckQuorumPossible(c.Voters))
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", lines, err, want)

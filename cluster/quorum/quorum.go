@@ -15,8 +15,8 @@ type Quorum interface {
 	// Committed returns the highest zxid that a quorum has acknowledged, or 0 if there is none. A server that
 	// acknowledges a record has all records before it, too.
 	Committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid
-	// Won reports whether the servers that map to true form a quorum.
-	Won(votes map[wire.ServerID]bool) bool
+	// IsQuorum reports whether the servers that map to true form a quorum.
+	IsQuorum(votes map[wire.ServerID]bool) bool
 }
 
 // MayBootstrap reports whether the ensemble may be starting for the first time. No server can then have lost an
@@ -33,24 +33,24 @@ func MayBootstrap(all bool, servers ...peermsg.LogPosition) bool {
 	var imported wire.Zxid // where the imported data ends
 	for _, s := range servers {
 		if !s.LostLog && !s.LogIntact {
-			imported = max(imported, s.Last)
+			imported = max(imported, s.LastZxid)
 		}
 	}
 	for _, s := range servers {
-		if s.LogIntact && (!all || s.Last != 0) || s.Last != 0 && !all || s.Last > imported {
+		if s.LogIntact && (!all || s.LastZxid != 0) || s.LastZxid != 0 && !all || s.LastZxid > imported {
 			return false
 		}
 	}
 	return true
 }
 
-// Compare orders two log positions by current epoch, then by last zxid. An empty log sorts before any other, even if
+// ComparePositions orders two log positions by current epoch, then by last zxid. An empty log sorts before any other, even if
 // its epoch is later: either nothing was committed in that epoch, or another server that entered it has the records.
-func Compare(a, b peermsg.LogPosition) int {
-	if (a.Last == 0) != (b.Last == 0) {
-		return cmp.Compare(a.Last, b.Last)
+func ComparePositions(a, b peermsg.LogPosition) int {
+	if (a.LastZxid == 0) != (b.LastZxid == 0) {
+		return cmp.Compare(a.LastZxid, b.LastZxid)
 	}
-	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last))
+	return cmp.Or(cmp.Compare(a.CurrentEpoch, b.CurrentEpoch), cmp.Compare(a.LastZxid, b.LastZxid))
 }
 
 // Majority is the simple majority quorum: more than half of the voters.
@@ -67,8 +67,8 @@ func (m Majority) Committed(acked map[wire.ServerID]wire.Zxid) wire.Zxid {
 	return zxids[(len(zxids)-1)/2]
 }
 
-// Won implements Quorum.
-func (m Majority) Won(votes map[wire.ServerID]bool) bool {
+// IsQuorum implements Quorum.
+func (m Majority) IsQuorum(votes map[wire.ServerID]bool) bool {
 	n := 0
 	for _, v := range m.Voters {
 		if votes[v] {

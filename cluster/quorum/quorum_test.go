@@ -9,9 +9,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestMajority_BruteForce compares with the definition: the highest zxid that
+// TestMajority_MatchesBruteForce compares with the definition: the highest zxid that
 // more than half have reached.
-func TestMajority_BruteForce(t *testing.T) {
+func TestMajority_MatchesBruteForce(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	for range 2000 {
 		n := 1 + rnd.Intn(9)
@@ -35,7 +35,7 @@ func TestMajority_BruteForce(t *testing.T) {
 				yes++
 			}
 		}
-		if got := m.Won(votes); got != (2*yes > n) {
+		if got := m.IsQuorum(votes); got != (2*yes > n) {
 			t.Fatalf("Won with %d of %d votes = %v", yes, n, got)
 		}
 	}
@@ -58,9 +58,9 @@ func brute(voters []wire.ServerID, acked map[wire.ServerID]wire.Zxid) (best wire
 
 // TestMayBootstrap_OnlyIfNoServerHasServed: a server that may have lost its log counts only where it can have lost nothing.
 func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
-	lostLog, empty := peermsg.LogPosition{LostLog: true}, peermsg.LogPosition{Current: 2, LogIntact: true}
-	data, imported := peermsg.LogPosition{Current: 2, Last: 7, LogIntact: true}, peermsg.LogPosition{Last: 7}
-	copied, damaged := peermsg.LogPosition{Last: 7, LostLog: true}, peermsg.LogPosition{Current: 2, Last: 9, LostLog: true}
+	lostLog, empty := peermsg.LogPosition{LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LogIntact: true}
+	data, imported := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 7, LogIntact: true}, peermsg.LogPosition{LastZxid: 7}
+	copied, damaged := peermsg.LogPosition{LastZxid: 7, LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 9, LostLog: true}
 	for _, c := range []struct {
 		servers        []peermsg.LogPosition
 		some, allThere bool
@@ -76,10 +76,10 @@ func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 
 // TestCompare_OrdersByEpochThenZxid: a server with a record comes after one without, whatever epochs they have entered.
 func TestCompare_OrdersByEpochThenZxid(t *testing.T) {
-	order := []peermsg.LogPosition{{}, {Current: 9}, {Current: 1, Last: 8}, {Current: 1, Last: 9}, {Current: 2, Last: 3}}
+	order := []peermsg.LogPosition{{}, {CurrentEpoch: 9}, {CurrentEpoch: 1, LastZxid: 8}, {CurrentEpoch: 1, LastZxid: 9}, {CurrentEpoch: 2, LastZxid: 3}}
 	for i, a := range order {
 		for j, b := range order {
-			if got := Compare(a, b); got != cmp.Compare(i, j) {
+			if got := ComparePositions(a, b); got != cmp.Compare(i, j) {
 				t.Errorf("Compare(%+v, %+v) = %d, want %d", a, b, got, cmp.Compare(i, j))
 			}
 		}

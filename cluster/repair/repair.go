@@ -19,18 +19,18 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// More than MaxRepairs within Window point at failing hardware, which another copy does not fix.
+// More than MaxRepairs within RepairWindow point at failing hardware, which another copy does not fix.
 const (
-	MaxRepairs = 3
-	Window     = 24 * time.Hour
+	MaxRepairs   = 3
+	RepairWindow = 24 * time.Hour
 )
 
 // Policy has what decides whether a server may repair itself at all.
 type Policy struct {
-	Enabled    bool
-	HasPeers   bool
-	TrustEmpty bool            // the emptied server would vote at once
-	Repairs    []time.Duration // how long ago each earlier repair was
+	Enabled        bool
+	HasPeers       bool
+	TrustEmpty     bool            // the emptied server would vote at once
+	PastRepairAges []time.Duration // how long ago each earlier repair was
 }
 
 // Refusal is why a server does not repair itself.
@@ -48,8 +48,8 @@ const (
 // Refusal returns why the server must not repair itself, whatever its peers say.
 func (p Policy) Refusal() Refusal {
 	recent := 0
-	for _, age := range p.Repairs {
-		if age.Abs() < Window { // the clock may have been set back
+	for _, age := range p.PastRepairAges {
+		if age.Abs() < RepairWindow { // the clock may have been set back
 			recent++
 		}
 	}
@@ -66,12 +66,12 @@ func (p Policy) Refusal() Refusal {
 	return NotRefused
 }
 
-// Local is what a damaged server still knows about its data.
-type Local struct {
-	Self      wire.ServerID
-	Ensemble  string    // the cluster id; "" if it is not known
-	Committed wire.Zxid // the last zxid known committed; 0 if it is not known
-	Empty     bool      // the log is known to have had no records
+// LocalData is what a damaged server still knows about its data.
+type LocalData struct {
+	Self          wire.ServerID
+	ClusterID     string    // the cluster id; "" if it is not known
+	CommittedZxid wire.Zxid // the last zxid known committed; 0 if it is not known
+	Empty         bool      // the log is known to have had no records
 }
 
 // Peer is another server's answer, with the configuration in it parsed.
@@ -83,12 +83,12 @@ type Peer struct {
 // Verdict is the outcome of one round of questions.
 type Verdict int
 
-// The verdicts. All but Confirmed mean that the server asks again later.
+// The verdicts. All but SafeToRepair mean that the server asks again later.
 const (
 	// NoQuorum says that the intact peers that serve are no quorum.
 	NoQuorum Verdict = iota
-	// Confirmed says that the damaged data are redundant.
-	Confirmed
+	// SafeToRepair says that the damaged data are redundant.
+	SafeToRepair
 	// UnknownCluster says that the damaged files do not tell which cluster they are from.
 	UnknownCluster
 	// OtherCluster says that only servers of another cluster serve.
@@ -98,8 +98,8 @@ const (
 )
 
 // Decide returns whether the answers allow a repair, and the healthy servers that count, in order.
-func Decide(l Local, peers []Peer) (v Verdict, healthy []wire.ServerID) {
-	if l.Ensemble == "" && !l.Empty {
+func Decide(l LocalData, peers []Peer) (v Verdict, healthy []wire.ServerID) {
+	if l.ClusterID == "" && !l.Empty {
 		return UnknownCluster, nil
 	}
 	votes, foreign, complete := make(map[wire.ServerID]bool), false, false
@@ -108,10 +108,10 @@ func Decide(l Local, peers []Peer) (v Verdict, healthy []wire.ServerID) {
 		p := &peers[i]
 		switch {
 		case p.Server == l.Self || !p.Serving || p.Damaged || votes[p.Server]:
-		case p.Ensemble != l.Ensemble && !l.Empty:
+		case p.ClusterID != l.ClusterID && !l.Empty:
 			foreign = true
 		default:
-			votes[p.Server], healthy, complete = true, append(healthy, p.Server), complete || p.has(l.Committed)
+			votes[p.Server], healthy, complete = true, append(healthy, p.Server), complete || p.has(l.CommittedZxid)
 			if newest == nil || p.last() > newest.last() {
 				newest = p
 			}
@@ -121,26 +121,26 @@ func Decide(l Local, peers []Peer) (v Verdict, healthy []wire.ServerID) {
 	switch {
 	case newest == nil && foreign:
 		return OtherCluster, nil
-	case newest == nil || !newest.Config.Quorum().Won(votes):
+	case newest == nil || !newest.Config.Quorum().IsQuorum(votes):
 		return NoQuorum, healthy
 	case !complete:
 		return PeersLackWrites, healthy
 	}
-	return Confirmed, healthy
+	return SafeToRepair, healthy
 }
 
 func (p *Peer) last() wire.Zxid {
-	if len(p.Ends) == 0 {
+	if len(p.EpochEnds) == 0 {
 		return 0
 	}
-	return p.Ends[0]
+	return p.EpochEnds[0]
 }
 
 // has reports whether the peer's history includes z, as far as its log reaches back.
 func (p *Peer) has(z wire.Zxid) bool {
-	i := slices.IndexFunc(p.Ends, func(end wire.Zxid) bool { return end.Epoch() <= z.Epoch() })
+	i := slices.IndexFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() <= z.Epoch() })
 	if i < 0 {
 		return p.last() >= z
 	}
-	return p.Ends[i] >= z
+	return p.EpochEnds[i] >= z
 }

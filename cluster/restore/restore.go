@@ -17,26 +17,26 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Check returns why two servers must not link, or nil if no restore stands between them. replaced has the ids of the ensembles whose
-// data a restore has replaced on this server. Two servers that both serve are a split brain, which Check leaves to fencing.
-func Check(own, other peermsg.Hello, replaced []string) error {
-	if !own.Leaderless && !other.Leaderless || own.Ensemble == other.Ensemble && own.Ensemble != node.ImportedID {
+// CheckCompatible returns why two servers must not link, or nil if no restore stands between them. replaced has the ids of the ensembles whose
+// data a restore has replaced on this server. Two servers that both serve are a split brain, which CheckCompatible leaves to fencing.
+func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
+	if !own.Leaderless && !other.Leaderless || own.ClusterID == other.ClusterID && own.ClusterID != node.ImportedID {
 		return nil
 	}
 	ownRestored, otherRestored := own.Restore.ID != "", other.Restore.ID != ""
 	// A restore by commit a337e7b8 left no record. Such a server rejoins the ensemble that it replaced, if that has a quorum.
-	wasReplaced := slices.Contains(replaced, other.Ensemble) && other.Ensemble != own.Stored.Ensemble && (ownRestored || other.Leaderless)
+	wasReplaced := slices.Contains(replaced, other.ClusterID) && other.ClusterID != own.StoredData.ClusterID && (ownRestored || other.Leaderless)
 	switch {
 	case wasReplaced:
 		return conflict(own, other, fmt.Sprintf("server %d still has the data from before that restore%s", other.Server, details(other)))
 	case ownRestored && otherRestored && own.Restore.ID != other.Restore.ID:
 		return differentBackups(own, other)
-	case node.SameCluster(own.Ensemble, other.Ensemble):
+	case node.SameCluster(own.ClusterID, other.ClusterID):
 		return nil
 	case ownRestored && !otherRestored:
-		return conflict(own, other, Describe(other))
+		return conflict(own, other, DescribeData(other))
 	case otherRestored && !ownRestored:
-		return conflict(other, own, Describe(own))
+		return conflict(other, own, DescribeData(own))
 	}
 	return nil
 }
@@ -59,11 +59,11 @@ func differentBackups(a, b peermsg.Hello) error {
 		remedy = fmt.Sprintf("To keep the data of server %d, restore its backup on server %d, or undo the restore there; "+
 			"to go back to the backup of server %[2]d, stop all servers and restore it on each", a.Server, b.Server)
 	}
-	return fmt.Errorf("different backups were restored: %s; %s. Nothing is replaced. %s. See 'troupe help recovery'", Describe(a), Describe(b), remedy)
+	return fmt.Errorf("different backups were restored: %s; %s. Nothing is replaced. %s. See 'troupe help recovery'", DescribeData(a), DescribeData(b), remedy)
 }
 
-// Describe says what data a server has. It ranks nothing: the time of the last write does not tell which data an operator wants.
-func Describe(h peermsg.Hello) string {
+// DescribeData says what data a server has. It ranks nothing: the time of the last write does not tell which data an operator wants.
+func DescribeData(h peermsg.Hello) string {
 	if h.Restore.ID != "" {
 		return fmt.Sprintf("server %d %s", h.Server, restoredFrom(h))
 	}
@@ -74,17 +74,19 @@ func restoredFrom(h peermsg.Hello) string {
 	if h.Restore.ID == "" {
 		return "was restored from a backup" + serving(!h.Leaderless)
 	}
-	return "was " + Origin(h.Restore) + serving(!h.Leaderless)
+	return "was " + DescribeRestorePoint(h.Restore) + serving(!h.Leaderless)
 }
 
-// Origin returns the words by which every message names a restore.
-func Origin(p peermsg.RestorePoint) string { return "restored from a backup of " + utc(p.Time) }
+// DescribeRestorePoint returns the words by which every message names a restore.
+func DescribeRestorePoint(p peermsg.RestorePoint) string {
+	return "restored from a backup of " + utc(p.Time)
+}
 
 func details(h peermsg.Hello) string {
-	if h.Stored.LastWriteTime == 0 {
+	if h.StoredData.LastWriteTime == 0 {
 		return serving(!h.Leaderless)
 	}
-	return fmt.Sprintf(" (%d znodes, last write %s)%s", h.Stored.Znodes, utc(h.Stored.LastWriteTime), serving(!h.Leaderless))
+	return fmt.Sprintf(" (%d znodes, last write %s)%s", h.StoredData.Znodes, utc(h.StoredData.LastWriteTime), serving(!h.Leaderless))
 }
 
 func serving(is bool) string {
@@ -109,15 +111,15 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 	has := "has live data"
 	switch {
 	case member.Restore.ID == own.Restore.ID:
-		if id, listed := membership.IDAt(member.Servers, own.Server); listed && member.Imported && member.Leader == "" && id != member.ID {
+		if id, listed := membership.ServerIDAtAddress(member.Membership, own.ServerLine); listed && member.Imported && member.Leader == "" && id != member.ID {
 			return id, ""
 		}
 		return 0, ""
 	case member.Restore.ID != "":
-		has = "was " + Origin(member.Restore)
-	case member.Ensemble == "" || strings.HasPrefix(member.Ensemble, node.ImportedID): // it may have received the same backup from its leader
+		has = "was " + DescribeRestorePoint(member.Restore)
+	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedID): // it may have received the same backup from its leader
 		return 0, ""
 	}
 	return 0, fmt.Sprintf("this server was %s; server %d %s%s. Nothing is replaced. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again; "+
-		"to go back to the backup, stop all servers and restore it on each. See 'troupe help recovery'", Origin(own.Restore), member.ID, has, serving(member.Leader != ""))
+		"to go back to the backup, stop all servers and restore it on each. See 'troupe help recovery'", DescribeRestorePoint(own.Restore), member.ID, has, serving(member.Leader != ""))
 }

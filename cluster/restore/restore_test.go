@@ -14,9 +14,9 @@ var (
 	tuesday = peermsg.RestorePoint{ID: "tuesday", Time: 1767657600000}
 )
 
-func TestCheck_RefusesBackupAgainstOtherData(t *testing.T) {
+func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 	hello := func(id wire.ServerID, cluster string, p peermsg.RestorePoint, serving bool) peermsg.Hello {
-		return peermsg.Hello{Server: id, Ensemble: cluster, Restore: p, Leaderless: !serving}
+		return peermsg.Hello{Server: id, ClusterID: cluster, Restore: p, Leaderless: !serving}
 	}
 	var none peermsg.RestorePoint
 	for name, c := range map[string]struct {
@@ -35,7 +35,7 @@ func TestCheck_RefusesBackupAgainstOtherData(t *testing.T) {
 		"seen by live server":    {own: hello(1, "a", none, true), other: hello(2, node.ImportedID, monday, false), want: "server 1 has live data and is serving with a quorum. Nothing is replaced. To keep the data of server 1, undo the restore on server 2"},
 		"restored a second time": {own: hello(1, node.ImportedID, monday, false), other: hello(2, "zookeeper-b", monday, true), replaced: []string{"zookeeper-b"}, want: "server 2 still has the data from before that restore and is serving with a quorum"},
 	} {
-		err := Check(c.own, c.other, c.replaced)
+		err := CheckCompatible(c.own, c.other, c.replaced)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: Check = %v, want %q", name, err, c.want)
 		}
@@ -44,19 +44,19 @@ func TestCheck_RefusesBackupAgainstOtherData(t *testing.T) {
 
 func TestDecideJoin_TakesIDOnlyIfBothHaveTheSameUnmodifiedBackup(t *testing.T) {
 	const list = "server.1=a:2888:3888:participant;2181\nserver.2=b:2888:3888:participant;2181\n"
-	own := peermsg.NodeInfo{Server: "b:2888:3888;2181", Imported: true, Restore: monday}
+	own := peermsg.NodeInfo{ServerLine: "b:2888:3888;2181", Imported: true, Restore: monday}
 	for name, c := range map[string]struct {
 		member   peermsg.NodeInfo
 		memberID wire.ServerID
 		conflict string
 	}{
 		"same backup":   {member: peermsg.NodeInfo{Imported: true, Restore: monday}, memberID: 2},
-		"written since": {member: peermsg.NodeInfo{Restore: monday, Ensemble: "zookeeper-b"}},
+		"written since": {member: peermsg.NodeInfo{Restore: monday, ClusterID: "zookeeper-b"}},
 		"has a leader":  {member: peermsg.NodeInfo{Imported: true, Restore: monday, Leader: "a:2888"}},
 		"other backup":  {member: peermsg.NodeInfo{Imported: true, Restore: tuesday}, conflict: "server 1 was restored from a backup of 2026-01-06"},
-		"live":          {member: peermsg.NodeInfo{Ensemble: "a", Leader: "a:2888"}, conflict: "server 1 has live data and is serving with a quorum"},
+		"live":          {member: peermsg.NodeInfo{ClusterID: "a", Leader: "a:2888"}, conflict: "server 1 has live data and is serving with a quorum"},
 	} {
-		c.member.Member, c.member.ID, c.member.Servers = true, 1, list
+		c.member.IsMember, c.member.ID, c.member.Membership = true, 1, list
 		memberID, conflict := DecideJoin(own, c.member)
 		if memberID != c.memberID || (conflict == "") != (c.conflict == "") || !strings.Contains(conflict, c.conflict) {
 			t.Errorf("%s: DecideJoin = %d, %q, want %d, %q", name, memberID, conflict, c.memberID, c.conflict)

@@ -35,14 +35,14 @@ func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
 	if !c.awaits {
 		return false
 	}
-	local.Created(c.created)
+	local.MarkGlobal(c.created)
 	local.resume(now)
 	c.local, c.awaits, c.created = local, false, nil
 	return true
 }
 
 // End releases the local sessions and drops the pending requests. If OwnLocalSessions was never called, it returns the sessions
-// created meanwhile, which must be passed to Local.Created before the next OwnLocalSessions.
+// created meanwhile, which must be passed to Local.MarkGlobal before the next OwnLocalSessions.
 func (c *Clients) End() (created []wire.SessionID) {
 	c.Forwarder.End()
 	created = c.created
@@ -61,8 +61,8 @@ func (c *Clients) Admit(q *Admit, inForce uint8, now time.Duration) (Answer, *pe
 		if a := c.local.Admit(q, inForce >= schema.ClusterVersionLocalSessions, now); a != nil {
 			return a, nil
 		}
-	case q.Unchecked:
-		return Refuse{q.Conn}, nil
+	case q.PasswordUnverified:
+		return RefuseSession{q.Conn}, nil
 	}
 	return nil, c.Forwarder.Admit(q)
 }

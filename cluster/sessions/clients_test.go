@@ -8,19 +8,19 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestClients: local sessions are handled here, and all others by the leader. After End there is no answer, since the
+// TestClients_RouteLocalAndGlobalSessions: local sessions are handled here, and all others by the leader. After End there is no answer, since the
 // session may continue under the next leader.
-func TestClients(t *testing.T) {
+func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 	const inForce = schema.ClusterVersionLocalSessions
 	local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	c := NewClients(7, true)
 	c.OwnLocalSessions(local, 0)
-	a, ask := c.Admit(&Admit{Timeout: 1000, Password: []byte("a")}, inForce, 0)
+	a, ask := c.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, inForce, 0)
 	mine, ok := a.(Attach)
 	if !ok || ask != nil {
 		t.Fatalf("a new session: %+v, the leader is asked %+v", a, ask)
 	}
-	write := schema.Record{Op: wire.OpSetData, Session: mine.Session, Generation: mine.Generation, Flags: schema.FlagLocal}
+	write := schema.Record{Op: wire.OpSetData, Session: mine.Session, SessionGeneration: mine.Generation, Flags: schema.FlagLocal}
 	for name, x := range map[string]struct {
 		clients *Clients
 		q       Admit
@@ -30,9 +30,9 @@ func TestClients(t *testing.T) {
 	}{
 		"new, under rules without local sessions": {c, Admit{}, inForce - 1, true, nil},
 		"of the ensemble":                         {c, Admit{Session: 8}, inForce, true, nil},
-		"unknown everywhere":                      {c, Admit{Conn: 4, Session: 8, Unchecked: true}, inForce, false, Refuse{4}},
+		"unknown everywhere":                      {c, Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
 		"new, without local sessions":             {NewClients(7, false), Admit{}, inForce, true, nil},
-		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, Unchecked: true}, inForce, false, Refuse{4}},
+		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
 	} {
 		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinID != 7 {
 			t.Errorf("%s: %+v, the leader is asked %+v", name, a, ask)
@@ -43,7 +43,7 @@ func TestClients(t *testing.T) {
 	}
 	c.End()
 	for _, unchecked := range []bool{false, true} {
-		q := &Admit{Session: mine.Session, Password: []byte("a"), Unchecked: unchecked}
+		q := &Admit{Session: mine.Session, Password: []byte("a"), PasswordUnverified: unchecked}
 		if a, ask := c.Admit(q, inForce, 0); a != nil || ask != nil {
 			t.Errorf("when the term is over: %+v, the leader is asked %+v", a, ask)
 		}
@@ -77,9 +77,9 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 		first := NewClients(7, true)
 		first.OwnLocalSessions(local, 0)
-		answer, _ := first.Admit(&Admit{Timeout: 60_000, Password: []byte("a")}, inForce, 0)
+		answer, _ := first.Admit(&Admit{TimeoutMillis: 60_000, Password: []byte("a")}, inForce, 0)
 		s := answer.(Attach)
-		ephemeral := schema.Record{Op: wire.OpCreate, Session: s.Session, Generation: s.Generation}
+		ephemeral := schema.Record{Op: wire.OpCreate, Session: s.Session, SessionGeneration: s.Generation}
 		if passed := first.FilterWrites([]schema.Record{ephemeral}); len(passed) != 2 || passed[0].Op != wire.OpCreateSession {
 			t.Fatalf("%s: the leader gets %+v", name, passed)
 		}
@@ -92,7 +92,7 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		if x.earlier {
 			short.Committed(created)
 		}
-		local.Created(short.End())
+		local.MarkGlobal(short.End())
 		if short.OwnLocalSessions(local, 0) {
 			t.Errorf("%s: a term that is over takes the local sessions", name)
 		}
@@ -102,7 +102,7 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		if !next.OwnLocalSessions(local, 0) || next.OwnLocalSessions(local, 0) {
 			t.Errorf("%s: the next term does not take the local sessions, or takes them twice", name)
 		}
-		back := &Admit{Session: s.Session, Timeout: 60_000, Password: []byte("a"), Unchecked: true, Lost: true}
+		back := &Admit{Session: s.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
 		answer, _ = next.Admit(back, inForce, 0)
 		if _, attached := answer.(Attach); attached == (x.earlier || x.present) {
 			t.Errorf("%s: the client gets %+v", name, answer)
@@ -110,34 +110,34 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 	}
 }
 
-// versions are learners that support cluster version eval, and have applied records of version inForce.
+// versions are learners that support supportedVersion, and have applied records of version inForce.
 type versions struct {
 	learners
-	eval, inForce *uint8
+	supportedVersion, inForce *uint8
 }
 
 func (v versions) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.ServerID) {
-	return *v.eval, nil, nil
+	return *v.supportedVersion, nil, nil
 }
 func (v versions) AppliedClusterVersion() uint8 { return *v.inForce }
 
 // TestLeader_RaisesClusterVersionWhenIdle: a single no-op record activates the cluster version for local sessions once all members support it.
 func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
-	eval, inForce := uint8(schema.ClusterVersionLocalSessions-1), uint8(schema.ClusterVersionLocalSessions-1)
-	servers := versions{eval: &eval, inForce: &inForce}
+	supportedVersion, inForce := uint8(schema.ClusterVersionLocalSessions-1), uint8(schema.ClusterVersionLocalSessions-1)
+	servers := versions{supportedVersion: &supportedVersion, inForce: &inForce}
 	begin := func(local bool) (*Leader, []Effect) {
 		l := NewLeader(1, servers)
-		l.Local = local
+		l.LocalSessions = local
 		if early := l.RaiseClusterVersion(nil); len(early) != 0 {
 			t.Errorf("before the sessions are known: %+v", early)
 		}
-		return l, l.Begin(SessionList{Epoch: 1, Tick: time.Second}, 0, nil)
+		return l, l.Begin(SessionList{Epoch: 1, TickInterval: time.Second}, 0, nil)
 	}
 	l, out := begin(true)
 	if out = l.RaiseClusterVersion(out); len(out) != 0 {
 		t.Errorf("before all servers support it: %+v", out)
 	}
-	eval++
+	supportedVersion++
 	out = l.RaiseClusterVersion(l.RaiseClusterVersion(nil))
 	if o, ok := out[0].(Propose); !ok || len(out) != 1 || len(o.Requests) != 1 || o.Requests[0].Op != wire.OpError {
 		t.Errorf("effects = %+v, want the proposal of one no-op record", out)

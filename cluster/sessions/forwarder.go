@@ -18,16 +18,16 @@ type Forwarder struct {
 
 // Admit asks for a connection to be attached to a session, or to a new one if Session is 0.
 type Admit struct {
-	Conn     uint64
-	Session  wire.SessionID
-	Timeout  int32     // session timeout, in milliseconds
-	Password []byte    // the password for a new session, or the unverified one that the client has sent
-	Auth     []wire.ID // the client's identities
-	// Unchecked is true if the session is not in the tree, so Password has not been verified. It can only be a local
+	Conn          uint64
+	Session       wire.SessionID
+	TimeoutMillis int32     // session timeout, in milliseconds
+	Password      []byte    // the password for a new session, or the unverified one that the client has sent
+	Auth          []wire.ID // the client's identities
+	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a local
 	// session.
-	Unchecked bool
-	// Lost is true if the session is still not in the tree after a sync.
-	Lost bool
+	PasswordUnverified bool
+	// MissingAfterSync is true if the session is still not in the tree after a sync.
+	MissingAfterSync bool
 }
 
 // Other messages of a server's connections to the leader.
@@ -43,54 +43,54 @@ type Answer interface{ answer() }
 
 // The answers to session requests.
 type (
-	// Attach attaches a connection to its session. If it is Fresh, the record that creates the session follows.
+	// Attach attaches a connection to its session. If IsNew is set, the record that creates the session follows.
 	Attach struct {
 		*Admit
 		Session       wire.SessionID
-		Generation    schema.Generation
-		Fresh         bool
+		Generation    schema.SessionGeneration
+		IsNew         bool
 		LocalPassword []byte // the password of a local session; nil for a global one
 	}
-	// Refuse tells a connection that its session is closed or closing.
-	Refuse struct{ Conn uint64 }
+	// RefuseSession tells a connection that its session is closed or closing.
+	RefuseSession struct{ Conn uint64 }
 	// Redirect makes a client try another server. This one has no leader, and the last leader may have upgraded the
 	// session to a global one.
 	Redirect struct{ Conn uint64 }
 	// SessionMoved closes the session's connection if its generation is lower than Generation.
 	SessionMoved struct {
 		Session    wire.SessionID
-		Generation schema.Generation
+		Generation schema.SessionGeneration
 	}
-	// Reach completes a sync, or another request that waits like one, once this server has applied Zxid.
-	Reach struct {
-		Waiting any
+	// AwaitZxid completes a sync, or another request that waits like one, once this server has applied Zxid.
+	AwaitZxid struct {
+		Request any
 		Zxid    wire.Zxid
 	}
 )
 
-func (Attach) answer()       {}
-func (Refuse) answer()       {}
-func (Redirect) answer()     {}
-func (SessionMoved) answer() {}
-func (Reach) answer()        {}
+func (Attach) answer()        {}
+func (RefuseSession) answer() {}
+func (Redirect) answer()      {}
+func (SessionMoved) answer()  {}
+func (AwaitZxid) answer()     {}
 
 // NewForwarder returns the Forwarder for one attempt to join a leader.
 func NewForwarder(join peermsg.JoinID) *Forwarder {
 	return &Forwarder{join: join, admits: make(map[uint64]*Admit), syncs: make(map[uint64]any), touched: make(map[wire.SessionID]struct{})}
 }
 
-// Admit asks for a connection to be attached to a session; answered by Attach or Refuse.
+// Admit asks for a connection to be attached to a session; answered by Attach or RefuseSession.
 func (a *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
 	a.ticket++
 	a.admits[a.ticket] = q
-	return &peermsg.OpenSessionRequest{JoinID: a.join, Ticket: a.ticket, Session: q.Session, Timeout: q.Timeout, Password: q.Password}
+	return &peermsg.OpenSessionRequest{JoinID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
-// Sync asks for the last proposed zxid; answered by a Reach that carries waiting.
+// Sync asks for the last proposed zxid; answered by an AwaitZxid that carries waiting.
 func (a *Forwarder) Sync(waiting any) *peermsg.SyncRequest {
 	a.ticket++
 	a.syncs[a.ticket] = waiting
-	return &peermsg.SyncRequest{JoinID: a.join, Ticket: a.ticket}
+	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket}
 }
 
 // independent is a ticket bit that marks a sync whose connection has no write in flight. Older leaders just echo it.
@@ -100,13 +100,13 @@ const independent = 1 << 63
 func (a *Forwarder) IndependentSync(waiting any) *peermsg.SyncRequest {
 	a.ticket++
 	a.syncs[a.ticket|independent] = waiting
-	return &peermsg.SyncRequest{JoinID: a.join, Ticket: a.ticket | independent}
+	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket | independent}
 }
 
 // IsIndependentSync reports whether a request is from IndependentSync.
-func IsIndependentSync(q *peermsg.SyncRequest) bool { return q.Ticket&independent != 0 }
+func IsIndependentSync(q *peermsg.SyncRequest) bool { return q.RequestID&independent != 0 }
 
-// Touch records client activity on a session, for the next Touched.
+// Touch records client activity on a session, for the next TakeTouched.
 func (a *Forwarder) Touch(id wire.SessionID) {
 	if _, known := a.touched[id]; !known {
 		a.touched[id] = struct{}{}
@@ -114,13 +114,13 @@ func (a *Forwarder) Touch(id wire.SessionID) {
 	}
 }
 
-// Touched returns the message that reports the sessions active since the last call, or nil if there are none. It must
-// be called every ForwardEvery.
-func (a *Forwarder) Touched() *peermsg.TouchRequest {
+// TakeTouched returns the message that reports the sessions active since the last call, or nil if there are none. It must
+// be called every ForwardInterval.
+func (a *Forwarder) TakeTouched() *peermsg.TouchSessions {
 	if len(a.order) == 0 {
 		return nil
 	}
-	m := &peermsg.TouchRequest{JoinID: a.join, Sessions: a.order}
+	m := &peermsg.TouchSessions{JoinID: a.join, Sessions: a.order}
 	clear(a.touched)
 	a.order = nil
 	return m
@@ -137,22 +137,22 @@ func (a *Forwarder) End() {
 func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 	switch m := m.(type) {
 	case *peermsg.OpenSessionReply:
-		q := a.admits[m.Ticket]
+		q := a.admits[m.RequestID]
 		if q == nil || m.JoinID != a.join {
 			return nil
 		}
-		delete(a.admits, m.Ticket)
+		delete(a.admits, m.RequestID)
 		if m.Session == 0 {
-			return Refuse{q.Conn}
+			return RefuseSession{q.Conn}
 		}
-		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, Fresh: m.Fresh}
+		return Attach{Admit: q, Session: m.Session, Generation: m.Generation, IsNew: m.IsNew}
 	case *peermsg.SyncReply:
-		waiting := a.syncs[m.Ticket]
+		waiting := a.syncs[m.RequestID]
 		if waiting == nil || m.JoinID != a.join {
 			return nil
 		}
-		delete(a.syncs, m.Ticket)
-		return Reach{waiting, m.Zxid}
+		delete(a.syncs, m.RequestID)
+		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
 		return SessionMoved{m.Session, m.Generation} // valid from an earlier leader too: the generation shows whether it is stale
 	}

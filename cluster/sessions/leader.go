@@ -18,8 +18,8 @@ import (
 type Leader struct {
 	// Password returns the password for a new session. If it is nil, the client's server has chosen one.
 	Password func(wire.SessionID) []byte
-	// Local is true if this server gives its clients local sessions.
-	Local bool
+	// LocalSessions is true if this server gives its clients local sessions.
+	LocalSessions bool
 
 	self     wire.ServerID
 	learners Learners
@@ -40,28 +40,28 @@ type Learners interface {
 	QuorumServes() bool
 	// ProposalClusterVersion returns the cluster version of new records, and the members that keep it from being raised: those that run
 	// an older binary, and those that are not serving.
-	ProposalClusterVersion() (eval uint8, earlier, absent []wire.ServerID)
+	ProposalClusterVersion() (supportedVersion uint8, earlier, absent []wire.ServerID)
 	// AppliedClusterVersion returns the cluster version of the last record that has been applied.
 	AppliedClusterVersion() uint8
 }
 
-// held is an event queued before Begin: a message or, if message is nil, a learner's Joined.
+// held is an event queued before Begin: a message or, if message is nil, a learner that has joined.
 type held struct {
 	from    wire.ServerID
 	message peermsg.PeerMessage
-	joined  zab.Joined
+	joined  zab.LearnerJoined
 }
 
-// Ticket is a sync or a request to open a session. Syncs and resumptions wait until a quorum has verified the leader.
-type Ticket struct {
+// PendingRequest is a sync or a request to open a session. Syncs and resumptions wait until a quorum has verified the leader.
+type PendingRequest struct {
 	from  wire.ServerID
 	join  peermsg.JoinID
 	sync  uint64                      // the sender's id for the sync
 	admit *peermsg.OpenSessionRequest // nil for a sync
 }
 
-// Resumes returns the session that the ticket resumes, and its timeout. Both are 0 for a sync.
-func (t *Ticket) Resumes() (id wire.SessionID, timeout int32) {
+// ResumedSession returns the session that the ticket resumes, and its timeout. Both are 0 for a sync.
+func (t *PendingRequest) ResumedSession() (id wire.SessionID, timeout int32) {
 	if t.admit == nil {
 		return 0, 0
 	}
@@ -75,8 +75,8 @@ type Effect interface{ effect() }
 type (
 	// Propose submits the writes to Zab.
 	Propose struct{ *peermsg.SubmitRequest }
-	// VerifyLeader asks a quorum to confirm that this server still leads. Once it has, the driver calls Confirmed.
-	VerifyLeader struct{ *Ticket }
+	// VerifyLeader asks a quorum to confirm that this server still leads. Once it has, the driver calls OnLeaderVerified.
+	VerifyLeader struct{ *PendingRequest }
 	// Send sends a message to a server, which may be this one.
 	Send struct {
 		To      wire.ServerID
@@ -98,26 +98,26 @@ func (l *Leader) HasBegun() bool { return l.table != nil }
 
 // SessionList contains the sessions that exist when a leader is established.
 type SessionList struct {
-	Epoch    wire.Epoch
-	Sessions map[wire.SessionID]int32 // timeouts in milliseconds
-	Attached []peermsg.Attachment     // connections of the leader's own server
-	Tick     time.Duration            // how often Tick is called
-	Wall     int64                    // wall-clock time in milliseconds since 1970
+	Epoch            wire.Epoch
+	Sessions         map[wire.SessionID]int32  // timeouts in milliseconds
+	AttachedSessions []peermsg.AttachedSession // connections of the leader's own server
+	TickInterval     time.Duration             // how often Tick is called
+	WallMillis       int64                     // wall-clock time in milliseconds since 1970
 }
 
 // Begin builds the session table from the existing sessions, and handles the queued events: first the learners'
 // connections, so that stale writes among the messages are dropped.
 func (l *Leader) Begin(p SessionList, now time.Duration, effects []Effect) []Effect {
-	l.table = New(p.Epoch, p.Sessions, p.Tick, now, TimeoutSlack)
-	l.wall = p.Wall - now.Milliseconds()
-	for _, a := range p.Attached {
-		l.table.Report(a, now)
+	l.table = New(p.Epoch, p.Sessions, p.TickInterval, now, TimeoutSlack)
+	l.wall = p.WallMillis - now.Milliseconds()
+	for _, a := range p.AttachedSessions {
+		l.table.RecordAttachment(a, now)
 	}
 	all := l.held
 	l.held = nil
 	for _, h := range all {
 		if h.message == nil {
-			effects = l.Joined(h.joined, now, effects)
+			effects = l.OnLearnerJoined(h.joined, now, effects)
 		}
 	}
 	for _, h := range all {
@@ -131,16 +131,16 @@ func (l *Leader) Begin(p SessionList, now time.Duration, effects []Effect) []Eff
 // EnterEpoch moves to a later epoch after an epoch rollover.
 func (l *Leader) EnterEpoch(e wire.Epoch) { l.table.EnterEpoch(e) }
 
-// Joined records a learner's connections, and tells it to close those whose session has since moved to a newer
+// OnLearnerJoined records a learner's connections, and tells it to close those whose session has since moved to a newer
 // connection.
-func (l *Leader) Joined(j zab.Joined, now time.Duration, effects []Effect) []Effect {
+func (l *Leader) OnLearnerJoined(j zab.LearnerJoined, now time.Duration, effects []Effect) []Effect {
 	if l.table == nil {
 		l.held = append(l.held, held{joined: j})
 		return effects
 	}
-	for _, a := range j.Attached {
-		if g, present := l.table.Report(a, now); !present {
-			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinID: j.Join, Session: a.Session, Generation: g}})
+	for _, a := range j.AttachedSessions {
+		if g, present := l.table.RecordAttachment(a, now); !present {
+			effects = append(effects, Send{j.Peer, &peermsg.SessionMovedNotice{JoinID: j.JoinID, Session: a.Session, Generation: g}})
 		}
 	}
 	return l.RaiseClusterVersion(effects)
@@ -159,14 +159,14 @@ func (l *Leader) Received(from wire.ServerID, m peermsg.PeerMessage, now time.Du
 			effects = append(effects, Propose{q})
 		}
 	case *peermsg.OpenSessionRequest:
-		t := &Ticket{from: from, join: q.JoinID, admit: q}
+		t := &PendingRequest{from: from, join: q.JoinID, admit: q}
 		if q.Session != 0 {
 			return append(effects, VerifyLeader{t})
 		}
 		return l.admit(t, now, effects)
 	case *peermsg.SyncRequest:
-		effects = append(effects, VerifyLeader{&Ticket{from: from, join: q.JoinID, sync: q.Ticket}})
-	case *peermsg.TouchRequest:
+		effects = append(effects, VerifyLeader{&PendingRequest{from: from, join: q.JoinID, sync: q.RequestID}})
+	case *peermsg.TouchSessions:
 		for _, id := range q.Sessions {
 			l.table.Touch(id, now)
 		}
@@ -190,24 +190,24 @@ func (l *Leader) FilterWrites(requests []schema.Record, now time.Duration) []sch
 	return passed
 }
 
-// Confirmed completes the VerifyLeader for t. z is the last zxid that had been proposed when it was requested.
-func (l *Leader) Confirmed(t *Ticket, z wire.Zxid, now time.Duration, effects []Effect) []Effect {
+// OnLeaderVerified completes the VerifyLeader for t. z is the last zxid that had been proposed when it was requested.
+func (l *Leader) OnLeaderVerified(t *PendingRequest, z wire.Zxid, now time.Duration, effects []Effect) []Effect {
 	if t.admit != nil {
 		return l.admit(t, now, effects)
 	}
-	return append(effects, Send{t.from, &peermsg.SyncReply{JoinID: t.join, Ticket: t.sync, Zxid: z}})
+	return append(effects, Send{t.from, &peermsg.SyncReply{JoinID: t.join, RequestID: t.sync, Zxid: z}})
 }
 
 // admit attaches a connection to a new session, which it creates, or to an existing one. The other servers are told
 // to close the connection that the session may have there.
-func (l *Leader) admit(t *Ticket, now time.Duration, effects []Effect) []Effect {
+func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) []Effect {
 	q := t.admit
 	if !l.serves(t.from, t.join) {
 		return effects
 	}
 	id, g := l.table.Admit(t.from, q.Session, q.Timeout, now, l.wall+now.Milliseconds())
 	fresh := q.Session == 0
-	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinID: t.join, Ticket: q.Ticket, Session: id, Generation: g, Fresh: fresh}})
+	effects = append(effects, Send{t.from, &peermsg.OpenSessionReply{JoinID: t.join, RequestID: q.RequestID, Session: id, Generation: g, IsNew: fresh}})
 	switch {
 	case id == 0:
 		return effects
@@ -233,14 +233,14 @@ func (l *Leader) admit(t *Ticket, now time.Duration, effects []Effect) []Effect 
 // local sessions only if that version supports them. So once all members do, RaiseClusterVersion proposes a no-op record. It must be
 // called with each Tick.
 func (l *Leader) RaiseClusterVersion(effects []Effect) []Effect {
-	if !l.Local || l.raised || l.table == nil || l.learners.AppliedClusterVersion() >= schema.ClusterVersionLocalSessions {
+	if !l.LocalSessions || l.raised || l.table == nil || l.learners.AppliedClusterVersion() >= schema.ClusterVersionLocalSessions {
 		return effects
 	}
-	if eval, _, _ := l.learners.ProposalClusterVersion(); eval < schema.ClusterVersionLocalSessions {
+	if supportedVersion, _, _ := l.learners.ProposalClusterVersion(); supportedVersion < schema.ClusterVersionLocalSessions {
 		return effects
 	}
 	l.raised = true
-	nothing := schema.Record{Op: wire.OpError, Body: schema.Failure{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
+	nothing := schema.Record{Op: wire.OpError, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
 	return append(effects, Propose{&peermsg.SubmitRequest{Requests: []schema.Record{nothing}}})
 }
 
@@ -293,21 +293,23 @@ func Close(over []wire.SessionID) []schema.Record {
 }
 
 // NewRequest returns a record for a request that no client has sent.
-func NewRequest(id wire.SessionID, g schema.Generation, q wire.Request) schema.Record {
+func NewRequest(id wire.SessionID, g schema.SessionGeneration, q wire.Request) schema.Record {
 	var e wire.Encoder
 	e.EncodeRequest(q)
-	return schema.Record{Op: q.Op(), Session: id, Generation: g, Body: e.Bytes(), Request: q}
+	return schema.Record{Op: q.Op(), Session: id, SessionGeneration: g, Body: e.Bytes(), Request: q}
 }
 
-// TouchEvery returns the minimum interval at which a session's activity is reported to the leader.
-func TouchEvery(timeout time.Duration) time.Duration { return min(timeout/8, 500*time.Millisecond) }
+// TouchInterval returns the minimum interval at which a session's activity is reported to the leader.
+func TouchInterval(timeout time.Duration) time.Duration { return min(timeout/8, 500*time.Millisecond) }
 
-// ForwardEvery is how often a follower sends the leader its list of active sessions.
-const ForwardEvery = 100 * time.Millisecond
+// ForwardInterval is how often a follower sends the leader its list of active sessions.
+const ForwardInterval = 100 * time.Millisecond
 
 // TimeoutSlack returns the grace period that the leader adds to a session's timeout, because reports of client activity reach
 // it with a delay.
-func TimeoutSlack(timeout time.Duration) time.Duration { return TouchEvery(timeout) + 2*ForwardEvery }
+func TimeoutSlack(timeout time.Duration) time.Duration {
+	return TouchInterval(timeout) + 2*ForwardInterval
+}
 
 // maxSlack is the largest value of TimeoutSlack.
 var maxSlack = TimeoutSlack(time.Hour)

@@ -34,7 +34,7 @@ func (l learners) Each(f func(wire.ServerID, peermsg.JoinID)) {
 // begun returns server 1, which leads 2 and 3.
 func begun(backed bool, existing map[wire.SessionID]int32) *Leader {
 	l := NewLeader(1, learners{map[wire.ServerID]peermsg.JoinID{2: 20, 3: 30}, backed})
-	l.Begin(SessionList{Epoch: 1, Sessions: existing, Tick: 100 * time.Millisecond}, 0, nil)
+	l.Begin(SessionList{Epoch: 1, Sessions: existing, TickInterval: 100 * time.Millisecond}, 0, nil)
 	return l
 }
 
@@ -51,32 +51,32 @@ func check(t *testing.T, what string, got []Effect, want ...Effect) {
 	}
 }
 
-// TestLeader_KeepsOrderOfRequestsBeforeBegin: requests that came before Begin keep their order, and the learners' connections are noted first.
-func TestLeader_KeepsOrderOfRequestsBeforeBegin(t *testing.T) {
+// TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came before Begin keep their order, and the learners' connections are noted first.
+func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinID{2: 20}})
-	first := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, Generation: 5, Cxid: 1}}}
-	left := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, Generation: 4, Cxid: 2}}}
-	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinID: 20, Ticket: 9}, left} {
+	first := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 5, Cxid: 1}}}
+	left := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 4, Cxid: 2}}}
+	for _, m := range []peermsg.PeerMessage{first, &peermsg.SyncRequest{JoinID: 20, RequestID: 9}, left} {
 		check(t, "early", l.Received(2, m, 0, nil))
 	}
-	check(t, "early", l.Joined(zab.Joined{Peer: 2, Join: 20, Attached: []peermsg.Attachment{{Session: 7, Generation: 5}}}, 0, nil))
-	check(t, "then", l.Begin(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, Tick: time.Second}, 0, nil),
-		Propose{first}, VerifyLeader{&Ticket{from: 2, join: 20, sync: 9}}, Propose{left})
+	check(t, "early", l.OnLearnerJoined(zab.LearnerJoined{Peer: 2, JoinID: 20, AttachedSessions: []peermsg.AttachedSession{{Session: 7, Generation: 5}}}, 0, nil))
+	check(t, "then", l.Begin(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
+		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, sync: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
 		t.Errorf("%d writes of the present connection pass, and %d of an earlier one", len(first.Requests), len(left.Requests))
 	}
 }
 
-// TestLeader_Resume_TakesAQuorum: without one, the client may come from a later leader.
-func TestLeader_Resume_TakesAQuorum(t *testing.T) {
+// TestLeader_ResumingASessionNeedsAQuorum: without one, the client may come from a later leader.
+func TestLeader_ResumingASessionNeedsAQuorum(t *testing.T) {
 	l := begun(true, map[wire.SessionID]int32{7: 4000})
-	ask := &peermsg.OpenSessionRequest{JoinID: 20, Ticket: 5, Session: 7, Timeout: 4000}
+	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7, Timeout: 4000}
 	asked := l.Received(2, ask, 0, nil)
-	ticket := &Ticket{from: 2, join: 20, admit: ask}
+	ticket := &PendingRequest{from: 2, join: 20, admit: ask}
 	check(t, "at first", asked, VerifyLeader{ticket})
 	const g = 1<<32 + 1
-	check(t, "once a quorum has confirmed the leader", l.Confirmed(ticket, 0, 0, nil),
-		Send{2, &peermsg.OpenSessionReply{JoinID: 20, Ticket: 5, Session: 7, Generation: g}},
+	check(t, "once a quorum has confirmed the leader", l.OnLeaderVerified(ticket, 0, 0, nil),
+		Send{2, &peermsg.OpenSessionReply{JoinID: 20, RequestID: 5, Session: 7, Generation: g}},
 		Send{1, &peermsg.SessionMovedNotice{Session: 7, Generation: g}},
 		Send{3, &peermsg.SessionMovedNotice{JoinID: 30, Session: 7, Generation: g}})
 }
@@ -94,9 +94,9 @@ func TestLeader_IgnoresEarlierJoinAttempt(t *testing.T) {
 // TestLeader_RefusesToResumeEndedSession: the leader knows that a session has ended, even if the server that asks does not.
 func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
 	l := begun(true, map[wire.SessionID]int32{7: 4000})
-	ask := &peermsg.OpenSessionRequest{JoinID: 20, Ticket: 5, Session: 7}
+	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7}
 	l.FilterWrites([]schema.Record{{Op: wire.OpCloseSession, Session: 7}}, 0)
-	check(t, "a session that has ended", l.Confirmed(&Ticket{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinID: 20, Ticket: 5}})
+	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinID: 20, RequestID: 5}})
 }
 
 // TestLeader_ExpiresNothingWithoutAQuorum expires no session: clients may be trying to come back.
@@ -112,9 +112,9 @@ func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 	}
 }
 
-func TestTouchEvery(t *testing.T) {
+func TestTouchInterval_ScalesWithSessionTimeout(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{time.Second: 125 * time.Millisecond, time.Hour: 500 * time.Millisecond} {
-		if got := TouchEvery(timeout); got != want {
+		if got := TouchInterval(timeout); got != want {
 			t.Errorf("TouchEvery(%v) = %v, want %v", timeout, got, want)
 		}
 	}
@@ -123,30 +123,30 @@ func TestTouchEvery(t *testing.T) {
 // TestForwarder_MatchesRepliesToRequests: each reply goes to the client that asked, and is ignored after End.
 func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 	a := NewForwarder(20)
-	admit := a.Admit(&Admit{Conn: 4, Session: 7, Timeout: 4000})
+	admit := a.Admit(&Admit{Conn: 4, Session: 7, TimeoutMillis: 4000})
 	sync, later := a.Sync("sync"), a.Sync("later")
 	for _, c := range []struct {
 		name string
 		m    peermsg.PeerMessage
 		want Answer
 	}{
-		{"of an earlier term", &peermsg.SyncReply{JoinID: 19, Ticket: sync.Ticket, Zxid: 3}, nil},
-		{"a sync", &peermsg.SyncReply{JoinID: 20, Ticket: sync.Ticket, Zxid: 3}, Reach{"sync", 3}},
-		{"the same again", &peermsg.SyncReply{JoinID: 20, Ticket: sync.Ticket, Zxid: 3}, nil},
-		{"a session that has ended", &peermsg.OpenSessionReply{JoinID: 20, Ticket: admit.Ticket}, Refuse{4}},
+		{"of an earlier term", &peermsg.SyncReply{JoinID: 19, RequestID: sync.RequestID, Zxid: 3}, nil},
+		{"a sync", &peermsg.SyncReply{JoinID: 20, RequestID: sync.RequestID, Zxid: 3}, AwaitZxid{"sync", 3}},
+		{"the same again", &peermsg.SyncReply{JoinID: 20, RequestID: sync.RequestID, Zxid: 3}, nil},
+		{"a session that has ended", &peermsg.OpenSessionReply{JoinID: 20, RequestID: admit.RequestID}, RefuseSession{4}},
 		{"a session that has moved", &peermsg.SessionMovedNotice{JoinID: 20, Session: 7, Generation: 9}, SessionMoved{7, 9}},
 	} {
 		if got := a.Received(c.m); got != c.want {
 			t.Errorf("%s: answer = %+v, want %+v", c.name, got, c.want)
 		}
 	}
-	if a.End(); a.Received(&peermsg.SyncReply{JoinID: 20, Ticket: later.Ticket}) != nil {
+	if a.End(); a.Received(&peermsg.SyncReply{JoinID: 20, RequestID: later.RequestID}) != nil {
 		t.Error("an answer is taken after the term")
 	}
 	a.Touch(8)
 	a.Touch(6)
 	a.Touch(8)
-	if m := a.Touched(); !reflect.DeepEqual(m, &peermsg.TouchRequest{JoinID: 20, Sessions: []wire.SessionID{8, 6}}) || a.Touched() != nil {
+	if m := a.TakeTouched(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouched() != nil {
 		t.Errorf("Touched() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }

@@ -37,13 +37,13 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 // Admit attaches a connection to a local session, creating one if the client asks for a new session and keep is true.
 // It returns nil if the request must go to the leader.
 func (l *Local) Admit(q *Admit, keep bool, now time.Duration) Answer {
-	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.Unchecked {
+	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
 		l.forget(q.Session) // the tree has it, so it is global
-	} else if upgrading && q.Lost && bytes.Equal(s.Password, q.Password) {
+	} else if upgrading && q.MissingAfterSync && bytes.Equal(s.Password, q.Password) {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
 	}
-	if q.Unchecked || q.Session == 0 && keep {
+	if q.PasswordUnverified || q.Session == 0 && keep {
 		return l.LocalTable.Admit(q, now)
 	}
 	return nil
@@ -79,7 +79,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 		local := d.Flags&schema.FlagLocal != 0
 		switch {
 		case !known && local: // the session has ended, or another connection has made it global
-		case known && d.Generation < l.table.present[d.Session]: // a newer connection owns the session
+		case known && d.SessionGeneration < l.table.present[d.Session]: // a newer connection owns the session
 		case known && !local:
 			rest := requests[i:] // all are of one connection
 			if closes := func(r schema.Record) bool { return r.Op == wire.OpCloseSession }; slices.ContainsFunc(rest, closes) {
@@ -88,7 +88,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 				delete(l.known, d.Session)
 				l.upgrading[d.Session] = s
 			}
-			create := NewRequest(d.Session, d.Generation, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
+			create := NewRequest(d.Session, d.SessionGeneration, &wire.CreateSession{Timeout: s.Timeout, Password: s.Password})
 			return append(append(slices.Clip(passed), create), rest...)
 		case known && d.Op == wire.OpCloseSession:
 			l.forget(d.Session)
@@ -114,8 +114,8 @@ func (l *Local) Committed(records []schema.Record) {
 	}
 }
 
-// Created is like Committed, for sessions that were created while no role owned the local sessions: see Clients.
-func (l *Local) Created(ids []wire.SessionID) {
+// MarkGlobal is like Committed, for sessions that were created while no role owned the local sessions: see Clients.
+func (l *Local) MarkGlobal(ids []wire.SessionID) {
 	for _, id := range ids {
 		l.created(id)
 	}
@@ -163,7 +163,7 @@ func (t *Table) upgrade(d *schema.Record, now time.Duration) bool {
 	if err != nil || !ok || t.tracker.Has(d.Session) {
 		return false
 	}
-	t.present[d.Session] = d.Generation
+	t.present[d.Session] = d.SessionGeneration
 	t.track(d.Session, q.Timeout, now)
 	return true
 }

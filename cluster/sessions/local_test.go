@@ -9,32 +9,32 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLocal: which of a local session's writes go to the leader, and for which sessions the leader is asked.
-func TestLocal(t *testing.T) {
+// TestLocalSessions_AreCreatedResumedAndExpired: which of a local session's writes go to the leader, and for which sessions the leader is asked.
+func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	admit := func(q *Admit, keep bool) Attach {
 		t.Helper()
-		q.Timeout = 1000
+		q.TimeoutMillis = 1000
 		a, ok := l.Admit(q, keep, 0).(Attach)
 		if !ok {
 			t.Fatalf("%+v is not admitted", q)
 		}
 		return a
 	}
-	if a := l.Admit(&Admit{Timeout: 1000, Password: []byte("a")}, false, 0); a != nil {
+	if a := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, false, 0); a != nil {
 		t.Errorf("a new session that is not to be local: %+v", a)
 	}
-	if a := l.Admit(&Admit{Session: 7, Timeout: 1000}, true, 0); a != nil {
+	if a := l.Admit(&Admit{Session: 7, TimeoutMillis: 1000}, true, 0); a != nil {
 		t.Errorf("a session of the ensemble: %+v", a)
 	}
-	if a := l.Admit(&Admit{Conn: 5, Session: 7, Unchecked: true}, true, 0); a != (Refuse{5}) {
+	if a := l.Admit(&Admit{Conn: 5, Session: 7, PasswordUnverified: true}, true, 0); a != (RefuseSession{5}) {
 		t.Errorf("a session that nobody has: %+v", a)
 	}
 	first := admit(&Admit{Password: []byte("a")}, true)
-	second := admit(&Admit{Session: first.Session, Password: []byte("a"), Unchecked: true}, true)
+	second := admit(&Admit{Session: first.Session, Password: []byte("a"), PasswordUnverified: true}, true)
 	id := first.Session
 	request := func(a Attach, x wire.Xid, op wire.OpCode, f schema.RecordFlags) schema.Record {
-		return schema.Record{Op: op, Session: id, Generation: a.Generation, Cxid: x, Flags: f}
+		return schema.Record{Op: op, Session: id, SessionGeneration: a.Generation, Cxid: x, Flags: f}
 	}
 	local := func(a Attach, x wire.Xid) schema.Record { return request(a, x, wire.OpSetData, schema.FlagLocal) }
 	pass := func(what string, want []schema.Record, requests ...schema.Record) {
@@ -76,7 +76,7 @@ func TestLeader_LocalSessionBecomesGlobal(t *testing.T) {
 	upgrade := func(id wire.SessionID) int {
 		create := NewRequest(id, 2, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
 		create.Request = nil // it comes from another server
-		return len(l.FilterWrites([]schema.Record{create, {Op: wire.OpCreate, Session: id, Generation: 2}}, 0))
+		return len(l.FilterWrites([]schema.Record{create, {Op: wire.OpCreate, Session: id, SessionGeneration: 2}}, 0))
 	}
 	if n := upgrade(7); n != 2 {
 		t.Errorf("%d records are ordered", n)

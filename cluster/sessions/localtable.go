@@ -31,16 +31,16 @@ func (a *LocalTable) Admit(q *Admit, now time.Duration) Answer {
 	if q.Session != 0 {
 		s, known := a.known[q.Session]
 		if !known || !bytes.Equal(s.Password, q.Password) {
-			return Refuse{q.Conn}
+			return RefuseSession{q.Conn}
 		}
-		a.table.track(q.Session, q.Timeout, now) // the session may be paused: see Local.pause
+		a.table.track(q.Session, q.TimeoutMillis, now) // the session may be paused: see Local.pause
 	}
-	id, g := a.table.Admit(a.self, q.Session, q.Timeout, now, a.wall+now.Milliseconds())
+	id, g := a.table.Admit(a.self, q.Session, q.TimeoutMillis, now, a.wall+now.Milliseconds())
 	if q.Session == 0 && a.Password != nil {
 		q.Password = a.Password(id)
 	}
-	a.known[id] = schema.Session{Timeout: q.Timeout, Password: q.Password}
-	return Attach{Admit: q, Session: id, Generation: g, Fresh: q.Session == 0, LocalPassword: q.Password}
+	a.known[id] = schema.Session{Timeout: q.TimeoutMillis, Password: q.Password}
+	return Attach{Admit: q, Session: id, Generation: g, IsNew: q.Session == 0, LocalPassword: q.Password}
 }
 
 // Touch restarts a session's timeout on client activity.

@@ -13,13 +13,13 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 	a := NewLocalTable(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	admit := func(id wire.SessionID, password string, now time.Duration) wire.SessionID {
 		t.Helper()
-		switch x := a.Admit(&Admit{Conn: 5, Session: id, Timeout: 1000, Password: []byte(password)}, now).(type) {
+		switch x := a.Admit(&Admit{Conn: 5, Session: id, TimeoutMillis: 1000, Password: []byte(password)}, now).(type) {
 		case Attach:
-			if string(x.LocalPassword) != password || x.Conn != 5 || x.Fresh != (id == 0) {
+			if string(x.LocalPassword) != password || x.Conn != 5 || x.IsNew != (id == 0) {
 				t.Errorf("attach = %+v, want connection 5 with the session's password, fresh only for a new session", x)
 			}
 			return x.Session
-		case Refuse:
+		case RefuseSession:
 			return 0
 		}
 		t.Fatal("no answer")
@@ -42,7 +42,7 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 			t.Errorf("%s: session %v, not %v", c.what, got, c.want)
 		}
 	}
-	a.Submit(&Submit{Requests: []schema.Record{{Op: wire.OpCloseSession, Session: second, Generation: 1 << 40}, {Op: wire.OpSetData, Session: first}}})
+	a.Submit(&Submit{Requests: []schema.Record{{Op: wire.OpCloseSession, Session: second, SessionGeneration: 1 << 40}, {Op: wire.OpSetData, Session: first}}})
 	if got := admit(second, "b", 0); got != 0 {
 		t.Errorf("a closed session is resumed: %v", got)
 	}

@@ -8,25 +8,25 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestReads: local sessions go on while their server has no leader and serves only reads, and new ones are local.
-func TestReads(t *testing.T) {
+// TestReadOnlySessions_AreCreatedResumedAndExpired: local sessions go on while their server has no leader and serves only reads, and new ones are local.
+func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	const start = 1_700_000_000_000
 	local := NewLocal(3, 200*time.Millisecond, 0, start)
 	open := func(password string) wire.SessionID {
 		t.Helper()
-		a, ok := local.Admit(&Admit{Timeout: 1000, Password: []byte(password)}, true, 0).(Attach)
+		a, ok := local.Admit(&Admit{TimeoutMillis: 1000, Password: []byte(password)}, true, 0).(Attach)
 		if !ok {
 			t.Fatal("no new session")
 		}
 		return a.Session
 	}
 	returns, silent, absent, upgrading := open("a"), open("b"), open("c"), open("d")
-	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, Generation: 1 << 40}}) // for a leader that is lost then
+	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}}) // for a leader that is lost then
 
 	now := 10 * time.Second // no client activity meanwhile, since no server accepted connections
 	r := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, now, 0)
 	admit := func(id wire.SessionID, password string) Answer {
-		return r.Admit(&Admit{Conn: 5, Session: id, Timeout: 1000, Password: []byte(password), Unchecked: id != 0}, now)
+		return r.Admit(&Admit{Conn: 5, Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: id != 0}, now)
 	}
 	for _, c := range []struct {
 		what     string
@@ -34,17 +34,17 @@ func TestReads(t *testing.T) {
 		password string
 		want     Answer
 	}{
-		{"another's password", returns, "b", Refuse{5}},
-		{"nobody's session", 7, "a", Refuse{5}},
+		{"another's password", returns, "b", RefuseSession{5}},
+		{"nobody's session", 7, "a", RefuseSession{5}},
 		{"a session that the lost leader may have made global", upgrading, "d", Redirect{5}},
-		{"the same with another's password", upgrading, "a", Refuse{5}},
+		{"the same with another's password", upgrading, "a", RefuseSession{5}},
 	} {
 		if got := admit(c.id, c.password); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.what, got, c.want)
 		}
 	}
 	for id, password := range map[wire.SessionID]string{returns: "a", silent: "b"} {
-		if a, ok := admit(id, password).(Attach); !ok || a.Session != id || a.Fresh {
+		if a, ok := admit(id, password).(Attach); !ok || a.Session != id || a.IsNew {
 			t.Errorf("its client does not get session %v: %+v", id, a)
 		}
 	}
@@ -66,7 +66,7 @@ func TestReads(t *testing.T) {
 	c := NewClients(7, true) // there is a leader again
 	c.OwnLocalSessions(local, now)
 	for id, password := range map[wire.SessionID]string{returns: "a", absent: "c", fresh.Session: "e"} {
-		a, _ := c.Admit(&Admit{Session: id, Timeout: 1000, Password: []byte(password), Unchecked: true}, schema.ClusterVersionLocalSessions, now)
+		a, _ := c.Admit(&Admit{Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: true}, schema.ClusterVersionLocalSessions, now)
 		if a, ok := a.(Attach); !ok || a.Session != id {
 			t.Errorf("session %v is lost now that there is a leader: %+v", id, a)
 		}
@@ -87,7 +87,7 @@ func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
 		"no local sessions":  NewReadOnlySessions(3, nil, schema.ClusterVersionLocalSessions, time.Second, 0, 0),
 		"an earlier version": NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions-1, time.Second, 0, 0),
 	} {
-		a, ok := r.Admit(&Admit{Timeout: 1000, Password: []byte("a")}, 0).(Attach)
+		a, ok := r.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, 0).(Attach)
 		if !ok || local.Len() != 0 {
 			t.Errorf("%s: got %+v and %d local sessions, want an Attach and no local session", what, a, local.Len())
 		}

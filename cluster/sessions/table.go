@@ -33,15 +33,15 @@ type Table struct {
 	tracker *expiry.Tracker
 	slack   func(timeout time.Duration) time.Duration
 	// Invariant: a session's entry in present never decreases, and FilterWrites rejects writes with a lower generation.
-	present map[wire.SessionID]schema.Generation // generation of the connection that owns each session
-	last    schema.Generation                    // the last generation issued; the epoch is in the high 32 bits
-	next    map[uint8]wire.SessionID             // Invariant: FilterWrites passes no write whose generation is below its session's entry in present.
+	present map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
+	last    schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
+	next    map[uint8]wire.SessionID                    // Invariant: FilterWrites passes no write whose generation is below its session's entry in present.
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
 // called every tick. slack returns the grace period to add to a timeout: see TimeoutSlack.
 func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duration, slack func(time.Duration) time.Duration) *Table {
-	t := &Table{tracker: expiry.NewTracker(tick, now), slack: slack, present: make(map[wire.SessionID]schema.Generation),
+	t := &Table{tracker: expiry.NewTracker(tick, now), slack: slack, present: make(map[wire.SessionID]schema.SessionGeneration),
 		next: make(map[uint8]wire.SessionID)}
 	t.EnterEpoch(e)
 	for id, timeout := range existing {
@@ -51,16 +51,18 @@ func New(e wire.Epoch, existing map[wire.SessionID]int32, tick, now time.Duratio
 }
 
 // EnterEpoch makes later generations start from epoch e, so that they exceed all those of earlier epochs.
-func (t *Table) EnterEpoch(e wire.Epoch) { t.last = max(t.last, schema.Generation(uint64(e)<<32)) }
+func (t *Table) EnterEpoch(e wire.Epoch) {
+	t.last = max(t.last, schema.SessionGeneration(uint64(e)<<32))
+}
 
 func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	timeout := time.Duration(ms) * time.Millisecond
 	t.tracker.Add(id, timeout+t.slack(timeout), now)
 }
 
-// Report records a connection that a server already has. If a newer connection owns the session, it returns that
+// RecordAttachment records a connection that a server already has. If a newer connection owns the session, it returns that
 // connection's generation and false.
-func (t *Table) Report(a peermsg.Attachment, now time.Duration) (schema.Generation, bool) {
+func (t *Table) RecordAttachment(a peermsg.AttachedSession, now time.Duration) (schema.SessionGeneration, bool) {
 	switch have := t.present[a.Session]; {
 	case have > a.Generation:
 		return have, false
@@ -76,7 +78,7 @@ func (t *Table) Report(a peermsg.Attachment, now time.Duration) (schema.Generati
 
 // Admit attaches a connection at the given server to session id, or to a new session if id is 0, and issues it a new
 // generation. wall is the Unix time in milliseconds. If the session is closed or closing, Admit returns 0, 0.
-func (t *Table) Admit(at wire.ServerID, id wire.SessionID, timeout int32, now time.Duration, wall int64) (wire.SessionID, schema.Generation) {
+func (t *Table) Admit(at wire.ServerID, id wire.SessionID, timeout int32, now time.Duration, wall int64) (wire.SessionID, schema.SessionGeneration) {
 	if id != 0 && !t.tracker.Has(id) {
 		return 0, 0
 	}
@@ -112,7 +114,7 @@ func topByte(at wire.ServerID) uint8 { return min(uint8(at), 254) }
 // FilterWrites reports whether a write may be proposed, which is so unless a newer connection owns its session. If the
 // write closes the session, the session is removed from the table.
 func (t *Table) FilterWrites(d *schema.Record) bool {
-	if d.Generation < t.present[d.Session] {
+	if d.SessionGeneration < t.present[d.Session] {
 		return false
 	}
 	if d.Op == wire.OpCloseSession {

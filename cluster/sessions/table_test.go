@@ -37,7 +37,7 @@ func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 						t.Fatalf("servers %v at time %d: session id %v is a duplicate or reserved", servers, at, id)
 					}
 					given[id] = true
-					table.FilterWrites(&schema.Record{Op: wire.OpCloseSession, Session: id, Generation: generation})
+					table.FilterWrites(&schema.Record{Op: wire.OpCloseSession, Session: id, SessionGeneration: generation})
 				}
 			}
 		}
@@ -51,13 +51,13 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 	if first >= second || uint64(first)>>32 != 3 {
 		t.Fatalf("generations = %x, %x; want increasing ones of epoch 3", first, second)
 	}
-	if table.FilterWrites(&schema.Record{Session: 7, Generation: first}) || !table.FilterWrites(&schema.Record{Session: 7, Generation: second}) {
+	if table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: first}) || !table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: second}) {
 		t.Error("an earlier connection may write, or the present one may not")
 	}
-	if g, ok := table.Report(peermsg.Attachment{Session: 7, Generation: first}, 0); ok || g != second {
+	if g, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
 		t.Errorf("Report of an old generation = %x, %v; want %x, false", g, ok, second)
 	}
-	if _, ok := table.Report(peermsg.Attachment{Session: 8, Generation: 1}, 0); !ok || len(table.present) != 1 {
+	if _, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 8, Generation: 1}, 0); !ok || len(table.present) != 1 {
 		t.Errorf("a connection whose session has ended: %v, %d sessions have connections", ok, len(table.present))
 	}
 	table.EnterEpoch(9)
@@ -69,7 +69,7 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 // TestTable_ResumedTimeoutSurvivesLeaderChange: a session keeps the timeout that it was resumed with under the next leader.
 func TestTable_ResumedTimeoutSurvivesLeaderChange(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{5: 50, 6: 50})
-	table.Report(peermsg.Attachment{Session: 5, Generation: 1, Timeout: 500}, 0)
+	table.RecordAttachment(peermsg.AttachedSession{Session: 5, Generation: 1, Timeout: 500}, 0)
 	for now := time.Duration(0); now < 400*time.Millisecond; now += 10 * time.Millisecond {
 		for _, id := range table.Tick(now) {
 			if id != 6 {

@@ -18,19 +18,19 @@ type Batch struct {
 // Last returns the zxid of a batch's last record.
 func (b *Batch) Last() wire.Zxid { return b.Entries[len(b.Entries)-1].Zxid }
 
-// eval returns the cluster version of a batch's last record. Versions never decrease.
-func (b *Batch) eval() uint8 { return b.Records[len(b.Records)-1].ClusterVersion }
+// clusterVersion returns the cluster version of a batch's last record. Versions never decrease.
+func (b *Batch) clusterVersion() uint8 { return b.Records[len(b.Records)-1].ClusterVersion }
 
 // Position describes a server's log and state at the start of a role.
 type Position struct {
-	Accepted  wire.Epoch // ZooKeeper's acceptedEpoch: the last epoch acknowledged with AckEpoch
-	Current   wire.Epoch // ZooKeeper's currentEpoch: the last epoch acknowledged with AckNewLeader
-	Last      wire.Zxid  // the last record that is durable in its log
-	Committed wire.Zxid  // the last record known to be committed, and applied
+	AcceptedEpoch wire.Epoch // ZooKeeper's acceptedEpoch: the last epoch acknowledged with AckEpoch
+	CurrentEpoch  wire.Epoch // ZooKeeper's currentEpoch: the last epoch acknowledged with AckNewLeader
+	LastZxid      wire.Zxid  // the last record that is durable in its log
+	CommittedZxid wire.Zxid  // the last record known to be committed, and applied
 	// EpochEnds contains the last record of each epoch in the log, newest first.
 	EpochEnds      []wire.Zxid
 	History        peermsg.History // the tenures that wrote the log
-	Tail           []*Batch        // the records after Committed
+	Tail           []*Batch        // the records after CommittedZxid
 	ClusterVersion uint8           // the cluster version of the last record applied; 0 if there is none
 	// Config is the membership as of the last record applied.
 	Config  quorum.Config
@@ -38,7 +38,7 @@ type Position struct {
 	// LogIntact is true once this server has been part of an established quorum, so that its log holds every record that
 	// it ever acknowledged.
 	LogIntact bool
-	Ensemble  string // the cluster id; "" if it has none yet
+	ClusterID string // the cluster id; "" if it has none yet
 	// NeedSnapshot says that this server's tree may be wrong, and has to be replaced.
 	NeedSnapshot bool
 	// Imported is true if all data was imported from another implementation and no leader has served it yet, so it is
@@ -55,18 +55,18 @@ func (p *Position) reportedCommit() wire.Zxid {
 	if p.Imported {
 		return 0
 	}
-	return p.Committed
+	return p.CommittedZxid
 }
 
 // LogPosition returns the position by which this server is ranked in an election.
 func (p *Position) LogPosition() peermsg.LogPosition {
-	return peermsg.LogPosition{Current: max(p.Current, p.Last.Epoch()), Last: p.Last, LostLog: p.LostLog, LogIntact: p.LogIntact}
+	return peermsg.LogPosition{CurrentEpoch: max(p.CurrentEpoch, p.LastZxid.Epoch()), LastZxid: p.LastZxid, LostLog: p.LostLog, LogIntact: p.LogIntact}
 }
 
-// eval returns the cluster version of the last record logged.
-func (p *Position) eval() uint8 {
+// clusterVersion returns the cluster version of the last record logged.
+func (p *Position) clusterVersion() uint8 {
 	if n := len(p.Tail); n > 0 {
-		return p.Tail[n-1].eval()
+		return p.Tail[n-1].clusterVersion()
 	}
 	return max(p.ClusterVersion, schema.ClusterVersionFirst)
 }
@@ -74,30 +74,30 @@ func (p *Position) eval() uint8 {
 // CarryOver is the in-memory state that a server passes from one role to the next.
 type CarryOver struct {
 	Tail           []*Batch  // appended to the log, but not applied
-	Applied        wire.Zxid // the last record applied
+	AppliedZxid    wire.Zxid // the last record applied
 	ClusterVersion uint8     // the cluster version of that record
 	Config         quorum.Config
 }
 
 // CarryOver returns the part of the position that the previous role left in memory.
 func (p *Position) CarryOver() CarryOver {
-	return CarryOver{p.Tail, p.Committed, p.ClusterVersion, p.Config}
+	return CarryOver{p.Tail, p.CommittedZxid, p.ClusterVersion, p.Config}
 }
 
 // Resume updates the position with the state that the previous role left in memory.
 func (p *Position) Resume(r CarryOver) {
-	p.Tail, p.Committed, p.ClusterVersion, p.Config = r.Tail, r.Applied, r.ClusterVersion, r.Config
+	p.Tail, p.CommittedZxid, p.ClusterVersion, p.Config = r.Tail, r.AppliedZxid, r.ClusterVersion, r.Config
 }
 
-// Servers returns the membership according to the whole log, including uncommitted records.
-func (p *Position) Servers() quorum.Config { return config(p.Config, p.Tail) }
+// LatestConfig returns the membership according to the whole log, including uncommitted records.
+func (p *Position) LatestConfig() quorum.Config { return config(p.Config, p.Tail) }
 
 // EnteredEpochEmpty reports whether a server has entered an epoch but logged nothing. Such a server cannot have lost a record, even
 // if its log is not marked as intact.
 func EnteredEpochEmpty(current wire.Epoch, last wire.Zxid) bool { return current > 0 && last == 0 }
 
 // less reports whether the history of a is older than that of b.
-func less(a, b peermsg.LogPosition) bool { return quorum.Compare(a, b) < 0 }
+func less(a, b peermsg.LogPosition) bool { return quorum.ComparePositions(a, b) < 0 }
 
 // common returns the last zxid that two logs share, given the last zxid of each epoch in both. A log holds a prefix of
 // each epoch's records. So in the newest epoch that both have, the logs match up to the shorter prefix, and in

@@ -15,10 +15,10 @@ type written struct {
 	id   int
 }
 
-// TestCommon_IsTheLongestCommonPrefix: the last zxid of each epoch determines exactly which records two logs share. The
+// TestCommonZxid_IsTheLongestCommonLogPrefix: the last zxid of each epoch determines exactly which records two logs share. The
 // logs are generated as successive leaders would leave them: a leader appends, and a follower truncates and then
 // receives part of the rest.
-func TestCommon_IsTheLongestCommonPrefix(t *testing.T) {
+func TestCommonZxid_IsTheLongestCommonLogPrefix(t *testing.T) {
 	for seed := range 300 {
 		rnd := rand.New(rand.NewSource(int64(seed)))
 		logs, next := make([][]written, 4), 0
@@ -105,8 +105,8 @@ func TestWindow_ShrinkKeepsUnappliedBatches(t *testing.T) {
 	}
 }
 
-// TestLeader_Batch_FitsALink, however much is submitted at once.
-func TestLeader_Batch_FitsALink(t *testing.T) {
+// TestLeader_BatchFitsTheMaxMessageSize, however much is submitted at once.
+func TestLeader_BatchFitsTheMaxMessageSize(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p)
 	r.l.o.WindowBytes = 1 << 30
@@ -120,7 +120,7 @@ func TestLeader_Batch_FitsALink(t *testing.T) {
 		if f, is := f.(Send); is {
 			if m, is := f.Message.(*peermsg.Propose); is {
 				n += len(m.Entries)
-				if size := len(peermsg.NewPacker().Peer(nil, m)); size > batchBytes+60_000+100 {
+				if size := len(peermsg.NewPacker().PackPeer(nil, m)); size > batchBytes+60_000+100 {
 					t.Fatalf("a message of %d bytes", size)
 				}
 			}

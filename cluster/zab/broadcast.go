@@ -28,10 +28,10 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 	p.openBatch()
 	p.version.raise()
 	for i, r := range e.Requests {
-		r.Time = e.Now
+		r.Time = e.NowMillis
 		if p.reconfig.accepts(&r) {
 			p.reconfig.change = &change{request: r, since: p.now}
-			p.stalled = append(p.stalled, Submit{e.Requests[i+1:], e.Now})
+			p.stalled = append(p.stalled, Submit{e.Requests[i+1:], e.NowMillis})
 			return p.reconfig.requestCheck(out)
 		}
 		if isFinalizeRequest(&r) {
@@ -42,7 +42,7 @@ func (p *pipeline) onSubmit(e Submit, out []Effect) []Effect {
 		}
 		p.assign(r)
 	}
-	if p.proposed.Counter() >= p.o.LastCounter && p.rollover.nextEpoch == 0 {
+	if p.proposed.Counter() >= p.o.RolloverCounter && p.rollover.nextEpoch == 0 {
 		return p.rollover.start(out)
 	}
 	return out
@@ -68,8 +68,8 @@ func (p *pipeline) add(r schema.Record, z wire.Zxid) {
 // not both applied and durable. This bounds how far the leader's log lags when followers with faster disks commit
 // without it.
 func (p *pipeline) applyBacklogFull() bool {
-	p.window.shrink(p.o.KeepBytes, min(p.applied, p.durable))
-	return p.window.bytes > p.o.KeepBytes+p.o.WindowBytes && p.phase != retiring // the last batch must not wait for a slow disk
+	p.window.shrink(p.o.CacheBytes, min(p.applied, p.durable))
+	return p.window.bytes > p.o.CacheBytes+p.o.WindowBytes && p.phase != retiring // the last batch must not wait for a slow disk
 }
 
 // waitForGroupCommit reports whether the pending batch should wait for more requests even though no batch is in flight:
@@ -127,7 +127,7 @@ func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 	b.Entries = make([]schema.Entry, len(b.Records))
 	for i := range b.Records {
 		from := len(packed)
-		packed = p.packer.Record(packed, &b.Records[i])
+		packed = p.packer.PackRecord(packed, &b.Records[i])
 		b.Entries[i] = schema.Entry{Zxid: b.Records[i].Zxid, Data: slices.Clip(packed[from:])}
 	}
 	p.tail = append(p.tail, b)
@@ -136,7 +136,7 @@ func (p *pipeline) pack(b *Batch, size int, out []Effect) []Effect {
 		p.window = window{low: p.proposed}
 	} else {
 		p.window.add(b)
-		p.window.shrink(p.o.KeepBytes, min(p.applied, p.durable))
+		p.window.shrink(p.o.CacheBytes, min(p.applied, p.durable))
 	}
 	return append(out, Append{b})
 }

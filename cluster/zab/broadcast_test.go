@@ -13,7 +13,7 @@ import (
 // leaves both to the next leader.
 func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
-	r := lead(t, 1, Position{Current: 1, Last: last, Committed: last, LogIntact: true})
+	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	if p := said[SyncPoint](r.step(Sync{}).out); p == nil || p.Zxid != last {
 		t.Fatalf("it is not answered at once: %v", r.out)
 	}
@@ -34,7 +34,7 @@ func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 // queued requests.
 func TestLeader_Submit_KeepsTheOrder(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-4)
-	r := lead(t, 1, Position{Current: 1, Last: last, Committed: last, LogIntact: true})
+	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	r.step(submit(1)).step(submit(9)).step(submit(1))
 	if r.l.pipeline.proposed != last+1 {
 		t.Fatalf("%v is proposed before the nine requests that came earlier", r.l.pipeline.proposed)
@@ -50,8 +50,8 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	r.follow(3, p).step(submit(1)).step(Flush{})
 	z := wire.MakeZxid(2, 1)
 	r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z})
-	if said[Commit](r.out) == nil || r.l.Committed() != z {
-		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.Committed(), r.out, z)
+	if said[Commit](r.out) == nil || r.l.LastCommitted() != z {
+		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.LastCommitted(), r.out, z)
 	}
 	if r.step(Flush{}); func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
 		t.Fatalf("the others are not told: %v", r.out)
@@ -70,8 +70,8 @@ func TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing(t *testing.T) {
 		for round := range 3 {
 			for id := wire.ServerID(2); id <= wire.ServerID(voters); id++ {
 				r.heard(id, []peermsg.PeerMessage{info(id, p),
-					&peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: 2, Fresh: true, LogPosition: p.LogPosition()},
-					&peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: p.Last, LogIntact: true}}[round])
+					&peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()},
+					&peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: p.LastZxid, LogIntact: true}}[round])
 			}
 			r.step([]Event{AcceptedEpochStored{2}, CurrentEpochStored{2}, Flush{}}[round])
 		}
@@ -92,7 +92,7 @@ func TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing(t *testing.T) {
 				t.Fatalf("two of five have it, one of them is told: %v", r.out)
 			}
 		}
-		if r.l.Committed() >= z {
+		if r.l.LastCommitted() >= z {
 			t.Fatal("the leader takes it for committed")
 		}
 	}
@@ -133,7 +133,7 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		t.Fatal("very many records wait")
 	}
 	r.step(submit(1)).step(Shutdown{})
-	z = r.l.Proposed()
+	z = r.l.LastProposed()
 	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z - 1})
 	if r.step(Flush{}); said[Append](r.out) == nil {
 		t.Fatal("the pending batch was not proposed before the leader shut down")
@@ -143,13 +143,13 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	}
 }
 
-func TestLeader_Sync_AsksALearnerThatJoinsAgain(t *testing.T) {
+func TestLeader_SyncVerifiesWithARejoinedLearner(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p).step(Sync{"ticket"})
 	if said[SyncPoint](r.out) != nil {
 		t.Fatal("answered without a round")
 	}
-	p.Accepted, p.Current = 2, 2
+	p.AcceptedEpoch, p.CurrentEpoch = 2, 2
 	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	c, ok := told[*peermsg.VerifyLeader](r.out, 2)
 	if !ok {
@@ -174,7 +174,7 @@ func TestLeader_ShutdownEndsWithoutLearners(t *testing.T) {
 	}
 }
 
-func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
+func TestLeader_DigestMismatchIsDecidedByAQuorum(t *testing.T) {
 	p := history(5, 5)
 	for name, c := range map[string]struct {
 		second, third uint64
@@ -184,9 +184,9 @@ func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
 		"all differ": {8, 9, true, true, 0}} {
 		t.Run(name, func(t *testing.T) {
 			r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
-			r.follow(3, p).step(OwnDigest{p.Last, 7})
-			out := append([]Effect(nil), r.heard(2, &peermsg.Digest{JoinID: 2, Zxid: p.Last, Value: c.second}).out...)
-			out = append(out, r.heard(3, &peermsg.Digest{JoinID: 3, Zxid: p.Last, Value: c.third}).out...)
+			r.follow(3, p).step(OwnDigest{p.LastZxid, 7})
+			out := append([]Effect(nil), r.heard(2, &peermsg.Digest{JoinID: 2, Zxid: p.LastZxid, Value: c.second}).out...)
+			out = append(out, r.heard(3, &peermsg.Digest{JoinID: 3, Zxid: p.LastZxid, Value: c.third}).out...)
 			over := said[RoleEnded](out)
 			if (over != nil) != c.over || over != nil && (over.Halt != c.halt || over.NeedSnapshot == c.halt) {
 				t.Fatalf("RoleEnded = %+v, want ended = %t, halt = %t", over, c.over, c.halt)
@@ -200,7 +200,7 @@ func TestLeader_Digests_AreJudgedByAQuorum(t *testing.T) {
 
 func TestLeader_SettingsApplyToLaterRecords(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).follow(2, history(5, 5))
-	r.step(submit(1)).step(Settings{Flags: schema.FlagSkipACL}).step(submit(1)).step(Flush{})
+	r.step(submit(1)).step(SetRecordFlags{Flags: schema.FlagSkipACL}).step(submit(1)).step(Flush{})
 	if got := said[Append](r.out).Batch.Records; got[0].Flags != 0 || got[1].Flags != schema.FlagSkipACL {
 		t.Errorf("flags = %v and %v, want 0 and %v", got[0].Flags, got[1].Flags, schema.FlagSkipACL)
 	}

@@ -32,7 +32,7 @@ func (v *versionGate) raise() {
 // member does not serve.
 func (v *versionGate) supportedByAll() uint8 {
 	to := v.o.ClusterVersion
-	for _, id := range v.config.All() {
+	for _, id := range v.config.AllServers() {
 		if id != v.o.Self {
 			to = min(to, v.supportedVersion(id))
 		}
@@ -51,10 +51,10 @@ func (v *versionGate) ceiling() uint8 {
 // heldAt returns the version at which a hold pins the ensemble: the version of its data. Empty or freshly imported data
 // has none, and starts at the previous release's version.
 func (v *versionGate) heldAt() uint8 {
-	if v.pos.Last == 0 || v.pos.Imported && v.pos.eval() == schema.ClusterVersionFirst {
+	if v.pos.LastZxid == 0 || v.pos.Imported && v.pos.clusterVersion() == schema.ClusterVersionFirst {
 		return schema.ClusterVersionPrevious
 	}
-	return v.pos.eval()
+	return v.pos.clusterVersion()
 }
 
 // finalizeXid marks a FinalizeRequest. No client can send one, since the record has no session.
@@ -64,7 +64,7 @@ const finalizeXid = -7
 // client's write, on any server. Its record changes no data, and is the first of the new cluster version. If a
 // member does not serve or runs an earlier release, or if the leader does, the cluster version stays.
 func FinalizeRequest() schema.Record {
-	return schema.Record{Op: wire.OpError, Cxid: finalizeXid, Body: schema.Failure{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
+	return schema.Record{Op: wire.OpError, Cxid: finalizeXid, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
 }
 
 func isFinalizeRequest(r *schema.Record) bool {
@@ -82,7 +82,7 @@ func (v *versionGate) finalize() {
 // on, members that were down and return with an older release are rejected.
 func (v *versionGate) supportedByConnected() uint8 {
 	to := v.ceiling()
-	for _, id := range v.config.All() {
+	for _, id := range v.config.AllServers() {
 		if n := v.learners[id]; n != nil {
 			to = min(to, max(n.info.ClusterVersion, schema.ClusterVersionFirst))
 		}
@@ -92,22 +92,22 @@ func (v *versionGate) supportedByConnected() uint8 {
 
 // state is the cluster version and membership as of the last record applied.
 type state struct {
-	eval   uint8 // the cluster version of the last record
-	config quorum.Config
+	clusterVersion uint8 // the cluster version of the last record
+	config         quorum.Config
 }
 
 // commit returns the effects that apply a batch, and updates the state.
 func (s *state) commit(b *Batch, out []Effect) []Effect {
-	if to := b.eval(); to > s.eval {
-		out = append(out, ClusterVersionChanged{s.eval, to})
-		s.eval = to
+	if to := b.clusterVersion(); to > s.clusterVersion {
+		out = append(out, ClusterVersionChanged{s.clusterVersion, to})
+		s.clusterVersion = to
 	}
 	out = append(out, Commit{b.Records})
 	for i := range b.Records {
 		if b.Records[i].Op == wire.OpChangeServers {
 			c, list := changedTo(&b.Records[i])
 			s.config = *c.Next
-			out = append(out, Configured{s.config, list, b.Records[i].Zxid})
+			out = append(out, ConfigChanged{s.config, list, b.Records[i].Zxid})
 		}
 	}
 	return out
@@ -115,11 +115,11 @@ func (s *state) commit(b *Batch, out []Effect) []Effect {
 
 // ProposalClusterVersion returns the cluster version of new records. If that is lower than this server supports, earlier lists the
 // members that run an older binary, and absent those that are not serving.
-func (l *Leader) ProposalClusterVersion() (eval uint8, earlier, absent []wire.ServerID) {
+func (l *Leader) ProposalClusterVersion() (clusterVersion uint8, earlier, absent []wire.ServerID) {
 	if l.version.active >= l.o.ClusterVersion {
 		return l.version.active, nil, nil
 	}
-	for _, id := range l.config.All() {
+	for _, id := range l.config.AllServers() {
 		switch v := l.supportedVersion(id); {
 		case id == l.o.Self || v >= l.o.ClusterVersion:
 		case v == 0:
@@ -131,18 +131,18 @@ func (l *Leader) ProposalClusterVersion() (eval uint8, earlier, absent []wire.Se
 	return l.version.active, earlier, absent
 }
 
-// Outdated returns the reason for rejecting a server that supports cluster versions up to reads, when the ensemble is
-// at version eval, or "" if the server may join. An outdated server would apply records by different rules.
-func Outdated(id wire.ServerID, reads, eval uint8) string {
-	if eval <= max(reads, schema.ClusterVersionFirst) {
+// OutdatedReason returns the reason for rejecting a server that supports cluster versions up to reads, when the ensemble is
+// at clusterVersion, or "" if the server may join. An outdated server would apply records by different rules.
+func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
+	if clusterVersion <= max(reads, schema.ClusterVersionFirst) {
 		return ""
 	}
 	return fmt.Sprintf("server %d runs an earlier version of Troupe, which cannot read what the ensemble writes since all its servers were upgraded "+
-		"(cluster version %d; it reads up to %d): install the version of the others on it; its data can stay", id, eval, max(reads, schema.ClusterVersionFirst))
+		"(cluster version %d; it reads up to %d): install the version of the others on it; its data can stay", id, clusterVersion, max(reads, schema.ClusterVersionFirst))
 }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.
-func (l *Leader) AppliedClusterVersion() uint8 { return l.pipeline.state.eval }
+func (l *Leader) AppliedClusterVersion() uint8 { return l.pipeline.state.clusterVersion }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.
-func (f *Follower) AppliedClusterVersion() uint8 { return f.state.eval }
+func (f *Follower) AppliedClusterVersion() uint8 { return f.state.clusterVersion }

@@ -11,7 +11,7 @@ import (
 // holding returns the join request of a voter that runs this release and holds the cluster version.
 func holding(id wire.ServerID, p Position) *peermsg.FollowerInfo {
 	m := reads(id, p, true, schema.MaxClusterVersion)
-	m.Hold = true
+	m.HoldsClusterVersion = true
 	return m
 }
 
@@ -23,19 +23,19 @@ func (r *term) finalizes() uint8 {
 		r.t.Fatalf("effects = %v, want an Append", r.out)
 	}
 	r.logged()
-	return a.Batch.eval()
+	return a.Batch.clusterVersion()
 }
 
-func TestHold_AnyMemberKeepsTheClusterVersionUntilFinalize(t *testing.T) {
+func TestClusterVersion_IsHeldByAnyMemberUntilFinalized(t *testing.T) {
 	for _, holder := range []string{"leader", "follower"} {
 		for _, from := range []uint8{schema.ClusterVersionFirst, schema.ClusterVersionPrevious} {
 			p := history(5, 5)
 			p.ClusterVersion = from
 			r := lead(t, 3, p)
-			r.l.o.Hold = holder == "leader"
+			r.l.o.HoldClusterVersion = holder == "leader"
 			r.joins(reads(2, p, true, schema.MaxClusterVersion), p)
 			third := holding(3, p)
-			third.Hold = holder == "follower"
+			third.HoldsClusterVersion = holder == "follower"
 			r.joins(third, p)
 			if got := r.proposes(); got != from {
 				t.Errorf("held by the %s: cluster version = %d, want %d", holder, got, from)
@@ -70,7 +70,7 @@ func TestHold_FinalizeHasNoEffectUnlessAllMembersAreUpgraded(t *testing.T) {
 }
 
 func TestHold_NewEnsembleStartsAtThePreviousReleasesVersion(t *testing.T) {
-	l := NewLeader(Options{Self: 1, Hold: true}, Position{Config: lead(t, 1, history(5, 5)).l.config})
+	l := NewLeader(Options{Self: 1, HoldClusterVersion: true}, Position{Config: lead(t, 1, history(5, 5)).l.config})
 	if l.version.raise(); l.version.active != schema.ClusterVersionPrevious {
 		t.Errorf("cluster version = %d, want %d", l.version.active, schema.ClusterVersionPrevious)
 	}

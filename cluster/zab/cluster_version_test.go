@@ -9,10 +9,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// reads returns the FollowerInfo of a server that supports cluster versions up to eval.
-func reads(id wire.ServerID, p Position, voter bool, eval uint8) *peermsg.FollowerInfo {
+// reads returns the FollowerInfo of a server that supports cluster versions up to the given one.
+func reads(id wire.ServerID, p Position, voter bool, clusterVersion uint8) *peermsg.FollowerInfo {
 	m := info(id, p)
-	m.Voter, m.ClusterVersion = voter, eval
+	m.Voter, m.ClusterVersion = voter, clusterVersion
 	return m
 }
 
@@ -24,7 +24,7 @@ func (r *term) proposes() uint8 {
 	if a == nil {
 		r.t.Fatalf("nothing is proposed: %v", r.out)
 	}
-	return a.Batch.eval()
+	return a.Batch.clusterVersion()
 }
 
 // logged has all servers acknowledge all records.
@@ -61,7 +61,7 @@ func TestVersion_IsRaisedWhenAllMembersSupportIt(t *testing.T) {
 		r.logged()
 	}
 	r.heard(3, reads(3, p, true, 1))
-	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Why, "server 3 runs an earlier version of Troupe") || r.l.learners[3] != nil {
+	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Reason, "server 3 runs an earlier version of Troupe") || r.l.learners[3] != nil {
 		t.Errorf("an earlier program is taken: %v", r.out)
 	}
 }
@@ -75,8 +75,8 @@ func TestLeader_ReportsClusterVersionAndOutdatedMembers(t *testing.T) {
 	}
 }
 
-// TestVersion_StartsFromThatOfTheLog: a new leader finds the version in the last record of its log, or in its state if the log is empty.
-func TestVersion_StartsFromThatOfTheLog(t *testing.T) {
+// TestClusterVersion_IsRecoveredFromTheLog: a new leader finds the version in the last record of its log, or in its state if the log is empty.
+func TestClusterVersion_IsRecoveredFromTheLog(t *testing.T) {
 	inLog := history(5, 2)
 	inLog.Tail[0].Records[2].ClusterVersion = 2
 	inState := history(5, 5)
@@ -122,7 +122,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	if got := r.proposes(); got != 2 {
 		t.Errorf("records are of version %d", got)
 	}
-	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Why, "earlier version") {
+	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Reason, "earlier version") {
 		t.Errorf("it is not told to leave: %v", r.out)
 	}
 	r.step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{})
@@ -146,9 +146,9 @@ func TestVersion_IsRaisedOnStandaloneServer(t *testing.T) {
 func TestFollower_RefusesRecordOfLaterVersion(t *testing.T) {
 	f, step := learn(history(5, 5), true)
 	b := &Batch{Records: []schema.Record{{Zxid: wire.MakeZxid(1, 6), ClusterVersion: schema.MaxClusterVersion + 1, Op: wire.OpCloseSession}}}
-	b.Entries = []schema.Entry{{Zxid: wire.MakeZxid(1, 6), Data: schema.NewPacker().Record(nil, &b.Records[0])}}
+	b.Entries = []schema.Entry{{Zxid: wire.MakeZxid(1, 6), Data: schema.NewPacker().PackRecord(nil, &b.Records[0])}}
 	out := step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: b.Entries}))
-	if o := said[RoleEnded](out); o == nil || said[Append](out) != nil || !strings.Contains(o.Why, "install a later version") || !f.ended {
+	if o := said[RoleEnded](out); o == nil || said[Append](out) != nil || !strings.Contains(o.Reason, "install a later version") || !f.ended {
 		t.Errorf("effects = %v, want the role to end with \"install a later version\", and nothing appended", out)
 	}
 }

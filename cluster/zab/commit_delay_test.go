@@ -7,9 +7,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestCommitDelay_WaitsOnlyWhileItPaysOff has fifty clients write for a second, while a batch takes a millisecond. It counts the records and the
+// TestCommitDelay_AppliesOnlyWhileItRaisesThroughput has fifty clients write for a second, while a batch takes a millisecond. It counts the records and the
 // size of batches, with commitDelay and without.
-func TestCommitDelay_WaitsOnlyWhileItPaysOff(t *testing.T) {
+func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		clients      load
@@ -90,7 +90,7 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 	now := time.Duration(0)
 	commit := func() {
 		now += time.Millisecond
-		z := r.l.Proposed()
+		z := r.l.LastProposed()
 		r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).step(Flush{now})
 	}
 	for range 8 {

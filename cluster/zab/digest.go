@@ -64,7 +64,7 @@ func (d *digestChecker) compare(out []Effect) []Effect {
 		}
 	}
 	for _, value := range slices.Sorted(maps.Keys(equals)) {
-		if d.quorum.Won(equals[value]) {
+		if d.quorum.IsQuorum(equals[value]) {
 			return d.expel(value, out)
 		}
 	}
@@ -74,14 +74,14 @@ func (d *digestChecker) compare(out []Effect) []Effect {
 	for _, id := range d.order {
 		out = append(out, Send{id, &peermsg.DigestMismatch{JoinID: d.learners[id].join, Zxid: d.probe.zxid, Value: d.probe.value, NoQuorum: true}})
 	}
-	return d.end(RoleEnded{Why: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.probe.zxid, d.probe.value), Halt: true}, out)
+	return d.end(RoleEnded{Reason: fmt.Sprintf("at %v the trees' digests differ and none has a quorum: %x here", d.probe.zxid, d.probe.value), Halt: true}, out)
 }
 
 // expel disconnects the servers whose digest differs from right, the quorum's; they rejoin and get a snapshot. If the
 // leader's own digest differs, it steps down.
 func (d *digestChecker) expel(right uint64, out []Effect) []Effect {
 	if d.probe.value != right {
-		return d.end(RoleEnded{NeedSnapshot: true, Why: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
+		return d.end(RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("at %v the tree's digest is %x, a quorum has %x",
 			d.probe.zxid, d.probe.value, right)}, out)
 	}
 	for _, id := range slices.Clone(d.order) {

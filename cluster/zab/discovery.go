@@ -26,13 +26,13 @@ type discovery struct {
 // onFollowerInfo adds a learner. A learner that rejoins starts over.
 func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, out []Effect) []Effect {
 	if d.phase == retiring {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: "the leader is stopping"}}))
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "the leader is stopping"}}))
 	}
-	if why := Outdated(from, m.ClusterVersion, d.version.active); why != "" {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: why}}))
+	if why := OutdatedReason(from, m.ClusterVersion, d.version.active); why != "" {
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: why}}))
 	}
 	if d.isForeign(m) {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: fmt.Sprintf("server %d has data of its own, from when it was standalone, and this ensemble has others; "+
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: fmt.Sprintf("server %d has data of its own, from when it was standalone, and this ensemble has others; "+
 			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
 	if d.learners[from] == nil {
@@ -43,19 +43,19 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	d.learners[from] = n
 	d.lastProgress = d.now
 	switch {
-	case n.voter && d.pipeline.proposed == 0 && (m.Last != 0 && d.phase >= broadcasting || hasServed(m)):
-		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has data, and nobody here has any", from)}, out)
-	case n.voter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.Last != 0 || !d.mayBootstrap()):
-		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has data, this one has none", from)}, out)
+	case n.voter && d.pipeline.proposed == 0 && (m.LastZxid != 0 && d.phase >= broadcasting || hasServed(m)):
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and nobody here has any", from)}, out)
+	case n.voter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.LastZxid != 0 || !d.mayBootstrap()):
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, this one has none", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
-	case d.phase == discovering && n.voter && m.Accepted >= d.epoch:
-		return d.proposeEpoch(m.Accepted+1, out) // it can no longer give a fresh promise for d.epoch, so restart discovery
+	case d.phase == discovering && n.voter && m.AcceptedEpoch >= d.epoch:
+		return d.proposeEpoch(m.AcceptedEpoch+1, out) // it can no longer give a fresh promise for d.epoch, so restart discovery
 	case d.phase < broadcasting && !d.hasQuorum(true, everyone):
 		return d.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
-	case m.Accepted > d.epoch && (n.voter || m.Accepted > d.rollover.nextEpoch || m.Current > d.epoch):
+	case m.AcceptedEpoch > d.epoch && (n.voter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
 		// A voter's promise of the rollover epoch also ends the tenure: it may have been made to another leader.
-		return d.end(RoleEnded{Why: fmt.Sprintf("server %d has promised epoch %d, this term is of %d", from, m.Accepted, d.epoch)}, out)
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has promised epoch %d, this term is of %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
 	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
 }
@@ -63,19 +63,19 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 // hasServed reports whether a server has data that clients may have seen, either committed or imported. An empty leader
 // must not overwrite such data.
 func hasServed(m *peermsg.FollowerInfo) bool {
-	imported := m.Last != 0 && !m.LogIntact && !m.LostLog
-	return m.Committed != 0 || imported
+	imported := m.LastZxid != 0 && !m.LogIntact && !m.LostLog
+	return m.CommittedZxid != 0 || imported
 }
 
 // isForeign reports whether a server wrote data in standalone mode that this ensemble lacks. Its zxids would be
 // mistaken for a prefix of the leader's history. A standalone server is recognized by having accepted no epoch. Its
 // data is not foreign if the ensemble was bootstrapped from a copy of it.
 func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
-	if m.Accepted != 0 || m.Last == 0 || !m.LogIntact || m.Ensemble != "" || d.pos.Ensemble == "" || d.pipeline.proposed == 0 {
+	if m.AcceptedEpoch != 0 || m.LastZxid == 0 || !m.LogIntact || m.ClusterID != "" || d.pos.ClusterID == "" || d.pipeline.proposed == 0 {
 		return false
 	}
-	i := slices.IndexFunc(d.pipeline.ends, func(end wire.Zxid) bool { return end.Epoch() == m.Last.Epoch() })
-	return i < 0 || d.pipeline.ends[i] < m.Last
+	i := slices.IndexFunc(d.pipeline.ends, func(end wire.Zxid) bool { return end.Epoch() == m.LastZxid.Epoch() })
+	return i < 0 || d.pipeline.ends[i] < m.LastZxid
 }
 
 // epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the current one.
@@ -86,9 +86,9 @@ func (d *discovery) proposeEpochIfQuorum(out []Effect) []Effect {
 	if !d.hasQuorum(true, everyone) {
 		return out
 	}
-	highest := max(d.pos.Accepted, d.pos.Current, d.pos.Last.Epoch())
+	highest := max(d.pos.AcceptedEpoch, d.pos.CurrentEpoch, d.pos.LastZxid.Epoch())
 	for _, n := range d.learners {
-		highest = max(highest, n.info.Accepted, n.info.Current, n.info.Last.Epoch())
+		highest = max(highest, n.info.AcceptedEpoch, n.info.CurrentEpoch, n.info.LastZxid.Epoch())
 	}
 	return d.proposeEpoch(highest+1, out)
 }
@@ -143,16 +143,16 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 	case d.phase == discovering && n.voter && d.counts(n) && longer(m.LogPosition, d.pos.LogPosition()):
 		n.promise = ahead
 		if !d.hasQuorum(true, notAhead) {
-			return d.end(RoleEnded{Why: fmt.Sprintf("server %d has a longer log, so it has to lead", n.id)}, out)
+			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it has to lead", n.id)}, out)
 		}
-	case m.Fresh:
+	case m.NewlyAccepted:
 		n.promise = fresh
 	}
 	if d.phase == discovering {
 		return d.finishIfQuorum(out)
 	}
 	out = d.sync.start(n, out)
-	if m.Fresh && d.rollover.nextEpoch != 0 && m.Epoch == d.rollover.nextEpoch && n.voter {
+	if m.NewlyAccepted && d.rollover.nextEpoch != 0 && m.Epoch == d.rollover.nextEpoch && n.voter {
 		n.acceptedNext = true
 		out = d.rollover.finishIfQuorum(out)
 	}
@@ -162,7 +162,7 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 // longer reports whether a has a more recent history than b. Logs that end at the same zxid are equal even if a has a
 // higher current epoch, because nothing was logged in that epoch. This matters when a reconfiguration has left b as the
 // only voter: no other server could lead instead.
-func longer(a, b peermsg.LogPosition) bool { return less(b, a) && a.Last != b.Last }
+func longer(a, b peermsg.LogPosition) bool { return less(b, a) && a.LastZxid != b.LastZxid }
 
 // finishIfQuorum begins to synchronize once a quorum has accepted the epoch.
 func (d *discovery) finishIfQuorum(out []Effect) []Effect {
@@ -171,8 +171,8 @@ func (d *discovery) finishIfQuorum(out []Effect) []Effect {
 	}
 	d.phase = synchronizing
 	d.chooseClusterID()
-	d.pipeline.history = d.pipeline.history.After(d.pos.Last, peermsg.Tenure{First: d.epoch, Number: d.o.TenureID})
-	out = append(out, SetEpochHistory{d.pipeline.history}, SetCurrentEpoch{d.epoch, d.pos.Ensemble, d.pos.LogIntact})
+	d.pipeline.history = d.pipeline.history.AppendAfter(d.pos.LastZxid, peermsg.Tenure{First: d.epoch, Number: d.o.TenureID})
+	out = append(out, SetEpochHistory{d.pipeline.history}, SetCurrentEpoch{d.epoch, d.pos.ClusterID, d.pos.LogIntact})
 	for _, id := range slices.Clone(d.order) {
 		if n := d.learners[id]; n != nil && n.stage == promised && d.phase != ended {
 			out = d.sync.start(n, out)
@@ -182,7 +182,7 @@ func (d *discovery) finishIfQuorum(out []Effect) []Effect {
 }
 
 // chooseClusterID adopts the cluster id of the voter with the highest current epoch among those that have an intact log
-// and an id. If there is none, it uses Options.Ensemble. Records never exist under two ids: they are proposed only
+// and an id. If there is none, it uses Options.ClusterID. Records never exist under two ids: they are proposed only
 // after a quorum has intact logs, and every later quorum intersects that one.
 //
 // After an interrupted bootstrap, a single server may have stored an id. If the others bootstrap without it, it adopts
@@ -190,18 +190,18 @@ func (d *discovery) finishIfQuorum(out []Effect) []Effect {
 // diverged server is ignored, because it predates the others' restore from a backup.
 func (d *discovery) chooseClusterID() {
 	newest := d.pos.LogPosition()
-	if !d.pos.LogIntact || d.pos.Ensemble == "" {
-		newest, d.pos.Ensemble = peermsg.LogPosition{}, ""
+	if !d.pos.LogIntact || d.pos.ClusterID == "" {
+		newest, d.pos.ClusterID = peermsg.LogPosition{}, ""
 	}
 	for _, id := range d.order {
 		n := d.learners[id]
-		decides := n.voter && n.info.LogIntact && n.info.Ensemble != "" && (n.info.Last != 0 || d.pos.Last == 0) && !d.pipeline.hasDiverged(n)
-		if decides && (!newest.LogIntact || n.info.Current > newest.Current) {
-			newest, d.pos.Ensemble = n.info.LogPosition, n.info.Ensemble
+		decides := n.voter && n.info.LogIntact && n.info.ClusterID != "" && (n.info.LastZxid != 0 || d.pos.LastZxid == 0) && !d.pipeline.hasDiverged(n)
+		if decides && (!newest.LogIntact || n.info.CurrentEpoch > newest.CurrentEpoch) {
+			newest, d.pos.ClusterID = n.info.LogPosition, n.info.ClusterID
 		}
 	}
-	if d.pos.Ensemble == "" {
-		d.pos.Ensemble = d.o.Ensemble
+	if d.pos.ClusterID == "" {
+		d.pos.ClusterID = d.o.ClusterID
 	}
 }
 
@@ -210,16 +210,16 @@ func (d *discovery) chooseClusterID() {
 // leader and no stale message to fence off.
 func (d *discovery) onStart(out []Effect) []Effect {
 	switch {
-	case !d.quorum.Won(map[wire.ServerID]bool{d.o.Self: true}):
+	case !d.quorum.IsQuorum(map[wire.ServerID]bool{d.o.Self: true}):
 		return out
-	case len(d.config.All()) > 1 || d.o.Reconfig || d.o.Changed:
+	case len(d.config.AllServers()) > 1 || d.o.ReconfigEnabled || d.o.MembershipChanged:
 		return d.proposeEpochIfQuorum(out)
 	}
-	d.epoch, d.sync.currentStored, d.acceptedStored = max(d.pos.Last.Epoch(), d.pos.Current), d.pos.LogIntact, true
+	d.epoch, d.sync.currentStored, d.acceptedStored = max(d.pos.LastZxid.Epoch(), d.pos.CurrentEpoch), d.pos.LogIntact, true
 	d.phase = synchronizing
 	if !d.pos.LogIntact { // mark the log as intact
 		d.pos.LogIntact, d.pos.LostLog = true, false
-		return append(out, SetCurrentEpoch{d.epoch, d.pos.Ensemble, true})
+		return append(out, SetCurrentEpoch{d.epoch, d.pos.ClusterID, true})
 	}
 	return d.sync.establish(out)
 }

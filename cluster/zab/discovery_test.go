@@ -12,10 +12,10 @@ import (
 func TestLeader_KeepsTheEnsemblesID(t *testing.T) {
 	p := history(5, 5)
 	m := info(2, p)
-	m.Ensemble = "old"
+	m.ClusterID = "old"
 	r := lead(t, 3, p)
-	r.heard(2, m).step(AcceptedEpochStored{2}).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true, LogPosition: p.LogPosition()})
-	if n, ok := told[*peermsg.NewLeader](r.out, 2); !ok || n.Ensemble != "old" {
+	r.heard(2, m).step(AcceptedEpochStored{2}).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: p.LogPosition()})
+	if n, ok := told[*peermsg.NewLeader](r.out, 2); !ok || n.ClusterID != "old" {
 		t.Errorf("the ensemble is called %+v", n)
 	}
 }
@@ -24,8 +24,8 @@ func TestLeader_KeepsTheEnsemblesID(t *testing.T) {
 func TestLeader_RefusesForeignStandaloneData(t *testing.T) {
 	for last, want := range map[wire.Zxid]bool{3: true, 4: false, wire.MakeZxid(1, 2): true} {
 		p := history(5, 5)
-		p.Ensemble, p.EpochEnds = "e", append(p.EpochEnds, 3)
-		m := info(2, Position{LogIntact: true, Last: last, Committed: last, EpochEnds: []wire.Zxid{last}})
+		p.ClusterID, p.EpochEnds = "e", append(p.EpochEnds, 3)
+		m := info(2, Position{LogIntact: true, LastZxid: last, CommittedZxid: last, EpochEnds: []wire.Zxid{last}})
 		r := lead(t, 3, p).heard(2, m)
 		if _, refused := told[*peermsg.Leave](r.out, 2); refused == want || (r.l.learners[2] != nil) != want {
 			t.Errorf("with data up to %v: joins: %v", last, !refused)

@@ -47,8 +47,8 @@ type (
 type (
 	// Submit proposes client requests, in order. The leader fills in their zxid, time, flags and cluster version.
 	Submit struct {
-		Requests []schema.Record
-		Now      int64 // wall clock, milliseconds since 1970
+		Requests  []schema.Record
+		NowMillis int64 // wall clock, milliseconds since 1970
 	}
 	// Forwarded says that a learner's clients wait for the requests just submitted. It only affects latency.
 	Forwarded struct{ From wire.ServerID }
@@ -61,7 +61,7 @@ type (
 	// LogRead answers ReadLog.
 	LogRead struct {
 		Peer    wire.ServerID
-		Join    peermsg.JoinID
+		JoinID  peermsg.JoinID
 		Entries []schema.Entry
 		Trimmed bool // the records are not in the log any more
 	}
@@ -70,8 +70,8 @@ type (
 		Zxid  wire.Zxid
 		Value uint64
 	}
-	// Settings changes Options.Flags for subsequent records.
-	Settings struct{ Flags schema.RecordFlags }
+	// SetRecordFlags changes Options.Flags for subsequent records.
+	SetRecordFlags struct{ Flags schema.RecordFlags }
 	// Shutdown makes the leader step down once everything proposed is committed.
 	Shutdown struct{}
 	// RequestLeadership has a follower ask its leader for leadership.
@@ -95,7 +95,7 @@ type (
 	// must not look as if it had acknowledged records, or leave behind the id of an ensemble that never existed.
 	SetCurrentEpoch struct {
 		Epoch     wire.Epoch
-		Ensemble  string
+		ClusterID string
 		LogIntact bool
 	}
 	// Commit applies records in order. They are durable on a quorum, and have been passed to Append here, but may not
@@ -108,13 +108,13 @@ type (
 	Serve struct{ Epoch wire.Epoch }
 	// RoleEnded says that the leader or follower has ended. It is the last effect.
 	RoleEnded struct {
-		Why string
+		Reason string
 		// NeedSnapshot says that this server's tree has to be replaced.
 		NeedSnapshot bool
 		// Halt says that no server may serve, since no quorum agrees on a tree.
 		Halt bool
-		// Yield says that this server should stay out of elections for a while, so that another one leads.
-		Yield bool
+		// SuspendCandidacy says that this server should stay out of elections for a while, so that another one leads.
+		SuspendCandidacy bool
 	}
 )
 
@@ -133,21 +133,21 @@ type (
 	}
 	// ReadLog asks for the records after a zxid from this server's log; answered by LogRead.
 	ReadLog struct {
-		Peer  wire.ServerID
-		Join  peermsg.JoinID
-		After wire.Zxid
+		Peer   wire.ServerID
+		JoinID peermsg.JoinID
+		After  wire.Zxid
 	}
 	// SendSnapshot sends a snapshot to a learner that cannot be synchronized from the log. The learner rejoins after
 	// installing it.
 	SendSnapshot struct {
-		Peer wire.ServerID
-		Join peermsg.JoinID
+		Peer   wire.ServerID
+		JoinID peermsg.JoinID
 	}
-	// Joined reports a learner's client connections, just before the learner is sent UpToDate.
-	Joined struct {
-		Peer     wire.ServerID
-		Join     peermsg.JoinID
-		Attached []peermsg.Attachment
+	// LearnerJoined reports a learner's client connections, just before the learner is sent UpToDate.
+	LearnerJoined struct {
+		Peer             wire.ServerID
+		JoinID           peermsg.JoinID
+		AttachedSessions []peermsg.AttachedSession
 	}
 )
 
@@ -186,7 +186,7 @@ func (LogRead) event()             {}
 func (OwnDigest) event()           {}
 func (Shutdown) event()            {}
 func (RequestLeadership) event()   {}
-func (Settings) event()            {}
+func (SetRecordFlags) event()      {}
 
 func (Send) effect()                  {}
 func (Append) effect()                {}
@@ -200,7 +200,7 @@ func (ClusterVersionChanged) effect() {}
 func (FlushWithin) effect()           {}
 func (ReadLog) effect()               {}
 func (SendSnapshot) effect()          {}
-func (Joined) effect()                {}
+func (LearnerJoined) effect()         {}
 func (TruncateLog) effect()           {}
 func (SendDigest) effect()            {}
 func (ProgressReport) effect()        {}

@@ -14,7 +14,7 @@ import (
 type FollowerOptions struct {
 	Self, Leader  wire.ServerID
 	Voter         bool
-	Join          peermsg.JoinID // id of this attempt to join: see node.Machine.Join
+	JoinID        peermsg.JoinID // id of this attempt to join: see node.Machine.Join
 	LeaderVersion uint8          // the highest cluster version that the leader supports
 	// InitTimeout is how long the leader may take for each step of discovery and synchronization.
 	InitTimeout time.Duration
@@ -25,7 +25,7 @@ type FollowerOptions struct {
 type Follower struct {
 	m        FollowerOptions
 	pos      Position
-	attached []peermsg.Attachment
+	attached []peermsg.AttachedSession
 	epoch    wire.Epoch
 	// Invariant: accepted never decreases, and an epoch is acknowledged only once it is durable.
 	accepted  wire.Epoch
@@ -53,9 +53,9 @@ type Follower struct {
 }
 
 // NewFollower returns a learner that has not joined yet. attached lists this server's client connections.
-func NewFollower(m FollowerOptions, pos Position, attached []peermsg.Attachment) *Follower {
-	return &Follower{m: m, state: state{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.Accepted, pos.Current, pos.Last.Epoch()), last: pos.Last, logged: pos.Last,
-		committed: pos.Committed, applied: pos.Committed, tail: slices.Clone(pos.Tail)}
+func NewFollower(m FollowerOptions, pos Position, attached []peermsg.AttachedSession) *Follower {
+	return &Follower{m: m, state: state{pos.ClusterVersion, pos.Config}, pos: pos, attached: attached, accepted: max(pos.AcceptedEpoch, pos.CurrentEpoch, pos.LastZxid.Epoch()), last: pos.LastZxid, logged: pos.LastZxid,
+		committed: pos.CommittedZxid, applied: pos.CommittedZxid, tail: slices.Clone(pos.Tail)}
 }
 
 // Applied returns the zxid of the last record handed out in a Commit.
@@ -63,14 +63,14 @@ func (f *Follower) Applied() wire.Zxid { return f.applied }
 
 // CarryOver returns the in-memory state that this server's next role starts from.
 func (f *Follower) CarryOver() CarryOver {
-	return CarryOver{slices.Clone(f.tail), f.applied, f.state.eval, f.state.config}
+	return CarryOver{slices.Clone(f.tail), f.applied, f.state.clusterVersion, f.state.config}
 }
 
 // Step handles an event, and appends the resulting effects to out.
 func (f *Follower) Step(e Event, out []Effect) []Effect {
 	if h, ok := e.(Received); ok {
 		if m, joins := h.Message.(*peermsg.FollowerInfo); joins {
-			return append(out, NotLeading(h.From, m))
+			return append(out, NotLeaderReply(h.From, m))
 		}
 	}
 	if f.ended {
@@ -124,22 +124,22 @@ const joinRetryInterval = 500 * time.Millisecond
 // join asks the leader to accept this server as a learner.
 func (f *Follower) join(out []Effect) []Effect {
 	f.asked = f.now
-	return append(out, Send{f.m.Leader, &peermsg.FollowerInfo{JoinID: f.m.Join, Voter: f.m.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
-		Accepted: f.accepted, LogPosition: f.pos.LogPosition(), Ensemble: f.pos.Ensemble, Committed: f.pos.reportedCommit(), Ends: f.pos.EpochEnds, Attached: f.attached}})
+	return append(out, Send{f.m.Leader, &peermsg.FollowerInfo{JoinID: f.m.JoinID, Voter: f.m.Voter, NeedSnapshot: f.pos.NeedSnapshot || f.pos.UnverifiedImport,
+		AcceptedEpoch: f.accepted, LogPosition: f.pos.LogPosition(), ClusterID: f.pos.ClusterID, CommittedZxid: f.pos.reportedCommit(), EpochEnds: f.pos.EpochEnds, AttachedSessions: f.attached}})
 }
 
 func (f *Follower) over(why string, out []Effect) []Effect {
 	f.ended = true
-	return append(out, RoleEnded{Why: why})
+	return append(out, RoleEnded{Reason: why})
 }
 
 // leave sends Leave to the leader and ends the role.
 func (f *Follower) leave(why string, out []Effect) []Effect {
-	return f.over(why, append(out, Send{f.m.Leader, &peermsg.Leave{JoinID: f.m.Join, Why: why}}))
+	return f.over(why, append(out, Send{f.m.Leader, &peermsg.Leave{JoinID: f.m.JoinID, Reason: why}}))
 }
 
 func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
-	if leadersJoin(m) != f.m.Join {
+	if leadersJoin(m) != f.m.JoinID {
 		return out // for another attempt to join
 	}
 	f.progress, f.answered = f.now, true
@@ -152,18 +152,18 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		f.onQuorum = max(f.onQuorum, min(m.Zxid, f.last))
 		return f.apply(out)
 	case *peermsg.VerifyLeader:
-		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinID: f.m.Join, Round: m.Round}})
+		return append(out, Send{f.m.Leader, &peermsg.VerifyLeaderAck{JoinID: f.m.JoinID, Round: m.Round}})
 	case *peermsg.NewEpoch:
 		return f.onNewEpoch(m, out)
 	case *peermsg.Truncate:
 		return f.onTruncate(m, out)
 	case *peermsg.NewLeader:
 		f.newLeader, f.history = m, f.last
-		return append(out, SetCurrentEpoch{m.Epoch, m.Ensemble, f.pos.LogIntact})
+		return append(out, SetCurrentEpoch{m.Epoch, m.ClusterID, f.pos.LogIntact})
 	case *peermsg.UpToDate:
 		f.serving = true
 		if !f.pos.LogIntact {
-			out = append(out, SetCurrentEpoch{f.newLeader.Epoch, f.newLeader.Ensemble, true})
+			out = append(out, SetCurrentEpoch{f.newLeader.Epoch, f.newLeader.ClusterID, true})
 		}
 		return append(f.commit(m.Committed, out), Serve{f.newLeader.Epoch})
 	case *peermsg.EpochRollover:
@@ -175,17 +175,17 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.DigestMismatch:
 		f.ended = true
 		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
-			Why: fmt.Sprintf("at %v this tree differs from the others', whose digest is %x", m.Zxid, m.Value)})
+			Reason: fmt.Sprintf("at %v this tree differs from the others', whose digest is %x", m.Zxid, m.Value)})
 	case *peermsg.TenureHistory:
 		return append(out, SetEpochHistory{m.History})
 	case *peermsg.LogDiverged:
-		return append(out, LogDiverged{m.Own, m.Last})
+		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
 		return append(out, StepDown{m.Server})
-	case *peermsg.TransferBegin:
+	case *peermsg.SnapshotBegin:
 		f.receiving = true // the driver receives a snapshot, and rebuilds the tree
 	case *peermsg.Leave:
-		return f.over("the leader says: "+m.Why, out)
+		return f.over("the leader says: "+m.Reason, out)
 	}
 	return out
 }
@@ -223,7 +223,7 @@ func leadersJoin(m peermsg.PeerMessage) peermsg.JoinID {
 		return m.JoinID
 	case *peermsg.DigestMismatch:
 		return m.JoinID
-	case *peermsg.TransferBegin:
+	case *peermsg.SnapshotBegin:
 		return m.JoinID
 	case *peermsg.Leave:
 		return m.JoinID
@@ -249,7 +249,7 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 	f.accepted = max(f.accepted, e)
 	switch {
 	case f.serving:
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.Join, Epoch: e, OK: true}})
+		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.JoinID, Epoch: e, OK: true}})
 	case e != f.epoch:
 		return out
 	}
@@ -257,15 +257,15 @@ func (f *Follower) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 }
 
 func (f *Follower) ackEpoch(out []Effect) []Effect {
-	if m := (&peermsg.TenureHistory{JoinID: f.m.Join, History: f.pos.History}); f.m.LeaderVersion >= peermsg.MinClusterVersion(m) {
+	if m := (&peermsg.TenureHistory{JoinID: f.m.JoinID, History: f.pos.History}); f.m.LeaderVersion >= peermsg.MinClusterVersion(m) {
 		out = append(out, Send{f.m.Leader, m})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinID: f.m.Join, Epoch: f.epoch, Fresh: f.fresh, LogPosition: f.pos.LogPosition()}})
+	return append(out, Send{f.m.Leader, &peermsg.AckEpoch{JoinID: f.m.JoinID, Epoch: f.epoch, NewlyAccepted: f.fresh, LogPosition: f.pos.LogPosition()}})
 }
 
 func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Effect {
 	if m.Epoch <= f.accepted {
-		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.Join, Epoch: m.Epoch}})
+		return append(out, Send{f.m.Leader, &peermsg.AckEpochRollover{JoinID: f.m.JoinID, Epoch: m.Epoch}})
 	}
 	return append(out, SetAcceptedEpoch{m.Epoch})
 }
@@ -275,7 +275,7 @@ func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Eff
 func (f *Follower) onTruncate(m *peermsg.Truncate, out []Effect) []Effect {
 	if m.After < f.applied {
 		f.ended = true
-		return append(out, RoleEnded{NeedSnapshot: true, Why: fmt.Sprintf("the leader's history ends at %v, here %v is applied", m.After, f.applied)})
+		return append(out, RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, here %v is applied", m.After, f.applied)})
 	}
 	f.tail.drop(m.After)
 	f.last, f.logged = min(f.last, m.After), min(f.logged, m.After)
@@ -336,9 +336,9 @@ func (f *Follower) ack(out []Effect) []Effect {
 	}
 	f.told = f.logged
 	if !f.m.Voter {
-		return append(out, Send{f.m.Leader, &peermsg.ObserverAck{JoinID: f.m.Join, Zxid: f.logged}})
+		return append(out, Send{f.m.Leader, &peermsg.ObserverAck{JoinID: f.m.JoinID, Zxid: f.logged}})
 	}
-	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinID: f.m.Join, Zxid: f.logged}})
+	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinID: f.m.JoinID, Zxid: f.logged}})
 }
 
 // onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable, and again
@@ -348,15 +348,15 @@ func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 		return out
 	}
 	if f.serving {
-		return append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.Join, Zxid: f.logged, LogIntact: true}})
+		return append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.JoinID, Zxid: f.logged, LogIntact: true}})
 	}
 	f.logged = max(f.logged, f.history)
 	f.told = max(f.told, f.logged)
-	out = append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.Join, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
+	out = append(out, Send{f.m.Leader, &peermsg.AckNewLeader{JoinID: f.m.JoinID, Zxid: f.logged, LogIntact: f.pos.LogIntact}})
 	return f.apply(out)
 }
 
-// NotLeading returns the rejection of a FollowerInfo that was sent to a server that is not the leader.
-func NotLeading(from wire.ServerID, m *peermsg.FollowerInfo) Send {
-	return Send{from, &peermsg.Leave{JoinID: m.JoinID, Why: "it does not lead"}}
+// NotLeaderReply returns the rejection of a FollowerInfo that was sent to a server that is not the leader.
+func NotLeaderReply(from wire.ServerID, m *peermsg.FollowerInfo) Send {
+	return Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "it does not lead"}}
 }

@@ -10,7 +10,7 @@ import (
 
 // learn returns a follower under test, whose leader is server 1 and whose attempt to join is number 9.
 func learn(p Position, voter bool) (*Follower, func(Event) []Effect) {
-	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, Voter: voter, Join: 9, InitTimeout: time.Second}, p, nil)
+	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, Voter: voter, JoinID: 9, InitTimeout: time.Second}, p, nil)
 	step := func(e Event) []Effect { return f.Step(e, nil) }
 	step(Start{})
 	return f, step
@@ -26,7 +26,7 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 		leave          bool
 	}{"lower": {1, false, false, true}, "the same": {2, false, false, false}, "higher": {3, true, true, false}} {
 		t.Run(name, func(t *testing.T) {
-			_, step := learn(Position{Accepted: 2, Current: 1, Last: wire.MakeZxid(1, 5)}, true)
+			_, step := learn(Position{AcceptedEpoch: 2, CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}, true)
 			out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: c.epoch}))
 			if p := said[SetAcceptedEpoch](out); (p != nil) != c.promise || (said[RoleEnded](out) != nil) != c.leave {
 				t.Fatalf("effects = %v, want epoch accepted = %v and role ended = %v", out, c.promise, c.leave)
@@ -37,7 +37,7 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 				}
 				out = step(AcceptedEpochStored{c.epoch})
 			}
-			if ack, ok := told[*peermsg.AckEpoch](out, 1); ok == c.leave || ok && ack.Fresh != c.fresh {
+			if ack, ok := told[*peermsg.AckEpoch](out, 1); ok == c.leave || ok && ack.NewlyAccepted != c.fresh {
 				t.Fatalf("effects = %v, want AckEpoch sent = %v, newly accepted = %v", out, !c.leave, c.fresh)
 			}
 		})
@@ -57,7 +57,7 @@ func TestFollower_AsksAgainToJoin(t *testing.T) {
 }
 
 func TestFollower_RefusesEpochBelowItsLog(t *testing.T) {
-	_, step := learn(Position{Accepted: 1, Current: 1, Last: wire.MakeZxid(3, 0)}, true)
+	_, step := learn(Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: wire.MakeZxid(3, 0)}, true)
 	if out := step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2})); said[RoleEnded](out) == nil {
 		t.Fatalf("effects = %v, want the role to end", out)
 	}
@@ -185,7 +185,7 @@ func TestFollower_IgnoresOtherMessages(t *testing.T) {
 }
 
 func TestFollower_ReportsThatItDoesNotLead(t *testing.T) {
-	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, Join: 9}, Position{}, nil)
+	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, JoinID: 9}, Position{}, nil)
 	for _, from := range []wire.ServerID{1, 3} {
 		out := f.Step(Received{From: from, Message: &peermsg.FollowerInfo{JoinID: 7}}, nil)
 		if no, told := told[*peermsg.Leave](out, from); !told || no.JoinID != 7 {

@@ -16,20 +16,20 @@ import (
 type Options struct {
 	Self  wire.ServerID
 	Flags schema.RecordFlags // set on every record that the leader proposes
-	// Reconfig enables dynamic reconfiguration (ZooKeeper's reconfigEnabled).
-	Reconfig bool
+	// ReconfigEnabled enables dynamic reconfiguration (ZooKeeper's reconfigEnabled).
+	ReconfigEnabled bool
 	// Standalone is set if reconfiguration is enabled but the server is standalone. Reconfig requests then fail with
 	// Unimplemented.
 	Standalone bool
-	// Changed is set if the membership differs from the configuration file, or if a standalone server runs on a former
+	// MembershipChanged is set if the membership differs from the configuration file, or if a standalone server runs on a former
 	// member's data. Other servers may then hold records that this one lacks, so even a sole voter needs a new epoch.
-	Changed bool
+	MembershipChanged bool
 	// ClusterVersion is the highest cluster version that this server supports; 0 means schema.MaxClusterVersion.
 	ClusterVersion uint8
-	// Hold pins the cluster version until an operator finalizes the upgrade: see FinalizeRequest.
-	Hold bool
-	// Ensemble is the cluster id to assign if the ensemble has none yet.
-	Ensemble string
+	// HoldClusterVersion pins the cluster version until an operator finalizes the upgrade: see FinalizeRequest.
+	HoldClusterVersion bool
+	// ClusterID is the cluster id to assign if the ensemble has none yet.
+	ClusterID string
 	// TenureID is a random number that identifies this tenure: see peermsg.Tenure.
 	TenureID uint64
 	// InitTimeout bounds how long discovery and synchronization may make no progress. QuorumTimeout bounds the wait for
@@ -39,16 +39,16 @@ type Options struct {
 	SyncTimeout time.Duration
 	// WindowBytes limits the unacknowledged bytes in flight to each learner.
 	WindowBytes int
-	// KeepBytes limits the applied records cached in memory for learners that lag.
-	KeepBytes int
-	// LastCounter is the zxid counter at which the leader starts an epoch rollover; 0 selects the default.
-	LastCounter uint32
+	// CacheBytes limits the applied records cached in memory for learners that lag.
+	CacheBytes int
+	// RolloverCounter is the zxid counter at which the leader starts an epoch rollover; 0 selects the default.
+	RolloverCounter uint32
 	// CommitDelayMinWriters is the minimum number of concurrent writers at which the leader may delay a commit to batch their writes
 	// (group commit).
 	CommitDelayMinWriters int
 }
 
-// lastCounter is the default of Options.LastCounter. It leaves 2^20 zxids for requests that arrive during the rollover.
+// lastCounter is the default of Options.RolloverCounter. It leaves 2^20 zxids for requests that arrive during the rollover.
 const lastCounter = 1<<32 - 1<<20
 
 // Leader is the Zab state machine of the leading server, from its election until it steps down. It routes events to
@@ -72,12 +72,12 @@ type Leader struct {
 
 // NewLeader returns a leader whose log is at pos. Its first event must be Start.
 func NewLeader(o Options, pos Position) *Leader {
-	if o.LastCounter == 0 {
-		o.LastCounter = lastCounter
+	if o.RolloverCounter == 0 {
+		o.RolloverCounter = lastCounter
 	}
 	o.ClusterVersion = cmp.Or(o.ClusterVersion, schema.MaxClusterVersion)
 	t := &tenure{o: o, pos: pos, learnerSet: newLearnerSet()}
-	t.configure(pos.Servers())
+	t.configure(pos.LatestConfig())
 	l := &Leader{tenure: t, pipeline: newPipeline(t), discovery: new(discovery), sync: new(synchronizer), replicator: new(replicator),
 		reconfig: new(reconfigurer), readIndex: new(readIndex), rollover: new(rollover), digests: new(digestChecker),
 		memory: new(memoryPressure), version: new(versionGate), reporter: new(progressReporter)}
@@ -89,18 +89,18 @@ func NewLeader(o Options, pos Position) *Leader {
 	*l.rollover = rollover{tenure: t, pipeline: l.pipeline}
 	*l.digests = digestChecker{tenure: t}
 	*l.memory = memoryPressure{tenure: t, version: l.version}
-	*l.version = versionGate{tenure: t, active: pos.eval()}
+	*l.version = versionGate{tenure: t, active: pos.clusterVersion()}
 	*l.reporter = progressReporter{tenure: t, pipeline: l.pipeline}
 	p := l.pipeline
 	p.sync, p.reconfig, p.readIndex, p.rollover, p.memory, p.version = l.sync, l.reconfig, l.readIndex, l.rollover, l.memory, l.version
 	return l
 }
 
-// Proposed returns the last zxid that was assigned.
-func (l *Leader) Proposed() wire.Zxid { return l.pipeline.proposed }
+// LastProposed returns the last zxid that was assigned.
+func (l *Leader) LastProposed() wire.Zxid { return l.pipeline.proposed }
 
-// Committed returns the last committed zxid.
-func (l *Leader) Committed() wire.Zxid { return l.pipeline.committed }
+// LastCommitted returns the last committed zxid.
+func (l *Leader) LastCommitted() wire.Zxid { return l.pipeline.committed }
 
 // Epoch returns the epoch, or 0 if it is not known yet.
 func (l *Leader) Epoch() wire.Epoch { return l.epoch }
@@ -110,24 +110,24 @@ func (l *Leader) Serving() bool { return l.phase == broadcasting }
 
 // CarryOver returns the in-memory state that this server's next role starts from.
 func (l *Leader) CarryOver() CarryOver {
-	return CarryOver{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.eval, l.pipeline.state.config}
+	return CarryOver{slices.Clone(l.pipeline.tail), l.pipeline.applied, l.pipeline.state.clusterVersion, l.pipeline.state.config}
 }
 
 // LeaderStats describes a leader's learners and pending syncs.
 type LeaderStats struct {
-	Attached             int // learners that have joined
+	Learners             int // learners that have joined
 	Followers, Observers int // learners that serve clients, with and without a vote
-	Syncs                int // client syncs waiting for a quorum to verify the leader
+	PendingSyncs         int // client syncs waiting for a quorum to verify the leader
 	Progress             []peermsg.LearnerProgress
 }
 
 // Stats counts the learners and the waiting syncs.
 func (l *Leader) Stats() LeaderStats {
-	c := LeaderStats{Attached: len(l.learners)}
+	c := LeaderStats{Learners: len(l.learners)}
 	for _, all := range [][]ask{l.readIndex.current, l.readIndex.waiting} {
 		for _, a := range all {
 			if _, learner := a.ticket.(*learner); !learner {
-				c.Syncs++
+				c.PendingSyncs++
 			}
 		}
 	}
@@ -187,9 +187,9 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 		return out
 	case OwnDigest:
 		return l.digests.onOwnDigest(e, out)
-	case ServersChecked:
+	case ReconfigValidated:
 		return l.reconfig.onServersChecked(e, out)
-	case Settings:
+	case SetRecordFlags:
 		l.o.Flags = e.Flags
 		return out
 	case RequestLeadership: // it leads already
@@ -197,7 +197,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	case TransferLeadership:
 		return l.transferTo(e.To, out)
 	case Shutdown:
-		return l.onRetire(out)
+		return l.onShutdown(out)
 	}
 	panic("zab: unknown event")
 }
@@ -212,7 +212,7 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 		l.joins[e.From] = m.JoinID
 		return l.discovery.onFollowerInfo(e.From, m, out)
 	case *peermsg.Leave:
-		if m.JoinID.Is(e.From, l.o.Self) { // otherwise it ends this server's own attempt to join the sender
+		if m.JoinID.MatchesDirection(e.From, l.o.Self) { // otherwise it ends this server's own attempt to join the sender
 			l.joins[e.From] = max(l.joins[e.From], m.JoinID)
 		}
 	}
@@ -239,7 +239,7 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 	case *peermsg.Digest:
 		return l.digests.onDigest(n, m, out)
 	case *peermsg.MemoryReport:
-		n.filled = MemoryUsage{Percent: int(min(m.Percent, math.MaxInt32)), Full: m.Full}
+		n.filled = MemoryUsage{Percent: int(min(m.UsedPercent, math.MaxInt32)), Full: m.Full}
 	case *peermsg.TransferLeadership:
 		return l.transferTo(m.Server, out)
 	case *peermsg.Leave:
@@ -273,7 +273,7 @@ func joinOf(m peermsg.PeerMessage) peermsg.JoinID {
 		return m.JoinID
 	case *peermsg.Leave:
 		return m.JoinID
-	case *peermsg.TransferCredit: // only shows that the learner is alive
+	case *peermsg.SnapshotCredit: // only shows that the learner is alive
 		return m.JoinID
 	}
 	return 0
@@ -283,13 +283,13 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 	l.now = max(l.now, now)
 	switch {
 	case l.phase == awaitingQuorum && l.now-l.lastProgress > l.o.QuorumTimeout:
-		return l.end(RoleEnded{Why: "no quorum gathered"}, out)
+		return l.end(RoleEnded{Reason: "no quorum gathered"}, out)
 	case (l.phase == discovering || l.phase == synchronizing) && l.now-l.lastProgress > l.o.InitTimeout:
-		return l.end(RoleEnded{Why: fmt.Sprintf("the leader could not begin epoch %d in time", l.epoch)}, out)
+		return l.end(RoleEnded{Reason: fmt.Sprintf("the leader could not begin epoch %d in time", l.epoch)}, out)
 	case l.pipeline.committed <= l.pipeline.durable:
 		l.pipeline.durableAt = l.now
 	case l.now-l.pipeline.durableAt > l.o.SyncTimeout: // committed records waiting for the local disk would pile up in memory
-		return l.end(RoleEnded{Why: "the disk did not write in time what the others have written (syncLimit)"}, out)
+		return l.end(RoleEnded{Reason: "the disk did not write in time what the others have written (syncLimit)"}, out)
 	}
 	for _, id := range slices.Clone(l.order) {
 		why := ""
@@ -303,7 +303,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		if why == "" {
 			continue
 		}
-		out = append(out, Send{id, &peermsg.Leave{JoinID: l.learners[id].join, Why: why}})
+		out = append(out, Send{id, &peermsg.Leave{JoinID: l.learners[id].join, Reason: why}})
 		if out = l.onDisconnected(id, out); l.phase == ended {
 			return out
 		}
@@ -326,7 +326,7 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 		out = l.reporter.send(out)
 	}
 	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed && (l.learnersCaughtUp(l.pipeline.committed) || l.now-l.retiredAt > drainTimeout) {
-		return l.end(RoleEnded{Why: "handed over"}, out)
+		return l.end(RoleEnded{Reason: "handed over"}, out)
 	}
 	return out
 }
@@ -335,9 +335,9 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 // get their replies.
 const drainTimeout = 500 * time.Millisecond
 
-func (l *Leader) onRetire(out []Effect) []Effect {
+func (l *Leader) onShutdown(out []Effect) []Effect {
 	if l.phase != broadcasting {
-		return l.end(RoleEnded{Why: "stopped"}, out)
+		return l.end(RoleEnded{Reason: "stopped"}, out)
 	}
 	l.phase, l.retiredAt = retiring, l.now
 	return l.onFlush(out)

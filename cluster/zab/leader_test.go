@@ -19,9 +19,9 @@ type term struct {
 
 // history returns a position with a log of n records of epoch 1, k of them committed.
 func history(n, k uint32) Position {
-	p := Position{Accepted: 1, Current: 1, LogIntact: true, Last: wire.MakeZxid(1, n), Committed: wire.MakeZxid(1, k), EpochEnds: []wire.Zxid{wire.MakeZxid(1, n)}}
+	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true, LastZxid: wire.MakeZxid(1, n), CommittedZxid: wire.MakeZxid(1, k), EpochEnds: []wire.Zxid{wire.MakeZxid(1, n)}}
 	if k == 0 {
-		p.Committed = 0
+		p.CommittedZxid = 0
 	}
 	if n > k {
 		p.Tail = []*Batch{records(wire.MakeZxid(1, k+1), int(n-k))}
@@ -35,13 +35,13 @@ func records(first wire.Zxid, n int) *Batch {
 	for i := range n {
 		r := schema.Record{Zxid: first + wire.Zxid(i), Op: wire.OpCloseSession}
 		b.Records = append(b.Records, r)
-		b.Entries = append(b.Entries, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().Record(nil, &r)})
+		b.Entries = append(b.Entries, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, &r)})
 	}
 	return b
 }
 
 func lead(t *testing.T, voters int, p Position) *term {
-	o := Options{Self: 1, InitTimeout: time.Second, QuorumTimeout: time.Second, SyncTimeout: time.Second, WindowBytes: 1 << 20, KeepBytes: 1 << 20, Ensemble: "e"}
+	o := Options{Self: 1, InitTimeout: time.Second, QuorumTimeout: time.Second, SyncTimeout: time.Second, WindowBytes: 1 << 20, CacheBytes: 1 << 20, ClusterID: "e"}
 	for id := range voters {
 		p.Config.Voters = append(p.Config.Voters, wire.ServerID(id+1))
 	}
@@ -64,8 +64,8 @@ func (r *term) heard(from wire.ServerID, m peermsg.PeerMessage) *term {
 
 // info returns a server's FollowerInfo. The server id doubles as the JoinID.
 func info(id wire.ServerID, p Position) *peermsg.FollowerInfo {
-	return &peermsg.FollowerInfo{JoinID: peermsg.JoinID(id), Voter: true, NeedSnapshot: p.NeedSnapshot, Accepted: p.Accepted, LogPosition: p.LogPosition(),
-		Committed: p.Committed, Ends: p.EpochEnds}
+	return &peermsg.FollowerInfo{JoinID: peermsg.JoinID(id), Voter: true, NeedSnapshot: p.NeedSnapshot, AcceptedEpoch: p.AcceptedEpoch, LogPosition: p.LogPosition(),
+		CommittedZxid: p.CommittedZxid, EpochEnds: p.EpochEnds}
 }
 
 // TestLeader_IgnoresEarlierJoinAttempts: a message of an earlier attempt may arrive after the server has rejoined or
@@ -114,7 +114,7 @@ func (r *term) joins(m *peermsg.FollowerInfo, p Position) *term {
 	id := wire.ServerID(m.JoinID)
 	r.heard(id, m)
 	r.step(AcceptedEpochStored{r.l.Epoch()})
-	r.heard(id, &peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: r.l.discovery.epochToAccept(), Fresh: true, LogPosition: p.LogPosition()})
+	r.heard(id, &peermsg.AckEpoch{JoinID: peermsg.JoinID(id), Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
 	r.step(CurrentEpochStored{r.l.Epoch()})
 	return r.heard(id, &peermsg.AckNewLeader{JoinID: peermsg.JoinID(id), Zxid: r.l.pipeline.proposed, LogIntact: p.LogIntact})
 }
@@ -150,7 +150,7 @@ func told[M peermsg.PeerMessage](out []Effect, to wire.ServerID) (m M, ok bool) 
 }
 
 func submit(n int) Submit {
-	s := Submit{Now: 1}
+	s := Submit{NowMillis: 1}
 	for range n {
 		s.Requests = append(s.Requests, schema.Record{Op: wire.OpCloseSession})
 	}
@@ -171,7 +171,7 @@ func TestLeader_StepsDownWhenOutvoted(t *testing.T) {
 
 func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
-	r := lead(t, 1, Position{Current: 1, Last: last, Committed: last, LogIntact: true})
+	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	if said[Serve](r.out) == nil {
 		t.Fatalf("it does not serve: %v", r.out)
 	}
@@ -200,9 +200,9 @@ func TestLeader_EpochCountsFromOne(t *testing.T) {
 	}
 }
 
-func TestLeader_AckEpoch_CountsOnlyIfFresh(t *testing.T) {
+func TestLeader_AckEpochCountsOnlyIfNewlyAccepted(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).heard(2, info(2, history(5, 5))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{Current: 1, Last: wire.MakeZxid(1, 5)}})
+	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}})
 	if r.l.phase != discovering {
 		t.Fatal("a promise has counted that may have been given to another leader")
 	}
@@ -216,17 +216,17 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 		has    peermsg.LogPosition
 		over   bool
 	}{
-		"is needed":                           {3, []wire.ServerID{2}, peermsg.LogPosition{Current: 1, Last: wire.MakeZxid(1, 6)}, true},
-		"is not needed":                       {5, []wire.ServerID{2, 3, 4}, peermsg.LogPosition{Current: 1, Last: wire.MakeZxid(1, 6)}, false},
-		"a later epoch, and another log":      {3, []wire.ServerID{2}, peermsg.LogPosition{Current: 2, Last: wire.MakeZxid(1, 4)}, true},
-		"a later epoch, in which it is equal": {3, []wire.ServerID{2}, peermsg.LogPosition{Current: 2, Last: wire.MakeZxid(1, 5)}, false},
+		"is needed":                           {3, []wire.ServerID{2}, peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}, true},
+		"is not needed":                       {5, []wire.ServerID{2, 3, 4}, peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}, false},
+		"a later epoch, and another log":      {3, []wire.ServerID{2}, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: wire.MakeZxid(1, 4)}, true},
+		"a later epoch, in which it is equal": {3, []wire.ServerID{2}, peermsg.LogPosition{CurrentEpoch: 2, LastZxid: wire.MakeZxid(1, 5)}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := lead(t, c.voters, history(5, 5))
 			for _, id := range c.others {
 				r.heard(id, info(id, history(5, 5)))
 			}
-			r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true, LogPosition: c.has})
+			r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: c.has})
 			if over := said[RoleEnded](r.out) != nil; over != c.over {
 				t.Fatalf("over: %v, want %v", over, c.over)
 			}
@@ -238,7 +238,7 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true, LogPosition: peermsg.LogPosition{Current: 1, Last: wire.MakeZxid(1, 6)}})
+	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
 	if r.step(PeerDisconnected{Peer: 3}); said[RoleEnded](r.out) == nil {
 		t.Fatalf("it waits for server 2: %v", r.out)
 	}
@@ -268,7 +268,7 @@ func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
-	r.l.o.KeepBytes, r.l.o.WindowBytes = 2000, 2000
+	r.l.o.CacheBytes, r.l.o.WindowBytes = 2000, 2000
 	own, most := wire.MakeZxid(2, 0), 0
 	for range 500 {
 		if r.l.pipeline.proposed == r.l.pipeline.committed { // clients of the others have their answers, and go on
@@ -296,12 +296,12 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 func TestLeader_HandlesLearnerWithLaterAcceptedEpoch(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 5, p).heard(2, info(2, p)).follow(3, p)
-	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: p.Last, LogIntact: true})
-	r.l.o.LastCounter = 1
+	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: p.LastZxid, LogIntact: true})
+	r.l.o.RolloverCounter = 1
 	if r.step(submit(1)); said[SetAcceptedEpoch](r.out) == nil {
 		t.Fatalf("it does not step to epoch 3: %v", r.out)
 	}
-	p.Accepted = 3
+	p.AcceptedEpoch = 3
 	observer := info(9, p)
 	observer.Voter = false
 	if r.heard(9, observer); said[RoleEnded](r.out) != nil {
@@ -316,9 +316,9 @@ func TestLeader_HandlesLearnerWithLaterAcceptedEpoch(t *testing.T) {
 func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(3, p)
-	r.l.o.LastCounter = 1
+	r.l.o.RolloverCounter = 1
 	r.step(submit(1)) // rolls over to epoch 3
-	p.Accepted, p.Current = 3, 3
+	p.AcceptedEpoch, p.CurrentEpoch = 3, 3
 	observer := info(9, p)
 	observer.Voter = false
 	if r.heard(9, observer); said[RoleEnded](r.out) == nil {
@@ -328,7 +328,7 @@ func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 
 func TestLeader_IgnoresAckNewLeaderBeforeTheSyncPoint(t *testing.T) {
 	r := lead(t, 3, history(5, 3)).heard(2, info(2, history(3, 3))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true}).step(CurrentEpochStored{2})
+	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true}).step(CurrentEpochStored{2})
 	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: wire.MakeZxid(1, 3)}); r.l.Serving() {
 		t.Fatal("it serves before a quorum has its history")
 	}
@@ -353,19 +353,19 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 	if r.follow(3, empty).confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed}); r.l.learners[3].stage != serving {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
-	if r := lead(t, 3, Position{Accepted: 1, Current: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
+	if r := lead(t, 3, Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
 		t.Error("an empty server is part of a quorum beside one that has been part of a term")
 	}
-	begun := Position{Accepted: 1, Current: 1} // entered, before there was a quorum
+	begun := Position{AcceptedEpoch: 1, CurrentEpoch: 1} // entered, before there was a quorum
 	if r := lead(t, 3, begun).follow(2, empty); !r.l.Serving() {
 		t.Error("a first start can't go on after its first leader was lost")
 	}
 }
 
-// TestLeader_LostLog_ServesOnceConfirmed: a partitioned leader may not know that it has been replaced. Nor does a
+// TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed: a partitioned leader may not know that it has been replaced. Nor does a
 // server that followed the new leader and has since lost its disk. So that server must neither serve nor count until a
 // quorum has verified the leader.
-func TestLeader_LostLog_ServesOnceConfirmed(t *testing.T) {
+func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	empty, full := Position{LostLog: true}, history(5, 0)
 	for name, joined := range map[string]func() *term{
 		"with data": func() *term { return lead(t, 3, full).heard(3, info(3, full)).follow(2, full).follow(3, empty) },
@@ -379,11 +379,11 @@ func TestLeader_LostLog_ServesOnceConfirmed(t *testing.T) {
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); serves {
 			t.Errorf("%s: it serves, and may have followed a later leader", name)
 		}
-		if n := r.l.Stats().Syncs; n != 0 {
+		if n := r.l.Stats().PendingSyncs; n != 0 {
 			t.Errorf("%s: %d syncs are pending, and no client asked for one", name, n)
 		}
-		r.step(submit(1)).step(Flush{}).step(Logged{r.l.Proposed()})
-		if r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.Proposed()}); r.l.Committed() == r.l.Proposed() {
+		r.step(submit(1)).step(Flush{}).step(Logged{r.l.LastProposed()})
+		if r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.LastProposed()}); r.l.LastCommitted() == r.l.LastProposed() {
 			t.Errorf("%s: committed with such a server", name)
 		}
 		if r.step(PeerDisconnected{2}); said[RoleEnded](r.out) == nil {
@@ -404,7 +404,7 @@ func TestLeader_LostLog_ServesOnceConfirmed(t *testing.T) {
 func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 	full := history(5, 0)
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	r.l.o.LastCounter = 1
+	r.l.o.RolloverCounter = 1
 	r.step(submit(1)).step(AcceptedEpochStored{3}).follow(3, Position{LostLog: true})
 	if r.l.Epoch() != 2 {
 		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
@@ -418,17 +418,17 @@ func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 func TestLeader_SurvivesLostLogLearnerLeavingDuringRollover(t *testing.T) {
 	full, empty := history(5, 0), Position{LostLog: true}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
-	r.l.o.LastCounter = 1
-	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, Fresh: true})
+	r.l.o.RolloverCounter = 1
+	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true})
 	if r.step(PeerDisconnected{3}).step(AcceptedEpochStored{3}); r.l.Epoch() != 2 {
 		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
 	}
 }
 
-// TestLeader_LostLog_EntersOnceConfirmed: a server with an empty log must not enter the epoch before a quorum has
+// TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed: a server with an empty log must not enter the epoch before a quorum has
 // verified the leader, because from then on it counts as having lost nothing (EnteredEpochEmpty).
-func TestLeader_LostLog_EntersOnceConfirmed(t *testing.T) {
-	intact, empty := Position{Accepted: 1, Current: 1, LogIntact: true}, Position{LostLog: true}
+func TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed(t *testing.T) {
+	intact, empty := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}, Position{LostLog: true}
 	for name, joined := range map[string]func() *term{
 		"while it leads": func() *term {
 			return lead(t, 3, intact).heard(3, info(3, intact)).follow(2, intact).heard(3, info(3, empty))
@@ -436,7 +436,7 @@ func TestLeader_LostLog_EntersOnceConfirmed(t *testing.T) {
 		"while the term begins": func() *term { return lead(t, 3, intact).heard(3, info(3, empty)).follow(2, intact) },
 	} {
 		r := joined()
-		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.Epoch(), Fresh: true, LogPosition: empty.LogPosition()})
+		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.Epoch(), NewlyAccepted: true, LogPosition: empty.LogPosition()})
 		if _, enters := told[*peermsg.NewLeader](r.out, 3); enters {
 			t.Errorf("%s: it enters the epoch, and may have followed a later leader", name)
 		}
@@ -466,7 +466,7 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 	if r.step(CurrentEpochStored{1}); proposed() {
 		t.Fatal("proposed although only the leader's log is intact")
 	}
-	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true}); !proposed() || r.l.Proposed() != wire.MakeZxid(1, 1) {
+	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true}); !proposed() || r.l.LastProposed() != wire.MakeZxid(1, 1) {
 		t.Fatal("nothing proposed although a quorum has intact logs")
 	}
 }
@@ -476,8 +476,8 @@ func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 	r := lead(t, 3, Position{LostLog: true}).follow(2, Position{LostLog: true}).step(CurrentEpochStored{1})
 	r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
 	r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: wire.MakeZxid(1, 1)})
-	if r.l.Committed() != wire.MakeZxid(1, 1) {
-		t.Errorf("committed up to %v", r.l.Committed())
+	if r.l.LastCommitted() != wire.MakeZxid(1, 1) {
+		t.Errorf("committed up to %v", r.l.LastCommitted())
 	}
 	r.step(Sync{Ticket: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round})
 	if said[SyncPoint](r.out) == nil {

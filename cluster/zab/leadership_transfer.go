@@ -23,7 +23,7 @@ func (TransferLeadership) event() {}
 
 // requestTransfer asks the leader to transfer leadership, if the leader's release understands the request.
 func (f *Follower) requestTransfer(to wire.ServerID, out []Effect) []Effect {
-	m := &peermsg.TransferLeadership{JoinID: f.m.Join, Server: to}
+	m := &peermsg.TransferLeadership{JoinID: f.m.JoinID, Server: to}
 	understood := f.m.LeaderVersion >= schema.ClusterVersionTransferTo
 	if to == f.m.Self { // older leaders assume that the sender is the target
 		understood = f.m.Voter && f.m.LeaderVersion >= peermsg.MinClusterVersion(m)

@@ -15,10 +15,10 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 	r := lead(t, 3, p).follow(2, p)
 	for range 30 {
 		r.step(submit(2)).step(Flush{})
-		r.step(Logged{r.l.Proposed()}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.Proposed()})
+		r.step(Logged{r.l.LastProposed()}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.LastProposed()})
 	}
 	r.heard(3, info(3, p))
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.discovery.epochToAccept(), Fresh: true, LogPosition: p.LogPosition()})
+	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.discovery.epochToAccept(), NewlyAccepted: true, LogPosition: p.LogPosition()})
 	var sent []*peermsg.Propose
 	for _, f := range r.out {
 		if m, ok := f.(Send); ok && m.To == 3 {
@@ -40,23 +40,23 @@ func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 	p := history(9, 9)
 	r := lead(t, 3, p).heard(2, info(2, history(3, 2))).step(AcceptedEpochStored{2})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true})
+	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true})
 	read := said[ReadLog](r.out)
 	if _, cut := told[*peermsg.Truncate](r.out, 2); cut || read == nil || read.After != wire.MakeZxid(1, 3) {
 		t.Fatalf("effects = %v, want a log read after 0x100000003, and no Truncate", r.out)
 	}
-	if r.step(LogRead{Peer: 2, Join: 2, Trimmed: true}); said[SendSnapshot](r.out) == nil {
+	if r.step(LogRead{Peer: 2, JoinID: 2, Trimmed: true}); said[SendSnapshot](r.out) == nil {
 		t.Fatalf("effects = %v, want SendSnapshot", r.out)
 	}
 }
 
 // TestLeader_TruncatesLearnerWithExtraRecords has to remove the records that the leader lacks before it gets others.
 func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
-	p := Position{Accepted: 3, Current: 3, Last: wire.MakeZxid(3, 1), Committed: wire.MakeZxid(1, 4),
+	p := Position{AcceptedEpoch: 3, CurrentEpoch: 3, LastZxid: wire.MakeZxid(3, 1), CommittedZxid: wire.MakeZxid(1, 4),
 		EpochEnds: []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)}, Tail: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
-	other := Position{Accepted: 2, Current: 2, Last: wire.MakeZxid(2, 7), Committed: wire.MakeZxid(1, 4), EpochEnds: []wire.Zxid{wire.MakeZxid(2, 7), wire.MakeZxid(1, 5)}}
+	other := Position{AcceptedEpoch: 2, CurrentEpoch: 2, LastZxid: wire.MakeZxid(2, 7), CommittedZxid: wire.MakeZxid(1, 4), EpochEnds: []wire.Zxid{wire.MakeZxid(2, 7), wire.MakeZxid(1, 5)}}
 	r := lead(t, 3, p).heard(2, info(2, other)).step(AcceptedEpochStored{4})
-	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 4, Fresh: true, LogPosition: other.LogPosition()})
+	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 4, NewlyAccepted: true, LogPosition: other.LogPosition()})
 	cut, ok := told[*peermsg.Truncate](r.out, 2)
 	if !ok || cut.After != wire.MakeZxid(1, 5) {
 		t.Fatalf("effects = %v, want a Truncate after 0x100000005", r.out)
@@ -66,8 +66,8 @@ func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	}
 }
 
-// TestLeader_LearnerWithWrongTreeCountsButGetsSnapshot: a learner with a wrong tree counts for the quorum by its log, and gets a snapshot before it serves.
-func TestLeader_LearnerWithWrongTreeCountsButGetsSnapshot(t *testing.T) {
+// TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot: a learner with a wrong tree counts for the quorum by its log, and gets a snapshot before it serves.
+func TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot(t *testing.T) {
 	p := history(5, 4)
 	p.NeedSnapshot = true
 	r := lead(t, 3, history(5, 4)).follow(2, p)
@@ -103,7 +103,7 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: c.history})
 		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
 		f, told := told[*peermsg.LogDiverged](r.out, 3)
-		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.Own != own.Committed || f.Last != r.l.pipeline.proposed) {
+		if told != c.forked || (said[SendSnapshot](r.out) != nil) != c.forked || told && (f.LearnerZxid != own.CommittedZxid || f.LeaderZxid != r.l.pipeline.proposed) {
 			t.Errorf("%s: got %v, want LogDiverged and a snapshot: %t", name, r.out, c.forked)
 		}
 	}
@@ -114,22 +114,22 @@ func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 func TestLeader_StepsDownIfDivergedLearnerIsNeeded(t *testing.T) {
 	for _, third := range []bool{false, true} {
 		restored, former := history(5, 5), history(9, 9)
-		restored.Accepted, restored.Current = 2, 2
+		restored.AcceptedEpoch, restored.CurrentEpoch = 2, 2
 		m := info(2, former)
-		m.Ensemble = "old"
+		m.ClusterID = "old"
 		r := lead(t, 3, restored).heard(2, m).step(AcceptedEpochStored{3})
 		if third {
 			r.heard(3, info(3, restored))
 		}
-		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 3, Fresh: true, LogPosition: former.LogPosition()})
-		if over := said[RoleEnded](r.out); (over == nil) != third || over != nil && !over.Yield {
+		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 3, NewlyAccepted: true, LogPosition: former.LogPosition()})
+		if over := said[RoleEnded](r.out); (over == nil) != third || over != nil && !over.SuspendCandidacy {
 			t.Fatalf("with a third server: %v; %v", third, r.out)
 		}
 		if !third {
 			continue
 		}
-		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, Fresh: true, LogPosition: restored.LogPosition()})
-		if enter := said[SetCurrentEpoch](r.out); enter == nil || enter.Ensemble != "e" {
+		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true, LogPosition: restored.LogPosition()})
+		if enter := said[SetCurrentEpoch](r.out); enter == nil || enter.ClusterID != "e" {
 			t.Errorf("the restored ensemble: %+v", enter)
 		}
 	}
@@ -138,7 +138,7 @@ func TestLeader_StepsDownIfDivergedLearnerIsNeeded(t *testing.T) {
 // TestLeader_EmptyLeaderRefusesDivergedLearner: an empty leader never replaces another server's data, even if that
 // server joins before the leader is established.
 func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
-	empty, full := Position{Accepted: 1, Current: 1, LogIntact: true}, history(5, 5)
+	empty, full := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}, history(5, 5)
 	for _, voter := range []bool{true, false} {
 		r := lead(t, 3, empty).heard(2, info(2, empty)).step(AcceptedEpochStored{2})
 		m := info(3, full)
@@ -152,8 +152,8 @@ func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
 			}
 			continue
 		}
-		r.heard(id, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: 2, Fresh: true, LogPosition: full.LogPosition()})
-		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, Fresh: true, LogPosition: empty.LogPosition()})
+		r.heard(id, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: 2, NewlyAccepted: true, LogPosition: full.LogPosition()})
+		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: empty.LogPosition()})
 		r.step(CurrentEpochStored{2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
 		if _, leaves := told[*peermsg.Leave](r.out, id); !leaves || !r.l.Serving() || said[SendSnapshot](r.out) != nil {
 			t.Errorf("an observer with data: %v", r.out)
@@ -207,17 +207,17 @@ func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 	p, old := history(5, 5), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
-	r.l.o.WindowBytes, r.l.o.KeepBytes = 1, 1
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, Fresh: true, LogPosition: old.LogPosition()})
+	r.l.o.WindowBytes, r.l.o.CacheBytes = 1, 1
+	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
 	for range 9 {
 		r.step(submit(1)).step(Flush{}).step(Logged{r.l.pipeline.proposed}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	}
-	r.step(LogRead{Peer: 3, Join: 3, Entries: records(wire.MakeZxid(1, 4), 2).Entries})
+	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(1, 4), 2).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); ok {
 		t.Fatal("it enters the epoch with nine records missing")
 	}
-	r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: p.Last}).step(Flush{})
-	r.step(LogRead{Peer: 3, Join: 3, Entries: records(wire.MakeZxid(2, 1), 9).Entries})
+	r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: p.LastZxid}).step(Flush{})
+	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(2, 1), 9).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); !ok {
 		t.Fatalf("it has all records, and does not enter the epoch: %v", r.out)
 	}
@@ -228,8 +228,8 @@ func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 func TestLeader_ReportsWhetherAQuorumBacksIt(t *testing.T) {
 	p, old := history(9, 9), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
-	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, Fresh: true, LogPosition: old.LogPosition()})
-	if r.step(LogRead{Peer: 3, Join: 3, Trimmed: true}); said[SendSnapshot](r.out) == nil || !r.l.QuorumServes() {
+	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
+	if r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}); said[SendSnapshot](r.out) == nil || !r.l.QuorumServes() {
 		t.Fatalf("server 3 gets no state, or server 2 does not count: %v", r.out)
 	}
 	if r.step(PeerDisconnected{Peer: 2}); said[RoleEnded](r.out) != nil || r.l.QuorumServes() {

@@ -37,8 +37,8 @@ func (m *memoryPressure) update() {
 	m.low = most >= lowFromPercent
 }
 
-// Refuses reports whether new records may not add data, and lists the voters that are full.
-func (l *Leader) Refuses() (refuses bool, full []wire.ServerID) {
+// IsMemoryFull reports whether new records may not add data, and lists the voters that are full.
+func (l *Leader) IsMemoryFull() (refuses bool, full []wire.ServerID) {
 	if l.memory.usage.Full {
 		full = append(full, l.o.Self)
 	}
@@ -65,8 +65,8 @@ func (m *memoryPressure) flags() schema.RecordFlags {
 // reportMemory sends this server's memory usage to the leader, if it has changed and the cluster version allows the
 // message.
 func (f *Follower) reportMemory(e MemoryUsage, out []Effect) []Effect {
-	m := &peermsg.MemoryReport{JoinID: f.m.Join, Percent: uint64(max(e.Percent, 0)), Full: e.Full}
-	if !f.serving || f.state.eval < peermsg.MinClusterVersion(m) || f.filled == e {
+	m := &peermsg.MemoryReport{JoinID: f.m.JoinID, UsedPercent: uint64(max(e.Percent, 0)), Full: e.Full}
+	if !f.serving || f.state.clusterVersion < peermsg.MinClusterVersion(m) || f.filled == e {
 		return out
 	}
 	f.filled = e

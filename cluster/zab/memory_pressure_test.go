@@ -25,7 +25,7 @@ func TestLeader_RefusesGrowthWhenMemoryIsFull(t *testing.T) {
 	}
 	own := MemoryUsage{}
 	full := func(id wire.ServerID, is bool) {
-		r.heard(id, &peermsg.MemoryReport{JoinID: peermsg.JoinID(id), Percent: 91, Full: is})
+		r.heard(id, &peermsg.MemoryReport{JoinID: peermsg.JoinID(id), UsedPercent: 91, Full: is})
 	}
 	for i, c := range []struct {
 		change func()
@@ -47,15 +47,15 @@ func TestLeader_RefusesGrowthWhenMemoryIsFull(t *testing.T) {
 	}
 }
 
-// TestLeader_RefusesNoGrowth_DuringAnUpgrade: servers with an earlier binary would carry out what the others refuse.
-func TestLeader_RefusesNoGrowth_DuringAnUpgrade(t *testing.T) {
+// TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade: servers with an earlier binary would carry out what the others refuse.
+func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.ClusterVersionMemory-1), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 	r.heard(3, &peermsg.MemoryReport{JoinID: 3, Full: true}).step(MemoryUsage{95, true}).step(submit(1)).step(Flush{})
 	if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryFull != 0 {
 		t.Errorf("append = %+v, want a record without FlagMemoryFull", a)
 	}
-	if refuses, _ := r.l.Refuses(); refuses {
+	if refuses, _ := r.l.IsMemoryFull(); refuses {
 		t.Error("the leader says that it refuses data")
 	}
 }
@@ -66,7 +66,7 @@ func TestLeader_FlagsRecordsWhenMemoryIsLow(t *testing.T) {
 	for percent, want := range map[uint64]bool{lowFromPercent - 1: false, lowFromPercent: true} {
 		p := history(5, 5)
 		r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
-		r.heard(3, &peermsg.MemoryReport{JoinID: 3, Percent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
+		r.heard(3, &peermsg.MemoryReport{JoinID: 3, UsedPercent: percent}).step(MemoryUsage{Percent: 1}).step(submit(1)).step(Flush{})
 		if a := said[Append](r.out); a == nil || a.Batch.Records[0].Flags&schema.FlagMemoryLow != 0 != want {
 			t.Errorf("at %d percent: got %+v, want FlagMemoryLow = %t", percent, a, want)
 		}

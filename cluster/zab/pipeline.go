@@ -43,10 +43,10 @@ type pipeline struct {
 // newPipeline returns the pipeline of a leader that has just been elected.
 func newPipeline(t *tenure) *pipeline {
 	pos := t.pos
-	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.Last, committed: pos.Committed, applied: pos.Committed, durable: pos.Last, tail: slices.Clone(pos.Tail),
-		window: window{low: pos.Committed}, ends: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), acked: make(map[wire.ServerID]wire.Zxid)}
+	p := &pipeline{tenure: t, state: state{pos.ClusterVersion, pos.Config}, proposed: pos.LastZxid, committed: pos.CommittedZxid, applied: pos.CommittedZxid, durable: pos.LastZxid, tail: slices.Clone(pos.Tail),
+		window: window{low: pos.CommittedZxid}, ends: slices.Clone(pos.EpochEnds), history: pos.History, packer: schema.NewPacker(), acked: make(map[wire.ServerID]wire.Zxid)}
 	p.delay.fewest = cmp.Or(t.o.CommitDelayMinWriters, fewWriters)
-	p.noteEnd(pos.Last)
+	p.noteEnd(pos.LastZxid)
 	for _, b := range pos.Tail {
 		p.window.add(b)
 	}
@@ -95,7 +95,7 @@ func (p *pipeline) sealed() wire.Zxid {
 
 // hasDiverged reports whether a learner has applied a record that the leader's history lacks.
 func (p *pipeline) hasDiverged(n *learner) bool {
-	applied := n.info.Committed
+	applied := n.info.CommittedZxid
 	if applied == 0 {
 		return false
 	}
@@ -105,7 +105,7 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 	}
 	i := slices.IndexFunc(p.ends, func(end wire.Zxid) bool { return end.Epoch() <= applied.Epoch() })
 	if i < 0 { // the leader's log does not reach back that far
-		return p.history.Lacks(applied)
+		return p.history.IsAbandoned(applied)
 	}
 	return p.ends[i] < applied
 }
@@ -113,6 +113,6 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 // lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of the
 // learner are uncommitted.
 func (p *pipeline) lastCommon(n *learner) wire.Zxid {
-	ends := slices.DeleteFunc(slices.Clone(n.info.Ends), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
-	return common(p.ends, ends, n.info.Committed)
+	ends := slices.DeleteFunc(slices.Clone(n.info.EpochEnds), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
+	return common(p.ends, ends, n.info.CommittedZxid)
 }

@@ -19,16 +19,16 @@ type progressReporter struct {
 
 // of returns a learner's replication lag. Missing is -1 if the lag spans epochs and cannot be counted.
 func (p *progressReporter) of(n *learner) peermsg.LearnerProgress {
-	s := peermsg.LearnerProgress{Server: n.id, Serving: n.stage == serving, Acked: n.acked}
+	s := peermsg.LearnerProgress{Server: n.id, Serving: n.stage == serving, AckedZxid: n.acked}
 	switch {
 	case n.acked >= p.pipeline.committed:
 	case n.acked.Epoch() != p.pipeline.committed.Epoch():
-		s.Missing = -1
+		s.MissingRecords = -1
 	default:
-		s.Missing = int64(p.pipeline.committed.Counter()) - int64(n.acked.Counter())
+		s.MissingRecords = int64(p.pipeline.committed.Counter()) - int64(n.acked.Counter())
 	}
 	if s.Serving && n.acked < n.due {
-		s.Behind = int64(p.now - n.since)
+		s.LagNanos = int64(p.now - n.since)
 	}
 	return s
 }

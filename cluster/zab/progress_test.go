@@ -20,10 +20,10 @@ func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 	for _, s := range r.l.Stats().Progress {
 		by[s.Server] = s
 	}
-	if got, want := by[2], (peermsg.LearnerProgress{Server: 2, Serving: true, Acked: last}); got != want {
+	if got, want := by[2], (peermsg.LearnerProgress{Server: 2, Serving: true, AckedZxid: last}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if got, want := by[3], (peermsg.LearnerProgress{Server: 3, Serving: true, Acked: wire.MakeZxid(2, 1), Missing: 2, Behind: 3}); got != want {
+	if got, want := by[3], (peermsg.LearnerProgress{Server: 3, Serving: true, AckedZxid: wire.MakeZxid(2, 1), MissingRecords: 2, LagNanos: 3}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
@@ -34,7 +34,7 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, 4), p)
 	r.step(Tick{Now: progressInterval})
 	m, ok := told[*peermsg.ProgressReport](r.out, 2)
-	if !ok || len(m.Learners) != 2 || m.Learners[0] != (peermsg.LearnerProgress{Server: 2, Serving: true, Acked: p.Last}) {
+	if !ok || len(m.Learners) != 2 || m.Learners[0] != (peermsg.LearnerProgress{Server: 2, Serving: true, AckedZxid: p.LastZxid}) {
 		t.Fatalf("progress report = %+v, want two learners, with server 2 serving and up to date", m)
 	}
 	if _, ok := told[*peermsg.ProgressReport](r.out, 3); ok {

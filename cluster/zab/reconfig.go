@@ -17,34 +17,34 @@ import (
 // answers the client. When the client sees the answer, a quorum of the new membership has logged it, and the removed
 // servers can be shut down.
 //
-//	Submit{reconfig}  -> CheckServers   once all earlier records are applied; later requests are queued
-//	ServersChecked    -> VerifyLeader   is a quorum of the new membership reachable?
+//	Submit{reconfig}  -> ValidateReconfig   once all earlier records are applied; later requests are queued
+//	ReconfigValidated    -> VerifyLeader   is a quorum of the new membership reachable?
 //	VerifyLeaderAck   -> Append         OpChangeServers
 //	joint commit      -> Append         OpReconfigured, then the queued requests
 //	answer committed  -> RoleEnded      if the leader is no longer a voter
 
 // Events and effects of a reconfiguration.
 type (
-	// CheckServers asks the driver to evaluate a reconfig request against the current tree; answered by ServersChecked.
-	CheckServers struct{ Request schema.Record }
-	// ServersChecked is the result of CheckServers: the old and new membership, or an error.
-	ServersChecked struct {
+	// ValidateReconfig asks the driver to evaluate a reconfig request against the current tree; answered by ReconfigValidated.
+	ValidateReconfig struct{ Request schema.Record }
+	// ReconfigValidated is the result of ValidateReconfig: the old and new membership, or an error.
+	ReconfigValidated struct {
 		schema.ChangeServers
 		Err wire.ErrorCode
 		// Denied is true if the client lacks permission to reconfigure.
 		Denied bool
 	}
-	// Configured says that another membership is in effect. It follows the Commit of its record.
-	Configured struct {
+	// ConfigChanged says that another membership is in effect. It follows the Commit of its record.
+	ConfigChanged struct {
 		Config quorum.Config
-		List   string    // as /zookeeper/config has it, without the version
+		Text   string    // as /zookeeper/config has it, without the version
 		Zxid   wire.Zxid // its version
 	}
 )
 
-func (CheckServers) effect()  {}
-func (ServersChecked) event() {}
-func (Configured) effect()    {}
+func (ValidateReconfig) effect() {}
+func (ReconfigValidated) event() {}
+func (ConfigChanged) effect()    {}
 
 // reconfigTimeout is how long a quorum of the new membership has to prove that it is reachable. Writes are queued
 // meanwhile.
@@ -65,13 +65,13 @@ type reconfigurer struct {
 
 // change is a reconfig request in progress. Other requests are queued until it is answered.
 type change struct {
-	request schema.Record
-	asked   bool // CheckServers has been sent
-	lists   schema.ChangeServers
-	to      quorum.Config // lists.To, parsed; empty until ServersChecked
-	round   uint64        // the VerifyLeader round that probes the new membership; 0 until ServersChecked
-	since   time.Duration // when the request arrived; reset by ServersChecked
-	eval    uint8         // the cluster version that the change activates
+	request        schema.Record
+	asked          bool // ValidateReconfig has been sent
+	lists          schema.ChangeServers
+	to             quorum.Config // lists.To, parsed; empty until ReconfigValidated
+	round          uint64        // the VerifyLeader round that probes the new membership; 0 until ReconfigValidated
+	since          time.Duration // when the request arrived; reset by ReconfigValidated
+	clusterVersion uint8         // the cluster version that the change activates
 }
 
 // config returns the membership according to a log. base is the membership as of the last record applied, and tail
@@ -103,34 +103,34 @@ func changed(r *schema.Record) quorum.Config {
 // changedTo is like changed, and also returns the new membership as text.
 func changedTo(r *schema.Record) (c quorum.Config, list string) {
 	lists, err := schema.DecodeChangeServers(r.Body)
-	from, err1 := quorum.ParseConfig(lists.From)
-	to, err2 := quorum.ParseConfig(lists.To)
+	from, err1 := quorum.ParseConfig(lists.OldMembership)
+	to, err2 := quorum.ParseConfig(lists.NewMembership)
 	if err != nil || err1 != nil || err2 != nil {
 		panic("zab: a change of the servers does not decode")
 	}
 	from.Next = &to
-	return from, lists.To
+	return from, lists.NewMembership
 }
 
 // accepts reports whether a request starts a reconfiguration. If reconfiguration is disabled, or a member is known
 // not to support it, the request is proposed as an ordinary record and fails when it is applied.
 func (r *reconfigurer) accepts(record *schema.Record) bool {
-	if record.Op != wire.OpReconfig || !r.o.Reconfig {
+	if record.Op != wire.OpReconfig || !r.o.ReconfigEnabled {
 		return false
 	}
 	unable := func(id wire.ServerID) bool {
 		return id != r.o.Self && r.supportedVersion(id) > 0 && r.supportedVersion(id) < schema.ClusterVersionReconfig
 	}
-	return r.version.active >= schema.ClusterVersionReconfig || !slices.ContainsFunc(r.config.All(), unable)
+	return r.version.active >= schema.ClusterVersionReconfig || !slices.ContainsFunc(r.config.AllServers(), unable)
 }
 
 // refused turns a request into a record that only returns an error to the client.
 func refused(r schema.Record, code wire.ErrorCode) schema.Record {
-	r.Op, r.Body = wire.OpError, schema.Failure{Codes: []wire.ErrorCode{code}}.Bytes()
+	r.Op, r.Body = wire.OpError, schema.FailedWrite{Codes: []wire.ErrorCode{code}}.Bytes()
 	return r
 }
 
-// requestCheck emits CheckServers for the pending change once all earlier records are applied.
+// requestCheck emits ValidateReconfig for the pending change once all earlier records are applied.
 //
 // If the cluster version is too low for reconfiguration and a member is down, that member's supported version is
 // unknown. It gets reconfigTimeout to join; after that, the connected members alone decide the version. If it returns
@@ -140,13 +140,13 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 		return out
 	}
 	r.version.raise()
-	if r.change.eval = r.version.active; r.version.active < schema.ClusterVersionReconfig {
+	if r.change.clusterVersion = r.version.active; r.version.active < schema.ClusterVersionReconfig {
 		if r.now-r.change.since <= reconfigTimeout {
 			return out
 		}
-		r.change.eval = r.version.supportedByConnected()
+		r.change.clusterVersion = r.version.supportedByConnected()
 	}
-	if r.change.eval < schema.ClusterVersionReconfig {
+	if r.change.clusterVersion < schema.ClusterVersionReconfig {
 		record := r.change.request
 		r.change = nil
 		r.pipeline.openBatch()
@@ -157,23 +157,23 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 		return out
 	}
 	r.change.asked = true
-	return append(out, CheckServers{r.change.request})
+	return append(out, ValidateReconfig{r.change.request})
 }
 
-// onServersChecked handles ServersChecked: it rejects the change, or starts a round to probe the new membership.
-func (r *reconfigurer) onServersChecked(e ServersChecked, out []Effect) []Effect {
+// onServersChecked handles ReconfigValidated: it rejects the change, or starts a round to probe the new membership.
+func (r *reconfigurer) onServersChecked(e ReconfigValidated, out []Effect) []Effect {
 	if r.change == nil || !r.change.asked || r.config.Next != nil || r.phase != broadcasting {
 		return out
 	}
-	to, err := quorum.ParseConfig(e.To)
+	to, err := quorum.ParseConfig(e.NewMembership)
 	r.change.lists, r.change.to, r.change.since, r.change.round = e.ChangeServers, to, r.now, 0
 	switch {
 	case e.Err != wire.OK:
-	case err != nil || len(to.Voters) == 0 || r.change.eval < schema.ClusterVersionGroups && (to.Groups.Any() || r.config.Groups.Any()),
-		r.change.eval < schema.ClusterVersionMultiAddress && strings.Contains(e.From+e.To, "|"),
-		r.change.eval < schema.ClusterVersionSelfManaged && strings.Contains(e.To, "\nlast="):
+	case err != nil || len(to.Voters) == 0 || r.change.clusterVersion < schema.ClusterVersionGroups && (to.Groups.IsHierarchical() || r.config.Groups.IsHierarchical()),
+		r.change.clusterVersion < schema.ClusterVersionMultiAddress && strings.Contains(e.OldMembership+e.NewMembership, "|"),
+		r.change.clusterVersion < schema.ClusterVersionSelfManaged && strings.Contains(e.NewMembership, "\nlast="):
 		e.Err = wire.BadArguments
-	case !to.Quorum().Won(r.present()):
+	case !to.Quorum().IsQuorum(r.present()):
 		e.Err = wire.NewConfigNoQuorum
 	case e.Denied:
 		e.Err = wire.NoAuth
@@ -200,7 +200,7 @@ func (r *reconfigurer) newQuorumReady() bool {
 	for id, n := range r.learners {
 		ready[id] = n.stage == serving && n.logIntact && n.confirmed >= r.change.round
 	}
-	return r.change.to.Quorum().Won(ready)
+	return r.change.to.Quorum().IsQuorum(ready)
 }
 
 // proposeChange proposes the change once a quorum of the new membership can be reached.
@@ -217,7 +217,7 @@ func (r *reconfigurer) proposeChange(out []Effect) []Effect {
 		}
 		return out
 	}
-	r.version.active = max(r.version.active, r.change.eval)
+	r.version.active = max(r.version.active, r.change.clusterVersion)
 	r.pipeline.openBatch()
 	r.pipeline.assign(schema.Record{Op: wire.OpChangeServers, Time: r.change.request.Time, Body: r.change.lists.Encode()})
 	r.jointZxid = r.pipeline.proposed
@@ -245,7 +245,7 @@ func (r *reconfigurer) answer(err wire.ErrorCode, out []Effect) []Effect {
 	if r.change != nil {
 		record = r.change.request
 	}
-	record.Op, record.Body, record.Request = wire.OpReconfigured, schema.Reconfigured{Err: err}.Encode(), nil
+	record.Op, record.Body, record.Request = wire.OpReconfigured, schema.ReconfigResult{Err: err}.Encode(), nil
 	r.change = nil
 	r.pipeline.openBatch()
 	r.pipeline.assign(record)

@@ -17,9 +17,9 @@ const (
 // changing returns the leader of servers 1 to 3, which a client has asked for the new membership. Servers 4 and 5 serve, too, without a
 // vote.
 func changing(t *testing.T) *term {
-	p := Position{Accepted: 1, Current: 1, LogIntact: true}
+	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}
 	r := lead(t, 3, p)
-	r.l.o.Reconfig = true
+	r.l.o.ReconfigEnabled = true
 	for id := range wire.ServerID(4) {
 		m := info(id+2, p)
 		m.ClusterVersion = schema.MaxClusterVersion
@@ -27,7 +27,7 @@ func changing(t *testing.T) *term {
 	}
 	r.step(Flush{})
 	r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}})
-	if said[CheckServers](r.out) == nil {
+	if said[ValidateReconfig](r.out) == nil {
 		t.Fatalf("there is no CheckServers: %v", r.out)
 	}
 	return r
@@ -48,10 +48,10 @@ func (r *term) acks(z wire.Zxid, ids ...wire.ServerID) *term {
 	return r
 }
 
-// TestReconfig_TakesBothMajorities: the change needs a majority of both lists, and the answer one of the new membership. Other requests
+// TestReconfig_NeedsOldAndNewMajority: the change needs a majority of both lists, and the answer one of the new membership. Other requests
 // wait until the change is committed.
-func TestReconfig_TakesBothMajorities(t *testing.T) {
-	r := changing(t).step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}})
+func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
+	r := changing(t).step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}})
 	if r.l.config.Next != nil {
 		t.Fatal("proposed before the new servers have answered")
 	}
@@ -85,7 +85,7 @@ func TestReconfig_TakesBothMajorities(t *testing.T) {
 func TestReconfig_WaitsUntilNewLogsAreIntact(t *testing.T) {
 	r := changing(t)
 	r.l.learners[4].logIntact, r.l.learners[5].logIntact = false, false
-	r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}}).answers(4, 5)
+	r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}}).answers(4, 5)
 	if r.l.reconfig.change == nil || r.l.config.Next != nil {
 		t.Fatalf("refused, or proposed too early: %+v", r.l.config)
 	}
@@ -107,9 +107,9 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		"it is away since before a restart":   {wire.MakeZxid(1, 5), false, false, true},
 		"it is joining with an older program": {wire.MakeZxid(1, 5), false, true, false},
 	} {
-		p := Position{Accepted: 1, Current: 1, Last: c.last, Committed: c.last, LogIntact: true}
+		p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: c.last, CommittedZxid: c.last, LogIntact: true}
 		r := lead(t, 3, p)
-		r.l.o.Reconfig = true
+		r.l.o.ReconfigEnabled = true
 		able := func(id wire.ServerID) *peermsg.FollowerInfo {
 			m := info(id, p)
 			m.ClusterVersion = schema.MaxClusterVersion
@@ -139,7 +139,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		if !c.judge || c.joins {
 			continue
 		}
-		r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: oldList}, Denied: true})
+		r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: oldList}, Denied: true})
 		if r.l.reconfig.change != nil || r.l.version.active != before || before >= schema.ClusterVersionReconfig {
 			t.Errorf("%s: a client without rights puts version %d in force, and %d before", name, r.l.version.active, before)
 		}
@@ -149,17 +149,17 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 // TestReconfig_RefusesInvalidChanges: the client gets the error, and the leader is ready for other requests.
 func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 	for name, c := range map[string]struct {
-		verdict ServersChecked
+		verdict ReconfigValidated
 		want    wire.ErrorCode
 	}{
-		"no right": {ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}, Denied: true}, wire.NoAuth},
-		"unknown servers": {ServersChecked{ChangeServers: schema.ChangeServers{From: oldList,
-			To: "server.8=h:1:2:participant\nserver.9=i:1:2:participant\n"}}, wire.NewConfigNoQuorum},
-		"an error": {ServersChecked{Err: wire.BadVersion}, wire.BadVersion},
+		"no right": {ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}, Denied: true}, wire.NoAuth},
+		"unknown servers": {ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList,
+			NewMembership: "server.8=h:1:2:participant\nserver.9=i:1:2:participant\n"}}, wire.NewConfigNoQuorum},
+		"an error": {ReconfigValidated{Err: wire.BadVersion}, wire.BadVersion},
 	} {
 		r := changing(t).step(c.verdict)
 		records := r.l.pipeline.pendingBatch.Records
-		answer, err := schema.DecodeReconfigured(records[len(records)-1].Body)
+		answer, err := schema.DecodeReconfigResult(records[len(records)-1].Body)
 		if err != nil || answer.Err != c.want || r.l.reconfig.change != nil || r.l.config.Next != nil {
 			t.Errorf("%s: got %v, %v; want %v and no pending change", name, answer.Err, err, c.want)
 		}
@@ -169,8 +169,8 @@ func TestReconfig_RefusesInvalidChanges(t *testing.T) {
 // TestConfig_FollowsLoggedReconfigurations: the joint configuration applies once the change is logged, and the new one
 // alone once another record follows.
 func TestConfig_FollowsLoggedReconfigurations(t *testing.T) {
-	change := schema.Record{Op: wire.OpChangeServers, Body: schema.ChangeServers{From: oldList, To: newList}.Encode()}
-	answer := schema.Record{Op: wire.OpReconfigured, Body: schema.Reconfigured{}.Encode()}
+	change := schema.Record{Op: wire.OpChangeServers, Body: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}.Encode()}
+	answer := schema.Record{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}
 	base := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	if c := config(base, []*Batch{{Records: []schema.Record{change}}}); !c.IsVoter(2) || !c.IsVoter(4) || c.Next == nil {
 		t.Errorf("a change at the end: %+v", c)
@@ -186,25 +186,25 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 	for _, changed := range []bool{false, true} {
 		p := history(3, 3)
 		p.Config.Voters = []wire.ServerID{1}
-		r := &term{t: t, l: NewLeader(Options{Self: 1, Changed: changed}, p)}
+		r := &term{t: t, l: NewLeader(Options{Self: 1, MembershipChanged: changed}, p)}
 		r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
-		if next := r.l.pipeline.proposed.Epoch() > p.Last.Epoch(); next != changed {
-			t.Errorf("changed = %v: proposed %v after %v, want a new epoch only after a change", changed, r.l.pipeline.proposed, p.Last)
+		if next := r.l.pipeline.proposed.Epoch() > p.LastZxid.Epoch(); next != changed {
+			t.Errorf("changed = %v: proposed %v after %v, want a new epoch only after a change", changed, r.l.pipeline.proposed, p.LastZxid)
 		}
 	}
 }
 
-// TestLeader_QuorumByOwnWeightStartsNewEpoch: a leader that is a quorum alone begins a new epoch, too. The other voters may have one more record of the
+// TestLeader_ThatIsAQuorumByWeightStartsNewEpoch: a leader that is a quorum alone begins a new epoch, too. The other voters may have one more record of the
 // last one.
-func TestLeader_QuorumByOwnWeightStartsNewEpoch(t *testing.T) {
+func TestLeader_ThatIsAQuorumByWeightStartsNewEpoch(t *testing.T) {
 	p, err := history(3, 3), error(nil)
 	if p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3"); err != nil {
 		t.Fatal(err)
 	}
 	r := &term{t: t, l: NewLeader(Options{Self: 1}, p)}
 	r.step(Start{}).step(AcceptedEpochStored{r.l.Epoch()}).step(CurrentEpochStored{r.l.Epoch()}).step(submit(1))
-	if r.l.pipeline.proposed.Epoch() <= p.Last.Epoch() {
-		t.Errorf("proposed %v after %v, want a new epoch", r.l.pipeline.proposed, p.Last)
+	if r.l.pipeline.proposed.Epoch() <= p.LastZxid.Epoch() {
+		t.Errorf("proposed %v after %v, want a new epoch", r.l.pipeline.proposed, p.LastZxid)
 	}
 }
 
@@ -213,7 +213,7 @@ func TestLeader_QuorumByOwnWeightStartsNewEpoch(t *testing.T) {
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := changing(t)
 	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []ask{{ticket: "first"}}, []ask{{ticket: "second"}}
-	r.step(ServersChecked{ChangeServers: schema.ChangeServers{From: oldList, To: newList}})
+	r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}})
 	round := r.l.readIndex.round
 	r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: round}) // the second sync's round begins, among servers 1 to 3
 	out := r.heard(4, &peermsg.VerifyLeaderAck{JoinID: 4, Round: round}).out

@@ -41,9 +41,9 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage < syncing || n.source == fromSnapshot {
 		return out
 	}
-	if why := Outdated(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
+	if why := OutdatedReason(n.id, n.info.ClusterVersion, r.version.active); why != "" { // only a non-member can be outdated: a member would have blocked the upgrade
 		n.stage = joined
-		return append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: why}})
+		return append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: why}})
 	}
 	limit := r.pipeline.sealed()
 	if !n.voter {
@@ -67,7 +67,7 @@ func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage == syncing && n.cursor >= n.syncPoint && r.counts(n) && r.withinWindow(n) {
 		n.stage = entering
 		out = r.truncate(n, out)
-		out = append(out, Send{n.id, &peermsg.NewLeader{JoinID: n.join, Epoch: n.enters, Ensemble: r.pos.Ensemble}})
+		out = append(out, Send{n.id, &peermsg.NewLeader{JoinID: n.join, Epoch: n.enters, ClusterID: r.pos.ClusterID}})
 	}
 	out = r.commitAhead(n, out)
 	if z := r.earlyCommit(n); n.stage == serving && n.told < z && n.cursor >= z {
@@ -131,13 +131,13 @@ func (r *replicator) truncate(n *learner, out []Effect) []Effect {
 // those in memory.
 func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 	n := r.learners[e.Peer]
-	if n == nil || n.join != e.Join || n.source != fromLog {
+	if n == nil || n.join != e.JoinID || n.source != fromLog {
 		return out
 	}
 	n.source = fromMemory
 	if e.Trimmed {
 		if n.stage == serving { // it has to join again
-			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Why: "it is too far behind"}})
+			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: "it is too far behind"}})
 			return r.onDisconnected(n.id, out)
 		}
 		return r.sync.sendSnapshot(n, out)

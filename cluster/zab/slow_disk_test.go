@@ -53,7 +53,7 @@ func TestLeader_SendsNoQuorumCommitAtThePreviousClusterVersion(t *testing.T) {
 	}
 }
 
-func TestLeader_BoundsTheLagOfALearnersLog(t *testing.T) {
+func TestLeader_BoundsHowFarALearnersLogLags(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion)
 	r.l.o.WindowBytes = 1000
 	var ahead wire.Zxid
@@ -163,7 +163,7 @@ func TestLeader_SendsQuorumCommitAtOnceToTheWritersServer(t *testing.T) {
 
 func TestLeader_StepsDownWithoutWaitingForItsFullBacklog(t *testing.T) {
 	r := servingThree(t, schema.MaxClusterVersion)
-	r.l.o.KeepBytes, r.l.o.WindowBytes = 0, 1000
+	r.l.o.CacheBytes, r.l.o.WindowBytes = 0, 1000
 	r.step(submit(100)).step(Flush{}).acks(r.l.pipeline.proposed, 2, 3)
 	if r.step(submit(1)).step(Flush{}); said[Append](r.out) != nil {
 		t.Fatalf("effects = %v, want no Append while the log lags by more than the bound", r.out)

@@ -33,8 +33,8 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 		return s.replaceDiverged(n, out)
 	}
 	n.cursor = s.pipeline.lastCommon(n)
-	n.excess = n.cursor < n.info.Last
-	stuck := n.excess && n.info.NeedSnapshot && n.info.Committed == 0 // its imported tree reflects records that the leader lacks, which truncation cannot undo
+	n.excess = n.cursor < n.info.LastZxid
+	stuck := n.excess && n.info.NeedSnapshot && n.info.CommittedZxid == 0 // its imported tree reflects records that the leader lacks, which truncation cannot undo
 	if (stuck || !n.voter) && s.phase < broadcasting {
 		return out
 	}
@@ -44,7 +44,7 @@ func (s *synchronizer) start(n *learner, out []Effect) []Effect {
 	if !n.voter {
 		n.syncPoint = max(s.pipeline.committed, s.rollover.firstZxid)
 	}
-	n.told = n.info.Committed
+	n.told = n.info.CommittedZxid
 	if stuck {
 		return s.sendSnapshot(n, out)
 	}
@@ -89,14 +89,14 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 			n.lostLog = false // it counted towards the quorum, which is only possible at bootstrap
 		}
 	}
-	s.phase, s.pipeline.committed = broadcasting, s.pos.Last
+	s.phase, s.pipeline.committed = broadcasting, s.pos.LastZxid
 	s.pipeline.state.config = s.pipeline.state.config.WithoutFormer()
 	s.configure(s.config.WithoutFormer())
 	s.logIntact = s.pos.LogIntact
 	s.initializing = !s.quorumLogsIntact()
 	if !s.pos.LogIntact {
 		s.pos.LogIntact, s.pos.LostLog = true, false
-		out = append(out, SetCurrentEpoch{s.epoch, s.pos.Ensemble, true})
+		out = append(out, SetCurrentEpoch{s.epoch, s.pos.ClusterID, true})
 	}
 	out = s.pipeline.apply(out)
 	for _, id := range slices.Clone(s.order) {
@@ -114,7 +114,7 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 	out = s.readIndex.startRound(append(out, Serve{s.epoch}))
 	if s.config.Next != nil { // the log ends with a reconfiguration, which is now committed
 		s.configure(*s.config.Next)
-		out = s.pipeline.onSubmit(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.Reconfigured{}.Encode()}}}, out)
+		out = s.pipeline.onSubmit(Submit{Requests: []schema.Record{{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}}}, out)
 		out = s.keepQuorum(out)
 	}
 	return s.retireIfRemoved(out)
@@ -137,7 +137,7 @@ func (s *synchronizer) quorumLogsIntact() bool {
 	for id, n := range s.learners {
 		logIntact[id] = n.logIntact
 	}
-	return s.quorum.Won(logIntact)
+	return s.quorum.IsQuorum(logIntact)
 }
 
 // onLogIntact releases the queued requests once a quorum has marked its logs as intact. If a write were acknowledged
@@ -160,7 +160,7 @@ func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
 		return s.sendSnapshot(n, out)
 	}
 	n.stage, n.told = serving, s.pipeline.committed
-	out = append(out, Joined{n.id, n.join, n.info.Attached}, Send{n.id, &peermsg.UpToDate{JoinID: n.join, Committed: s.pipeline.committed}})
+	out = append(out, LearnerJoined{n.id, n.join, n.info.AttachedSessions}, Send{n.id, &peermsg.UpToDate{JoinID: n.join, Committed: s.pipeline.committed}})
 	if s.readIndex.inProgress && n.voter {
 		out = append(out, Send{n.id, &peermsg.VerifyLeader{JoinID: n.join, Round: s.readIndex.round}})
 	}

@@ -60,11 +60,11 @@ func (t *tenure) standalone() bool { return len(t.config.AllVoters()) == 1 && le
 // ClusterVersionHeld reports whether this server or a connected member holds the cluster version. One server is enough, so that
 // forgetting the setting on another server does not finalize the upgrade.
 func (t *tenure) ClusterVersionHeld() bool {
-	if t.o.Hold {
+	if t.o.HoldClusterVersion {
 		return true
 	}
 	for id, n := range t.learners {
-		if n.info.Hold && slices.Contains(t.config.All(), id) {
+		if n.info.HoldsClusterVersion && slices.Contains(t.config.AllServers(), id) {
 			return true
 		}
 	}
@@ -84,7 +84,7 @@ func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
 func (t *tenure) end(o RoleEnded, out []Effect) []Effect {
 	t.phase = ended
 	for _, id := range t.order {
-		out = append(out, Send{id, &peermsg.Leave{JoinID: t.learners[id].join, Why: o.Why}})
+		out = append(out, Send{id, &peermsg.Leave{JoinID: t.learners[id].join, Reason: o.Reason}})
 	}
 	return append(out, o)
 }
@@ -98,7 +98,7 @@ func (t *tenure) hasQuorum(self bool, test func(*learner) bool) bool {
 			votes[id] = true
 		}
 	}
-	return t.quorum.Won(votes)
+	return t.quorum.IsQuorum(votes)
 }
 
 // QuorumServes reports whether a quorum of voters is serving. It can be false for a live leader, which keeps its role while
@@ -130,7 +130,7 @@ func (t *tenure) mayBootstrap() bool {
 // onDisconnected removes a learner. The leader steps down if that costs it the quorum.
 func (t *tenure) onDisconnected(id wire.ServerID, out []Effect) []Effect {
 	if id == t.o.Self && t.phase == awaitingQuorum {
-		return t.end(RoleEnded{Why: "a quorum follows another server"}, out)
+		return t.end(RoleEnded{Reason: "a quorum follows another server"}, out)
 	}
 	if t.learners[id] == nil {
 		return out
@@ -147,7 +147,7 @@ func (t *tenure) keepQuorum(out []Effect) []Effect {
 		counts = notAhead
 	}
 	if t.phase != awaitingQuorum && !t.hasQuorum(true, counts) {
-		return t.end(RoleEnded{Why: "a quorum cannot be reached"}, out)
+		return t.end(RoleEnded{Reason: "a quorum cannot be reached"}, out)
 	}
 	return out
 }

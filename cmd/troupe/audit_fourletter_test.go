@@ -12,10 +12,10 @@ import (
 )
 
 // A four-letter word that controls the server is audited, also when it arrives on the client port.
-func TestAudit_RecordsControllingFourLetterWords(t *testing.T) {
+func TestAudit_RecordsStateChangingFourLetterWords(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit.log")
-	s := startServer(t, servers.Spec{Binary: binary(t), Config: []string{"audit.enable=true", "auditlog.file=" + file}})
+	s := startServer(t, servers.ServerSpec{Binary: binary(t), Config: []string{"audit.enable=true", "auditlog.file=" + file}})
 	for _, word := range []string{"srvr", "ydld"} {
 		if _, err := s.FourLetterWord(wait.WithTimeout(t, testTimeout), word); err != nil {
 			t.Fatal(err)

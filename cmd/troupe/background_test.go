@@ -185,7 +185,7 @@ func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 			return nil
 		})
 	}
-	s := startServer(t, servers.Spec{Binary: binary(t), Env: []string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=600000"}})
+	s := startServer(t, servers.ServerSpec{Binary: binary(t), Env: []string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=600000"}})
 	heard("READY=1")
 	heard("WATCHDOG=1")
 	heard("STATUS=serves clients as standalone")

@@ -78,7 +78,7 @@ func newBackup() *cobra.Command {
 		return nil
 	}
 	set := cmd.Flags()
-	set.StringVar(&f.options.To, "to", "", "a directory or s3://BUCKET/PREFIX: a new one, or one that has a backup")
+	set.StringVar(&f.options.Destination, "to", "", "a directory or s3://BUCKET/PREFIX: a new one, or one that has a backup")
 	set.BoolVar(&f.options.ForceSnapshot, "whole", false, "copy a new snapshot, which makes a restore faster")
 	set.StringVar(&f.keep, "keep", "", "the retention period, as in 30d; files that only older states need are removed")
 	set.StringVar(&f.every, "every", "", "keep running, and take a backup at this interval, as in 20s")
@@ -93,11 +93,11 @@ func newBackup() *cobra.Command {
 
 func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	var every time.Duration
-	if f.options.To == "" {
+	if f.options.Destination == "" {
 		return &usageError{errors.New("--to is missing: the directory or s3://BUCKET/PREFIX to back up to")}
 	}
 	if f.keep != "" {
-		if f.options.Keep, err = backup.ParseDuration(f.keep); err != nil {
+		if f.options.Retention, err = backup.ParseDuration(f.keep); err != nil {
 			return &usageError{fmt.Errorf("--keep: %w", err)}
 		}
 	}
@@ -121,7 +121,7 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 	if every > 0 {
 		return f.runContinuously(cmd, every, id)
 	}
-	if f.options.Store, err = f.store.open(cmd.Context(), f.options.To, cmd.ErrOrStderr()); err != nil {
+	if f.options.Store, err = f.store.open(cmd.Context(), f.options.Destination, cmd.ErrOrStderr()); err != nil {
 		return err
 	}
 	done, err := f.take(cmd.Context(), id)
@@ -133,9 +133,9 @@ func (f *backupFlags) run(cmd *cobra.Command) (err error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
 	}
 	if f.asJSON {
-		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{remote.ResultOf(nil), f.options.To, done.Zxid, done.CopiedSnapshot, done.Records, done.Bytes, done.Pruned, done.GapReason, warnings})
+		return cli.PrintJSON(cmd.OutOrStdout(), backupJSON{remote.ResultOf(nil), f.options.Destination, done.Zxid, done.CopiedSnapshot, done.Records, done.Bytes, done.PrunedFiles, done.GapReason, warnings})
 	}
-	printTaken(cmd.OutOrStdout(), f.options.To, done)
+	printTaken(cmd.OutOrStdout(), f.options.Destination, done)
 	return nil
 }
 
@@ -148,7 +148,7 @@ type backupJSON struct {
 	Transactions int         `json:"transactions"`
 	Bytes        int64       `json:"bytes"`
 	Removed      int         `json:"removed_files"`
-	Gap          string      `json:"gap,omitempty"` // why the log could not be continued
+	GapReason    string      `json:"gap,omitempty"` // why the log could not be continued
 	Warnings     []string    `json:"warnings"`
 }
 
@@ -165,10 +165,10 @@ func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Re
 		if err != nil {
 			return nil, err
 		}
-		o.Others, unread = append(o.Others, other), errors.Join(unread, more)
+		o.OtherServers, unread = append(o.OtherServers, other), errors.Join(unread, more)
 	}
-	memberauth.ConfigureBackup(&o, cfg, id, o.Continuous)
-	done, err := backup.Take(ctx, cfg, o)
+	memberauth.ConfigureBackup(&o, cfg, id, o.Scheduler)
+	done, err := backup.TakeBackup(ctx, cfg, o)
 	if backup.IsAuthError(err) {
 		err = remote.WithCode(remote.NoAuth, err)
 	}
@@ -209,7 +209,7 @@ func printTaken(out io.Writer, to string, t *backup.Result) {
 	if t.GapReason != "" {
 		fmt.Fprintf(out, "A new snapshot was copied: %s.\n", t.GapReason)
 	} else if t.FailedSources != "" {
-		fmt.Fprintf(out, "Copied from %s, after these servers failed: %s.\n", t.From, t.FailedSources)
+		fmt.Fprintf(out, "Copied from %s, after these servers failed: %s.\n", t.Source, t.FailedSources)
 	}
 	switch {
 	case t.CopiedSnapshot:
@@ -219,7 +219,7 @@ func printTaken(out io.Writer, to string, t *backup.Result) {
 	default:
 		fmt.Fprintf(out, "%s has all data at zxid %s: %d transactions were added, %d bytes.\n", to, t.Zxid, t.Records, t.Bytes)
 	}
-	if t.Pruned > 0 {
-		fmt.Fprintf(out, "Removed %d older files that are no longer needed.\n", t.Pruned)
+	if t.PrunedFiles > 0 {
+		fmt.Fprintf(out, "Removed %d older files that are no longer needed.\n", t.PrunedFiles)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // A server with a slow disk takes longer to create the session than a client's usual connect timeout.
 func TestCatchUp_ToleratesSlowSessionCreation(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, servers.Spec{Binary: binary(t)})
+	s := startServer(t, servers.ServerSpec{Binary: binary(t)})
 	slow, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -30,10 +30,10 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	if err != nil {
 		return err
 	}
-	if f.options.Store, err = f.store.open(ctx, f.options.To, io.Discard); err != nil {
+	if f.options.Store, err = f.store.open(ctx, f.options.Destination, io.Discard); err != nil {
 		return err
 	}
-	c := backup.NewContinuous(every, log.Logger)
+	c := backup.NewScheduler(every, log.Logger)
 	if f.metrics != "" {
 		listener, err := net.Listen("tcp", f.metrics)
 		if err != nil {
@@ -48,9 +48,9 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 			}
 		}()
 	}
-	f.options.Continuous = true
+	f.options.Scheduler = true
 	c.Run(ctx, f.options.Store, func(ctx context.Context) (*backup.Result, error) {
-		if len(f.login.Given) == 0 { // files may have been rotated; a prompt is not repeated
+		if len(f.login.Values) == 0 { // files may have been rotated; a prompt is not repeated
 			if id, err = f.login.Resolve(io.Discard); err != nil {
 				return nil, err
 			}

@@ -99,7 +99,7 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 	}
 	err := table.Flush()
 	for _, g := range r.Gaps {
-		fmt.Fprintf(out, "Gap between %v and %v: %s.\n", g.From.Zxid, g.To.Zxid, g.Why)
+		fmt.Fprintf(out, "Gap between %v and %v: %s.\n", g.From.Zxid, g.To.Zxid, g.GapReason)
 	}
 	if len(r.Gaps) == 0 {
 		fmt.Fprintln(out, "No gaps.")
@@ -108,9 +108,9 @@ func printBackupReport(out io.Writer, r *backup.Report) error {
 		fmt.Fprintf(out, "Damaged: %s.\n", why)
 	}
 	if p := r.Replay; p != nil && p.Digest != "" {
-		fmt.Fprintf(out, "Replayed %d transactions to zxid %v: %d znodes, digest %s. %d recorded digests match.\n", p.Transactions, p.Zxid, p.Znodes, p.Digest, p.Matched)
-		if p.Unrecorded > 0 {
-			fmt.Fprintf(out, "%d files are from an earlier release and have no digest: only their checksums were verified.\n", p.Unrecorded)
+		fmt.Fprintf(out, "Replayed %d transactions to zxid %v: %d znodes, digest %s. %d recorded digests match.\n", p.Transactions, p.Zxid, p.Znodes, p.Digest, p.MatchedDigests)
+		if p.FilesWithoutDigest > 0 {
+			fmt.Fprintf(out, "%d files are from an earlier release and have no digest: only their checksums were verified.\n", p.FilesWithoutDigest)
 		}
 	}
 	return err

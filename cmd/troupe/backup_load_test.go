@@ -41,7 +41,7 @@ func ownAdminPorts(t *testing.T, e *servers.Ensemble) {
 // restored to a zxid has every write acknowledged up to it, and no later one. TROUPE_BACKUP_ROUNDS sets the number of
 // rounds.
 func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	rounds := 3
 	if _, err := fmt.Sscan(os.Getenv("TROUPE_BACKUP_ROUNDS"), &rounds); err != nil && os.Getenv("TROUPE_BACKUP_ROUNDS") != "" {
@@ -49,7 +49,7 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 	}
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)
-	l := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 3, Window: 2})
+	l := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 3, MaxInFlight: 2})
 	to := filepath.Join(t.TempDir(), "-백업 1*")
 	backUp(t, e.Servers[0], to)
 	for round := range rounds {
@@ -66,12 +66,12 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 		backUp(t, from, to)
 		restartEnded(t, e)
 	}
-	if err := l.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 1); err != nil {
+	if err := l.AwaitWritesPerWriter(wait.WithTimeout(t, testTimeout), 1); err != nil {
 		t.Fatal(err)
 	}
 	var some wire.Zxid // a zxid inside the backup, neither its first nor its last
 	for _, a := range l.RequestLogs() {
-		some = max(some, a.Last())
+		some = max(some, a.LastAckedZxid())
 	}
 	backUp(t, e.Servers[rounds%3], to)
 	stopLoad(t, l)
@@ -99,7 +99,7 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 		}
 	}
 	restartEnded(t, e)
-	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), l.Restored(at))
+	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), l.LogsAsOfRestore(at))
 	return at
 }
 

@@ -62,7 +62,7 @@ func expectS3(t *testing.T, url string, status int, want string, args ...string)
 func verified(t *testing.T, url, location string) (r backup.Report) {
 	t.Helper()
 	out := expectS3(t, url, 0, `"ok"`, "backup", "verify", location, "--json")
-	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Gaps) > 0 || r.Replay.Matched == 0 {
+	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Gaps) > 0 || r.Replay.MatchedDigests == 0 {
 		t.Fatalf("verify: %v, %s; want matching digests and no gap", err, out)
 	}
 	return r
@@ -123,8 +123,8 @@ func (w *writer) awaitIncrease(t *testing.T, name string) {
 	})
 }
 
-func TestS3(t *testing.T) {
-	servertest.Long(t)
+func TestS3_BackupAndRestoreWork(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	store := s3test.Start(t)
 	t.Run("CompetingWritersSurviveFaults", func(t *testing.T) { competingWriters(t, store) })
@@ -142,7 +142,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	}
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)
-	load := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 2, Window: 1})
+	load := startLoad(t, clients.Options{Servers: strings.Split(e.Addrs(), ","), Writers: 2, MaxInFlight: 1})
 	proxy, log := store.Proxy(t), filepath.Join(t.TempDir(), "log")
 	proxy.FailPercent.Store(10)
 	start := func(i int) *writer {
@@ -210,10 +210,10 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 		expectS3(t, store.URL, 0, "They match the digest", "restore", configOf(s), "--from", location)
 	}
 	restartEnded(t, e)
-	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.Restored(wire.Zxid(r.Replay.Zxid)))
+	hasWrites(t, reconnectWithZxid(t, strings.Split(e.Addrs(), ","), 0).Server(), load.LogsAsOfRestore(wire.Zxid(r.Replay.Zxid)))
 	for name, account := range load.RequestLogs() {
-		if account.Last() > wire.Zxid(r.Replay.Zxid) {
-			t.Errorf("%s was acknowledged %v, and the backup ends at %v", name, account.Last(), r.Replay.Zxid)
+		if account.LastAckedZxid() > wire.Zxid(r.Replay.Zxid) {
+			t.Errorf("%s was acknowledged %v, and the backup ends at %v", name, account.LastAckedZxid(), r.Replay.Zxid)
 		}
 	}
 	text, _ := os.ReadFile(log) // cannot fail: the log was read before
@@ -266,8 +266,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 
 // releasedBackup continues a backup of the last release in its directory, and in a bucket to which that was copied.
 func releasedBackup(t *testing.T, store *s3test.Server) {
-	released, dir := servertest.Released(t, "a337e7b8"), filepath.Join(t.TempDir(), "backup")
-	s := startServer(t, servers.Spec{Binary: released, Config: []string{adminPort(t), "admin.serverAddress=127.0.0.1"}})
+	released, dir := servertest.ReleasedBinary(t, "a337e7b8"), filepath.Join(t.TempDir(), "backup")
+	s := startServer(t, servers.ServerSpec{Binary: released, Config: []string{adminPort(t), "admin.serverAddress=127.0.0.1"}})
 	for _, path := range []string{"/a", "/b"} {
 		create(t, dial(t, optionsOf(s.Addr)), path, wire.ModePersistent)
 		if out, err := exec.CommandContext(wait.WithTimeout(t, testTimeout), released, "backup", configOf(s), "--to", dir).CombinedOutput(); err != nil {
@@ -285,13 +285,13 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 	if err := s.Stop(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}
-	s.Install(binary(t))
+	s.SetBinary(binary(t))
 	restart(t, s)
 	create(t, dial(t, optionsOf(s.Addr)), "/c", wire.ModePersistent)
 	for _, location := range []string{dir, "s3://" + s3test.Bucket + "/released"} {
 		expectS3(t, store.URL, 0, "transactions were added", "backup", configOf(s), "--to", location)
-		if r := verified(t, store.URL, location); r.Replay.Unrecorded != 2 {
-			t.Errorf("%s: files without a digest = %d, want 2", location, r.Replay.Unrecorded)
+		if r := verified(t, store.URL, location); r.Replay.FilesWithoutDigest != 2 {
+			t.Errorf("%s: files without a digest = %d, want 2", location, r.Replay.FilesWithoutDigest)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	}
 	settled(t, e)
 	expect(t, 0, "has the backup", "restore", configOf(e.Servers[0]), "--from", to, "--replace")
-	if err := e.Servers[0].Spawn(); err != nil {
+	if err := e.Servers[0].StartWithoutWaiting(); err != nil {
 		t.Fatal(err)
 	}
 	wait.NoError(t, func() error {
@@ -273,7 +273,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 
 // If the zoo.cfg's server is down or lacks the log, the backup uses another server.
 func TestBackup_FailsOverToOtherServers(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	useSeparateAddresses(t, e)
@@ -310,7 +310,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 
 // Each server has its own admin port. Given all zoo.cfg files, the backup falls back to the next server.
 func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)

@@ -17,8 +17,8 @@ import (
 func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 	t.Parallel()
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
-	certtest.Write(t, dir, map[string][]byte{"ca.pem": ca.CertificatePEM(), "server.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t),
-		"user.pem": ca.Issue(t, certtest.Named("user")).PEM(t), "stranger.pem": certtest.NewCA(t, "other").Issue(t, certtest.Named("user")).PEM(t)})
+	certtest.Write(t, dir, map[string][]byte{"ca.pem": ca.CertificatePEM(), "server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t),
+		"user.pem": ca.Issue(t, certtest.NamedTemplate("user")).PEM(t), "stranger.pem": certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("user")).PEM(t)})
 	for _, https := range []string{"admin.forceHttps=true", "admin.portUnification=true"} {
 		lines := []string{"admin.serverAddress=127.0.0.1", adminPort(t), https, "client.portUnification=true", "enforce.auth.enabled=true", "enforce.auth.schemes=x509"}
 		for _, prefix := range []string{"ssl.quorum.", "ssl."} {

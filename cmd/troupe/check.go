@@ -123,7 +123,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if err := checkDirs(cfg); err != nil {
 		return err
 	}
-	if backup.SwitchInProgress(cfg) {
+	if backup.ActivationInProgress(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, since the start would first finish an interrupted restore")
 	} else {
 		// Damage in this server's own files is judged below.
@@ -162,7 +162,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 		r.Outcome = wouldRefuse
 	}
 	if errors.Is(err, persistence.ErrDamaged) {
-		r.Damage, err = repair.Finding(err), remote.WithCode(dataDamaged, err)
+		r.Damage, err = repair.DescribeDamage(err), remote.WithCode(dataDamaged, err)
 	}
 	r.Result, r.Notes, r.Warnings = remote.ResultOf(err), paragraphs(notes.String()), paragraphs(warnings.String())
 	if err := cli.PrintJSON(out, r); err != nil || r.OK {
@@ -204,12 +204,12 @@ func checkDescriptors(cfg *config.Config, sockets int, errs io.Writer) {
 
 // compareLists prints how the server lines of a zoo.cfg differ from the active membership that the server has stored.
 func compareLists(cfg *config.Config, errs io.Writer) {
-	differences, err := replica.CompareStored(cfg)
+	differences, err := replica.DiffStoredMembership(cfg)
 	if err != nil { // the server never reads that file, so it would still start
 		fmt.Fprintf(errs, "warning: cannot read the stored membership: %v\n", err)
 	}
 	for _, d := range differences {
-		fmt.Fprintf(errs, "warning: %s\n  %s\n", cfg.Reword(d.Text), strings.Join(d.Lines, "\n  "))
+		fmt.Fprintf(errs, "warning: %s\n  %s\n", cfg.WithFileKeyNames(d.Text), strings.Join(d.Lines, "\n  "))
 	}
 }
 
@@ -218,18 +218,18 @@ func checkDirs(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		return datadir.Create(cfg)
 	}
-	return datadir.Each(cfg, usable)
+	return datadir.ForEachDir(cfg, usable)
 }
 
 // checkOldData checks the Apache ZooKeeper data in the data directories, which a start would import.
 func checkOldData(cfg *config.Config, out, errs io.Writer) error {
-	if err := takeover.CheckExported(cfg, persistence.Options{}); err != nil {
+	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil {
 		return err
 	}
-	tree, err := takeover.Check(cfg, persistence.Options{}, problemLog(errs))
+	tree, err := takeover.CheckImport(cfg, persistence.Options{}, problemLog(errs))
 	if tree != nil {
 		fmt.Fprintf(out, "It would import the data of Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
-			tree.Counts().Nodes, tree.Counts().Sessions, tree.Applied())
+			tree.Counts().Nodes, tree.Counts().Sessions, tree.AppliedZxid())
 		fmt.Fprintf(errs, "warning: after the import, %s\n", takeover.StaleFilesWarning)
 	}
 	return err

@@ -23,25 +23,25 @@ const (
 func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	v, err := replica.Verify(cfg, full)
 	if err != nil {
-		if refused := repair.Refusal(cfg, err, time.Now()); refused != nil {
+		if refused := repair.CheckRepairable(cfg, err, time.Now()); refused != nil {
 			return refused
 		}
-		r.Outcome, r.Damage = wouldRepair, repair.Finding(err)
+		r.Outcome, r.Damage = wouldRepair, repair.DescribeDamage(err)
 		fmt.Fprintf(r.errs, "warning: %s\n", r.Damage)
 		return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
 	}
-	r.NotVerified = append(r.NotVerified, v.Skipped...)
-	if v.Latent != nil {
-		r.Damage = repair.Finding(v.Latent)
-		fmt.Fprintf(r.errs, "warning: %s. The start does not read that file, but the scrub will find it; to repair it now, stop the server and run '%s'\n", r.Damage, repair.Command(cfg))
+	r.NotVerified = append(r.NotVerified, v.NotVerified...)
+	if v.LatentCorruption != nil {
+		r.Damage = repair.DescribeDamage(v.LatentCorruption)
+		fmt.Fprintf(r.errs, "warning: %s. The start does not read that file, but the scrub will find it; to repair it now, stop the server and run '%s'\n", r.Damage, repair.RepairCommand(cfg))
 	}
-	if v.Last != 0 && cfg.MemoryFullAt > 0 {
+	if v.LastZxid != 0 && cfg.MemoryFullAt > 0 {
 		refuseAt, evictAt := admission.MemoryThresholds(cfg.MemoryFullAt)
 		fmt.Fprintf(r.out, "From %d %% of the memory limit, the client that holds the most memory is refused new watches, ephemeral znodes and sessions; "+
 			"from %d %%, its connections are closed: see 'troupe help limits'.\n", refuseAt, evictAt)
 	}
 	if v.CopiedUpTo != 0 {
-		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.Last, v.CopiedUpTo)
+		fmt.Fprintf(r.errs, "warning: the data files were copied from a running server: they end at zxid %v, and the original had reached %v\n", v.LastZxid, v.CopiedUpTo)
 	}
 	if err := replica.CheckStandaloneData(cfg); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 
 // checkSpace compares the free space with what the recovery has written to the view, by directory.
 func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) error {
-	return datadir.Each(cfg, func(key, dir string) error {
+	return datadir.ForEachDir(cfg, func(key, dir string) error {
 		free, err := persistence.FreeBytes(dir)
 		need := written[dir] + startBytes
 		switch {

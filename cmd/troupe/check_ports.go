@@ -63,7 +63,7 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 		if j := slices.IndexFunc(all[:i], a.clashes); j >= 0 {
 			problem = fmt.Sprintf("%s and %s are both %d: change one of them", all[j].name, a.name, a.port)
 		} else if !a.optional && inUse(ctx, a) {
-			who := ports.Owner(a.port)
+			who := ports.DescribeListener(a.port)
 			if running && (who == "" || strings.HasPrefix(who, fmt.Sprintf("process %d ", own))) {
 				continue
 			}
@@ -74,11 +74,11 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 		switch {
 		case problem == "":
 		case a.optional:
-			fmt.Fprintf(r.errs, "warning: %s\n", cfg.Reword(problem+"; the server would start without "+a.name))
+			fmt.Fprintf(r.errs, "warning: %s\n", cfg.WithFileKeyNames(problem+"; the server would start without "+a.name))
 		case certain:
 			return errors.New(problem)
 		default:
-			fmt.Fprintf(r.errs, "warning: %s\n", cfg.Reword(problem))
+			fmt.Fprintf(r.errs, "warning: %s\n", cfg.WithFileKeyNames(problem))
 		}
 	}
 	return nil

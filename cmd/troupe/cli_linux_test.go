@@ -74,7 +74,7 @@ func wantExit(t *testing.T, cmd *exec.Cmd, want int) {
 
 func TestCLI_WatchStreamsUntilStoppedOrLost(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, servers.Spec{Binary: binary(t), Config: []string{"admin.enableServer=false", "minSessionTimeout=1000"}})
+	s := startServer(t, servers.ServerSpec{Binary: binary(t), Config: []string{"admin.enableServer=false", "minSessionTimeout=1000"}})
 	stopped, awaitStopped := streaming(t, nil, "cli", "--server", s.Addr, "watch", "-R", "/w")
 	counted, awaitCounted := streaming(t, nil, "cli", "--server", s.Addr, "--json", "watch", "-n", "1", "/w")
 	awaitStopped("Watching /w")

@@ -45,7 +45,7 @@ func newCompare() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.Client, o.Auth = id.Client()
+			o.Client, o.Auth = id.ClientOptions()
 			o.Log = problemLog(cmd.ErrOrStderr())
 			return compareTrees(cmd.Context(), cmd.OutOrStdout(), args, o, limit, asJSON)
 		},
@@ -58,10 +58,10 @@ func newCompare() *cobra.Command {
 
 // compareResult is the output of 'troupe compare --json'.
 type compareResult struct {
-	Equal       bool                 `json:"equal"`
-	Znodes      [2]int               `json:"znodes"`
-	Moving      [2]bool              `json:"written_to_meanwhile"`
-	Differences []compare.Difference `json:"differences"`
+	Equal             bool                 `json:"equal"`
+	Znodes            [2]int               `json:"znodes"`
+	ChangedDuringRead [2]bool              `json:"written_to_meanwhile"`
+	Differences       []compare.Difference `json:"differences"`
 }
 
 func compareTrees(ctx context.Context, out io.Writer, sources []string, o compare.Options, limit int, asJSON bool) error {
@@ -73,8 +73,8 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 		}
 	}
 	a, b := trees[0], trees[1]
-	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, Moving: [2]bool{a.Inconsistent, b.Inconsistent}, Differences: compare.Trees(a, b, limit)}
-	if c.Equal = len(c.Differences) == 0 && !a.Inconsistent && !b.Inconsistent; c.Differences == nil {
+	c := compareResult{Znodes: [2]int{len(a.Nodes), len(b.Nodes)}, ChangedDuringRead: [2]bool{a.ChangedDuringRead, b.ChangedDuringRead}, Differences: compare.DiffTrees(a, b, limit)}
+	if c.Equal = len(c.Differences) == 0 && !a.ChangedDuringRead && !b.ChangedDuringRead; c.Differences == nil {
 		c.Differences = []compare.Difference{}
 	}
 	if asJSON {
@@ -93,7 +93,7 @@ func compareTrees(ctx context.Context, out io.Writer, sources []string, o compar
 // print writes the result as text.
 func (c *compareResult) print(out io.Writer, a, b *compare.Tree) {
 	for _, t := range []*compare.Tree{a, b} {
-		if t.Inconsistent {
+		if t.ChangedDuringRead {
 			fmt.Fprintf(out, "%s changed while it was read, so the result may be wrong: compare again while nothing writes to it.\n", t.Name)
 		}
 	}

@@ -204,7 +204,7 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.Admin, 
 	}
 	for i, one := range public {
 		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
-		_, body, err := admin.Public(ctx, one[1])
+		_, body, err := admin.GetPublic(ctx, one[1])
 		if cancel(); err != nil && i == 0 {
 			return err
 		}
@@ -234,7 +234,7 @@ func (t *target) addWords(ctx context.Context, b *bundle, dir, addr string) {
 	}
 	for _, word := range []string{"srvr", "hlth", "mntr", "conf", "envi"} {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		answer, err := probe.WordOverTLS(ctx, t.peerTLS(), addr, word)
+		answer, err := probe.FourLetterWordTLS(ctx, t.peerTLS(), addr, word)
 		cancel()
 		if b.add(dir+word+".txt", []byte(answer), err); err != nil {
 			return

@@ -60,7 +60,7 @@ func TestDebug_BundleHasAllServersAndNoSecretOrData(t *testing.T) {
 	t.Parallel()
 	const data, quorumSecret, wrongPassword, storePassword, token = "znode-data-canary", "quorum-secret-canary", "mistyped-canary", "store-password-canary", "token-canary-12345678"
 	dir, ca := t.TempDir(), certtest.NewCA(t, "ca")
-	server := ca.Issue(t, certtest.Named("server", "127.0.0.1"))
+	server := ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1"))
 	certtest.Write(t, dir, map[string][]byte{"server.pem": server.PEM(t), "ca.pem": ca.CertificatePEM()})
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Args: []string{"--log-level", "trace"},
 		Env: []string{"SERVER_JVMFLAGS=-Dzookeeper.ssl.trustStore.password=" + storePassword},
@@ -133,7 +133,7 @@ func TestLogLevel_ChangesAtRunTime(t *testing.T) {
 	defer admin.Close()
 	wantStatus := func(path string, want int) {
 		t.Helper()
-		if got, body, err := admin.Public(wait.WithTimeout(t, testTimeout), path); got != want {
+		if got, body, err := admin.GetPublic(wait.WithTimeout(t, testTimeout), path); got != want {
 			t.Errorf("%s = %d %.200s (%v), want %d", path, got, body, err, want)
 		}
 	}

@@ -37,7 +37,7 @@ func newDigest() *cobra.Command {
 			}
 			all, err := login.Read(cmd.ErrOrStderr())
 			if err == nil && len(all) == 0 {
-				login.Given = []string{"digest:super"}
+				login.Values = []string{"digest:super"}
 				all, err = login.Read(cmd.ErrOrStderr())
 			}
 			if err != nil {

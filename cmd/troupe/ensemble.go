@@ -56,8 +56,8 @@ func newEnsemble() *cobra.Command {
 			ctx, restore := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
 			defer restore()
 			_, plain := os.LookupEnv("NO_COLOR")
-			return ensemble.Run(ctx, ensemble.Options{Plan: plan, Command: command, Out: cmd.OutOrStdout(),
-				Errs: cmd.ErrOrStderr(), Plain: plain || !term.IsTerminal(int(os.Stderr.Fd()))})
+			return ensemble.Run(ctx, ensemble.Options{Plan: plan, Command: command, Stdout: cmd.OutOrStdout(),
+				Stderr: cmd.ErrOrStderr(), NoColor: plain || !term.IsTerminal(int(os.Stderr.Fd()))})
 		},
 	}
 	cmd.Flags().IntVar(&plan.Servers, "servers", 3, "number of voting servers")

@@ -64,10 +64,10 @@ func (s *script) prepare(command []string) error {
 	if err != nil {
 		return err
 	}
-	for _, note := range set.Notes {
+	for _, note := range set.Warnings {
 		fmt.Fprintln(s.errs, "troupe:", note)
 	}
-	set.Regenerate = pod != nil
+	set.RegenerateConfig = pod != nil
 	if err := set.Prepare(); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 		meter.Start("Exporting", 0, "znodes")
 		defer meter.Stop()
 		w := subtree.NewWriter(to)
-		w.Versions = versions
+		w.IncludeVersions = versions
 		err := conn.Walk(ctx, root, nil, func(n subtree.Node, stat wire.Stat) error {
 			if count++; max(stat.Mzxid, stat.Pzxid) > began {
 				changed++
@@ -50,7 +50,7 @@ func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, v
 	if changed > 0 {
 		fmt.Fprintf(errs, "warning: clients changed %d znodes during the export, so it is not a consistent snapshot\n", changed)
 	}
-	if !conn.ShowsKinds() {
+	if !conn.SupportsGetKind() {
 		fmt.Fprintln(errs, "warning: this server does not show which znodes are containers or have a TTL; they are exported as persistent")
 	}
 	return nil

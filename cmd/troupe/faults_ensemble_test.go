@@ -33,7 +33,7 @@ func startHurt(t *testing.T) *faultyEnsemble {
 		t.Skip("builds and starts the program")
 	}
 	binary := servertest.FaultsBinary(t)
-	err := servers.Injectable(binary)
+	err := servers.CheckFaultsBuild(binary)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,10 +155,10 @@ func (e *faultyEnsemble) checkZnodes(ctx context.Context, s *servers.Server) err
 	return c.Close(ctx)
 }
 
-// TestFaults_AreSurvived injects each fault once. Afterwards every server has all
+// TestInjectedFaults_AreSurvivedByTheEnsemble injects each fault once. Afterwards every server has all
 // acknowledged znodes, and the session still exists.
-func TestFaults_AreSurvived(t *testing.T) {
-	servertest.Long(t)
+func TestInjectedFaults_AreSurvivedByTheEnsemble(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := startHurt(t)
 	for _, f := range []struct {
@@ -249,7 +249,7 @@ func TestFaults_AreSurvived(t *testing.T) {
 // A binary built without -tags faults accepts no fault commands.
 func TestFaults_AbsentWithoutBuildTag(t *testing.T) {
 	t.Parallel()
-	if err := servers.Injectable(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
+	if err := servers.CheckFaultsBuild(binary(t)); err == nil || !strings.Contains(err.Error(), "-tags faults") {
 		t.Errorf("got error %v, want one that mentions -tags faults", err)
 	}
 	s := foreground(t)

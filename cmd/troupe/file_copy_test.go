@@ -108,7 +108,7 @@ func tryCopy(t *testing.T, program, data string) (served bool) {
 		}
 	}()
 	copyFiles(t, data, filepath.Join(dir, "data"))
-	copied, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.Spec{Kind: servers.Troupe, Binary: program, Dir: dir, Config: []string{"admin.enableServer=false"}})
+	copied, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: dir, Config: []string{"admin.enableServer=false"}})
 	if err != nil {
 		if !strings.Contains(err.Error(), "troupe backup") {
 			t.Errorf("the refusal does not say what to do: %v", err)

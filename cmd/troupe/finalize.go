@@ -64,7 +64,7 @@ func post(ctx context.Context, admin *remote.Admin, command string, answer any) 
 	const tries = 10
 	for n := 1; ; n++ {
 		err := admin.Command(ctx, http.MethodPost, command, answer)
-		if err == nil || remote.CodeOf(err) != remote.Refused || n == tries || !pause(ctx) {
+		if err == nil || remote.CodeOf(err) != remote.PreconditionFailed || n == tries || !pause(ctx) {
 			return err
 		}
 	}

@@ -26,7 +26,7 @@ const (
 )
 
 // startServer starts a server, which is killed at the end of the test, and waits until it is ready.
-func startServer(t *testing.T, spec servers.Spec) *servers.Server {
+func startServer(t *testing.T, spec servers.ServerSpec) *servers.Server {
 	t.Helper()
 	spec.Kind, spec.Dir = servers.Troupe, t.TempDir()
 	s, err := servers.Start(wait.WithTimeout(t, testTimeout), spec)

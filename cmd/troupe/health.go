@@ -121,14 +121,14 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	}
 	switch {
 	case err != nil:
-		r.Report = health.Assess(health.View{Self: wire.Nobody, Leader: wire.Nobody, Why: err.Error()})
+		r.Report = health.Assess(health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: err.Error()})
 		if r.err = err; remote.CodeOf(err) == remote.Failed {
 			r.err = remote.WithCode(remote.Unreachable, err)
 		}
 	case canStop != "" && r.stopped == wire.Nobody:
-		r.err = remote.Errorf(remote.Refused, "this server's id is not known: give it as --can-stop ID")
+		r.err = remote.Errorf(remote.PreconditionFailed, "this server's id is not known: give it as --can-stop ID")
 	case canStop != "":
-		r.err = remote.WithCode(remote.Refused, report.CanStop(r.stopped))
+		r.err = remote.WithCode(remote.PreconditionFailed, report.CanStop(r.stopped))
 	case report.Status == health.Degraded:
 		r.err = remote.Errorf(remote.Degraded, "the ensemble is degraded")
 	case report.Status == health.Unavailable:
@@ -144,7 +144,7 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 func reworded(cfg *config.Config, messages []string) []string {
 	all := make([]string, len(messages))
 	for i, m := range messages {
-		all[i] = cfg.Reword(m)
+		all[i] = cfg.WithFileKeyNames(m)
 	}
 	return all
 }

@@ -36,7 +36,7 @@ func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 	expect(t, 1, "server 9 is not a member", "ensemble", "transfer-leadership", configOf(asked), "--to", "9")
 	expect(t, 0, fmt.Sprint("to server ", next+1), "ensemble", "transfer-leadership", configOf(asked), "--to", fmt.Sprint(next+1), "--wait", timeout)
 	expect(t, 0, "healthy", "ensemble", "health", configOf(asked), "--wait", timeout)
-	if err := load.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 10); err != nil {
+	if err := load.AwaitWritesPerWriter(wait.WithTimeout(t, testTimeout), 10); err != nil {
 		t.Fatal(err)
 	}
 	stopLoad(t, load)
@@ -57,7 +57,7 @@ func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 	if l := commandJSON[memberList](t, 0, "ensemble", "members", "--server", asked.Addr); l.Members[next].State != "leader" || l.Members[third].State != "unreachable" || l.Members[next].Version == "" {
 		t.Errorf("members = %+v, want leader %d with a version, and %d unreachable", l, next+1, third+1)
 	}
-	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop", "self"); r.Code != remote.Refused || *r.SafeToStop {
+	if r := commandJSON[healthResult](t, 1, "ensemble", "health", configOf(asked), "--can-stop", "self"); r.Code != remote.PreconditionFailed || *r.SafeToStop {
 		t.Errorf("health --can-stop self = %+v, want a refusal", r)
 	}
 	expect(t, 0, "it is safe to stop", "ensemble", "health", "--server", asked.Addr, "--can-stop", fmt.Sprint(third+1))
@@ -89,7 +89,7 @@ func TestHealth_RouteAnswersByStatus(t *testing.T) {
 	}
 	defer admin.Close()
 	for query, want := range map[string]int{"": 200, "?require=healthy": 200, "?can_stop=self": 503, "?can_stop=7": 503, "?can_stop=x": 400, "?canstop=1": 400} {
-		if got, body, err := admin.Public(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
+		if got, body, err := admin.GetPublic(wait.WithTimeout(t, testTimeout), "/health"+query); got != want || !json.Valid(body) {
 			t.Errorf("/health%s = %d %s (%v), want status %d and JSON", query, got, body, err, want)
 		}
 	}

@@ -63,16 +63,16 @@ func showHelp(about *cobra.Command, query string) error {
 }
 
 // noMatch returns the error for a failed search. It lists the sections that match part of the query.
-func noMatch(query string, partial []manual.Hit) error {
+func noMatch(query string, partial []manual.SearchHit) error {
 	var closest strings.Builder
 	for _, h := range partial[:min(len(partial), maxRelated)] {
 		fmt.Fprintf(&closest, "\n  partial match: %s (troupe help %s)", h.Heading, h.Page.Name)
 	}
-	return fmt.Errorf("the manual has nothing about %q; 'troupe help %s' lists all pages%s", query, manual.Contents, &closest)
+	return fmt.Errorf("the manual has nothing about %q; 'troupe help %s' lists all pages%s", query, manual.ContentsPage, &closest)
 }
 
 // sectionList formats the first n hits as Markdown. It returns "" if there are none.
-func sectionList(title string, hits []manual.Hit, n int) string {
+func sectionList(title string, hits []manual.SearchHit, n int) string {
 	if len(hits) == 0 {
 		return ""
 	}
@@ -89,7 +89,7 @@ func sectionList(title string, hits []manual.Hit, n int) string {
 }
 
 // effects has the prefix for the description of a key that does not work as in ZooKeeper.
-var effects = map[config.Effect]string{config.Ignored: "no effect: ", config.Refused: "refuses the start: it "}
+var effects = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "refuses the start: it "}
 
 // matchingSettings formats the keys whose name or description has all words of the query, as Markdown. Matches in the name come
 // first. It returns "" if there are none.
@@ -100,7 +100,7 @@ func matchingSettings(query string) string {
 	}
 	var byName, byDescription []string
 	for _, k := range config.Keys() {
-		row := fmt.Sprintf("| `%s` | %s |\n", k.Name, manual.Cell(effects[k.Effect]+k.Description))
+		row := fmt.Sprintf("| `%s` | %s |\n", k.Name, manual.EscapeCell(effects[k.KeySupport]+k.Description))
 		if matches(k.Name) {
 			byName = append(byName, row)
 		} else if matches(k.Name + " " + k.Description) {

@@ -55,8 +55,8 @@ func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
 	}
 }
 
-// TestHints_RestoreSaysToStopTheServer: a restore says to stop the server, and not what a second server would have to do.
-func TestHints_RestoreSaysToStopTheServer(t *testing.T) {
+// TestRestore_TellsOperatorToStopARunningServer: a restore says to stop the server, and not what a second server would have to do.
+func TestRestore_TellsOperatorToStopARunningServer(t *testing.T) {
 	cfg := configOf(foreground(t))
 	status, _, errs := do("restore", cfg, "--from", t.TempDir(), "--replace")
 	if status != 1 || !strings.Contains(errs, "'troupe stop "+cfg+"'") || strings.Contains(errs, "its own dataDir") {

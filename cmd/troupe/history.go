@@ -100,9 +100,9 @@ func newHistory() *cobra.Command {
 	cmd.Flags().StringArrayVar(&dirs, "data", nil, "a backup (a directory or s3://BUCKET/PREFIX) or a server's dataDir, instead of a zoo.cfg; a second --data names its dataLogDir, if it has one")
 	cmd.Flags().StringVar(&since, "since", "", "only requests since this time, as in '2026-03-01 14:30'")
 	cmd.Flags().StringVar(&until, "until", "", "only requests up to this time; a date alone means 00:00 of that day")
-	cmd.Flags().BoolVar(&query.Below, "below", false, "also requests for znodes below the path")
+	cmd.Flags().BoolVar(&query.Recursive, "below", false, "also requests for znodes below the path")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	cmd.Flags().BoolVar(&query.Values, "values", false, "show the data and ACL before and after each change")
+	cmd.Flags().BoolVar(&query.IncludeValues, "values", false, "show the data and ACL before and after each change")
 	flags.bind(cmd)
 	return cmd
 }

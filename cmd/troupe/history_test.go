@@ -169,7 +169,7 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 				break
 			}
 		}
-		if servers.Pause(ctx, 10*time.Millisecond) != nil {
+		if servers.Sleep(ctx, 10*time.Millisecond) != nil {
 			t.Fatalf("no checkpoint: %v", err)
 		}
 	}
@@ -185,7 +185,7 @@ func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 	}
 	got, h := changes(t, "/kept", configOf(s))
 	same(t, got, "create ok", "delete failed")
-	if h.Complete || h.From != "0x3" {
+	if h.Complete || h.FirstZxid != "0x3" {
 		t.Errorf("history = %+v, want a partial one from 0x3", h)
 	}
 	got, _ = changes(t, "/gone", "--data", data)

@@ -42,7 +42,7 @@ func newImport() *cobra.Command {
 			if err := flags.parse(); err != nil {
 				return err
 			}
-			flags.Offline, flags.Progress = true, progress.New(errs)
+			flags.ExactSequenceCounters, flags.Progress = true, progress.New(errs)
 			nodes, err := readExport(args[0], cmd.InOrStdin(), flags.Progress)
 			if err != nil {
 				return err
@@ -63,7 +63,7 @@ func newImport() *cobra.Command {
 				return err
 			}
 			plan.Print(out)
-			if !plan.CanRaiseCounters && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.Sequence, n.Version, n.Aversion) > 0 }) {
+			if !plan.CanRaiseCounters && !plan.Empty() && slices.ContainsFunc(nodes, func(n subtree.Node) bool { return max(n.NextSequence, n.Version, n.Aversion) > 0 }) {
 				fmt.Fprintln(errs, "warning: this server cannot set sequence counters or versions, so sequential names may repeat. That needs Troupe at cluster version 7")
 			}
 			if dryRun {
@@ -110,11 +110,11 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 func moveNodes(nodes []subtree.Node, to string) {
 	top := nodes[0].Path
 	for _, n := range nodes {
-		for !subtree.Within(n.Path, top) {
+		for !subtree.IsWithin(n.Path, top) {
 			top, _ = wire.SplitPath(top)
 		}
 	}
 	for i := range nodes {
-		nodes[i].Path = subtree.Move(nodes[i].Path, top, to)
+		nodes[i].Path = subtree.Rebase(nodes[i].Path, top, to)
 	}
 }

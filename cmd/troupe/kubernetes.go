@@ -127,7 +127,7 @@ func localHealth(ctx context.Context, configPath string) (*health.Report, error)
 	if err != nil {
 		return nil, err
 	}
-	transport, err := local.Connect(ctx, cfg.DataDir, timeout)
+	transport, err := local.NewTransport(ctx, cfg.DataDir, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +198,7 @@ func (s *script) helmHook(args []string) int {
 	}
 	api, err := kube.InCluster(kube.ServiceAccountDir)
 	if err == nil {
-		err = api.Hook(context.Background(), args[0], revision, s.out)
+		err = api.RunHelmHook(context.Background(), args[0], revision, s.out)
 	}
 	if err != nil {
 		complain(s.errs, err)
@@ -208,11 +208,11 @@ func (s *script) helmHook(args []string) int {
 }
 
 // staging returns where the pod stages a restore: on its backup volume if it has one, so that the data volume does not fill up.
-func staging() kube.Staging {
+func staging() kube.StagingDir {
 	if _, err := os.Stat(backupVolume); err == nil {
 		return backupVolume + "/staged"
 	}
-	return kube.Staging(filepath.Join(podDataDir(), "staged"))
+	return kube.StagingDir(filepath.Join(podDataDir(), "staged"))
 }
 
 func podDataDir() string { return cmp.Or(os.Getenv("ZOO_DATA_DIR"), "/data") }

@@ -40,8 +40,8 @@ func (s *script) stageRestore(args []string) int {
 	case slices.Equal(args, []string{"cancel"}):
 		err = staging().Clear()
 	case slices.Equal(args, []string{"status"}):
-		var plan *kube.Plan
-		if plan, err = staging().Plan(); plan != nil {
+		var plan *kube.RestorePlan
+		if plan, err = staging().RestorePlan(); plan != nil {
 			fmt.Fprintln(s.out, plan.ID)
 		} else if err == nil {
 			err = errors.New("no restore is staged")
@@ -76,7 +76,7 @@ func (s *script) refuseWhileCommitted() error {
 }
 
 // stage validates a restore by rebuilding its state in memory, and saves it as the pod's plan.
-func (s *script) stage(dir kube.Staging, args []string, archive io.Reader) (err error) {
+func (s *script) stage(dir kube.StagingDir, args []string, archive io.Reader) (err error) {
 	flags := flag.NewFlagSet("restore.sh stage", flag.ContinueOnError)
 	flags.SetOutput(s.errs)
 	from := flags.String("from", "", "the backup's URL; without it, a tar archive is read from standard input")
@@ -124,7 +124,7 @@ func (s *script) stage(dir kube.Staging, args []string, archive io.Reader) (err 
 		return errors.New("'troupe restore --dry-run' has named no zxid")
 	}
 	// The zxid is pinned, since a backup in S3 keeps growing.
-	plan := kube.Plan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
+	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
 	if err := dir.Save(plan); err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (p *chartPod) restoreStaged(setup *container.Setup) error {
 		fmt.Fprintf(p.errs, "troupe: warning: %s/restore is ignored, and nothing is restored from it: see Restore in 'troupe help kubernetes'\n", backupVolume)
 	}
 	dir := staging()
-	plan, err := dir.Plan()
+	plan, err := dir.RestorePlan()
 	switch {
 	case plan == nil:
 		return err

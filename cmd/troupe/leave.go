@@ -63,7 +63,7 @@ func newMembershipCommand(w peermsg.MembershipRequest, short, long, done string)
 // requestMembership repeats a membership request to the local server until the ensemble has applied it.
 func requestMembership(ctx context.Context, cfg *config.Config, w peermsg.MembershipRequest) error {
 	const answerTime, pause = 15 * time.Second, 200 * time.Millisecond
-	t, err := local.Connect(ctx, cfg.DataDir, answerTime)
+	t, err := local.NewTransport(ctx, cfg.DataDir, answerTime)
 	if err != nil {
 		return fmt.Errorf("no server of this version runs on %s, or its admin server is off: %w", cfg.DataDir, err)
 	}

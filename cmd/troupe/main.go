@@ -57,7 +57,7 @@ func main() {
 // run executes a command line and returns the exit status.
 func run(args []string, out, errs io.Writer) int {
 	root := newRoot()
-	root.SetArgs(longFlags(root, cli.Flags(args)))
+	root.SetArgs(longFlags(root, cli.NormalizeFlags(args)))
 	root.SetOut(out)
 	root.SetErr(errs)
 	cmd, err := root.ExecuteC()

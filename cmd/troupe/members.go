@@ -80,7 +80,7 @@ func (r *ensembleFlags) do(cmd *cobra.Command, f func(context.Context, *members.
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), r.wait)
 	defer cancel()
-	o, auth := id.Client()
+	o, auth := id.ClientOptions()
 	o.Servers = servers
 	e, err := members.Open(ctx, o, auth)
 	if err != nil {
@@ -158,7 +158,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 	states := e.States(ctx)
 	r := e.Health(ctx, states)
 	l := memberList{Result: remote.ResultOf(nil), ClusterVersion: r.ClusterVersion, ClusterVersionHeld: r.ClusterVersionHeld, report: r,
-		version: e.Version(), ConfigVersion: strconv.FormatInt(e.Version(), 16), AutopilotHeld: e.List().Paused, LastChange: e.List().Reason}
+		version: e.ConfigVersion(), ConfigVersion: strconv.FormatInt(e.ConfigVersion(), 16), AutopilotHeld: e.Membership().AutopilotPaused, LastChange: e.Membership().ChangeReason}
 	for _, s := range states {
 		seen, _ := r.Member(s.ID)
 		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: s.ClientPort, State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
@@ -223,7 +223,7 @@ then adds it.
 				s, err := e.Add(ctx, args[0])
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "server %d has been added\n", s.ID)
-					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server, which needs it to start with an empty disk:\n%s", serverlist.Text([]serverlist.Server{s}))
+					fmt.Fprintf(cmd.OutOrStdout(), "Add this line to the zoo.cfg of every server, which needs it to start with an empty disk:\n%s", serverlist.FormatServers([]serverlist.Server{s}))
 				}
 				return err
 			})

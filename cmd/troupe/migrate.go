@@ -90,7 +90,7 @@ func (m *migration) run(ctx context.Context, errs io.Writer) (r migrate.Result, 
 	if err != nil {
 		return r, err
 	}
-	o, auth := id.Client()
+	o, auth := id.ClientOptions()
 	o.SessionTimeout, o.MaxFrame = 30*time.Second, 1<<30 // a list of children may be of any length
 	o.Servers = m.to
 	troupe, err := subtree.Dial(ctx, o, auth)

@@ -23,7 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // the tests wait about half of the time
+	servertest.SetParallelism(4) // the tests wait about half of the time
 	os.Exit(servertest.Run(m))
 }
 
@@ -33,13 +33,13 @@ func binary(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("builds and starts the program")
 	}
-	return servertest.Program(t)
+	return servertest.TroupeBinary(t)
 }
 
 // foreground starts "troupe server" and waits until it is ready.
 func foreground(t *testing.T, lines ...string) *servers.Server {
 	t.Helper()
-	return startServer(t, servers.Spec{Binary: binary(t), Config: lines})
+	return startServer(t, servers.ServerSpec{Binary: binary(t), Config: lines})
 }
 
 // command runs the binary until it exits.

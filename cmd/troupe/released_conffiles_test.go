@@ -16,7 +16,7 @@ const packaged = "a472d00"
 // fails without a terminal.
 func TestPackage_ConffilesMatchReleasedOnes(t *testing.T) {
 	t.Parallel()
-	source := servertest.Source(t, packaged)
+	source := servertest.ReleasedSource(t, packaged)
 	for _, name := range []string{"zoo.cfg", "deb/logrotate"} {
 		then, err := os.ReadFile(filepath.Join(source, "cmd", "release", name))
 		if err != nil {

@@ -16,10 +16,10 @@ import (
 // latest is the last released commit.
 const latest = "34b3549"
 
-// TestOutput_KeepsReleasedLines: scripts look for what a command prints on the standard output.
-func TestOutput_KeepsReleasedLines(t *testing.T) {
+// TestOutput_KeepsLinesThatScriptsParse: scripts look for what a command prints on the standard output.
+func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
-	released := printed(t, filepath.Join(servertest.Source(t, latest), "cmd", "troupe"))
+	released := printed(t, filepath.Join(servertest.ReleasedSource(t, latest), "cmd", "troupe"))
 	if len(released) < 50 {
 		t.Fatalf("only %d lines were found", len(released))
 	}

@@ -18,9 +18,9 @@ import (
 
 // Records written by a release must produce the same tree in every later release. The test applies the same random
 // records, some malformed, with the current and the released code, and compares the results.
-func TestReleased_RecordsGiveTheSameTree(t *testing.T) {
+func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	t.Parallel()
-	old := servertest.Source(t, released)
+	old := servertest.ReleasedSource(t, released)
 	source, err := os.ReadFile(filepath.Join("testdata", "apply", "main.go"))
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestReleased_RecordsGiveTheSameTree(t *testing.T) {
 		}
 	}
 	seeds := uint64(8)
-	if servertest.AllReleases() {
+	if servertest.TestsAllReleases() {
 		seeds = 20
 	}
 	for seed := range seeds {
@@ -173,7 +173,7 @@ func (g *requests) history(n int) (records []*schema.Record, packed []byte) {
 		if q.Op() == wire.OpDeleteContainer && g.IntN(2) == 0 {
 			r.Session = 0
 		}
-		b := p.Record(nil, r)
+		b := p.PackRecord(nil, r)
 		packed = append(endian.BigEndian.AppendUint32(packed, uint32(len(b))), b...)
 		records = append(records, r)
 	}

@@ -53,17 +53,17 @@ func newRepair() *cobra.Command {
 		},
 	}
 	c.bind(cmd)
-	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptFlag, "--"), false, "discard the acknowledged writes that cannot be read")
+	cmd.Flags().BoolVar(&accept, strings.TrimPrefix(repair.AcceptDataLossFlag, "--"), false, "discard the acknowledged writes that cannot be read")
 	return cmd
 }
 
 func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	v, damage := replica.Verify(cfg, true)
 	if damage == nil {
-		damage = v.Latent
+		damage = v.LatentCorruption
 	}
 	switch {
-	case damage == nil && len(v.Skipped) > 0:
+	case damage == nil && len(v.NotVerified) > 0:
 		return fmt.Errorf("a server is writing to %s: stop it first", cfg.DataDir)
 	case damage == nil:
 		fmt.Fprintln(out, "No damage was found, and nothing was changed.")
@@ -74,12 +74,12 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 	if err := persistence.CheckOwner(cfg.DataDir); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Found: %s\n", repair.Finding(damage))
+	fmt.Fprintf(out, "Found: %s\n", repair.DescribeDamage(damage))
 	s, err := persistence.PlanSalvage(cfg.DataDir, cfg.DataLogDir, replica.VerifyCheckpoint)
 	if err != nil {
 		return err
 	}
-	lostID := cfg.NeedsBootstrap() && persistence.CheckMembershipKept(cfg.DataDir, cfg.DataLogDir) != nil
+	lostID := cfg.NeedsBootstrap() && persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir) != nil
 	var dir, outcome string
 	switch {
 	case lostID, repair.HasPeers(cfg) && !accept && !s.Complete:
@@ -87,13 +87,13 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 		outcome = "The server is empty now. It copies the data from its leader, and does not vote until it has them."
 	case s.Complete:
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.End)
+		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. No write is lost.", s.EndZxid)
 	case accept:
 		dir, err = s.Apply(cfg.Ensemble(), time.Now())
-		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.End, lostWrites(s))
+		outcome = fmt.Sprintf("The data are rebuilt up to zxid %v. Lost: %s.", s.EndZxid, lostWrites(s))
 	default:
 		return fmt.Errorf("the data can be rebuilt only up to zxid %v, without %s. Nothing was changed. To accept that, run '%s'; or restore a backup",
-			s.End, lostWrites(s), repair.Command(cfg, repair.AcceptFlag))
+			s.EndZxid, lostWrites(s), repair.RepairCommand(cfg, repair.AcceptDataLossFlag))
 	}
 	if err != nil {
 		return err
@@ -104,10 +104,10 @@ func repairData(cfg *config.Config, accept bool, out io.Writer) error {
 
 func lostWrites(s *persistence.Salvage) string {
 	switch {
-	case s.Logged == s.End:
+	case s.LoggedZxid == s.EndZxid:
 		return "any later writes, whose number is not known"
-	case s.Logged.Epoch() == s.End.Epoch():
-		return fmt.Sprintf("the %d writes up to zxid %v", s.Logged-s.End, s.Logged)
+	case s.LoggedZxid.Epoch() == s.EndZxid.Epoch():
+		return fmt.Sprintf("the %d writes up to zxid %v", s.LoggedZxid-s.EndZxid, s.LoggedZxid)
 	}
-	return fmt.Sprintf("the writes up to zxid %v", s.Logged)
+	return fmt.Sprintf("the writes up to zxid %v", s.LoggedZxid)
 }

@@ -130,8 +130,8 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 	if done.Damage != nil {
 		fmt.Fprintf(errs, "warning: the backup is damaged: %v. This state was restored completely; others may be lost\n", done.Damage)
 	}
-	if done.Mismatch != nil {
-		fmt.Fprintf(errs, "warning: %v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches\n", done.Mismatch)
+	if done.DigestMismatch != nil {
+		fmt.Fprintf(errs, "warning: %v. The restored data may differ from the original; 'troupe backup verify' finds the last state that matches\n", done.DigestMismatch)
 	}
 	if done.ClockJump != nil {
 		fmt.Fprintf(errs, "warning: %v\n", done.ClockJump)
@@ -142,7 +142,7 @@ func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
 	if fmt.Fprintf(out, "The restored state is as of %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
 		fmt.Fprint(out, " The backup has nothing later.")
 	}
-	if fmt.Fprintln(out); done.Verified {
+	if fmt.Fprintln(out); done.DigestVerified {
 		fmt.Fprintln(out, "They match the digest that the server had at this zxid.")
 	}
 }
@@ -216,20 +216,20 @@ func shellQuote(path string) string {
 
 // printServers prints how the restored membership differs from the server lines in zoo.cfg.
 func printServers(out io.Writer, s *backup.MembershipDiff) {
-	if len(s.Missing) == 0 && len(s.Others) == 0 {
+	if len(s.MissingInConfig) == 0 && len(s.OnlyInConfig) == 0 {
 		return
 	}
 	whose, missing, others := "the one from the ensemble's last reconfig", "Add to zoo.cfg", "Ignored in zoo.cfg"
-	if !s.Kept {
+	if !s.UsesStoredMembership {
 		whose, missing, others = "that of zoo.cfg", "Only the ensemble of the backup had", "Only zoo.cfg has"
 	}
 	fmt.Fprintf(out, "The membership is %s.\n", whose)
 	for _, part := range []struct {
 		title   string
 		servers []serverlist.Server
-	}{{missing, s.Missing}, {others, s.Others}} {
+	}{{missing, s.MissingInConfig}, {others, s.OnlyInConfig}} {
 		if len(part.servers) > 0 {
-			fmt.Fprintf(out, "%s:\n%s", part.title, serverlist.Text(part.servers))
+			fmt.Fprintf(out, "%s:\n%s", part.title, serverlist.FormatServers(part.servers))
 		}
 	}
 }

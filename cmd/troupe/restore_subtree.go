@@ -53,12 +53,12 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 	defer conn.Close()
 	cfg := r.servers.cfg
 	if cfg != nil && !cfg.Admin.Restore && r.apply {
-		return remote.Errorf(remote.Refused, "admin.restore.enabled=false forbids restores. Nothing was changed")
+		return remote.Errorf(remote.PreconditionFailed, "admin.restore.enabled=false forbids restores. Nothing was changed")
 	}
 	if can, err := conn.CanRaiseCounters(ctx); err != nil {
 		return err
 	} else if !can {
-		return remote.Errorf(remote.Refused, "a subtree restore needs cluster version %d, so that versions and sequence numbers do not repeat: upgrade all servers and "+
+		return remote.Errorf(remote.PreconditionFailed, "a subtree restore needs cluster version %d, so that versions and sequence numbers do not repeat: upgrade all servers and "+
 			"run 'troupe ensemble finalize'. Servers that follow Apache ZooKeeper have to take over first. Nothing was changed", schema.ClusterVersionRestore)
 	}
 	var o backup.Options
@@ -69,7 +69,7 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 		memberauth.ConfigureBackup(&o, cfg, r.servers.id, true)
 	}
 	target := cmp.Or(r.plan.as, r.path)
-	x, err := store.Extract(ctx, backup.SubtreeSelection{At: at, Path: r.path, As: target, ChangedSince: r.plan.UnchangedSince}, cfg, o)
+	x, err := store.Extract(ctx, backup.SubtreeSelection{Target: at, Path: r.path, RestorePath: target, ChangedSince: r.plan.UnchangedSince}, cfg, o)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 	for _, gap := range x.Gaps {
 		fmt.Fprintf(errs, "warning: %s. Versions and sequence numbers of restored znodes are raised by a margin of 1,000,000 instead\n", gap)
 	}
-	r.plan.Progress, r.plan.Protected = store.Progress, func(path string) bool { return x.Changed[path] }
+	r.plan.Progress, r.plan.Protected = store.Progress, func(path string) bool { return x.ChangedPaths[path] }
 	plan, err := subtree.NewPlan(ctx, conn, x.Nodes, r.plan.Options)
 	if err != nil {
 		return err

@@ -121,10 +121,10 @@ func TestImport_WritesNothingOfABadFileOrADryRun(t *testing.T) {
 }
 
 func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
-	servertest.Long(t)
-	servertest.Require(t, servers.Available(servers.Apache))
+	servertest.SkipUnlessLong(t)
+	servertest.RequireDependency(t, servers.CheckInstalled(servers.Apache))
 	t.Parallel()
-	apache, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
+	apache, err := servers.Start(wait.WithTimeout(t, testTimeout), servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), Config: []string{testSuper, "extendedTypesEnabled=true"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,11 +145,11 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 }
 
 // The commands get no credentials: they use what the zoo.cfg has, also while its own server is down.
-func TestBackup_WithTLSAndRequiredSASL(t *testing.T) {
-	servertest.Long(t)
+func TestBackup_WorksWithTLSAndRequiredSASL(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	ca, certs := certtest.NewCA(t, "ca"), t.TempDir()
-	certtest.Write(t, certs, map[string][]byte{"ca.pem": ca.CertificatePEM(), "server.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t)})
+	certtest.Write(t, certs, map[string][]byte{"ca.pem": ca.CertificatePEM(), "server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t)})
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t), Config: jaasLines(t, "sessionRequireClientSASLAuth=true", "superUser=super",
 		"client.portUnification=true", "ssl.clientAuth=want", "ssl.keyStore.location="+certs+"/server.pem", "ssl.trustStore.location="+certs+"/ca.pem")})
 	useSeparateAddresses(t, e)
@@ -173,7 +173,7 @@ func TestBackup_WithTLSAndRequiredSASL(t *testing.T) {
 	expect(t, 0, "/app/secret:\n  acl: sasl:bob:cdrwa\n", append([]string{"export", "--path", "/app"}, secure...)...)
 }
 
-func TestBackup_AsUnprivilegedUser(t *testing.T) {
+func TestBackup_WorksAsUnprivilegedUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can start a program as somebody else")
 	}

@@ -23,10 +23,10 @@ import (
 func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	t.Parallel()
 	program := servertest.FaultsBinary(t)
-	if err := servers.Injectable(program); err != nil {
+	if err := servers.CheckFaultsBuild(program); err != nil {
 		t.Fatal(err)
 	}
-	s := startServer(t, servers.Spec{Binary: program, Config: []string{"admin.serverAddress=127.0.0.1", adminPort(t)}})
+	s := startServer(t, servers.ServerSpec{Binary: program, Config: []string{"admin.serverAddress=127.0.0.1", adminPort(t)}})
 	c := dial(t, client.Options{Servers: []string{s.Addr}})
 	create(t, c, "/a", wire.ModePersistent)
 	to := filepath.Join(t.TempDir(), "backup")
@@ -126,7 +126,7 @@ func TestRestore_KeepsReconfiguredMembership(t *testing.T) {
 
 // An ensemble is restored a second time, but one server with later writes is left out. In any start order, the backup
 // is served, and that server keeps its data and reports why it does not join.
-func TestRestore_UnrestoredServerStaysOut(t *testing.T) {
+func TestRestore_UnrestoredServerCannotJoin(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	ownAdminPorts(t, e)

@@ -41,10 +41,10 @@ func (u *upgrade) wantClusterVersion(want int) {
 	}
 }
 
-func TestUpgrade_HeldRollsBackWithAllWritesUntilFinalized(t *testing.T) {
+func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
 	t.Parallel()
-	servertest.Long(t)
-	u := &upgrade{T: t, old: servertest.Released(t, previousRelease), new: binary(t)}
+	servertest.SkipUnlessLong(t)
+	u := &upgrade{T: t, old: servertest.ReleasedBinary(t, previousRelease), new: binary(t)}
 	u.Ensemble = startEnsemble(t, servers.EnsembleSpec{Binary: u.old, Servers: 3, Config: []string{"snapCount=500", holdVersion, "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}})
 	u.load = startLoad(t, clients.Options{Servers: strings.Split(u.Addrs(), ","), Writers: 2})
 	u.awaitProgress()
@@ -98,7 +98,7 @@ func (u *upgrade) downgrade() {
 		if err := os.CopyFS(filepath.Join(data, "version-2"), os.DirFS(filepath.Join(before, "version-2"))); err != nil {
 			t.Fatal(err)
 		}
-		s.Install(u.old)
+		s.SetBinary(u.old)
 	}
 	restartEnded(t, u.Ensemble)
 	for _, s := range u.Servers {
@@ -107,21 +107,21 @@ func (u *upgrade) downgrade() {
 	expect(t, 0, "Equal", "compare", before, u.Servers[2].Addr)
 }
 
-func TestUpgrade_HeldStandaloneRollsBackUntilFinalized(t *testing.T) {
+func TestUpgrade_StandaloneCanBeRolledBackUntilFinalized(t *testing.T) {
 	t.Parallel()
-	servertest.Long(t)
-	old := servertest.Released(t, previousRelease)
-	s := startServer(t, servers.Spec{Binary: old, Config: []string{holdVersion, "snapCount=2", "admin.enableServer=false"}})
+	servertest.SkipUnlessLong(t)
+	old := servertest.ReleasedBinary(t, previousRelease)
+	s := startServer(t, servers.ServerSpec{Binary: old, Config: []string{holdVersion, "snapCount=2", "admin.enableServer=false"}})
 	for i, program := range []string{binary(t), old, binary(t)} {
 		expect(t, 0, "Created", "cli", "--server", s.Addr, "create", fmt.Sprint("/n", i))
-		s.Install(program)
+		s.SetBinary(program)
 		restart(t, s)
 	}
 	expect(t, 0, "[n0, n1, n2, zookeeper]", "cli", "--server", s.Addr, "ls", "/")
 	for range 2 { // the second time it is finalized already
 		expect(t, 0, fmt.Sprint("cluster version ", schema.MaxClusterVersion), "ensemble", "finalize", configOf(s))
 	}
-	s.Install(old)
+	s.SetBinary(old)
 	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("start of the previous release after finalize = %v, want a refusal of newer data", err)
 	}

@@ -60,9 +60,9 @@ func appendConfig(t *testing.T, s *servers.Server, lines ...string) {
 	writeAtomically(t, configOf(s), string(text)+"\n"+strings.Join(lines, "\n")+"\n")
 }
 
-// TestRotation_QuorumSecretInThreeSteps restarts a server in the middle of each step, so that handshakes take place
+// TestRotation_QuorumSecretChangesWithoutDowntime restarts a server in the middle of each step, so that handshakes take place
 // between servers that have reloaded and servers that have not.
-func TestRotation_QuorumSecretInThreeSteps(t *testing.T) {
+func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
 	t.Parallel()
 	const old, next = "the old quorum secret", "the new quorum secret"
 	shared := filepath.Join(t.TempDir(), "secret")
@@ -84,7 +84,7 @@ func TestRotation_QuorumSecretInThreeSteps(t *testing.T) {
 			}
 		}
 	}
-	if err := load.AwaitWritesEach(wait.WithTimeout(t, testTimeout), 10); err != nil {
+	if err := load.AwaitWritesPerWriter(wait.WithTimeout(t, testTimeout), 10); err != nil {
 		t.Fatal(err)
 	}
 	stopLoad(t, load)
@@ -166,8 +166,8 @@ func TestRotation_CertificatesInUseAreWatched(t *testing.T) {
 	t.Parallel()
 	first, second, dir := certtest.NewCA(t, "first"), certtest.NewCA(t, "second"), t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name) }
-	user, cas := second.Issue(t, certtest.Named("user")), string(first.CertificatePEM())+string(second.CertificatePEM())
-	certtest.Write(t, dir, map[string][]byte{"server.pem": first.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "trust.pem": []byte(cas),
+	user, cas := second.Issue(t, certtest.NamedTemplate("user")), string(first.CertificatePEM())+string(second.CertificatePEM())
+	certtest.Write(t, dir, map[string][]byte{"server.pem": first.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "trust.pem": []byte(cas),
 		"ca.pem": first.CertificatePEM(), "user.crt": user.CertificatePEM(), "user.key": user.KeyPEM(t)})
 	ports, err := servers.FreePorts(1)
 	if err != nil {
@@ -184,7 +184,7 @@ func TestRotation_CertificatesInUseAreWatched(t *testing.T) {
 	writeAtomically(t, file("trust.pem"), cas)
 	awaitMetric(t, s, "zk_config_reload_ok\t1")
 
-	template, end := certtest.Named("server", "127.0.0.1"), time.Now().Add(2*time.Second).Truncate(time.Second)
+	template, end := certtest.NamedTemplate("server", "127.0.0.1"), time.Now().Add(2*time.Second).Truncate(time.Second)
 	template.NotBefore, template.Expiry = end.Add(-time.Hour), end
 	logsAfter(t, s, "certificate_expired", func() { writeAtomically(t, file("server.pem"), string(first.Issue(t, template).PEM(t))) })
 	expect(t, 0, "has expired at", "status", configOf(s))

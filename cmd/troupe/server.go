@@ -54,7 +54,7 @@ func newServer() *cobra.Command {
 	file.bindPort(cmd)
 	log.bind(cmd)
 	cmd.Flags().StringVar(&p.LogPath, "log-file", "", "log to this file instead of the standard error; it is rotated at 20 MB")
-	cmd.Flags().IntVar(&p.Starter, starterFlag, 0, "the file descriptor of the pipe on which 'troupe start' waits")
+	cmd.Flags().IntVar(&p.NotifyFD, starterFlag, 0, "the file descriptor of the pipe on which 'troupe start' waits")
 	if err := cmd.Flags().MarkHidden(starterFlag); err != nil {
 		panic(err) // there is no such flag
 	}

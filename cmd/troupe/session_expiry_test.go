@@ -24,7 +24,7 @@ import (
 func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 	const slowest = time.Second // limit for a reply, measured by the workClock
 	sessions, each, slowestWrite, longest := 20, 5000, slowest, 2*time.Minute
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		sessions, slowestWrite, longest = 100, 8*time.Minute, 8*time.Minute
 	}
 	s := foreground(t, "admin.enableServer=false", "maxClientCnxns=0", "tickTime=500", "maxSessionTimeout=40000")
@@ -32,7 +32,7 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 	defer cancel()
 	observer := dial(t, optionsOf(s.Addr))
 	counts := slices.Repeat([]int{each}, sessions) // number of ephemerals per session
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		counts = append(counts, 1_000_000)
 	}
 	for i := range counts {
@@ -121,7 +121,7 @@ func (k *workClock) now() time.Duration { return time.Duration(k.passed.Load()) 
 func (k *workClock) run(ctx context.Context, pid int) error {
 	const step, tick = 20 * time.Millisecond, 10 * time.Millisecond // the kernel counts in ticks
 	var used time.Duration
-	for last := time.Now(); servers.Pause(ctx, step) == nil; {
+	for last := time.Now(); servers.Sleep(ctx, step) == nil; {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ func TestSharedFlags_EveryCommandThatConnectsHasAll(t *testing.T) {
 	visit = func(cmd *cobra.Command) {
 		has := func(name string) bool { return cmd.Flag(name) != nil }
 		if !cmd.Hidden && slices.ContainsFunc([]string{"server", "connect", "admin", "tls-ca"}, has) {
-			for _, name := range append([]string{"tls"}, remote.WithValue...) {
+			for _, name := range append([]string{"tls"}, remote.FlagsWithValue...) {
 				if !has(name) {
 					t.Errorf("%s connects to a server, but has no flag --%s", cmd.CommandPath(), name)
 				}
@@ -38,7 +38,7 @@ func TestSharedFlags_EveryCommandThatConnectsHasAll(t *testing.T) {
 func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
 	t.Parallel()
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
-	certtest.Write(t, dir, map[string][]byte{"server.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
+	certtest.Write(t, dir, map[string][]byte{"server.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	ports, err := servers.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ import (
 // writeLarge writes a snapshot with so many megabytes of data.
 func writeLarge(w io.Writer, megabytes int) error {
 	data, open := make([]byte, 1<<20), wire.OpenACL
-	return zookeeper.WriteSnapshot(w, &zookeeper.Content{Zxid: 1, Nodes: func(yield func(string, *schema.Znode) bool) {
+	return zookeeper.WriteSnapshot(w, &zookeeper.SnapshotContent{Zxid: 1, Nodes: func(yield func(string, *schema.Znode) bool) {
 		if !yield("/", &schema.Znode{ACL: &open}) {
 			return
 		}
@@ -39,7 +39,7 @@ func writeLarge(w io.Writer, megabytes int) error {
 func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 	const limit, data = "GOMEMLIMIT=100MiB", 150 // megabytes
 	port := adminPort(t)
-	s := startServer(t, servers.Spec{Binary: binary(t), Config: []string{"admin.serverAddress=127.0.0.1", port}, Env: []string{limit}})
+	s := startServer(t, servers.ServerSpec{Binary: binary(t), Config: []string{"admin.serverAddress=127.0.0.1", port}, Env: []string{limit}})
 	create(t, dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	r, w := io.Pipe()
 	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server ends the request before that

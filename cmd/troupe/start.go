@@ -88,13 +88,13 @@ func (b *startOptions) log(cfg *config.Config) string {
 }
 
 // launch starts a background server, and waits up to --wait for it to serve clients.
-func (b *startOptions) launch(cfg *config.Config) (daemon.Started, error) {
+func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 	if err := datadir.Create(cfg); err != nil {
-		return daemon.Started{}, err
+		return daemon.LaunchResult{}, err
 	}
 	args, err := b.arguments()
 	if err != nil {
-		return daemon.Started{}, err
+		return daemon.LaunchResult{}, err
 	}
 	if b.level != "" {
 		args = append(args, "--log-level", b.level)
@@ -106,7 +106,7 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.Started, error) {
 func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	logPath := b.log(cfg)
 	fmt.Fprint(out, "Starting troupe ... ")
-	noted := takeover.HasReadme(cfg)
+	noted := takeover.HasStaleFilesNotice(cfg)
 	s, err := b.launch(cfg)
 	if err == nil && !s.Ready && b.wait > 0 {
 		err = fmt.Errorf("the server does not serve clients yet; process %d is still starting, see %s", s.Pid, logPath)
@@ -129,7 +129,7 @@ func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	}
 	fmt.Fprintf(out, "STARTED\nProcess %d %s, its log is %s\n", s.Pid, does, logPath)
 	s.Warn(errs)
-	if !noted && takeover.HasReadme(cfg) {
+	if !noted && takeover.HasStaleFilesNotice(cfg) {
 		fmt.Fprintf(out, "Imported the data of Apache ZooKeeper: %s.\n", takeover.StaleFilesWarning)
 	}
 	return nil

@@ -85,7 +85,7 @@ func status(ctx context.Context, cfg *config.Config, out io.Writer) error {
 
 // read determines the status and prints it as text. It returns an error unless the server serves clients.
 func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writer) error {
-	pid, running, err := daemon.LiveHolder(cfg.DataDir)
+	pid, running, err := daemon.LiveLockHolder(cfg.DataDir)
 	if s.Running, s.Warnings = running, []string{}; running {
 		s.PID = pid
 	}
@@ -95,7 +95,7 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 		what = fmt.Sprintf("a server may run on %s, but", cfg.DataDir)
 	case err != nil:
 		return err
-	case !running && daemon.Crashed(daemon.LogFilePath(cfg.DataDir)):
+	case !running && daemon.HasCrashOutput(daemon.LogFilePath(cfg.DataDir)):
 		return remote.Errorf(remote.NotRunning, "no server runs on %s: the last one crashed, and %s says why", cfg.DataDir, daemon.OutFilePath(daemon.LogFilePath(cfg.DataDir)))
 	case !running:
 		if why := daemon.ExitReason(cfg.DataDir); why != "" {

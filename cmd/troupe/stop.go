@@ -61,7 +61,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	if err != nil {
 		return err
 	}
-	if _, running, err := daemon.LiveHolder(cfg.DataDir); err != nil || !running || !cfg.Ensemble() && !g.refuse {
+	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); err != nil || !running || !cfg.Ensemble() && !g.refuse {
 		return nil // stop reports the error
 	}
 	ctx := cmd.Context()
@@ -74,7 +74,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 	switch r := t.awaitHealth(ctx, "self", 0); {
 	case r.OK:
 	case g.refuse:
-		return remote.Errorf(remote.Refused, "the server is not stopped (--keep-quorum): %w", r.err)
+		return remote.Errorf(remote.PreconditionFailed, "the server is not stopped (--keep-quorum): %w", r.err)
 	case r.Status != health.Unavailable:
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: stopping this server makes the ensemble unavailable: %v\n", r.err)
 	}

@@ -54,7 +54,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 	var o client.Options
 	var auth []string
 	if f.server != "" {
-		o, auth = f.id.Client()
+		o, auth = f.id.ClientOptions()
 		if o.Servers, o.Chroot, err = client.ParseServers(f.server); err != nil {
 			return nil, &usageError{err}
 		}
@@ -67,7 +67,7 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 		return nil, fmt.Errorf("%w; authenticate with --auth sasl:USER or --auth-file", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", err, cli.WhyClosed(err, o))
+		return nil, fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o))
 	}
 	return conn, nil
 }
@@ -100,9 +100,9 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 		return o, nil, &usageError{errors.New("TLS was requested, but the zoo.cfg has no secureClientPort; give the TLS port with --server")}
 	}
 	f.id.TLS = settings // so that Client knows whether a password is sent in clear text
-	o, auth = f.id.Client()
+	o, auth = f.id.ClientOptions()
 	f.id.TLS = given
-	for _, member := range backup.Members(cfg) {
+	for _, member := range backup.MemberConfigs(cfg) {
 		host, port := daemon.Address(member)
 		if address := net.JoinHostPort(host, strconv.Itoa(port)); port != 0 && !slices.Contains(o.Servers, address) {
 			o.Servers = append(o.Servers, address)
@@ -122,7 +122,7 @@ func znodeFlag(name, value string) (string, error) {
 	switch {
 	case !wire.ValidKeeperPath(value):
 		return "", &usageError{fmt.Errorf("--%s is %q; want the path of a znode, as in /app", name, value)}
-	case subtree.Reserved(value):
+	case subtree.IsReserved(value):
 		return "", &usageError{fmt.Errorf("--%s: %s is reserved for the server", name, subtree.Printable(value))}
 	}
 	return value, nil

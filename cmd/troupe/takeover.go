@@ -91,7 +91,7 @@ func newTakeover() *cobra.Command {
 			case cut != 0:
 				return fmt.Errorf("the old ensemble has handed over already, after zxid %v: 'troupe takeover --result' shows the next step", cut)
 			case o.result:
-				last, err := apache.Result(cfg.DataDir)
+				last, err := apache.TakeoverResult(cfg.DataDir)
 				return reportOutcome(cmd.Context(), cfg, last, err, cmd.OutOrStdout())
 			}
 			last, err := takeOver(cmd.Context(), cfg, o, cmd.OutOrStdout())
@@ -123,7 +123,7 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
-	if _, running, err := daemon.LiveHolder(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
+	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); running && err == nil && !awaitLeader(ctx, cfg) {
 		return fmt.Errorf("%w: the old ensemble has handed over, and the new one has no leader yet; 'troupe status' says why. "+
 			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrInProgress)
 	}
@@ -163,7 +163,7 @@ func awaitLeader(ctx context.Context, cfg *config.Config) bool {
 func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io.Writer) (wire.Zxid, error) {
 	interrupted, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if _, running, err := daemon.LiveHolder(cfg.DataDir); err != nil {
+	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); err != nil {
 		return 0, err
 	} else if !running {
 		return 0, fmt.Errorf("no server runs on %s", cfg.DataDir)
@@ -182,7 +182,7 @@ func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io
 	}
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout+time.Second)
 	defer cancel()
-	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, apache.Request{Reconfigure: o.reconfigure, Closed: o.closed, Until: time.Now().Add(handoverTimeout)})
+	return apache.RequestTakeover(ctx, interrupted.Done(), cfg.DataDir, apache.TakeoverRequest{Reconfigure: o.reconfigure, ClosedClientAddrs: o.closed, Deadline: time.Now().Add(handoverTimeout)})
 }
 
 // verifyPortClosed returns an error if an old server's client port still accepts connections.
@@ -201,7 +201,7 @@ func verifyPortClosed(ctx context.Context, address string) error {
 // verifyAllFollowing returns an error if another new server does not follow the old ensemble, because it would miss the
 // last transactions. The local server checks itself.
 func verifyAllFollowing(ctx context.Context, cfg *config.Config, out io.Writer) error {
-	for _, s := range cfg.Others() {
+	for _, s := range cfg.OtherServers() {
 		port := cfg.ClientPortOf(s)
 		if port == 0 {
 			return fmt.Errorf("cannot check whether server.%d follows the old ensemble: "+

@@ -47,7 +47,7 @@ var topKeys = map[string]struct {
 	"cost":     {func(u admission.ClientUsage) float64 { return u.Cost }, admission.PathUsage.Cost},
 	"requests": {func(u admission.ClientUsage) float64 { return u.Requests }, func(u admission.PathUsage) float64 { return u.Requests }},
 	"bytes":    {func(u admission.ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u admission.PathUsage) float64 { return u.Bytes }},
-	"wait":     {func(u admission.ClientUsage) float64 { return u.Wait }, func(u admission.PathUsage) float64 { return u.Wait }},
+	"wait":     {func(u admission.ClientUsage) float64 { return u.MeanWaiting }, func(u admission.PathUsage) float64 { return u.MeanWaiting }},
 	"watches":  {func(u admission.ClientUsage) float64 { return float64(u.Watches) }, func(u admission.PathUsage) float64 { return u.Watches }},
 	"memory":   {func(u admission.ClientUsage) float64 { return float64(u.Memory) }, func(u admission.PathUsage) float64 { return u.Watches }},
 }
@@ -217,14 +217,14 @@ func (t *topCommand) render(r topResult) []byte {
 	fmt.Fprintln(w, "CLIENT\tCOST/S\tREQ/S\tWRITES/S\tIN/S\tOUT/S\tWAITING\tCONNS\tWATCHES\tEPHEMERALS\tMEMORY\tNOTES")
 	for _, u := range r.Clients {
 		fmt.Fprintf(w, "%s\t%.0f\t%.0f\t%.0f\t%s\t%s\t%.1f\t%d\t%d\t%d\t%s\t%s\n", printable(u.Client), u.Cost, u.Requests, u.Writes, binarySize(u.BytesIn),
-			binarySize(u.BytesOut), u.Wait, u.Connections, u.Watches, u.Ephemerals, binarySize(float64(u.Memory)), clientNotes(u))
+			binarySize(u.BytesOut), u.MeanWaiting, u.Connections, u.Watches, u.Ephemerals, binarySize(float64(u.Memory)), clientNotes(u))
 	}
 	fmt.Fprintln(w, "\nPATH\tREQ/S\tBYTES/S\tWAITING\tWATCHES")
 	for _, u := range r.Paths {
 		if u.Subtree {
 			u.Path = strings.TrimSuffix(u.Path, "/") + "/*"
 		}
-		fmt.Fprintf(w, "%s\t%.0f\t%s\t%.1f\t%.0f\n", printable(u.Path), u.Requests, binarySize(u.Bytes), u.Wait, u.Watches)
+		fmt.Fprintf(w, "%s\t%.0f\t%s\t%.1f\t%.0f\n", printable(u.Path), u.Requests, binarySize(u.Bytes), u.MeanWaiting, u.Watches)
 	}
 	_ = w.Flush() // a bytes.Buffer does not fail
 	return b.Bytes()

@@ -40,7 +40,7 @@ func startReleased(t *testing.T, voters, observers int) *upgrade {
 func (u *upgrade) awaitProgress() {
 	u.Helper()
 	settled(u.T, u.Ensemble)
-	if err := u.load.AwaitWritesEach(wait.WithTimeout(u.T, testTimeout), 30); err != nil {
+	if err := u.load.AwaitWritesPerWriter(wait.WithTimeout(u.T, testTimeout), 30); err != nil {
 		u.Fatal(err)
 	}
 }
@@ -68,7 +68,7 @@ func (u *upgrade) run(server int, program string, how stopMode) {
 	if how == emptied {
 		u.empty(server)
 	}
-	s.Install(program)
+	s.SetBinary(program)
 	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatalf("server.%d: %v", server+1, err)
 	}
@@ -133,7 +133,7 @@ func (u *upgrade) equal() {
 		if same {
 			return
 		}
-		if err := servers.Pause(ctx, 10*time.Millisecond); err != nil {
+		if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
 			u.Fatal("the trees do not become the same")
 		}
 	}
@@ -177,7 +177,7 @@ func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 	t.Parallel()
 	for _, observers := range []int{0, 1} {
-		if observers > 0 && !servertest.AllReleases() {
+		if observers > 0 && !servertest.TestsAllReleases() {
 			break
 		}
 		t.Run(fmt.Sprintf("%d observers", observers), func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			n := 3 + observers
 			u.run(first, u.new, killed) // so that a server with the released binary leads
 			u.run((first+1)%n, u.new, stopped)
-			if servertest.AllReleases() {
+			if servertest.TestsAllReleases() {
 				u.run(first, u.old, emptied) // roll back and forward; each time it gets a snapshot from a server of the other release
 				u.run(first, u.new, emptied)
 			}
@@ -212,7 +212,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			u.run(last, u.new, killed)
 			for i := range u.Servers {
 				for ctx := wait.WithTimeout(t, testTimeout); !u.has(i, finalizedLog) || !strings.Contains(u.monitor(i), fmt.Sprintf("zk_evaluation_version\t%d\n", schema.MaxClusterVersion)); {
-					if err := servers.Pause(ctx, 10*time.Millisecond); err != nil {
+					if err := servers.Sleep(ctx, 10*time.Millisecond); err != nil {
 						t.Fatalf("server.%d does not use the later version", i+1)
 					}
 				}
@@ -251,7 +251,7 @@ func (u *upgrade) refusesReleased(server int) {
 	if err := s.Stop(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatal(err)
 	}
-	s.Install(u.old)
+	s.SetBinary(u.old)
 	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		u.Fatalf("the released program starts with later data: %v", err)
 	}
@@ -261,13 +261,13 @@ func (u *upgrade) refusesReleased(server int) {
 	go func() { ended <- s.Restart(ctx) }()
 	why := fmt.Sprintf("server %d runs an earlier version of Troupe", server+1)
 	for !u.has(server, why) && ctx.Err() == nil {
-		_ = servers.Pause(ctx, 10*time.Millisecond) // the loop sees the context's end
+		_ = servers.Sleep(ctx, 10*time.Millisecond) // the loop sees the context's end
 	}
 	cancel()
 	if err := <-ended; err == nil || !u.has(server, why) {
 		u.Errorf("the other servers accept the released program: %v", err)
 	}
-	s.Install(u.new)
+	s.SetBinary(u.new)
 	if err := s.Restart(wait.WithTimeout(u.T, testTimeout)); err != nil {
 		u.Fatal(err)
 	}
@@ -278,17 +278,17 @@ func (u *upgrade) refusesReleased(server int) {
 func TestUpgrade_StandaloneFinalizesAtFirstWrite(t *testing.T) {
 	t.Parallel()
 	old := releasedBinary(t)
-	s := startServer(t, servers.Spec{Binary: old})
+	s := startServer(t, servers.ServerSpec{Binary: old})
 	l := startLoad(t, clients.Options{Servers: []string{s.Addr}, Writers: 1})
 	stopLoad(t, l)
 	for _, program := range []string{binary(t), old, binary(t)} {
-		s.Install(program)
+		s.SetBinary(program)
 		if err := s.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	hasWrites(t, s.Addr, l.RequestLogs()) // begins a session, which is a write
-	s.Install(old)
+	s.SetBinary(old)
 	if err := s.Restart(wait.WithTimeout(t, testTimeout)); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("the released program starts with later data: %v", err)
 	}

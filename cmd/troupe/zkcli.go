@@ -34,7 +34,7 @@ func (s *script) cli(args []string) int {
 func zkCliServer(args []string) (server string, command bool) {
 	server = "localhost:2181"
 	valued := []string{"-server", "-timeout", "-client-configuration"}
-	for _, name := range remote.WithValue {
+	for _, name := range remote.FlagsWithValue {
 		valued = append(valued, "-"+name)
 	}
 	for i := 0; i < len(args); i++ {

@@ -53,7 +53,7 @@ func (s *script) initialize(args []string) int {
 		complain(s.errs, err)
 		return 1
 	}
-	if _, running, err := daemon.LiveHolder(cfg.DataDir); running || err != nil {
+	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); running || err != nil {
 		complain(s.errs, errors.Join(err, fmt.Errorf("a server may be running on %s: stop it first", cfg.DataDir)))
 		return 1
 	}

@@ -36,7 +36,7 @@ func (s *script) server(args []string) int {
 	args = append(args, "", "") // pad to at least two arguments
 	action, path := args[0], zooCfg(dir, args[1])
 	fmt.Fprintln(s.errs, "Using config:", path)
-	s.variable = config.Environment(filepath.Dir(path))
+	s.variable = config.ScriptEnvironment(filepath.Dir(path))
 	b := &startOptions{configFlag: configFlag{path: path}, wait: zkServerWait, logPath: s.serverLog()}
 	switch action {
 	case "start":
@@ -54,7 +54,7 @@ func (s *script) server(args []string) int {
 	case "start-foreground":
 		return s.foreground(path)
 	case "version":
-		fmt.Fprintln(s.out, "Troupe, in place of Apache ZooKeeper, version", version.ReadBuild().Shown())
+		fmt.Fprintln(s.out, "Troupe, in place of Apache ZooKeeper, version", version.ReadBuild().ZooKeeperFormat())
 	case "print-cmd":
 		program, err := os.Executable()
 		if err != nil {
@@ -98,8 +98,8 @@ func (s *script) start(b *startOptions) int {
 	if err == nil && b.logPath != "" {
 		err = os.MkdirAll(filepath.Dir(b.logPath), 0o755)
 	}
-	noted := err == nil && takeover.HasReadme(cfg)
-	var started daemon.Started
+	noted := err == nil && takeover.HasStaleFilesNotice(cfg)
+	var started daemon.LaunchResult
 	if err == nil {
 		started, err = b.launch(cfg)
 	}
@@ -121,7 +121,7 @@ func (s *script) start(b *startOptions) int {
 	}
 	fmt.Fprintln(s.out, "STARTED")
 	started.Warn(s.errs)
-	if !noted && takeover.HasReadme(cfg) {
+	if !noted && takeover.HasStaleFilesNotice(cfg) {
 		fmt.Fprintln(s.errs, "Imported the data of Apache ZooKeeper:", takeover.StaleFilesWarning)
 	}
 	return 0

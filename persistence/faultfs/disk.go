@@ -98,22 +98,22 @@ func (d *Disk) Open(dir string) (storage.Storage, error) {
 	return &handle{dir: at}, nil
 }
 
-// Fail makes the nth operation of a kind from now (1: the next) return err.
-func (d *Disk) Fail(op Op, n int, err error) {
+// FailNth makes the nth operation of a kind from now (1: the next) return err.
+func (d *Disk) FailNth(op Op, n int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.faults = append(d.faults, fault{op, n, err})
 }
 
-// ClearFaults cancels the failures that Fail has scheduled and that have not happened yet.
+// ClearFaults cancels the failures that FailNth has scheduled and that have not happened yet.
 func (d *Disk) ClearFaults() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.faults = nil
 }
 
-// Break makes all operations of a kind return err from now on. A nil err ends that.
-func (d *Disk) Break(op Op, err error) {
+// FailAlways makes all operations of a kind return err from now on. A nil err ends that.
+func (d *Disk) FailAlways(op Op, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.broken[op] = err
@@ -128,9 +128,9 @@ func (d *Disk) CrashAt(n int) {
 	d.crashAt = d.ops + n
 }
 
-// Quota sets how many bytes fit on the disk, in all; < 0 is no limit. A write
+// SetQuota sets how many bytes fit on the disk, in all; < 0 is no limit. A write
 // beyond it is cut short with ENOSPC.
-func (d *Disk) Quota(bytes int64) {
+func (d *Disk) SetQuota(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quota = bytes
@@ -166,15 +166,15 @@ func (d *Disk) IgnoreRewrites() {
 	d.ignoreRewrites = true
 }
 
-// Ops counts the operations so far.
-func (d *Disk) Ops() int {
+// OpCount counts the operations so far.
+func (d *Disk) OpCount() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.ops
 }
 
-// Used is the number of bytes in all files.
-func (d *Disk) Used() int64 {
+// UsedBytes is the number of bytes in all files.
+func (d *Disk) UsedBytes() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.used

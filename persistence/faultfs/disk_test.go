@@ -140,7 +140,7 @@ func TestSync_FailureLosesDataPermanently(t *testing.T) {
 		require.NoError(t, w.Sync())
 		_, err := w.Write([]byte("b"))
 		require.NoError(t, err)
-		d.Fail(faultfs.Sync, 1, syscall.EIO)
+		d.FailNth(faultfs.Sync, 1, syscall.EIO)
 		if err := w.Sync(); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("sync: %v; want syscall.EIO", err)
 		}
@@ -187,29 +187,29 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 func TestQuota_FailsWritesBeyondLimit(t *testing.T) {
 	d := faultfs.New(1, nil)
 	s := open(t, d)
-	d.Quota(5)
+	d.SetQuota(5)
 	w := create(t, s, journal, "abc")
-	if n, err := w.Write([]byte("def")); n != 2 || !errors.Is(err, syscall.ENOSPC) || d.Used() != 5 {
-		t.Errorf("Write = %d, %v with %d bytes used; want 2, ENOSPC with 5 used", n, err, d.Used())
+	if n, err := w.Write([]byte("def")); n != 2 || !errors.Is(err, syscall.ENOSPC) || d.UsedBytes() != 5 {
+		t.Errorf("Write = %d, %v with %d bytes used; want 2, ENOSPC with 5 used", n, err, d.UsedBytes())
 	}
 	require.NoError(t, s.Remove(journal))
 	create(t, s, table, "abcde")
-	if d.Used() != 5 {
-		t.Errorf("used bytes = %d, want 5", d.Used())
+	if d.UsedBytes() != 5 {
+		t.Errorf("used bytes = %d, want 5", d.UsedBytes())
 	}
 }
 
 func TestFail_HitsTheChosenOperation(t *testing.T) {
 	d := faultfs.New(1, nil)
 	s := open(t, d)
-	d.Fail(faultfs.Create, 2, syscall.EIO)
+	d.FailNth(faultfs.Create, 2, syscall.EIO)
 	create(t, s, journal, "a")
 	if _, err := s.Create(table); !errors.Is(err, syscall.EIO) {
 		t.Errorf("second create: %v; want syscall.EIO", err)
 	}
 	w := create(t, s, table, "a")
-	if d.Ops() != 5 {
-		t.Errorf("operations = %d, want 5", d.Ops())
+	if d.OpCount() != 5 {
+		t.Errorf("operations = %d, want 5", d.OpCount())
 	}
 	d.CrashAt(2)
 	require.NoError(t, w.Sync())

@@ -65,7 +65,7 @@ func TestPlainFiles_SurvivePowerLossOnlyOnceSynced(t *testing.T) {
 			only(t, leaves(t, func(d *faultfs.Disk) {
 				require.NoError(t, d.WriteFile("dir/a", nil))
 				require.NoError(t, d.SyncDir("dir"))
-				d.Fail(faultfs.Sync, 1, syscall.EIO)
+				d.FailNth(faultfs.Sync, 1, syscall.EIO)
 				if err := d.WriteFile("dir/a", []byte("12")); !errors.Is(err, syscall.EIO) {
 					t.Fatal(err)
 				}
@@ -99,8 +99,8 @@ func TestPlainFiles_UnsyncedRemovalMayBeUndone(t *testing.T) {
 		t.Errorf("removed a directory that is open: %v", err)
 	}
 	require.NoError(t, errors.Join(s.Close(), d.RemoveAll("dir/sub")))
-	if names, err := d.ReadDir("dir"); err != nil || len(names) != 0 || d.Used() != 0 {
-		t.Errorf("remaining files = %v with %d bytes, %v; want none", names, d.Used(), err)
+	if names, err := d.ReadDir("dir"); err != nil || len(names) != 0 || d.UsedBytes() != 0 {
+		t.Errorf("remaining files = %v with %d bytes, %v; want none", names, d.UsedBytes(), err)
 	}
 	require.NoError(t, d.WriteFile("dir/b", nil))
 	require.NoError(t, d.WriteFile("dir/a", nil))

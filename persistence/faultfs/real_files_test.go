@@ -14,8 +14,8 @@ import (
 	"troupe/persistence/faultfs"
 )
 
-// TestLosePower_OnRealFiles checks that synced data are left, and that others may be lost.
-func TestLosePower_OnRealFiles(t *testing.T) {
+// TestLosePower_DropsUnsyncedDataOfRealFiles checks that synced data are left, and that others may be lost.
+func TestLosePower_DropsUnsyncedDataOfRealFiles(t *testing.T) {
 	found := map[string]int{}
 	for seed := range int64(60) {
 		dir := t.TempDir()
@@ -49,8 +49,8 @@ func TestLosePower_OnRealFiles(t *testing.T) {
 	}
 }
 
-// TestLosePower_OfAClosedDirectory checks that a power loss does not change the files of a closed directory.
-func TestLosePower_OfAClosedDirectory(t *testing.T) {
+// TestLosePower_AffectsClosedDirectories checks that a power loss does not change the files of a closed directory.
+func TestLosePower_AffectsClosedDirectories(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, persistence.OpenFiles)
 	s, err := d.Open(dir)
@@ -65,12 +65,12 @@ func TestLosePower_OfAClosedDirectory(t *testing.T) {
 func TestBreak_FailsEveryOperationOfAKind(t *testing.T) {
 	d := faultfs.New(1, nil)
 	w := create(t, open(t, d), journal, "a")
-	d.Break(faultfs.Sync, syscall.EIO)
+	d.FailAlways(faultfs.Sync, syscall.EIO)
 	for range 2 {
 		if err := w.Sync(); !errors.Is(err, syscall.EIO) {
 			t.Errorf("sync: %v; want syscall.EIO", err)
 		}
 	}
-	d.Break(faultfs.Sync, nil)
+	d.FailAlways(faultfs.Sync, nil)
 	require.NoError(t, w.Sync())
 }

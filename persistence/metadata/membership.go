@@ -11,12 +11,12 @@ import (
 
 // Membership is the identity of a self-managed server (ensemble.servers), and its last known configuration.
 type Membership struct {
-	Disk    string        `json:"Disk"`              // random disk id, generated when the file is first written
-	Number  wire.ServerID `json:"Number"`            // server id; 0 while the server is no member
-	Servers string        `json:"Servers,omitempty"` // the last known configuration, in the format of /zookeeper/config
+	DiskID   string        `json:"Disk"`              // random disk id, generated when the file is first written
+	ServerID wire.ServerID `json:"Number"`            // server id; 0 while the server is no member
+	Config   string        `json:"Servers,omitempty"` // the last known configuration, in the format of /zookeeper/config
 	// InitialCluster is the ensemble that this server has promised to begin, or has begun.
 	InitialCluster string `json:"Founding,omitempty"`
-	Met            bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
+	SeenEnsemble   bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
 	Leaving        bool   `json:"Leaving,omitempty"` // the server has asked to leave the ensemble
 	HasLeft        bool   `json:"Left,omitempty"`    // the server has left, and rejoins only after a restart
 }
@@ -32,7 +32,7 @@ func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err e
 		return m, err
 	}
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
-		return m, diskerr.Damaged(h.data, diskerr.BadBytes("file %s: %v", MembershipFile.Name, err))
+		return m, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s: %v", MembershipFile.Name, err))
 	}
 	return m, nil
 }

@@ -34,7 +34,7 @@ func LoadMigrationState(dataDir string, files durable.FileSystem) (f MigrationSt
 			f.ElectionAddresses = append(f.ElectionAddresses, value)
 		case "cut":
 			if _, err := fmt.Sscanf(value, "0x%x", (*uint64)(&f.CutoverZxid)); err != nil {
-				return f, diskerr.Damaged(h.data, diskerr.BadBytes("file %s has %q instead of a zxid", migrationFile.Name, value))
+				return f, diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s has %q instead of a zxid", migrationFile.Name, value))
 			}
 		case "divided":
 			f.SplitBrain = value

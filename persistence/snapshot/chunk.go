@@ -27,15 +27,15 @@ const (
 
 // decodedChunk is a snapshot chunk whose checksum and entries were verified.
 type decodedChunk struct {
-	eval    uint8
-	number  uint32
-	last    bool
-	entries []byte
+	clusterVersion uint8
+	number         uint32
+	last           bool
+	entries        []byte
 }
 
 // appendChunkHead begins a chunk in b, which is empty; sealChunk ends it.
-func appendChunkHead(b []byte, eval uint8, number uint32) []byte {
-	return binary.BigEndian.AppendUint32(append(b, 0, 0, 0, 0, eval, 0), number)
+func appendChunkHead(b []byte, clusterVersion uint8, number uint32) []byte {
+	return binary.BigEndian.AppendUint32(append(b, 0, 0, 0, 0, clusterVersion, 0), number)
 }
 
 func appendChunkEntry(b, key, value []byte) []byte {

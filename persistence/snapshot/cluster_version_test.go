@@ -15,10 +15,10 @@ import (
 func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpenState(t, dir, ldb.Options{})
-	check := func(s *Snapshot, eval uint8, format byte) {
+	check := func(s *Snapshot, clusterVersion uint8, format byte) {
 		t.Helper()
-		if v, err := s.db.Get(ldb.KeyFormat); err != nil || s.ClusterVersion() != eval || v[4] != format {
-			t.Errorf("cluster version %d, format %v, %v: want %d and %d", s.ClusterVersion(), v, err, eval, format)
+		if v, err := s.db.Get(ldb.KeyFormat); err != nil || s.ClusterVersion() != clusterVersion || v[4] != format {
+			t.Errorf("cluster version %d, format %v, %v: want %d and %d", s.ClusterVersion(), v, err, clusterVersion, format)
 		}
 	}
 	if _, err := decodeChunk(exportAll(t, s, 0)[0]); err != nil {
@@ -30,13 +30,13 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 		t.Errorf("a chunk of version %d, which commit 838eb4d does not read", chunks[0][4])
 	}
 	mustCommit(t, s, &Checkpoint{Zxid: 2, ClusterVersion: 2})
-	check(s, 2, evalFormat)
+	check(s, 2, clusterVersionFormat)
 	mustCommit(t, s, &Checkpoint{Zxid: received, Digest: 77, ClusterVersion: 2})
 	chunks := exportAll(t, s, 0)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	check(mustOpenState(t, dir, ldb.Options{}), 2, evalFormat)
+	check(mustOpenState(t, dir, ldb.Options{}), 2, clusterVersionFormat)
 
 	dir = t.TempDir()
 	s = mustOpenState(t, dir, ldb.Options{})
@@ -49,13 +49,13 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	check(mustOpenState(t, dir, ldb.Options{}), 2, evalFormat)
+	check(mustOpenState(t, dir, ldb.Options{}), 2, clusterVersionFormat)
 }
 
 func TestSnapshot_LaterClusterVersionsAreRefusedByEarlierReleases(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpenState(t, dir, ldb.Options{})
-	for _, c := range [][2]uint8{{lastUnboundEval, evalFormat}, {lastUnboundEval + 1, boundFormat}, {schema.MaxClusterVersion + 1, boundFormat}} {
+	for _, c := range [][2]uint8{{lastUncheckedVersion, clusterVersionFormat}, {lastUncheckedVersion + 1, checkedVersionFormat}, {schema.MaxClusterVersion + 1, checkedVersionFormat}} {
 		mustCommit(t, s, &Checkpoint{Zxid: wire.Zxid(c[0]), ClusterVersion: c[0]})
 		if v, err := s.db.Get(ldb.KeyFormat); err != nil || v[4] != c[1] {
 			t.Errorf("version %d: format = %v, %v; want %d", c[0], v, err, c[1])

@@ -14,24 +14,24 @@ import (
 // latest when the snapshot is loaded.
 func TestDamage_CorruptSnapshotTableIsDetected(t *testing.T) {
 	for name, change := range map[string]func([]byte) []byte{
-		"torn":    disktest.Cut(100),
-		"flip":    disktest.Flip(func(n int) int { return n / 2 }),
+		"torn":    disktest.TruncateBy(100),
+		"flip":    disktest.FlipBit(func(n int) int { return n / 2 }),
 		"missing": nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			s := mustOpenState(t, dir, disktest.Unsynced())
+			s := mustOpenState(t, dir, disktest.NoSyncOptions())
 			for i := range 20 {
 				overwrite(t, s, rand.New(rand.NewSource(int64(i))), 10, 10)
 			}
 			compacted(s)
 			s.Close()
 			if table := disktest.LastFile(t, dir, "*.ldb"); change != nil {
-				disktest.Edit(t, table, change)
+				disktest.EditFile(t, table, change)
 			} else if err := os.Remove(table); err != nil {
 				t.Fatal(err)
 			}
-			s, err := Open(dir, disktest.Unsynced())
+			s, err := Open(dir, disktest.NoSyncOptions())
 			if err == nil {
 				defer s.Close()
 				err = s.Load(func(string, []byte) error { return nil }, func(int64, []byte) error { return nil })

@@ -17,30 +17,30 @@ import (
 // Export reads a snapshot as of one zxid, while later checkpoints are written. Its chunks are for another member's
 // Incoming. It is not safe for concurrent use. Until it is closed, overwritten values keep their disk space.
 type Export struct {
-	db      *ldb.DB
-	snap    *leveldb.Snapshot
-	release func() // releases snap
-	parked  *parkedIterators
-	zxid    wire.Zxid
-	digest  uint64
-	eval    uint8
-	bytes   int64
-	next    []byte // key of the next entry
-	number  uint32 // sequence number of the next chunk
-	done    bool
+	db             *ldb.DB
+	snap           *leveldb.Snapshot
+	release        func() // releases snap
+	parked         *parkedIterators
+	zxid           wire.Zxid
+	digest         uint64
+	clusterVersion uint8
+	bytes          int64
+	next           []byte // key of the next entry
+	number         uint32 // sequence number of the next chunk
+	done           bool
 }
 
 // Export returns an Export of the snapshot as it is now. It may be called during a Commit.
 func (s *Snapshot) Export() (*Export, error) {
-	if err := s.db.Enter(); err != nil {
+	if err := s.db.BeginOp(); err != nil {
 		return nil, err
 	}
-	defer s.db.Leave()
+	defer s.db.EndOp()
 	snap, release, err := s.db.Snapshot()
 	if err != nil {
 		return nil, diskerr.WrapRead(s.db.Dir, err)
 	}
-	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode}, eval: schema.ClusterVersionFirst, bytes: s.Size()}
+	e := &Export{db: s.db, snap: snap, release: release, parked: &s.parked, next: []byte{prefixNode}, clusterVersion: schema.ClusterVersionFirst, bytes: s.Size()}
 	if err := e.readApplied(); err != nil {
 		release()
 		return nil, err
@@ -59,14 +59,14 @@ func (e *Export) readApplied() error {
 	}
 	zxid, digest, err := ldb.DecodePair(v)
 	if err != nil {
-		return diskerr.Damaged(e.db.Dir, err)
+		return diskerr.NewDamageError(e.db.Dir, err)
 	}
 	e.zxid, e.digest = wire.Zxid(zxid), digest
-	if v, err = e.snap.Get(keyEval, nil); err != nil && !errors.Is(err, leveldb.ErrNotFound) {
+	if v, err = e.snap.Get(keyClusterVersion, nil); err != nil && !errors.Is(err, leveldb.ErrNotFound) {
 		return diskerr.WrapRead(e.db.Dir, err)
 	}
-	if e.eval, err = decodeEval(v); err != nil {
-		return diskerr.Damaged(e.db.Dir, err)
+	if e.clusterVersion, err = decodeClusterVersion(v); err != nil {
+		return diskerr.NewDamageError(e.db.Dir, err)
 	}
 	return nil
 }
@@ -77,21 +77,21 @@ func (e *Export) Zxid() wire.Zxid { return e.zxid }
 // Digest returns the digest of the tree at Zxid.
 func (e *Export) Digest() uint64 { return e.digest }
 
-// Bytes returns about how many bytes the chunks will have in all, to show progress. It is the
+// EstimatedBytes returns about how many bytes the chunks will have in all, to show progress. It is the
 // snapshot's size on disk, where values are compressed and some are out of date.
-func (e *Export) Bytes() int64 { return e.bytes }
+func (e *Export) EstimatedBytes() int64 { return e.bytes }
 
-// Next returns the next chunk and whether it is the last. A chunk has up to maxBytes bytes, or more
+// NextChunk returns the next chunk and whether it is the last. A chunk has up to maxBytes bytes, or more
 // if a single entry does. The caller may keep it.
-func (e *Export) Next(maxBytes int) (chunk []byte, done bool, err error) {
+func (e *Export) NextChunk(maxBytes int) (chunk []byte, done bool, err error) {
 	if e.done {
 		return nil, true, errors.New("read an exported snapshot after its last chunk")
 	}
-	if err := e.db.Enter(); err != nil {
+	if err := e.db.BeginOp(); err != nil {
 		return nil, false, err
 	}
-	defer e.db.Leave()
-	b, err := e.fill(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.eval, e.number), maxBytes)
+	defer e.db.EndOp()
+	b, err := e.fill(appendChunkHead(make([]byte, 0, min(int64(maxBytes), e.bytes)), e.clusterVersion, e.number), maxBytes)
 	if err != nil {
 		return nil, false, err
 	}
@@ -111,7 +111,7 @@ func (e *Export) fill(b []byte, maxBytes int) ([]byte, error) {
 		key, value := it.Key(), it.Value()
 		if !stateKey(key) {
 			defer it.Release()
-			return nil, diskerr.Damaged(e.db.Dir, diskerr.BadBytes("state key %x", key))
+			return nil, diskerr.NewDamageError(e.db.Dir, diskerr.BadBytes("state key %x", key))
 		}
 		if len(b) > chunkHead && len(b)+chunkEntry+len(key)+len(value) > maxBytes {
 			e.next = append(e.next[:0], key...)
@@ -138,17 +138,17 @@ func (e *Export) Close() {
 const eachBytes = 256 << 10
 
 // Each passes all znodes to node, by path in byte order, and then all sessions to session, as Snapshot.Load does. It
-// may be called again, but not between calls of Next.
+// may be called again, but not between calls of NextChunk.
 func (e *Export) Each(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	e.parked.release(e)
 	for e.next, e.number, e.done = []byte{prefixNode}, 0, false; !e.done; {
-		chunk, _, err := e.Next(eachBytes)
+		chunk, _, err := e.NextChunk(eachBytes)
 		if err != nil {
 			return err
 		}
 		for rest := chunk[chunkHead:]; len(rest) > 0; {
 			var key, value []byte
-			key, value, rest, _ = cutEntry(rest) // Next has just written the chunk
+			key, value, rest, _ = cutEntry(rest) // NextChunk has just written the chunk
 			if key[0] == prefixNode {
 				err = node(string(key[1:]), value)
 			} else {

@@ -58,7 +58,7 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 		got := make(map[string]string)
 		for end := false; !end; {
 			var chunk []byte
-			if chunk, end, err = e.Next(200); err != nil {
+			if chunk, end, err = e.NextChunk(200); err != nil {
 				t.Fatal(err)
 			}
 			p, err := decodeChunk(chunk)
@@ -71,7 +71,7 @@ func TestExport_IsConsistentDuringCheckpoints(t *testing.T) {
 				got[string(key)] = string(value)
 			}
 		}
-		if !maps.Equal(got, want) || e.Digest() != uint64(e.Zxid())*3 || e.Bytes() <= 0 {
+		if !maps.Equal(got, want) || e.Digest() != uint64(e.Zxid())*3 || e.EstimatedBytes() <= 0 {
 			t.Fatalf("export at %s = %v, want %v with a matching digest and size", e.Zxid(), got, want)
 		}
 		e.Close()
@@ -98,7 +98,7 @@ func TestExport_DefersManifestReplacement(t *testing.T) {
 	if s.db.Disk.ManifestSize() < s.maxManifestBytes {
 		t.Fatalf("the manifest has only %d bytes", s.db.Disk.ManifestSize())
 	}
-	if chunk, done, err := e.Next(1000); err != nil || !done || !bytes.Contains(chunk, []byte("value")) {
+	if chunk, done, err := e.NextChunk(1000); err != nil || !done || !bytes.Contains(chunk, []byte("value")) {
 		t.Errorf("Next = %q, %v, %v; want a final chunk with the stored value", chunk, done, err)
 	}
 	e.Close()
@@ -125,7 +125,7 @@ func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Errorf("close beside an export: %v", err)
 	}
-	if _, _, err := e.Next(100); !errors.Is(err, diskerr.ErrClosed) {
+	if _, _, err := e.NextChunk(100); !errors.Is(err, diskerr.ErrClosed) {
 		t.Errorf("export of a closed state: %v", err)
 	}
 	e.Close()

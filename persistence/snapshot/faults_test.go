@@ -23,7 +23,7 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 			disk := faultfs.New(int64(n), nil)
 			o := ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer}
 			s := mustOpenState(t, "state", o)
-			disk.Fail(op, n, syscall.EIO)
+			disk.FailNth(op, n, syscall.EIO)
 			at := wire.Zxid(1)
 			for ; at < 12; at++ {
 				if err := s.Commit(&Checkpoint{Zxid: at, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 5000)})}); err != nil {
@@ -49,12 +49,12 @@ func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
 	mustCommit(t, s, &Checkpoint{Zxid: 5, Digest: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: []byte("old")})})
-	disk.Quota(disk.Used() + 100)
+	disk.SetQuota(disk.UsedBytes() + 100)
 	err := s.Commit(&Checkpoint{Zxid: 6, Digest: 2, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 3*ldb.PreallocateBytes)})})
 	if !errors.Is(err, diskerr.ErrFull) || !errors.Is(s.Err(), diskerr.ErrFull) {
 		t.Fatalf("Commit = %v, then Err = %v; want ErrFull from both", err, s.Err())
 	}
-	disk.Quota(-1)
+	disk.SetQuota(-1)
 	if err := s.Commit(&Checkpoint{Zxid: 7}); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Fatalf("commit after a failed one: %v", err)
 	}

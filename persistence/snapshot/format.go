@@ -7,13 +7,13 @@ import (
 
 // Disk formats of a snapshot, after the first.
 const (
-	evalFormat  = 3 // a snapshot with records of a later cluster version than the first
-	boundFormat = 4 // a snapshot of a cluster version above lastUnboundEval
+	clusterVersionFormat = 3 // a snapshot with records of a later cluster version than the first
+	checkedVersionFormat = 4 // a snapshot of a cluster version above lastUncheckedVersion
 )
 
-// lastUnboundEval is the last cluster version whose releases do not check a snapshot's cluster version. Later releases
+// lastUncheckedVersion is the last cluster version whose releases do not check a snapshot's cluster version. Later releases
 // do, so further versions need no new disk format.
-const lastUnboundEval = 6
+const lastUncheckedVersion = 6
 
 const (
 	// writeBuffer bounds the snapshot's journals. It is small to save memory.
@@ -26,15 +26,15 @@ const (
 // keyApplied has the snapshot's zxid, and the tree's digest there.
 var keyApplied = ldb.MetaKey("applied")
 
-// keyEval has the cluster version of the record at the snapshot's zxid.
-var keyEval = ldb.MetaKey("eval")
+// keyClusterVersion has the cluster version of the record at the snapshot's zxid.
+var keyClusterVersion = ldb.MetaKey("eval")
 
-func decodeEval(v []byte) (uint8, error) {
+func decodeClusterVersion(v []byte) (uint8, error) {
 	if v == nil {
 		return schema.ClusterVersionFirst, nil
 	}
-	eval, err := ldb.DecodeUint(v, 1)
-	return uint8(eval), err
+	clusterVersion, err := ldb.DecodeUint(v, 1)
+	return uint8(clusterVersion), err
 }
 
 // The first byte of a snapshot's keys, other than metadata.

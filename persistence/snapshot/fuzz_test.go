@@ -34,7 +34,7 @@ func FuzzChunk(f *testing.F) {
 			}
 			return
 		}
-		again := appendChunkHead(nil, p.eval, p.number)
+		again := appendChunkHead(nil, p.clusterVersion, p.number)
 		for rest := p.entries; len(rest) > 0; {
 			key, value, behind, ok := cutEntry(rest)
 			if !ok || len(behind) >= len(rest) {

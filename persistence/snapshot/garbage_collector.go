@@ -82,7 +82,7 @@ func (w *garbageCollector) excess() int64 {
 func (w *garbageCollector) compact(done chan struct{}) {
 	defer close(done)
 	for again := true; again; {
-		err := w.db.Reclaim(ldb.AllKeys)
+		err := w.db.CompactRange(ldb.AllKeys)
 		w.mu.Lock()
 		w.last = weight{w.live, w.db.TableBytes()}
 		w.share = min(float64(w.last.tables)/float64(max(w.live, w.slack)), maxShare)

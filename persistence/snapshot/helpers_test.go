@@ -22,7 +22,7 @@ func skipUnderRace(t *testing.T) {
 
 // rounds returns how often a test repeats something: less often in its short form.
 func rounds(short, long int) int {
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		return long
 	}
 	return short
@@ -60,7 +60,7 @@ func exportAll(t testing.TB, s *Snapshot, maxBytes int) (chunks [][]byte) {
 	defer e.Close()
 	for done := false; !done; {
 		var chunk []byte
-		if chunk, done, err = e.Next(maxBytes); err != nil {
+		if chunk, done, err = e.NextChunk(maxBytes); err != nil {
 			t.Fatal(err)
 		}
 		chunks = append(chunks, chunk)

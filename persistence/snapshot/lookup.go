@@ -13,10 +13,10 @@ import (
 
 // Node returns the stored value of one znode, or nil if the snapshot has none.
 func (e *Export) Node(path string) ([]byte, error) {
-	if err := e.db.Enter(); err != nil {
+	if err := e.db.BeginOp(); err != nil {
 		return nil, err
 	}
-	defer e.db.Leave()
+	defer e.db.EndOp()
 	value, err := e.snap.Get(append([]byte{prefixNode}, path...), nil)
 	if err != nil && !errors.Is(err, leveldb.ErrNotFound) {
 		return nil, diskerr.WrapRead(e.db.Dir, err)
@@ -26,15 +26,15 @@ func (e *Export) Node(path string) ([]byte, error) {
 
 // Sessions passes all sessions to visit, without reading any znode.
 func (e *Export) Sessions(visit func(id int64, value []byte) error) error {
-	if err := e.db.Enter(); err != nil {
+	if err := e.db.BeginOp(); err != nil {
 		return err
 	}
-	defer e.db.Leave()
+	defer e.db.EndOp()
 	it := e.snap.NewIterator(util.BytesPrefix([]byte{prefixSession}), &opt.ReadOptions{DontFillCache: true})
 	defer it.Release()
 	for it.Next() {
 		if !stateKey(it.Key()) {
-			return diskerr.Damaged(e.db.Dir, diskerr.BadBytes("state key %x", it.Key()))
+			return diskerr.NewDamageError(e.db.Dir, diskerr.BadBytes("state key %x", it.Key()))
 		}
 		if err := visit(int64(binary.BigEndian.Uint64(it.Key()[1:])), it.Value()); err != nil {
 			return err

@@ -27,7 +27,7 @@ func TestExport_KeepsItsIteratorOnlyWhileItIsRead(t *testing.T) {
 		defer e.Close()
 		next := func(want string) {
 			t.Helper()
-			if chunk, _, err := e.Next(1); err != nil || !bytes.HasSuffix(chunk, []byte(want)) {
+			if chunk, _, err := e.NextChunk(1); err != nil || !bytes.HasSuffix(chunk, []byte(want)) {
 				t.Fatalf("got %q, %v; want %q", chunk, err, want)
 			}
 		}

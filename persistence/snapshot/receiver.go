@@ -18,7 +18,7 @@ type Receiver struct {
 
 // Receive returns a Receiver for the snapshot at zxid. digest is that of its tree; it is stored unchecked.
 func (s *Snapshot) Receive(zxid wire.Zxid, digest uint64) *Receiver {
-	s.db.Disk.Pausing.Store(false) // no throttling: this server does not serve until it has the snapshot
+	s.db.Disk.ThrottleCompactions.Store(false) // no throttling: this server does not serve until it has the snapshot
 	return &Receiver{snapshot: s, zxid: zxid, digest: digest}
 }
 
@@ -41,15 +41,15 @@ func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
 	if !c.last {
 		return false, nil
 	}
-	err = r.snapshot.setApplied(r.zxid, r.digest, c.eval)
+	err = r.snapshot.setApplied(r.zxid, r.digest, c.clusterVersion)
 	return err == nil, err
 }
 
 // setApplied stores the zxid, digest and cluster version of a received snapshot, once all its
 // entries are stored.
-func (s *Snapshot) setApplied(zxid wire.Zxid, digest uint64, eval uint8) error {
+func (s *Snapshot) setApplied(zxid wire.Zxid, digest uint64, clusterVersion uint8) error {
 	s.batch.Reset()
-	for key, value := range s.entries(&Checkpoint{Zxid: zxid, Digest: digest, ClusterVersion: eval}) {
+	for key, value := range s.entries(&Checkpoint{Zxid: zxid, Digest: digest, ClusterVersion: clusterVersion}) {
 		s.batch.Put(key, value)
 	}
 	return s.db.Commit(s.batch)

@@ -33,7 +33,7 @@ type Snapshot struct {
 	maxManifestBytes int64
 	zxid             wire.Zxid
 	digest           uint64
-	eval             uint8
+	clusterVersion   uint8
 }
 
 // Checkpoint is an incremental update of a Snapshot: the changes between its zxid and a later one.
@@ -57,7 +57,7 @@ type SessionValue struct {
 // Open opens the snapshot in dir, or creates an empty one at zxid 0. If the snapshot is damaged,
 // Open returns ErrDamaged and leaves the files as they are.
 func Open(dir string, o ldb.Options) (*Snapshot, error) {
-	lo := o.Common(writeBuffer)
+	lo := o.LevelDBOptions(writeBuffer)
 	lo.Compression = opt.SnappyCompression
 	// Each checkpoint adds level-0 tables. Allowing many more of them than by default, and a larger level below, avoids
 	// most compaction work. Tables are read only at a start, and the garbage collector compacts them when too much in
@@ -68,18 +68,18 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	db.Disk.Pausing.Store(true)
+	db.Disk.ThrottleCompactions.Store(true)
 	s := &Snapshot{db: db, batch: new(leveldb.Batch), maxManifestBytes: cmp.Or(o.ManifestBytes, maxManifestBytes)}
 	v, err := db.Get(keyApplied)
 	if err == nil {
 		var zxid uint64
 		if zxid, s.digest, err = ldb.DecodePair(v); err != nil {
-			err = diskerr.Damaged(dir, err)
+			err = diskerr.NewDamageError(dir, err)
 		}
 		s.zxid = wire.Zxid(zxid)
 	}
 	if err == nil {
-		s.eval, err = s.readEval()
+		s.clusterVersion, err = s.readClusterVersion()
 	}
 	if err != nil {
 		db.Close() // err is the more useful error
@@ -93,21 +93,21 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 func (s *Snapshot) Applied() (zxid wire.Zxid, digest uint64) { return s.zxid, s.digest }
 
 // ClusterVersion returns the cluster version as of the snapshot's zxid.
-func (s *Snapshot) ClusterVersion() uint8 { return s.eval }
+func (s *Snapshot) ClusterVersion() uint8 { return s.clusterVersion }
 
-func (s *Snapshot) readEval() (uint8, error) {
-	v, err := s.db.Get(keyEval)
+func (s *Snapshot) readClusterVersion() (uint8, error) {
+	v, err := s.db.Get(keyClusterVersion)
 	if err != nil {
 		return 0, err
 	}
-	eval, err := decodeEval(v)
+	clusterVersion, err := decodeClusterVersion(v)
 	if err != nil {
-		return 0, diskerr.Damaged(s.db.Dir, err)
+		return 0, diskerr.NewDamageError(s.db.Dir, err)
 	}
-	if eval > schema.MaxClusterVersion {
-		return 0, diskerr.NewerFormat(s.db.Dir, fmt.Sprintf("cluster version %d, this version reads %d", eval, schema.MaxClusterVersion))
+	if clusterVersion > schema.MaxClusterVersion {
+		return 0, diskerr.NewerFormat(s.db.Dir, fmt.Sprintf("cluster version %d, this version reads %d", clusterVersion, schema.MaxClusterVersion))
 	}
-	return eval, nil
+	return clusterVersion, nil
 }
 
 // Load passes all znodes to node, by path in byte order, so that a parent comes before its
@@ -119,10 +119,10 @@ func (s *Snapshot) Load(node func(path string, value []byte) error, session func
 
 // LoadBytes is like Load, but node must not keep the path either.
 func (s *Snapshot) LoadBytes(node func(path, value []byte) error, session func(id int64, value []byte) error) error {
-	if err := s.db.Enter(); err != nil {
+	if err := s.db.BeginOp(); err != nil {
 		return err
 	}
-	defer s.db.Leave()
+	defer s.db.EndOp()
 	live := int64(0)
 	err := s.each(func(key, value []byte) error {
 		switch key[0] {
@@ -133,7 +133,7 @@ func (s *Snapshot) LoadBytes(node func(path, value []byte) error, session func(i
 			live += int64(len(key) + len(value))
 			id, err := ldb.DecodeUint(key[1:], 8)
 			if err != nil {
-				return diskerr.Damaged(s.db.Dir, fmt.Errorf("session key: %w", err))
+				return diskerr.NewDamageError(s.db.Dir, fmt.Errorf("session key: %w", err))
 			}
 			return session(int64(id), value)
 		}
@@ -193,10 +193,10 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 	if s.OnCheckpoint != nil {
 		s.OnCheckpoint(c.Zxid, time.Since(began))
 	}
-	s.zxid, s.digest, s.eval = c.Zxid, c.Digest, max(c.ClusterVersion, s.eval)
+	s.zxid, s.digest, s.clusterVersion = c.Zxid, c.Digest, max(c.ClusterVersion, s.clusterVersion)
 	s.garbage.note(c.LiveBytes)
 	if s.db.Disk.ManifestSize() > s.maxManifestBytes && s.garbage.idle() {
-		return s.db.Renew()
+		return s.db.RewriteManifest()
 	}
 	return nil
 }
@@ -252,11 +252,11 @@ func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 				return
 			}
 		}
-		format := uint32(evalFormat)
-		if c.ClusterVersion > lastUnboundEval {
-			format = boundFormat
+		format := uint32(clusterVersionFormat)
+		if c.ClusterVersion > lastUncheckedVersion {
+			format = checkedVersionFormat
 		}
-		if c.ClusterVersion > max(s.eval, schema.ClusterVersionFirst) && !(yield(keyEval, []byte{c.ClusterVersion}) && yield(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindSnapshot, format))) {
+		if c.ClusterVersion > max(s.clusterVersion, schema.ClusterVersionFirst) && !(yield(keyClusterVersion, []byte{c.ClusterVersion}) && yield(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindSnapshot, format))) {
 			return
 		}
 		yield(keyApplied, ldb.EncodePair(uint64(c.Zxid), c.Digest))
@@ -274,7 +274,7 @@ func (s *Snapshot) Size() int64 { return s.db.Disk.Size() }
 
 // Err returns the write error that stopped the snapshot, or nil. Background work can fail too, so Err may report a
 // failure before Commit does.
-func (s *Snapshot) Err() error { return s.db.Failure() }
+func (s *Snapshot) Err() error { return s.db.WriteFailure() }
 
 // CancelWaits unblocks a Commit that waits for a compaction, now and later. Call it once before Close, which aborts the
 // compaction.
@@ -282,7 +282,7 @@ func (s *Snapshot) CancelWaits() { close(s.garbage.canceled) }
 
 // Close closes the snapshot. A Load in progress ends with ErrClosed; Close waits for that.
 func (s *Snapshot) Close() error {
-	if err := s.db.Shut(); err != nil {
+	if err := s.db.Drain(); err != nil {
 		return err
 	}
 	s.parked.releaseAll()

@@ -179,7 +179,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: writeBuffer / 4}
 	many := 5000
-	if raceDetector || !servertest.Thorough() { // with fewer znodes
+	if raceDetector || !servertest.LongEnabled() { // with fewer znodes
 		many /= 5
 		o.WriteBuffer /= 4
 	}
@@ -201,8 +201,8 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 		compacted(s)
 	}
 	s.Close()
-	if s.Size() != disk.Used() {
-		t.Errorf("Size = %d, want the %d bytes on disk", s.Size(), disk.Used())
+	if s.Size() != disk.UsedBytes() {
+		t.Errorf("Size = %d, want the %d bytes on disk", s.Size(), disk.UsedBytes())
 	}
 
 	s = mustOpenState(t, "state", o)

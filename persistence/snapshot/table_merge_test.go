@@ -43,7 +43,7 @@ func TestSnapshot_LoadMatchesLevelDBIterator(t *testing.T) {
 			var beside sync.WaitGroup
 			if rng.Intn(10) == 0 {
 				beside.Go(func() {
-					if err := s.db.Reclaim(ldb.AllKeys); err != nil {
+					if err := s.db.CompactRange(ldb.AllKeys); err != nil {
 						t.Error(err)
 					}
 				})

@@ -24,8 +24,8 @@ func New() *View { return &View{written: make(map[string]int64)} }
 // blockBytes is the most that a file takes on a disk besides its content.
 const blockBytes = 4096
 
-// Written returns about how much space the files that were written below dir would have taken on the disk.
-func (v *View) Written(dir string) (bytes int64) {
+// WrittenBytes returns about how much space the files that were written below dir would have taken on the disk.
+func (v *View) WrittenBytes(dir string) (bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for path, n := range v.written {

@@ -29,7 +29,7 @@ func BenchmarkAppend(b *testing.B) {
 				b.Fatal(err)
 			}
 			defer l.Close()
-			es := disktest.Entries(rand.New(rand.NewSource(1)), 1, n, benchRecord)
+			es := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, n, benchRecord)
 			b.SetBytes(int64(n * benchRecord))
 			b.ReportAllocs()
 			for b.Loop() {
@@ -76,7 +76,7 @@ func BenchmarkScan(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer l.Close()
-	if err := l.Append(disktest.Entries(rand.New(rand.NewSource(1)), 1, records, benchRecord), 0); err != nil {
+	if err := l.Append(disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, records, benchRecord), 0); err != nil {
 		b.Fatal(err)
 	}
 	b.SetBytes(benchRecord)

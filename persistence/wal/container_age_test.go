@@ -19,7 +19,7 @@ func TestLog_ContainerAgeBaseSurvivesRestart(t *testing.T) {
 					t.Errorf("at %d: %d, %v, want %d", c.now, since, err, c.want)
 				}
 			}
-			disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), l.Last()+1, 3, 2000), 0)
+			disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), l.LastZxid()+1, 3, 2000), 0)
 			if err := l.Close(); err != nil {
 				t.Fatal(err)
 			}

@@ -42,28 +42,28 @@ func (l *Log) Imported() (adopted, unverified bool) {
 	return l.importState != notImported, l.importState == ImportUnverified
 }
 
-// Initial is the metadata of an empty log that follows a received or imported snapshot at zxid low.
-type Initial struct {
-	Low, Committed    wire.Zxid
-	Accepted, Current wire.Epoch
-	Ensemble          string
-	Integrity         Integrity
-	ImportState       importState
-	History           peermsg.History
+// InitialState is the metadata of an empty log that follows a received or imported snapshot at zxid low.
+type InitialState struct {
+	SnapshotZxid, Committed     wire.Zxid
+	AcceptedEpoch, CurrentEpoch wire.Epoch
+	ClusterID                   string
+	Integrity                   Integrity
+	ImportState                 importState
+	History                     peermsg.History
 }
 
 // Create creates an empty log in dir.
-func Create(dir string, o ldb.Options, begin Initial) error {
+func Create(dir string, o ldb.Options, begin InitialState) error {
 	l, _, err := Open(dir, o)
 	if err != nil {
 		return err
 	}
 	b := new(leveldb.Batch)
-	b.Put(keyLow, encodePosition(position{zxid: begin.Low}))
+	b.Put(keyLow, encodePosition(position{zxid: begin.SnapshotZxid}))
 	b.Put(keyCommitted, encodeZxid(begin.Committed))
-	b.Put(keyAccepted, encodeEpoch(begin.Accepted))
-	b.Put(keyCurrent, encodeEpoch(begin.Current))
-	b.Put(keyEnsemble, []byte(begin.Ensemble))
+	b.Put(keyAccepted, encodeEpoch(begin.AcceptedEpoch))
+	b.Put(keyCurrent, encodeEpoch(begin.CurrentEpoch))
+	b.Put(keyEnsemble, []byte(begin.ClusterID))
 	b.Put(keyIntegrity, []byte{byte(begin.Integrity)})
 	if begin.ImportState != notImported {
 		b.Put(keyImported, []byte{byte(begin.ImportState)})

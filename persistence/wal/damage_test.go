@@ -31,9 +31,9 @@ const journalRecords = 50
 func makeLog(t *testing.T) (dir string, all []schema.Entry) {
 	t.Helper()
 	dir = t.TempDir()
-	all = disktest.Entries(rand.New(rand.NewSource(1)), 1, 1000+journalRecords, 200)
+	all = disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 1000+journalRecords, 200)
 	image.Do(func() {
-		o := disktest.Unsynced()
+		o := disktest.NoSyncOptions()
 		o.WriteBuffer = 64 << 10
 		l, _ := mustOpenLog(t, dir, o)
 		disktest.MustAppend(t, l, all[:1000], 0)
@@ -68,34 +68,34 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 		tail ldb.Tail
 		lost int
 	}{
-		{"untouched", disktest.Cut(0), ldb.TailClean, 0},
-		{"cut in the last record", disktest.Cut(50), ldb.TailTorn, 1},
-		{"cut in the last header", disktest.Cut(recordBytes - 4), ldb.TailTorn, 1},
-		{"cut in the last but one", disktest.Cut(recordBytes + 1), ldb.TailTorn, 2},
-		{"cut between records", disktest.Cut(recordBytes), ldb.TailClean, 1}, // a cut exactly between records looks like a clean end
+		{"untouched", disktest.TruncateBy(0), ldb.TailClean, 0},
+		{"cut in the last record", disktest.TruncateBy(50), ldb.TailTorn, 1},
+		{"cut in the last header", disktest.TruncateBy(recordBytes - 4), ldb.TailTorn, 1},
+		{"cut in the last but one", disktest.TruncateBy(recordBytes + 1), ldb.TailTorn, 2},
+		{"cut between records", disktest.TruncateBy(recordBytes), ldb.TailClean, 1}, // a cut exactly between records looks like a clean end
 		{"zeros appended", func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, ldb.TailClean, 0},
 		{"a few zeros appended", func(b []byte) []byte { return append(b, 0, 0, 0) }, ldb.TailClean, 0},
 		{"zeros in the last record", func(b []byte) []byte { clear(b[len(b)-200:]); return b }, ldb.TailTorn, 1},
-		{"flip in the last record", disktest.Flip(func(n int) int { return n - 100 }), ldb.TailCorrupt, 1},
+		{"flip in the last record", disktest.FlipBit(func(n int) int { return n - 100 }), ldb.TailCorrupt, 1},
 		{"flip in the last record, zeros ahead", func(b []byte) []byte {
-			return append(disktest.Flip(func(n int) int { return n - 100 })(b), make([]byte, 5000)...)
+			return append(disktest.FlipBit(func(n int) int { return n - 100 })(b), make([]byte, 5000)...)
 		}, ldb.TailCorrupt, 1},
-		{"flip in the last length", disktest.Flip(func(n int) int { return n - recordBytes + 4 }), ldb.TailCorrupt, 1},
+		{"flip in the last length", disktest.FlipBit(func(n int) int { return n - recordBytes + 4 }), ldb.TailCorrupt, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, all := makeLog(t)
-			disktest.Edit(t, disktest.LastFile(t, dir, "*.log"), c.edit)
-			l, r := mustOpenLog(t, dir, disktest.Unsynced())
+			disktest.EditFile(t, disktest.LastFile(t, dir, "*.log"), c.edit)
+			l, r := mustOpenLog(t, dir, disktest.NoSyncOptions())
 			want := all[:len(all)-c.lost]
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, want) {
 				t.Errorf("got %d records of %d; want the expected entries", len(got), len(want))
 			}
-			if r.Tail != c.tail || r.Records != uint64(len(want)) || (r.Dropped == 0) != (c.tail == ldb.TailClean) {
+			if r.Tail != c.tail || r.Records != uint64(len(want)) || (r.DroppedBytes == 0) != (c.tail == ldb.TailClean) {
 				t.Errorf("got recovery %+v, want tail %v and %d records", r, c.tail, len(want))
 			}
 			disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2000}}, 0)
 			l.Close()
-			if l, r = mustOpenLog(t, dir, disktest.Unsynced()); r.Tail != ldb.TailClean || l.Last() != 2000 {
+			if l, r = mustOpenLog(t, dir, disktest.NoSyncOptions()); r.Tail != ldb.TailClean || l.LastZxid() != 2000 {
 				t.Errorf("recovery at the second open = %+v, want a clean tail at zxid 2000", r)
 			}
 		})
@@ -124,7 +124,7 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 			b := slices.Clone(whole)
 			c.edit(b)
 			got, e, err := walkAll(append(b, make([]byte, 2*ldb.PreallocateBytes)...))
-			if err != nil || len(got) != c.records || e.Tail != c.tail || (e.Dropped == 0) != (c.tail == ldb.TailClean) {
+			if err != nil || len(got) != c.records || e.Tail != c.tail || (e.DroppedBytes == 0) != (c.tail == ldb.TailClean) {
 				t.Errorf("got %d records, %+v, %v; want %d records and tail %v", len(got), e, err, c.records, c.tail)
 			}
 			if want := []int{third, len(whole)}[c.records-2]; c.tail == ldb.TailClean && e.Size != int64(want) {
@@ -141,19 +141,19 @@ func TestDamage_ClientDataResemblingJournalIsNotCorruption(t *testing.T) {
 	text := bytes.Repeat([]byte("text"), 200)
 	data := slices.Concat(text, journalOf(t, batch), text)
 	for name, spoil := range map[string]func(b []byte) []byte{
-		"its end missing":        disktest.Cut(50),
+		"its end missing":        disktest.TruncateBy(50),
 		"its end as zeros":       func(b []byte) []byte { clear(b[2*ldb.SectorSize:]); return b },
 		"its beginning as zeros": func(b []byte) []byte { clear(b[:ldb.SectorSize]); return b },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, all := makeLog(t)
-			l, _ := mustOpenLog(t, dir, disktest.Unsynced())
+			l, _ := mustOpenLog(t, dir, disktest.NoSyncOptions())
 			disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2000, Data: data}}, 0)
 			l.Close()
-			disktest.Edit(t, disktest.LastFile(t, dir, "*.log"), spoil)
-			l, r := mustOpenLog(t, dir, disktest.Unsynced())
-			if r.Tail != ldb.TailTorn || l.Last() != all[len(all)-1].Zxid {
-				t.Errorf("last zxid = %s, recovery = %+v; want a torn tail after %s", l.Last(), r, all[len(all)-1].Zxid)
+			disktest.EditFile(t, disktest.LastFile(t, dir, "*.log"), spoil)
+			l, r := mustOpenLog(t, dir, disktest.NoSyncOptions())
+			if r.Tail != ldb.TailTorn || l.LastZxid() != all[len(all)-1].Zxid {
+				t.Errorf("last zxid = %s, recovery = %+v; want a torn tail after %s", l.LastZxid(), r, all[len(all)-1].Zxid)
 			}
 		})
 	}
@@ -171,10 +171,10 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 		name, file string
 		edit       func([]byte) []byte
 	}{
-		{"journal: flip in a record", "*.log", disktest.Flip(middle)},
-		{"journal: flip in a length", "*.log", disktest.Flip(func(int) int { return 20*recordBytes + 5 })},
-		{"journal: flip in the first record", "*.log", disktest.Flip(func(int) int { return 30 })},
-		{"journal: flip in the last but one", "*.log", disktest.Flip(func(n int) int { return n - recordBytes - 10 })},
+		{"journal: flip in a record", "*.log", disktest.FlipBit(middle)},
+		{"journal: flip in a length", "*.log", disktest.FlipBit(func(int) int { return 20*recordBytes + 5 })},
+		{"journal: flip in the first record", "*.log", disktest.FlipBit(func(int) int { return 30 })},
+		{"journal: flip in the last but one", "*.log", disktest.FlipBit(func(n int) int { return n - recordBytes - 10 })},
 		{"journal: sector of zeros", "*.log", func(b []byte) []byte { clear(b[1024:1536]); return b }},
 		{"journal: a record twice", "*.log", func(b []byte) []byte { return append(b, b[len(b)-recordBytes:]...) }},
 		{"journal: the first batch gone", "*.log", func(b []byte) []byte { return b[recordBytes:] }},
@@ -184,12 +184,12 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 		{"journal: missing", "*.log", nil},
 		{"journal: another follows", "*.log", func(b []byte) []byte { return b[:len(b)-5] }},
 		{"table: missing", "*.ldb", nil},
-		{"table: cut", "*.ldb", disktest.Cut(1000)},
+		{"table: cut", "*.ldb", disktest.TruncateBy(1000)},
 		{"manifest: missing", "MANIFEST-*", nil},
 		{"manifest: empty", "MANIFEST-*", func([]byte) []byte { return nil }},
-		{"manifest: flip", "MANIFEST-*", disktest.Flip(func(int) int { return 20 })},
+		{"manifest: flip", "MANIFEST-*", disktest.FlipBit(func(int) int { return 20 })},
 		{"current: missing", "CURRENT", nil},
-		{"current: garbage", "CURRENT", disktest.Flip(func(int) int { return 3 })},
+		{"current: garbage", "CURRENT", disktest.FlipBit(func(int) int { return 3 })},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, _ := makeLog(t)
@@ -199,7 +199,7 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 					t.Fatal(err)
 				}
 			} else {
-				disktest.Edit(t, file, c.edit)
+				disktest.EditFile(t, file, c.edit)
 			}
 			if strings.HasSuffix(c.name, "another follows") {
 				if err := os.WriteFile(filepath.Join(dir, "999999.log"), []byte("something"), 0o644); err != nil {
@@ -208,7 +208,7 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 			}
 			before := disktest.ReadDir(t, dir)
 			for range 2 {
-				_, _, err := Open(dir, disktest.Unsynced())
+				_, _, err := Open(dir, disktest.NoSyncOptions())
 				if !errors.Is(err, diskerr.ErrDamaged) {
 					t.Fatalf("not refused as damaged: %v", err)
 				}
@@ -227,8 +227,8 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 // records before it are right.
 func TestDamage_CorruptTableIsDetectedOnRead(t *testing.T) {
 	dir, all := makeLog(t)
-	disktest.Edit(t, disktest.LastFile(t, dir, "*.ldb"), disktest.Flip(func(n int) int { return n / 2 }))
-	l, _ := mustOpenLog(t, dir, disktest.Unsynced())
+	disktest.EditFile(t, disktest.LastFile(t, dir, "*.ldb"), disktest.FlipBit(func(n int) int { return n / 2 }))
+	l, _ := mustOpenLog(t, dir, disktest.NoSyncOptions())
 	next := 0
 	err := l.Scan(0, func(e schema.Entry) error {
 		if !disktest.SameEntries([]schema.Entry{e}, all[next:next+1]) {
@@ -249,8 +249,8 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	dir := t.TempDir()
 	var l *Log
 	for e := range wire.Epoch(4) {
-		l, _ = mustOpenLog(t, dir, disktest.Unsynced()) // LevelDB writes the records of the time before to a table
-		disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 200*wire.Zxid(e)+1, 100, 200), 0)
+		l, _ = mustOpenLog(t, dir, disktest.NoSyncOptions()) // LevelDB writes the records of the time before to a table
+		disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 200*wire.Zxid(e)+1, 100, 200), 0)
 		if e < 3 {
 			l.Close()
 		}
@@ -260,7 +260,7 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	if err != nil || len(tables) != 3 {
 		t.Fatalf("tables = %v, %v; want 3", tables, err)
 	}
-	disktest.Edit(t, tables[1], disktest.Flip(func(n int) int { return n / 2 }))
+	disktest.EditFile(t, tables[1], disktest.FlipBit(func(n int) int { return n / 2 }))
 	if err := l.db.LevelDB.CompactRange(util.Range{}); err == nil {
 		t.Fatal("the compaction did not notice the damage")
 	}
@@ -272,9 +272,9 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	}
 }
 
-// TestDamage_MissingRecordBreaksTheChain changes single keys through LevelDB, so that all its checksums are right. The
+// TestDamage_MissingRecordIsDetected changes single keys through LevelDB, so that all its checksums are right. The
 // log notices that by the chain of its records.
-func TestDamage_MissingRecordBreaksTheChain(t *testing.T) {
+func TestDamage_MissingRecordIsDetected(t *testing.T) {
 	for name, f := range map[string]func(l *Log) error{
 		"a record lost":  func(l *Log) error { return l.db.LevelDB.Delete(recordKey(500), l.db.Write) },
 		"the first lost": func(l *Log) error { return l.db.LevelDB.Delete(recordKey(1), l.db.Write) },
@@ -295,12 +295,12 @@ func TestDamage_MissingRecordBreaksTheChain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, _ := makeLog(t)
-			l, _ := mustOpenLog(t, dir, disktest.Unsynced())
+			l, _ := mustOpenLog(t, dir, disktest.NoSyncOptions())
 			if err := f(l); err != nil {
 				t.Fatal(err)
 			}
 			l.Close()
-			l, _, err := Open(dir, disktest.Unsynced())
+			l, _, err := Open(dir, disktest.NoSyncOptions())
 			if err == nil {
 				defer l.Close()
 				err = l.Scan(0, func(schema.Entry) error { return nil })
@@ -314,12 +314,12 @@ func TestDamage_MissingRecordBreaksTheChain(t *testing.T) {
 
 func TestDamage_NewerFormatIsRefused(t *testing.T) {
 	dir, _ := makeLog(t)
-	l, _ := mustOpenLog(t, dir, disktest.Unsynced())
+	l, _ := mustOpenLog(t, dir, disktest.NoSyncOptions())
 	if err := l.db.LevelDB.Put(ldb.KeyFormat, []byte{ldb.KindLog, 0, 0, 0, ldb.Format + 1}, l.db.Write); err != nil {
 		t.Fatal(err)
 	}
 	l.Close()
-	_, _, err := Open(dir, disktest.Unsynced())
+	_, _, err := Open(dir, disktest.NoSyncOptions())
 	if !errors.Is(err, diskerr.ErrNewerFormat) || !strings.Contains(err.Error(), fmt.Sprint("format ", ldb.Format+1)) {
 		t.Errorf("error = %v, want ErrNewerFormat that names format %d", err, ldb.Format+1)
 	}
@@ -338,7 +338,7 @@ func TestDamage_InterruptedFirstStartIsNotDamage(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if _, r := mustOpenLog(t, dir, disktest.Unsynced()); !r.Created {
+			if _, r := mustOpenLog(t, dir, disktest.NoSyncOptions()); !r.Created {
 				t.Errorf("recovery = %+v, want a newly created log", r)
 			}
 		})

@@ -37,9 +37,9 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 		t.Run(op.String(), func(t *testing.T) {
 			disk := faultfs.New(1, nil)
 			l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
-			all := disktest.Entries(rand.New(rand.NewSource(1)), 1, 30, 100)
+			all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 30, 100)
 			disktest.MustAppend(t, l, all[:10], 0)
-			disk.Fail(op, 1, syscall.EIO)
+			disk.FailNth(op, 1, syscall.EIO)
 			err := l.Append(all[10:20], 0)
 			if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, syscall.EIO) || errors.Is(err, diskerr.ErrFull) {
 				t.Fatalf("Append error = %v, want ErrWriteFailed wrapping EIO, and not ErrFull", err)
@@ -48,7 +48,7 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 				"append":    func() error { return l.Append(all[20:], 0) },
 				"epoch":     func() error { return l.SetAcceptedEpoch(5) },
 				"committed": func() error { return l.SetCommitted(5) },
-				"ensemble":  func() error { return l.SetEnsembleID("x") },
+				"ensemble":  func() error { return l.SetClusterID("x") },
 				"truncate":  func() error { return l.TruncateAfter(3) },
 				"trim":      func() error { return l.Trim(5) },
 				"err":       l.Err,
@@ -57,15 +57,15 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 					t.Errorf("%s after a failed write: %v", name, err)
 				}
 			}
-			if a, _ := l.Epochs(); l.Last() != 10 || a != 0 || l.Committed() != 0 || firstOf(l) != 1 {
-				t.Errorf("last %s, epoch %d, committed %s: as if it had been written", l.Last(), a, l.Committed())
+			if a, _ := l.Epochs(); l.LastZxid() != 10 || a != 0 || l.CommittedZxid() != 0 || firstOf(l) != 1 {
+				t.Errorf("last %s, epoch %d, committed %s: as if it had been written", l.LastZxid(), a, l.CommittedZxid())
 			}
 			if got := disktest.Scan(t, l, 0); len(got) < 10 || !disktest.SameEntries(got[:10], all[:10]) {
 				t.Errorf("reading after a failed write: %d records", len(got))
 			}
 			l.Close()
 			l = reopened(t, disk, all[:20], 10)
-			kept := int(l.Records())
+			kept := int(l.RecordCount())
 			l.Close()
 			left, err := disk.PowerLoss()
 			if err != nil {
@@ -84,9 +84,9 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 	for seed := range int64(50) {
 		disk := faultfs.New(seed, nil)
 		l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, WriteBuffer: 4 << 10})
-		all := disktest.Entries(rand.New(rand.NewSource(seed)), 1, 400, 100)
+		all := disktest.RandomEntries(rand.New(rand.NewSource(seed)), 1, 400, 100)
 		disktest.MustAppend(t, l, all[:100], 100)
-		disk.Fail(faultfs.Sync, 10+int(seed), syscall.EIO)
+		disk.FailNth(faultfs.Sync, 10+int(seed), syscall.EIO)
 		var wg sync.WaitGroup
 		epoch, acked := wire.Epoch(0), 100
 		wg.Add(3)
@@ -120,7 +120,7 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 		if a, _ := l.Epochs(); a < epoch || a > epoch+1 {
 			t.Errorf("seed %d: accepted epoch = %d, want the acknowledged %d or the next", seed, a, epoch)
 		}
-		if last := int(l.Last()); last < acked || last > acked+1 {
+		if last := int(l.LastZxid()); last < acked || last > acked+1 {
 			t.Errorf("seed %d: last zxid = %d, want the acknowledged %d or the next", seed, last, acked)
 		}
 		if err := l.Scan(0, func(schema.Entry) error { return nil }); err != nil {
@@ -134,7 +134,7 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
-	all := disktest.Entries(rand.New(rand.NewSource(1)), 1, 200, 200)
+	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 200, 200)
 	anyOperation(t, ldb.Options{WriteBuffer: 4 << 10}, all, func(disk *faultfs.Disk, acked int) {
 		left, err := disk.PowerLoss()
 		if err != nil {
@@ -148,11 +148,11 @@ func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
-	all := disktest.Entries(rand.New(rand.NewSource(1)), 1, 100, 200)
+	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 200)
 	anyOperation(t, ldb.Options{WriteBuffer: disktest.SmallBuffer, SegmentBytes: 2 << 10}, all, func(disk *faultfs.Disk, acked int) {
 		disk.ClearFaults()
 		l := reopened(t, disk, all[:min(acked+5, len(all))], acked)
-		rest := all[l.Records():]
+		rest := all[l.RecordCount():]
 		disktest.MustAppend(t, l, rest, 0)
 		l.Close()
 		left, err := disk.PowerLoss()
@@ -169,7 +169,7 @@ func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(dis
 		stopped := 0
 		for n := 1; n < 40; n += rounds(3, 1) {
 			disk := faultfs.New(int64(n), nil)
-			disk.Fail(op, n, syscall.EIO)
+			disk.FailNth(op, n, syscall.EIO)
 			o.Open, o.Files = disk.Open, disk
 			l, _, err := Open("log", o)
 			acked := 0
@@ -201,8 +201,8 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: 16 << 10}
 	l, _ := mustOpenLog(t, "log", o)
-	all := disktest.Entries(rand.New(rand.NewSource(1)), 1, 2000, 100)
-	disk.Quota(100 << 10)
+	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 2000, 100)
+	disk.SetQuota(100 << 10)
 	acked := 0
 	var err error
 	for ; err == nil && acked < len(all); acked++ {
@@ -214,15 +214,15 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 	}
 	l.Close()
 	// Opening writes, too. On a full disk it fails, and loses nothing.
-	disk.Quota(disk.Used())
+	disk.SetQuota(disk.UsedBytes())
 	if _, _, err := Open("log", o); !errors.Is(err, diskerr.ErrFull) || !strings.Contains(err.Error(), "free some") {
 		t.Fatalf("open on a full disk: %v", err)
 	}
-	disk.Quota(-1)
+	disk.SetQuota(-1)
 	l = reopened(t, disk, all[:acked+1], acked)
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(2)), 5000, 100, 100), 0)
-	if disk.Used() != l.Size() {
-		t.Errorf("Size = %d, want the %d bytes on disk", l.Size(), disk.Used())
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(2)), 5000, 100, 100), 0)
+	if disk.UsedBytes() != l.Size() {
+		t.Errorf("Size = %d, want the %d bytes on disk", l.Size(), disk.UsedBytes())
 	}
 }
 
@@ -264,12 +264,12 @@ func TestFault_GettersDoNotWaitForSync(t *testing.T) {
 	go func() { done <- l.Append([]schema.Entry{{Zxid: 2}}, 1) }()
 	<-g.syncing
 	a, c := l.Epochs()
-	if a != 0 || c != 0 || l.Last() != 1 || l.Committed() != 0 || l.Records() != 1 || l.EnsembleID() != "" {
-		t.Errorf("last %s, committed %s, before they are durable", l.Last(), l.Committed())
+	if a != 0 || c != 0 || l.LastZxid() != 1 || l.CommittedZxid() != 0 || l.RecordCount() != 1 || l.ClusterID() != "" {
+		t.Errorf("last %s, committed %s, before they are durable", l.LastZxid(), l.CommittedZxid())
 	}
 	g.proceed <- true
-	if err := <-done; err != nil || l.Last() != 2 || l.Committed() != 1 {
-		t.Errorf("Append = %v, last zxid = %s; want last 0x2 and committed 0x1", err, l.Last())
+	if err := <-done; err != nil || l.LastZxid() != 2 || l.CommittedZxid() != 1 {
+		t.Errorf("Append = %v, last zxid = %s; want last 0x2 and committed 0x1", err, l.LastZxid())
 	}
 	g.syncing = nil
 }
@@ -288,7 +288,7 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 	last := wire.Zxid(rounds(15000, 60000))
 	for z := wire.Zxid(1); z < last; {
 		for range step / 50 {
-			es := disktest.Entries(rnd, z, 50, size)
+			es := disktest.RandomEntries(rnd, z, 50, size)
 			disktest.MustAppend(t, l, es, z-1)
 			z += 50
 		}
@@ -298,7 +298,7 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 		}
 	}
 	t.Logf("appended %d, retained at most %d, on disk at most %d, at last %d for %d records",
-		int(last)*size, retained, peak, l.Size(), l.Records())
+		int(last)*size, retained, peak, l.Size(), l.RecordCount())
 	if peak > 3*retained {
 		t.Errorf("%d bytes on disk for %d retained", peak, retained)
 	}

@@ -60,7 +60,7 @@ func FuzzMeta(f *testing.F) {
 func walkAll(b []byte) (records [][]byte, e ldb.JournalTail, err error) {
 	var open []byte
 	e, err = ldb.WalkJournal(bytes.NewReader(b), func(c ldb.Fragment) error {
-		if open = append(open, c.Payload...); c.Ends() {
+		if open = append(open, c.Payload...); c.IsLast() {
 			records = append(records, open)
 			open = nil
 		}

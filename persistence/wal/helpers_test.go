@@ -18,7 +18,7 @@ func skipUnderRace(t *testing.T) {
 
 // rounds returns how often a test repeats something: less often in its short form.
 func rounds(short, long int) int {
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		return long
 	}
 	return short

@@ -39,7 +39,7 @@ func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record
 	if err != nil {
 		return false, err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.Failed, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	if j.disk, err = ldb.NewDisk(s, o.SharedFailure, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
 		return false, err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
@@ -127,7 +127,7 @@ func (j *journalWriter) rewriteLast() error {
 	last := make([]byte, j.durable-j.final)
 	_, err = io.ReadFull(io.NewSectionReader(r, j.final, j.durable-j.final), last)
 	if err = errors.Join(err, r.Close()); err == nil {
-		_, err = j.file.Writer.(*ldb.Preallocated).WriteAt(last, j.final)
+		_, err = j.file.Writer.(*ldb.PreallocatedWriter).WriteAt(last, j.final)
 	}
 	if err = j.disk.Fail(err); err != nil {
 		return err

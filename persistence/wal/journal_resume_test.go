@@ -23,11 +23,11 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, Files: disk, SegmentBytes: 1 << 20}
 	l, _ := mustOpenLog(t, "log", o)
-	all := disktest.Entries(rnd, 1, 1200, 1000) // fills the log's base database
+	all := disktest.RandomEntries(rnd, 1, 1200, 1000) // fills the log's base database
 	disktest.MustAppend(t, l, all, 0)
 	starts := rounds(18, 60)
 	for i := range starts {
-		more := disktest.Entries(rnd, wire.MakeZxid(wire.Epoch(i*6/starts), uint32(len(all)+1)), 1+rnd.Intn(40), rnd.Intn(900))
+		more := disktest.RandomEntries(rnd, wire.MakeZxid(wire.Epoch(i*6/starts), uint32(len(all)+1)), 1+rnd.Intn(40), rnd.Intn(900))
 		disktest.MustAppend(t, l, more, all[len(all)-1].Zxid)
 		all = append(all, more...)
 		if i%3 == 0 {
@@ -40,11 +40,11 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 			disk, o.Open, o.Files = killed, killed.Open, killed
 		}
 		var r Recovery
-		if l, r = mustOpenLog(t, "log", o); r.Tail != ldb.TailClean || r.Last != all[len(all)-1].Zxid || l.segments.newest().journal == nil {
+		if l, r = mustOpenLog(t, "log", o); r.Tail != ldb.TailClean || r.LastZxid != all[len(all)-1].Zxid || l.segments.newest().journal == nil {
 			t.Fatalf("start %d: recovery = %+v, want a clean tail, all records and a resumed journal", i, r)
 		}
-		if l.Committed() != all[len(all)-len(more)-1].Zxid {
-			t.Errorf("committed zxid = %s, want %s", l.Committed(), all[len(all)-len(more)-1].Zxid)
+		if l.CommittedZxid() != all[len(all)-len(more)-1].Zxid {
+			t.Errorf("committed zxid = %s, want %s", l.CommittedZxid(), all[len(all)-len(more)-1].Zxid)
 		}
 		from := rnd.Intn(len(all))
 		if got := disktest.Scan(t, l, all[from].Zxid); !disktest.SameEntries(got, all[from:]) {
@@ -72,20 +72,20 @@ func withFaultyDisk(t *testing.T) (*faultfs.Disk, ldb.Options, *Log, *rand.Rand)
 	disk, rnd := faultfs.New(1, nil), rand.New(rand.NewSource(6))
 	o := ldb.Options{Open: disk.Open, Files: disk, SegmentBytes: 64 << 10}
 	l, _ := mustOpenLog(t, "log", o)
-	disktest.MustAppend(t, l, disktest.Entries(rnd, 1, 100, 1000), 0)
-	disktest.MustAppend(t, l, disktest.Entries(rnd, 101, 10, 1000), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, 1, 100, 1000), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, 101, 10, 1000), 0)
 	if l.segments.newest().journal == nil {
 		t.Fatal("no journalWriter writes the newest segment")
 	}
 	return disk, o, l, rnd
 }
 
-// TestJournalWriter_WritesLastBatchAgain has a failed sync before a start. The operating system still shows
+// TestJournalWriter_RewritesLastBatchOnResume has a failed sync before a start. The operating system still shows
 // the last batch, but the disk has lost it. So the start must write it again.
-func TestJournalWriter_WritesLastBatchAgain(t *testing.T) {
+func TestJournalWriter_RewritesLastBatchOnResume(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
-	disk.Fail(faultfs.Sync, 1, os.ErrDeadlineExceeded)
-	if err := l.Append(disktest.Entries(rnd, 111, 5, 1000), 0); !errors.Is(err, diskerr.ErrWriteFailed) {
+	disk.FailNth(faultfs.Sync, 1, os.ErrDeadlineExceeded)
+	if err := l.Append(disktest.RandomEntries(rnd, 111, 5, 1000), 0); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Fatal(err)
 	}
 	killed, err := disk.Kill()
@@ -94,19 +94,19 @@ func TestJournalWriter_WritesLastBatchAgain(t *testing.T) {
 	}
 	o.Open, o.Files = killed.Open, killed
 	l, _ = mustOpenLog(t, "log", o)
-	last := l.Last()
+	last := l.LastZxid()
 	if last < 111 || l.segments.newest().journal == nil {
 		t.Fatalf("last %s: the batch whose sync failed cannot be read", last)
 	}
-	disktest.MustAppend(t, l, disktest.Entries(rnd, last+1, 1, 10), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, last+1, 1, 10), 0)
 	left, err := killed.PowerLoss()
 	if err != nil {
 		t.Fatal(err)
 	}
 	o.Open, o.Files = left.Open, left
 	l, _ = mustOpenLog(t, "log", o)
-	if l.Last() != last+1 || l.Records() != uint64(last)+1 {
-		t.Errorf("last zxid = %s with %d records, want %d for both", l.Last(), l.Records(), last+1)
+	if l.LastZxid() != last+1 || l.RecordCount() != uint64(last)+1 {
+		t.Errorf("last zxid = %s with %d records, want %d for both", l.LastZxid(), l.RecordCount(), last+1)
 	}
 }
 
@@ -137,15 +137,15 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 	t.Helper()
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
-	disk.Fail(faultfs.Sync, 1, os.ErrDeadlineExceeded)
-	if err := l.Append(disktest.Entries(rnd, 111, 1, 100), 0); !errors.Is(err, diskerr.ErrWriteFailed) {
+	disk.FailNth(faultfs.Sync, 1, os.ErrDeadlineExceeded)
+	if err := l.Append(disktest.RandomEntries(rnd, 111, 1, 100), 0); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Fatal(err)
 	}
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
-	want = l.Last() + 2
-	disktest.MustAppend(t, l, disktest.Entries(rnd, want-1, 1, 10), 0)
-	disktest.MustAppend(t, l, disktest.Entries(rnd, want, 1, 10), 0)
+	want = l.LastZxid() + 2
+	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, want-1, 1, 10), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rnd, want, 1, 10), 0)
 	left, err := disk.PowerLoss()
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 		return want, 0, err
 	}
 	t.Cleanup(func() { l.Close() })
-	return want, l.Last(), nil
+	return want, l.LastZxid(), nil
 }
 
 // TestJournalWriter_RefusesNewerFormat checks that a segment of a newer format is refused.

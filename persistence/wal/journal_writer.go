@@ -77,7 +77,7 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 	if err != nil {
 		return err
 	}
-	if j.disk, err = ldb.NewDisk(s, o.Failed, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
+	if j.disk, err = ldb.NewDisk(s, o.SharedFailure, int(cmp.Or(o.SegmentBytes, segmentBytes))); err != nil {
 		return err
 	}
 	j.disk.NoSync, j.fd = o.NoSync, b.Journal
@@ -99,7 +99,7 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 	}
 	format := new(leveldb.Batch)
 	format.Put(ldb.KeyFormat, ldb.EncodeFormat(ldb.KindLog, ldb.FirstFormat))
-	if err = j.file.Fill(cmp.Or(o.SegmentBytes, segmentBytes), wanted); err == nil {
+	if err = j.file.Preallocate(cmp.Or(o.SegmentBytes, segmentBytes), wanted); err == nil {
 		err = j.write(format)
 	}
 	if err != nil {
@@ -184,7 +184,7 @@ func (j *journalWriter) close() (err error) {
 	if j.file != nil {
 		err = j.file.Close()
 	}
-	if j.disk.Failure() != nil {
+	if j.disk.WriteFailure() != nil {
 		err = nil // the write that failed has already returned this error
 	}
 	return errors.Join(err, j.disk.Close())
@@ -247,13 +247,13 @@ func (p *journalCursor) read() bool {
 			}
 			return false
 		}
-		if !begun && !c.Begins() {
+		if !begun && !c.IsFirst() {
 			continue // a later piece of a batch that began in the block before
 		}
 		if !begun {
 			begun, p.at = true, p.in.Offset()-int64(ldb.FragmentHeader+len(c.Payload))
 		}
-		if p.bytes = append(p.bytes, c.Payload...); c.Ends() {
+		if p.bytes = append(p.bytes, c.Payload...); c.IsLast() {
 			break
 		}
 	}

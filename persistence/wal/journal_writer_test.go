@@ -21,13 +21,13 @@ import (
 // blocks, records longer than these, and the ends of two epochs.
 func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry) {
 	t.Helper()
-	o = disktest.Unsynced()
+	o = disktest.NoSyncOptions()
 	o.WriteBuffer = 0
 	o.SegmentBytes = 1 << 20
 	l, _ = mustOpenLog(t, t.TempDir(), o)
 	rnd := rand.New(rand.NewSource(1))
 	add := func(from wire.Zxid, n, size int) {
-		es := disktest.Entries(rnd, from, n, size)
+		es := disktest.RandomEntries(rnd, from, n, size)
 		disktest.MustAppend(t, l, es, 0)
 		all = append(all, es...)
 	}
@@ -127,9 +127,9 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 		if beside.release(); seen != len(all) {
 			t.Errorf("a reader that had begun before saw %d records of %d", seen, len(all))
 		}
-		more := disktest.Entries(rnd, all[keep-1].Zxid+1, 1+rnd.Intn(60), rnd.Intn(300))
+		more := disktest.RandomEntries(rnd, all[keep-1].Zxid+1, 1+rnd.Intn(60), rnd.Intn(300))
 		if i%3 == 0 {
-			more = disktest.Entries(rnd, wire.MakeZxid(wire.Epoch(10+i), 1), 30, 300)
+			more = disktest.RandomEntries(rnd, wire.MakeZxid(wire.Epoch(10+i), 1), 30, 300)
 		}
 		all = append(all[:keep:keep], more...)
 		if disktest.MustAppend(t, l, more[:len(more)/2], 0); len(more) > 1 {
@@ -165,7 +165,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	if err := l.TruncateAfter(all[cut-1].Zxid); err != nil {
 		t.Fatal(err)
 	}
-	more := disktest.Entries(rand.New(rand.NewSource(3)), wire.MakeZxid(5, 1), 40, 300)
+	more := disktest.RandomEntries(rand.New(rand.NewSource(3)), wire.MakeZxid(5, 1), 40, 300)
 	disktest.MustAppend(t, l, more, 0)
 	all = append(all[:cut:cut], more...)
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
@@ -222,16 +222,16 @@ func byLevelDB(t *testing.T, s storage.Storage, low position) (all []schema.Entr
 func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 	const size = 4 << 20
 	disk := faultfs.New(1, nil)
-	disk.Quota(size / 2)
+	disk.SetQuota(size / 2)
 	o := ldb.Options{Open: disk.Open, SegmentBytes: size}
 	tp, err := newJournalWriter("segment.1", o, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if used := disk.Used(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // as any journal has
+	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // as any journal has
 		t.Errorf("%d bytes are used, %d counted", used, tp.disk.Size())
 	}
-	disk.Quota(2 * size)
+	disk.SetQuota(2 * size)
 	if tp, err = newJournalWriter("segment.2", o, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func TestJournalWriter_StopsPreallocatingForWaitingWriter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if used := disk.Used(); used > 3*ldb.PreallocateBytes {
+	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes {
 		t.Errorf("%d bytes are used", used)
 	}
 	b := new(leveldb.Batch)
@@ -270,7 +270,7 @@ func TestJournalWriter_ReadFailsOnCrashedDisk(t *testing.T) {
 	if err := l.Append([]schema.Entry{{Zxid: 1000}}, 0); err == nil {
 		t.Fatal("an append succeeds after the crash")
 	}
-	if es, err := l.Read(l.Last(), 100); err == nil {
+	if es, err := l.Read(l.LastZxid(), 100); err == nil {
 		t.Errorf("%d records are read", len(es))
 	}
 	if err := l.Scan(0, func(schema.Entry) error { return nil }); err == nil {

@@ -71,13 +71,13 @@ type extent struct {
 
 // Recovery describes what opening a log found, for one log line.
 type Recovery struct {
-	Created   bool      // there was no log
-	Records   uint64    // records in the log
-	Last      wire.Zxid // 0 when empty
-	Committed wire.Zxid // last zxid known committed
-	Bytes     int64     // size on disk
-	Tail      ldb.Tail  // how the last write ended
-	Dropped   int64     // bytes of a torn or suspect tail that were dropped
+	Created       bool      // there was no log
+	Records       uint64    // records in the log
+	LastZxid      wire.Zxid // 0 when empty
+	CommittedZxid wire.Zxid // last zxid known committed
+	Bytes         int64     // size on disk
+	Tail          ldb.Tail  // how the last write ended
+	DroppedBytes  int64     // bytes of a torn or suspect tail that were dropped
 	// CopiedUpTo is set if the files are a copy of a running server's, and lack records that the original had: the last
 	// of those.
 	CopiedUpTo wire.Zxid
@@ -96,7 +96,7 @@ func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWaterm
 
 // OpenWatermarked is like Open, and also verifies and maintains the log's high watermark.
 func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recovery, error) {
-	o.Failed = new(ldb.Failure)
+	o.SharedFailure = new(ldb.WriteFailure)
 	lo := levelDBOptions(o, logBuffer)
 	lo.CompactionL0Trigger = logTables
 	base := o
@@ -117,7 +117,7 @@ func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recove
 
 // levelDBOptions returns LevelDB's settings for the log's base database, or for a segment.
 func levelDBOptions(o ldb.Options, buffer int) *opt.Options {
-	lo := o.Common(buffer)
+	lo := o.LevelDBOptions(buffer)
 	lo.Compression = opt.NoCompression
 	// Records are written once and in order, so a compaction could only drop trimmed records, and Trim does that
 	// itself. Other compactions would copy records again and stall writers.
@@ -130,14 +130,14 @@ func levelDBOptions(o ldb.Options, buffer int) *opt.Options {
 func (l *Log) recovery() Recovery {
 	tail, dropped := l.endings()
 	return Recovery{
-		Created:    l.db.Created,
-		Records:    l.Records(),
-		Last:       l.Last(),
-		Committed:  l.Committed(),
-		Bytes:      l.Size(),
-		Tail:       tail,
-		Dropped:    dropped,
-		CopiedUpTo: l.copiedUpTo,
+		Created:       l.db.Created,
+		Records:       l.RecordCount(),
+		LastZxid:      l.LastZxid(),
+		CommittedZxid: l.CommittedZxid(),
+		Bytes:         l.Size(),
+		Tail:          tail,
+		DroppedBytes:  dropped,
+		CopiedUpTo:    l.copiedUpTo,
 	}
 }
 
@@ -153,8 +153,8 @@ func (l *Log) written() []*ldb.DB {
 // endings returns the worst tail among the writable databases, and the number of bytes dropped.
 func (l *Log) endings() (tail ldb.Tail, dropped int64) {
 	for _, db := range l.written() {
-		tail = max(tail, db.End.Tail)
-		dropped += db.End.Dropped
+		tail = max(tail, db.JournalTail.Tail)
+		dropped += db.JournalTail.DroppedBytes
 	}
 	return tail, dropped
 }
@@ -187,7 +187,7 @@ func (l *Log) loadMeta() (err error) {
 		var v []byte
 		if v, err = l.db.Get(key); err == nil {
 			if err = decode(v); err != nil {
-				err = diskerr.Damaged(l.db.Dir, fmt.Errorf("%s: %w", key[1:], err))
+				err = diskerr.NewDamageError(l.db.Dir, fmt.Errorf("%s: %w", key[1:], err))
 			}
 		}
 	}
@@ -209,10 +209,10 @@ func (l *Log) Append(entries []schema.Entry, committed wire.Zxid) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return err
 	}
-	defer l.db.Leave()
+	defer l.db.EndOp()
 	l.write.Lock()
 	defer l.write.Unlock()
 	newest, err := l.newestFor()
@@ -265,7 +265,7 @@ func (l *Log) reset() {
 
 // Close closes the log. Scans in progress end with ErrClosed; Close waits for that.
 func (l *Log) Close() error {
-	if err := l.db.Shut(); err != nil {
+	if err := l.db.Drain(); err != nil {
 		return err
 	}
 	l.idle.hold(nil)
@@ -277,7 +277,7 @@ func (l *Log) Close() error {
 		n.want()
 		<-n.done
 		err = n.retire()
-		if l.db.Failure() == nil { // after a failure the segment list may already include it; the next start decides
+		if l.db.WriteFailure() == nil { // after a failure the segment list may already include it; the next start decides
 			err = errors.Join(err, l.removeSegment(n.dir))
 		}
 	}

@@ -13,10 +13,10 @@ import (
 // is any, and then as many as fit in about maxBytes. It checks what it returns, as Scan does. It
 // costs a seek and may run during an Append.
 func (l *Log) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return nil, err
 	}
-	defer l.db.Leave()
+	defer l.db.EndOp()
 	from = max(from, 1)
 	v, err := l.view(from)
 	if err != nil {

@@ -18,10 +18,10 @@ const MaxEpochEnds = 64
 // Every election needs them, so they are cached in memory and stored with the segment list; otherwise every full
 // segment would must be read.
 func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return nil, err
 	}
-	defer l.db.Leave()
+	defer l.db.EndOp()
 	e := l.bounds()
 	if above = max(above, e.low.zxid); above >= e.last.zxid {
 		return nil, nil
@@ -38,7 +38,7 @@ func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 		}
 	}
 	if len(ends) == 0 && above < v.last.zxid {
-		return nil, diskerr.Damaged(l.db.Dir, diskerr.BadBytes("records from %s to %s are missing", above+1, v.last.zxid))
+		return nil, diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("records from %s to %s are missing", above+1, v.last.zxid))
 	}
 	return ends, nil
 }
@@ -97,7 +97,7 @@ func epochsEndedIn(it iterator.Iterator, dir string) (ended []wire.Zxid, err err
 	for ok := it.Last(); ok; ok = it.Prev() {
 		r, err := decodeRecord(it.Key(), it.Value())
 		if err != nil {
-			return nil, diskerr.Damaged(dir, err)
+			return nil, diskerr.NewDamageError(dir, err)
 		}
 		ended = append(ended, r.zxid)
 		it.Seek(recordKey(wire.MakeZxid(r.zxid.Epoch(), 0)))
@@ -186,7 +186,7 @@ func (l *Log) loadEpochs() error {
 	}
 	from, to, ended, err := decodeEpochs(v)
 	if err != nil {
-		return diskerr.Damaged(l.db.Dir, err)
+		return diskerr.NewDamageError(l.db.Dir, err)
 	}
 	list := l.segments.list
 	if to != l.segments.newest().low.zxid {

@@ -14,7 +14,7 @@ import (
 func (l *Log) History() peermsg.History {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return l.history.Known(max(l.current, l.last.zxid.Epoch()))
+	return l.history.TrustedPart(max(l.current, l.last.zxid.Epoch()))
 }
 
 // SetHistory durably stores the epoch history.

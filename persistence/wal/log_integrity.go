@@ -82,7 +82,7 @@ func (l *Log) ResetEpochs() error {
 func (l *Log) storeSuspicion() error {
 	var suspects []*ldb.DB
 	for _, db := range l.written() {
-		if db.Suspect {
+		if db.MayHaveLostRecords {
 			suspects = append(suspects, db)
 		}
 	}

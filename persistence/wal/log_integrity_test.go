@@ -44,8 +44,8 @@ func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 1)
 		for i := range 4 {
 			a, c := l.Epochs()
-			if l.IsIntact() != (i > 1) || a != 1 || i > 1 && (c != 1 || l.EnsembleID() != "x") {
-				t.Errorf("intact = %v, epochs = %d, %d, cluster id = %q; want an intact log only once epoch 1 of cluster x is entered", l.IsIntact(), a, c, l.EnsembleID())
+			if l.IsIntact() != (i > 1) || a != 1 || i > 1 && (c != 1 || l.ClusterID() != "x") {
+				t.Errorf("intact = %v, epochs = %d, %d, cluster id = %q; want an intact log only once epoch 1 of cluster x is entered", l.IsIntact(), a, c, l.ClusterID())
 			}
 			if i == 1 {
 				if err := l.EnterEpoch(1, "x"); err != nil {
@@ -68,8 +68,8 @@ func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 			t.Fatal(err)
 		}
 		l, _ = mustOpenLog(t, dir, o)
-		if a, c := l.Epochs(); a != 3 || c != 0 || l.IsIntact() || l.EnsembleID() != "" {
-			t.Errorf("epochs = %d, %d, intact = %v, cluster id = %q; want 3, 0, false and no id", a, c, l.IsIntact(), l.EnsembleID())
+		if a, c := l.Epochs(); a != 3 || c != 0 || l.IsIntact() || l.ClusterID() != "" {
+			t.Errorf("epochs = %d, %d, intact = %v, cluster id = %q; want 3, 0, false and no id", a, c, l.IsIntact(), l.ClusterID())
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 1)
 		if l.ResetEpochs() == nil {
@@ -108,7 +108,7 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 			disk.CrashAt(step)
 			l, r, err := Open("log", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})
 			if err == nil {
-				if r.Tail != ldb.TailCorrupt && !l.db.Suspect || l.IsIntact() {
+				if r.Tail != ldb.TailCorrupt && !l.db.MayHaveLostRecords || l.IsIntact() {
 					t.Fatalf("step %d: recovery = %+v, want a corrupt tail and a log that is not intact", step, r)
 				}
 				l.Close()
@@ -120,8 +120,8 @@ func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 			}
 			o := ldb.Options{Open: left.Open, WriteBuffer: disktest.SmallBuffer}
 			l, _ = mustOpenLog(t, "log", o)
-			if l.IsIntact() || l.Last() != 1 {
-				t.Fatalf("step %d: last zxid = %s, intact = %v; want 0x1, false", step, l.Last(), l.IsIntact())
+			if l.IsIntact() || l.LastZxid() != 1 {
+				t.Fatalf("step %d: last zxid = %s, intact = %v; want 0x1, false", step, l.LastZxid(), l.IsIntact())
 			}
 			if err := l.EnterEpoch(2, "x"); err != nil {
 				t.Fatal(err)

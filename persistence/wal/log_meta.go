@@ -12,7 +12,7 @@ import (
 func (l *Log) SetCommitted(z wire.Zxid) error {
 	l.write.Lock()
 	defer l.write.Unlock()
-	if z <= l.Committed() {
+	if z <= l.CommittedZxid() {
 		return nil
 	}
 	return l.set(keyCommitted, encodeZxid(z), func() { l.committed = z })
@@ -47,15 +47,15 @@ func (l *Log) SetCurrentEpoch(e wire.Epoch) error {
 	return l.set(keyCurrent, encodeEpoch(e), func() { l.current = e })
 }
 
-// EnsembleID returns the cluster id, or "" if the log has none yet.
-func (l *Log) EnsembleID() string {
+// ClusterID returns the cluster id, or "" if the log has none yet.
+func (l *Log) ClusterID() string {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.ensemble
 }
 
-// SetEnsembleID durably stores the cluster id.
-func (l *Log) SetEnsembleID(id string) error {
+// SetClusterID durably stores the cluster id.
+func (l *Log) SetClusterID(id string) error {
 	l.write.Lock()
 	defer l.write.Unlock()
 	return l.set(keyEnsemble, []byte(id), func() { l.ensemble = id })

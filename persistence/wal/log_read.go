@@ -14,10 +14,10 @@ import (
 // record, and that none is missing between from and the last. It returns ErrDamaged if one is, and
 // ErrTrimmed if Trim has removed records from from on.
 func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return err
 	}
-	defer l.db.Leave()
+	defer l.db.EndOp()
 	v, err := l.view(from)
 	if err != nil {
 		return err
@@ -58,9 +58,9 @@ func (l *Log) CheckSnapshotZxid(applied wire.Zxid) error {
 	e := l.bounds()
 	switch {
 	case applied < e.low.zxid:
-		return diskerr.Damaged(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log begins after %s", applied, e.low.zxid))
+		return diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log begins after %s", applied, e.low.zxid))
 	case applied > e.last.zxid:
-		return diskerr.Damaged(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log ends at %s", applied, e.last.zxid))
+		return diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("the checkpoint is at zxid %s, but the log ends at %s", applied, e.last.zxid))
 	}
 	return nil
 }
@@ -71,8 +71,8 @@ func (l *Log) bounds() extent {
 	return l.extent
 }
 
-// Last returns the zxid of the last record, 0 when the log is empty.
-func (l *Log) Last() wire.Zxid {
+// LastZxid returns the zxid of the last record, 0 when the log is empty.
+func (l *Log) LastZxid() wire.Zxid {
 	if e := l.bounds(); e.last != e.low {
 		return e.last.zxid
 	}
@@ -83,12 +83,12 @@ func (l *Log) Last() wire.Zxid {
 // or 0.
 func (l *Log) TrimmedZxid() wire.Zxid { return l.bounds().low.zxid }
 
-// Committed returns the last zxid known committed, as stored. The leader may have announced a later
+// CommittedZxid returns the last zxid known committed, as stored. The leader may have announced a later
 // one since, and records appended last are usually not committed yet.
-func (l *Log) Committed() wire.Zxid { return l.bounds().committed }
+func (l *Log) CommittedZxid() wire.Zxid { return l.bounds().committed }
 
-// Records returns the number of records in the log.
-func (l *Log) Records() uint64 {
+// RecordCount returns the number of records in the log.
+func (l *Log) RecordCount() uint64 {
 	e := l.bounds()
 	return e.last.index - e.low.index
 }
@@ -106,4 +106,4 @@ func (l *Log) Size() (bytes int64) {
 
 // Err returns the write error that stopped the log, or nil. Background work can fail too, so Err may report a failure
 // before Append does.
-func (l *Log) Err() error { return l.db.Failure() }
+func (l *Log) Err() error { return l.db.WriteFailure() }

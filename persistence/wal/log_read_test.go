@@ -24,7 +24,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 		if es, err := l.Read(1, 100); err != nil || len(es) != 0 {
 			t.Fatalf("read an empty log: %d records, %v", len(es), err)
 		}
-		all := slices.Concat(disktest.Entries(rnd, wire.MakeZxid(1, 1), 500, 100), disktest.Entries(rnd, wire.MakeZxid(3, 1), 10, 5000))
+		all := slices.Concat(disktest.RandomEntries(rnd, wire.MakeZxid(1, 1), 500, 100), disktest.RandomEntries(rnd, wire.MakeZxid(3, 1), 10, 5000))
 		disktest.MustAppend(t, l, all, 0)
 		for _, maxBytes := range []int{-1, 0, 1, 300, 10000, math.MaxInt} {
 			next := 0
@@ -39,7 +39,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 				next += len(es)
 			}
 		}
-		for _, from := range []wire.Zxid{l.Last() + 1, math.MaxUint64} {
+		for _, from := range []wire.Zxid{l.LastZxid() + 1, math.MaxUint64} {
 			if es, err := l.Read(from, 100); err != nil || len(es) != 0 {
 				t.Errorf("read behind the last: %d records, %v", len(es), err)
 			}
@@ -72,8 +72,8 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 // returns, between two, and at the end.
 func TestLog_ReadDetectsMissingRecords(t *testing.T) {
 	for _, lost := range []wire.Zxid{10, 15, 20} {
-		l, _ := mustOpenLog(t, t.TempDir(), disktest.Unsynced())
-		disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 1, 20, 10), 0)
+		l, _ := mustOpenLog(t, t.TempDir(), disktest.NoSyncOptions())
+		disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 20, 10), 0)
 		if err := l.db.LevelDB.Delete(recordKey(lost), nil); err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		}
 		var all []schema.Entry
 		for e := wire.Epoch(1); e < 200; e += wire.Epoch(1 + rnd.Intn(3)) {
-			es := disktest.Entries(rnd, wire.MakeZxid(e, uint32(rnd.Intn(3))), 1+rnd.Intn(60), 20)
+			es := disktest.RandomEntries(rnd, wire.MakeZxid(e, uint32(rnd.Intn(3))), 1+rnd.Intn(60), 20)
 			disktest.MustAppend(t, l, es, 0)
 			all = append(all, es...)
 		}
@@ -117,7 +117,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		for range rounds(10, 50) {
 			check(all[rnd.Intn(len(all))].Zxid-wire.Zxid(rnd.Intn(2)), all)
 		}
-		check(l.Last(), all)
+		check(l.LastZxid(), all)
 		if ends, err := l.EpochEnds(math.MaxUint64); err != nil || len(ends) != 0 {
 			t.Errorf("epoch ends above the last zxid = %v, %v; want none", ends, err)
 		}
@@ -135,8 +135,8 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 }
 
 func TestLog_PinPreventsTrim(t *testing.T) {
-	l, _ := mustOpenLog(t, t.TempDir(), disktest.Unsynced())
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 1, 100, 10), 100)
+	l, _ := mustOpenLog(t, t.TempDir(), disktest.NoSyncOptions())
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 10), 100)
 	one, two := l.Pin(30), l.Pin(20)
 	for _, c := range []struct {
 		release func()
@@ -166,7 +166,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 	done := make(chan error, 3)
 	readers := func(f func() error) {
 		go func() {
-			for l.Committed() < last-50 {
+			for l.CommittedZxid() < last-50 {
 				if err := f(); err != nil && !errors.Is(err, diskerr.ErrTrimmed) {
 					done <- err
 					return
@@ -183,7 +183,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 				return wrong("record %s", e.Zxid)
 			}
 		}
-		if at = l.Committed() + 1; len(es) > 0 {
+		if at = l.CommittedZxid() + 1; len(es) > 0 {
 			at = es[len(es)-1].Zxid + 1
 		}
 		if errors.Is(err, diskerr.ErrTrimmed) {
@@ -192,17 +192,17 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 		return err
 	})
 	readers(func() error { _, err := l.EpochEnds(l.TrimmedZxid()); return err })
-	readers(func() error { return l.Trim(l.Committed() - min(l.Committed(), 300)) })
+	readers(func() error { return l.Trim(l.CommittedZxid() - min(l.CommittedZxid(), 300)) })
 	rnd := rand.New(rand.NewSource(1))
 	for z := wire.Zxid(1); z <= last; {
-		es := disktest.Entries(rnd, z, 1+rnd.Intn(20), 50)
+		es := disktest.RandomEntries(rnd, z, 1+rnd.Intn(20), 50)
 		for i := range es {
 			copy(es[i].Data, encodeZxid(es[i].Zxid))
 		}
 		disktest.MustAppend(t, l, es, z-min(z, 40))
 		z += wire.Zxid(len(es))
 		if rnd.Intn(5) == 0 {
-			z = l.Committed() + (z-l.Committed())/2
+			z = l.CommittedZxid() + (z-l.CommittedZxid())/2
 			if err := l.TruncateAfter(z - 1); err != nil {
 				t.Fatal(err)
 			}
@@ -218,7 +218,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 	}
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
-	if es := disktest.Scan(t, l, 0); len(es) == 0 || es[0].Zxid != firstOf(l) || es[len(es)-1].Zxid != l.Last() {
+	if es := disktest.Scan(t, l, 0); len(es) == 0 || es[0].Zxid != firstOf(l) || es[len(es)-1].Zxid != l.LastZxid() {
 		t.Errorf("scanned %d records, want all from the log's first zxid to its last", len(es))
 	}
 	counts(t, disk, l)
@@ -229,7 +229,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 func TestLog_AppendsAfterTruncation(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)
-		old := disktest.Entries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 50, 30)
+		old := disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 50, 30)
 		disktest.MustAppend(t, l, old, old[9].Zxid)
 		if err := l.SetCommitted(old[19].Zxid); err != nil {
 			t.Fatal(err)
@@ -238,8 +238,8 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 			t.Helper()
 			l.Close()
 			l, _ = mustOpenLog(t, dir, o)
-			if l.Committed() != old[19].Zxid {
-				t.Fatalf("committed %s, want %s", l.Committed(), old[19].Zxid)
+			if l.CommittedZxid() != old[19].Zxid {
+				t.Fatalf("committed %s, want %s", l.CommittedZxid(), old[19].Zxid)
 			}
 		}
 		reopen()
@@ -254,16 +254,16 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 			if i == 1 {
 				reopen()
 			}
-			other := disktest.Entries(rand.New(rand.NewSource(int64(after))), old[after].Zxid+1, 5, 30)
+			other := disktest.RandomEntries(rand.New(rand.NewSource(int64(after))), old[after].Zxid+1, 5, 30)
 			disktest.MustAppend(t, l, other, 0)
 			if i == 2 {
 				reopen()
 			}
-			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, slices.Concat(old[:after+1], other)) || l.Last() != other[4].Zxid {
-				t.Fatalf("got %d records up to %s, want the records before the truncation followed by the new ones", len(got), l.Last())
+			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, slices.Concat(old[:after+1], other)) || l.LastZxid() != other[4].Zxid {
+				t.Fatalf("got %d records up to %s, want the records before the truncation followed by the new ones", len(got), l.LastZxid())
 			}
-			if err := l.TruncateAfter(old[after].Zxid); err != nil || l.Last() != old[after].Zxid {
-				t.Fatalf("last zxid after the truncation = %s, %v; want %s", l.Last(), err, old[after].Zxid)
+			if err := l.TruncateAfter(old[after].Zxid); err != nil || l.LastZxid() != old[after].Zxid {
+				t.Fatalf("last zxid after the truncation = %s, %v; want %s", l.LastZxid(), err, old[after].Zxid)
 			}
 		}
 	})

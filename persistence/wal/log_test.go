@@ -37,12 +37,12 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		rnd := rand.New(rand.NewSource(1))
 		l, r := mustOpenLog(t, dir, o)
-		if !r.Created || r.Records != 0 || firstOf(l) != 0 || l.Last() != 0 || l.Committed() != 0 {
+		if !r.Created || r.Records != 0 || firstOf(l) != 0 || l.LastZxid() != 0 || l.CommittedZxid() != 0 {
 			t.Fatalf("recovery = %+v, want a newly created, empty log", r)
 		}
-		all := disktest.Entries(rnd, wire.MakeZxid(1, 1), 100, 300)
+		all := disktest.RandomEntries(rnd, wire.MakeZxid(1, 1), 100, 300)
 		all = append(all, schema.Entry{Zxid: wire.MakeZxid(2, 1), Data: []byte{}})
-		all = append(all, disktest.Entries(rnd, wire.MakeZxid(7, 3), 50, 10)...)
+		all = append(all, disktest.RandomEntries(rnd, wire.MakeZxid(7, 3), 50, 10)...)
 		disktest.MustAppend(t, l, all[:1], 0)
 		disktest.MustAppend(t, l, all[1:90], all[0].Zxid)
 		disktest.MustAppend(t, l, all[90:], all[89].Zxid)
@@ -58,11 +58,11 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 			if got := disktest.Scan(t, l, wire.MakeZxid(5, 0)); !disktest.SameEntries(got, all[101:]) {
 				t.Fatalf("scan from between two records: %d records", len(got))
 			}
-			if got := disktest.Scan(t, l, l.Last()+1); len(got) != 0 {
+			if got := disktest.Scan(t, l, l.LastZxid()+1); len(got) != 0 {
 				t.Fatalf("scan behind the end: %d records", len(got))
 			}
-			if firstOf(l) != all[0].Zxid || l.Last() != all[150].Zxid || l.Committed() != all[89].Zxid || l.Records() != 151 {
-				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.Last(), l.Committed(), l.Records(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
+			if firstOf(l) != all[0].Zxid || l.LastZxid() != all[150].Zxid || l.CommittedZxid() != all[89].Zxid || l.RecordCount() != 151 {
+				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.LastZxid(), l.CommittedZxid(), l.RecordCount(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
 			}
 		}
 		check()
@@ -71,7 +71,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 		}
 		l, r = mustOpenLog(t, dir, o)
 		check()
-		if r.Created || r.Records != 151 || r.Tail != ldb.TailClean || r.Last != l.Last() || r.Bytes != l.Size() || r.Bytes < 30000 {
+		if r.Created || r.Records != 151 || r.Tail != ldb.TailClean || r.LastZxid != l.LastZxid() || r.Bytes != l.Size() || r.Bytes < 30000 {
 			t.Fatalf("got recovery %+v, want an existing log of 151 records with a clean tail", r)
 		}
 	})
@@ -89,14 +89,14 @@ func TestLog_RefusesEntriesOutOfOrder(t *testing.T) {
 		t.Fatalf("a refused entry ended writing: %v", err)
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: 6}}, 0)
-	if l.Last() != 6 || l.Records() != 2 {
-		t.Fatalf("last zxid = %s with %d records, want 0x6 with 2", l.Last(), l.Records())
+	if l.LastZxid() != 6 || l.RecordCount() != 2 {
+		t.Fatalf("last zxid = %s with %d records, want 0x6 with 2", l.LastZxid(), l.RecordCount())
 	}
 }
 
 func TestLog_TrimRemovesOldRecords(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
-		all := disktest.Entries(rand.New(rand.NewSource(1)), 101, 2000, 50)
+		all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 101, 2000, 50)
 		l, _ := mustOpenLog(t, dir, o)
 		disktest.MustAppend(t, l, all, 0)
 		for _, below := range []wire.Zxid{0, 101, 102, 110, 110, 1400, 1399, 2100} {
@@ -104,8 +104,8 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 			first := max(below, firstOf(l))
-			if firstOf(l) != first || l.Records() != uint64(2101-first) || l.Last() != 2100 {
-				t.Fatalf("after trim below %s: first = %s with %d records, want records %d to 2100", below, firstOf(l), l.Records(), first)
+			if firstOf(l) != first || l.RecordCount() != uint64(2101-first) || l.LastZxid() != 2100 {
+				t.Fatalf("after trim below %s: first = %s with %d records, want records %d to 2100", below, firstOf(l), l.RecordCount(), first)
 			}
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[first-101:]) {
 				t.Fatalf("after trim below %s: scanned %d records, want %d", below, len(got), len(all[first-101:]))
@@ -119,8 +119,8 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 		}
 		empty := func() {
 			t.Helper()
-			if firstOf(l) != 0 || l.Last() != 0 || l.Records() != 0 || len(disktest.Scan(t, l, 0)) != 0 || l.Committed() != 2100 {
-				t.Fatalf("first = %s, last = %s, records = %d; want an empty log that keeps its committed zxid", firstOf(l), l.Last(), l.Records())
+			if firstOf(l) != 0 || l.LastZxid() != 0 || l.RecordCount() != 0 || len(disktest.Scan(t, l, 0)) != 0 || l.CommittedZxid() != 2100 {
+				t.Fatalf("first = %s, last = %s, records = %d; want an empty log that keeps its committed zxid", firstOf(l), l.LastZxid(), l.RecordCount())
 			}
 		}
 		empty()
@@ -133,7 +133,7 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 2101, Data: []byte("x")}}, 0)
 		l.Close()
 		l, _ = mustOpenLog(t, dir, o)
-		if got := disktest.Scan(t, l, 2101); len(got) != 1 || firstOf(l) != 2101 || l.Records() != 1 {
+		if got := disktest.Scan(t, l, 2101); len(got) != 1 || firstOf(l) != 2101 || l.RecordCount() != 1 {
 			t.Fatalf("behind an emptied log: %v", got)
 		}
 	})
@@ -141,33 +141,33 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 
 func TestLog_TruncateRemovesOnlyUncommittedRecords(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
-		all := disktest.Entries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 100, 50)
+		all := disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 100, 50)
 		l, _ := mustOpenLog(t, dir, o)
 		disktest.MustAppend(t, l, all[:50], 0)
 		disktest.MustAppend(t, l, all[50:], all[19].Zxid)
 		if err := l.TruncateAfter(all[18].Zxid); err == nil {
 			t.Fatal("truncated a committed record")
 		}
-		if err := l.TruncateAfter(all[99].Zxid); err != nil || l.Records() != 100 {
-			t.Fatalf("truncate after the last: %v, %d records", err, l.Records())
+		if err := l.TruncateAfter(all[99].Zxid); err != nil || l.RecordCount() != 100 {
+			t.Fatalf("truncate after the last: %v, %d records", err, l.RecordCount())
 		}
 		if err := l.TruncateAfter(all[39].Zxid); err != nil {
 			t.Fatal(err)
 		}
-		more := disktest.Entries(rand.New(rand.NewSource(2)), wire.MakeZxid(2, 1), 10, 20)
+		more := disktest.RandomEntries(rand.New(rand.NewSource(2)), wire.MakeZxid(2, 1), 10, 20)
 		disktest.MustAppend(t, l, more, 0)
 		want := slices.Concat(all[:40], more)
 		l.Close()
 		l, _ = mustOpenLog(t, dir, o)
-		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, want) || l.Records() != 50 || l.Committed() != all[19].Zxid {
-			t.Fatalf("got %d records, committed zxid %s; want 50, %s", len(got), l.Committed(), all[19].Zxid)
+		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, want) || l.RecordCount() != 50 || l.CommittedZxid() != all[19].Zxid {
+			t.Fatalf("got %d records, committed zxid %s; want 50, %s", len(got), l.CommittedZxid(), all[19].Zxid)
 		}
 		if err := l.Trim(all[30].Zxid); err != nil {
 			t.Fatal(err)
 		}
 		// The records after an empty log's low are all there is to truncate.
-		if err := l.TruncateAfter(all[29].Zxid); err != nil || firstOf(l) != 0 || l.Last() != 0 || l.Records() != 0 {
-			t.Fatalf("after truncating all records: %v, first = %s, last = %s; want an empty log", err, firstOf(l), l.Last())
+		if err := l.TruncateAfter(all[29].Zxid); err != nil || firstOf(l) != 0 || l.LastZxid() != 0 || l.RecordCount() != 0 {
+			t.Fatalf("after truncating all records: %v, first = %s, last = %s; want an empty log", err, firstOf(l), l.LastZxid())
 		}
 		disktest.MustAppend(t, l, all[30:32], 0)
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[30:32]) {
@@ -179,13 +179,13 @@ func TestLog_TruncateRemovesOnlyUncommittedRecords(t *testing.T) {
 func TestLog_MetadataSurviveReopening(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)
-		if err := errors.Join(l.SetAcceptedEpoch(3), l.SetCurrentEpoch(2), l.SetEnsembleID("c0ffee"), l.SetCommitted(17),
+		if err := errors.Join(l.SetAcceptedEpoch(3), l.SetCurrentEpoch(2), l.SetClusterID("c0ffee"), l.SetCommitted(17),
 			l.SetCommitted(16)); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if a, c := l.Epochs(); a != 3 || c != 2 || l.EnsembleID() != "c0ffee" || l.Committed() != 17 {
-				t.Fatalf("epochs = %d, %d, cluster id = %q, committed = %s; want 3, 2, \"c0ffee\", 0x11", a, c, l.EnsembleID(), l.Committed())
+			if a, c := l.Epochs(); a != 3 || c != 2 || l.ClusterID() != "c0ffee" || l.CommittedZxid() != 17 {
+				t.Fatalf("epochs = %d, %d, cluster id = %q, committed = %s; want 3, 2, \"c0ffee\", 0x11", a, c, l.ClusterID(), l.CommittedZxid())
 			}
 			l.Close()
 			l, _ = mustOpenLog(t, dir, o)
@@ -195,7 +195,7 @@ func TestLog_MetadataSurviveReopening(t *testing.T) {
 
 func TestLog_RefusesSnapshotOutsideItsRange(t *testing.T) {
 	l, _ := mustOpenLog(t, t.TempDir(), ldb.Options{})
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 1, 100, 1), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 100, 1), 0)
 	if err := l.Trim(50); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func TestLog_RefusesSnapshotOutsideItsRange(t *testing.T) {
 
 func TestLog_OperationsFailAfterClose(t *testing.T) {
 	l, _ := mustOpenLog(t, t.TempDir(), ldb.Options{})
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 1, 10, 1), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 10, 1), 0)
 	scanning, closed := make(chan bool), make(chan error)
 	go func() {
 		<-scanning
@@ -218,7 +218,7 @@ func TestLog_OperationsFailAfterClose(t *testing.T) {
 		if e.Zxid == 1 {
 			scanning <- true
 		}
-		for l.Append([]schema.Entry{{Zxid: l.Last() + 1}}, 0) == nil { // until Close has begun
+		for l.Append([]schema.Entry{{Zxid: l.LastZxid() + 1}}, 0) == nil { // until Close has begun
 		}
 		return nil
 	})
@@ -254,8 +254,8 @@ func TestLog_TrimAndScanRunDuringAppend(t *testing.T) {
 	const last = 20000
 	done := make(chan error, 2)
 	go func() {
-		for l.Last() < last {
-			if err := l.Trim(l.Last() - min(l.Last(), 1000)); err != nil {
+		for l.LastZxid() < last {
+			if err := l.Trim(l.LastZxid() - min(l.LastZxid(), 1000)); err != nil {
 				done <- err
 				return
 			}
@@ -263,7 +263,7 @@ func TestLog_TrimAndScanRunDuringAppend(t *testing.T) {
 		done <- nil
 	}()
 	go func() {
-		for l.Last() < last {
+		for l.LastZxid() < last {
 			if err := l.Scan(0, func(schema.Entry) error { return nil }); err != nil {
 				done <- err
 				return
@@ -272,7 +272,7 @@ func TestLog_TrimAndScanRunDuringAppend(t *testing.T) {
 		done <- nil
 	}()
 	for z := wire.Zxid(1); z <= last; {
-		es := disktest.Entries(rnd, z, 1+rnd.Intn(20), 100)
+		es := disktest.RandomEntries(rnd, z, 1+rnd.Intn(20), 100)
 		disktest.MustAppend(t, l, es, z-1)
 		z += wire.Zxid(len(es))
 	}

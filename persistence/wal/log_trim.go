@@ -42,7 +42,7 @@ func (l *Log) unpinned(below wire.Zxid) wire.Zxid {
 // concurrently with Append. A segment is removed whole once none of its records is needed, which never blocks Append.
 // Records in the base database are deleted in steps, and Append waits for one step at most.
 func (l *Log) Trim(below wire.Zxid) error {
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return err
 	}
 	trimmed, err := l.removeBelow(below)
@@ -51,12 +51,12 @@ func (l *Log) Trim(below wire.Zxid) error {
 		dropped, err = l.dropBelow(below)
 	}
 	err = errors.Join(err, l.retire(dropped))
-	l.db.Leave()
+	l.db.EndOp()
 	if err != nil || !trimmed {
 		return err
 	}
 	// This comes after leave, so that Close interrupts the compaction instead of waiting for it.
-	return l.db.Reclaim(util.Range{Start: recordKey(0), Limit: recordKey(below)})
+	return l.db.CompactRange(util.Range{Start: recordKey(0), Limit: recordKey(below)})
 }
 
 // dropBelow unlists the oldest segments whose records all have zxids less than below. It keeps the newest segment, and
@@ -151,7 +151,7 @@ func (l *Log) deleteBelow(batch *leveldb.Batch, low position, below wire.Zxid) (
 			err = r.follows(low)
 		}
 		if err != nil {
-			return position{}, 0, diskerr.Damaged(l.db.Dir, err)
+			return position{}, 0, diskerr.NewDamageError(l.db.Dir, err)
 		}
 		if r.zxid >= below {
 			break

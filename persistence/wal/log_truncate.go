@@ -13,10 +13,10 @@ import (
 // TruncateAfter removes the records after z. It refuses to remove a record that is known to be committed. It removes
 // the newest records first, so a crash in between leaves no gap.
 func (l *Log) TruncateAfter(z wire.Zxid) error {
-	if err := l.db.Enter(); err != nil {
+	if err := l.db.BeginOp(); err != nil {
 		return err
 	}
-	defer l.db.Leave()
+	defer l.db.EndOp()
 	dropped, err := l.truncateAfter(z)
 	return errors.Join(err, l.retire(dropped)) // without a lock, since it may wait for readers
 }
@@ -100,7 +100,7 @@ func (l *Log) deleteAfter(s segment, z wire.Zxid) (position, error) {
 	for it.Next() {
 		r, err := decodeRecord(it.Key(), it.Value())
 		if err != nil {
-			return position{}, diskerr.Damaged(s.dir, err)
+			return position{}, diskerr.NewDamageError(s.dir, err)
 		}
 		if l.batch.Len() == 0 {
 			last = position{r.prev, r.index - 1}

@@ -101,7 +101,7 @@ func (v *view) next() (r record, ok bool, err error) {
 		p.close()
 	}
 	if v.at.zxid < v.last.zxid {
-		return record{}, false, diskerr.Damaged(v.dir, diskerr.BadBytes("records from %s to %s are missing", v.at.zxid+1, v.last.zxid))
+		return record{}, false, diskerr.NewDamageError(v.dir, diskerr.BadBytes("records from %s to %s are missing", v.at.zxid+1, v.last.zxid))
 	}
 	return record{}, false, nil
 }
@@ -112,7 +112,7 @@ func (v *view) check(p *segmentView) (record, bool, error) {
 		err = r.continues(v.at)
 	}
 	if err != nil {
-		return record{}, false, diskerr.Damaged(p.dir, err)
+		return record{}, false, diskerr.NewDamageError(p.dir, err)
 	}
 	v.at = r.position
 	return r, true, nil

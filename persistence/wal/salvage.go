@@ -153,12 +153,12 @@ func ReadIdentity(dir string, w *Watermark) (ensemble string, committed wire.Zxi
 
 // Salvage is the longest history that can be rebuilt from damaged files.
 type Salvage struct {
-	Checkpoint wire.Zxid // where it begins; 0 for the empty tree
-	End        wire.Zxid
-	Logged     wire.Zxid // the last zxid that the server is known to have logged
-	Complete   bool      // the watermark shows that no write follows End
+	CheckpointZxid wire.Zxid // where it begins; 0 for the empty tree
+	EndZxid        wire.Zxid
+	LoggedZxid     wire.Zxid // the last zxid that the server is known to have logged
+	Complete       bool      // the watermark shows that no write follows EndZxid
 
-	begin   Initial
+	begin   InitialState
 	records []record
 }
 
@@ -168,28 +168,28 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 	s := new(Salvage)
 	r := newRemains(true)
 	r.readLog(dir)
-	if s.records, s.End = r.chain(0); usable {
-		if records, end := r.chain(checkpoint); end >= s.End {
-			s.Checkpoint, s.records, s.End = checkpoint, records, end
+	if s.records, s.EndZxid = r.chain(0); usable {
+		if records, end := r.chain(checkpoint); end >= s.EndZxid {
+			s.CheckpointZxid, s.records, s.EndZxid = checkpoint, records, end
 		}
 	}
 	s.Complete = w != nil
 	w = cmp.Or(w, new(Watermark))
 	low, _ := decodePosition(r.meta(keyLow)) // here and below, an unreadable value counts as a missing one
-	s.Logged = max(w.Last, r.highest, low.zxid, s.End)
-	s.Complete = s.Complete && s.End == s.Logged
+	s.LoggedZxid = max(w.LastZxid, r.highest, low.zxid, s.EndZxid)
+	s.Complete = s.Complete && s.EndZxid == s.LoggedZxid
 
 	b := &s.begin
-	b.Accepted, _ = decodeEpoch(r.meta(keyAccepted))
-	b.Current, _ = decodeEpoch(r.meta(keyCurrent))
+	b.AcceptedEpoch, _ = decodeEpoch(r.meta(keyAccepted))
+	b.CurrentEpoch, _ = decodeEpoch(r.meta(keyCurrent))
 	b.History, _ = decodeHistory(r.meta(keyHistory))
 	b.ImportState, _ = decodeImportState(r.meta(keyImported))
 	b.Integrity, _ = decodeIntegrity(r.meta(keyIntegrity))
-	b.Low, b.Ensemble = s.Checkpoint, cmp.Or(w.ensemble(), string(r.meta(keyEnsemble)))
-	b.Current = max(b.Current, w.Current)
-	b.Accepted = max(b.Accepted, w.Accepted)
+	b.SnapshotZxid, b.ClusterID = s.CheckpointZxid, cmp.Or(w.ensemble(), string(r.meta(keyEnsemble)))
+	b.CurrentEpoch = max(b.CurrentEpoch, w.CurrentEpoch)
+	b.AcceptedEpoch = max(b.AcceptedEpoch, w.AcceptedEpoch)
 	if b.ImportState == notImported {
-		b.Committed = s.Checkpoint
+		b.Committed = s.CheckpointZxid
 	}
 	return s
 }
@@ -198,8 +198,8 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 func (s *Salvage) Rebuild(dir string, member bool) error {
 	begin := s.begin
 	if member && !s.Complete {
-		begin.Integrity, begin.Accepted = LogIntact, max(begin.Accepted, s.Logged.Epoch())
-		begin.Current = s.End.Epoch() // a later epoch would outrank servers that have the lost records
+		begin.Integrity, begin.AcceptedEpoch = LogIntact, max(begin.AcceptedEpoch, s.LoggedZxid.Epoch())
+		begin.CurrentEpoch = s.EndZxid.Epoch() // a later epoch would outrank servers that have the lost records
 	}
 	if err := Create(dir, ldb.Options{}, begin); err != nil {
 		return err

@@ -96,7 +96,7 @@ func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error)
 		return err
 	}
 	if c.last != *s.end {
-		return errors.Join(diskerr.Damaged(s.dir, errWrongEnd(c.last, *s.end)), j.close())
+		return errors.Join(diskerr.NewDamageError(s.dir, errWrongEnd(c.last, *s.end)), j.close())
 	}
 	s.journal, s.ended, s.whole = j, c.ended, true
 	return nil
@@ -119,13 +119,13 @@ func (s *store) openSorted() (*ldb.DB, error) {
 	var last record
 	if it.Last() {
 		if last, err = decodeRecord(it.Key(), it.Value()); err != nil {
-			err = diskerr.Damaged(s.dir, err)
+			err = diskerr.NewDamageError(s.dir, err)
 		}
 	} else if err = it.Error(); err != nil {
 		err = diskerr.WrapRead(s.dir, err)
 	}
 	if err == nil && last.position != *s.end {
-		err = diskerr.Damaged(s.dir, errWrongEnd(last.position, *s.end))
+		err = diskerr.NewDamageError(s.dir, errWrongEnd(last.position, *s.end))
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -228,7 +228,7 @@ func (s *store) closeIfIdle() {
 		return
 	}
 	if err := s.close(); err != nil {
-		s.o.Failed.Record(fmt.Errorf("close %s: %w", s.dir, err))
+		s.o.SharedFailure.Record(fmt.Errorf("close %s: %w", s.dir, err))
 	}
 }
 
@@ -311,10 +311,10 @@ func (s *store) checkFiles() error {
 	if err != nil {
 		return diskerr.WrapOpen(s.dir, err)
 	}
-	d, err := ldb.NewDisk(files, s.o.Failed, 0)
+	d, err := ldb.NewDisk(files, s.o.SharedFailure, 0)
 	if err == nil {
 		s.size = d.Size()
-		err = d.Complete()
+		err = d.CheckNoFileMissing()
 	}
 	if err = errors.Join(err, files.Close()); err != nil {
 		return diskerr.WrapOpen(s.dir, err)

@@ -117,7 +117,7 @@ func (l *Log) loadSegments() error {
 	}
 	all, err := decodeSegments(v, l.segments.list[0].store)
 	if err != nil {
-		return diskerr.Damaged(l.db.Dir, err)
+		return diskerr.NewDamageError(l.db.Dir, err)
 	}
 	l.segments.next, l.last = all.next, l.low
 	if err := l.loadEnd(l.db); err != nil {
@@ -145,7 +145,7 @@ func (l *Log) loadSegment(all segments, i int) error {
 	s := all.list[i]
 	s.store = l.newStore(l.segmentDir(s.number), nil)
 	if i == 1 && s.low != l.last {
-		return diskerr.Damaged(s.dir, diskerr.BadBytes("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
+		return diskerr.NewDamageError(s.dir, diskerr.BadBytes("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
 	}
 	if err := s.checkFiles(); err != nil { // LevelDB would create a missing segment as an empty one
 		return err
@@ -198,7 +198,7 @@ func (l *Log) loadNewest() error {
 	}
 	last, err := decodeRecord(it.Key(), it.Value())
 	if err != nil {
-		return diskerr.Damaged(before.dir, err)
+		return diskerr.NewDamageError(before.dir, err)
 	}
 	l.committed = max(l.committed, last.committed)
 	return nil
@@ -214,13 +214,13 @@ func (l *Log) loadEnd(db *ldb.DB) error {
 			err = first.follows(l.last)
 		}
 		if err != nil {
-			return diskerr.Damaged(db.Dir, err)
+			return diskerr.NewDamageError(db.Dir, err)
 		}
 	}
 	if it.Last() {
 		last, err := decodeRecord(it.Key(), it.Value())
 		if err != nil {
-			return diskerr.Damaged(db.Dir, err)
+			return diskerr.NewDamageError(db.Dir, err)
 		}
 		l.last = last.position
 		l.committed = max(l.committed, last.committed)
@@ -270,7 +270,7 @@ func (l *Log) checkUnused(dir string) error {
 	if err != nil || t == nil {
 		return err
 	}
-	return errors.Join(diskerr.Damaged(l.db.Dir, diskerr.BadBytes("there are records in %s, which is not in the list of segments", dir)), t.close())
+	return errors.Join(diskerr.NewDamageError(l.db.Dir, diskerr.BadBytes("there are records in %s, which is not in the list of segments", dir)), t.close())
 }
 
 func (l *Log) files() durable.FileSystem {

@@ -24,10 +24,10 @@ import (
 // files.
 func inSegments(t *testing.T) (dir string, o ldb.Options, all []schema.Entry) {
 	t.Helper()
-	dir, o = t.TempDir(), disktest.Unsynced()
+	dir, o = t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 4<<10, 16<<10
 	l, _ := mustOpenLog(t, dir, o)
-	all = disktest.Entries(rand.New(rand.NewSource(1)), 1, 200, 250)
+	all = disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 200, 250)
 	for _, e := range all {
 		disktest.MustAppend(t, l, []schema.Entry{e}, e.Zxid-1)
 	}
@@ -51,12 +51,12 @@ func segmentDirs(t *testing.T, dir string) []string {
 // segments, also after a start. If the ends are not stored, it reads the segments once.
 func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 	t.Parallel()
-	dir, o := t.TempDir(), disktest.Unsynced()
+	dir, o := t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 4<<10, 16<<10
 	l, _ := mustOpenLog(t, dir, o)
 	rnd, all := rand.New(rand.NewSource(1)), []schema.Entry(nil)
 	for e := wire.Epoch(1); e <= 40; e++ {
-		for _, entry := range disktest.Entries(rnd, wire.MakeZxid(e, 1), 1+rnd.Intn(12), 250) {
+		for _, entry := range disktest.RandomEntries(rnd, wire.MakeZxid(e, 1), 1+rnd.Intn(12), 250) {
 			disktest.MustAppend(t, l, []schema.Entry{entry}, 0)
 			all = append(all, entry)
 		}
@@ -90,7 +90,7 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	for e := last.Epoch() + 50; e < last.Epoch()+80; e++ {
-		for _, entry := range disktest.Entries(rnd, wire.MakeZxid(e, 1), 9, 250) {
+		for _, entry := range disktest.RandomEntries(rnd, wire.MakeZxid(e, 1), 9, 250) {
 			disktest.MustAppend(t, l, []schema.Entry{entry}, 0)
 			all = append(all, entry)
 		}
@@ -104,13 +104,13 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 // TestSegments_StaleReaderDoesNotCacheEpochEnds has a reader that began before the newest segment was full. The epoch
 // ends that it finds must not be stored as those of the whole segment.
 func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
-	dir, o := t.TempDir(), disktest.Unsynced()
+	dir, o := t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 8<<10, 64<<10
 	l, _ := mustOpenLog(t, dir, o)
 	rnd, all := rand.New(rand.NewSource(1)), []schema.Entry(nil)
 	write := func(from, to wire.Epoch) {
 		for e := from; e < to; e++ {
-			es := disktest.Entries(rnd, wire.MakeZxid(e, 1), 5, 250)
+			es := disktest.RandomEntries(rnd, wire.MakeZxid(e, 1), 5, 250)
 			disktest.MustAppend(t, l, es, 0)
 			all = append(all, es...)
 		}
@@ -150,14 +150,14 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, Files: disk, SegmentBytes: 8 << 10, WriteBuffer: 16 << 10}
 	l, _ := mustOpenLog(t, "log", o)
-	all := disktest.Entries(rand.New(rand.NewSource(1)), 1, 400, 250)
+	all := disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 400, 250)
 	for i := 0; i < len(all); i += 4 {
 		disktest.MustAppend(t, l, all[i:i+4], 0)
 	}
 	if err := l.Trim(100); err != nil || l.TrimmedZxid() < 60 || l.TrimmedZxid() > 99 {
 		t.Fatalf("trimmed zxid = %s, %v; want between 60 and 99", l.TrimmedZxid(), err)
 	}
-	segments, size, ops := len(l.segments.list), l.Size(), disk.Ops()
+	segments, size, ops := len(l.segments.list), l.Size(), disk.OpCount()
 	release := l.Pin(250)
 	for _, c := range []struct {
 		release  func()
@@ -169,19 +169,19 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 		if err := l.Trim(400); err != nil || l.TrimmedZxid() < c.from || l.TrimmedZxid() > c.to || firstOf(l) != l.TrimmedZxid()+1 {
 			t.Fatalf("trimmed to %s, not from %s to %s: %v", l.TrimmedZxid(), c.from, c.to, err)
 		}
-		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[l.TrimmedZxid():]) || l.Records() != uint64(len(got)) {
+		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[l.TrimmedZxid():]) || l.RecordCount() != uint64(len(got)) {
 			t.Fatalf("got %d records, want all after the trimmed zxid", len(got))
 		}
 	}
 	// Each Trim writes one batch, and removes the files of the segments.
-	if ops = disk.Ops() - ops; len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
+	if ops = disk.OpCount() - ops; len(l.segments.list) > 3 || l.Size() > size/3 || ops > 10*segments {
 		t.Errorf("after the trim: %d segments, %d of %d bytes, %d disk operations; want at most 3 segments, a third of the bytes, and 10 operations per segment", len(l.segments.list), l.Size(), size, ops)
 	}
 	counts(t, disk, l)
-	last := l.Last()
+	last := l.LastZxid()
 	l.Close()
 	l, r := mustOpenLog(t, "log", o)
-	if r.Last != last || firstOf(l) != l.TrimmedZxid()+1 {
+	if r.LastZxid != last || firstOf(l) != l.TrimmedZxid()+1 {
 		t.Errorf("recovery = %+v, want all records from the trimmed zxid up to %v", r, last)
 	}
 }
@@ -196,9 +196,9 @@ func counts(t *testing.T, disk *faultfs.Disk, l *Log) {
 		<-l.next.done
 		next = l.next.bytes()
 	}
-	for disk.Used() != l.Size()+next {
+	for disk.UsedBytes() != l.Size()+next {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes on disk, %d counted", disk.Used(), l.Size()+next)
+			t.Fatalf("%d bytes on disk, %d counted", disk.UsedBytes(), l.Size()+next)
 		}
 		time.Sleep(time.Millisecond)
 	}
@@ -215,7 +215,7 @@ func TestSegments_MissingOrTruncatedSegmentIsDetected(t *testing.T) {
 			return os.Truncate(disktest.LastFile(t, filepath.Join(dir, segmentName+"3"), "*.log"), 1000)
 		},
 		"a flip in the oldest": func(dir string) error {
-			disktest.Edit(t, disktest.LastFile(t, dir, "*.log"), disktest.Flip(func(n int) int { return n / 2 }))
+			disktest.EditFile(t, disktest.LastFile(t, dir, "*.log"), disktest.FlipBit(func(n int) int { return n / 2 }))
 			return nil
 		},
 		"one exchanged": func(dir string) error {
@@ -254,11 +254,11 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 		t.Fatal("the record is in another segment")
 	}
 	l.Close()
-	disktest.Edit(t, disktest.LastFile(t, newest, "*.log"), disktest.Flip(func(n int) int { return n - 50 }))
+	disktest.EditFile(t, disktest.LastFile(t, newest, "*.log"), disktest.FlipBit(func(n int) int { return n - 50 }))
 	for i := range 2 {
 		l, r := mustOpenLog(t, dir, o)
-		if l.IsIntact() || l.Last() != 200 || (r.Tail == ldb.TailCorrupt) != (i == 0) {
-			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open", l.IsIntact(), l.Last(), r)
+		if l.IsIntact() || l.LastZxid() != 200 || (r.Tail == ldb.TailCorrupt) != (i == 0) {
+			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open", l.IsIntact(), l.LastZxid(), r)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
 			t.Errorf("got %d records; want got equal to all", len(got))
@@ -395,7 +395,7 @@ func TestSegments_FailedCloseStopsWrites(t *testing.T) {
 func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
-	more := disktest.Entries(rand.New(rand.NewSource(2)), 201, 100, 250)
+	more := disktest.RandomEntries(rand.New(rand.NewSource(2)), 201, 100, 250)
 	for _, e := range more {
 		disktest.MustAppend(t, l, []schema.Entry{e}, 0)
 	}
@@ -436,8 +436,8 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 	disktest.MustAppend(t, l, more[50:60], 0)
 	l.Close()
 	l, _ = mustOpenLog(t, dir, o)
-	if got := disktest.Scan(t, l, 200); !disktest.SameEntries(got, more[50:60]) || l.Committed() != 199 || l.Records() != 209 {
-		t.Errorf("got %d records, committed zxid %s; want the 10 new records and committed zxid 199", len(got), l.Committed())
+	if got := disktest.Scan(t, l, 200); !disktest.SameEntries(got, more[50:60]) || l.CommittedZxid() != 199 || l.RecordCount() != 209 {
+		t.Errorf("got %d records, committed zxid %s; want the 10 new records and committed zxid 199", len(got), l.CommittedZxid())
 	}
 }
 
@@ -446,16 +446,16 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 func TestSegments_TruncationIntoDamagedSegmentIsRefused(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
-	for _, e := range disktest.Entries(rand.New(rand.NewSource(2)), 201, 60, 250) {
+	for _, e := range disktest.RandomEntries(rand.New(rand.NewSource(2)), 201, 60, 250) {
 		disktest.MustAppend(t, l, []schema.Entry{e}, 0)
 	}
 	damaged := l.segments.list[len(l.segments.list)-3]
 	l.Close()
-	disktest.Edit(t, disktest.LastFile(t, damaged.dir, "*.log"), disktest.Cut(100))
+	disktest.EditFile(t, disktest.LastFile(t, damaged.dir, "*.log"), disktest.TruncateBy(100))
 	for range 2 {
 		l, _ = mustOpenLog(t, dir, o)
-		if err := l.TruncateAfter(damaged.low.zxid + 2); !errors.Is(err, diskerr.ErrDamaged) || l.Last() != 260 {
-			t.Errorf("last zxid = %s, error = %v; want ErrDamaged and an unchanged log", l.Last(), err)
+		if err := l.TruncateAfter(damaged.low.zxid + 2); !errors.Is(err, diskerr.ErrDamaged) || l.LastZxid() != 260 {
+			t.Errorf("last zxid = %s, error = %v; want ErrDamaged and an unchanged log", l.LastZxid(), err)
 		}
 		l.Close()
 	}
@@ -466,9 +466,9 @@ func TestSegments_OneWriteFailureStopsAllSegments(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, Files: disk, SegmentBytes: 2 << 10}
 	l, _ := mustOpenLog(t, "log", o)
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 1, 20, 250), 0)
-	disktest.MustAppend(t, l, disktest.Entries(rand.New(rand.NewSource(1)), 21, 2, 250), 0)
-	disk.Fail(faultfs.Sync, 1, os.ErrDeadlineExceeded)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 1, 20, 250), 0)
+	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 21, 2, 250), 0)
+	disk.FailNth(faultfs.Sync, 1, os.ErrDeadlineExceeded)
 	if err := l.Append([]schema.Entry{{Zxid: 50}}, 0); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Errorf("append: %v; want ErrStopped", err)
 	}
@@ -480,7 +480,7 @@ func TestSegments_OneWriteFailureStopsAllSegments(t *testing.T) {
 	}
 	l.Close()
 	l, _ = mustOpenLog(t, "log", o)
-	if l.Last() < 22 {
-		t.Errorf("last zxid = %s, want at least 22", l.Last())
+	if l.LastZxid() < 22 {
+		t.Errorf("last zxid = %s, want at least 22", l.LastZxid())
 	}
 }

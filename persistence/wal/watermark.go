@@ -34,13 +34,13 @@ type Watermark struct {
 	// NextManifest is 1 + the number of the log's manifest, which every opening raises. A higher one on disk shows that a
 	// release without watermarks has had the log since, and may have truncated it. 0 binds whatever the manifest: it
 	// is stored until the log has been verified, so that a refused start is refused again.
-	NextManifest      int64
-	File              fileID // identity of the watermark file itself; a copy of the file has a different one
-	Clean             bool   // the log was closed, so the files could not change while they were copied
-	Member            bool   // a membership file has been seen beside these data
-	Last, Committed   wire.Zxid
-	Accepted, Current wire.Epoch
-	Ensemble          [128]byte // padded with zeros
+	NextManifest                int64
+	File                        fileID // identity of the watermark file itself; a copy of the file has a different one
+	CleanShutdown               bool   // the log was closed, so the files could not change while they were copied
+	WasMember                   bool   // a membership file has been seen beside these data
+	LastZxid, Committed         wire.Zxid
+	AcceptedEpoch, CurrentEpoch wire.Epoch
+	ClusterID                   [128]byte // padded with zeros
 }
 
 // fileID identifies a file. Inode numbers alone are reused.
@@ -56,13 +56,13 @@ func (w *Watermark) encode(b []byte) []byte {
 	be := binary.BigEndian
 	b = be.AppendUint64(be.AppendUint32(append(b[:0], watermarkMagic[:]...), w.Generation), uint64(w.NextManifest))
 	b = be.AppendUint64(be.AppendUint64(b, w.File.Inode), uint64(w.File.Birth))
-	for _, flag := range [...]bool{w.Clean, w.Member} {
+	for _, flag := range [...]bool{w.CleanShutdown, w.WasMember} {
 		if b = append(b, 0); flag {
 			b[len(b)-1] = 1
 		}
 	}
-	b = be.AppendUint64(be.AppendUint64(b, uint64(w.Last)), uint64(w.Committed))
-	b = append(be.AppendUint32(be.AppendUint32(b, uint32(w.Accepted)), uint32(w.Current)), w.Ensemble[:]...)
+	b = be.AppendUint64(be.AppendUint64(b, uint64(w.LastZxid)), uint64(w.Committed))
+	b = append(be.AppendUint32(be.AppendUint32(b, uint32(w.AcceptedEpoch)), uint32(w.CurrentEpoch)), w.ClusterID[:]...)
 	return be.AppendUint32(b, crc32.Checksum(b, ldb.Castagnoli))
 }
 
@@ -75,7 +75,7 @@ func DecodeWatermark(b []byte) *Watermark {
 	return w
 }
 
-func (w *Watermark) ensemble() string { return string(bytes.TrimRight(w.Ensemble[:], "\x00")) }
+func (w *Watermark) ensemble() string { return string(bytes.TrimRight(w.ClusterID[:], "\x00")) }
 
 // SupersededBy reports whether a release without watermarks has opened the log, which has this manifest now.
 func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
@@ -96,7 +96,7 @@ type Watermarker struct {
 }
 
 // NewWatermarker returns the watermarker of the file at path. found is the file's content, or nil; next has the
-// Generation and Member to store.
+// Generation and WasMember to store.
 func NewWatermarker(path string, o ldb.Options, found *Watermark, next Watermark) *Watermarker {
 	own := o.Files == nil
 	return &Watermarker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
@@ -150,18 +150,18 @@ func (l *Log) verifyWatermark() error {
 	}
 	var lost error
 	switch w := l.mark.found; {
-	case l.last.zxid < w.Last:
-		lost = diskerr.BadBytes("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.Last)
-	case l.accepted < w.Accepted || l.current < w.Current:
+	case l.last.zxid < w.LastZxid:
+		lost = diskerr.BadBytes("the log is truncated: it ends at zxid %v, but was synced up to %v, so acknowledged writes are missing", l.last.zxid, w.LastZxid)
+	case l.accepted < w.AcceptedEpoch || l.current < w.CurrentEpoch:
 		lost = diskerr.BadBytes("the log is truncated: it has the accepted epoch %d and the current epoch %d, but %d and %d were synced",
-			l.accepted, l.current, w.Accepted, w.Current)
+			l.accepted, l.current, w.AcceptedEpoch, w.CurrentEpoch)
 	default:
 		return nil
 	}
 	if !l.isLiveCopy() {
-		return diskerr.Damaged(l.db.Dir, lost)
+		return diskerr.NewDamageError(l.db.Dir, lost)
 	}
-	if l.copiedUpTo = l.mark.found.Last; l.ensemble == "" {
+	if l.copiedUpTo = l.mark.found.LastZxid; l.ensemble == "" {
 		return nil
 	}
 	b := new(leveldb.Batch) // the original has acknowledged more, so the copy must not vote
@@ -174,14 +174,14 @@ func (l *Log) verifyWatermark() error {
 // log is an earlier version of the original, and ends with a whole write.
 func (l *Log) isLiveCopy() bool {
 	newest := l.segments.newest()
-	return l.mark.copied && (newest.journal != nil || newest.db.End.Tail == ldb.TailClean && newest.db.End.Size > 0)
+	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.Tail == ldb.TailClean && newest.db.JournalTail.Size > 0)
 }
 
 // isUnmodifiedCopy reports whether the watermark is a copy of an open log's, and no journal in dir was modified after
 // that copy was made. Otherwise the order of copying cannot explain a log that ends below the watermark.
 func (m *Watermarker) isUnmodifiedCopy(dir string) bool {
 	id, err := identify(m.path)
-	if err != nil || m.found.Clean || id == m.found.File {
+	if err != nil || m.found.CleanShutdown || id == m.found.File {
 		return false
 	}
 	modified := false
@@ -224,8 +224,8 @@ func (l *Log) raiseWatermark() error {
 		return nil
 	}
 	l.mu.RLock()
-	m.now.Last, m.now.Committed, m.now.Accepted, m.now.Current = l.last.zxid, min(l.committed, l.last.zxid), l.accepted, l.current
-	clear(m.now.Ensemble[copy(m.now.Ensemble[:], l.ensemble):])
+	m.now.LastZxid, m.now.Committed, m.now.AcceptedEpoch, m.now.CurrentEpoch = l.last.zxid, min(l.committed, l.last.zxid), l.accepted, l.current
+	clear(m.now.ClusterID[copy(m.now.ClusterID[:], l.ensemble):])
 	l.mu.RUnlock()
 	return l.storeWatermark(false)
 }
@@ -235,14 +235,14 @@ func (l *Log) lowerWatermark() error {
 	if l.mark == nil || !l.mark.writable {
 		return nil
 	}
-	l.mark.now.Last, l.mark.now.Current = 0, 0
+	l.mark.now.LastZxid, l.mark.now.CurrentEpoch = 0, 0
 	return l.storeWatermark(true)
 }
 
 func (l *Log) storeWatermark(sync bool) error {
 	if err := l.mark.write(&l.mark.now, sync); err != nil {
-		l.o.Failed.Record(fmt.Errorf("high watermark: %w", err))
-		return l.db.Failure()
+		l.o.SharedFailure.Record(fmt.Errorf("high watermark: %w", err))
+		return l.db.WriteFailure()
 	}
 	return nil
 }
@@ -251,8 +251,8 @@ func (l *Log) storeWatermark(sync bool) error {
 func (l *Log) closeWatermark() (err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
-	if m := l.mark; m != nil && m.now.NextManifest != 0 && l.db.Failure() == nil {
-		m.now.Clean = true
+	if m := l.mark; m != nil && m.now.NextManifest != 0 && l.db.WriteFailure() == nil {
+		m.now.CleanShutdown = true
 		err = l.storeWatermark(true)
 	}
 	return errors.Join(err, l.mark.close())

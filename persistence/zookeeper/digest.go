@@ -31,7 +31,7 @@ func (s *digestCalculator) digest(path string, z *schema.Znode, owner int64) uin
 	for _, v := range [...]uint64{uint64(z.Czxid), uint64(z.Mzxid), uint64(z.Pzxid), uint64(z.Ctime), uint64(z.Mtime)} {
 		f = binary.BigEndian.AppendUint64(f, v)
 	}
-	for _, v := range [...]int32{z.Version, z.Creates, z.Aversion} {
+	for _, v := range [...]int32{z.Version, z.ChildrenCreated, z.Aversion} {
 		f = binary.BigEndian.AppendUint32(f, uint32(v))
 	}
 	s.buf = binary.BigEndian.AppendUint64(f, uint64(owner))

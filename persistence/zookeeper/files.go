@@ -31,10 +31,10 @@ type file struct {
 type Files struct {
 	snapshots []file // newest first
 	logs      []file // oldest first
-	// Accepted and Current are the server's epochs, 0 where it has none.
-	Accepted, Current wire.Epoch
-	// Exported is the zxid of the snapshot that WriteFiles wrote here; 0 if ZooKeeper wrote the files itself.
-	Exported wire.Zxid
+	// AcceptedEpoch and CurrentEpoch are the server's epochs, 0 where it has none.
+	AcceptedEpoch, CurrentEpoch wire.Epoch
+	// ExportedZxid is the zxid of the snapshot that WriteFiles wrote here; 0 if ZooKeeper wrote the files itself.
+	ExportedZxid wire.Zxid
 	// LimitReader wraps the reader of a snapshot's uncompressed content, to fail with ErrOutOfMemory when it is too large.
 	// nil sets no limit.
 	LimitReader func(io.Reader) io.Reader
@@ -42,9 +42,9 @@ type Files struct {
 	dataDir, dataLogDir string
 }
 
-// Find lists a server's files. It looks for snapshots and logs in both directories, since operators
-// move them. An empty dataLogDir stands for dataDir. If there are no files, Find returns nil.
-func Find(dataDir, dataLogDir string) (*Files, error) {
+// FindFiles lists a server's files. It looks for snapshots and logs in both directories, since operators
+// move them. An empty dataLogDir stands for dataDir. If there are no files, FindFiles returns nil.
+func FindFiles(dataDir, dataLogDir string) (*Files, error) {
 	f := &Files{dataDir: dataDir, dataLogDir: cmp.Or(dataLogDir, dataDir)}
 	for _, dir := range f.directories() {
 		if err := f.list(dir); err != nil {
@@ -120,7 +120,7 @@ func (f *Files) readNumbers() error {
 	accepted, err := f.readNumber("acceptedEpoch", 10, 32)
 	current, err2 := f.readNumber("currentEpoch", 10, 32)
 	exported, err3 := f.readNumber(exportedFile, 16, 64)
-	f.Accepted, f.Current, f.Exported = wire.Epoch(accepted), wire.Epoch(current), wire.Zxid(exported)
+	f.AcceptedEpoch, f.CurrentEpoch, f.ExportedZxid = wire.Epoch(accepted), wire.Epoch(current), wire.Zxid(exported)
 	return cmp.Or(err, err2, err3)
 }
 
@@ -141,7 +141,7 @@ func (f *Files) readNumber(name string, base, bits int) (uint64, error) {
 	return n, nil
 }
 
-// unchanged checks that no file was changed or added since Find.
+// unchanged checks that no file was changed or added since FindFiles.
 func (f *Files) unchanged() error {
 	now := &Files{dataDir: f.dataDir, dataLogDir: f.dataLogDir}
 	for _, dir := range f.directories() {
@@ -161,8 +161,8 @@ func (f *Files) unchanged() error {
 	return nil
 }
 
-// Newest returns the path of the newest snapshot or log, for messages.
-func (f *Files) Newest() string {
+// NewestFile returns the path of the newest snapshot or log, for messages.
+func (f *Files) NewestFile() string {
 	if len(f.logs) > 0 && (len(f.snapshots) == 0 || f.logs[len(f.logs)-1].zxid > f.snapshots[0].zxid) {
 		return f.logs[len(f.logs)-1].path
 	}

@@ -11,15 +11,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// Stream reads what the leader of a running ensemble sends to a server that follows it: packets, and after a packet
+// LearnerStream reads what the leader of a running ensemble sends to a server that follows it: packets, and after a packet
 // of kind SNAP the whole state.
-type Stream struct{ s *stream }
+type LearnerStream struct{ s *stream }
 
-// NewStream returns a Stream that reads from r. It reads ahead, so nothing else may read from r.
-func NewStream(r io.Reader) *Stream { return &Stream{newStream(r)} }
+// NewLearnerStream returns a LearnerStream that reads from r. It reads ahead, so nothing else may read from r.
+func NewLearnerStream(r io.Reader) *LearnerStream { return &LearnerStream{newStream(r)} }
 
-// Next returns the next packet, which shares no memory with the Stream. Where r ends, it returns io.EOF.
-func (r *Stream) Next() (*peermsg.Packet, error) {
+// Next returns the next packet, which shares no memory with the LearnerStream. Where r ends, it returns io.EOF.
+func (r *LearnerStream) Next() (*peermsg.Packet, error) {
 	s := r.s
 	p := &peermsg.Packet{Kind: peermsg.PacketKind(s.int32()), Zxid: wire.Zxid(s.int64()), Data: bytes.Clone(s.buffer())}
 	for range s.count() {
@@ -38,19 +38,19 @@ func (r *Stream) Next() (*peermsg.Packet, error) {
 // stateEnd is the marker that ZooKeeper's leader sends after a snapshot.
 const stateEnd = "BenWasHere"
 
-// Copy is a fuzzy snapshot received from ZooKeeper's leader. It is consistent only after all transactions before the
+// FuzzySnapshot is a fuzzy snapshot received from ZooKeeper's leader. It is consistent only after all transactions before the
 // NEWLEADER packet were added.
-type Copy struct {
+type FuzzySnapshot struct {
 	replay  *replay
 	Zxid    wire.Zxid // the last transaction added
 	Nodes   int       // znodes in the snapshot as it was sent
 	differs wire.Zxid // first zxid at which the tree's digest differed from the leader's; 0 if none
 }
 
-// State reads the state that follows a packet SNAP, whose zxid is at, into the empty tree t. It calls progress
+// ReadSnapshot reads the state that follows a packet SNAP, whose zxid is at, into the empty tree t. It calls progress
 // from time to time.
-func (r *Stream) State(at wire.Zxid, t Tree, progress func(bytes int64, nodes int)) (*Copy, error) {
-	c := &Copy{replay: newReplay(t), Zxid: at}
+func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes int64, nodes int)) (*FuzzySnapshot, error) {
+	c := &FuzzySnapshot{replay: newReplay(t), Zxid: at}
 	nodes, _ := c.replay.content(r.s, progress)
 	if end := r.s.buffer(); r.s.err == nil && string(end) != stateEnd {
 		r.s.err = errors.New("the end of the state is malformed")
@@ -63,7 +63,7 @@ func (r *Stream) State(at wire.Zxid, t Tree, progress func(bytes int64, nodes in
 }
 
 // Add applies a transaction that the leader has sent after the state. The state may contain its effects.
-func (c *Copy) Add(txn []byte) error {
+func (c *FuzzySnapshot) Add(txn []byte) error {
 	t, err := decodeTxn(txn)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (c *Copy) Add(txn []byte) error {
 }
 
 // Verify returns an error if the tree differs from the leader's. Call it once the copy is consistent.
-func (c *Copy) Verify() error {
+func (c *FuzzySnapshot) Verify() error {
 	if c.differs != 0 {
 		return fmt.Errorf("after %v the tree differs from the leader's", c.differs)
 	}

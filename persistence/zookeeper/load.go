@@ -19,21 +19,21 @@ type Progress struct {
 	Transactions      int   // transactions replayed
 }
 
-// Loaded describes what Load has found.
-type Loaded struct {
+// LoadResult describes what Load has found.
+type LoadResult struct {
 	Zxid              wire.Zxid // zxid of the last transaction
 	Snapshot          string    // path of the snapshot that was read; "": there was none
-	Skipped           []error   // why newer snapshots were skipped
+	SkippedSnapshots  []error   // why newer snapshots were skipped
 	Nodes             int       // znodes in the snapshot
 	Transactions      int       // transactions replayed on top of it
-	Torn              string    // path of the last log if it ends with an incomplete transaction, else ""
+	TornLog           string    // path of the last log if it ends with an incomplete transaction, else ""
 	TornAt            int64     // where that transaction begins
 	NoLog             bool      // there is a snapshot, but no log
 	RemovedEphemerals int       // ephemerals that were removed because their sessions had ended
-	// Compared counts the stored digests that were compared with the loaded tree. FirstMismatch is the zxid of the
+	// ComparedDigests counts the stored digests that were compared with the loaded tree. FirstMismatch is the zxid of the
 	// first that differed, or 0.
-	Compared      int
-	FirstMismatch wire.Zxid
+	ComparedDigests int
+	FirstMismatch   wire.Zxid
 	// WithoutACL are the paths of znodes whose ACL is missing in the files. No client may access them.
 	WithoutACL []string
 }
@@ -44,8 +44,8 @@ const maxSnapshots = 100
 // Load reads the newest whole snapshot and replays the later transactions of the logs. begin returns an empty
 // tree to fill. Load calls it again after a damaged snapshot: only the last tree is valid. Load calls progress
 // from time to time.
-func (f *Files) Load(begin func() Tree, progress func(Progress)) (*Loaded, error) {
-	l := &loading{files: f, progress: progress, found: new(Loaded)}
+func (f *Files) Load(begin func() Tree, progress func(Progress)) (*LoadResult, error) {
+	l := &loading{files: f, progress: progress, found: new(LoadResult)}
 	if err := l.snapshot(begin); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (f *Files) Load(begin func() Tree, progress func(Progress)) (*Loaded, error
 type loading struct {
 	files    *Files
 	progress func(Progress)
-	found    *Loaded
+	found    *LoadResult
 	*replay
 	fuzzy  wire.Zxid // the snapshot may contain effects of transactions up to this zxid
 	summed uint64    // the tree's digest at fuzzy, as the snapshot has it
@@ -100,9 +100,9 @@ func (l *loading) snapshot(begin func() Tree) error {
 		if !errors.As(err, &t) || t.cause != nil { // the file is not damaged, but cannot be read
 			return err
 		}
-		l.found.Skipped = append(l.found.Skipped, err)
+		l.found.SkippedSnapshots = append(l.found.SkippedSnapshots, err)
 	}
-	return l.found.Skipped[0]
+	return l.found.SkippedSnapshots[0]
 }
 
 // checkLogless refuses snapshots without any log: the old server had its logs elsewhere. It accepts a single
@@ -211,9 +211,9 @@ func (l *loading) log(f file) error {
 		}
 		l.before = f.path
 	}
-	l.found.Torn = ""
+	l.found.TornLog = ""
 	if in.torn {
-		l.found.Torn, l.found.TornAt = f.path, in.offset
+		l.found.TornLog, l.found.TornAt = f.path, in.offset
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (l *loading) compare(t *Txn) {
 }
 
 func (l *loading) check(z wire.Zxid, digest uint64) {
-	if l.found.Compared++; digest != l.digest && l.found.FirstMismatch == 0 {
+	if l.found.ComparedDigests++; digest != l.digest && l.found.FirstMismatch == 0 {
 		l.found.FirstMismatch = z
 	}
 }

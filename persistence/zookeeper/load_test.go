@@ -50,7 +50,7 @@ func TestLoad_FuzzySnapshotPlusLogsGivesServersTree(t *testing.T) {
 // files returns the paths of the logs or snapshots, oldest first.
 func (a *apache) files(kind string) []string {
 	a.Helper()
-	f, err := Find(filepath.Dir(a.dir), "")
+	f, err := FindFiles(filepath.Dir(a.dir), "")
 	require.NoError(a, err)
 	list := f.logs
 	if kind == "snapshot" {
@@ -108,8 +108,8 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 			if err != nil || l.Zxid != a.last-1 || digestOf(tree) != a.digests[l.Zxid] || l.FirstMismatch != 0 {
 				t.Fatalf("log cut at byte %d of %d, with %d zeros: Load = %+v, %v; want the tree before the last transaction", n, len(longer), zeros, l, err)
 			}
-			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.Torn == log) || torn && l.TornAt != int64(len(whole)) {
-				t.Errorf("cut at %d of %d: torn %q at %d", n, len(longer), l.Torn, l.TornAt)
+			if torn := strings.Trim(string(longer[len(whole):n]), "\x00") != ""; torn != (l.TornLog == log) || torn && l.TornAt != int64(len(whole)) {
+				t.Errorf("cut at %d of %d: torn %q at %d", n, len(longer), l.TornLog, l.TornAt)
 			}
 		}
 	}
@@ -129,8 +129,8 @@ func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 		if err != nil || l.Zxid != last {
 			t.Fatalf("log header of %d bytes: Load = %+v, %v; want zxid %v", n, l, err, last)
 		}
-		if torn := 0 < n && n < headBytes; torn != (l.Torn == log) || l.TornAt != 0 {
-			t.Errorf("%d bytes: torn is %q at %d", n, l.Torn, l.TornAt)
+		if torn := 0 < n && n < headBytes; torn != (l.TornLog == log) || l.TornAt != 0 {
+			t.Errorf("%d bytes: torn is %q at %d", n, l.TornLog, l.TornAt)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 		t.Errorf("changes of %d of %d bytes were not noticed", tried-refused, tried)
 	}
 	require.NoError(a, os.WriteFile(log, append(whole[:len(whole)/2:len(whole)/2], make([]byte, 512)...), 0o600))
-	if _, l, err := a.load(); err != nil || l.Torn != log { // a full disk leaves such a log
+	if _, l, err := a.load(); err != nil || l.TornLog != log { // a full disk leaves such a log
 		t.Errorf("Load = %+v, %v; want %s reported as torn", l, err, log)
 	}
 	sector := append(make([]byte, 0, len(whole)), whole...)
@@ -289,7 +289,7 @@ func TestLoad_RefusesSnapshotsWithoutLogs(t *testing.T) {
 	log := a.files("log")[0]
 	require.NoError(a, errors.Join(os.MkdirAll(filepath.Join(other, versionDir), 0o755), os.Rename(log, filepath.Join(other, versionDir, filepath.Base(log)))))
 	a.refused(a.dir, "dataLogDir")
-	f, err := Find(filepath.Dir(a.dir), other)
+	f, err := FindFiles(filepath.Dir(a.dir), other)
 	require.NoError(a, err)
 	tree := newPlainTree()
 	if _, err := f.Load(func() Tree { return tree }, func(Progress) {}); err != nil {
@@ -315,7 +315,7 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 		for _, name := range append(a.files("log"), a.files("snapshot")...) {
 			require.NoError(a, os.Chtimes(name, time.Time{}, time.Now().Add(-time.Minute)))
 		}
-		f, err := Find(filepath.Dir(a.dir), "")
+		f, err := FindFiles(filepath.Dir(a.dir), "")
 		require.NoError(a, err)
 		_, err = f.Load(func() Tree { change(a); return newPlainTree() }, func(Progress) {})
 		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "is still running") {
@@ -326,7 +326,7 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 
 func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	dir := t.TempDir()
-	if f, err := Find(dir, ""); f != nil || err != nil {
+	if f, err := FindFiles(dir, ""); f != nil || err != nil {
 		t.Errorf("got %+v, %v; want f = nil, no error", f, err)
 	}
 	a := newApache(t, 9, false)
@@ -334,8 +334,8 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	base := filepath.Dir(a.dir)
 	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "acceptedEpoch"), []byte("7\n"), 0o600))
 	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), []byte("6"), 0o600))
-	f, err := Find(base, base+"/.")
-	if err != nil || f.Accepted != 7 || f.Current != 6 || len(f.logs) != 1 {
+	f, err := FindFiles(base, base+"/.")
+	if err != nil || f.AcceptedEpoch != 7 || f.CurrentEpoch != 6 || len(f.logs) != 1 {
 		t.Errorf("Find = %+v, %v; want accepted epoch 7, current epoch 6 and one log", f, err)
 	}
 	if later, err := f.LogAfter(a.last); later != "" || err != nil {
@@ -344,13 +344,13 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	last := a.last
 	a.restart(false)
 	a.steps(10)
-	f, err = Find(base, "")
+	f, err = FindFiles(base, "")
 	require.NoError(a, err)
 	if later, err := f.LogAfter(last); later != a.files("log")[1] || err != nil {
 		t.Errorf("LogAfter = %q, %v; want the second log", later, err)
 	}
 	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
-	if _, err = Find(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
+	if _, err = FindFiles(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
 		t.Errorf("got %v; want ErrUnusable, an error that mentions 'currentEpoch'", err)
 	}
 	require.NoError(a, os.Remove(filepath.Join(a.dir, "currentEpoch")))
@@ -366,7 +366,7 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	a.restart(true)
 	a.steps(200)
 	dir := t.TempDir()
-	c := &Content{Zxid: a.last, Sessions: a.tree.sessions, Nodes: func(yield func(string, *schema.Znode) bool) {
+	c := &SnapshotContent{Zxid: a.last, Sessions: a.tree.sessions, Nodes: func(yield func(string, *schema.Znode) bool) {
 		for _, path := range a.paths(func(string, *schema.Znode) bool { return true }) {
 			if !yield(path, a.tree.nodes[path]) {
 				return
@@ -376,8 +376,8 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	if _, err := WriteFiles(dir, 3, 2, c); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Find(dir, "")
-	if err != nil || f.Accepted != 3 || f.Current != 2 || f.Exported != a.last {
+	f, err := FindFiles(dir, "")
+	if err != nil || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || f.ExportedZxid != a.last {
 		t.Fatalf("Find = %+v, %v; want accepted epoch 3, current epoch 2 and an export at %v", f, err, a.last)
 	}
 	tree := newPlainTree()
@@ -406,7 +406,7 @@ type failing struct{}
 func (failing) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestPassword_MatchesZooKeeper(t *testing.T) {
-	if got, want := Password(0x100005295a90000), "\xfd\x3b\x70\x90\x46\x0a\x80\xd5\xa3\x0f\x48\xc5\xff\x62\xa1\x17"; string(got) != want {
+	if got, want := SessionPassword(0x100005295a90000), "\xfd\x3b\x70\x90\x46\x0a\x80\xd5\xa3\x0f\x48\xc5\xff\x62\xa1\x17"; string(got) != want {
 		t.Errorf("password = %x, want %x", got, want)
 	}
 }

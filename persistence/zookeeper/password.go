@@ -9,10 +9,10 @@ import (
 // PasswordBytes is the length of a session's password.
 const PasswordBytes = 16
 
-// Password returns the password that ZooKeeper servers give a session, and check when a client resumes it.
+// SessionPassword returns the password that ZooKeeper servers give a session, and check when a client resumes it.
 // They compute it with java.util.Random from the session's id and a constant in their source. So anyone
 // who knows the id can compute the password.
-func Password(id wire.SessionID) []byte {
+func SessionPassword(id wire.SessionID) []byte {
 	const (
 		secret     = 0xB3415C00
 		multiplier = 0x5DEECE66D

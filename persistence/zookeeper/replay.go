@@ -11,14 +11,14 @@ import (
 type Tree interface {
 	// Lookup returns a znode, nil if it does not exist. The root is "/".
 	Lookup(path string) *schema.Znode
-	// Insert adds a znode, or replaces it. It returns false if the parent does not exist.
-	Insert(path string, z *schema.Znode) bool
+	// ChangeInsert adds a znode, or replaces it. It returns false if the parent does not exist.
+	ChangeInsert(path string, z *schema.Znode) bool
 	// Replace changes an existing znode.
 	Replace(path string, z *schema.Znode)
 	// Remove removes a znode and all znodes below it, and calls gone for each.
 	Remove(path string, gone func(path string, z *schema.Znode))
-	// Open adds a session, or changes its timeout, which is in milliseconds.
-	Open(id wire.SessionID, timeout int32)
+	// OpenSession adds a session, or changes its timeout, which is in milliseconds.
+	OpenSession(id wire.SessionID, timeout int32)
 	// Close removes a session, but not its ephemerals.
 	Close(id wire.SessionID)
 	// Ephemerals lists the ephemerals of a session, which need not exist any more.
@@ -53,7 +53,7 @@ func (r *replay) znodeDigest(path string, z *schema.Znode) uint64 {
 
 func (r *replay) insert(path string, z *schema.Znode) bool {
 	r.digest += r.znodeDigest(path, z)
-	return r.tree.Insert(path, z)
+	return r.tree.ChangeInsert(path, z)
 }
 
 // change replaces a znode by a copy that f has changed.
@@ -68,7 +68,7 @@ func (r *replay) change(path string, z *schema.Znode, f func(*schema.Znode)) {
 func (r *replay) apply(t *Txn) {
 	switch t.Type {
 	case wire.OpCreateSession:
-		r.tree.Open(t.Session, t.Timeout)
+		r.tree.OpenSession(t.Session, t.Timeout)
 	case wire.OpCloseSession:
 		for i := range t.Ops {
 			r.delete(t.Ops[i].Path, t.Zxid)
@@ -138,20 +138,20 @@ func (r *replay) create(op *Op, t *Txn) {
 	}
 	creates := op.Version
 	if creates == unknownVersion {
-		creates = parent.Creates + 1
+		creates = parent.ChildrenCreated + 1
 	}
-	if creates != parent.Creates+1 {
+	if creates != parent.ChildrenCreated+1 {
 		r.misfits(op.Path)
 	}
-	if creates > parent.Creates {
-		r.change(parentPath, parent, func(next *schema.Znode) { next.Creates, next.Pzxid = creates, t.Zxid })
+	if creates > parent.ChildrenCreated {
+		r.change(parentPath, parent, func(next *schema.Znode) { next.ChildrenCreated, next.Pzxid = creates, t.Zxid })
 	}
 	if z := r.tree.Lookup(op.Path); z != nil { // the snapshot has it from this transaction or a later one, with its data
 		r.change(op.Path, z, func(next *schema.Znode) { next.ACL = r.acl(op.Path, op.ACL) })
 		return
 	}
 	z := &schema.Znode{Data: op.Data, ACL: r.acl(op.Path, op.ACL), Czxid: t.Zxid, Mzxid: t.Zxid, Pzxid: t.Zxid, Ctime: t.Time, Mtime: t.Time}
-	z.Kind, z.Owner = kindOf(op.Owner)
+	z.Kind, z.Owner = kindOf(op.EphemeralOwner)
 	r.insert(op.Path, z)
 }
 

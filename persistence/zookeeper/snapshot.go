@@ -60,7 +60,7 @@ func (r *replay) content(s *stream, progress func(offset int64, nodes int)) (nod
 		if s.err != nil {
 			break
 		}
-		r.tree.Open(wire.SessionID(id), timeout)
+		r.tree.OpenSession(wire.SessionID(id), timeout)
 		sessions++
 	}
 	acls := s.acls()
@@ -105,7 +105,7 @@ func (r *replay) node(s *stream, path string, acls map[int64]*[]wire.ACL) {
 	d := wire.NewDecoder(fixed)
 	acl := acls[d.Int64()]
 	z.Czxid, z.Mzxid, z.Ctime, z.Mtime = wire.Zxid(d.Int64()), wire.Zxid(d.Int64()), d.Int64(), d.Int64()
-	z.Version, z.Creates, z.Aversion = d.Int32(), d.Int32(), d.Int32()
+	z.Version, z.ChildrenCreated, z.Aversion = d.Int32(), d.Int32(), d.Int32()
 	owner := d.Int64()
 	z.Pzxid = wire.Zxid(d.Int64())
 	z.Kind, z.Owner = kindOf(owner)

@@ -26,7 +26,7 @@ func newPlainTree() *plainTree {
 
 func (t *plainTree) Lookup(path string) *schema.Znode { return t.nodes[path] }
 
-func (t *plainTree) Insert(path string, z *schema.Znode) bool {
+func (t *plainTree) ChangeInsert(path string, z *schema.Znode) bool {
 	parent, _ := wire.SplitPath(path)
 	if parent != "" && t.nodes[parent] == nil {
 		return false
@@ -57,8 +57,8 @@ func (t *plainTree) Remove(path string, gone func(string, *schema.Znode)) {
 	}
 }
 
-func (t *plainTree) Open(id wire.SessionID, timeout int32) { t.sessions[id] = timeout }
-func (t *plainTree) Close(id wire.SessionID)               { delete(t.sessions, id) }
+func (t *plainTree) OpenSession(id wire.SessionID, timeout int32) { t.sessions[id] = timeout }
+func (t *plainTree) Close(id wire.SessionID)                      { delete(t.sessions, id) }
 
 func (t *plainTree) Ephemerals(id wire.SessionID) []string {
 	return slices.Sorted(maps.Keys(t.owned[id]))

@@ -36,12 +36,12 @@ const (
 
 // Op is a change of one znode.
 type Op struct {
-	Kind    OpKind
-	Path    string
-	Data    []byte
-	ACL     []wire.ACL // nil: everybody may do everything
-	Owner   int64      // a new znode's ephemeralOwner
-	Version int32      // after the change: the parent's cversion, the znode's version or aversion
+	Kind           OpKind
+	Path           string
+	Data           []byte
+	ACL            []wire.ACL // nil: everybody may do everything
+	EphemeralOwner int64      // a new znode's ephemeralOwner
+	Version        int32      // after the change: the parent's cversion, the znode's version or aversion
 }
 
 // unknownVersion is the Version of a create in the oldest logs, which lack the parent's cversion.
@@ -132,17 +132,17 @@ func decodeOp(kind wire.OpCode, session wire.SessionID, d *wire.Decoder) (op Op,
 	case wire.OpCreate, wire.OpCreate2:
 		op.Data, op.ACL = bytes.Clone(d.Buffer()), decodeACL(d)
 		if d.Bool() {
-			op.Owner = int64(session)
+			op.EphemeralOwner = int64(session)
 		}
 		if op.Version = unknownVersion; d.Left() > 0 || kind != wire.OpCreate {
 			op.Version = d.Int32()
 		}
 	case wire.OpCreateContainer:
 		op.Data, op.ACL, op.Version = bytes.Clone(d.Buffer()), decodeACL(d), d.Int32()
-		op.Owner = ownerOf(&schema.Znode{Kind: wire.Container})
+		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.Container})
 	case wire.OpCreateTTL:
 		op.Data, op.ACL, op.Version = bytes.Clone(d.Buffer()), decodeACL(d), d.Int32()
-		op.Owner = ownerOf(&schema.Znode{Kind: wire.TTL, Owner: d.Int64()})
+		op.EphemeralOwner = ownerOf(&schema.Znode{Kind: wire.TTL, Owner: d.Int64()})
 	case wire.OpDelete, wire.OpDeleteContainer:
 		op.Kind = Delete
 	case wire.OpSetData, wire.OpReconfig:

@@ -12,7 +12,7 @@ import (
 
 // TxnToRecord converts a transaction of an Apache ensemble into a record. Its leader has already checked permissions and
 // numbered sequential znodes, so the record only repeats the result. It shares no memory with b.
-func TxnToRecord(b []byte) (*peermsg.Relayed, error) {
+func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	t, err := decodeTxn(b)
 	if err != nil {
 		return nil, err
@@ -21,19 +21,19 @@ func TxnToRecord(b []byte) (*peermsg.Relayed, error) {
 	for range 4 {
 		d.Int64() // session, cxid, zxid, time and type have 32 bytes together
 	}
-	r := relay{&peermsg.Relayed{Digest: t.Digest, HasDigest: t.HasDigest}}
+	r := relay{&peermsg.ApacheTxn{Digest: t.Digest, HasDigest: t.HasDigest}}
 	r.Record = schema.Record{Zxid: t.Zxid, ClusterVersion: schema.ClusterVersionRelayed, Op: t.Type, Time: t.Time, Session: t.Session, Cxid: t.Cxid,
 		Flags: schema.FlagSkipACL | schema.FlagExtendedTypes | schema.FlagRelayed}
 	switch t.Type {
 	case wire.OpError:
-		r.fail(schema.Failure{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
+		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
 	case wire.OpReconfig: // the tree does not change: this ensemble has its own list of servers
-		r.fail(schema.Failure{Codes: []wire.ErrorCode{wire.OK}})
+		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}})
 		r.Servers = members(t.Ops[0].Data)
 	case wire.OpMulti:
 		err = r.multi(d)
 	case wire.OpCreateSession:
-		r.set(&wire.CreateSession{Timeout: t.Timeout, Password: Password(t.Session)})
+		r.set(&wire.CreateSession{Timeout: t.Timeout, Password: SessionPassword(t.Session)})
 	case wire.OpCloseSession:
 		r.set(&wire.CloseSession{})
 	default:
@@ -42,11 +42,11 @@ func TxnToRecord(b []byte) (*peermsg.Relayed, error) {
 			r.set(q)
 		}
 	}
-	return r.Relayed, err
+	return r.ApacheTxn, err
 }
 
 // relay is a record under construction.
-type relay struct{ *peermsg.Relayed }
+type relay struct{ *peermsg.ApacheTxn }
 
 // set makes q the record's request.
 func (r relay) set(q wire.Request) {
@@ -56,7 +56,7 @@ func (r relay) set(q wire.Request) {
 }
 
 // fail makes the record one that changes nothing.
-func (r relay) fail(f schema.Failure) { r.Op, r.Body = wire.OpError, f.Bytes() }
+func (r relay) fail(f schema.FailedWrite) { r.Op, r.Body = wire.OpError, f.Bytes() }
 
 func (r relay) multi(d *wire.Decoder) error {
 	m, codes, failed := &wire.Multi{}, []wire.ErrorCode(nil), false
@@ -75,7 +75,7 @@ func (r relay) multi(d *wire.Decoder) error {
 		m.Ops = append(m.Ops, op)
 	}
 	if failed {
-		r.fail(schema.Failure{Codes: codes, Multi: true})
+		r.fail(schema.FailedWrite{Codes: codes, Multi: true})
 	} else {
 		r.set(m)
 	}

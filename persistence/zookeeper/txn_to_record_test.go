@@ -104,10 +104,10 @@ func TestTxnToRecord_HasSameEffectAsTransaction(t *testing.T) {
 }
 
 // show formats what a record's body contains.
-func show(t *testing.T, r *peermsg.Relayed) string {
+func show(t *testing.T, r *peermsg.ApacheTxn) string {
 	t.Helper()
 	if r.Op == wire.OpError {
-		f, err := schema.DecodeFailure(r.Body)
+		f, err := schema.DecodeFailedWrite(r.Body)
 		s := fmt.Sprintf("%v %v", r.Op, f)
 		if err != nil || r.Servers != nil {
 			s += fmt.Sprint(r.Servers)
@@ -162,12 +162,12 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 	e.String(treeEnd)
 	e.String(stateEnd)
 	peermsg.EncodePacket(&e, &peermsg.Packet{Kind: peermsg.PacketInform, Zxid: 9, Data: transaction(wire.OpCreate, createdSequential, false)})
-	s, tree := NewStream(bytes.NewReader(e.Bytes())), newPlainTree()
+	s, tree := NewLearnerStream(bytes.NewReader(e.Bytes())), newPlainTree()
 	p, err := s.Next()
 	if err != nil || p.Kind != peermsg.PacketSnap || p.Zxid != 8 || p.Data != nil {
 		t.Fatalf("packet = %+v, %v; want SNAP at zxid 8 without data", p, err)
 	}
-	state, err := s.State(p.Zxid, tree, func(int64, int) {})
+	state, err := s.ReadSnapshot(p.Zxid, tree, func(int64, int) {})
 	if err != nil || state.Nodes != 3 || tree.sessions[7] != 4000 {
 		t.Fatalf("snapshot = %+v, %v; want 3 nodes, and session 7 with a timeout of 4000", state, err)
 	}
@@ -179,7 +179,7 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if a := tree.nodes["/a"]; state.Verify() != nil || state.Zxid != 9 || len(tree.nodes) != 5 || a.Creates != 5 || a.Pzxid != 9 {
+	if a := tree.nodes["/a"]; state.Verify() != nil || state.Zxid != 9 || len(tree.nodes) != 5 || a.ChildrenCreated != 5 || a.Pzxid != 9 {
 		t.Errorf("zxid = %v, Verify = %v, /a = %+v; want a valid tree of 5 nodes at zxid 9, with 5 creates below /a", state.Zxid, state.Verify(), a)
 	}
 	if _, err := s.Next(); err != io.EOF {

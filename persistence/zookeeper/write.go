@@ -18,8 +18,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Content is the content of a snapshot: the sessions and znodes at one zxid.
-type Content struct {
+// SnapshotContent is the content of a snapshot: the sessions and znodes at one zxid.
+type SnapshotContent struct {
 	Zxid     wire.Zxid
 	Sessions map[wire.SessionID]int32 // their timeouts in milliseconds
 	// Nodes yields all znodes, parents before their children. It is used twice, and each znode's ACL must
@@ -28,7 +28,7 @@ type Content struct {
 }
 
 // WriteSnapshot writes a snapshot that ZooKeeper servers from 3.4 on read.
-func WriteSnapshot(to io.Writer, c *Content) error {
+func WriteSnapshot(to io.Writer, c *SnapshotContent) error {
 	w := &writer{sum: adler32.New()}
 	w.out = bufio.NewWriterSize(io.MultiWriter(to, w.sum), bufferBytes)
 	w.text(snapshotMagic)
@@ -136,7 +136,7 @@ func (w *writer) node(path string, z *schema.Znode, acl, owner int64) {
 	for _, v := range [...]int64{acl, int64(z.Czxid), int64(z.Mzxid), z.Ctime, z.Mtime} {
 		w.int64(v)
 	}
-	for _, v := range [...]int32{z.Version, z.Creates, z.Aversion} {
+	for _, v := range [...]int32{z.Version, z.ChildrenCreated, z.Aversion} {
 		w.int32(v)
 	}
 	w.int64(owner)
@@ -154,8 +154,8 @@ func (w *writer) seal() {
 
 // WriteFiles writes a snapshot of c into dataDir, and the epochs that a member of an ensemble needs, so that an Apache
 // ZooKeeper server can start there. It returns the snapshot's path.
-func WriteFiles(dataDir string, accepted, current wire.Epoch, c *Content) (path string, err error) {
-	there, err := Find(dataDir, "")
+func WriteFiles(dataDir string, accepted, current wire.Epoch, c *SnapshotContent) (path string, err error) {
+	there, err := FindFiles(dataDir, "")
 	if err != nil {
 		return "", err
 	}

@@ -168,7 +168,7 @@ func (a *apache) open() {
 	a.begin()
 	a.opened++
 	id := wire.SessionID(int64(a.opened)<<56 | a.now<<16 | int64(a.opened))
-	a.tree.Open(id, 4000)
+	a.tree.OpenSession(id, 4000)
 	a.append(wire.OpCreateSession, id, []byte{0, 0, 0x0f, 0xa0})
 }
 
@@ -204,24 +204,24 @@ func (a *apache) create() (wire.OpCode, wire.SessionID, []byte) {
 	e.Buffer(z.Data)
 	acls(e, list)
 	p := *a.tree.nodes[parent]
-	p.Creates, p.Pzxid = p.Creates+1, a.last
+	p.ChildrenCreated, p.Pzxid = p.ChildrenCreated+1, a.last
 	a.tree.nodes[parent] = &p
 	switch kind {
 	case wire.OpCreateContainer:
 		z.Kind = wire.Container
-		e.Int32(p.Creates)
+		e.Int32(p.ChildrenCreated)
 	case wire.OpCreateTTL:
 		z.Kind, z.Owner = wire.TTL, 1+a.rand.Int64N(1e9)
-		e.Int32(p.Creates)
+		e.Int32(p.ChildrenCreated)
 		e.Int64(z.Owner)
 	default:
 		if a.rand.IntN(2) == 0 {
 			z.Kind, z.Owner = wire.Ephemeral, int64(session)
 		}
 		e.Bool(z.Kind == wire.Ephemeral)
-		e.Int32(p.Creates)
+		e.Int32(p.ChildrenCreated)
 	}
-	a.tree.Insert(path, z)
+	a.tree.ChangeInsert(path, z)
 	return kind, session, e.Bytes()
 }
 
@@ -390,8 +390,8 @@ func (s *summed) Write(b []byte) (int, error) {
 }
 
 // load loads the server's files.
-func (a *apache) load() (*plainTree, *Loaded, error) {
-	f, err := Find(filepath.Dir(a.dir), "")
+func (a *apache) load() (*plainTree, *LoadResult, error) {
+	f, err := FindFiles(filepath.Dir(a.dir), "")
 	if err != nil || f == nil {
 		return nil, nil, err
 	}

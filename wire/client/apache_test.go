@@ -16,10 +16,10 @@ import (
 // TestApache_EveryCallWorksAgainstZooKeeper makes every call of the client, to a server of Apache ZooKeeper.
 func TestApache_EveryCallWorksAgainstZooKeeper(t *testing.T) {
 	t.Parallel()
-	if err := servers.Available(servers.Apache); err != nil {
+	if err := servers.CheckInstalled(servers.Apache); err != nil {
 		t.Skip(err)
 	}
-	server, err := servers.Start(t.Context(), servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Heap: "128m",
+	server, err := servers.Start(t.Context(), servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), JVMHeap: "128m",
 		Config: []string{"extendedTypesEnabled=true"},
 		Args:   []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}})
 	if err != nil {

@@ -78,7 +78,7 @@ func TestChroot_IsStrippedFromEveryReply(t *testing.T) {
 	}
 }
 
-func TestChroot_Replies(t *testing.T) {
+func TestChroot_IsStrippedFromReturnedPaths(t *testing.T) {
 	for path, want := range map[string]string{"/r": "/", "/r/a": "/a", "/rx": "/rx", "/": "/"} {
 		if got := stripPath("/r", path); got != want {
 			t.Errorf("%s becomes %s, want %s", path, got, want)

@@ -49,7 +49,7 @@ func TestConn_PipelinedRepliesInOrder(t *testing.T) {
 	}
 }
 
-func TestConn_SynchronousFromManyGoroutines(t *testing.T) {
+func TestConn_IsSafeForConcurrentCalls(t *testing.T) {
 	s := startFake(t, echo)
 	c := mustDial(t, Options{Servers: []string{s.addr()}})
 	var wg sync.WaitGroup
@@ -67,7 +67,7 @@ func TestConn_SynchronousFromManyGoroutines(t *testing.T) {
 	wg.Wait()
 }
 
-func TestConn_ErrorCodes(t *testing.T) {
+func TestConn_ReturnsServerErrorCodes(t *testing.T) {
 	s := startFake(t, func(*fakeConn, request) (wire.Reply, bool) {
 		return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: 3, Err: wire.NoNode}}, true
 	})
@@ -189,7 +189,7 @@ func TestConn_AuthReplyMayComeOutOfOrder(t *testing.T) {
 	}
 }
 
-func TestConn_FrameLimit(t *testing.T) {
+func TestConn_RejectsOversizedFrames(t *testing.T) {
 	big := bytes.Repeat([]byte("x"), 200<<10)
 	s := startFake(t, func(*fakeConn, request) (wire.Reply, bool) {
 		return wire.Reply{Body: &wire.DataReply{Data: big}}, true
@@ -204,7 +204,7 @@ func TestConn_FrameLimit(t *testing.T) {
 	}
 }
 
-func TestDial_Handshake(t *testing.T) {
+func TestDial_NegotiatesSession(t *testing.T) {
 	s := startFake(t, echo)
 	s.hello = func(req wire.ConnectRequest, resp *wire.ConnectResponse) bool {
 		if req.Session == 0x55 {
@@ -254,7 +254,7 @@ func TestDial_FailsOverToNextServer(t *testing.T) {
 	})
 }
 
-func TestConn_CloseAndAbandon(t *testing.T) {
+func TestConn_CloseEndsSessionButAbandonDoesNot(t *testing.T) {
 	ops := make(chan wire.OpCode, 10)
 	s := startFake(t, func(_ *fakeConn, r request) (wire.Reply, bool) {
 		ops <- r.op

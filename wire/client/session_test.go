@@ -71,7 +71,7 @@ func mustOpen(t *testing.T, opts Options, onState func(State)) *Session {
 	return s
 }
 
-func TestSession_ReconnectsAndRestores(t *testing.T) {
+func TestSession_ReconnectRestoresAuthAndWatches(t *testing.T) {
 	var asked recorder
 	first, second := startFake(t, asked.answer), startFake(t, asked.answer)
 	states := make(chan State, 10)
@@ -142,7 +142,7 @@ func setWatches(t *testing.T, s *Session) {
 	check(s.RemoveWatches(ctx, "/removed", wire.WatcherAny))
 }
 
-func TestSession_AuthFailed(t *testing.T) {
+func TestSession_AuthFailureIsFinal(t *testing.T) {
 	conns := make(chan *fakeConn, 2)
 	server := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
 		if r.op == wire.OpAuth {
@@ -193,7 +193,7 @@ func TestSession_ReplaysEachAuthOnce(t *testing.T) {
 	}
 }
 
-func TestSession_ManyWatchesInSeveralRequests(t *testing.T) {
+func TestSession_SplitsLargeSetWatches(t *testing.T) {
 	w := newWatches()
 	for i := range 5000 {
 		w.replied(&wire.GetData{Path: fmt.Sprintf("/%0100d", i), Watch: true}, nil)
@@ -242,7 +242,7 @@ func TestSession_NothingIsSentTwice(t *testing.T) {
 	}
 }
 
-func TestSession_Expired(t *testing.T) {
+func TestSession_ExpiryIsFinal(t *testing.T) {
 	s := startFake(t, echo)
 	s.hello = func(req wire.ConnectRequest, resp *wire.ConnectResponse) bool {
 		if req.Session != 0 {

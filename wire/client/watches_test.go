@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// TestWatches_RemoveOneType: removing the watches of one type leaves the others.
-func TestWatches_RemoveOneType(t *testing.T) {
+// TestWatches_RemovingOneTypeKeepsOthers: removing the watches of one type leaves the others.
+func TestWatches_RemovingOneTypeKeepsOthers(t *testing.T) {
 	all := WatchSet{Data: true, Child: true, Persistent: true, Recursive: true}
 	for kind, want := range map[wire.WatcherType]WatchSet{
 		wire.WatcherChildren:   {Data: true, Persistent: true, Recursive: true},

@@ -55,9 +55,9 @@ func EncodePacket(e *wire.Encoder, p *Packet) {
 	}
 }
 
-// Relayed is a transaction received from an Apache ZooKeeper leader during live migration, converted to a Record. It
+// ApacheTxn is a transaction received from an Apache ZooKeeper leader during live migration, converted to a Record. It
 // has the digest of that leader's tree after the transaction.
-type Relayed struct {
+type ApacheTxn struct {
 	schema.Record
 	Digest    uint64
 	HasDigest bool // the leader has sent a digest with the transaction

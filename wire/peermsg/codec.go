@@ -95,8 +95,8 @@ func list[T any, S ~[]T](c *coder, v *S, min int, each func(*T)) {
 }
 
 func (c *coder) logPosition(v *LogPosition) {
-	number(c, &v.Current)
-	number(c, &v.Last)
+	number(c, &v.CurrentEpoch)
+	number(c, &v.LastZxid)
 	c.bool(&v.LostLog)
 	c.bool(&v.LogIntact)
 }
@@ -110,7 +110,7 @@ func (c *coder) entries(v *[]schema.Entry) {
 		}
 		return
 	}
-	for c.u.Err() == nil && c.u.Left() > 0 {
+	for c.u.Err() == nil && c.u.Remaining() > 0 {
 		*v = append(*v, schema.Entry{Zxid: wire.Zxid(c.u.Uint64()), Data: c.u.BytesView()})
 	}
 }
@@ -121,7 +121,7 @@ func (c *coder) record(v *schema.Record) {
 		if c.p.records == nil {
 			c.p.records = schema.NewPacker()
 		}
-		c.p.scratch = c.p.records.Record(c.p.scratch[:0], v)
+		c.p.scratch = c.p.records.PackRecord(c.p.scratch[:0], v)
 		c.p.w.Bytes(c.p.scratch)
 		return
 	}
@@ -152,12 +152,12 @@ func (m *FollowerInfo) code(c *coder) {
 	number(c, &m.JoinID)
 	c.bool(&m.Voter)
 	c.bool(&m.NeedSnapshot)
-	number(c, &m.Accepted)
+	number(c, &m.AcceptedEpoch)
 	c.logPosition(&m.LogPosition)
-	c.text(&m.Ensemble)
-	number(c, &m.Committed)
-	list(c, &m.Ends, 1, func(z *wire.Zxid) { number(c, z) })
-	list(c, &m.Attached, 3, func(a *Attachment) {
+	c.text(&m.ClusterID)
+	number(c, &m.CommittedZxid)
+	list(c, &m.EpochEnds, 1, func(z *wire.Zxid) { number(c, z) })
+	list(c, &m.AttachedSessions, 3, func(a *AttachedSession) {
 		signed(c, &a.Session)
 		number(c, &a.Generation)
 		signed(c, &a.Timeout)
@@ -169,19 +169,19 @@ func (m *NewEpoch) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch) }
 func (m *AckEpoch) code(c *coder) {
 	number(c, &m.JoinID)
 	number(c, &m.Epoch)
-	c.bool(&m.Fresh)
+	c.bool(&m.NewlyAccepted)
 	c.logPosition(&m.LogPosition)
 }
 
 func (m *Truncate) code(c *coder)  { number(c, &m.JoinID); number(c, &m.After) }
-func (m *NewLeader) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch); c.text(&m.Ensemble) }
+func (m *NewLeader) code(c *coder) { number(c, &m.JoinID); number(c, &m.Epoch); c.text(&m.ClusterID) }
 func (m *AckNewLeader) code(c *coder) {
 	number(c, &m.JoinID)
 	number(c, &m.Zxid)
 	c.bool(&m.LogIntact)
 }
 func (m *UpToDate) code(c *coder) { number(c, &m.JoinID); number(c, &m.Committed) }
-func (m *Leave) code(c *coder)    { number(c, &m.JoinID); c.text(&m.Why) }
+func (m *Leave) code(c *coder)    { number(c, &m.JoinID); c.text(&m.Reason) }
 
 func (m *Propose) code(c *coder) {
 	number(c, &m.JoinID)
@@ -212,15 +212,15 @@ func (m *ProgressReport) code(c *coder) {
 	list(c, &m.Learners, 5, func(s *LearnerProgress) {
 		c.server(&s.Server)
 		c.bool(&s.Serving)
-		number(c, &s.Acked)
-		signed(c, &s.Missing)
-		signed(c, &s.Behind)
+		number(c, &s.AckedZxid)
+		signed(c, &s.MissingRecords)
+		signed(c, &s.LagNanos)
 	})
 }
 
 func (m *MemoryReport) code(c *coder) {
 	number(c, &m.JoinID)
-	number(c, &m.Percent)
+	number(c, &m.UsedPercent)
 	c.bool(&m.Full)
 }
 
@@ -229,18 +229,22 @@ func (m *TenureHistory) code(c *coder) {
 	list(c, &m.History, 2, func(t *Tenure) { number(c, &t.First); number(c, &t.Number) })
 }
 
-func (m *LogDiverged) code(c *coder) { number(c, &m.JoinID); number(c, &m.Own); number(c, &m.Last) }
+func (m *LogDiverged) code(c *coder) {
+	number(c, &m.JoinID)
+	number(c, &m.LearnerZxid)
+	number(c, &m.LeaderZxid)
+}
 
 func (m *TransferLeadership) code(c *coder) { number(c, &m.JoinID); c.server(&m.Server) }
 
 func (m *SubmitRequest) code(c *coder) {
 	number(c, &m.JoinID)
-	list(c, &m.Requests, schema.RecordFields, func(r *schema.Record) { c.record(r) })
+	list(c, &m.Requests, schema.RecordFieldCount, func(r *schema.Record) { c.record(r) })
 }
 
 func (m *OpenSessionRequest) code(c *coder) {
 	number(c, &m.JoinID)
-	number(c, &m.Ticket)
+	number(c, &m.RequestID)
 	signed(c, &m.Session)
 	signed(c, &m.Timeout)
 	c.bytes(&m.Password)
@@ -248,20 +252,20 @@ func (m *OpenSessionRequest) code(c *coder) {
 
 func (m *OpenSessionReply) code(c *coder) {
 	number(c, &m.JoinID)
-	number(c, &m.Ticket)
+	number(c, &m.RequestID)
 	signed(c, &m.Session)
 	number(c, &m.Generation)
-	c.bool(&m.Fresh)
+	c.bool(&m.IsNew)
 }
 
-func (m *SyncRequest) code(c *coder) { number(c, &m.JoinID); number(c, &m.Ticket) }
+func (m *SyncRequest) code(c *coder) { number(c, &m.JoinID); number(c, &m.RequestID) }
 func (m *SyncReply) code(c *coder) {
 	number(c, &m.JoinID)
-	number(c, &m.Ticket)
+	number(c, &m.RequestID)
 	number(c, &m.Zxid)
 }
 
-func (m *TouchRequest) code(c *coder) {
+func (m *TouchSessions) code(c *coder) {
 	number(c, &m.JoinID)
 	list(c, &m.Sessions, 1, func(s *wire.SessionID) { signed(c, s) })
 }
@@ -272,12 +276,12 @@ func (m *SessionMovedNotice) code(c *coder) {
 	number(c, &m.Generation)
 }
 
-func (m *TransferBegin) code(c *coder) {
+func (m *SnapshotBegin) code(c *coder) {
 	number(c, &m.JoinID)
 	number(c, &m.Zxid)
 	number(c, &m.Digest)
 	number(c, &m.Bytes)
 }
 
-func (m *TransferChunk) code(c *coder)  { number(c, &m.JoinID); c.bool(&m.Last); c.bytes(&m.Data) }
-func (m *TransferCredit) code(c *coder) { number(c, &m.JoinID) }
+func (m *SnapshotChunk) code(c *coder)  { number(c, &m.JoinID); c.bool(&m.Last); c.bytes(&m.Data) }
+func (m *SnapshotCredit) code(c *coder) { number(c, &m.JoinID) }

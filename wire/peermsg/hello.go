@@ -8,23 +8,23 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// MaxHello is the maximum size of an encoded Hello, in bytes.
-const MaxHello = 64 << 10
+// MaxHelloBytes is the maximum size of an encoded Hello, in bytes.
+const MaxHelloBytes = 64 << 10
 
 // maxEnsemble is the maximum length of a cluster id.
 const maxEnsemble = 255
 
-// Versions is a range of versions that a server can read and write. Both ends are included.
-type Versions struct{ Low, High uint8 }
+// VersionRange is a range of versions that a server can read and write. Both ends are included.
+type VersionRange struct{ Low, High uint8 }
 
-// Common returns the highest version in both ranges, or false if there is none.
-func (v Versions) Common(o Versions) (uint8, bool) {
+// HighestCommon returns the highest version in both ranges, or false if there is none.
+func (v VersionRange) HighestCommon(o VersionRange) (uint8, bool) {
 	high := min(v.High, o.High)
 	return high, high >= max(v.Low, o.Low)
 }
 
 // String prints the range.
-func (v Versions) String() string {
+func (v VersionRange) String() string {
 	if v.Low == v.High {
 		return fmt.Sprint(v.Low)
 	}
@@ -40,15 +40,15 @@ type Member struct {
 // Hello is the first message on a link between two servers, in each direction.
 type Hello struct {
 	Server          wire.ServerID
-	Incarnation     uint64 // random id of the process
-	Ensemble        string // the cluster id; "" if there is none yet
+	ProcessID       uint64 // random id of the process
+	ClusterID       string // the cluster id; "" if there is none yet
 	Members         []Member
-	Link            Versions
-	Record          Versions
-	ClusterVersions Versions
-	MaxMessage      uint64 // maximum size of a message that the server accepts, in bytes
-	ID              uint64 // random nonce of this handshake attempt
-	Echo            uint64 // ID of the last Hello received from the peer; 0 if there was none
+	LinkVersions    VersionRange
+	RecordVersions  VersionRange
+	ClusterVersions VersionRange
+	MaxMessageBytes uint64 // maximum size of a message that the server accepts, in bytes
+	Nonce           uint64 // random nonce of this handshake attempt
+	EchoedNonce     uint64 // ID of the last Hello received from the peer; 0 if there was none
 	// Address is the server's quorum address, for peers whose membership lacks the server. Commit a472d00 and before
 	// neither send nor read this and the following fields.
 	Address       string
@@ -62,15 +62,15 @@ type Hello struct {
 	// Imported reports that the server's data were imported from a backup or from Apache ZooKeeper, and that nothing
 	// has been logged since.
 	Imported bool
-	// Stored summarizes the data on the server's disk. Releases of cluster version 5 and before do not send it.
-	Stored DataSummary
+	// StoredData summarizes the data on the server's disk. Releases of cluster version 5 and before do not send it.
+	StoredData DataSummary
 	// Leaderless reports that the server has no leader, and so serves no clients. Releases of cluster version 5 and
 	// before do not send it.
 	Leaderless bool
-	// Restore is the backup that the server's data descend from. Servers of cluster version 6 and before do not send it, nor Static.
+	// Restore is the backup that the server's data descend from. Servers of cluster version 6 and before do not send it, nor StaticMembership.
 	Restore RestorePoint
-	// Static reports that the server's configuration has server.N lines.
-	Static bool
+	// StaticMembership reports that the server's configuration has server.N lines.
+	StaticMembership bool
 	// Lineage is used to detect a split brain. It is nil from releases of cluster version 6 and before.
 	Lineage *Lineage
 }
@@ -84,19 +84,19 @@ type RestorePoint struct {
 
 // DataSummary describes the data on a server's disk.
 type DataSummary struct {
-	Ensemble      string    // the cluster id of the data; "" if a standalone server wrote them
-	Last          wire.Zxid // the last zxid; 0 if the log is empty or may have lost records
+	ClusterID     string    // the cluster id of the data; "" if a standalone server wrote them
+	LastZxid      wire.Zxid // the last zxid; 0 if the log is empty or may have lost records
 	Znodes        uint64
 	LastWriteTime int64 // time of the last record, in ms since 1970; 0: unknown
 }
 
-// Data reports whether the server has data, and returns their cluster id, which is "" if a standalone server wrote
+// DataClusterID reports whether the server has data, and returns their cluster id, which is "" if a standalone server wrote
 // them.
-func (h *Hello) Data() (ensemble string, ok bool) {
-	if h.Ensemble != "" {
-		return h.Ensemble, true
+func (h *Hello) DataClusterID() (ensemble string, ok bool) {
+	if h.ClusterID != "" {
+		return h.ClusterID, true
 	}
-	return h.Stored.Ensemble, h.Stored.Last != 0
+	return h.StoredData.ClusterID, h.StoredData.LastZxid != 0
 }
 
 // Setting is a key of a server's configuration, with its value as text.
@@ -113,29 +113,29 @@ const (
 	helloListed  = helloFields + 2 // number of fields since Address and ConfigVersion were added
 	helloGroups  = helloListed + 1 // number of fields since Groups was added
 	helloShared  = helloGroups + 2 // number of fields since Settings and Imported were added
-	helloHolds   = helloShared + 5 // number of fields since Stored and Leaderless were added
-	helloRestore = helloHolds + 4  // number of fields since Restore, Static and Lineage were added
+	helloHolds   = helloShared + 5 // number of fields since StoredData and Leaderless were added
+	helloRestore = helloHolds + 4  // number of fields since Restore, StaticMembership and Lineage were added
 )
 
-// Hello appends a packed Hello to dst.
-func (p *Packer) Hello(dst []byte, h *Hello) []byte {
-	p.w.Begin(dst, helloRestore)
+// PackHello appends a packed Hello to dst.
+func (p *Packer) PackHello(dst []byte, h *Hello) []byte {
+	p.w.BeginArray(dst, helloRestore)
 	p.w.Uint(helloFormat)
 	p.w.Uint(packServerID(h.Server))
-	p.w.Uint(h.Incarnation)
-	p.w.String(h.Ensemble)
+	p.w.Uint(h.ProcessID)
+	p.w.String(h.ClusterID)
 	p.w.Array(2 * len(h.Members))
 	for _, m := range h.Members {
 		p.w.Uint(packServerID(m.ID))
 		p.w.Uint(flag(m.Voter))
 	}
-	for _, v := range [...]Versions{h.Link, h.Record, h.ClusterVersions} {
+	for _, v := range [...]VersionRange{h.LinkVersions, h.RecordVersions, h.ClusterVersions} {
 		p.w.Uint(uint64(v.Low))
 		p.w.Uint(uint64(v.High))
 	}
-	p.w.Uint(h.MaxMessage)
-	p.w.Uint(h.ID)
-	p.w.Uint(h.Echo)
+	p.w.Uint(h.MaxMessageBytes)
+	p.w.Uint(h.Nonce)
+	p.w.Uint(h.EchoedNonce)
 	p.w.String(h.Address)
 	p.w.Uint(h.ConfigVersion)
 	p.w.String(h.Groups)
@@ -145,14 +145,14 @@ func (p *Packer) Hello(dst []byte, h *Hello) []byte {
 		p.w.String(s.Value)
 	}
 	p.w.Uint(flag(h.Imported))
-	p.w.String(h.Stored.Ensemble)
-	p.w.Uint(uint64(h.Stored.Last))
-	p.w.Uint(h.Stored.Znodes)
-	p.w.Uint(uint64(h.Stored.LastWriteTime))
+	p.w.String(h.StoredData.ClusterID)
+	p.w.Uint(uint64(h.StoredData.LastZxid))
+	p.w.Uint(h.StoredData.Znodes)
+	p.w.Uint(uint64(h.StoredData.LastWriteTime))
 	p.w.Uint(flag(h.Leaderless))
 	p.w.String(h.Restore.ID)
 	p.w.Uint(uint64(h.Restore.Time))
-	p.w.Uint(flag(h.Static))
+	p.w.Uint(flag(h.StaticMembership))
 	p.w.String(h.Lineage.pack())
 	return p.w.End()
 }
@@ -166,23 +166,23 @@ func flag(b bool) uint64 {
 
 // UnpackHello decodes a Hello. The result shares no memory with b.
 func UnpackHello(b []byte) (Hello, error) {
-	if len(b) > MaxHello {
-		return Hello{}, fmt.Errorf("hello: %d bytes are over %d", len(b), MaxHello)
+	if len(b) > MaxHelloBytes {
+		return Hello{}, fmt.Errorf("hello: %d bytes are over %d", len(b), MaxHelloBytes)
 	}
 	u := pack.NewReader(b)
 	n := u.Array(1)
 	if format := u.Uint64(); u.Err() == nil && (format != helloFormat || n < helloFields) {
 		u.Fail(fmt.Errorf("format %d with %d elements", format, n))
 	}
-	h := Hello{Server: unpackServerID(u.Uint64()), Incarnation: u.Uint64(), Ensemble: u.String()}
-	if len(h.Ensemble) > maxEnsemble {
+	h := Hello{Server: unpackServerID(u.Uint64()), ProcessID: u.Uint64(), ClusterID: u.String()}
+	if len(h.ClusterID) > maxEnsemble {
 		u.Fail(errors.New("the ensemble's id is too long"))
 	}
 	h.Members = readMembers(u)
-	for _, v := range [...]*Versions{&h.Link, &h.Record, &h.ClusterVersions} {
-		*v = Versions{uint8(u.Uint(255)), uint8(u.Uint(255))}
+	for _, v := range [...]*VersionRange{&h.LinkVersions, &h.RecordVersions, &h.ClusterVersions} {
+		*v = VersionRange{uint8(u.Uint(255)), uint8(u.Uint(255))}
 	}
-	h.MaxMessage, h.ID, h.Echo = u.Uint64(), u.Uint64(), u.Uint64()
+	h.MaxMessageBytes, h.Nonce, h.EchoedNonce = u.Uint64(), u.Uint64(), u.Uint64()
 	if n >= helloListed {
 		h.Address, h.ConfigVersion = u.String(), u.Uint64()
 	}
@@ -193,14 +193,14 @@ func UnpackHello(b []byte) (Hello, error) {
 		h.Settings, h.Imported = readSettings(u), u.Uint(1) == 1
 	}
 	if n >= helloHolds {
-		h.Stored = DataSummary{Ensemble: u.String(), Last: wire.Zxid(u.Uint64()), Znodes: u.Uint64(), LastWriteTime: int64(u.Uint64())}
+		h.StoredData = DataSummary{ClusterID: u.String(), LastZxid: wire.Zxid(u.Uint64()), Znodes: u.Uint64(), LastWriteTime: int64(u.Uint64())}
 		h.Leaderless = u.Uint(1) == 1
 	}
 	if n >= helloRestore {
-		h.Restore, h.Static = RestorePoint{u.String(), int64(u.Uint64())}, u.Uint(1) == 1
+		h.Restore, h.StaticMembership = RestorePoint{u.String(), int64(u.Uint64())}, u.Uint(1) == 1
 		h.Lineage = readLineage(u)
 	}
-	if len(h.Stored.Ensemble) > maxEnsemble {
+	if len(h.StoredData.ClusterID) > maxEnsemble {
 		u.Fail(errors.New("the id of the ensemble that its data are of is too long"))
 	}
 	err := u.Err()

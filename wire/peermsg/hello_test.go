@@ -11,16 +11,16 @@ import (
 )
 
 func sampleHello() Hello {
-	return Hello{Server: 3, Incarnation: 1 << 63, Ensemble: "e-1", Members: []Member{{1, true}, {2, true}, {254, false}},
-		Link: Versions{1, 2}, Record: Versions{3, 4}, ClusterVersions: Versions{5, 255}, MaxMessage: 64 << 20, ID: 7, Echo: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, Groups: "group.1=1:2\n",
+	return Hello{Server: 3, ProcessID: 1 << 63, ClusterID: "e-1", Members: []Member{{1, true}, {2, true}, {254, false}},
+		LinkVersions: VersionRange{1, 2}, RecordVersions: VersionRange{3, 4}, ClusterVersions: VersionRange{5, 255}, MaxMessageBytes: 64 << 20, Nonce: 7, EchoedNonce: 1<<64 - 1, Address: "a:1", ConfigVersion: 9, Groups: "group.1=1:2\n",
 		Settings: []Setting{{"a", "b"}, {"c", ""}}, Imported: true,
-		Stored: DataSummary{"e-2", 1<<33 + 5, 6, 1 << 41}, Leaderless: true, Restore: RestorePoint{"r-1", 1 << 40}, Static: true,
-		Lineage: &Lineage{Server: 3, Cluster: "e-1", History: History{{1, 1<<64 - 1}}, Members: []string{"a:1"}}}
+		StoredData: DataSummary{"e-2", 1<<33 + 5, 6, 1 << 41}, Leaderless: true, Restore: RestorePoint{"r-1", 1 << 40}, StaticMembership: true,
+		Lineage: &Lineage{Server: 3, ClusterID: "e-1", History: History{{1, 1<<64 - 1}}, Members: []string{"a:1"}}}
 }
 
 func TestHello_RoundTrip(t *testing.T) {
 	for _, h := range []Hello{{}, sampleHello()} {
-		got, err := UnpackHello(NewPacker().Hello(nil, &h))
+		got, err := UnpackHello(NewPacker().PackHello(nil, &h))
 		if err != nil || !reflect.DeepEqual(got, h) {
 			t.Errorf("%+v came back as %+v, %v", h, got, err)
 		}
@@ -30,7 +30,7 @@ func TestHello_RoundTrip(t *testing.T) {
 // TestHello_IgnoresFieldsOfLaterReleases: a Hello with more fields at its end can be read.
 func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 	h := sampleHello()
-	b := NewPacker().Hello(nil, &h)
+	b := NewPacker().PackHello(nil, &h)
 	b[2]++ // increase the array length by one
 	got, err := UnpackHello(append(b, 0xc4, 2, 1, 2))
 	if err != nil || !reflect.DeepEqual(got, h) {
@@ -41,15 +41,15 @@ func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 // TestHello_DecodesEarlierReleases: a Hello without the last fields can be read.
 func TestHello_DecodesEarlierReleases(t *testing.T) {
 	h := sampleHello()
-	h.Groups, h.Settings, h.Imported, h.Stored, h.Leaderless = "", nil, false, DataSummary{}, false
-	h.Restore, h.Static, h.Lineage = RestorePoint{}, false, nil
-	b := NewPacker().Hello(nil, &h)
-	b = b[:len(b)-4] // drop the fields Restore, Static and Lineage
+	h.Groups, h.Settings, h.Imported, h.StoredData, h.Leaderless = "", nil, false, DataSummary{}, false
+	h.Restore, h.StaticMembership, h.Lineage = RestorePoint{}, false, nil
+	b := NewPacker().PackHello(nil, &h)
+	b = b[:len(b)-4] // drop the fields Restore, StaticMembership and Lineage
 	b[2] = helloHolds
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
 	}
-	b = b[:len(b)-5] // drop Stored and Leaderless, encoded as an empty string and four zeros
+	b = b[:len(b)-5] // drop StoredData and Leaderless, encoded as an empty string and four zeros
 	b[2] = helloShared
 	if got, err := UnpackHello(b); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("got %+v, %v, want no error and %+v", got, err, h)
@@ -65,20 +65,20 @@ func TestHello_DecodesEarlierReleases(t *testing.T) {
 // TestHello_RejectsMalformedInput: a Hello is refused if it is too short or too long, or if its lengths are wrong.
 func TestHello_RejectsMalformedInput(t *testing.T) {
 	h := sampleHello()
-	b := NewPacker().Hello(nil, &h)
+	b := NewPacker().PackHello(nil, &h)
 	for n := range b {
 		if _, err := UnpackHello(b[:n]); err == nil {
 			t.Errorf("the first %d of %d bytes are taken", n, len(b))
 		}
 	}
 	long := sampleHello()
-	long.Ensemble = strings.Repeat("e", maxEnsemble+1)
+	long.ClusterID = strings.Repeat("e", maxEnsemble+1)
 	for name, bad := range map[string][]byte{
 		"more":          append(bytes.Clone(b), 0),
-		"huge":          make([]byte, MaxHello+1),
+		"huge":          make([]byte, MaxHelloBytes+1),
 		"other format":  bytes.Replace(b, []byte{b[2], 1}, []byte{b[2], 2}, 1),
 		"half a member": bytes.Replace(b, []byte{0x96, 1, 1}, []byte{0x95, 1, 1}, 1),
-		"long ensemble": NewPacker().Hello(nil, &long),
+		"long ensemble": NewPacker().PackHello(nil, &long),
 		"a long string": {0x9e, 1, 1, 1, 0xdb, 0xff, 0xff, 0xff, 0xff},
 	} {
 		if _, err := UnpackHello(bad); err == nil {
@@ -92,30 +92,30 @@ func TestHello_RejectsMalformedInput(t *testing.T) {
 
 func TestVersions_CommonIsHighestSharedVersion(t *testing.T) {
 	for _, c := range []struct {
-		a, b Versions
+		a, b VersionRange
 		want uint8
 		ok   bool
-	}{{Versions{1, 1}, Versions{1, 1}, 1, true}, {Versions{1, 3}, Versions{2, 5}, 3, true}, {Versions{2, 5}, Versions{1, 3}, 3, true},
-		{Versions{1, 2}, Versions{3, 4}, 2, false}, {Versions{3, 4}, Versions{1, 2}, 2, false}} {
-		if v, ok := c.a.Common(c.b); ok != c.ok || ok && v != c.want {
+	}{{VersionRange{1, 1}, VersionRange{1, 1}, 1, true}, {VersionRange{1, 3}, VersionRange{2, 5}, 3, true}, {VersionRange{2, 5}, VersionRange{1, 3}, 3, true},
+		{VersionRange{1, 2}, VersionRange{3, 4}, 2, false}, {VersionRange{3, 4}, VersionRange{1, 2}, 2, false}} {
+		if v, ok := c.a.HighestCommon(c.b); ok != c.ok || ok && v != c.want {
 			t.Errorf("%v.Common(%v) = %d, %v; want %d, %v", c.a, c.b, v, ok, c.want, c.ok)
 		}
 	}
-	if (Versions{1, 1}).String() != "1" || (Versions{1, 3}).String() != "1 to 3" {
+	if (VersionRange{1, 1}).String() != "1" || (VersionRange{1, 3}).String() != "1 to 3" {
 		t.Error("a range of versions is not printed as it should be")
 	}
 }
 
 func FuzzHello(f *testing.F) {
 	h := sampleHello()
-	f.Add(NewPacker().Hello(nil, &h))
+	f.Add(NewPacker().PackHello(nil, &h))
 	f.Add([]byte{0x9e, 1, 1, 1, 0xdb, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		h, err := UnpackHello(b)
 		if err != nil {
 			return
 		}
-		if again, err := UnpackHello(NewPacker().Hello(nil, &h)); err != nil || !reflect.DeepEqual(again, h) {
+		if again, err := UnpackHello(NewPacker().PackHello(nil, &h)); err != nil || !reflect.DeepEqual(again, h) {
 			t.Errorf("%+v came back as %+v, %v", h, again, err)
 		}
 	})

@@ -23,8 +23,8 @@ type History []Tenure
 // maxTenures is the maximum number of tenures and marks in a History.
 const maxTenures = 128
 
-// With returns the history with t appended. t replaces the tenures from its first epoch on.
-func (h History) With(t Tenure) History {
+// Append returns the history with t appended. t replaces the tenures from its first epoch on.
+func (h History) Append(t Tenure) History {
 	for len(h) > 0 && h[len(h)-1].First >= t.First {
 		h = h[:len(h)-1]
 	}
@@ -35,14 +35,14 @@ func (h History) add(t Tenure) History {
 	return append(slices.Clone(h[max(0, len(h)+1-maxTenures):]), t)
 }
 
-// After is like With, and also marks that t continues from the zxid last.
-func (h History) After(last wire.Zxid, t Tenure) History {
-	return h.With(Tenure{t.First, uint64(last)}).add(t)
+// AppendAfter is like Append, and also marks that t continues from the zxid last.
+func (h History) AppendAfter(last wire.Zxid, t Tenure) History {
+	return h.Append(Tenure{t.First, uint64(last)}).add(t)
 }
 
-// Lacks reports whether z was abandoned: a later tenure is known to continue from an earlier zxid. A trimmed log cannot
+// IsAbandoned reports whether z was abandoned: a later tenure is known to continue from an earlier zxid. A trimmed log cannot
 // show that.
-func (h History) Lacks(z wire.Zxid) bool {
+func (h History) IsAbandoned(z wire.Zxid) bool {
 	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch(); i-- {
 		if h[i-1].First != h[i].First { // without a mark, the tenure may continue from any zxid
 			return false
@@ -55,11 +55,11 @@ func (h History) Lacks(z wire.Zxid) bool {
 	return false
 }
 
-// Known returns the part of a stored history that is reliable. latest is the server's current epoch, or that of its
+// TrustedPart returns the part of a stored history that is reliable. latest is the server's current epoch, or that of its
 // last record. It may exceed the history, because a release that does not store tenures may have run since.
-func (h History) Known(latest wire.Epoch) History {
+func (h History) TrustedPart(latest wire.Epoch) History {
 	if n := len(h); n > 0 && h[n-1].First < latest {
-		return h.With(Tenure{First: h[n-1].First + 1})
+		return h.Append(Tenure{First: h[n-1].First + 1})
 	}
 	return h
 }

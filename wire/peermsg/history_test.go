@@ -6,22 +6,22 @@ import (
 	"troupe/wire"
 )
 
-func TestHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
-	h := History{}.With(Tenure{5, 50}).With(Tenure{9, 90})
-	other := h[:1].With(Tenure{8, 80})
+func TestTenureHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
+	h := History{}.Append(Tenure{5, 50}).Append(Tenure{9, 90})
+	other := h[:1].Append(Tenure{8, 80})
 	for e, parts := range map[wire.Epoch]bool{1: false, 5: false, 7: false, 8: true, 9: true, 12: true} {
 		if h.DivergesAt(other, e) != parts || other.DivergesAt(h, e) != parts {
 			t.Errorf("epoch %d: want %v", e, parts)
 		}
 	}
-	if h.DivergesAt(nil, 9) || h.DivergesAt(h.With(Tenure{9, 0}), 9) {
+	if h.DivergesAt(nil, 9) || h.DivergesAt(h.Append(Tenure{9, 0}), 9) {
 		t.Error("an epoch is another one although its number is not known")
 	}
-	if again := h.With(Tenure{6, 60}); len(again) != 2 || again[1] != (Tenure{6, 60}) || h[1] != (Tenure{9, 90}) {
+	if again := h.Append(Tenure{6, 60}); len(again) != 2 || again[1] != (Tenure{6, 60}) || h[1] != (Tenure{9, 90}) {
 		t.Errorf("new history = %v, original = %v; want tenure 9 replaced by tenure 6 only in the new one", again, h)
 	}
 	for e := range wire.Epoch(3 * maxTenures) {
-		h = h.With(Tenure{10 + e, 1})
+		h = h.Append(Tenure{10 + e, 1})
 	}
 	if len(h) != maxTenures || h[maxTenures-1].First != 9+3*maxTenures {
 		t.Errorf("%d terms, up to %v", len(h), h[len(h)-1])
@@ -29,12 +29,12 @@ func TestHistory_DetectsDivergenceAndStaysBounded(t *testing.T) {
 }
 
 func TestHistory_DetectsAbandonedZxids(t *testing.T) {
-	h := History{}.After(0, Tenure{1, 10}).After(wire.MakeZxid(1, 50), Tenure{2, 20}).After(wire.MakeZxid(2, 7), Tenure{4, 40})
+	h := History{}.AppendAfter(0, Tenure{1, 10}).AppendAfter(wire.MakeZxid(1, 50), Tenure{2, 20}).AppendAfter(wire.MakeZxid(2, 7), Tenure{4, 40})
 	for z, lacks := range map[wire.Zxid]bool{wire.MakeZxid(1, 50): false, wire.MakeZxid(1, 51): true, wire.MakeZxid(2, 7): false, wire.MakeZxid(2, 8): true, wire.MakeZxid(3, 1): true, wire.MakeZxid(4, 9): false} {
-		if h.Lacks(z) != lacks {
+		if h.IsAbandoned(z) != lacks {
 			t.Errorf("%v: want %v", z, lacks)
 		}
-		if h.Known(5).After(wire.MakeZxid(5, 1), Tenure{6, 60}).Lacks(z) {
+		if h.TrustedPart(5).AppendAfter(wire.MakeZxid(5, 1), Tenure{6, 60}).IsAbandoned(z) {
 			t.Errorf("%v is lacking, although a program that stores no terms may have committed it", z)
 		}
 	}

@@ -17,11 +17,11 @@ func TestServerID_RoundTrip(t *testing.T) {
 	p := NewPacker()
 	for _, id := range append(wideIDs, wire.Nobody, 1, 254) {
 		told := &Notification{State: Following, Leader: id}
-		if got, err := UnpackPeer(p.Peer(nil, told)); err != nil || !reflect.DeepEqual(got, told) {
+		if got, err := UnpackPeer(p.PackPeer(nil, told)); err != nil || !reflect.DeepEqual(got, told) {
 			t.Errorf("%+v came back as %+v, %v", told, got, err)
 		}
 		h := Hello{Server: id, Members: []Member{{id, true}, {3, false}}}
-		if got, err := UnpackHello(p.Hello(nil, &h)); err != nil || !reflect.DeepEqual(got, h) {
+		if got, err := UnpackHello(p.PackHello(nil, &h)); err != nil || !reflect.DeepEqual(got, h) {
 			t.Errorf("%+v came back as %+v, %v", h, got, err)
 		}
 	}
@@ -33,15 +33,15 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	for leader, packed := range map[wire.ServerID]string{
 		wire.Nobody: "010101000203000001", 1: "010101010203000001", 254: "010101ccfe0203000001",
 	} {
-		n := &Notification{State: Following, Voter: true, Leader: leader, LogPosition: LogPosition{Current: 2, Last: 3}, Electable: true}
-		if got := hex.EncodeToString(p.Peer(nil, n)); got != packed {
+		n := &Notification{State: Following, Voter: true, Leader: leader, LogPosition: LogPosition{CurrentEpoch: 2, LastZxid: 3}, Electable: true}
+		if got := hex.EncodeToString(p.PackPeer(nil, n)); got != packed {
 			t.Errorf("leader %d: %s, want %s", leader, got, packed)
 		}
 	}
 	first, _ := hex.DecodeString("9e01ccfe05a165960101cc8000ccfe01010101010101090708")
-	h := Hello{Server: 254, Incarnation: 5, Ensemble: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
-		Link: Versions{1, 1}, Record: Versions{1, 1}, ClusterVersions: Versions{1, 1}, MaxMessage: 9, ID: 7, Echo: 8, Groups: GroupsUnknown}
-	if got := p.Hello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
+	h := Hello{Server: 254, ProcessID: 5, ClusterID: "e", Members: []Member{{1, true}, {128, false}, {254, true}},
+		LinkVersions: VersionRange{1, 1}, RecordVersions: VersionRange{1, 1}, ClusterVersions: VersionRange{1, 1}, MaxMessageBytes: 9, Nonce: 7, EchoedNonce: 8, Groups: GroupsUnknown}
+	if got := p.PackHello(nil, &h); !bytes.Contains(got, first[1:]) { // later releases may append fields
 		t.Errorf("the packed hello %x does not contain the released encoding %x", got, first[1:])
 	}
 	if got, err := UnpackHello(first); err != nil || !reflect.DeepEqual(got, h) {
@@ -49,8 +49,8 @@ func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	}
 }
 
-// TestJoinID_EncodesDirection: if two servers try to join each other, their JoinIDs differ, and later attempts have higher ones.
-func TestJoinID_EncodesDirection(t *testing.T) {
+// TestJoinID_DiffersWhenServersJoinEachOther: if two servers try to join each other, their JoinIDs differ, and later attempts have higher ones.
+func TestJoinID_DiffersWhenServersJoinEachOther(t *testing.T) {
 	all := append(wideIDs, 1, 2, 254, 257, 1025)
 	for _, a := range all {
 		for _, b := range all {
@@ -58,7 +58,7 @@ func TestJoinID_EncodesDirection(t *testing.T) {
 				continue
 			}
 			first := NewJoinID(a, b, 1<<40)
-			if !first.Is(a, b) || first.Is(b, a) {
+			if !first.MatchesDirection(a, b) || first.MatchesDirection(b, a) {
 				t.Errorf("join id %#x does not identify the pair of servers %d and %d", first, a, b)
 			}
 			for _, c := range all {

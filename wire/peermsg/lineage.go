@@ -14,36 +14,36 @@ import (
 // It is sent as JSON in a NodeInfo and in a Hello, so that later versions can add fields. Releases of cluster version 6
 // and before ignore it.
 type Lineage struct {
-	Server  wire.ServerID `json:"server"`
-	Address string        `json:"address"`           // the member's quorum address
-	Cluster string        `json:"cluster,omitempty"` // the cluster id; "" while that may still change
+	Server    wire.ServerID `json:"server"`
+	Address   string        `json:"address"`           // the member's quorum address
+	ClusterID string        `json:"cluster,omitempty"` // the cluster id; "" while that may still change
 
-	// Invariant: Applied is committed in the history that History describes.
-	Applied wire.Zxid `json:"applied"`
-	Last    wire.Zxid `json:"last"` // the last record in the log
-	History History   `json:"history,omitempty"`
-	Znodes  int64     `json:"znodes"` // number of znodes that clients have created
+	// Invariant: AppliedZxid is committed in the history that History describes.
+	AppliedZxid wire.Zxid `json:"applied"`
+	LastZxid    wire.Zxid `json:"last"` // the last record in the log
+	History     History   `json:"history,omitempty"`
+	Znodes      int64     `json:"znodes"` // number of znodes that clients have created
 
-	Version wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
-	Voters  int       `json:"voters"`
-	Members []string  `json:"members,omitempty"` // quorum addresses of the members in the committed configuration
-	Linked  []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is linked to
-	Seeds   []string  `json:"seeds,omitempty"`   // the member's discovery addresses
+	ConfigVersion wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
+	Voters        int       `json:"voters"`
+	Members       []string  `json:"members,omitempty"` // quorum addresses of the members in the committed configuration
+	LinkedMembers []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is linked to
+	Seeds         []string  `json:"seeds,omitempty"`   // the member's discovery addresses
 
-	Serving bool `json:"serving,omitempty"` // the member serves clients as part of a quorum
-	Leading bool `json:"leading,omitempty"` // the member is the leader of that quorum
-	Alone   bool `json:"alone,omitempty"`   // the member's own vote is a quorum
-	Fenced  bool `json:"fenced,omitempty"`  // the member is fenced after losing a split brain
+	Serving     bool `json:"serving,omitempty"` // the member serves clients as part of a quorum
+	Leading     bool `json:"leading,omitempty"` // the member is the leader of that quorum
+	IsSoleVoter bool `json:"alone,omitempty"`   // the member's own vote is a quorum
+	Fenced      bool `json:"fenced,omitempty"`  // the member is fenced after losing a split brain
 
-	// Standalone is set while all of the member's data were written when it ran standalone.
-	Standalone Fingerprint `json:"standalone,omitzero"`
+	// StandaloneLog is set while all of the member's data were written when it ran standalone.
+	StandaloneLog LogFingerprint `json:"standalone,omitzero"`
 }
 
-// Fingerprint has hashes of the first and the last record of a log. A hash is 0 if that record was trimmed.
-type Fingerprint struct {
-	Zxid  wire.Zxid `json:"zxid"` // zxid of the last record
-	First uint64    `json:"first"`
-	Last  uint64    `json:"last"`
+// LogFingerprint has hashes of the first and the last record of a log. A hash is 0 if that record was trimmed.
+type LogFingerprint struct {
+	Zxid            wire.Zxid `json:"zxid"` // zxid of the last record
+	FirstRecordHash uint64    `json:"first"`
+	LastRecordHash  uint64    `json:"last"`
 }
 
 // pack returns a lineage as JSON, and nil as "".

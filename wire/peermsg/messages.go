@@ -41,8 +41,8 @@ func NewJoinID(learner, leader wire.ServerID, n JoinID) JoinID {
 	return n&^0xff | JoinID(directionByte(learner, leader))
 }
 
-// Is reports whether the id is that of learner joining leader, and not of the reverse.
-func (j JoinID) Is(learner, leader wire.ServerID) bool {
+// MatchesDirection reports whether the id is that of learner joining leader, and not of the reverse.
+func (j JoinID) MatchesDirection(learner, leader wire.ServerID) bool {
 	return uint8(j) == directionByte(learner, leader)
 }
 
@@ -55,29 +55,29 @@ func directionByte(learner, leader wire.ServerID) uint8 {
 	return uint8(learner)
 }
 
-// Attachment reports that a session is connected to a server.
-type Attachment struct {
+// AttachedSession reports that a session is connected to a server.
+type AttachedSession struct {
 	Session    wire.SessionID
-	Generation schema.Generation
+	Generation schema.SessionGeneration
 	Timeout    int32 // in milliseconds, as negotiated when the session was created
 }
 
 // LearnerProgress is a learner's replication state, as its leader sees it.
 type LearnerProgress struct {
-	Server  wire.ServerID
-	Serving bool      // the learner may serve clients
-	Acked   wire.Zxid // the last zxid that the learner has acknowledged
-	// Missing is the number of committed records that the learner has not acknowledged; -1 if they span epochs.
-	Missing int64
-	Behind  int64 // for how many nanoseconds the learner has been lagging
+	Server    wire.ServerID
+	Serving   bool      // the learner may serve clients
+	AckedZxid wire.Zxid // the last zxid that the learner has acknowledged
+	// MissingRecords is the number of committed records that the learner has not acknowledged; -1 if they span epochs.
+	MissingRecords int64
+	LagNanos       int64 // for how many nanoseconds the learner has been lagging
 }
 
 // LogPosition is what candidates are compared by in an election (ZooKeeper's peerEpoch and zxid).
 type LogPosition struct {
-	Current   wire.Epoch // the current epoch
-	Last      wire.Zxid  // the last zxid in the log
-	LostLog   bool       // the log may lack records that the server has acknowledged
-	LogIntact bool       // the server has been synchronized by a leader with a quorum since its disk was empty
+	CurrentEpoch wire.Epoch // the current epoch
+	LastZxid     wire.Zxid  // the last zxid in the log
+	LostLog      bool       // the log may lack records that the server has acknowledged
+	LogIntact    bool       // the server has been synchronized by a leader with a quorum since its disk was empty
 }
 
 // Messages of leader election.
@@ -100,21 +100,21 @@ type (
 type (
 	// FollowerInfo asks a leader to accept the sender as a learner.
 	FollowerInfo struct {
-		JoinID       JoinID
-		Voter        bool
-		NeedSnapshot bool // the learner's tree may be wrong, so it needs a snapshot
-		Accepted     wire.Epoch
+		JoinID        JoinID
+		Voter         bool
+		NeedSnapshot  bool // the learner's tree may be wrong, so it needs a snapshot
+		AcceptedEpoch wire.Epoch
 		LogPosition
-		Ensemble  string       // the cluster id, if the learner's log is intact
-		Committed wire.Zxid    // last record that is known to be committed
-		Ends      []wire.Zxid  // last record of each epoch above Committed, newest first
-		Attached  []Attachment // the sessions that are connected to the learner
+		ClusterID        string            // the cluster id, if the learner's log is intact
+		CommittedZxid    wire.Zxid         // last record that is known to be committed
+		EpochEnds        []wire.Zxid       // last record of each epoch above CommittedZxid, newest first
+		AttachedSessions []AttachedSession // the sessions that are connected to the learner
 
 		// ClusterVersion is the highest cluster version that the learner supports. It comes from its Hello and is not
 		// encoded here. 0 means ClusterVersionFirst.
 		ClusterVersion uint8
-		// Hold reports that the learner's configuration holds the cluster version. It comes from its Hello, too.
-		Hold bool
+		// HoldsClusterVersion reports that the learner's configuration holds the cluster version. It comes from its Hello, too.
+		HoldsClusterVersion bool
 	}
 	// NewEpoch asks the learner to accept an epoch.
 	NewEpoch struct {
@@ -123,9 +123,9 @@ type (
 	}
 	// AckEpoch promises that the learner will not follow a leader of an earlier epoch.
 	AckEpoch struct {
-		JoinID JoinID
-		Epoch  wire.Epoch
-		Fresh  bool // the learner had not accepted this epoch before, so the promise counts towards the quorum
+		JoinID        JoinID
+		Epoch         wire.Epoch
+		NewlyAccepted bool // the learner had not accepted this epoch before, so the promise counts towards the quorum
 		LogPosition
 	}
 	// Truncate tells the learner to remove the records after After, which the leader's history lacks.
@@ -135,9 +135,9 @@ type (
 	}
 	// NewLeader marks the end of synchronization: the records sent before it are the leader's whole history.
 	NewLeader struct {
-		JoinID   JoinID
-		Epoch    wire.Epoch
-		Ensemble string
+		JoinID    JoinID
+		Epoch     wire.Epoch
+		ClusterID string
 	}
 	// AckNewLeader confirms that the learner has persisted the epoch as its current epoch. A learner whose log was not
 	// intact before sends it a second time, once it has persisted that the log is intact.
@@ -154,7 +154,7 @@ type (
 	// Leave ends the relation between a leader and a learner. Either side may send it.
 	Leave struct {
 		JoinID JoinID
-		Why    string
+		Reason string
 	}
 )
 
@@ -235,9 +235,9 @@ type (
 	}
 	// MemoryReport tells the leader how much of its memory limit a learner uses.
 	MemoryReport struct {
-		JoinID  JoinID
-		Percent uint64
-		Full    bool // the learner cannot take more data
+		JoinID      JoinID
+		UsedPercent uint64
+		Full        bool // the learner cannot take more data
 	}
 	// TransferLeadership names the server that should lead next. A voter sends it to the leader, which forwards it to
 	// the other voters. These then abstain from candidacy for a while.
@@ -255,11 +255,11 @@ type (
 		JoinID  JoinID
 		History History
 	}
-	// LogDiverged tells a learner that it has committed records, up to Own, which the leader's history lacks. A
-	// snapshot of the leader, at Last, will replace the learner's data.
+	// LogDiverged tells a learner that it has committed records, up to LearnerZxid, which the leader's history lacks. A
+	// snapshot of the leader, at LeaderZxid, will replace the learner's data.
 	LogDiverged struct {
-		JoinID    JoinID
-		Own, Last wire.Zxid
+		JoinID                  JoinID
+		LearnerZxid, LeaderZxid wire.Zxid
 	}
 )
 
@@ -272,33 +272,33 @@ type (
 	}
 	// OpenSessionRequest asks the leader to create a session (Session is 0) or to revalidate one.
 	OpenSessionRequest struct {
-		JoinID   JoinID
-		Ticket   uint64
-		Session  wire.SessionID
-		Timeout  int32
-		Password []byte
+		JoinID    JoinID
+		RequestID uint64
+		Session   wire.SessionID
+		Timeout   int32
+		Password  []byte
 	}
 	// OpenSessionReply answers OpenSessionRequest. Session is 0 if the session to resume has expired.
 	OpenSessionReply struct {
 		JoinID     JoinID
-		Ticket     uint64
+		RequestID  uint64
 		Session    wire.SessionID
-		Generation schema.Generation
-		Fresh      bool
+		Generation schema.SessionGeneration
+		IsNew      bool
 	}
 	// SyncRequest asks for the last zxid that was proposed.
 	SyncRequest struct {
-		JoinID JoinID
-		Ticket uint64
+		JoinID    JoinID
+		RequestID uint64
 	}
 	// SyncReply answers SyncRequest.
 	SyncReply struct {
-		JoinID JoinID
-		Ticket uint64
-		Zxid   wire.Zxid
+		JoinID    JoinID
+		RequestID uint64
+		Zxid      wire.Zxid
 	}
-	// TouchRequest lists the sessions whose clients have sent something, so that these do not expire.
-	TouchRequest struct {
+	// TouchSessions lists the sessions whose clients have sent something, so that these do not expire.
+	TouchSessions struct {
 		JoinID   JoinID
 		Sessions []wire.SessionID
 	}
@@ -306,27 +306,27 @@ type (
 	SessionMovedNotice struct {
 		JoinID     JoinID
 		Session    wire.SessionID
-		Generation schema.Generation
+		Generation schema.SessionGeneration
 	}
 )
 
 // Messages of a snapshot transfer.
 type (
-	// TransferBegin announces a snapshot at a zxid.
-	TransferBegin struct {
+	// SnapshotBegin announces a snapshot at a zxid.
+	SnapshotBegin struct {
 		JoinID JoinID
 		Zxid   wire.Zxid
 		Digest uint64
 		Bytes  uint64 // approximate size of the snapshot
 	}
-	// TransferChunk contains a chunk of the snapshot.
-	TransferChunk struct {
+	// SnapshotChunk contains a chunk of the snapshot.
+	SnapshotChunk struct {
 		JoinID JoinID
 		Last   bool
 		Data   []byte
 	}
-	// TransferCredit allows the leader to send one more chunk.
-	TransferCredit struct{ JoinID JoinID }
+	// SnapshotCredit allows the leader to send one more chunk.
+	SnapshotCredit struct{ JoinID JoinID }
 )
 
 func (*Notification) kind() uint8       { return 1 }
@@ -354,11 +354,11 @@ func (*OpenSessionRequest) kind() uint8 { return 22 }
 func (*OpenSessionReply) kind() uint8   { return 23 }
 func (*SyncRequest) kind() uint8        { return 24 }
 func (*SyncReply) kind() uint8          { return 25 }
-func (*TouchRequest) kind() uint8       { return 26 }
+func (*TouchSessions) kind() uint8      { return 26 }
 func (*SessionMovedNotice) kind() uint8 { return 27 }
-func (*TransferBegin) kind() uint8      { return 28 }
-func (*TransferChunk) kind() uint8      { return 29 }
-func (*TransferCredit) kind() uint8     { return 30 }
+func (*SnapshotBegin) kind() uint8      { return 28 }
+func (*SnapshotChunk) kind() uint8      { return 29 }
+func (*SnapshotCredit) kind() uint8     { return 30 }
 func (*ProgressReport) kind() uint8     { return 31 }
 func (*MemoryReport) kind() uint8       { return 32 }
 func (*TenureHistory) kind() uint8      { return 33 }
@@ -374,7 +374,7 @@ var newMessages = func() map[uint64]func() PeerMessage {
 		newMessage[AckNewLeader], newMessage[UpToDate], newMessage[Leave], newMessage[Propose], newMessage[Ack], newMessage[ObserverAck], newMessage[Commit],
 		newMessage[VerifyLeader], newMessage[VerifyLeaderAck], newMessage[EpochRollover], newMessage[AckEpochRollover], newMessage[DigestRequest], newMessage[Digest], newMessage[DigestMismatch],
 		newMessage[SubmitRequest], newMessage[OpenSessionRequest], newMessage[OpenSessionReply], newMessage[SyncRequest], newMessage[SyncReply],
-		newMessage[TouchRequest], newMessage[SessionMovedNotice], newMessage[TransferBegin], newMessage[TransferChunk], newMessage[TransferCredit],
+		newMessage[TouchSessions], newMessage[SessionMovedNotice], newMessage[SnapshotBegin], newMessage[SnapshotChunk], newMessage[SnapshotCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],
 		newMessage[QuorumCommit],
 	} {
@@ -390,9 +390,9 @@ func newMessage[T any, M interface {
 	return M(new(T))
 }
 
-// Peer appends a message to dst.
-func (p *Packer) Peer(dst []byte, m PeerMessage) []byte {
-	p.w.Start(slices.Grow(dst, sizeHint(m)))
+// PackPeer appends a message to dst.
+func (p *Packer) PackPeer(dst []byte, m PeerMessage) []byte {
+	p.w.Reset(slices.Grow(dst, sizeHint(m)))
 	p.w.Uint(uint64(m.kind()))
 	m.code(&coder{p: p})
 	return p.w.End()
@@ -413,7 +413,7 @@ func sizeHint(m PeerMessage) int {
 		for i := range m.Entries {
 			n += len(m.Entries[i].Data) + RecordOverhead
 		}
-	case *TransferChunk:
+	case *SnapshotChunk:
 		n += len(m.Data)
 	}
 	return n

@@ -23,7 +23,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 		case *Notification:
 			m.State %= Observing + 1
 		case *FollowerInfo:
-			m.ClusterVersion, m.Hold = 0, false // these fields are not encoded
+			m.ClusterVersion, m.HoldsClusterVersion = 0, false // these fields are not encoded
 		}
 		all = append(all, m)
 	}
@@ -52,7 +52,7 @@ func fill(rnd *rand.Rand, v reflect.Value) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if name := v.Type().Field(i).Name; name != "Request" && name != "Malformed" {
+			if name := v.Type().Field(i).Name; name != "Request" && name != "DecodeErr" {
 				fill(rnd, v.Field(i))
 			}
 		}
@@ -67,7 +67,7 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 		all := everyPeerMessage(rnd)
 		kinds = len(all)
 		for _, m := range all {
-			b := p.Peer(nil, m)
+			b := p.PackPeer(nil, m)
 			got, err := UnpackPeer(b)
 			if err != nil || !reflect.DeepEqual(got, m) {
 				t.Fatalf("%T: %+v came back as %+v, %v", m, m, got, err)
@@ -92,7 +92,7 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 
 // TestPropose_DecodesFourByteLengths: released servers write the length of each record in four bytes, however short it is.
 func TestPropose_DecodesFourByteLengths(t *testing.T) {
-	head := NewPacker().Peer(nil, &Propose{JoinID: 7, Committed: 5})
+	head := NewPacker().PackPeer(nil, &Propose{JoinID: 7, Committed: 5})
 	got, err := UnpackPeer(append(head, 6, msgpcode.Bin32, 0, 0, 0, 2, 'a', 'b'))
 	want := &Propose{JoinID: 7, Committed: 5, Entries: []schema.Entry{{Zxid: 6, Data: []byte("ab")}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
@@ -105,7 +105,7 @@ func FuzzUnpackPeer(f *testing.F) {
 	p := NewPacker()
 	for range 3 {
 		for _, m := range everyPeerMessage(rnd) {
-			f.Add(p.Peer(nil, m))
+			f.Add(p.PackPeer(nil, m))
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -113,7 +113,7 @@ func FuzzUnpackPeer(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := UnpackPeer(p.Peer(nil, m))
+		again, err := UnpackPeer(p.PackPeer(nil, m))
 		if err != nil || !reflect.DeepEqual(again, m) {
 			t.Fatalf("%+v came back as %+v, %v", m, again, err)
 		}

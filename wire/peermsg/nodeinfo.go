@@ -12,11 +12,11 @@ import (
 // is used outside links, for bootstrap, membership requests, split brain probes and health checks. It is JSON, so that
 // later versions can add fields.
 type NodeInfo struct {
-	ProcessID uint64 `json:"Process"` // random id of the process, by which a server recognizes itself at a seed address
-	Server    string `json:"Server"`  // the sender's server.N line without id and role; "" while its address is unknown
-	DiskID    string `json:"Disk"`    // random disk id, generated on an empty disk
-	Size      int    `json:"Size"`    // the sender's ensemble.size
-	HasData   bool   `json:"Data"`    // the sender has standalone data, and is not a member yet
+	ProcessID    uint64 `json:"Process"` // random id of the process, by which a server recognizes itself at a seed address
+	ServerLine   string `json:"Server"`  // the sender's server.N line without id and role; "" while its address is unknown
+	DiskID       string `json:"Disk"`    // random disk id, generated on an empty disk
+	EnsembleSize int    `json:"Size"`    // the sender's ensemble.size
+	HasData      bool   `json:"Data"`    // the sender has standalone data, and is not a member yet
 
 	// Imported reports that the data come from a backup or an Apache ZooKeeper, so other servers may have the same. It
 	// is also set if the server has ZooKeeper's files and will import them once it is a member.
@@ -25,19 +25,19 @@ type NodeInfo struct {
 	Restore RestorePoint `json:"Restore,omitzero"`
 	// SeenDisks has the sorted disk ids that answered in the server's last discovery round.
 	SeenDisks []string `json:"Sees,omitempty"`
-	// Bootstrap is the initial membership that the server has promised or bootstrapped: see package bootstrap.
-	Bootstrap string `json:"Founding,omitempty"`
+	// InitialCluster is the initial membership that the server has promised or bootstrapped: see package bootstrap.
+	InitialCluster string `json:"Founding,omitempty"`
 
 	// The following fields are set by members.
 
-	ID       wire.ServerID `json:"Number,omitempty"`
-	Member   bool          `json:"Member,omitempty"`
-	Ensemble string        `json:"Ensemble,omitempty"` // the cluster id; "" if there is none yet
-	Servers  string        `json:"Servers,omitempty"`  // the committed membership, as in /zookeeper/config
-	Leader   string        `json:"Leader,omitempty"`   // the leader's quorum address; "" if there is no leader
+	ID         wire.ServerID `json:"Number,omitempty"`
+	IsMember   bool          `json:"Member,omitempty"`
+	ClusterID  string        `json:"Ensemble,omitempty"` // the cluster id; "" if there is none yet
+	Membership string        `json:"Servers,omitempty"`  // the committed membership, as in /zookeeper/config
+	Leader     string        `json:"Leader,omitempty"`   // the leader's quorum address; "" if there is no leader
 
-	// Peers has the current addresses of the members that have moved from their listed ones.
-	Peers []string `json:"Peers,omitempty"`
+	// MovedPeers has the current addresses of the members that have moved from their listed ones.
+	MovedPeers []string `json:"Peers,omitempty"`
 
 	// Lineage makes the message a split brain probe, or the response to one.
 	Lineage *Lineage `json:"Lineage,omitempty"`
@@ -72,8 +72,8 @@ const (
 	RequestResume MembershipRequest = "resume" // resume the autopilot
 )
 
-// MaxNodeInfo is the maximum size of an encoded NodeInfo, in bytes.
-const MaxNodeInfo = 64 << 10
+// MaxNodeInfoBytes is the maximum size of an encoded NodeInfo, in bytes.
+const MaxNodeInfoBytes = 64 << 10
 
 // Pack encodes the message as one line of JSON, including the newline.
 func (c NodeInfo) Pack() []byte {
@@ -86,7 +86,7 @@ func (c NodeInfo) Pack() []byte {
 
 // ReadNodeInfo reads a message that Pack has encoded.
 func ReadNodeInfo(r io.Reader) (c NodeInfo, err error) {
-	limited := &io.LimitedReader{R: r, N: MaxNodeInfo}
+	limited := &io.LimitedReader{R: r, N: MaxNodeInfoBytes}
 	if err = json.NewDecoder(limited).Decode(&c); err != nil && limited.N <= 0 {
 		err = errors.New("it is too long")
 	}

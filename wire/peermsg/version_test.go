@@ -9,7 +9,7 @@ import (
 // lastOriginalKind is the last kind of peer message that commit 838eb4d reads.
 const lastOriginalKind = 30
 
-func TestMinClusterVersion_CoversEveryLaterMessage(t *testing.T) {
+func TestMinClusterVersion_IsSetForEveryNewMessageKind(t *testing.T) {
 	for kind, empty := range newMessages {
 		v := MinClusterVersion(empty())
 		if later := kind > lastOriginalKind; later != (v > schema.ClusterVersionFirst) || v > schema.MaxClusterVersion {

@@ -20,7 +20,7 @@ var modeLine = regexp.MustCompile(`(?m)^Mode: ([\w-]+)$`)
 
 // Mode returns the mode of the server at an address, such as leader or follower. It fails if the server does not serve.
 func Mode(ctx context.Context, addr string) (string, error) {
-	answer, err := Word(ctx, addr, "srvr")
+	answer, err := FourLetterWord(ctx, addr, "srvr")
 	if err != nil {
 		return "", err
 	}
@@ -31,13 +31,13 @@ func Mode(ctx context.Context, addr string) (string, error) {
 	return m[1], nil
 }
 
-// Word sends a four-letter word to the server at an address and returns the answer.
-func Word(ctx context.Context, addr, word string) (string, error) {
-	return WordOverTLS(ctx, nil, addr, word)
+// FourLetterWord sends a four-letter word to the server at an address and returns the answer.
+func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
+	return FourLetterWordTLS(ctx, nil, addr, word)
 }
 
-// WordOverTLS sends a four-letter word like Word, but over TLS if settings is not nil.
-func WordOverTLS(ctx context.Context, settings func(host string) *tls.Config, addr, word string) (string, error) {
+// FourLetterWordTLS sends a four-letter word like FourLetterWord, but over TLS if settings is not nil.
+func FourLetterWordTLS(ctx context.Context, settings func(host string) *tls.Config, addr, word string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, wordTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)

@@ -18,9 +18,9 @@ func goldens() map[string]map[string]any {
 	open, empty, two := wire.OpenACL, []wire.ACL{}, sampleACL
 	return map[string]map[string]any{
 		"record.1": {
-			"plain": &Record{Zxid: 1, ClusterVersion: 1, Op: wire.OpCreate, Time: 1700000000000, Session: 0x100000000000001, Generation: 1,
+			"plain": &Record{Zxid: 1, ClusterVersion: 1, Op: wire.OpCreate, Time: 1700000000000, Session: 0x100000000000001, SessionGeneration: 1,
 				Cxid: 1, Auth: []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}}, Body: []byte("body")},
-			"full": &Record{Zxid: wire.MakeZxid(7, 9), ClusterVersion: 255, Op: wire.OpMulti, Time: 1<<62 + 1, Session: -2, Generation: 7<<32 | 3,
+			"full": &Record{Zxid: wire.MakeZxid(7, 9), ClusterVersion: 255, Op: wire.OpMulti, Time: 1<<62 + 1, Session: -2, SessionGeneration: 7<<32 | 3,
 				Cxid: math.MinInt32, Flags: FlagSkipACL | FlagEnforceQuota | FlagExtendedTypes,
 				Auth: []wire.ID{{Scheme: "super", ID: ""}, {Scheme: "digest", ID: "jo:aGFzaA=="}}, Body: []byte(strings.Repeat("b", 300))},
 			"leader's own": &Record{Zxid: math.MaxUint64, Op: wire.OpCloseSession, Body: []byte{}},
@@ -31,9 +31,9 @@ func goldens() map[string]map[string]any {
 			"ephemeral": &Znode{Data: []byte("data"), ACL: &two, Czxid: wire.MakeZxid(1, 2), Mzxid: wire.MakeZxid(1, 3),
 				Pzxid: wire.MakeZxid(1, 2), Ctime: 1700000000000, Mtime: 1700000000001, Version: 1, Aversion: -1,
 				Kind: wire.Ephemeral, Owner: -0x7fffffffffffffff},
-			"container": &Znode{ACL: &open, Czxid: 5, Mzxid: 5, Pzxid: 9, Creates: 3, Kind: wire.Container},
+			"container": &Znode{ACL: &open, Czxid: 5, Mzxid: 5, Pzxid: 9, ChildrenCreated: 3, Kind: wire.Container},
 			"TTL": &Znode{Data: []byte(strings.Repeat("x", 300)), ACL: &empty, Czxid: math.MaxUint64, Version: math.MinInt32,
-				Creates: math.MaxInt32, Kind: wire.TTL, Owner: 1<<40 - 1},
+				ChildrenCreated: math.MaxInt32, Kind: wire.TTL, Owner: 1<<40 - 1},
 		},
 		"session.1": {
 			"plain":       &Session{30000, []byte("0123456789abcdef")},
@@ -66,11 +66,11 @@ func encode(v any) []byte {
 	p := NewPacker()
 	switch v := v.(type) {
 	case *Record:
-		return p.Record(nil, v)
+		return p.PackRecord(nil, v)
 	case *Znode:
-		return p.Znode(nil, v)
+		return p.PackZnode(nil, v)
 	case *Session:
-		return p.Session(nil, v)
+		return p.PackSession(nil, v)
 	}
 	panic("no packer for this")
 }

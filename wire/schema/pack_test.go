@@ -18,13 +18,13 @@ func TestPack_RandomRoundTrip(t *testing.T) {
 	p := NewPacker()
 	for range 5000 {
 		record, znode, session := m.record(), m.znode(), m.session()
-		if got, err := UnpackRecord(p.Record(nil, record)); err != nil || !reflect.DeepEqual(got, record) {
+		if got, err := UnpackRecord(p.PackRecord(nil, record)); err != nil || !reflect.DeepEqual(got, record) {
 			t.Fatalf("%+v came back as %+v, %v", record, got, err)
 		}
-		if got, err := UnpackZnode(p.Znode(nil, znode)); err != nil || !reflect.DeepEqual(got, znode) {
+		if got, err := UnpackZnode(p.PackZnode(nil, znode)); err != nil || !reflect.DeepEqual(got, znode) {
 			t.Fatalf("%+v came back as %+v, %v", znode, got, err)
 		}
-		if got, err := UnpackSession(p.Session(nil, session)); err != nil || !reflect.DeepEqual(got, session) {
+		if got, err := UnpackSession(p.PackSession(nil, session)); err != nil || !reflect.DeepEqual(got, session) {
 			t.Fatalf("%+v came back as %+v, %v", session, got, err)
 		}
 	}
@@ -44,15 +44,15 @@ func packed() map[string][]byte {
 	record.Auth, record.Body = []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}, {Scheme: "digest", ID: "a:b"}}, []byte("body")
 	znode.ACL, znode.Data = &sampleACL, []byte("data")
 	p := NewPacker()
-	return map[string][]byte{"record": p.Record(nil, record), "znode": p.Znode(nil, znode),
-		"session": p.Session(nil, &Session{4000, []byte("0123456789abcdef")})}
+	return map[string][]byte{"record": p.PackRecord(nil, record), "znode": p.PackZnode(nil, znode),
+		"session": p.PackSession(nil, &Session{4000, []byte("0123456789abcdef")})}
 }
 
 func TestPack_AppendsToBuffer(t *testing.T) {
 	p := NewPacker()
 	s := &Session{1, nil}
-	alone := bytes.Clone(p.Session(nil, s))
-	both := p.Session(p.Session([]byte("x"), s), s)
+	alone := bytes.Clone(p.PackSession(nil, s))
+	both := p.PackSession(p.PackSession([]byte("x"), s), s)
 	if want := "x" + string(alone) + string(alone); string(both) != want {
 		t.Errorf("buffer = %x, want %x", both, want)
 	}

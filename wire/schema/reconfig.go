@@ -14,36 +14,36 @@ const ClusterVersionMultiAddress = 4
 
 // ChangeServers is the body of an OpChangeServers record, which replaces one membership by another. Both are in the
 // format of /zookeeper/config, without the version.
-type ChangeServers struct{ From, To string }
+type ChangeServers struct{ OldMembership, NewMembership string }
 
-// Reconfigured is the body of an OpReconfigured record, which answers a Reconfig. If Err is OK, the client gets the
+// ReconfigResult is the body of an OpReconfigured record, which answers a Reconfig. If Err is OK, the client gets the
 // committed membership.
-type Reconfigured struct{ Err wire.ErrorCode }
+type ReconfigResult struct{ Err wire.ErrorCode }
 
 // Encode returns the record's body.
 func (c ChangeServers) Encode() []byte {
 	var e wire.Encoder
-	e.String(c.From)
-	e.String(c.To)
+	e.String(c.OldMembership)
+	e.String(c.NewMembership)
 	return e.Bytes()
 }
 
 // DecodeChangeServers reads the body of an OpChangeServers record.
 func DecodeChangeServers(body []byte) (c ChangeServers, err error) {
 	d := wire.NewDecoder(body)
-	c.From, c.To = d.String(), d.String()
+	c.OldMembership, c.NewMembership = d.String(), d.String()
 	return c, d.Err()
 }
 
 // Encode returns the record's body.
-func (r Reconfigured) Encode() []byte {
+func (r ReconfigResult) Encode() []byte {
 	var e wire.Encoder
 	e.Int32(int32(r.Err))
 	return e.Bytes()
 }
 
-// DecodeReconfigured reads the body of an OpReconfigured record.
-func DecodeReconfigured(body []byte) (r Reconfigured, err error) {
+// DecodeReconfigResult reads the body of an OpReconfigured record.
+func DecodeReconfigResult(body []byte) (r ReconfigResult, err error) {
 	d := wire.NewDecoder(body)
 	r.Err = wire.ErrorCode(d.Int32())
 	return r, d.Err()

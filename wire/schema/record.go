@@ -8,9 +8,9 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// Generation is a fencing token for a session's connection: the leader's epoch in the high 32 bits, and a counter in
+// SessionGeneration is a fencing token for a session's connection: the leader's epoch in the high 32 bits, and a counter in
 // the low 32. A session that reconnects gets a higher generation, and requests of the old connection are rejected.
-type Generation uint64
+type SessionGeneration uint64
 
 // RecordFlags has the leader's settings that affect the result of a record. Servers apply a record by these flags, not
 // by their own configuration, so that all get the same result.
@@ -34,8 +34,8 @@ const (
 )
 
 // ConnectionFlags returns the flags that the client's server, rather than the leader, may set at a cluster version.
-func ConnectionFlags(eval uint8) RecordFlags {
-	if eval < ClusterVersionKeeperPaths {
+func ConnectionFlags(clusterVersion uint8) RecordFlags {
+	if clusterVersion < ClusterVersionKeeperPaths {
 		return FlagLocal
 	}
 	return FlagLocal | FlagKeeper
@@ -47,21 +47,21 @@ func ConnectionFlags(eval uint8) RecordFlags {
 //
 // Invariant: applying the same records to the same tree gives the same result on every server. A Record is immutable.
 type Record struct {
-	Zxid           wire.Zxid
-	ClusterVersion uint8 // the cluster version by whose rules the record is evaluated
-	Op             wire.OpCode
-	Time           int64 // the leader's clock, milliseconds since 1970
-	Session        wire.SessionID
-	Generation     Generation // generation of the connection that sent the request; 0 for the leader's own records
-	Cxid           wire.Xid
-	Flags          RecordFlags
-	Auth           []wire.ID // the client's authenticated identities
-	Body           []byte    // the request as the client encoded it
+	Zxid              wire.Zxid
+	ClusterVersion    uint8 // the cluster version by whose rules the record is evaluated
+	Op                wire.OpCode
+	Time              int64 // the leader's clock, milliseconds since 1970
+	Session           wire.SessionID
+	SessionGeneration SessionGeneration // generation of the connection that sent the request; 0 for the leader's own records
+	Cxid              wire.Xid
+	Flags             RecordFlags
+	Auth              []wire.ID // the client's authenticated identities
+	Body              []byte    // the request as the client encoded it
 
 	// Request caches the decoded Body on a server that has just logged the record. It is not encoded.
 	Request wire.Request
-	// Malformed is the error of decoding Body. It is set if decoding was attempted and Request is nil.
-	Malformed error
+	// DecodeErr is the error of decoding Body. It is set if decoding was attempted and Request is nil.
+	DecodeErr error
 }
 
 // Packer encodes records, znodes and sessions. Only one goroutine may use it.
@@ -71,21 +71,21 @@ type Packer struct{ w *pack.Writer }
 func NewPacker() *Packer { return &Packer{pack.NewWriter()} }
 
 const (
-	recordFormat = 1
-	RecordFields = 11 // number of elements of an encoded Record, and so its minimum size
-	idFields     = 2
+	recordFormat     = 1
+	RecordFieldCount = 11 // number of elements of an encoded Record, and so its minimum size
+	idFields         = 2
 )
 
-// Record appends r to dst.
-func (p *Packer) Record(dst []byte, r *Record) []byte {
-	p.w.Begin(dst, RecordFields)
+// PackRecord appends r to dst.
+func (p *Packer) PackRecord(dst []byte, r *Record) []byte {
+	p.w.BeginArray(dst, RecordFieldCount)
 	p.w.Uint(recordFormat)
 	p.w.Uint(uint64(r.Zxid))
 	p.w.Uint(uint64(r.ClusterVersion))
 	p.w.Int(int64(r.Op))
 	p.w.Int(r.Time)
 	p.w.Int(int64(r.Session))
-	p.w.Uint(uint64(r.Generation))
+	p.w.Uint(uint64(r.SessionGeneration))
 	p.w.Int(int64(r.Cxid))
 	p.w.Uint(uint64(r.Flags))
 	p.w.Array(len(r.Auth))
@@ -98,13 +98,13 @@ func (p *Packer) Record(dst []byte, r *Record) []byte {
 	return p.w.End()
 }
 
-// UnpackRecord decodes what Packer.Record has encoded. The Body aliases b.
+// UnpackRecord decodes what Packer.PackRecord has encoded. The Body aliases b.
 func UnpackRecord(b []byte) (*Record, error) {
 	u := pack.NewReader(b)
-	u.Begin(RecordFields, recordFormat)
+	u.ReadHeader(RecordFieldCount, recordFormat)
 	r := &Record{
 		Zxid: wire.Zxid(u.Uint64()), ClusterVersion: uint8(u.Uint(math.MaxUint8)), Op: wire.OpCode(u.Int32()),
-		Time: u.Int64(), Session: wire.SessionID(u.Int64()), Generation: Generation(u.Uint64()),
+		Time: u.Int64(), Session: wire.SessionID(u.Int64()), SessionGeneration: SessionGeneration(u.Uint64()),
 		Cxid: wire.Xid(u.Int32()), Flags: RecordFlags(u.Uint(math.MaxUint16)),
 	}
 	r.Auth = readIdentities(u)

@@ -28,14 +28,14 @@ func (m generator) acl() []wire.ACL {
 
 func (m generator) record() *Record {
 	return &Record{Zxid: wire.Zxid(m.Int64()), ClusterVersion: uint8(m.Intn(256)), Op: wire.OpCode(m.Int32()), Time: m.Int64(),
-		Session: wire.SessionID(m.Int64()), Generation: Generation(m.Int64()), Cxid: wire.Xid(m.Int32()),
+		Session: wire.SessionID(m.Int64()), SessionGeneration: SessionGeneration(m.Int64()), Cxid: wire.Xid(m.Int32()),
 		Flags: RecordFlags(m.Intn(1 << 16)), Auth: m.ids(), Body: m.Bytes()}
 }
 
 func (m generator) znode() *Znode {
 	acl := append([]wire.ACL{}, m.acl()...)
 	return &Znode{Data: m.Bytes(), ACL: &acl, Czxid: wire.Zxid(m.Int64()), Mzxid: wire.Zxid(m.Int64()), Pzxid: wire.Zxid(m.Int64()),
-		Ctime: m.Int64(), Mtime: m.Int64(), Version: m.Int32(), Aversion: m.Int32(), Creates: m.Int32(),
+		Ctime: m.Int64(), Mtime: m.Int64(), Version: m.Int32(), Aversion: m.Int32(), ChildrenCreated: m.Int32(),
 		Kind: wire.NodeKind(m.Intn(4)), Owner: m.Int64()}
 }
 

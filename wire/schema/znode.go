@@ -13,23 +13,23 @@ import (
 // Znode is the stored value of a znode, without its children. It is immutable: a write replaces it, so that replies and
 // checkpoints can refer to it while the tree changes.
 type Znode struct {
-	Data         []byte
-	ACL          *[]wire.ACL // shared by nodes with equal ACLs
-	Czxid, Mzxid wire.Zxid
-	Pzxid        wire.Zxid
-	Ctime, Mtime int64 // milliseconds since 1970
-	Version      int32
-	Aversion     int32
-	Creates      int32 // number of children ever created, for the names of sequential nodes
-	Kind         wire.NodeKind
-	Owner        int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
+	Data            []byte
+	ACL             *[]wire.ACL // shared by nodes with equal ACLs
+	Czxid, Mzxid    wire.Zxid
+	Pzxid           wire.Zxid
+	Ctime, Mtime    int64 // milliseconds since 1970
+	Version         int32
+	Aversion        int32
+	ChildrenCreated int32 // number of children ever created, for the names of sequential nodes
+	Kind            wire.NodeKind
+	Owner           int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
 }
 
 // Stat returns the Stat of z, which has the given number of children. Cversion is the number of times
 // that a child was created or deleted.
 func (z *Znode) Stat(children int) wire.Stat {
 	s := wire.Stat{Czxid: z.Czxid, Mzxid: z.Mzxid, Ctime: z.Ctime, Mtime: z.Mtime, Version: z.Version,
-		Cversion: 2*z.Creates - int32(children), Aversion: z.Aversion,
+		Cversion: 2*z.ChildrenCreated - int32(children), Aversion: z.Aversion,
 		DataLength: int32(len(z.Data)), NumChildren: int32(children), Pzxid: z.Pzxid}
 	if z.Kind == wire.Ephemeral {
 		s.EphemeralOwner = wire.SessionID(z.Owner)
@@ -45,9 +45,9 @@ const (
 	sessionFields = 3
 )
 
-// Znode appends z to dst.
-func (p *Packer) Znode(dst []byte, z *Znode) []byte {
-	p.w.Begin(dst, znodeFields)
+// PackZnode appends z to dst.
+func (p *Packer) PackZnode(dst []byte, z *Znode) []byte {
+	p.w.BeginArray(dst, znodeFields)
 	p.w.Uint(znodeFormat)
 	p.w.Uint(uint64(z.Kind))
 	p.w.Uint(uint64(z.Czxid))
@@ -57,7 +57,7 @@ func (p *Packer) Znode(dst []byte, z *Znode) []byte {
 	p.w.Int(z.Mtime)
 	p.w.Int(int64(z.Version))
 	p.w.Int(int64(z.Aversion))
-	p.w.Int(int64(z.Creates))
+	p.w.Int(int64(z.ChildrenCreated))
 	p.w.Int(z.Owner)
 	p.w.Array(len(*z.ACL))
 	for _, a := range *z.ACL {
@@ -70,7 +70,7 @@ func (p *Packer) Znode(dst []byte, z *Znode) []byte {
 	return p.w.End()
 }
 
-// UnpackZnode decodes what Packer.Znode has encoded. The result shares no memory with b, but may share
+// UnpackZnode decodes what Packer.PackZnode has encoded. The result shares no memory with b, but may share
 // its ACL with another znode.
 func UnpackZnode(b []byte) (*Znode, error) {
 	z := new(Znode)
@@ -83,16 +83,16 @@ func UnpackZnode(b []byte) (*Znode, error) {
 
 // Unpack is like UnpackZnode, but stores the result in z, whose Data aliases b.
 func (z *Znode) Unpack(b []byte) error {
-	u := pack.Get()
+	u := pack.GetReader()
 	if z.unpackFast(b, &u.ACL) {
 		u.Release()
 		return nil
 	}
 	u.Reset(b)
-	u.Begin(znodeFields, znodeFormat)
+	u.ReadHeader(znodeFields, znodeFormat)
 	*z = Znode{Kind: wire.NodeKind(u.Uint(uint64(wire.TTL))), Czxid: wire.Zxid(u.Uint64()), Mzxid: wire.Zxid(u.Uint64()),
 		Pzxid: wire.Zxid(u.Uint64()), Ctime: u.Int64(), Mtime: u.Int64(), Version: u.Int32(),
-		Aversion: u.Int32(), Creates: u.Int32(), Owner: u.Int64()}
+		Aversion: u.Int32(), ChildrenCreated: u.Int32(), Owner: u.Int64()}
 	z.ACL = pack.ReadCached(u, &u.ACL, func() *[]wire.ACL { return readACL(u) })
 	z.Data = u.BytesView()
 	if err := u.End(); err != nil {
@@ -116,25 +116,25 @@ const (
 // unpackFast decodes the common case three times as fast: a znode without negative integers that has the same ACL as
 // the previous one. It returns false for any other znode.
 func (z *Znode) unpackFast(b []byte, acl *pack.Cache[*[]wire.ACL]) bool {
-	if len(b) < 2 || b[0] != arrayOf|znodeFields || b[1] != znodeFormat || len(acl.Packed) == 0 {
+	if len(b) < 2 || b[0] != arrayOf|znodeFields || b[1] != znodeFormat || len(acl.Encoded) == 0 {
 		return false
 	}
 	var v [len(znodeLimits)]uint64
 	b = b[2:]
 	for i, limit := range znodeLimits {
-		n, size := pack.Unsigned(b)
+		n, size := pack.DecodeUint(b)
 		if size == 0 || n > limit {
 			return false
 		}
 		v[i], b = n, b[size:]
 	}
-	b, same := bytes.CutPrefix(b, acl.Packed)
+	b, same := bytes.CutPrefix(b, acl.Encoded)
 	data, ok := lastBytes(b)
 	if !same || !ok {
 		return false
 	}
 	*z = Znode{Kind: wire.NodeKind(v[0]), Czxid: wire.Zxid(v[1]), Mzxid: wire.Zxid(v[2]), Pzxid: wire.Zxid(v[3]), Ctime: int64(v[4]), Mtime: int64(v[5]),
-		Version: int32(v[6]), Aversion: int32(v[7]), Creates: int32(v[8]), Owner: int64(v[9]), ACL: acl.Value, Data: data}
+		Version: int32(v[6]), Aversion: int32(v[7]), ChildrenCreated: int32(v[8]), Owner: int64(v[9]), ACL: acl.Value, Data: data}
 	return true
 }
 
@@ -169,19 +169,19 @@ type Session struct {
 	Password []byte
 }
 
-// Session appends s to dst.
-func (p *Packer) Session(dst []byte, s *Session) []byte {
-	p.w.Begin(dst, sessionFields)
+// PackSession appends s to dst.
+func (p *Packer) PackSession(dst []byte, s *Session) []byte {
+	p.w.BeginArray(dst, sessionFields)
 	p.w.Uint(sessionFormat)
 	p.w.Int(int64(s.Timeout))
 	p.w.Bytes(s.Password)
 	return p.w.End()
 }
 
-// UnpackSession decodes what Packer.Session has encoded.
+// UnpackSession decodes what Packer.PackSession has encoded.
 func UnpackSession(b []byte) (*Session, error) {
 	u := pack.NewReader(b)
-	u.Begin(sessionFields, sessionFormat)
+	u.ReadHeader(sessionFields, sessionFormat)
 	s := &Session{Timeout: int32(u.Int(0, math.MaxInt32)), Password: u.Bytes()}
 	if err := u.End(); err != nil {
 		return nil, fmt.Errorf("session: %w", err)

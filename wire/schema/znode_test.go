@@ -14,7 +14,7 @@ import (
 func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 	acl := []wire.ACL{{Perms: 31, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	usual := func(change func(*Znode)) *Znode {
-		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3, Creates: math.MaxInt32, Kind: wire.TTL, Owner: 5}
+		z := &Znode{ACL: &acl, Czxid: 1 << 40, Mzxid: 300, Pzxid: 70000, Ctime: 1 << 41, Mtime: 127, Version: 128, Aversion: 3, ChildrenCreated: math.MaxInt32, Kind: wire.TTL, Owner: 5}
 		change(z)
 		return z
 	}
@@ -36,8 +36,8 @@ func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 		"highest zxid":     {usual(func(z *Znode) { z.Czxid = math.MaxUint64 }), true},
 		"other ACL":        {usual(func(z *Znode) { z.ACL = &[]wire.ACL{{Perms: 1}} }), false},
 	} {
-		b := NewPacker().Znode(nil, c.z)
-		known := pack.Cache[*[]wire.ACL]{Value: &acl, Packed: packedACL(&acl)}
+		b := NewPacker().PackZnode(nil, c.z)
+		known := pack.Cache[*[]wire.ACL]{Value: &acl, Encoded: packedACL(&acl)}
 		var got Znode
 		if quick := got.unpackFast(b, &known); quick != c.quick || quick && !reflect.DeepEqual(&got, c.z) {
 			t.Errorf("%s: quick %t: %+v, want %+v", name, quick, got, c.z)
@@ -58,12 +58,12 @@ func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 
 // packedACL encodes an ACL as a znode has it.
 func packedACL(acl *[]wire.ACL) []byte {
-	b := NewPacker().Znode(nil, &Znode{ACL: acl})
+	b := NewPacker().PackZnode(nil, &Znode{ACL: acl})
 	return b[2+len(znodeLimits) : len(b)-1]
 }
 
-func TestZnode_Stat(t *testing.T) {
-	z := Znode{Data: []byte("abc"), Czxid: 1, Mzxid: 2, Pzxid: 3, Ctime: 4, Mtime: 5, Version: 6, Aversion: 7, Creates: 8,
+func TestZnode_StatDerivesCversionAndOwner(t *testing.T) {
+	z := Znode{Data: []byte("abc"), Czxid: 1, Mzxid: 2, Pzxid: 3, Ctime: 4, Mtime: 5, Version: 6, Aversion: 7, ChildrenCreated: 8,
 		Kind: wire.Ephemeral, Owner: 9}
 	want := wire.Stat{Czxid: 1, Mzxid: 2, Ctime: 4, Mtime: 5, Version: 6, Cversion: 13, Aversion: 7, EphemeralOwner: 9,
 		DataLength: 3, NumChildren: 3, Pzxid: 3}

@@ -12,33 +12,35 @@ import (
 // Right is the privilege that an admin endpoint requires.
 type Right int
 
-// The rights. All but ListPaths and ReadMetrics require every permission on the root znode.
+// The rights. All but RightListPaths and RightReadMetrics require every permission on the root znode.
 const (
-	// ReadAll allows exporting all data, regardless of ACLs.
-	ReadAll Right = iota
-	// Restore allows replacing all data.
-	Restore
-	// Diagnose allows reading profiles and the log, which names paths regardless of ACLs.
-	Diagnose
-	// Control allows operations that change no data, such as a leadership transfer.
-	Control
-	// ReadZnode allows reading a single znode, if that znode's ACL allows it too.
-	ReadZnode
+	// RightReadAll allows exporting all data, regardless of ACLs.
+	RightReadAll Right = iota
+	// RightRestore allows replacing all data.
+	RightRestore
+	// RightDiagnose allows reading profiles and the log, which names paths regardless of ACLs.
+	RightDiagnose
+	// RightControl allows operations that change no data, such as a leadership transfer.
+	RightControl
+	// RightReadZnode allows reading a single znode, if that znode's ACL allows it too.
+	RightReadZnode
 	// Reset allows resetting statistics, as the four-letter words srst and crst do.
 	Reset
-	// ListPaths allows listing paths, except those that ACLs hide from the caller.
-	ListPaths
-	// ReadMetrics allows reading metrics and status.
-	ReadMetrics
+	// RightListPaths allows listing paths, except those that ACLs hide from the caller.
+	RightListPaths
+	// RightReadMetrics allows reading metrics and status.
+	RightReadMetrics
 )
 
-// Audited reports whether uses of the right are recorded in the audit log.
-func (r Right) Audited() bool { return r == Restore || r == Control }
+// IsAudited reports whether uses of the right are recorded in the audit log.
+func (r Right) IsAudited() bool { return r == RightRestore || r == RightControl }
 
-func (r Right) bypassesACLs() bool { return r == ReadAll || r == Restore || r == Diagnose }
+func (r Right) bypassesACLs() bool {
+	return r == RightReadAll || r == RightRestore || r == RightDiagnose
+}
 
-// Public reports whether the right needs no authentication.
-func (r Right) Public() bool { return r == ListPaths || r == ReadMetrics }
+// IsPublic reports whether the right needs no authentication.
+func (r Right) IsPublic() bool { return r == RightListPaths || r == RightReadMetrics }
 
 // Caller is the principal of an admin request.
 type Caller struct {
@@ -54,23 +56,23 @@ type Caller struct {
 
 // Rules describe how a server is protected, and authorize callers accordingly.
 type Rules struct {
-	// Enforced is the configuration key that requires clients to authenticate; "" if none does.
-	Enforced string
-	SkipACL  bool
-	Root     []wire.ACL // the ACL of the root znode
-	// Hidden reports whether any ACL denies anonymous clients read access.
-	Hidden bool
-	// Reset reports whether the equivalent four-letter word is whitelisted, which makes the right Reset public.
-	Reset bool
+	// AuthRequiredBy is the configuration key that requires clients to authenticate; "" if none does.
+	AuthRequiredBy string
+	SkipACL        bool
+	RootACL        []wire.ACL // the ACL of the root znode
+	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
+	HasPrivateZnodes bool
+	// ResetIsPublic reports whether the equivalent four-letter word is whitelisted, which makes the right Reset public.
+	ResetIsPublic bool
 }
 
 // permissions lists every ACL permission.
 var permissions = []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermDelete, wire.PermAdmin}
 
-// Deny returns why a caller lacks a right, or "" if the caller has it.
-func (r Rules) Deny(c Caller, right Right) (why string) {
+// DenialReason returns why a caller lacks a right, or "" if the caller has it.
+func (r Rules) DenialReason(c Caller, right Right) (why string) {
 	switch {
-	case right.Public(), right == Reset && r.Reset:
+	case right.IsPublic(), right == Reset && r.ResetIsPublic:
 		return ""
 	case !r.hasRootPermissions(c.IDs):
 		return "Not authorized"
@@ -78,19 +80,19 @@ func (r Rules) Deny(c Caller, right Right) (why string) {
 		return ""
 	case right == Reset:
 		return "Not authorized: authenticate, or add the equivalent four-letter word to 4lw.commands.whitelist"
-	case r.Enforced != "":
-		return "Not authorized: " + r.Enforced + " requires clients to authenticate, so this command requires authentication too"
-	case r.Hidden && !r.SkipACL && right.bypassesACLs():
+	case r.AuthRequiredBy != "":
+		return "Not authorized: " + r.AuthRequiredBy + " requires clients to authenticate, so this command requires authentication too"
+	case r.HasPrivateZnodes && !r.SkipACL && right.bypassesACLs():
 		return "Not authorized: ACLs hide part of the data, so authenticate as a super user, or as a user that an ACL names"
 	}
 	return ""
 }
 
-// RequiresFullRead reports whether a caller that Deny accepts must also be able to read every znode. Anybody can become
+// RequiresFullRead reports whether a caller without a DenialReason must also be able to read every znode. Anybody can become
 // authenticated by creating a znode whose ACL names them, so that alone suffices only if the root ACL grants this user
 // more than it grants everybody.
 func (r Rules) RequiresFullRead(c Caller, right Right) bool {
-	if !r.Hidden || r.SkipACL || !right.bypassesACLs() || slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return id.Scheme == "super" }) {
+	if !r.HasPrivateZnodes || r.SkipACL || !right.bypassesACLs() || slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return id.Scheme == "super" }) {
 		return false
 	}
 	named := slices.DeleteFunc(slices.Clone(c.IDs), func(id wire.ID) bool { return id.Scheme == "ip" })
@@ -99,11 +101,11 @@ func (r Rules) RequiresFullRead(c Caller, right Right) bool {
 
 // hasRootPermissions reports whether the identities have all permissions on the root znode.
 func (r Rules) hasRootPermissions(ids []wire.ID) bool {
-	return r.SkipACL || !slices.ContainsFunc(permissions, func(p wire.Perm) bool { return !znode.Permitted(r.Root, p, ids) })
+	return r.SkipACL || !slices.ContainsFunc(permissions, func(p wire.Perm) bool { return !znode.Permitted(r.RootACL, p, ids) })
 }
 
-// Open reports whether an anonymous caller can export all data.
-func (r Rules) Open() bool { return r.Deny(Caller{}, ReadAll) == "" }
+// AllowsAnonymousExport reports whether an anonymous caller can export all data.
+func (r Rules) AllowsAnonymousExport() bool { return r.DenialReason(Caller{}, RightReadAll) == "" }
 
 // CanSee reports whether a caller may learn that a path exists. closed has the restrictive ACLs of the znode and of its
 // ancestors.

@@ -13,32 +13,32 @@ var (
 
 // Once anything is protected, exporting or changing data takes an authenticated identity as well as permissions on the
 // root.
-func TestDeny_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
+func TestAuthorization_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
 	public, invented := Caller{}, Caller{IDs: []wire.ID{{Scheme: "digest", ID: "eve:y"}}}
 	known, super := Caller{IDs: []wire.ID{alice}, Authenticated: true}, Caller{IDs: []wire.ID{{Scheme: "super"}}, Authenticated: true}
 	callers := []Caller{public, invented, known, super}
-	open, closed := Rules{Root: wire.OpenACL}, Rules{Root: onlyAl, Hidden: true}
+	open, closed := Rules{RootACL: wire.OpenACL}, Rules{RootACL: onlyAl, HasPrivateZnodes: true}
 	forced, hiding := open, open
-	forced.Enforced, hiding.Hidden = "key", true
+	forced.AuthRequiredBy, hiding.HasPrivateZnodes = "key", true
 	skipping := closed
 	skipping.SkipACL = true
 	words := forced
-	words.Reset = true
+	words.ResetIsPublic = true
 	for _, c := range []struct {
 		name  string
 		rules Rules
 		right Right
 		may   string // one letter for each caller
 	}{
-		{"open", open, ReadAll, "yyyy"}, {"open", open, Control, "yyyy"}, {"open", open, Reset, "nnyy"},
-		{"closed root", closed, ReadAll, "nnyy"}, {"closed root", closed, Control, "nnyy"}, {"closed root", closed, ReadMetrics, "yyyy"}, {"closed root", closed, ListPaths, "yyyy"},
-		{"logins", forced, ReadAll, "nnyy"}, {"logins", forced, Restore, "nnyy"}, {"logins", forced, Control, "nnyy"}, {"logins", forced, ReadZnode, "nnyy"},
-		{"logins", forced, Reset, "nnyy"}, {"logins", words, Reset, "yyyy"}, {"logins", forced, ReadMetrics, "yyyy"},
-		{"hidden data", hiding, ReadAll, "nnyy"}, {"hidden data", hiding, Restore, "nnyy"}, {"hidden data", hiding, Control, "yyyy"}, {"hidden data", hiding, ReadZnode, "yyyy"},
-		{"skipACL", skipping, ReadAll, "yyyy"},
+		{"open", open, RightReadAll, "yyyy"}, {"open", open, RightControl, "yyyy"}, {"open", open, Reset, "nnyy"},
+		{"closed root", closed, RightReadAll, "nnyy"}, {"closed root", closed, RightControl, "nnyy"}, {"closed root", closed, RightReadMetrics, "yyyy"}, {"closed root", closed, RightListPaths, "yyyy"},
+		{"logins", forced, RightReadAll, "nnyy"}, {"logins", forced, RightRestore, "nnyy"}, {"logins", forced, RightControl, "nnyy"}, {"logins", forced, RightReadZnode, "nnyy"},
+		{"logins", forced, Reset, "nnyy"}, {"logins", words, Reset, "yyyy"}, {"logins", forced, RightReadMetrics, "yyyy"},
+		{"hidden data", hiding, RightReadAll, "nnyy"}, {"hidden data", hiding, RightRestore, "nnyy"}, {"hidden data", hiding, RightControl, "yyyy"}, {"hidden data", hiding, RightReadZnode, "yyyy"},
+		{"skipACL", skipping, RightReadAll, "yyyy"},
 	} {
 		for i, caller := range callers {
-			if why := c.rules.Deny(caller, c.right); (why == "") != (c.may[i] == 'y') {
+			if why := c.rules.DenialReason(caller, c.right); (why == "") != (c.may[i] == 'y') {
 				t.Errorf("%s: Deny(right %d, caller %d) = %q, want allowed = %c", c.name, c.right, i, why, c.may[i])
 			}
 		}

@@ -4,7 +4,7 @@
 // It decides whether the whitelist allows a word, which part of the tree's
 // description the answer needs, and what the answer is. It knows neither
 // sockets nor actors: a session actor reads the word, asks the tree for its
-// description if Needs says so, and sends what Answer returns.
+// description if NeedsTreeStats says so, and sends what Answer returns.
 //
 //	config, metrics.Registry, responder.TreeStats -> Answer -> bytes
 //

@@ -98,7 +98,7 @@ func TestAnswer_MatchesZooKeeperInReadOnlyMode(t *testing.T) {
 	has(t, "a leader is found: srvr", string(w.Answer("srvr", nil, d)), []string{"Mode: follower\n"}, []string{"READ-ONLY"})
 }
 
-func TestAnswer_MemberWithoutALeader(t *testing.T) {
+func TestAnswer_ReportsLeaderlessMember(t *testing.T) {
 	w, d := member(t, 1, "")
 	for _, name := range []string{"srvr", "stat", "mntr", "cons", "dump", "wchs"} {
 		if got := string(w.Answer(name, nil, d)); got != monitor.NotServing+"\n" {

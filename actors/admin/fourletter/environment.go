@@ -4,7 +4,7 @@ import "fmt"
 
 func (w *Words) conf(a *answer) {
 	h := w.Host()
-	a.WriteString(w.Members().Conf(h.DataDirSize, h.LogDirSize))
+	a.WriteString(w.ActiveConfig().ConfCommandOutput(h.DataDirSize, h.LogDirSize))
 }
 
 func (w *Words) dirs(a *answer) {

@@ -26,20 +26,20 @@ func (w *Words) featureFlags(a *answer) {
 // makeSnapshot answers csnp: it requests a checkpoint, and returns the zxid that it will cover. The checkpoint is
 // complete once lgif reports at least that last_snapshot_idx.
 func (w *Words) makeSnapshot(a *answer) {
-	s := w.Server()
+	s := w.ServerControl()
 	if s == nil {
 		a.WriteString("Failed to schedule snapshot creation task.")
 		return
 	}
 	s.Save()
-	fmt.Fprint(a, uint64(a.tree.Applied))
+	fmt.Fprint(a, uint64(a.tree.AppliedZxid))
 }
 
 // logInfo answers lgif: the zxid range of the WAL and the last checkpoint. Commits are applied immediately, so Keeper's
 // three commit indexes are equal.
 func (w *Words) logInfo(a *answer) {
-	first, last := wire.Zxid(0), a.tree.Applied
-	if s := w.Server(); s != nil {
+	first, last := wire.Zxid(0), a.tree.AppliedZxid
+	if s := w.ServerControl(); s != nil {
 		first, last = s.Log()
 	}
 	saved, _, _ := w.Metrics.Checkpoint.Last()
@@ -48,7 +48,7 @@ func (w *Words) logInfo(a *answer) {
 		value uint64
 	}{
 		{"first_log_idx", uint64(first)}, {"first_log_term", uint64(first.Epoch())}, {"last_log_idx", uint64(last)}, {"last_log_term", uint64(last.Epoch())},
-		{"last_committed_log_idx", uint64(a.tree.Applied)}, {"leader_committed_log_idx", uint64(a.tree.Applied)}, {"target_committed_log_idx", uint64(a.tree.Applied)},
+		{"last_committed_log_idx", uint64(a.tree.AppliedZxid)}, {"leader_committed_log_idx", uint64(a.tree.AppliedZxid)}, {"target_committed_log_idx", uint64(a.tree.AppliedZxid)},
 		{"last_snapshot_idx", uint64(saved)},
 	} {
 		fmt.Fprintf(a, "%s\t%d\n", line.name, line.value)
@@ -57,13 +57,13 @@ func (w *Words) logInfo(a *answer) {
 
 // AuditWord records a whitelisted four-letter word in the audit log, if the word controls the server.
 func (w *Words) AuditWord(name, ip string) {
-	if Right(name).Audited() && w.Audit != nil && w.Allowed(name) {
+	if RequiredRight(name).IsAudited() && w.Audit != nil && w.IsWhitelisted(name) {
 		w.Audit(audit.AdminEvent{IP: ip, Operation: name, Failed: w.Mode() == ""})
 	}
 }
 
 func (w *Words) requestLead(a *answer) {
-	if s := w.Server(); s != nil && w.Mode() != "" {
+	if s := w.ServerControl(); s != nil && w.Mode() != "" {
 		s.RequestLead()
 		a.WriteString("Sent leadership request to leader.")
 		return
@@ -72,7 +72,7 @@ func (w *Words) requestLead(a *answer) {
 }
 
 func (w *Words) yieldLead(a *answer) {
-	if s := w.Server(); s != nil && w.Mode() != "" {
+	if s := w.ServerControl(); s != nil && w.Mode() != "" {
 		s.Yield()
 		a.WriteString("Sent yield leadership request to leader.")
 		return

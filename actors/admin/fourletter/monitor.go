@@ -7,9 +7,9 @@ import (
 )
 
 func (w *Words) mntr(a *answer) {
-	w.Monitor(a.tree, func(name string, value any) {
+	w.WriteMntr(a.tree, func(name string, value any) {
 		if v, ok := value.(float64); ok {
-			value = monitor.Decimal(v)
+			value = monitor.FormatDecimal(v)
 		}
 		fmt.Fprintf(a, "zk_%s\t%v\n", name, value)
 	})

@@ -44,10 +44,10 @@ func (w *Words) stat(a *answer) {
 func (w *Words) summary(a *answer) {
 	m := w.Metrics
 	l := m.Latency.Stats()
-	fmt.Fprintf(a, "Latency min/avg/max: %d/%s/%d\n", l.Min.Milliseconds(), monitor.Decimal(l.Avg), l.Max.Milliseconds())
-	fmt.Fprintf(a, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", m.Received.Load(), m.Sent.Load(),
+	fmt.Fprintf(a, "Latency min/avg/max: %d/%s/%d\n", l.Min.Milliseconds(), monitor.FormatDecimal(l.Avg), l.Max.Milliseconds())
+	fmt.Fprintf(a, "Received: %d\nSent: %d\nConnections: %d\nOutstanding: %d\n", m.PacketsReceived.Load(), m.PacketsSent.Load(),
 		len(m.Connections()), m.Outstanding())
-	fmt.Fprintf(a, "Zxid: %v\nMode: %s\nNode count: %d\n", a.tree.Applied, w.Mode(), monitor.NodeCount(a.tree))
+	fmt.Fprintf(a, "Zxid: %v\nMode: %s\nNode count: %d\n", a.tree.AppliedZxid, w.Mode(), monitor.NodeCount(a.tree))
 	if w.Mode() == monitor.Leader {
 		last, least, most := m.Ensemble.ProposalSize.Stats()
 		fmt.Fprintf(a, "Proposal sizes last/min/max: %d/%d/%d\n", last, least, most)
@@ -80,7 +80,7 @@ func attached(a *answer, c *metrics.Connection) {
 	if id == 0 {
 		return
 	}
-	fmt.Fprintf(a, ",sid=%v,lop=%s,est=%d,to=%d", id, monitor.LastOp(c), c.Established.UnixMilli(), c.Timeout.Load())
+	fmt.Fprintf(a, ",sid=%v,lop=%s,est=%d,to=%d", id, monitor.LastOpName(c), c.Established.UnixMilli(), c.Timeout.Load())
 	if xid := c.LastXid.Load(); xid >= 0 {
 		fmt.Fprintf(a, ",lcxid=0x%x", xid)
 	}
@@ -90,5 +90,5 @@ func attached(a *answer, c *metrics.Connection) {
 }
 
 func (w *Words) hash(a *answer) {
-	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.Applied), int64(a.tree.Digest)) // the digest is printed as a signed number, as in Java
+	fmt.Fprintf(a, "%x: %d\n", uint64(a.tree.AppliedZxid), int64(a.tree.Digest)) // the digest is printed as a signed number, as in Java
 }

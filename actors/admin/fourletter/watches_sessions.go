@@ -64,12 +64,12 @@ func (w *Words) dump(a *answer) {
 // their timeouts.
 func (w *Words) sessions(a *answer) {
 	what := "Session"
-	if a.tree.LocalEnds != nil {
-		expirySets(w, a, "Local Session", a.tree.LocalEnds, cmp.Compare[wire.SessionID], wire.SessionID.String)
+	if a.tree.LocalSessionExpiry != nil {
+		expirySets(w, a, "Local Session", a.tree.LocalSessionExpiry, cmp.Compare[wire.SessionID], wire.SessionID.String)
 		what = "Global Session"
 	}
-	if a.tree.SessionEnds != nil {
-		expirySets(w, a, what, a.tree.SessionEnds, cmp.Compare[wire.SessionID], wire.SessionID.String)
+	if a.tree.SessionExpiry != nil {
+		expirySets(w, a, what, a.tree.SessionExpiry, cmp.Compare[wire.SessionID], wire.SessionID.String)
 		return
 	}
 	fmt.Fprintf(a, "Global Sessions(%d):\n", len(a.tree.SessionTimeouts))

@@ -38,36 +38,36 @@ type answer struct {
 	tree *responder.TreeStats // nil for a word that needs nothing
 }
 
-// table lists all four-letter words. A new one also needs an entry in actors/config/keys_words.go, which says whether
+// table lists all four-letter words. A new one also needs an entry in actors/config/keys_fourletter.go, which says whether
 // it is whitelisted by default.
 var table = map[string]word{
-	"ruok": {nothing, access.ReadMetrics, text("imok")},
-	"conf": {nothing, access.ReadMetrics, (*Words).conf},
-	"dirs": {nothing, access.ReadMetrics, (*Words).dirs},
-	"envi": {nothing, access.ReadMetrics, (*Words).envi},
-	"gtmk": {nothing, access.ReadMetrics, (*Words).traceMask},
+	"ruok": {nothing, access.RightReadMetrics, text("imok")},
+	"conf": {nothing, access.RightReadMetrics, (*Words).conf},
+	"dirs": {nothing, access.RightReadMetrics, (*Words).dirs},
+	"envi": {nothing, access.RightReadMetrics, (*Words).envi},
+	"gtmk": {nothing, access.RightReadMetrics, (*Words).traceMask},
 	"stmk": {nothing, access.Reset, (*Words).setTraceMask},
 	"crst": {nothing, access.Reset, (*Words).resetConnections},
 	"srst": {nothing, access.Reset, (*Words).resetServer},
-	"isro": {treeStats, access.ReadMetrics, (*Words).isro},
-	"srvr": {treeStats, access.ReadMetrics, (*Words).srvr},
-	"stat": {treeStats, access.ReadMetrics, (*Words).stat},
-	"cons": {treeStats, access.ReadMetrics, (*Words).cons},
-	"mntr": {treeStats, access.ReadMetrics, (*Words).mntr},
-	"hash": {treeStats, access.ReadMetrics, (*Words).hash},
-	"hlth": {optionalTreeStats, access.ReadMetrics, (*Words).hlth},
-	"wchs": {treeStats, access.ReadMetrics, (*Words).wchs},
-	"wchc": {lists, access.ListPaths, (*Words).wchc},
-	"wchp": {lists, access.ListPaths, (*Words).wchp},
-	"dump": {lists, access.ListPaths, (*Words).dump},
+	"isro": {treeStats, access.RightReadMetrics, (*Words).isro},
+	"srvr": {treeStats, access.RightReadMetrics, (*Words).srvr},
+	"stat": {treeStats, access.RightReadMetrics, (*Words).stat},
+	"cons": {treeStats, access.RightReadMetrics, (*Words).cons},
+	"mntr": {treeStats, access.RightReadMetrics, (*Words).mntr},
+	"hash": {treeStats, access.RightReadMetrics, (*Words).hash},
+	"hlth": {optionalTreeStats, access.RightReadMetrics, (*Words).hlth},
+	"wchs": {treeStats, access.RightReadMetrics, (*Words).wchs},
+	"wchc": {lists, access.RightListPaths, (*Words).wchc},
+	"wchp": {lists, access.RightListPaths, (*Words).wchp},
+	"dump": {lists, access.RightListPaths, (*Words).dump},
 
 	// ClickHouse Keeper's four-letter words.
-	"apiv": {treeStats, access.ReadMetrics, (*Words).apiVersion},
-	"ftfl": {treeStats, access.ReadMetrics, (*Words).featureFlags},
-	"csnp": {treeStats, access.Control, (*Words).makeSnapshot},
-	"lgif": {treeStats, access.ReadMetrics, (*Words).logInfo},
-	"rqld": {nothing, access.Control, (*Words).requestLead},
-	"ydld": {nothing, access.Control, (*Words).yieldLead},
+	"apiv": {treeStats, access.RightReadMetrics, (*Words).apiVersion},
+	"ftfl": {treeStats, access.RightReadMetrics, (*Words).featureFlags},
+	"csnp": {treeStats, access.RightControl, (*Words).makeSnapshot},
+	"lgif": {treeStats, access.RightReadMetrics, (*Words).logInfo},
+	"rqld": {nothing, access.RightControl, (*Words).requestLead},
+	"ydld": {nothing, access.RightControl, (*Words).yieldLead},
 }
 
 // Words answers four-letter words; it is a session.FourLetterWords. Its methods may be
@@ -78,50 +78,52 @@ type Words struct {
 }
 
 // New returns the Words of a server with this configuration and these counters.
-func New(cfg *config.Config, m *metrics.Registry) *Words { return FromInfo(monitor.New(cfg, m)) }
-
-// FromInfo is like New, but shares an existing monitor.ServerInfo.
-func FromInfo(f *monitor.ServerInfo) *Words { return &Words{ServerInfo: f} }
-
-// Needs reports which tree information Answer requires for a four-letter word. One that is not whitelisted needs none.
-func (w *Words) Needs(name string) (wantsStats, wantsLists bool) {
-	if !w.Allowed(name) {
-		return false, false
-	}
-	return TreeNeeds(name)
+func New(cfg *config.Config, m *metrics.Registry) *Words {
+	return NewFromServerInfo(monitor.New(cfg, m))
 }
 
-// TreeNeeds reports which tree information Execute requires for a four-letter word.
-func TreeNeeds(name string) (wantsStats, wantsLists bool) {
+// NewFromServerInfo is like New, but shares an existing monitor.ServerInfo.
+func NewFromServerInfo(f *monitor.ServerInfo) *Words { return &Words{ServerInfo: f} }
+
+// NeedsTreeStats reports which tree information Answer requires for a four-letter word. One that is not whitelisted needs none.
+func (w *Words) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
+	if !w.IsWhitelisted(name) {
+		return false, false
+	}
+	return TreeStatsNeeded(name)
+}
+
+// TreeStatsNeeded reports which tree information AnswerIgnoringWhitelist requires for a four-letter word.
+func TreeStatsNeeded(name string) (wantsStats, wantsLists bool) {
 	n := table[name].needs
 	return n == treeStats || n == optionalTreeStats, n == lists
 }
 
-// Right returns the access right that a four-letter word requires; ReadMetrics for an unknown one.
-func Right(name string) access.Right {
+// RequiredRight returns the access right that a four-letter word requires; ReadMetrics for an unknown one.
+func RequiredRight(name string) access.Right {
 	if w, is := table[name]; is {
 		return w.right
 	}
-	return access.ReadMetrics
+	return access.RightReadMetrics
 }
 
-// Known reports whether a four-letter word exists, and whether it is whitelisted.
-func (w *Words) Known(name string) (is, allowed bool) {
+// Lookup reports whether a four-letter word exists, and whether it is whitelisted.
+func (w *Words) Lookup(name string) (is, allowed bool) {
 	_, is = table[name]
-	return is, w.Allowed(name)
+	return is, w.IsWhitelisted(name)
 }
 
 // Answer returns the answer to a word. d is nil while the server does not serve clients. The answer is empty for an
 // unknown word: ZooKeeper takes such a word for the length of a huge frame, and closes the connection.
 func (w *Words) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
-	if _, is := table[name]; is && !w.Allowed(name) {
+	if _, is := table[name]; is && !w.IsWhitelisted(name) {
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
 	}
-	return w.Execute(name, arg, d)
+	return w.AnswerIgnoringWhitelist(name, arg, d)
 }
 
-// Execute is like Answer, but also answers words that the whitelist does not allow.
-func (w *Words) Execute(name string, arg []byte, d *responder.TreeStats) []byte {
+// AnswerIgnoringWhitelist is like Answer, but also answers words that the whitelist does not allow.
+func (w *Words) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.TreeStats) []byte {
 	known, ok := table[name]
 	switch {
 	case !ok:

@@ -40,15 +40,15 @@ const recordedSession = wire.SessionID(0x100003d9a6c0001)
 // everyWord has all words but stmk, which has an argument.
 var everyWord = slices.DeleteFunc(slices.Sorted(maps.Keys(table)), func(word string) bool { return word == "stmk" })
 
-// TestWords_WhitelistKnowsEveryAnsweredWord: the whitelist knows exactly the words that are answered.
-func TestWords_WhitelistKnowsEveryAnsweredWord(t *testing.T) {
+// TestWhitelist_CoversEveryFourLetterWord: the whitelist knows exactly the words that are answered.
+func TestWhitelist_CoversEveryFourLetterWord(t *testing.T) {
 	cfg, _, err := config.Parse(strings.NewReader(zooCfg), "zoo.cfg") // this configuration whitelists all words
 	if err != nil {
 		t.Fatal(err)
 	}
 	allowed := slices.Sorted(maps.Keys(cfg.FourLetterWords))
 	if answered := slices.Sorted(maps.Keys(table)); !slices.Equal(allowed, answered) {
-		t.Errorf("words in actors/config/keys_words.go:\n%v\nwords in actors/admin/fourletter/words.go:\n%v", allowed, answered)
+		t.Errorf("words in actors/config/keys_fourletter.go:\n%v\nwords in actors/admin/fourletter/words.go:\n%v", allowed, answered)
 	}
 }
 
@@ -64,12 +64,12 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	m := metrics.NewRegistry()
 	m.Started = start
 	observe(m.Latency.Reads.Observe, 423, 4, 166, 1, 0, 158)
-	m.Received.Store(196)
-	m.Sent.Store(195)
-	asking := m.Open(1, netip.MustParseAddrPort("127.0.0.1:57978"))
+	m.PacketsReceived.Store(196)
+	m.PacketsSent.Store(195)
+	asking := m.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:57978"))
 	asking.Established = start.Add(9 * time.Second)
 	asking.Received.Store(1)
-	c := m.Open(2, netip.MustParseAddrPort("[::ffff:127.0.0.1]:40720"))
+	c := m.AddConnection(2, netip.MustParseAddrPort("[::ffff:127.0.0.1]:40720"))
 	c.Established = start
 	c.Session.Store(int64(recordedSession))
 	c.Timeout.Store(30000)
@@ -81,17 +81,17 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	c.LastReply.Store(5068376)
 	observe(c.Latency.Observe, 423, 2, 150, 1, 0, 3, 1, 1)
 	w := New(&cfg, m)
-	m.Checkpoint.Written(0x80, start)
-	w.Started(running{})
+	m.Checkpoint.RecordWritten(0x80, start)
+	w.SetServer(running{})
 	w.Version = apacheVersion
 	w.Now = func() time.Time { return start.Add(90 * time.Second) }
 	w.Host = func() monitor.Host {
-		return monitor.Host{Name: "localhost", OS: "Linux", OSVersion: "6.1.0", User: "zk", Home: "/home/zk", Dir: "/srv",
-			Temp: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryNeeded: 41, MemoryTotal: 17 << 20, OpenFiles: 21, MaxFiles: 1024, Goroutines: 34,
+		return monitor.Host{Name: "localhost", OS: "Linux", OSVersion: "6.1.0", User: "zk", HomeDir: "/home/zk", WorkingDir: "/srv",
+			TempDir: "/tmp", MemoryFree: 3 << 20, MemoryMax: 512 << 20, MemoryUsedPercent: 41, MemoryTotal: 17 << 20, OpenFiles: 21, MaxFiles: 1024, Goroutines: 34,
 			DataDirSize: 67109337, LogDirSize: 1234}
 	}
 	return w, &responder.TreeStats{Nodes: 152, Ephemerals: 1, Sessions: 1, DataSize: 1159, Watchers: 1, WatchedPaths: 3,
-		Watches: 3, AllWatches: 5, Applied: 0x97, Eval: 2, Features: wire.AllFeatures &^ wire.FeatureCreateTTL, Digest: 266246627324,
+		Watches: 3, AllWatches: 5, AppliedZxid: 0x97, ClusterVersion: 2, Features: wire.AllFeatures &^ wire.FeatureCreateTTL, Digest: 266246627324,
 		SessionEphemerals: map[wire.SessionID][]string{recordedSession: {"/a/e"}},
 		SessionTimeouts:   map[wire.SessionID]int32{recordedSession: 30000},
 		WatchesBySession:  map[wire.SessionID][]string{recordedSession: {"/none", "/b", "/a", "/b"}},
@@ -99,7 +99,7 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	}
 }
 
-// running is a no-op monitor.Server.
+// running is a no-op monitor.ServerControl.
 type running struct{}
 
 func (running) RequestLead()                 {}
@@ -114,10 +114,10 @@ func observe(l func(time.Duration, int), pairs ...int) {
 	}
 }
 
-// TestAnswer_Golden: the golden files of stat, srvr, cons, conf, isro, gtmk, ruok, crst, srst, wchs, wchc and wchp
+// TestAnswer_MatchesGoldenFiles: the golden files of stat, srvr, cons, conf, isro, gtmk, ruok, crst, srst, wchs, wchc and wchp
 // have the answers of Apache ZooKeeper 3.8.0 in this state, except for sizes and directories. Those of the other
 // words have Troupe's own answers.
-func TestAnswer_Golden(t *testing.T) {
+func TestAnswer_MatchesGoldenFiles(t *testing.T) {
 	goVersion := regexp.MustCompile(`(go\.version|os\.arch)=.*`)
 	for _, name := range everyWord {
 		w, d := fixture(t)
@@ -143,7 +143,7 @@ func TestAnswer_Golden(t *testing.T) {
 func TestDump_GroupsSessionsByExpiryTick(t *testing.T) {
 	w, d := fixture(t)
 	at := time.Date(2026, 12, 20, 11, 19, 4, 0, time.UTC).UnixMilli()
-	d.SessionEnds = map[wire.SessionID]int64{0x100005468530001: at, 0x100005468530000: at - 1500, 0x100005468530002: at + 1}
+	d.SessionExpiry = map[wire.SessionID]int64{0x100005468530001: at, 0x100005468530000: at - 1500, 0x100005468530002: at + 1}
 	want := `SessionTracker dump:
 Session Sets (2)/(3):
 2 expire at Sun Dec 20 11:19:04 UTC 2026:
@@ -179,7 +179,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 	w, d := fixture(t)
 	w.Config.FourLetterWords = map[string]bool{"ruok": true}
 	for _, name := range append([]string{"stmk"}, everyWord...) {
-		treeStats, lists := w.Needs(name)
+		treeStats, lists := w.NeedsTreeStats(name)
 		got := string(w.Answer(name, make([]byte, 8), d))
 		switch want := name + " is not executed because it is not in the whitelist.\n"; {
 		case name == "ruok":
@@ -197,7 +197,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 	}
 }
 
-func TestAnswer_UnknownWordsGetNothing(t *testing.T) {
+func TestAnswer_IsEmptyForUnknownCommand(t *testing.T) {
 	w, d := fixture(t)
 	for _, name := range []string{"abcd", "kill", "", "RUOK"} {
 		if got := w.Answer(name, nil, d); len(got) != 0 {

@@ -10,10 +10,10 @@ import (
 	"troupe/actors/security/authn"
 )
 
-// who returns a caller's user names for logs. An unverified name is marked.
-func who(c access.Caller) (names []string) {
+// callerNames returns a caller's user names for logs. An unverified name is marked.
+func callerNames(c access.Caller) (names []string) {
 	for _, id := range c.IDs {
-		name := authn.User(id)
+		name := authn.UserName(id)
 		switch {
 		case id.Scheme == "ip", id.Scheme == "super" && name == "": // the super user has another identity with a name
 			continue
@@ -32,7 +32,7 @@ func (s *backend) audit(r *http.Request, c access.Caller, operation string, fail
 	if s.o.Audit == nil {
 		return
 	}
-	d := audit.AdminEvent{IP: caller(r), Users: who(c), Operation: operation, Failed: failed}
+	d := audit.AdminEvent{IP: caller(r), Users: callerNames(c), Operation: operation, Failed: failed}
 	if id, ok := parseSession(r.URL.Query().Get("session")); ok && operation == endSessionOperation {
 		d.Session = id
 	}

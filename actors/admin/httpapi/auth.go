@@ -34,7 +34,7 @@ type authService struct {
 
 func newAuthService(b *backend, origins *originPolicy) *authService {
 	s := &authService{backend: b, origins: origins, logins: newLogins()}
-	s.logins.credentials = b.o.Info.Config.Live
+	s.logins.credentials = b.o.Info.Config.WithCurrentCredentials
 	s.tickets = config.CacheUntilRotation(b.o.Info.Config, func(c *config.Config) *kerberos.Service { return openTickets(c.Secure.Login.Kerberos, b.o.Log) })
 	return s
 }
@@ -47,8 +47,8 @@ func (s *authService) authorize(q *query) (status int, why string) {
 	if q.tree == nil { // only a super user has permissions while the server is unavailable
 		q.tree = &responder.TreeStats{RootACL: []wire.ACL{{}}}
 	}
-	if q.right == access.ReadAll {
-		q.out.Header().Set(challenge.Header, challenge.Nonce())
+	if q.right == access.RightReadAll {
+		q.out.Header().Set(challenge.NonceHeader, challenge.NewNonce())
 	}
 	if status, why = s.identify(q); why != "" {
 		if status == http.StatusUnauthorized {
@@ -57,7 +57,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 		return status, why
 	}
 	rules := s.rules(q.tree, q.resets)
-	if why := rules.Deny(q.caller, q.right); why != "" {
+	if why := rules.DenialReason(q.caller, q.right); why != "" {
 		return http.StatusForbidden, why
 	}
 	if rules.RequiresFullRead(q.caller, q.right) {
@@ -67,7 +67,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 			return http.StatusForbidden, "Not authorized: ACLs hide part of the data from this user, so authenticate as a super user, or as a user with all permissions in the ACL of /"
 		}
 	}
-	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.right.Public() {
+	if !q.caller.Authenticated && s.origins.maybeRebound(q.Request) && !q.right.IsPublic() {
 		return http.StatusForbidden, notByName
 	}
 	return http.StatusOK, ""
@@ -76,7 +76,7 @@ func (s *authService) authorize(q *query) (status int, why string) {
 // rules returns the access rules. resets is the four-letter word that is equivalent to the command, or "".
 func (s *backend) rules(d *responder.TreeStats, resets string) access.Rules {
 	f := s.o.Info
-	return access.Rules{Enforced: f.Config.RequiredAuthKey(), SkipACL: d.SkipACL, Root: d.RootACL, Hidden: d.Hides, Reset: resets != "" && f.Allowed(resets)}
+	return access.Rules{AuthRequiredBy: f.Config.RequiredAuthKey(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, ResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
 }
 
 // identify authenticates the caller: by the connection, by a console login, or by the header "Authorization: SCHEME
@@ -87,7 +87,7 @@ func (s *authService) identify(q *query) (status int, why string) {
 	scheme, credential, given := strings.Cut(header, " ")
 	user, _, _ := strings.Cut(credential, ":")
 	switch {
-	case header == "" && (q.caller.Authenticated || q.right.Public() || q.right == access.Reset):
+	case header == "" && (q.caller.Authenticated || q.right.IsPublic() || q.right == access.Reset):
 		return http.StatusOK, ""
 	case header == "":
 		return http.StatusUnauthorized, "Auth info is missing for the command"
@@ -97,7 +97,7 @@ func (s *authService) identify(q *query) (status int, why string) {
 		return s.byDigest(q, credential)
 	case scheme == "sasl":
 		return s.bySASL(q, credential)
-	case scheme == challenge.Scheme:
+	case scheme == challenge.AuthScheme:
 		return s.byResponse(q, credential)
 	case strings.EqualFold(scheme, negotiate):
 		return s.byTicket(q, credential)
@@ -119,7 +119,7 @@ func (s *authService) unauthenticated() (status int, why string) {
 // socket and console login.
 func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 	c := access.Caller{IDs: []wire.ID{{Scheme: "ip", ID: caller(r)}}}
-	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.Owner(r) {
+	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is && !hasCredential(r) && p.IsOwner(r) {
 		return access.Caller{IDs: append(c.IDs, wire.ID{Scheme: "super", ID: ownerName}), Authenticated: true}
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
@@ -172,12 +172,12 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 // needsAuthentication reports whether authorization depends on the caller being authenticated.
 func (s *authService) needsAuthentication(q *query) bool {
 	r := s.rules(q.tree, q.resets)
-	return r.Enforced != "" || r.Hidden || q.right == access.Reset && !r.Reset
+	return r.AuthRequiredBy != "" || r.HasPrivateZnodes || q.right == access.Reset && !r.ResetIsPublic
 }
 
 // byBasic authenticates a SASL user by HTTP Basic authentication, or the digest super user if no SASL user has that name.
 func (s *authService) byBasic(q *query, credential string) (status int, why string) {
-	c := s.o.Info.Config.Live()
+	c := s.o.Info.Config.WithCurrentCredentials()
 	if user, _, _ := strings.Cut(credential, ":"); strings.HasPrefix(c.SuperDigest, user+":") && len(c.Secure.Login.Passwords(user)) == 0 {
 		if status, why = s.byDigest(q, credential); why == "" && q.caller.UnverifiedDigest != "" {
 			return http.StatusUnauthorized, "Not authenticated"
@@ -205,7 +205,7 @@ func (s *authService) bySASL(q *query, credential string) (status int, why strin
 // saslUser returns the identities of a SASL user, if the password is right.
 func (s *authService) saslUser(user, password string) (ids []wire.ID, right bool) {
 	matches := func(want sasl.Password) bool { return subtle.ConstantTimeCompare([]byte(want), []byte(password)) == 1 }
-	if !slices.ContainsFunc(s.o.Info.Config.Live().Secure.Login.Passwords(user), matches) {
+	if !slices.ContainsFunc(s.o.Info.Config.WithCurrentCredentials().Secure.Login.Passwords(user), matches) {
 		return nil, false
 	}
 	return s.saslIDs(user), true
@@ -214,7 +214,7 @@ func (s *authService) saslUser(user, password string) (ids []wire.ID, right bool
 // saslIDs returns the identities of an authenticated SASL user.
 func (s *authService) saslIDs(user string) []wire.ID {
 	ids := []wire.ID{{Scheme: "sasl", ID: user}}
-	if slices.Contains(s.o.Info.Config.Live().Secure.Login.SuperUsers, user) {
+	if slices.Contains(s.o.Info.Config.WithCurrentCredentials().Secure.Login.SuperUsers, user) {
 		ids = append([]wire.ID{{Scheme: "super"}}, ids...)
 	}
 	return ids
@@ -251,7 +251,7 @@ func claimed(ids []wire.ID) string {
 // claimedUser returns the caller's digest user if that is the super user or appears in the root ACL, and whether the
 // password is correct.
 func (s *authService) claimedUser(d *responder.TreeStats, ids []wire.ID) (named string, right bool) {
-	c := s.o.Info.Config.Live()
+	c := s.o.Info.Config.WithCurrentCredentials()
 	known := []string{c.SuperDigest}
 	if c.SuperDigest != "" {
 		known = append(known, c.Secure.Login.OldSuperDigest)
@@ -274,7 +274,7 @@ func (s *authService) claimedUser(d *responder.TreeStats, ids []wire.ID) (named 
 
 // authenticate returns the identities for a credential, by the same rules as on the client port.
 func (s *authService) authenticate(scheme, credential string) ([]wire.ID, bool) {
-	ids, verdict := s.o.Info.Config.Live().AuthSettings().Authenticate(scheme, []byte(credential))
+	ids, verdict := s.o.Info.Config.WithCurrentCredentials().AuthSettings().Authenticate(scheme, []byte(credential))
 	return ids, verdict == authn.Authenticated
 }
 

@@ -105,7 +105,7 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 		if got := ask("test", jar[0]); got != 429 {
 			t.Errorf("after its own guesses, it gets %d", got)
 		}
-		now = now.Add(2 * forgiven)
+		now = now.Add(2 * backoffResetAfter)
 	}
 	ask("old")
 	now = now.Add(firstDelay)
@@ -120,8 +120,8 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 	}
 }
 
-// TestAuthorize_LogsAGuessOnce: a script that repeats an old password does not fill the log.
-func TestAuthorize_LogsAGuessOnce(t *testing.T) {
+// TestAuthorize_LogsRepeatedWrongPasswordOnce: a script that repeats an old password does not fill the log.
+func TestAuthorize_LogsRepeatedWrongPasswordOnce(t *testing.T) {
 	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	var log bytes.Buffer
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super}, metrics.NewRegistry()), Log: zerolog.New(&log)})

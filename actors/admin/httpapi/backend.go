@@ -9,16 +9,16 @@ import (
 // backend is what all services share: access to the ZooKeeper server, and the HTTP server with its overload protection.
 type backend struct {
 	o     Options
-	tree  *describer
+	tree  *treeStatsFetcher
 	front *overload.Server
 }
 
 func newBackend(o Options) *backend {
 	maxFiles := func() uint64 { return o.Info.Host().MaxFiles }
-	return &backend{o: o, tree: newDescriber(o.Describe), front: overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)}
+	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), front: overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)}
 }
 
 // serve runs a handler in a pool, and sends its response.
 func (s *backend) serve(w http.ResponseWriter, r *http.Request, by *overload.Pool, key string, h http.HandlerFunc) {
-	s.front.Serve(w, r, maxBody, by, key, h)
+	s.front.ServeInPool(w, r, maxBody, by, key, h)
 }

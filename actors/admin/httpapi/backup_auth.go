@@ -16,18 +16,18 @@ const memberName = "member"
 // only by commands that read.
 func (s *authService) byResponse(q *query, credential string) (status int, why string) {
 	r, ok := challenge.Parse(credential)
-	if !ok || q.right != access.ReadAll {
+	if !ok || q.right != access.RightReadAll {
 		return s.unauthenticated()
 	}
 	c := s.o.Info.Config
-	keys, ids := c.Live().QuorumSecrets(), []wire.ID{{Scheme: "super", ID: memberName}}
+	keys, ids := c.WithCurrentCredentials().QuorumSecrets(), []wire.ID{{Scheme: "super", ID: memberName}}
 	if r.User != "" {
 		keys, ids = nil, s.saslIDs(r.User)
-		for _, password := range c.Live().Secure.Login.Passwords(r.User) {
+		for _, password := range c.WithCurrentCredentials().Secure.Login.Passwords(r.User) {
 			keys = append(keys, []byte(password))
 		}
 	}
-	right := slices.ContainsFunc(keys, func(key []byte) bool { return r.Proves(int64(c.ReportedID()), key) })
+	right := slices.ContainsFunc(keys, func(key []byte) bool { return r.Verify(int64(c.ReportedID()), key) })
 	if status, why := s.throttle(q, r.User, credential, right); why != "" {
 		return status, why
 	}

@@ -24,7 +24,7 @@ import (
 // a user name given in a header.
 func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "authority"), t.TempDir()
-	certtest.Write(t, dir, map[string][]byte{"own.pem": ca.Issue(t, certtest.Named("server")).PEM(t), "ca.pem": ca.CertificatePEM()})
+	certtest.Write(t, dir, map[string][]byte{"own.pem": ca.Issue(t, certtest.NamedTemplate("server")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	own := tlsstore.Store{Path: filepath.Join(dir, "own.pem")}
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry())})
 	var err error
@@ -35,7 +35,7 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 	showing := func(i *certtest.Identity) *tls.ConnectionState {
 		return &tls.ConnectionState{PeerCertificates: []*x509.Certificate{i.Certificate}}
 	}
-	alice := showing(ca.Issue(t, certtest.Named("alice")))
+	alice := showing(ca.Issue(t, certtest.NamedTemplate("alice")))
 	root := []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "x509", ID: "CN=alice"}}}
 	for _, c := range []struct {
 		what, header string
@@ -46,8 +46,8 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 		{"the root's owner", "", alice, 200, []string{"CN=alice"}},
 		{"the root's owner", "x509", alice, 200, []string{"CN=alice"}},
 		{"the root's owner", "digest bob:invented", alice, 200, []string{"CN=alice", "bob(unproven)"}},
-		{"another user", "x509", showing(ca.Issue(t, certtest.Named("bob"))), 403, []string{"CN=bob"}},
-		{"a stranger", "x509", showing(certtest.SelfSigned(t, certtest.Named("alice"))), 401, nil},
+		{"another user", "x509", showing(ca.Issue(t, certtest.NamedTemplate("bob"))), 403, []string{"CN=bob"}},
+		{"a stranger", "x509", showing(certtest.SelfSigned(t, certtest.NamedTemplate("alice"))), 401, nil},
 		{"no certificate", "x509", &tls.ConnectionState{}, 401, nil},
 		{"no TLS", "x509", nil, 401, nil},
 	} {
@@ -55,8 +55,8 @@ func TestAuthorize_AcceptsClientCertificate(t *testing.T) {
 		r.TLS = c.shown
 		r.Header.Set("Authorization", c.header)
 		q := &query{Request: r, out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: root}}
-		if status, why := s.auth.authorize(q); status != c.status || !slices.Equal(who(q.caller), c.users) {
-			t.Errorf("%s with %q: %d %s as %q, want %d as %q", c.what, c.header, status, why, who(q.caller), c.status, c.users)
+		if status, why := s.auth.authorize(q); status != c.status || !slices.Equal(callerNames(q.caller), c.users) {
+			t.Errorf("%s with %q: %d %s as %q, want %d as %q", c.what, c.header, status, why, callerNames(q.caller), c.status, c.users)
 		}
 	}
 }

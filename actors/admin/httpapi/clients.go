@@ -26,7 +26,7 @@ const endSessionOperation = "endSession"
 // query and returns nil.
 func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c monitor.ClientControl, limit int) {
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
-	switch c = s.o.Info.Clients(); {
+	switch c = s.o.Info.ClientControl(); {
 	case err != nil || limit < 1:
 		q.fail(o, http.StatusBadRequest, "limit must be a positive number")
 	case c == nil:
@@ -39,7 +39,7 @@ func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c
 
 // seesUsers reports whether the caller may see user names, which takes the right to end sessions.
 func (s *commandService) seesUsers(q *query) bool {
-	return s.rules(q.tree, "").Deny(q.caller, access.Control) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
+	return s.rules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
 }
 
 func isAddress(client string) bool {
@@ -98,7 +98,7 @@ func (s *commandService) endSession(q *query, o *object) {
 	case !found:
 		q.fail(o, http.StatusConflict, "there is no session "+id.String()+": it has ended, or is a local session of another server")
 	default:
-		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("session ended at an operator's request")
+		s.o.Log.Info().Str("code", "session_ended_by_operator").Stringer("session", id).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("session ended at an operator's request")
 		o.put("session", id.String())
 	}
 }

@@ -66,9 +66,9 @@ func (c *command) operation() string {
 // key returns the same value for requests that may share one response, and "" if they may not.
 func (c *command) key(r *http.Request) string {
 	switch {
-	case c.right == access.ReadMetrics:
+	case c.right == access.RightReadMetrics:
 		return r.Method + " " + c.name
-	case c.right == access.ListPaths && anonymous(r):
+	case c.right == access.RightListPaths && anonymous(r):
 		return r.Method + " " + c.name + " " + caller(r) + " " + r.URL.RawQuery
 	}
 	return ""
@@ -100,50 +100,50 @@ func (q *query) fail(o *object, status int, why string) {
 
 // commands lists Apache ZooKeeper's admin commands and Troupe's own, sorted by name.
 var commands = []command{
-	{"configuration", []string{"conf", "config"}, treeStats, access.ReadMetrics, (*commandService).configuration},
+	{"configuration", []string{"conf", "config"}, treeStats, access.RightReadMetrics, (*commandService).configuration},
 	{"connection_stat_reset", []string{"crst"}, treeStats, access.Reset, (*commandService).resetConnections},
-	{"connections", []string{"cons"}, treeStats, access.ReadMetrics, (*commandService).connections},
-	{"dirs", nil, treeStats, access.ReadMetrics, (*commandService).dirs},
-	{"dump", nil, lists, access.ListPaths, (*commandService).dump},
-	{"end_session", nil, treeStats, access.Control, (*commandService).endSession},
-	{"environment", []string{"env", "envi"}, nothing, access.ReadMetrics, (*commandService).environment},
-	{"finalize", nil, treeStats, access.Control, (*commandService).finalize},
-	{"get_trace_mask", []string{"gtmk"}, nothing, access.ReadMetrics, (*commandService).traceMask},
-	{"handover", nil, treeStats, access.Control, (*commandService).handover},
-	{"hash", nil, treeStats, access.ReadMetrics, (*commandService).hash},
-	{"hold", nil, nothing, access.Control, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestHold, q, o) }},
-	{"initial_configuration", []string{"icfg"}, treeStats, access.ReadMetrics, (*commandService).initialConfiguration},
-	{"is_read_only", []string{"isro"}, treeStats, access.ReadMetrics, (*commandService).isReadOnly},
-	{"last_snapshot", []string{"lsnp"}, treeStats, access.ReadMetrics, (*commandService).lastSnapshot},
-	{"leader", []string{"lead"}, treeStats, access.ReadMetrics, (*commandService).leader},
-	{"leave", nil, nothing, access.Control, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestLeave, q, o) }},
-	{"log_level", nil, nothing, access.ReadMetrics, (*commandService).logLevel},
-	{"monitor", []string{"mntr"}, nothing, access.ReadMetrics, (*commandService).monitor},
+	{"connections", []string{"cons"}, treeStats, access.RightReadMetrics, (*commandService).connections},
+	{"dirs", nil, treeStats, access.RightReadMetrics, (*commandService).dirs},
+	{"dump", nil, lists, access.RightListPaths, (*commandService).dump},
+	{"end_session", nil, treeStats, access.RightControl, (*commandService).endSession},
+	{"environment", []string{"env", "envi"}, nothing, access.RightReadMetrics, (*commandService).environment},
+	{"finalize", nil, treeStats, access.RightControl, (*commandService).finalize},
+	{"get_trace_mask", []string{"gtmk"}, nothing, access.RightReadMetrics, (*commandService).traceMask},
+	{"handover", nil, treeStats, access.RightControl, (*commandService).handover},
+	{"hash", nil, treeStats, access.RightReadMetrics, (*commandService).hash},
+	{"hold", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestHold, q, o) }},
+	{"initial_configuration", []string{"icfg"}, treeStats, access.RightReadMetrics, (*commandService).initialConfiguration},
+	{"is_read_only", []string{"isro"}, treeStats, access.RightReadMetrics, (*commandService).isReadOnly},
+	{"last_snapshot", []string{"lsnp"}, treeStats, access.RightReadMetrics, (*commandService).lastSnapshot},
+	{"leader", []string{"lead"}, treeStats, access.RightReadMetrics, (*commandService).leader},
+	{"leave", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestLeave, q, o) }},
+	{"log_level", nil, nothing, access.RightReadMetrics, (*commandService).logLevel},
+	{"monitor", []string{"mntr"}, nothing, access.RightReadMetrics, (*commandService).monitor},
 	{"observer_connection_stat_reset", []string{"orst"}, treeStats, access.Reset, (*commandService).resetObservers},
-	{"observers", []string{"obsr"}, treeStats, access.ReadMetrics, (*commandService).observers},
-	{"reload", nil, nothing, access.Control, (*commandService).reload},
-	{"restore", []string{"rest"}, treeStats, access.Restore, (*commandService).restore},
-	{"resume", nil, nothing, access.Control, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestResume, q, o) }},
-	{"ruok", nil, treeStats, access.ReadMetrics, func(*commandService, *query, *object) {}},
-	{"server_stats", []string{"srvr"}, treeStats, access.ReadMetrics, (*commandService).serverStats},
-	{"servers", nil, nothing, access.ReadMetrics, (*commandService).listServers},
-	{"sessions", nil, treeStats, access.ListPaths, (*commandService).sessions},
-	{"set_log_level", nil, nothing, access.Control, (*commandService).setLogLevel},
+	{"observers", []string{"obsr"}, treeStats, access.RightReadMetrics, (*commandService).observers},
+	{"reload", nil, nothing, access.RightControl, (*commandService).reload},
+	{"restore", []string{"rest"}, treeStats, access.RightRestore, (*commandService).restore},
+	{"resume", nil, nothing, access.RightControl, func(s *commandService, q *query, o *object) { s.requestMembership(peermsg.RequestResume, q, o) }},
+	{"ruok", nil, treeStats, access.RightReadMetrics, func(*commandService, *query, *object) {}},
+	{"server_stats", []string{"srvr"}, treeStats, access.RightReadMetrics, (*commandService).serverStats},
+	{"servers", nil, nothing, access.RightReadMetrics, (*commandService).listServers},
+	{"sessions", nil, treeStats, access.RightListPaths, (*commandService).sessions},
+	{"set_log_level", nil, nothing, access.RightControl, (*commandService).setLogLevel},
 	{"set_trace_mask", []string{"stmk"}, nothing, access.Reset, (*commandService).setTraceMask},
-	{"shed_connections", []string{"shed"}, treeStats, access.Control, (*commandService).shedConnections},
-	{"snapshot", []string{"snap"}, treeStats, access.ReadAll, (*commandService).snapshot},
+	{"shed_connections", []string{"shed"}, treeStats, access.RightControl, (*commandService).shedConnections},
+	{"snapshot", []string{"snap"}, treeStats, access.RightReadAll, (*commandService).snapshot},
 	{"stat_reset", []string{"srst"}, treeStats, access.Reset, (*commandService).resetStats},
-	{"stats", []string{"stat"}, treeStats, access.ReadMetrics, (*commandService).stats},
-	{"system_properties", []string{"sysp"}, nothing, access.ReadMetrics, (*commandService).systemProperties},
-	{"top", nil, treeStats, access.ListPaths, (*commandService).top},
-	{"transactions", nil, treeStats, access.ReadAll, (*commandService).transactions},
-	{"transfer_leadership", nil, treeStats, access.Control, (*commandService).transferLeadership},
-	{"voting_view", nil, treeStats, access.ReadMetrics, (*commandService).votingView},
-	{"watch_summary", []string{"wchs"}, treeStats, access.ReadMetrics, (*commandService).watchSummary},
-	{"watches", []string{"wchc"}, lists, access.ListPaths, (*commandService).watches},
-	{"watches_by_path", []string{"wchp"}, lists, access.ListPaths, (*commandService).watchesByPath},
-	{"zabstate", nil, nothing, access.ReadMetrics, (*commandService).zabState},
-	{"znode", nil, treeStats, access.ReadZnode, (*commandService).znode},
+	{"stats", []string{"stat"}, treeStats, access.RightReadMetrics, (*commandService).stats},
+	{"system_properties", []string{"sysp"}, nothing, access.RightReadMetrics, (*commandService).systemProperties},
+	{"top", nil, treeStats, access.RightListPaths, (*commandService).top},
+	{"transactions", nil, treeStats, access.RightReadAll, (*commandService).transactions},
+	{"transfer_leadership", nil, treeStats, access.RightControl, (*commandService).transferLeadership},
+	{"voting_view", nil, treeStats, access.RightReadMetrics, (*commandService).votingView},
+	{"watch_summary", []string{"wchs"}, treeStats, access.RightReadMetrics, (*commandService).watchSummary},
+	{"watches", []string{"wchc"}, lists, access.RightListPaths, (*commandService).watches},
+	{"watches_by_path", []string{"wchp"}, lists, access.RightListPaths, (*commandService).watchesByPath},
+	{"zabstate", nil, nothing, access.RightReadMetrics, (*commandService).zabState},
+	{"znode", nil, treeStats, access.RightReadZnode, (*commandService).znode},
 }
 
 // find returns the command with a name, nil if there is none.
@@ -162,12 +162,12 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 	c := find(name)
 	switch {
 	case name == "":
-		s.front.Send(r, func() { s.links(w) })
+		s.front.RunEvictable(r, func() { s.links(w) })
 	case c == nil:
 		var o object
 		o.put("command", name)
 		o.put("error", "Unknown command: "+name)
-		s.front.Send(r, func() { replyJSON(w, http.StatusOK, o) })
+		s.front.RunEvictable(r, func() { replyJSON(w, http.StatusOK, o) })
 	case c.right == access.Reset && (crossSite(r) || s.origins.maybeRebound(r)): // reject CSRF through a link on another site
 		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
 	case c.bulky():
@@ -203,7 +203,7 @@ func (s *commandService) run(c *command, q *query, o *object) {
 		}
 	}()
 	method := http.MethodGet
-	if c.right.Audited() {
+	if c.right.IsAudited() {
 		method = http.MethodPost
 	}
 	if q.Method != method && (method == http.MethodPost || q.Method != http.MethodHead) {
@@ -222,9 +222,9 @@ func (s *commandService) run(c *command, q *query, o *object) {
 			return
 		}
 	}
-	if c.right != access.ReadMetrics {
+	if c.right != access.RightReadMetrics {
 		if status, why := s.auth.authorize(q); why != "" {
-			if c.right.Audited() {
+			if c.right.IsAudited() {
 				s.audit(q.Request, q.caller, c.operation(), true)
 			}
 			q.fail(o, status, why)
@@ -244,9 +244,9 @@ func (s *commandService) run(c *command, q *query, o *object) {
 func (s *backend) disabledBy(right access.Right) (why string) {
 	a := &s.o.Info.Config.Admin
 	switch {
-	case (right == access.ReadAll || right == access.ReadZnode) && !a.Snapshot:
+	case (right == access.RightReadAll || right == access.RightReadZnode) && !a.Snapshot:
 		return "admin.snapshot.enabled=false: this server does not export data over HTTP"
-	case right == access.Restore && !a.Restore:
+	case right == access.RightRestore && !a.Restore:
 		return "admin.restore.enabled=false: this server does not accept restores over HTTP"
 	}
 	return ""

@@ -63,7 +63,7 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 		refuse(w, http.StatusUnsupportedMediaType, "request", "want application/json") // against CSRF: an HTML form cannot send this content type
 		return true
 	}
-	if why := s.disabledBy(access.ReadZnode); why != "" && (r.URL.Path == nodePath || r.URL.Path == sizesPath) {
+	if why := s.disabledBy(access.RightReadZnode); why != "" && (r.URL.Path == nodePath || r.URL.Path == sizesPath) {
 		refuse(w, http.StatusServiceUnavailable, "off", why)
 		return true
 	}
@@ -78,7 +78,7 @@ func (s *consoleService) serveConsoleAPI(w http.ResponseWriter, r *http.Request)
 			return true
 		}
 	}
-	s.front.Serve(w, r, most, s.edits, "", asked)
+	s.front.ServeInPool(w, r, most, s.edits, "", asked)
 	return true
 }
 
@@ -101,7 +101,7 @@ func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request
 	if l := s.auth.logins.of(r); l != nil {
 		o = object{{"user", l.user}}
 	} else if c := s.auth.connectionIdentity(r); c.Authenticated {
-		o = object{{"user", strings.Join(who(c), ", ")}}
+		o = object{{"user", strings.Join(callerNames(c), ", ")}}
 	}
 	if s.auth.tickets() != nil {
 		o.put("tickets", true)
@@ -218,7 +218,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 		refuse(w, http.StatusBadRequest, "acl", err.Error())
 		return
 	}
-	err = s.carryOut(r, &e, acl, c.IDs)
+	err = s.applyEdit(r, &e, acl, c.IDs)
 	var code wire.ErrorCode
 	switch {
 	case err == nil:
@@ -235,7 +235,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 	}
 }
 
-func (s *consoleService) carryOut(r *http.Request, e *edit, acl []wire.ACL, ids []wire.ID) error {
+func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids []wire.ID) error {
 	ctx, cancel := context.WithTimeout(r.Context(), editTime)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSession,

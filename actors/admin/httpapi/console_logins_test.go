@@ -70,7 +70,7 @@ func TestLogins_BackOffPerSource(t *testing.T) {
 		l.succeeded(good)
 		now = now.Add(want * time.Second)
 	}
-	now = now.Add(forgiven + 1)
+	now = now.Add(backoffResetAfter + 1)
 	for range freeTries {
 		if l.attempt(bad) != 0 {
 			t.Error("old failures still count")
@@ -101,7 +101,7 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 		t.Errorf("%d guesses without a pause", guesses)
 	}
 	guesses = 0
-	for range int(forgiven / time.Second) {
+	for range int(backoffResetAfter / time.Second) {
 		now = now.Add(time.Second)
 		if l.attempt(source{}) == 0 {
 			l.succeeded(source{})
@@ -110,8 +110,8 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 			guesses++
 		}
 	}
-	if most := int(forgiven/longestDelay) + 10; guesses > most {
-		t.Errorf("%d guesses in %v, want at most %d", guesses, forgiven, most)
+	if most := int(backoffResetAfter/longestDelay) + 10; guesses > most {
+		t.Errorf("%d guesses in %v, want at most %d", guesses, backoffResetAfter, most)
 	}
 }
 

@@ -35,7 +35,7 @@ func (s *commandService) shedConnections(q *query, o *object) {
 		percent := int(*body.Percentage)
 		n := s.o.ShedConnections(percent)
 		s.audit(q.Request, q.caller, shedOperation, false)
-		s.o.Log.Info().Str("code", "connections_shed").Int("connections", n).Int("percentage", percent).Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("shedding client connections at an operator's request")
+		s.o.Log.Info().Str("code", "connections_shed").Int("connections", n).Int("percentage", percent).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("shedding client connections at an operator's request")
 		o.put("connections_shed", n)
 		o.put("percentage_requested", percent)
 	}
@@ -51,7 +51,7 @@ func (s *commandService) handover(q *query, o *object) {
 		q.fail(o, http.StatusConflict, "no other server is up to date")
 	default:
 		s.audit(q.Request, q.caller, "handover", false)
-		s.o.Log.Info().Str("code", "step_down_requested").Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("stepping down as leader at an operator's request")
+		s.o.Log.Info().Str("code", "step_down_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("stepping down as leader at an operator's request")
 		s.o.StepDown()
 	}
 }
@@ -69,7 +69,7 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 	}
 	if why == "" {
 		s.audit(q.Request, q.caller, string(w), false)
-		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("operator's membership request applied")
+		s.o.Log.Info().Str("code", "membership_request_applied").Str("wish", string(w)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("operator's membership request applied")
 	}
 	o.put("done", why == "")
 	o.put("why", why)
@@ -77,11 +77,11 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 
 // reload applies the configuration file, and reports the outcome, which SIGHUP only logs.
 func (s *commandService) reload(q *query, o *object) {
-	if s.o.Reload == nil {
+	if s.o.ReloadConfig == nil {
 		q.fail(o, http.StatusConflict, "this server has no configuration file")
 		return
 	}
-	changed, needRestart, err := s.o.Reload()
+	changed, needRestart, err := s.o.ReloadConfig()
 	if s.audit(q.Request, q.caller, "reload", err != nil); err != nil {
 		q.fail(o, http.StatusConflict, "reload refused, and the previous configuration stays in use: "+err.Error())
 		return

@@ -105,7 +105,7 @@ func (s *originPolicy) isOwnHost(host string) bool {
 func (s *originPolicy) configured() (names []string) {
 	c := s.o.Info.Config
 	names = append(slices.Clone(c.Admin.HostNames), strings.ToLower(c.Admin.Address), strings.ToLower(c.ClientAddress))
-	for _, one := range s.o.Info.Members().Servers {
+	for _, one := range s.o.Info.ActiveConfig().Servers {
 		names = append(names, strings.ToLower(one.ClientAddress))
 		for _, a := range one.Addresses() {
 			names = append(names, strings.ToLower(a.Host))

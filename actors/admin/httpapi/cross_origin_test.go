@@ -93,9 +93,9 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 	}
 }
 
-// TestDNSRebinding_GetsOnlyWhatAPasswordAllows: a page of another site, whose host name was given this server's address after it was loaded, gets
+// TestDNSRebinding_GrantsNoAnonymousAccess: a page of another site, whose host name was given this server's address after it was loaded, gets
 // only what a password allows. Scripts, probes and dashboards may use any name.
-func TestDNSRebinding_GetsOnlyWhatAPasswordAllows(t *testing.T) {
+func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	members := []serverlist.Server{{ID: 1, Host: "zk1.example.com"}, {ID: 2, Host: "10.0.0.2"}}
 	s := New(Options{Info: monitor.New(&config.Config{SuperDigest: super, Servers: members}, metrics.NewRegistry())})

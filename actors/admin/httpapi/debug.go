@@ -56,7 +56,7 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 		if anonymous { // 'go tool pprof' sends no credentials, so the caller's address decides
 			r.Header.Set("Authorization", "ip")
 		}
-		q := &query{Request: r, out: w, right: access.Diagnose}
+		q := &query{Request: r, out: w, right: access.RightDiagnose}
 		if status, why := s.auth.authorize(q); why != "" {
 			if anonymous && status == http.StatusForbidden {
 				status = http.StatusUnauthorized
@@ -74,7 +74,7 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, debugPath+"/pprof/") && r.URL.Query().Get("debug") == "" && string(body) != debugIndex {
 			w.Header().Set("Content-Type", "application/octet-stream")
 		}
-		s.front.Send(r, func() { overload.Reply(w, http.StatusOK, body) })
+		s.front.RunEvictable(r, func() { overload.Reply(w, http.StatusOK, body) })
 	})
 }
 
@@ -84,9 +84,9 @@ func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err e
 	case name == "" || name == "pprof":
 		return []byte(debugIndex), 0, nil
 	case name == "config":
-		return []byte(s.o.File), 0, nil
-	case name == "log" && s.o.Logs != nil:
-		return s.o.Logs.Recent(), 0, nil
+		return []byte(s.o.RedactedConfig), 0, nil
+	case name == "log" && s.o.LogControl != nil:
+		return s.o.LogControl.RecentLines(), 0, nil
 	case name == "pprof/profile":
 		return record(r, 30, pprof.StartCPUProfile, pprof.StopCPUProfile)
 	case name == "pprof/trace":
@@ -141,8 +141,8 @@ func (f *cappedBuffer) Write(p []byte) (int, error) {
 
 func (s *commandService) logLevel(_ *query, o *object) {
 	level, until := s.o.Log.GetLevel(), time.Time{}
-	if s.o.Logs != nil {
-		level, until = s.o.Logs.Level()
+	if s.o.LogControl != nil {
+		level, until = s.o.LogControl.Level()
 	}
 	if o.put("level", level.String()); !until.IsZero() {
 		o.put("until", until.UTC().Format(time.RFC3339))
@@ -158,12 +158,12 @@ func (s *commandService) setLogLevel(q *query, o *object) {
 		q.fail(o, http.StatusBadRequest, err.Error())
 	case wrong != nil || duration < 0:
 		q.fail(o, http.StatusBadRequest, "for: want a duration such as 10m")
-	case s.o.Logs == nil:
+	case s.o.LogControl == nil:
 		q.fail(o, http.StatusConflict, "this server is embedded in an application, which controls the log level")
 	default:
-		s.o.Logs.SetLevel(level, duration)
+		s.o.LogControl.SetLevel(level, duration)
 		s.audit(q.Request, q.caller, "setLogLevel", false)
-		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", caller(q.Request)).Strs("users", who(q.caller)).
+		s.o.Log.Log().Str(zerolog.LevelFieldName, "info").Str("code", "log_level_changed").Stringer("to", level).Dur("for_ms", duration).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).
 			Msg("log level changed at an operator's request") // logged regardless of the current level
 		s.logLevel(q, o)
 	}

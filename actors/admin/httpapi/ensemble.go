@@ -26,7 +26,7 @@ func (s *commandService) leader(q *query, o *object) {
 	o.put("is_leader", f.Mode() == monitor.Leader)
 	o.put("leader_id", int64(id))
 	host := ""
-	for _, one := range f.Members().Servers {
+	for _, one := range f.ActiveConfig().Servers {
 		if one.ID == id {
 			host = address(q.Context(), one.Host)
 		}
@@ -57,7 +57,7 @@ func (s *commandService) observers(_ *query, o *object) {
 func (s *commandService) resetObservers(*query, *object) {}
 
 func (s *commandService) votingView(_ *query, o *object) {
-	view, members := object{}, s.o.Info.Members()
+	view, members := object{}, s.o.Info.ActiveConfig()
 	if members.Ensemble() {
 		for _, one := range members.Servers {
 			if one.Role == serverlist.Participant {
@@ -85,7 +85,7 @@ func (s *commandService) clientAddress(one serverlist.Server) string {
 	if one.ClientPort == 0 {
 		return ""
 	}
-	return join(serverlist.OrWildcard(one.ClientAddress), one.ClientPort)
+	return join(serverlist.HostOrWildcard(one.ClientAddress), one.ClientPort)
 }
 
 func quorumPort(a serverlist.Address) int   { return a.QuorumPort }
@@ -108,7 +108,7 @@ func (s *commandService) zabState(_ *query, o *object) {
 		o.put("zabstate", "")
 		return
 	}
-	self, applied := f.Members().Self(), wire.Zxid(f.Metrics.AppliedZxid.Load())
+	self, applied := f.ActiveConfig().Self(), wire.Zxid(f.Metrics.AppliedZxid.Load())
 	o.put("myid", int64(f.Config.MyID))
 	o.put("is_leader", f.Mode() == monitor.Leader)
 	o.put("quorum_address", addresses(self, quorumPort))
@@ -118,7 +118,7 @@ func (s *commandService) zabState(_ *query, o *object) {
 	o.put("last_zxid", applied.String())
 	o.put("zab_epoch", int64(applied.Epoch()))
 	o.put("zab_counter", int64(applied.Counter()))
-	o.put("zabstate", f.Phase())
+	o.put("zabstate", f.ZabPhase())
 }
 
 // addresses returns a member's addresses in ZooKeeper's JSON format, which reports a server's own addresses as

@@ -101,8 +101,8 @@ func (s *commandService) finalize(q *query, o *object) {
 			return
 		}
 		s.audit(q.Request, q.caller, "finalize", false)
-		s.o.Log.Info().Str("code", "finalize_requested").Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("finalizing the upgrade at an operator's request")
-		s.o.Finalize()
+		s.o.Log.Info().Str("code", "finalize_requested").Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("finalizing the upgrade at an operator's request")
+		s.o.FinalizeUpgrade()
 	}
 	o.put("done", done)
 	o.put("cluster_version", int(r.ClusterVersion))
@@ -119,14 +119,14 @@ func (s *commandService) transferLeadership(q *query, o *object) {
 			return
 		}
 	}
-	to, err := r.Successor(to)
+	to, err := r.TransferTarget(to)
 	if err != nil {
 		q.fail(o, http.StatusConflict, "leadership cannot be transferred: "+err.Error())
 		return
 	}
 	if to != r.LeaderID {
 		s.audit(q.Request, q.caller, "transferLeadership", false)
-		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", caller(q.Request)).Strs("users", who(q.caller)).Msg("transferring leadership at an operator's request")
+		s.o.Log.Info().Str("code", "leadership_transfer_requested").Int64("to", int64(to)).Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Msg("transferring leadership at an operator's request")
 		s.o.TransferLeadership(to)
 	}
 	o.put("done", to == r.LeaderID)

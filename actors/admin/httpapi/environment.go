@@ -40,27 +40,27 @@ func (s *commandService) isReadOnly(_ *query, o *object) {
 // initialConfiguration shows the zoo.cfg of a standalone server. For a member of an ensemble it shows null, as
 // ZooKeeper does.
 func (s *commandService) initialConfiguration(_ *query, o *object) {
-	if s.o.Info.Config.Ensemble() || s.o.File == "" {
+	if s.o.Info.Config.Ensemble() || s.o.RedactedConfig == "" {
 		o.put("initial_configuration", nil)
 		return
 	}
-	o.put("initial_configuration", s.o.File)
+	o.put("initial_configuration", s.o.RedactedConfig)
 }
 
 // systemProperties shows those of Java's system properties that have an equivalent here.
 func (s *commandService) systemProperties(_ *query, o *object) {
 	h, c := s.o.Info.Host(), s.o.Info.Config
-	for _, v := range []monitor.Variable{
+	for _, v := range []monitor.EnvVariable{
 		{Name: "file.separator", Value: string(os.PathSeparator)},
 		{Name: "go.version", Value: runtime.Version()},
-		{Name: "java.io.tmpdir", Value: h.Temp},
+		{Name: "java.io.tmpdir", Value: h.TempDir},
 		{Name: "line.separator", Value: "\n"},
 		{Name: "os.arch", Value: runtime.GOARCH},
 		{Name: "os.name", Value: h.OS},
 		{Name: "os.version", Value: h.OSVersion},
 		{Name: "path.separator", Value: string(os.PathListSeparator)},
-		{Name: "user.dir", Value: h.Dir},
-		{Name: "user.home", Value: h.Home},
+		{Name: "user.dir", Value: h.WorkingDir},
+		{Name: "user.home", Value: h.HomeDir},
 		{Name: "user.name", Value: h.User},
 		{Name: "zookeeper.admin.serverPort", Value: strconv.Itoa(c.Admin.Port)},
 	} {

@@ -4,14 +4,14 @@ import (
 	"net"
 )
 
-// WarnIfOpen logs a warning if the admin server is reachable from other machines and lets anonymous callers export all
+// WarnIfUnprotected logs a warning if the admin server is reachable from other machines and lets anonymous callers export all
 // data. Call it once the server serves clients.
-func (s *Server) WarnIfOpen(at net.Addr) {
+func (s *Server) WarnIfUnprotected(at net.Addr) {
 	if tcp, ok := at.(*net.TCPAddr); !ok || tcp.IP.IsLoopback() {
 		return
 	}
 	d, err := s.tree.describe(false)
-	if err != nil || d == nil || !s.rules(d, "").Open() {
+	if err != nil || d == nil || !s.rules(d, "").AllowsAnonymousExport() {
 		return // the root ACL is unknown; /readyz reports why
 	}
 	s.o.Log.Warn().Str("code", "admin_server_open").Stringer("address", at).

@@ -15,9 +15,9 @@ import (
 	"troupe/wire"
 )
 
-// TestWarnIfOpen_WarnsWhenReachableWithOpenRootACL: there is a warning if other machines reach the port, and everybody has all permissions on the
+// TestAdminServer_WarnsWhenExposedWithOpenRootACL: there is a warning if other machines reach the port, and everybody has all permissions on the
 // root znode.
-func TestWarnIfOpen_WarnsWhenReachableWithOpenRootACL(t *testing.T) {
+func TestAdminServer_WarnsWhenExposedWithOpenRootACL(t *testing.T) {
 	closed := []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "a:b"}}, {Perms: wire.PermRead, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	for _, c := range []struct {
 		at      string
@@ -30,10 +30,10 @@ func TestWarnIfOpen_WarnsWhenReachableWithOpenRootACL(t *testing.T) {
 	} {
 		var log bytes.Buffer
 		s := New(Options{Info: monitor.New(new(config.Config), metrics.NewRegistry()), Log: zerolog.New(&log),
-			Describe: func(bool, time.Duration) (*responder.TreeStats, error) {
+			TreeStats: func(bool, time.Duration) (*responder.TreeStats, error) {
 				return &responder.TreeStats{RootACL: c.acl, SkipACL: c.skipACL}, nil
 			}})
-		s.WarnIfOpen(&net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
+		s.WarnIfUnprotected(&net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
 		if (log.Len() > 0) != c.want {
 			t.Errorf("listening at %s with ACL %v: logged %q, want a warning: %t", c.at, c.acl, log.String(), c.want)
 		}

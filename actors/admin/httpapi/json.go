@@ -62,7 +62,7 @@ func writeValue(b *bytes.Buffer, v any, depth int) {
 	case []int:
 		writeList(b, v, depth)
 	case float64:
-		b.WriteString(monitor.Decimal(v))
+		b.WriteString(monitor.FormatDecimal(v))
 	case int:
 		b.WriteString(strconv.Itoa(v))
 	case int64:

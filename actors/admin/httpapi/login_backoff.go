@@ -17,7 +17,7 @@ import (
 const (
 	freeTries                = 3 // failures before the one that causes the first delay
 	firstDelay, longestDelay = time.Second, 30 * time.Second
-	forgiven                 = 10 * time.Minute
+	backoffResetAfter        = 10 * time.Minute
 )
 
 // maxFailing is how many sources are tracked individually. An attacker may have thousands of addresses, so further
@@ -73,7 +73,7 @@ func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
 	if wait = f.wait(now); wait > 0 {
 		return wait
 	}
-	if now.Sub(f.last) > forgiven {
+	if now.Sub(f.last) > backoffResetAfter {
 		f.tries, f.delay = 0, 0
 	}
 	f.last = now
@@ -104,7 +104,7 @@ func (d *backoff) succeeded(from source, now time.Time) {
 // same credential before: a script that repeats an outdated password is not guessing.
 func (d *backoff) wrong(from source, id string, now time.Time) bool {
 	f := d.failing[d.countedAs(from)]
-	known := f != nil && now.Sub(f.last) <= forgiven && slices.Contains(f.wrong, id)
+	known := f != nil && now.Sub(f.last) <= backoffResetAfter && slices.Contains(f.wrong, id)
 	if known || d.attempt(from, now) > 0 {
 		return false
 	}
@@ -146,7 +146,7 @@ func (d *backoff) countedAs(from source) source {
 func (d *backoff) forget(now time.Time) {
 	d.swept = now
 	for from, f := range d.failing {
-		if now.Sub(f.last) > forgiven {
+		if now.Sub(f.last) > backoffResetAfter {
 			delete(d.failing, from)
 		}
 	}

@@ -36,7 +36,7 @@ func (s *commandService) listServers(_ *query, o *object) {
 		o.put("told_ms", nil)
 	}
 	list := []object{}
-	if members := f.Members(); members.Ensemble() {
+	if members := f.ActiveConfig(); members.Ensemble() {
 		for _, one := range members.Servers {
 			list = append(list, s.member(one, leader, led, learners, told))
 		}
@@ -56,8 +56,8 @@ func (s *commandService) listServers(_ *query, o *object) {
 func (s *commandService) putAutopilot(o *object) {
 	if in := s.o.Info.Metrics.Ensemble.Membership.Load(); in != nil {
 		l, _ := serverlist.Parse(in.Servers) // cannot fail: package config has formatted this membership
-		o.put("held", l.Paused)
-		o.put("last_change", l.Reason)
+		o.put("held", l.AutopilotPaused)
+		o.put("last_change", l.ChangeReason)
 	}
 }
 
@@ -84,8 +84,8 @@ func (s *commandService) member(one serverlist.Server, leader, led wire.ServerID
 }
 
 func progress(t peermsg.LearnerProgress) object {
-	return object{{"connected", true}, {"serving", t.Serving}, {"last_zxid", t.Acked.String()}, {"missing_records", t.Missing},
-		{"behind_ms", time.Duration(t.Behind).Milliseconds()}}
+	return object{{"connected", true}, {"serving", t.Serving}, {"last_zxid", t.AckedZxid.String()}, {"missing_records", t.MissingRecords},
+		{"behind_ms", time.Duration(t.LagNanos).Milliseconds()}}
 }
 
 // consoleOf returns the URL of another member's console, or nil if its admin server is loopback-only. told is the admin

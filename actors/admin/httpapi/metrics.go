@@ -15,7 +15,7 @@ const metricsPath = "/metrics"
 
 // exporter returns the handler that gives Prometheus the metrics.
 func (s *Server) exporter() http.Handler {
-	registry := s.o.Info.Registry(s.o.Info.Config.Exporter.Runtime, func() *responder.TreeStats {
+	registry := s.o.Info.PrometheusRegistry(s.o.Info.Config.Exporter.Runtime, func() *responder.TreeStats {
 		d, err := s.tree.describe(false)
 		if err != nil {
 			s.o.Log.Warn().Str("code", "tree_metrics_unavailable").Err(err).Msg("data tree metrics are missing from this Prometheus scrape")

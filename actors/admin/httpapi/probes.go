@@ -53,7 +53,7 @@ type check struct {
 // code returns the stable code of a check that fails or warns, and "" for one that passes.
 func (c check) code() string {
 	if c.err != nil {
-		return reason.Of(c.err).Code
+		return reason.FromError(c.err).Code
 	}
 	return c.warn.Code
 }
@@ -81,17 +81,17 @@ func (s *probeService) readiness() []check {
 		leader.err = cmp.Or(f.Metrics.Status(), reason.Starting.New())
 	}
 	applied := wire.Zxid(f.Metrics.AppliedZxid.Load())
-	if at, ok := f.Metrics.Stages.At(metrics.Logged, applied+1); ok && time.Since(at) > maxApplyLag {
+	if at, ok := f.Metrics.WriteStages.ReachedAt(metrics.StageLogged, applied+1); ok && time.Since(at) > maxApplyLag {
 		current.err = reason.ApplyLag.New(applied, time.Since(at).Round(time.Second))
 	}
 	checks := []check{leader, current, {what: "dataDir", err: s.disks[0].writes()}}
 	if len(s.disks) > 1 {
 		checks = append(checks, check{what: "dataLogDir", err: s.disks[1].writes()})
 	}
-	if full := memory.UsedPercent(); full >= memory.WarnAt { // only a warning: clients must still be able to read and delete
+	if full := memory.UsedPercent(); full >= memory.WarnPercent { // only a warning: clients must still be able to read and delete
 		checks = append(checks, check{what: "memory", warn: reason.MemoryPressure.New(full)})
 	}
-	if notice := f.Metrics.Notices.Summary(); notice.Text != "" {
+	if notice := f.Metrics.PeerWarnings.Summary(); notice.Text != "" {
 		checks = append(checks, check{what: "other servers", warn: notice})
 	}
 	return checks

@@ -9,7 +9,7 @@ import (
 
 // A new probe starts while a request reports that the previous one hangs. The race detector checks the shared start
 // time.
-func TestDiskProbe_NoRaceWhenProbeRestarts(t *testing.T) {
+func TestDiskProbe_HasNoDataRaceOnRestart(t *testing.T) {
 	long := time.Now().Add(-2 * diskTime)
 	d := &diskProbe{dir: "/data", trying: make(chan struct{}), began: long}
 	var requests sync.WaitGroup

@@ -25,17 +25,17 @@ func (s *commandService) restore(q *query, o *object) {
 	}
 	began := time.Now()
 	if !s.restoring.TryLock() {
-		count.Limited.Add(1)
+		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
 	defer s.restoring.Unlock()
 	if !s.last.IsZero() && began.Sub(s.last) <= c.RestoreEvery {
-		count.Limited.Add(1)
+		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
-	log := s.o.Log.With().Str("by", caller(q.Request)).Strs("users", who(q.caller)).Logger()
+	log := s.o.Log.With().Str("by", caller(q.Request)).Strs("users", callerNames(q.caller)).Logger()
 	at, err := s.o.Restore(&upload{Reader: q.Body, control: http.NewResponseController(q.out), began: began})
 	if at != 0 {
 		s.last = began

@@ -36,28 +36,28 @@ const (
 // Options are the admin server's dependencies. Most functions are the methods of actors.Server with the same names.
 type Options struct {
 	Info              *monitor.ServerInfo
-	Describe          func(lists bool, within time.Duration) (*responder.TreeStats, error)
+	TreeStats         func(lists bool, within time.Duration) (*responder.TreeStats, error)
 	IsLive            func(within time.Duration) bool
 	Snapshot          func(within time.Duration) (*snapshot.Export, error)
 	RecentLog         func(within time.Duration) (*wal.CommittedLog, error)
 	Restore           func(snapshot io.Reader) (wire.Zxid, error)
-	InspectZnode      func(path string, auth []wire.ID, within time.Duration) (*responder.Inspected, error)
+	InspectZnode      func(path string, auth []wire.ID, within time.Duration) (*responder.InspectResult, error)
 	IsKnownUser       func(path string, auth []wire.ID, within time.Duration) (bool, error)
 	CanReadAll        func(auth []wire.ID, within time.Duration) (bool, error)
-	MeasureSizes      func(from uint32, most int, within time.Duration) (*responder.Sizes, error)
+	MeasureSizes      func(from uint32, most int, within time.Duration) (*responder.SubtreeSizes, error)
 	DialInProcess     func(from netip.AddrPort, ids []wire.ID) (net.Conn, error)
 	StepDown          func()
 	ShedConnections   func(percent int) (connections int)
 	RequestMembership func(request peermsg.MembershipRequest, within time.Duration) (why string, err error)
 	Audit             func(audit.AdminEvent) // nil without an audit log
-	File              string                 // the text of the zoo.cfg, without its secrets
+	RedactedConfig    string                 // the text of the zoo.cfg, without its secrets
 	Log               zerolog.Logger
 
-	Finalize           func()
+	FinalizeUpgrade    func()
 	TransferLeadership func(to wire.ServerID)
-	Logs               *logs.Control // nil if the log belongs to an embedding program
-	// Reload applies the configuration file as SIGHUP does; nil if there is none.
-	Reload func() (changed, needRestart []string, err error)
+	LogControl         *logs.Control // nil if the log belongs to an embedding program
+	// ReloadConfig applies the configuration file as SIGHUP does; nil if there is none.
+	ReloadConfig func() (changed, needRestart []string, err error)
 }
 
 // Server owns the admin port, the local socket and the metrics port, and routes their requests to the services.
@@ -107,11 +107,11 @@ func (s *Server) listen() (net.Addr, error) {
 	if s.auth.operators, err = tlsserver.NewAdminTLS(c.HTTPS, s.o.Info.Config.Secure.TLSSettings(), s.o.Log); err != nil {
 		return nil, err
 	}
-	return s.front.Listen(s.o.Info.Config.AdminBinding(), &overload.TLS{Config: s.auth.operators.TLS, Only: c.HTTPS.Only}, s.route)
+	return s.front.Listen(s.o.Info.Config.AdminBinding(), &overload.TLS{Config: s.auth.operators.TLS, RejectPlaintext: c.HTTPS.Only}, s.route)
 }
 
-// ListenLocally opens the Unix socket for commands on this machine.
-func (s *Server) ListenLocally() error {
+// ListenUnixSocket opens the Unix socket for commands on this machine.
+func (s *Server) ListenUnixSocket() error {
 	ln, err := local.Listen(s.o.Info.Config.DataDir)
 	if err == nil {
 		s.front.ServeListener(ln, s.route)
@@ -132,7 +132,7 @@ func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.front.Listen(s.o.Info.Config.ExporterBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, Only: true}, s.scrape)
+	return s.front.Listen(s.o.Info.Config.ExporterBinding(c.HTTPSPort), &overload.TLS{Config: o.TLS, RejectPlaintext: true}, s.scrape)
 }
 
 // Close closes the ports, and aborts requests that take longer than a second.
@@ -148,7 +148,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Strict-Transport-Security", hstsPolicy)
 	}
 	if p, is := r.Context().Value(http.LocalAddrContextKey).(*local.Peer); is {
-		if p.Answer(w, r); !s.o.Info.Config.Admin.Enabled && !p.Owner(r) {
+		if p.AddServerProof(w, r); !s.o.Info.Config.Admin.Enabled && !p.IsOwner(r) {
 			http.Error(w, "admin.enableServer=false: only the server's own user and root may use its local socket", http.StatusForbidden)
 			return
 		}
@@ -167,7 +167,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		s.commands.serveKeeperWord(w, r)
 	case under(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):
 	case under(path, console.Path):
-		s.front.Send(r, func() { s.console.ServeHTTP(w, r) })
+		s.front.RunEvictable(r, func() { s.console.ServeHTTP(w, r) })
 	case commands == "": // commands are served at the root, beside the fixed routes above
 		s.commands.serveCommand(w, r)
 	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"): // redirect browsers to the console; other clients get ZooKeeper's 404

@@ -17,8 +17,8 @@ import (
 // TestConnections_ListsTLSClientsSeparately: clients with TLS are in a list of their own.
 func TestConnections_ListsTLSClientsSeparately(t *testing.T) {
 	r := metrics.NewRegistry()
-	r.Open(1, netip.MustParseAddrPort("127.0.0.1:1"))
-	r.Open(2, netip.MustParseAddrPort("127.0.0.1:2")).TLS.Store(true)
+	r.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1"))
+	r.AddConnection(2, netip.MustParseAddrPort("127.0.0.1:2")).TLS.Store(true)
 	var o object
 	New(Options{Info: monitor.New(&config.Config{}, r)}).commands.list(&o, false)
 	got := strings.Join(strings.Fields(string(encode(o))), "")
@@ -43,8 +43,8 @@ func TestRoute_KeepsFixedPathsForAnyCommandURL(t *testing.T) {
 	}
 }
 
-// TestScrape_ServesProbesButNoCommands: Prometheus's port answers health checks, too, and no commands.
-func TestScrape_ServesProbesButNoCommands(t *testing.T) {
+// TestMetricsPort_ServesHealthChecksButNoCommands: Prometheus's port answers health checks, too, and no commands.
+func TestMetricsPort_ServesHealthChecksButNoCommands(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry()), IsLive: func(time.Duration) bool { return true }})
 	for path, want := range map[string]int{"/livez": http.StatusOK, "/readyz": http.StatusServiceUnavailable, "/ruok": http.StatusNotFound, "/commands/ruok": http.StatusNotFound} {
 		w := httptest.NewRecorder()

@@ -22,7 +22,7 @@ const digestHeader = "Troupe-Data-Digest"
 func (s *commandService) snapshot(q *query, o *object) {
 	count, log := &s.o.Info.Metrics.Snapshots, s.o.Log
 	if !s.copying.TryLock() {
-		count.Limited.Add(1)
+		count.RateLimited.Add(1)
 		q.status = http.StatusTooManyRequests
 		return
 	}
@@ -35,7 +35,7 @@ func (s *commandService) snapshot(q *query, o *object) {
 		digest, err = takeover.DataDigest(e)
 	}
 	if err == nil {
-		err = takeover.Stream(&size, e)
+		err = takeover.StreamSnapshot(&size, e)
 	}
 	if err != nil {
 		count.Errors.Add(1)
@@ -58,7 +58,7 @@ func (s *commandService) stream(q *query, e *snapshot.Export, size length) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(int64(size), 10))
 	overload.SetWriteTimeout(q.out, readTime)
-	if err := takeover.Stream(q.out, e); err != nil {
+	if err := takeover.StreamSnapshot(q.out, e); err != nil {
 		s.o.Info.Metrics.Snapshots.Errors.Add(1)
 		s.o.Log.Warn().Str("code", "snapshot_download_interrupted").Err(err).Str("to", caller(q.Request)).Msg("snapshot download interrupted")
 	}

@@ -13,7 +13,7 @@ func (s *commandService) serverStats(q *query, o *object) {
 	o.put("version", f.Version)
 	o.put("read_only", f.Mode() == monitor.ReadOnly)
 	o.put("server_stats", s.summary(q))
-	o.put("client_response", sizes(&f.Metrics.Responses))
+	o.put("client_response", sizes(&f.Metrics.ResponseSizes))
 	if f.Mode() == monitor.Leader {
 		o.put("proposal_stats", sizes(&f.Metrics.Ensemble.ProposalSize))
 	}
@@ -24,20 +24,20 @@ func (s *commandService) serverStats(q *query, o *object) {
 func (s *commandService) summary(q *query) (o object) {
 	f := s.o.Info
 	m, h, l := f.Metrics, f.Host(), f.Metrics.Latency.Stats()
-	o.put("packets_sent", m.Sent.Load())
-	o.put("packets_received", m.Received.Load())
+	o.put("packets_sent", m.PacketsSent.Load())
+	o.put("packets_received", m.PacketsReceived.Load())
 	o.put("fsync_threshold_exceed_count", m.Disk.SlowSyncs.Load())
-	o.put("client_response_stats", sizes(&m.Responses))
+	o.put("client_response_stats", sizes(&m.ResponseSizes))
 	o.put("provider_null", false)
 	o.put("data_dir_size", h.DataDirSize)
 	o.put("log_dir_size", h.LogDirSize)
-	o.put("last_processed_zxid", int64(q.tree.Applied))
+	o.put("last_processed_zxid", int64(q.tree.AppliedZxid))
 	o.put("outstanding_requests", m.Outstanding())
 	o.put("server_state", f.Mode())
 	o.put("avg_latency", l.Avg)
 	o.put("max_latency", l.Max.Milliseconds())
 	o.put("min_latency", l.Min.Milliseconds())
-	o.put("num_alive_client_connections", m.Alive())
+	o.put("num_alive_client_connections", m.OpenConnections())
 	o.put("uptime", f.Uptime().Milliseconds())
 	o.put("auth_failed_count", m.AuthFailed.Load())
 	o.put("non_mtlsremote_conn_count", 0)
@@ -45,7 +45,7 @@ func (s *commandService) summary(q *query) (o object) {
 	return o
 }
 
-func sizes(s *metrics.Size) (o object) {
+func sizes(s *metrics.SizeStats) (o object) {
 	last, least, most := s.Stats()
 	o.put("last_buffer_size", last)
 	o.put("min_buffer_size", least)
@@ -85,7 +85,7 @@ func connection(c *metrics.Connection, whole bool) (o object) {
 	}
 	l := c.Latency.Stats()
 	o.put("session_id", c.Session.Load())
-	o.put("last_operation", monitor.LastOp(c))
+	o.put("last_operation", monitor.LastOpName(c))
 	o.put("established", c.Established.UnixMilli())
 	o.put("session_timeout", int64(c.Timeout.Load()))
 	o.put("last_cxid", int64(c.LastXid.Load()))
@@ -132,5 +132,5 @@ func (s *commandService) monitor(q *query, o *object) {
 		o.put("error", monitor.NotServing)
 		return
 	}
-	s.o.Info.Monitor(d, func(name string, value any) { o.put(name, value) })
+	s.o.Info.WriteMntr(d, func(name string, value any) { o.put(name, value) })
 }

@@ -28,7 +28,7 @@ const (
 
 // sizeScanner computes subtree sizes. It scans the tree in small chunks, and concurrent callers share one scan.
 type sizeScanner struct {
-	measure func(from uint32, most int, within time.Duration) (*responder.Sizes, error) // actors.Server.Measure
+	measure func(from uint32, most int, within time.Duration) (*responder.SubtreeSizes, error) // actors.Server.Measure
 
 	mu      sync.Mutex
 	last    *subtreeSizes // the last complete result; nil before the first
@@ -95,10 +95,10 @@ func (s *sizeScanner) scan() (*subtreeSizes, error) {
 			return nil, err
 		}
 		took := time.Since(began)
-		for path, size := range p.By {
+		for path, size := range p.ByParent {
 			v.add(path, size)
 		}
-		if from = p.Next; from == 0 {
+		if from = p.NextCursor; from == 0 {
 			break
 		}
 		time.Sleep(pauseFor * min(took, 10*time.Millisecond))
@@ -150,7 +150,7 @@ func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c 
 		return
 	}
 	if err == nil {
-		if why := s.rules(d, "").Deny(c, access.ReadZnode); why != "" {
+		if why := s.rules(d, "").DenialReason(c, access.RightReadZnode); why != "" {
 			refuse(w, http.StatusForbidden, "all", why)
 			return
 		}
@@ -167,7 +167,7 @@ func (s *consoleService) showSubtrees(w http.ResponseWriter, r *http.Request, c 
 	o := object{{"subtrees", list}, {"at", int64(0)}}
 	if v != nil {
 		for _, path := range v.largest() {
-			if d.Hides && !s.mayKnow(c, path) {
+			if d.HasPrivateZnodes && !s.mayKnow(c, path) {
 				continue
 			}
 			list = append(list, object{{"path", path}, {"znodes", v.sizes[path].Nodes}, {"bytes", v.sizes[path].Bytes}})

@@ -111,13 +111,13 @@ func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admi
 	}
 	rules, table, hidden := s.rules(q.tree, ""), admission.PathTable{}, admission.PathUsage{Path: hiddenPaths}
 	for _, u := range rows {
-		if rules.CanSee(q.caller, sample.Hiding[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.Hides) {
+		if rules.CanSee(q.caller, sample.RestrictiveACLs[u.Path]) && (wire.ValidPath(u.Path) || !q.tree.HasPrivateZnodes) {
 			table.Add(u)
 		} else {
 			hidden.Add(u)
 		}
 	}
-	if table.Fold(limit); hidden.Requests > 0 || hidden.Watches > 0 {
+	if table.CollapseTo(limit); hidden.Requests > 0 || hidden.Watches > 0 {
 		table.Add(hidden)
 	}
 	return table.Rows(), nil

@@ -28,7 +28,7 @@ func (s *probeService) autopilotActive() bool {
 		return false
 	}
 	list, err := serverlist.Parse(active.Servers)
-	return err == nil && !list.Paused
+	return err == nil && !list.AutopilotPaused
 }
 
 // promotionPending reports whether the reporting server is an observer while the ensemble has fewer voters than its members allow.

@@ -22,7 +22,7 @@ func (s *commandService) watches(q *query, o *object) {
 // sees returns a filter that reports whether ACLs let the caller see a path.
 func (s *commandService) sees(q *query) func(path string) bool {
 	rules := s.rules(q.tree, "")
-	return func(path string) bool { return rules.CanSee(q.caller, q.tree.Hiding[path]) }
+	return func(path string) bool { return rules.CanSee(q.caller, q.tree.RestrictiveACLs[path]) }
 }
 
 func (s *commandService) watchesByPath(q *query, o *object) {
@@ -39,7 +39,7 @@ func (s *commandService) watchesByPath(q *query, o *object) {
 // sessions.
 func (s *commandService) dump(q *query, o *object) {
 	at := make(map[int64][]wire.SessionID)
-	for _, all := range []map[wire.SessionID]int64{q.tree.SessionEnds, q.tree.LocalEnds} {
+	for _, all := range []map[wire.SessionID]int64{q.tree.SessionExpiry, q.tree.LocalSessionExpiry} {
 		for id, end := range all {
 			end = s.o.Info.Config.NextTick(end)
 			at[end] = append(at[end], id)
@@ -55,9 +55,9 @@ func (s *commandService) dump(q *query, o *object) {
 
 func (s *commandService) hash(q *query, o *object) {
 	var one object
-	one.put("zxid", int64(q.tree.Applied))
+	one.put("zxid", int64(q.tree.AppliedZxid))
 	one.put("digest", int64(q.tree.Digest))
-	one.put("digest_version", int(q.tree.Eval))
+	one.put("digest_version", int(q.tree.ClusterVersion))
 	o.put("digests", []object{one})
 }
 

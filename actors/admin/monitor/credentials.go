@@ -15,22 +15,22 @@ const (
 	maxExpiring = 5
 )
 
-// Credentials is the state of a server's certificates and of its last reload.
-type Credentials struct {
-	FirstExpiry time.Time // zero without certificates
-	Expiring    []Expiring
-	Refused     error // why the last reload of the configuration or of a store was refused
+// CredentialStatus is the state of a server's certificates and of its last reload.
+type CredentialStatus struct {
+	FirstExpiry         time.Time // zero without certificates
+	ExpiringCertificate []ExpiringCertificate
+	ReloadErr           error // why the last reload of the configuration or of a store was refused
 }
 
-// Expiring is a certificate in use that has expired, or soon will.
-type Expiring struct {
+// ExpiringCertificate is a certificate in use that has expired, or soon will.
+type ExpiringCertificate struct {
 	tlsstore.Certificate
 	Expired bool
 }
 
-func (e Expiring) String() string {
+func (e ExpiringCertificate) String() string {
 	kind, verb := "certificate", "expires"
-	if e.Trusted {
+	if e.InTrustStore {
 		kind = "trusted CA certificate"
 	}
 	if e.Expired {
@@ -40,44 +40,44 @@ func (e Expiring) String() string {
 }
 
 // CheckExpiry returns the earliest expiry among the certificates, and those that have expired or soon will.
-func CheckExpiry(all []tlsstore.Certificate, now time.Time) (c Credentials) {
+func CheckExpiry(all []tlsstore.Certificate, now time.Time) (c CredentialStatus) {
 	for _, one := range all {
 		if c.FirstExpiry.IsZero() || one.NotAfter.Before(c.FirstExpiry) {
 			c.FirstExpiry = one.NotAfter
 		}
 		if left := one.NotAfter.Sub(now); left <= min(expiryNotice, one.NotAfter.Sub(one.NotBefore)/4) {
-			c.Expiring = append(c.Expiring, Expiring{one, left < 0})
+			c.ExpiringCertificate = append(c.ExpiringCertificate, ExpiringCertificate{one, left < 0})
 		}
 	}
-	slices.SortStableFunc(c.Expiring, func(a, b Expiring) int { // sort the server's own certificates before the CAs
-		if a.Trusted != b.Trusted {
-			return number(a.Trusted) - number(b.Trusted)
+	slices.SortStableFunc(c.ExpiringCertificate, func(a, b ExpiringCertificate) int { // sort the server's own certificates before the CAs
+		if a.InTrustStore != b.InTrustStore {
+			return number(a.InTrustStore) - number(b.InTrustStore)
 		}
 		return a.NotAfter.Compare(b.NotAfter)
 	})
-	c.Expiring = c.Expiring[:min(len(c.Expiring), maxExpiring)]
+	c.ExpiringCertificate = c.ExpiringCertificate[:min(len(c.ExpiringCertificate), maxExpiring)]
 	return c
 }
 
 // credentialWarnings returns warnings about expiring certificates and refused reloads.
 func (f *ServerInfo) credentialWarnings() (all []string) {
-	c := f.Credentials.Load()
+	c := f.CredentialStatus.Load()
 	if c == nil {
 		return nil
 	}
-	for _, e := range c.Expiring {
+	for _, e := range c.ExpiringCertificate {
 		all = append(all, e.String())
 	}
-	if c.Refused != nil { // the reason may quote a line of a file, so it is only in the log
+	if c.ReloadErr != nil { // the reason may quote a line of a file, so it is only in the log
 		all = append(all, "the last reload of the configuration or of a certificate store was refused, and the previous one stays in use: see the log")
 	}
 	return all
 }
 
 var credentialMetrics = []Metric{
-	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start", func(s *Sample) any { return s.Metrics.OldPasswords.Load() }),
+	gauge("old_password_logins", "SASL authentications with a password of an old_user_ line, since the start", func(s *Sample) any { return s.Metrics.OldPasswordAuths.Load() }),
 	gauge("config_reload_ok", "0 if the last reload of the configuration, of credentials or of a certificate store was refused, otherwise 1", func(s *Sample) any {
-		c := s.Credentials.Load()
-		return number(c == nil || c.Refused == nil)
+		c := s.CredentialStatus.Load()
+		return number(c == nil || c.ReloadErr == nil)
 	}),
 }

@@ -9,13 +9,13 @@ import (
 	"troupe/wire"
 )
 
-// LastOp returns the name of the last request on a connection.
-func LastOp(c *metrics.Connection) string {
+// LastOpName returns the name of the last request on a connection.
+func LastOpName(c *metrics.Connection) string {
 	return wire.OpCode(c.LastOp.Load()).Short()
 }
 
-// Decimal formats an average as ZooKeeper does: with one to four digits after the point.
-func Decimal(v float64) string {
+// FormatDecimal formats an average as ZooKeeper does: with one to four digits after the point.
+func FormatDecimal(v float64) string {
 	s := strings.TrimRight(strconv.FormatFloat(v, 'f', 4, 64), "0")
 	if strings.HasSuffix(s, ".") {
 		s += "0"

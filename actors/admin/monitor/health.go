@@ -23,27 +23,27 @@ import (
 func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	v := f.healthView()
 	if tree != nil {
-		v.ClusterVersion = tree.Eval
+		v.ClusterVersion = tree.ClusterVersion
 	}
 	r := health.Assess(v)
 	r.Standalone = !f.Config.Ensemble()
-	if notice := f.Metrics.Notices.String(); notice != "" && r.LeaderID != wire.Nobody { // on an unavailable server, the notice is already among the problems
+	if notice := f.Metrics.PeerWarnings.String(); notice != "" && r.LeaderID != wire.Nobody { // on an unavailable server, the notice is already among the problems
 		r.Warnings = append(r.Warnings, notice)
 	}
 	r.Warnings = append(r.Warnings, f.credentialWarnings()...)
-	if full := memory.UsedPercent(); full >= memory.WarnAt {
+	if full := memory.UsedPercent(); full >= memory.WarnPercent {
 		r.Warnings = append(r.Warnings, reason.MemoryPressure.Format(full))
 	}
 	return r
 }
 
 func (f *ServerInfo) healthView() health.View {
-	cfg := f.Members()
-	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, Why: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
-	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, Hold: cfg.HoldVersion}
+	cfg := f.ActiveConfig()
+	v := health.View{Self: cfg.MyID, Leader: wire.Nobody, LeaderlessReason: cmp.Or(f.Metrics.StatusText(), reason.Starting.Format())}
+	own := health.Release{Version: version.Release(), MaxClusterVersion: schema.MaxClusterVersion, HoldsClusterVersion: cfg.HoldVersion}
 	following := len(cfg.Follow) > 0 && f.Metrics.Role() == Observer // during a live migration there is no Troupe leader to finalize an upgrade or transfer leadership
 	if following {
-		v.Why = "this server still follows an Apache ZooKeeper ensemble, whose health it does not know: check that ensemble"
+		v.LeaderlessReason = "this server still follows an Apache ZooKeeper ensemble, whose health it does not know: check that ensemble"
 	}
 	if !cfg.Ensemble() {
 		v.Self = max(v.Self, 1)
@@ -58,7 +58,7 @@ func (f *ServerInfo) healthView() health.View {
 		m := health.Member{ID: s.ID, Host: s.Host, ClientAddress: ClientAddress(cfg, s), Voter: s.Role == serverlist.Participant}
 		if s.ID == v.Self {
 			m.Release, m.AdminURL = own, cfg.AdminURLSetting().Value
-		} else if told, ok := f.Metrics.Ensemble.Releases.Load(s.ID); ok {
+		} else if told, ok := f.Metrics.Ensemble.PeerReleases.Load(s.ID); ok {
 			m.Release = told.(health.Release)
 		}
 		if told, ok := f.Metrics.Ensemble.AdminURLs.Load(s.ID); ok {
@@ -72,7 +72,7 @@ func (f *ServerInfo) healthView() health.View {
 	}
 	progress, at := f.Metrics.LearnerReports.Load()
 	v.Leader, v.Quorum = wire.ServerID(f.Metrics.Ensemble.Leader.Load()), cfg.List().Quorum().Quorum()
-	v.Progress, v.Reported, v.ReportAge = progress, progress != nil, f.Now().Sub(at)
+	v.Progress, v.HasProgressReport, v.ReportAge = progress, progress != nil, f.Now().Sub(at)
 	if size := cfg.Gather.Size; cfg.Gather.Enabled() && size > 0 {
 		v.WantVoters = membership.VoterCount(size)
 	}

@@ -21,16 +21,16 @@ import (
 
 // Host has statistics of the machine and of this process.
 type Host struct {
-	Name, OS, OSVersion     string
-	User, Home, Dir, Temp   string
-	MemoryFree, MemoryTotal int64 // bytes obtained from the OS: unused, and in total
-	MemoryMax               int64 // see memory.GoLimit
-	MemoryNeeded            int   // percentage of MemoryMax: see memory.UsedPercent
-	OpenFiles, MaxFiles     uint64
-	DataDirSize, LogDirSize int64 // sizes of the data and log directories, in bytes
-	Goroutines              int
-	Pauses                  SummaryValue // garbage collection pauses
-	CertificateExpiry       uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
+	Name, OS, OSVersion                string
+	User, HomeDir, WorkingDir, TempDir string
+	MemoryFree, MemoryTotal            int64 // bytes obtained from the OS: unused, and in total
+	MemoryMax                          int64 // see memory.GoMemoryLimit
+	MemoryUsedPercent                  int   // percentage of MemoryMax: see memory.UsedPercent
+	OpenFiles, MaxFiles                uint64
+	DataDirSize, LogDirSize            int64 // sizes of the data and log directories, in bytes
+	Goroutines                         int
+	GCPauses                           SummaryValue // garbage collection pauses
+	CertificateExpiry                  uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
 }
 
 // reuse limits the CPU time spent on counting open files, which takes milliseconds per ten thousand: a result is cached
@@ -56,11 +56,11 @@ func cached(least time.Duration, count func() uint64) func() uint64 {
 
 // inspect reads the host statistics. Unavailable ones stay zero.
 func inspect(cfg *config.Config, openFiles func() uint64) Host {
-	h := Host{Temp: os.TempDir(), MemoryMax: memory.GoLimit(), MemoryNeeded: memory.UsedPercent(), DataDirSize: size(cfg.StateDir()),
+	h := Host{TempDir: os.TempDir(), MemoryMax: memory.GoMemoryLimit(), MemoryUsedPercent: memory.UsedPercent(), DataDirSize: size(cfg.StateDir()),
 		LogDirSize: size(cfg.LogDir())}
 	h.Name, _ = os.Hostname()
-	h.Home, _ = os.UserHomeDir()
-	h.Dir, _ = os.Getwd()
+	h.HomeDir, _ = os.UserHomeDir()
+	h.WorkingDir, _ = os.Getwd()
 	if u, err := user.Current(); err == nil {
 		h.User = u.Username
 	}
@@ -69,7 +69,7 @@ func inspect(cfg *config.Config, openFiles func() uint64) Host {
 		h.OS, h.OSVersion = unix.ByteSliceToString(uname.Sysname[:]), unix.ByteSliceToString(uname.Release[:])
 	}
 	h.MemoryFree, h.MemoryTotal = owned()
-	h.Goroutines, h.Pauses = runtime.NumGoroutine(), pauses()
+	h.Goroutines, h.GCPauses = runtime.NumGoroutine(), pauses()
 	h.OpenFiles = openFiles()
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) == nil {
@@ -129,24 +129,24 @@ func size(dir string) (sum int64) {
 	return sum
 }
 
-// Variable is an entry in the output of envi.
-type Variable struct{ Name, Value string }
+// EnvVariable is an entry in the output of envi.
+type EnvVariable struct{ Name, Value string }
 
 // Environment lists the variables that ZooKeeper lists, and Go's version.
-func (f *ServerInfo) Environment() []Variable {
+func (f *ServerInfo) Environment() []EnvVariable {
 	h := f.Host()
-	return []Variable{
+	return []EnvVariable{
 		{"zookeeper.version", f.Version},
 		{"host.name", h.Name},
 		{"java.version", "<NA>"},
 		{"go.version", runtime.Version()},
-		{"java.io.tmpdir", h.Temp},
+		{"java.io.tmpdir", h.TempDir},
 		{"os.name", h.OS},
 		{"os.arch", runtime.GOARCH},
 		{"os.version", h.OSVersion},
 		{"user.name", h.User},
-		{"user.home", h.Home},
-		{"user.dir", h.Dir},
+		{"user.home", h.HomeDir},
+		{"user.dir", h.WorkingDir},
 		{"os.memory.free", megabytes(h.MemoryFree)},
 		{"os.memory.max", megabytes(h.MemoryMax)},
 		{"os.memory.total", megabytes(h.MemoryTotal)},

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestCached_LifetimeFollowsComputeTime: calls within a short time share one count. The less time a count takes, the sooner it is repeated.
-func TestCached_LifetimeFollowsComputeTime(t *testing.T) {
+// TestCachedStatistic_TTLScalesWithComputeTime: calls within a short time share one count. The less time a count takes, the sooner it is repeated.
+func TestCachedStatistic_TTLScalesWithComputeTime(t *testing.T) {
 	for _, takes := range []time.Duration{time.Microsecond, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			counts := uint64(0)

@@ -21,7 +21,7 @@ func jvmDesc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	memoryUsed  = jvmDesc("memory_bytes_used", "bytes in use by the Go heap and runtime", "area")
 	memoryHeld  = jvmDesc("memory_bytes_committed", "bytes that the Go runtime has obtained from the operating system", "area")
-	memoryMost  = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
+	memoryMax   = jvmDesc("memory_bytes_max", "the Go memory limit in bytes: GOMEMLIMIT, or about 90 % of the limit of the container, ulimit or machine", "area")
 	poolUsed    = jvmDesc("memory_pool_bytes_used", "bytes in use, by memory pool", "pool")
 	poolHeld    = jvmDesc("memory_pool_bytes_committed", "bytes obtained from the operating system, by memory pool", "pool")
 	allocated   = jvmDesc("memory_pool_allocated_bytes_total", "bytes allocated since startup", "pool")
@@ -34,7 +34,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (jvmCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMost, poolUsed, poolHeld, allocated, threads, started, states, collections, about} {
+	for _, d := range []*prometheus.Desc{memoryUsed, memoryHeld, memoryMax, poolUsed, poolHeld, allocated, threads, started, states, collections, about} {
 		out <- d
 	}
 }
@@ -75,8 +75,8 @@ func (jvmCollector) Collect(out chan<- prometheus.Metric) {
 	give(memoryUsed, other, "nonheap")
 	give(memoryHeld, held, "heap")
 	give(memoryHeld, other, "nonheap")
-	give(memoryMost, float64(memory.GoLimit()), "heap")
-	give(memoryMost, -1, "nonheap")
+	give(memoryMax, float64(memory.GoMemoryLimit()), "heap")
+	give(memoryMax, -1, "nonheap")
 	for _, d := range []*prometheus.Desc{poolUsed, poolHeld} {
 		give(d, f[stacks], "stacks")
 		give(d, other-f[stacks], "runtime")

@@ -10,12 +10,12 @@ import (
 // actorMetrics has a value for each kind of actor that there is at the moment.
 var actorMetrics = []Metric{
 	ofActors("actors", "actors of each kind", func(m metrics.Mailboxes) int { return m.Actors }),
-	ofActors("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.Waiting }),
-	ofActors("mailbox_messages_max", "messages in the fullest mailbox of each kind of actor", func(m metrics.Mailboxes) int { return m.Fullest }),
+	ofActors("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.QueuedMessages }),
+	ofActors("mailbox_messages_max", "messages in the fullest mailbox of each kind of actor", func(m metrics.Mailboxes) int { return m.MaxQueueLength }),
 }
 
 func ofActors(name, help string, read func(metrics.Mailboxes) int) Metric {
-	return Metric{Name: name, Kind: Gauge, Help: help, Key: "actor", read: func(s *Sample, give func(string, any)) {
+	return Metric{Name: name, Kind: Gauge, Help: help, LabelName: "actor", read: func(s *Sample, give func(string, any)) {
 		for _, kind := range slices.Sorted(maps.Keys(s.Mailboxes)) {
 			give(kind, read(s.Mailboxes[kind]))
 		}

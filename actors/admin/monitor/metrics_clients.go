@@ -17,9 +17,9 @@ type ClientControl interface {
 	EndSession(id wire.SessionID, within time.Duration) (found bool, err error)
 }
 
-// Clients returns the server's ClientControl, or nil before the server has started.
-func (f *ServerInfo) Clients() ClientControl {
-	c, _ := f.Server().(ClientControl)
+// ClientControl returns the server's ClientControl, or nil before the server has started.
+func (f *ServerInfo) ClientControl() ClientControl {
+	c, _ := f.ServerControl().(ClientControl)
 	return c
 }
 
@@ -37,12 +37,12 @@ var clientMetrics = []Metric{
 	ofClients(Counter, "client_memory_refusals", "watches, ephemerals and sessions refused to the largest holder while memory was short",
 		func(t admission.Totals) int64 { return t.Refused }),
 	ofClients(Counter, "client_memory_evictions", "connections of the largest holder that were closed because memory was nearly full",
-		func(t admission.Totals) int64 { return t.Evicted }),
+		func(t admission.Totals) int64 { return t.ReasonEvicted }),
 }
 
 func ofClients(kind Kind, name, help string, read func(admission.Totals) int64) Metric {
 	return Metric{Name: name, Kind: kind, Help: help, read: func(s *Sample, give func(string, any)) {
-		if c := s.Clients(); c != nil {
+		if c := s.ClientControl(); c != nil {
 			give("", read(c.Admission().Totals()))
 		}
 	}}

@@ -19,12 +19,12 @@ var ensembleMetrics = []Metric{
 		return number(s.HasQuorum())
 	}),
 	gauge("split_brain", "1 while this server knows of another ensemble with its history or its addresses and different data, on both sides, otherwise 0", func(s *Sample) any {
-		return number(slices.ContainsFunc(append(s.Metrics.Notices.All(), s.Metrics.UnavailableReason()), isSplitBrain))
+		return number(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
 	}),
 	gauge("fenced", "1 if this server has lost a split brain, and serves no clients until an operator intervenes, otherwise 0", func(s *Sample) any {
 		return number(isSplitBrain(s.Metrics.UnavailableReason()))
 	}),
-	in(members, "quorum_size", "servers that have a vote", func(s *Sample) any { return len(s.Members().Voters()) }),
+	in(members, "quorum_size", "servers that have a vote", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
 	in([]string{Observer}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
 	in(leading, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
 	in(leading, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
@@ -56,19 +56,19 @@ var ensembleMetrics = []Metric{
 	one(Counter, "commit_count", "writes that this server has committed as a leader", func(s *Sample) any { return s.proposals() }),
 	timed(Summary, "election_time", "how long it takes to find a leader, in milliseconds", election(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
 	timed(Summary, "unavailable_time", "how long clients are not served for lack of a leader, in milliseconds",
-		election(func(e *metrics.Election) *metrics.Timer { return &e.Unavailable })),
+		election(func(e *metrics.Election) *metrics.Timer { return &e.UnavailableTime })),
 	timed(Summary, "leader_unavailable_time", "how long clients are not served for lack of a leader, if this server wins the election, in milliseconds",
-		election(func(e *metrics.Election) *metrics.Timer { return &e.Won })),
+		election(func(e *metrics.Election) *metrics.Timer { return &e.LeaderUnavailableTime })),
 	timed(QuantileSummary, "quorum_ack_latency", "how long a write takes on a leader, from its zxid until a quorum has it, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
 	timed(QuantileSummary, "propagation_latency", "how long a write takes on a leader, from its zxid until its own tree has it, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
 	counter("snap_count", "snapshots that this server has sent to learners as the leader", func(r *metrics.Registry) int64 { return r.Ensemble.SnapshotsSent.Load() }),
 	counter("learner_proposal_received_count", "writes that other leaders have sent", func(r *metrics.Registry) int64 {
-		return max(r.Disk.Batch.Totals().Sum-r.Proposals.Load(), 0)
+		return max(r.Disk.BatchSize.Totals().Sum-r.Proposals.Load(), 0)
 	}),
 	counter("learner_commit_received_count", "writes of other leaders that were committed", func(r *metrics.Registry) int64 {
-		return max(r.Applied.Load()-r.Proposals.Load(), 0)
+		return max(r.RecordsApplied.Load()-r.Proposals.Load(), 0)
 	}),
 	autopilotGauge("voters_away", "voters that can't be reached", func(s membership.Health) int { return s.Unreachable }),
 	autopilotGauge("voters_to_spare", "how many more voters may fail", membership.Health.FailureTolerance),
@@ -76,7 +76,7 @@ var ensembleMetrics = []Metric{
 	autopilotGauge("list_held", "1 while automatic membership changes are paused", func(s membership.Health) int { return number(s.Paused) }),
 	{Name: "list_changes_count", Kind: Counter, Help: "automatic membership changes that this server has made as the leader", read: func(s *Sample, give func(string, any)) {
 		if s.Config.Gather.Enabled() {
-			give("", s.Metrics.Ensemble.Changes.Load())
+			give("", s.Metrics.Ensemble.MembershipChanges.Load())
 		}
 	}},
 	counter("digest_mismatches_count", "trees that were found to differ from the quorum's", func(r *metrics.Registry) int64 { return r.Ensemble.DigestMismatches.Load() }),

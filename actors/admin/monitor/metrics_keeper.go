@@ -17,13 +17,13 @@ var keeperMetrics = func() []Metric {
 	led := func(name, help string, read func(e *metrics.Ensemble) int64) Metric {
 		return gauge(async+name, help+"; 0 on other servers", func(s *Sample) any { return read(&s.Metrics.Ensemble) * int64(number(s.Mode == Leader)) })
 	}
-	applied := func(d *responder.TreeStats) any { return uint64(d.Applied) }
+	applied := func(d *responder.TreeStats) any { return uint64(d.AppliedZxid) }
 	return []Metric{
 		gauge(async+"IsLeader", "1 if the server leads or is standalone, otherwise 0", func(s *Sample) any { return number(s.Mode == Leader || s.Mode == Standalone) }),
 		is("IsFollower", Follower), is("IsObserver", Observer), is("IsStandalone", Standalone),
 		gauge(async+"IsExceedingMemorySoftLimitHit", "1 if the server's memory is full (memory.fullAt), otherwise 0", func(s *Sample) any {
 			soft := s.Config.Keeper.MemorySoftLimit
-			return number(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryNeeded) >= s.Config.MemoryFullAt || soft > 0 && memory.Needed() >= soft))
+			return number(s.Config.MemoryFullAt > 0 && (int(s.Host.MemoryUsedPercent) >= s.Config.MemoryFullAt || soft > 0 && memory.UsedBytes() >= soft))
 		}),
 		led("Followers", "servers connected to this leader", func(e *metrics.Ensemble) int64 { return e.Learners.Load() }),
 		led("SyncedFollowers", "followers of this leader that are up to date", func(e *metrics.Ensemble) int64 { return e.SyncedFollowers.Load() }),
@@ -33,9 +33,9 @@ var keeperMetrics = func() []Metric {
 		ofTree(async+"LastCommittedLogIdx", "the last zxid applied", applied),
 		gauge(async+"LastLogIdx", "the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged()) }),
 		gauge(async+"LastLogTerm", "the epoch of the last zxid in the transaction log", func(s *Sample) any { return uint64(s.lastLogged().Epoch()) }),
-		counter(events+"SnapshotCreations", "checkpoints written", func(r *metrics.Registry) int64 { return r.Disk.Snapshot.Totals().Count }),
+		counter(events+"SnapshotCreations", "checkpoints written", func(r *metrics.Registry) int64 { return r.Disk.SnapshotTime.Totals().Count }),
 		counter(events+"SnapshotCreationsFailed", "checkpoints that could not be written", func(r *metrics.Registry) int64 { return r.Checkpoint.Failed.Load() }),
-		counter(events+"Commits", "writes applied", func(r *metrics.Registry) int64 { return r.Applied.Load() }),
+		counter(events+"Commits", "writes applied", func(r *metrics.Registry) int64 { return r.RecordsApplied.Load() }),
 		renamed(events+"CommitsFailed", "unrecoverable_error_count"),
 		renamed(async+"ZnodeCount", "znode_count"),
 		renamed(async+"WatchCount", "watch_count"),
@@ -65,7 +65,7 @@ func renamed(name, original string) Metric {
 }
 
 func (s *Sample) lastLogged() (last wire.Zxid) {
-	if server := s.Server(); server != nil {
+	if server := s.ServerControl(); server != nil {
 		_, last = server.Log()
 	}
 	return last

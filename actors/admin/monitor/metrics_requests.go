@@ -3,10 +3,10 @@ package monitor
 import "troupe/actors/telemetry/metrics"
 
 var requestMetrics = []Metric{
-	gauge("num_alive_connections", "connections of clients", func(s *Sample) any { return s.Metrics.Alive() }),
+	gauge("num_alive_connections", "connections of clients", func(s *Sample) any { return s.Metrics.OpenConnections() }),
 	gauge("outstanding_requests", "outstanding requests", func(s *Sample) any { return s.Metrics.Outstanding() }),
-	gauge("packets_received", "packets from clients", func(s *Sample) any { return s.Metrics.Received.Load() }),
-	gauge("packets_sent", "packets to clients, including watch events", func(s *Sample) any { return s.Metrics.Sent.Load() }),
+	gauge("packets_received", "packets from clients", func(s *Sample) any { return s.Metrics.PacketsReceived.Load() }),
+	gauge("packets_sent", "packets to clients, including watch events", func(s *Sample) any { return s.Metrics.PacketsSent.Load() }),
 	gauge("avg_latency", "average request latency, in milliseconds", func(s *Sample) any { return s.Requests.Avg }),
 	gauge("min_latency", "minimum request latency, in milliseconds", func(s *Sample) any { return s.Requests.Min.Milliseconds() }),
 	gauge("max_latency", "maximum request latency, in milliseconds", func(s *Sample) any { return s.Requests.Max.Milliseconds() }),
@@ -26,14 +26,14 @@ var requestMetrics = []Metric{
 		func(r *metrics.Registry) *metrics.Timer { return &r.Latency.Reads }),
 	timed(QuantileSummary, "updatelatency", "write latency from request to reply, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.Latency.Updates }),
-	counter("connection_rejected", "connections refused because of a limit (maxClientCnxns, maxCnxns)", func(r *metrics.Registry) int64 { return r.Rejected.Load() }),
+	counter("connection_rejected", "connections refused because of a limit (maxClientCnxns, maxCnxns)", func(r *metrics.Registry) int64 { return r.RejectedConnections.Load() }),
 	counter("stale_sessions_expired", "sessions that have expired", func(r *metrics.Registry) int64 { return r.SessionsExpired.Load() }),
-	counter("bytes_received_count", "bytes from clients", func(r *metrics.Registry) int64 { return r.Traffic.In.Load() }),
-	counter("response_bytes", "bytes to clients", func(r *metrics.Registry) int64 { return r.Traffic.Out.Load() }),
+	counter("bytes_received_count", "bytes from clients", func(r *metrics.Registry) int64 { return r.Traffic.BytesIn.Load() }),
+	counter("response_bytes", "bytes to clients", func(r *metrics.Registry) int64 { return r.Traffic.BytesOut.Load() }),
 	counter("connection_request_count", "sessions created or resumed on this server", func(r *metrics.Registry) int64 { return r.Traffic.Connects.Load() }),
-	counter("connection_revalidate_count", "sessions resumed here", func(r *metrics.Registry) int64 { return r.Traffic.Resumes.Load() }),
-	counter("revalidate_count", "sessions resumed here", func(r *metrics.Registry) int64 { return r.Traffic.Resumes.Load() }),
-	counter("large_requests_rejected", "requests larger than jute.maxbuffer", func(r *metrics.Registry) int64 { return r.Traffic.TooLarge.Load() }),
+	counter("connection_revalidate_count", "sessions resumed here", func(r *metrics.Registry) int64 { return r.Traffic.SessionResumes.Load() }),
+	counter("revalidate_count", "sessions resumed here", func(r *metrics.Registry) int64 { return r.Traffic.SessionResumes.Load() }),
+	counter("large_requests_rejected", "requests larger than jute.maxbuffer", func(r *metrics.Registry) int64 { return r.Traffic.OversizedRequests.Load() }),
 	counter("sessionless_connections_expired", "connections closed because they established no session in time", func(r *metrics.Registry) int64 { return r.Traffic.SessionlessTimeouts.Load() }),
 	counter("cnxn_closed_without_zk_server_running", "connections closed because the server was unavailable", func(r *metrics.Registry) int64 { return r.Traffic.ClosedWhileUnavailable.Load() }),
 	counter("ensemble_auth_success", "clients that asked for this ensemble by its name (scheme ensemble)", func(r *metrics.Registry) int64 { return r.Traffic.EnsembleAuthOK.Load() }),
@@ -46,7 +46,7 @@ var requestMetrics = []Metric{
 
 func answer(which int) func(*Sample) any {
 	return func(s *Sample) any {
-		last, least, most := s.Metrics.Responses.Stats()
+		last, least, most := s.Metrics.ResponseSizes.Stats()
 		return []int64{last, least, most}[which]
 	}
 }

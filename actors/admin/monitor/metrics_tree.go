@@ -32,7 +32,7 @@ var treeMetrics = []Metric{
 	ofQuota("quota_bytes_usage_per_namespace", "bytes that count toward the quota of a namespace", func(q znode.Quota) int64 { return q.Bytes }),
 	byNamespace(Counter, "quota_exceeded_error_per_namespace", "writes on this server that exceeded a quota, by namespace", func(d *responder.TreeStats, give func(string, any)) {
 		for _, namespace := range slices.Sorted(maps.Keys(d.Quotas)) {
-			if refused := d.Quotas[namespace].Refused; refused > 0 {
+			if refused := d.Quotas[namespace].RefusedWrites; refused > 0 {
 				give(namespace, refused)
 			}
 		}
@@ -45,17 +45,17 @@ var treeMetrics = []Metric{
 func fired(name, help string, event wire.EventType) Metric {
 	return Metric{Name: name, Kind: Summary, Help: help, read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
-			give("", summedVolume(s.Tree.Fired[event]))
+			give("", summedVolume(s.Tree.FiredWatches[event]))
 		}
 	}}
 }
 
 func summedVolume(v responder.SizeStats) SummaryValue {
-	return SummaryValue{Totals: metrics.Totals{Count: v.Count, Sum: v.ApacheDigest, Min: v.Min, Max: v.Max}, Divisor: 1}
+	return SummaryValue{Totals: metrics.Totals{Count: v.Count, Sum: v.Sum, Min: v.Min, Max: v.Max}, Divisor: 1}
 }
 
 func byNamespace(kind Kind, name, help string, read func(d *responder.TreeStats, give func(string, any))) Metric {
-	return Metric{Name: name, Kind: kind, Help: help, Key: "key", read: func(s *Sample, give func(string, any)) {
+	return Metric{Name: name, Kind: kind, Help: help, LabelName: "key", read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
 			read(s.Tree, give)
 		}

@@ -82,7 +82,7 @@ func absent(all []lack) (list []Metric) {
 // keyed returns per-server metrics that never have a value.
 func keyed(kind Kind, why string, names ...string) (list []Metric) {
 	for _, name := range names {
-		list = append(list, Metric{Name: name, Kind: kind, Key: "key", Help: "always empty: " + why, read: func(*Sample, func(string, any)) {}})
+		list = append(list, Metric{Name: name, Kind: kind, LabelName: "key", Help: "always empty: " + why, read: func(*Sample, func(string, any)) {}})
 	}
 	return list
 }

@@ -9,8 +9,8 @@ import (
 // peerStates has the names that mntr uses for the modes.
 var peerStates = map[string]string{Leader: "leading", Follower: "following", Observer: "observing"}
 
-// Monitor passes the lines of mntr to put. If d is nil, the lines about the tree are left out.
-func (f *ServerInfo) Monitor(d *responder.TreeStats, put func(name string, value any)) {
+// WriteMntr passes the lines of mntr to put. If d is nil, the lines about the tree are left out.
+func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, value any)) {
 	s := f.Sample(d)
 	put("version", f.Version)
 	put("server_state", s.Mode)

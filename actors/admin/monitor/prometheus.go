@@ -13,10 +13,10 @@ import (
 	"troupe/wire"
 )
 
-// Registry returns all metrics of a server for Prometheus, with the names and types of Apache
+// PrometheusRegistry returns all metrics of a server for Prometheus, with the names and types of Apache
 // ZooKeeper's provider, and some by ClickHouse Keeper's names. With process, it includes those of the process and its memory. describe asks
 // the tree, and returns nil while the server does not serve clients.
-func (f *ServerInfo) Registry(process bool, describe func() *responder.TreeStats) *prometheus.Registry {
+func (f *ServerInfo) PrometheusRegistry(process bool, describe func() *responder.TreeStats) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	all := table
 	if f.Config.Keeper.Hidden != wire.AllFeatures {
@@ -41,8 +41,8 @@ type collector struct {
 func descriptions(all []Metric) (list []*prometheus.Desc) {
 	for _, m := range all {
 		var labels []string
-		if m.Key != "" {
-			labels = []string{m.Key}
+		if m.LabelName != "" {
+			labels = []string{m.LabelName}
 		}
 		list = append(list, prometheus.NewDesc(m.Name, m.Help, labels, nil))
 	}
@@ -63,7 +63,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 		m := &c.metrics[i]
 		m.read(s, func(key string, value any) {
 			var labels []string
-			if m.Key != "" {
+			if m.LabelName != "" {
 				labels = []string{label(key)}
 			}
 			out <- m.exported(c.descriptions[i], value, labels)

@@ -18,7 +18,7 @@ import (
 func TestRegistry_ToleratesInvalidUTF8Labels(t *testing.T) {
 	d := &responder.TreeStats{Reads: map[string]responder.SizeStats{"a\xff": {Count: 1}, "a\xfe": {Count: 1}}}
 	f := New(&config.Config{}, metrics.NewRegistry())
-	all, err := f.Registry(false, func() *responder.TreeStats { return d }).Gather()
+	all, err := f.PrometheusRegistry(false, func() *responder.TreeStats { return d }).Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 	cfg := &config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}
 	gather := func(role string) map[string]float64 {
 		r.SetRole(role)
-		all, err := New(cfg, r).Registry(false, func() *responder.TreeStats { return &responder.TreeStats{Ephemerals: 7, Applied: 1<<32 + 5} }).Gather()
+		all, err := New(cfg, r).PrometheusRegistry(false, func() *responder.TreeStats { return &responder.TreeStats{Ephemerals: 7, AppliedZxid: 1<<32 + 5} }).Gather()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -35,26 +35,26 @@ type ServerInfo struct {
 	TraceMask atomic.Int64 // the value that clients set and read; it has no other effect
 	Host      func() Host
 	Now       func() time.Time
-	// Credentials is the state of certificates and reloads; nil if no reloader runs.
-	Credentials atomic.Pointer[Credentials]
-	server      atomic.Pointer[Server]                 // nil until it has started
-	denies      atomic.Pointer[func(word string) bool] // the reloaded four_letter_word_allow_list; nil until the first reload
-	words       atomic.Pointer[map[string]bool]        // the reloaded whitelist; nil until the first reload
+	// CredentialStatus is the state of certificates and reloads; nil if no reloader runs.
+	CredentialStatus atomic.Pointer[CredentialStatus]
+	server           atomic.Pointer[ServerControl]          // nil until it has started
+	denies           atomic.Pointer[func(word string) bool] // the reloaded four_letter_word_allow_list; nil until the first reload
+	words            atomic.Pointer[map[string]bool]        // the reloaded whitelist; nil until the first reload
 }
 
-// Server is what four-letter words need of an actors.Server. No method waits for anything.
-type Server interface {
+// ServerControl is what four-letter words need of an actors.Server. No method waits for anything.
+type ServerControl interface {
 	RequestLead()
 	Yield()
 	Save()
 	Log() (first, last wire.Zxid)
 }
 
-// Started sets the server once it runs.
-func (f *ServerInfo) Started(s Server) { f.server.Store(&s) }
+// SetServer sets the server once it runs.
+func (f *ServerInfo) SetServer(s ServerControl) { f.server.Store(&s) }
 
-// Server returns the server, or nil before it has started.
-func (f *ServerInfo) Server() Server {
+// ServerControl returns the server, or nil before it has started.
+func (f *ServerInfo) ServerControl() ServerControl {
 	if s := f.server.Load(); s != nil {
 		return *s
 	}
@@ -63,12 +63,12 @@ func (f *ServerInfo) Server() Server {
 
 // New returns the ServerInfo for a configuration and its metrics.
 func New(cfg *config.Config, m *metrics.Registry) *ServerInfo {
-	f := &ServerInfo{Config: cfg, Metrics: m, Version: version.ReadBuild().Shown(), Now: time.Now}
+	f := &ServerInfo{Config: cfg, Metrics: m, Version: version.ReadBuild().ZooKeeperFormat(), Now: time.Now}
 	openFiles := cached(0, countFiles)
 	expiry := cached(time.Hour, func() uint64 { return uint64(max(cfg.FirstExpiry().Unix(), 0)) })
 	f.Host = func() Host {
 		h := inspect(cfg, openFiles)
-		if c := f.Credentials.Load(); c != nil {
+		if c := f.CredentialStatus.Load(); c != nil {
 			h.CertificateExpiry = uint64(max(c.FirstExpiry.Unix(), 0))
 		} else {
 			h.CertificateExpiry = expiry()
@@ -76,17 +76,17 @@ func New(cfg *config.Config, m *metrics.Registry) *ServerInfo {
 		return h
 	}
 	f.TraceMask.Store(defaultTraceMask)
-	m.SlowRequests.After.Store(int64(cfg.Admin.Slow.Request))
-	m.SlowRequests.PerMinute.Store(int64(cfg.Admin.Slow.PerMinute))
+	m.SlowRequests.ThresholdNanos.Store(int64(cfg.Admin.Slow.Request))
+	m.SlowRequests.MaxLogsPerMinute.Store(int64(cfg.Admin.Slow.PerMinute))
 	if cfg.Ensemble() {
 		m.Ensemble.Election.Enabled.Store(true)
-		m.Ensemble.Election.Began(m.Started)
+		m.Ensemble.Election.Started(m.Started)
 	}
 	return f
 }
 
-// Members returns the configuration with the active membership, which differs from the file's after a reconfiguration.
-func (f *ServerInfo) Members() *config.Config {
+// ActiveConfig returns the configuration with the active membership, which differs from the file's after a reconfiguration.
+func (f *ServerInfo) ActiveConfig() *config.Config {
 	list := f.Metrics.Ensemble.Membership.Load()
 	if list == nil {
 		return f.Config
@@ -101,8 +101,8 @@ func (f *ServerInfo) Members() *config.Config {
 	return &c
 }
 
-// Allow replaces the whitelist of four-letter words.
-func (f *ServerInfo) Allow(words map[string]bool) { f.words.Store(&words) }
+// SetWhitelist replaces the whitelist of four-letter words.
+func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.words.Store(&words) }
 
 // SetKeeperAllowList replaces the rule of KeeperDenies.
 func (f *ServerInfo) SetKeeperAllowList(denies func(word string) bool) { f.denies.Store(&denies) }
@@ -112,11 +112,11 @@ func (f *ServerInfo) KeeperDenies(word string) bool {
 	if denies := f.denies.Load(); denies != nil {
 		return (*denies)(word)
 	}
-	return f.Config.KeeperDenies(word)
+	return f.Config.KeeperDeniesCommand(word)
 }
 
-// Allowed reports whether a four-letter word is whitelisted.
-func (f *ServerInfo) Allowed(word string) bool {
+// IsWhitelisted reports whether a four-letter word is whitelisted.
+func (f *ServerInfo) IsWhitelisted(word string) bool {
 	if changed := f.words.Load(); changed != nil {
 		return (*changed)[word]
 	}
@@ -138,8 +138,8 @@ func (f *ServerInfo) HasQuorum() bool {
 	return f.Mode() != "" && role != "" && role != ReadOnly
 }
 
-// Phase returns the phase of Zab in which a member is: election, synchronization or broadcast.
-func (f *ServerInfo) Phase() string {
+// ZabPhase returns the phase of Zab in which a member is: election, synchronization or broadcast.
+func (f *ServerInfo) ZabPhase() string {
 	switch {
 	case f.Mode() != "" && f.Mode() != ReadOnly:
 		return "broadcast"

@@ -27,8 +27,8 @@ func request(q wire.Request, out znode.Outcome, auth ...wire.ID) *record {
 		txn: &znode.Txn{}, out: &out, here: true}
 }
 
-// TestEvents_MatchApacheLines: the expected lines are those that Apache ZooKeeper 3.9.6 writes for the same requests.
-func TestEvents_MatchApacheLines(t *testing.T) {
+// TestAuditEvents_MatchZooKeeperFormat: the expected lines are those that Apache ZooKeeper 3.9.6 writes for the same requests.
+func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 	const user = "session=0x100005e45ec0000\tuser=127.0.0.1\tip=127.0.0.1\t"
 	failed := func(code wire.ErrorCode) znode.Outcome { return znode.Outcome{Err: code} }
 	digest := wire.ID{Scheme: "digest", ID: "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ="}
@@ -100,7 +100,7 @@ func TestAdminEvent_MarksAndEscapesUnverifiedNames(t *testing.T) {
 // TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds: every server logs the deletion of ephemerals at the end of a session.
 func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 	r := request(&wire.CloseSession{}, znode.Outcome{})
-	r.here, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.Put, Path: "/p"}, {Kind: znode.Remove, Path: "/p/e"}}}
+	r.here, r.txn = false, &znode.Txn{Changes: []znode.Change{{Kind: znode.ChangePut, Path: "/p"}, {Kind: znode.Remove, Path: "/p/e"}}}
 	var got []byte
 	for _, e := range events(r, "zk") {
 		for line := range e.lines {
@@ -117,7 +117,7 @@ func TestEvents_EphemeralsAreLoggedWhenTheirSessionEnds(t *testing.T) {
 // dropped.
 func TestLog_MassExpiryDropsNoLaterEvents(t *testing.T) {
 	f := &file{free: make(chan struct{})}
-	l := New(Options{File: f, Self: "zk", Log: zerolog.Nop()})
+	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.Nop()})
 	end, behind := request(&wire.CloseSession{}, znode.Outcome{}), request(&wire.Delete{Path: "/behind"}, znode.Outcome{})
 	end.txn = &znode.Txn{DeferredRemovals: slices.Repeat([]string{"/e"}, 40_000)}
 	if n := testing.AllocsPerRun(1, func() { l.Add(end.Record, end.txn, end.out, true) }); n > 1000 { // AllocsPerRun calls the function twice
@@ -165,10 +165,10 @@ func flood(l *Log, each func()) int {
 	return most
 }
 
-// TestLog_CompleteModeLosesNoEventOnASlowFile: with the option Complete, no event is left out, though the file is slow and fails.
+// TestLog_CompleteModeLosesNoEventOnASlowFile: with the option BlockWhenFull, no event is left out, though the file is slow and fails.
 func TestLog_CompleteModeLosesNoEventOnASlowFile(t *testing.T) {
 	f := &file{free: make(chan struct{}), fail: 1}
-	l := New(Options{File: f, Self: "zk", Complete: true, Log: zerolog.Nop()})
+	l := New(Options{File: f, ServerUser: "zk", BlockWhenFull: true, Log: zerolog.Nop()})
 	wait.Until(t, "the first event is being written", f.hangs.Load)
 	added, most := make(chan bool, 1000), 0
 	go func() {
@@ -188,12 +188,12 @@ func TestLog_CompleteModeLosesNoEventOnASlowFile(t *testing.T) {
 	}
 }
 
-// TestLog_DropsAndCountsEventsWhenTheFileHangs: without the option Complete, the server does not block on a hung file. The audit log records how many
+// TestLog_DropsAndCountsEventsWhenTheFileHangs: without the option BlockWhenFull, the server does not block on a hung file. The audit log records how many
 // events were dropped.
 func TestLog_DropsAndCountsEventsWhenTheFileHangs(t *testing.T) {
 	f := &file{free: make(chan struct{}), fail: 3}
 	var said bytes.Buffer
-	l := New(Options{File: f, Self: "zk", Log: zerolog.New(zerolog.SyncWriter(&said))})
+	l := New(Options{File: f, ServerUser: "zk", Log: zerolog.New(zerolog.SyncWriter(&said))})
 	wait.Until(t, "the first event is being written", f.hangs.Load)
 	all := flood(l, func() {}) + 2 // including the serverStart and serverStop events
 	close(f.free)

@@ -66,7 +66,7 @@ func events(r *record, self string) []event {
 		return []event{reconfigured(client(r.Record), r.out.Err)}
 	}
 	req := r.Request
-	if req == nil && r.Malformed == nil {
+	if req == nil && r.DecodeErr == nil {
 		req, _ = wire.DecodeRequest(r.Op, r.Body) // a request that can't be decoded has changed nothing
 	}
 	who := client(r.Record)
@@ -104,7 +104,7 @@ func client(r *schema.Record) string {
 		case "ip":
 			ip = id.ID
 		}
-		users = append(users, field(authn.User(id)))
+		users = append(users, field(authn.UserName(id)))
 	}
 	return "session=" + r.Session.String() + "\tuser=" + strings.Join(users, ",") + "\tip=" + escape(ip)
 }

@@ -21,7 +21,7 @@ const (
 	maxPendingPathBytes = 64 << 20
 	// overhead and perPath estimate the memory of an event and of a path, beyond their text.
 	overhead, perPath = 96, 16
-	// retryInterval is the pause between attempts to write an event when Options.Complete is set.
+	// retryInterval is the pause between attempts to write an event when Options.BlockWhenFull is set.
 	retryInterval = time.Second
 	// closeTimeout bounds how long Close waits for pending events to be written.
 	closeTimeout = 5 * time.Second
@@ -32,12 +32,12 @@ type File interface{ Append(line []byte) error }
 
 // Options configure a Log.
 type Options struct {
-	File File
-	Self string // the user that the server runs as
-	// Complete blocks the server while events can't be written. Otherwise events are dropped, and the log records how
+	File       File
+	ServerUser string // the user that the server runs as
+	// BlockWhenFull blocks the server while events can't be written. Otherwise events are dropped, and the log records how
 	// many.
-	Complete bool
-	Log      zerolog.Logger // the server's own log
+	BlockWhenFull bool
+	Log           zerolog.Logger // the server's own log
 }
 
 // Log is the audit log. A goroutine writes its events, so that the server does not wait for the disk.
@@ -65,20 +65,20 @@ func New(o Options) *Log {
 	l := &Log{o: o, stop: make(chan struct{}), done: make(chan struct{})}
 	l.changed.L = &l.mu
 	go l.write()
-	l.add(event{text: "user=" + escape(o.Self) + "\toperation=serverStart\tresult=success"})
+	l.add(event{text: "user=" + escape(o.ServerUser) + "\toperation=serverStart\tresult=success"})
 	return l
 }
 
 // Add adds the events of a record that has been applied. here says that the record's client is connected to this
 // server.
 func (l *Log) Add(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool) {
-	l.add(events(&record{r, txn, out, here}, l.o.Self)...)
+	l.add(events(&record{r, txn, out, here}, l.o.ServerUser)...)
 }
 
 // Close adds the server-stop event, and waits up to closeTimeout for all events to be written.
 func (l *Log) Close() {
 	l.mu.Lock()
-	l.put(event{text: "user=" + escape(l.o.Self) + "\toperation=serverStop\tresult=invoked"})
+	l.put(event{text: "user=" + escape(l.o.ServerUser) + "\toperation=serverStop\tresult=invoked"})
 	l.closed = true
 	l.changed.Broadcast()
 	l.mu.Unlock()
@@ -90,7 +90,7 @@ func (l *Log) Close() {
 	}
 }
 
-// add queues events. If the queue is full, it blocks or drops them, depending on Options.Complete.
+// add queues events. If the queue is full, it blocks or drops them, depending on Options.BlockWhenFull.
 func (l *Log) add(list ...event) {
 	if len(list) == 0 {
 		return
@@ -103,9 +103,9 @@ func (l *Log) add(list ...event) {
 	if full() {
 		if now := time.Now(); now.Sub(l.warnedAt) > time.Minute {
 			l.warnedAt = now
-			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.Complete).Msg("the audit log cannot be written fast enough")
+			l.o.Log.Error().Str("code", "audit_log_too_slow").Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written fast enough")
 		}
-		if !l.o.Complete {
+		if !l.o.BlockWhenFull {
 			l.missing += max(len(list), len(list[0].deleted))
 			return
 		}
@@ -173,9 +173,9 @@ func (l *Log) append(line []byte) {
 		}
 		if !l.failing {
 			l.failing = true
-			l.o.Log.Error().Str("code", "audit_log_write_failed").Err(err).Bool("server_waits", l.o.Complete).Msg("the audit log cannot be written")
+			l.o.Log.Error().Str("code", "audit_log_write_failed").Err(err).Bool("server_waits", l.o.BlockWhenFull).Msg("the audit log cannot be written")
 		}
-		if l.o.Complete {
+		if l.o.BlockWhenFull {
 			select {
 			case <-time.After(retryInterval):
 				continue

@@ -13,23 +13,23 @@ import (
 func authenticator(c *config.Config, log zerolog.Logger) *session.Authenticator {
 	current := config.CacheUntilRotation(c, func(c *config.Config) *session.Authenticator { return authenticatorFor(c, log) })
 	a := *current()
-	a.Current = current
+	a.Reloaded = current
 	return &a
 }
 
 func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticator {
-	a := &session.Authenticator{Settings: *c.AuthSettings(), SuperUsers: c.Secure.Login.SuperUsers, AllowFailed: c.Secure.Login.AllowFailed}
+	a := &session.Authenticator{Settings: *c.AuthSettings(), SuperUsers: c.Secure.Login.SuperUsers, AllowFailedSASL: c.Secure.Login.AllowFailed}
 	switch k := c.Secure.Login.Kerberos; {
 	case k != nil:
 		service, err := kerberos.Open(k.KeyTab, k.Principal, k.Names)
 		if err != nil { // rare: the keytab was readable when the configuration was validated
 			log.Error().Str("code", "keytab_unreadable").Err(err).Msg("cannot read the keytab: Kerberos authentication fails until it is fixed and the server is restarted")
-			a.SASL = func() sasl.Server { return failingSASL{err} }
+			a.NewSASLServer = func() sasl.Server { return failingSASL{err} }
 			break
 		}
-		a.SASL = service.Login
+		a.NewSASLServer = service.NewSASLServer
 	case c.Secure.Login.Users != nil:
-		a.SASL = func() sasl.Server { return sasl.NewRotatingDigestServer(c.Secure.Login.Passwords) }
+		a.NewSASLServer = func() sasl.Server { return sasl.NewRotatingDigestServer(c.Secure.Login.Passwords) }
 	}
 	return a
 }
@@ -38,4 +38,4 @@ func authenticatorFor(c *config.Config, log zerolog.Logger) *session.Authenticat
 type failingSASL struct{ error }
 
 // Step implements sasl.Server.
-func (r failingSASL) Step([]byte) (sasl.Answer, error) { return sasl.Answer{}, r.error }
+func (r failingSASL) Step([]byte) (sasl.StepResult, error) { return sasl.StepResult{}, r.error }

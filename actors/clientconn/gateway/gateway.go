@@ -57,16 +57,16 @@ var errStopping = errors.New("the server stops")
 
 // Messages that the gateway accepts.
 type (
-	// Serve starts serving clients. Role is a leader, a follower or a read-only role. A read-only role serves only new
+	// Serve starts serving clients. RolePID is a leader, a follower or a read-only role. A read-only role serves only new
 	// connections that accept it; existing connections keep waiting for a leader.
 	Serve struct {
-		Tree, Role *actor.PID
-		Service    connection.Service
+		TreePID, RolePID *actor.PID
+		Service          connection.ServiceLevel
 	}
 	// LeaderLost reports that there is no leader. Connections stay open and wait for the next one.
 	LeaderLost struct{}
-	// StopServing closes all connections because the tree has stopped. Stopping is set if the server is shutting down.
-	StopServing struct{ Stopping bool }
+	// StopServing closes all connections because the tree has stopped. ShuttingDown is set if the server is shutting down.
+	StopServing struct{ ShuttingDown bool }
 	// Ping is the liveness probe. While serving, the tree actor answers it, so that a hung tree is detected.
 	Ping struct{}
 	// AcceptInProcess adds a connection from within this process. Sent by the server.
@@ -87,15 +87,15 @@ type (
 
 // Options configure the actor.
 type Options struct {
-	Listener  net.Listener // the actor owns both listeners; either may be nil
-	Secure    net.Listener // for clients with TLS only
-	TLS       *tlsserver.Policy
-	Config    *config.Config
-	Admission *admission.Controller // the gateway starts and stops the controller
-	Words     session.FourLetterWords
-	Metrics   *metrics.Registry
-	Log       zerolog.Logger
-	Failed    func(error) // called when a listener has failed, after which the process has to end
+	Listener        net.Listener // the actor owns both listeners; either may be nil
+	TLSListener     net.Listener // for clients with TLS only
+	TLS             *tlsserver.Policy
+	Config          *config.Config
+	Admission       *admission.Controller // the gateway starts and stops the controller
+	FourLetterWords session.FourLetterWords
+	Metrics         *metrics.Registry
+	Log             zerolog.Logger
+	OnListenerError func(error) // called when a listener has failed, after which the process has to end
 }
 
 // Gateway is the actor that accepts clients.
@@ -108,7 +108,7 @@ type Gateway struct {
 	settings  *session.Settings
 	props     *actor.Props     // shared by all session actors
 	spawning  *session.Session // the actor being spawned; props reads it here, since a producer takes no arguments
-	next      watch.Conn
+	next      watch.ConnID
 	free      func(*client)      // forgets a connection; may be called from any goroutine
 	sessions  map[string]*client // connections by the id of their actor's PID
 }
@@ -117,7 +117,7 @@ type Gateway struct {
 type client struct {
 	pid    *actor.PID
 	actor  *session.Session
-	id     watch.Conn
+	id     watch.ConnID
 	conn   net.Conn
 	remote netip.Addr
 	since  time.Time
@@ -139,17 +139,17 @@ func (s *client) leave() {
 // New returns the actor.
 func New(o Options) *Gateway {
 	g := &Gateway{o: o, limits: newLimits(o.Config.MaxClientCnxns, o.Config.MaxCnxns, MaxClientSockets(o.Config)), silent: silent{byIP: make(map[netip.Addr][]*client)}, sessions: make(map[string]*client),
-		settings: &session.Settings{All: session.NewShared(o.Admission),
-			Outstanding: perSession, MaxFrame: o.Config.JuteMaxBuffer, HelloTimeout: o.Config.SessionlessTimeout,
-			Limits: connection.Limits{MaxWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxStagger: leaderWaitSpread(o.Config), MinTimeout: o.Config.MinSessionTimeout, MaxTimeout: o.Config.MaxSessionTimeout,
+		settings: &session.Settings{SharedLimits: session.NewSharedLimits(o.Admission),
+			MaxOutstanding: perSession, MaxFrame: o.Config.JuteMaxBuffer, ConnectTimeout: o.Config.SessionlessTimeout,
+			Limits: connection.Limits{MaxLeaderWait: leaderWaitPeerTimeouts * o.Config.PeerTimeout, MaxDisconnectStagger: leaderWaitSpread(o.Config), MinTimeout: o.Config.MinSessionTimeout, MaxTimeout: o.Config.MaxSessionTimeout,
 				RequiredSchemes: o.Config.Secure.Login.Required,
 				LocalSessions:   o.Config.UsesLocalSessions(), UpgradeSessions: o.Config.UpgradeSessions, LinearizableReads: o.Config.LinearizableReads},
 			Auth:            authenticator(o.Config, o.Log),
-			FourLetterWords: o.Words, Metrics: o.Metrics, Log: o.Log, Disconnects: disconnects.New(o.Log)}}
+			FourLetterWords: o.FourLetterWords, Metrics: o.Metrics, Log: o.Log, Disconnects: disconnects.New(o.Log)}}
 	g.free = func(s *client) {
 		g.limits.leave(s.remote)
 		g.silent.forget(s.remote)
-		g.o.Metrics.Close(uint64(s.id))
+		g.o.Metrics.RemoveConnection(uint64(s.id))
 	}
 	g.props = supervise.Props(o.Log, "session", func() actor.Actor { return g.spawning })
 	return g
@@ -171,7 +171,7 @@ func (g *Gateway) Receive(c actor.Context) {
 			break
 		}
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.LeaderFound{Tree: m.Tree, Role: m.Role})
+			c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID})
 		}
 	case *LeaderLost:
 		g.serve = nil
@@ -181,24 +181,24 @@ func (g *Gateway) Receive(c actor.Context) {
 	case *StopServing:
 		g.serve = nil
 		why := error(disconnects.NewError(rebuilding))
-		if m.Stopping {
+		if m.ShuttingDown {
 			why = errStopping
 		}
 		for _, s := range g.sessions {
-			c.Send(s.pid, &session.Close{Why: why})
+			c.Send(s.pid, &session.Close{Reason: why})
 		}
 	case *Ping:
 		if g.serve == nil {
 			c.Respond(m)
 		} else {
-			c.RequestWithCustomSender(g.serve.Tree, &tree.Describe{}, c.Sender())
+			c.RequestWithCustomSender(g.serve.TreePID, &tree.GetStats{}, c.Sender())
 		}
 	case *session.Ended:
-		g.forget(m.Who)
-	case *supervise.Failed:
+		g.forget(m.PID)
+	case *supervise.ChildFailed:
 		g.onFailed(c, m)
 	case *listenerFailed:
-		g.o.Failed(m.err)
+		g.o.OnListenerError(m.err)
 	case *actor.Started:
 		g.o.Admission.Start()
 		g.open(c)
@@ -215,12 +215,12 @@ func (g *Gateway) Receive(c actor.Context) {
 // open begins to accept connections at all ports.
 func (g *Gateway) open(c actor.Context) {
 	unified := g.o.Config.Secure.Unified
-	for _, ln := range []net.Listener{g.o.Listener, g.o.Secure} {
+	for _, ln := range []net.Listener{g.o.Listener, g.o.TLSListener} {
 		switch {
 		case ln == nil:
 			continue
-		case ln == g.o.Secure || unified:
-			ln = g.o.TLS.Listen(ln, ln != g.o.Secure, g.settings.Disconnects, &g.o.Metrics.Traffic)
+		case ln == g.o.TLSListener || unified:
+			ln = g.o.TLS.Listen(ln, ln != g.o.TLSListener, g.settings.Disconnects, &g.o.Metrics.Traffic)
 		}
 		g.listeners = append(g.listeners, ln)
 		g.listen(c, ln)
@@ -241,7 +241,7 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 			case err == nil:
 				evict, refusal := g.admit(tlsserver.RemoteAddr(conn).Addr())
 				if refusal != nil {
-					g.o.Metrics.Rejected.Add(1)
+					g.o.Metrics.RejectedConnections.Add(1)
 					g.settings.Disconnects.Add(tlsserver.RemoteAddr(conn), refusal)
 					_ = conn.Close() // the connection was not used
 					continue
@@ -305,7 +305,7 @@ func (g *Gateway) evict(c actor.Context, address netip.Addr) {
 	}
 	if newest != nil {
 		newest.leave()
-		c.Send(newest.pid, &session.Close{Why: disconnects.NewError(evicted, "code", "descriptors_evicted", "connections", count)})
+		c.Send(newest.pid, &session.Close{Reason: disconnects.NewError(evicted, "code", "descriptors_evicted", "connections", count)})
 	}
 }
 
@@ -326,12 +326,12 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	if tc, ok := socket.(*net.TCPConn); ok {
 		_ = tc.SetKeepAlive(g.o.Config.TCPKeepAlive)
 	}
-	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.Open(uint64(g.next), remote), free: g.free}
+	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.AddConnection(uint64(g.next), remote), free: g.free}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.leave, ID: g.next, Identities: identities,
 		RemoteIP: tlsserver.JavaAddress(remote.Addr().Unmap()), Stats: s.stats}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil {
-		o.Tree, o.Role, o.Service = g.serve.Tree, g.serve.Role, g.serve.Service
+		o.Tree, o.Role, o.Service = g.serve.TreePID, g.serve.RolePID, g.serve.Service
 	}
 	g.silent.add(s)
 	s.actor = session.New(o)
@@ -350,12 +350,12 @@ func (g *Gateway) forget(who *actor.PID) {
 }
 
 // onFailed ends the connection of a session's actor that has panicked and may not have closed it.
-func (g *Gateway) onFailed(c actor.Context, m *supervise.Failed) {
-	if s := g.sessions[m.Who.Id]; s != nil {
-		g.forget(m.Who)
-		s.actor.Abandon()
+func (g *Gateway) onFailed(c actor.Context, m *supervise.ChildFailed) {
+	if s := g.sessions[m.Child.Id]; s != nil {
+		g.forget(m.Child)
+		s.actor.ReleaseAfterFailure()
 		g.settings.Disconnects.Add(tlsserver.RemoteAddr(s.conn), disconnects.NewError(failed))
 		_ = s.conn.Close() // the connection may be closed already
 	}
-	c.Stop(m.Who)
+	c.Stop(m.Child)
 }

@@ -13,19 +13,19 @@ import (
 // of a user.
 type InProcessConn struct {
 	net.Conn
-	From netip.AddrPort // the address of the user for whom the client acts
-	IDs  []wire.ID      // identities that are already authenticated
+	ClientAddr netip.AddrPort // the address of the user for whom the client acts
+	IDs        []wire.ID      // identities that are already authenticated
 }
 
 // RemoteAddr implements net.Conn.
-func (c *InProcessConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.From) }
+func (c *InProcessConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.ClientAddr) }
 
 // onAcceptInProcess accepts an in-process connection, subject to the usual connection limits.
 func (g *Gateway) onAcceptInProcess(c actor.Context, m *AcceptInProcess) {
-	evict, refusal := g.limits.admit(m.Conn.From.Addr())
+	evict, refusal := g.limits.admit(m.Conn.ClientAddr.Addr())
 	if refusal != nil {
-		g.o.Metrics.Rejected.Add(1)
-		g.settings.Disconnects.Add(m.Conn.From, refusal)
+		g.o.Metrics.RejectedConnections.Add(1)
+		g.settings.Disconnects.Add(m.Conn.ClientAddr, refusal)
 		_ = m.Conn.Close() // the connection was not used
 		return
 	}

@@ -64,7 +64,7 @@ func TestLimits_AreSafeForConcurrentUse(t *testing.T) {
 	}
 }
 
-func TestLimits_LargestHolderGivesUpDescriptors(t *testing.T) {
+func TestLimits_AddressWithMostConnectionsIsEvictedFirst(t *testing.T) {
 	leaker, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	l := newLimits(0, 0, 10)
 	for i := range 12 {
@@ -83,7 +83,7 @@ func TestLimits_LargestHolderGivesUpDescriptors(t *testing.T) {
 	}
 }
 
-func TestClientSockets_LeaveAReserve(t *testing.T) {
+func TestMaxClientSockets_ReservesFileDescriptors(t *testing.T) {
 	for descriptors, want := range map[int]int{64: 32, 300: 150, 1024: 704, 65536: 63296} {
 		if got := clientSockets(descriptors, true); got != want {
 			t.Errorf("clientSockets(%d) = %d, want %d", descriptors, got, want)
@@ -94,7 +94,7 @@ func TestClientSockets_LeaveAReserve(t *testing.T) {
 	}
 }
 
-func TestTemporary_RecognizesRetryableAcceptErrors(t *testing.T) {
+func TestAcceptErrors_RetryableOnesAreRecognized(t *testing.T) {
 	wrap := func(err error) error { return &os.SyscallError{Syscall: "accept", Err: err} }
 	for err, want := range map[error]bool{syscall.EMFILE: true, syscall.ENFILE: true, syscall.ECONNABORTED: true,
 		syscall.ENOBUFS: true, syscall.ENOMEM: true, syscall.ENOSPC: true, syscall.EINVAL: false, syscall.EBADF: false} {

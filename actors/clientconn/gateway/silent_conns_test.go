@@ -8,9 +8,9 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-// TestSilent_EvictsTheLongestSilentConnectionFirst: the oldest silent connection is evicted first. Connections that are new or have sent data are
+// TestSilentConnections_OldestIsEvictedFirst: the oldest silent connection is evicted first. Connections that are new or have sent data are
 // never evicted.
-func TestSilent_EvictsTheLongestSilentConnectionFirst(t *testing.T) {
+func TestSilentConnections_OldestIsEvictedFirst(t *testing.T) {
 	a, b := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	s, now := silent{byIP: make(map[netip.Addr][]*client)}, time.Now()
 	come := func(ip netip.Addr, ago time.Duration) *client {

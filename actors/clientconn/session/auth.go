@@ -16,20 +16,20 @@ const (
 	wrongSuper    disconnects.Reason = "wrong password for the super user (DigestAuthenticationProvider.superDigest)"
 )
 
-// Identify implements connection.Authenticator.
-func (s *Session) Identify(q wire.Request) connection.AuthResult {
+// Authenticate implements connection.Authenticator.
+func (s *Session) Authenticate(q wire.Request) connection.AuthResult {
 	switch q := q.(type) {
 	case *wire.Auth:
 		return s.authenticate(q)
 	case *wire.Sasl:
 		return s.sasl(q)
 	}
-	return connection.AuthResult{End: &connection.End{Reason: connection.UnknownOperation}}
+	return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: connection.UnknownOperation}}
 }
 
 func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	if q.Scheme == "x509" && len(s.o.Identities) > 0 { // the TLS handshake has already authenticated x509 clients
-		return connection.AuthResult{Answer: &responder.PresetReply{}}
+		return connection.AuthResult{Reply: &responder.PresetReply{}}
 	}
 	auth := s.o.Auth.now()
 	ids, verdict := auth.Authenticate(q.Scheme, q.Auth)
@@ -38,14 +38,14 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	}
 	switch verdict {
 	case authn.Authenticated:
-		p := connection.AuthResult{IDs: ids, Answer: &responder.PresetReply{}}
-		if auth.WrongSuperPassword(ids) {
+		p := connection.AuthResult{IDs: ids, Reply: &responder.PresetReply{}}
+		if auth.IsWrongSuperPassword(ids) {
 			s.o.Disconnects.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))
-			p.Delay = s.delay()
+			p.DelayAuthReply = s.delay()
 		}
 		return p
 	case authn.Disconnect:
-		return connection.AuthResult{End: &connection.End{Reason: wrongEnsemble, Fields: []any{"asked", truncate(string(q.Auth))}}}
+		return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: wrongEnsemble, Fields: []any{"asked", truncate(string(q.Auth))}}}
 	default:
 		return s.rejectAuth(nil, authFailed, "scheme", truncate(q.Scheme))
 	}
@@ -66,5 +66,5 @@ func (s *Session) countName(v authn.Verdict, named bool) {
 // rejectAuth replies AuthFailed and closes the connection.
 func (s *Session) rejectAuth(body wire.Body, why connection.Reason, fields ...any) connection.AuthResult {
 	s.o.Metrics.AuthFailed.Add(1)
-	return connection.AuthResult{Answer: &responder.PresetReply{Err: wire.AuthFailed, Body: body}, End: &connection.End{Reason: why, Fields: fields}}
+	return connection.AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed, Body: body}, CloseReason: &connection.CloseReason{Reason: why, Fields: fields}}
 }

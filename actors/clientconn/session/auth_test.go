@@ -11,9 +11,9 @@ import (
 func TestAuthenticate_X509NeedsAClientCertificate(t *testing.T) {
 	for want, shown := range map[wire.ErrorCode][]wire.ID{wire.OK: {{Scheme: "x509", ID: "CN=app"}}, wire.AuthFailed: nil} {
 		s := &Session{o: Options{Identities: shown, Settings: &Settings{Auth: &Authenticator{}, Metrics: metrics.NewRegistry()}}}
-		p := s.Identify(&wire.Auth{Scheme: "x509", Auth: []byte("CN=other")})
-		if p.Answer.Err != want || (p.End == nil) != (want == wire.OK) || len(p.IDs) > 0 {
-			t.Errorf("with %v: %+v, %+v; want the expected error code, a close only on failure, and no identities", shown, p, p.Answer)
+		p := s.Authenticate(&wire.Auth{Scheme: "x509", Auth: []byte("CN=other")})
+		if p.Reply.Err != want || (p.CloseReason == nil) != (want == wire.OK) || len(p.IDs) > 0 {
+			t.Errorf("with %v: %+v, %+v; want the expected error code, a close only on failure, and no identities", shown, p, p.Reply)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestReader_DecodesEveryClickHouseDialect(t *testing.T) {
 				b = append(b, 0)
 			}
 			if hello.Dialect.Compressed {
-				b = compression.Append(nil, b)
+				b = compression.AppendBlock(nil, b)
 			}
 			input = append(input, b...)
 		}
@@ -98,7 +98,7 @@ func TestXidMapper_RoundTrips64BitXids(t *testing.T) {
 
 // TestReader_CorruptStreamClosesTheConnection: a corrupt stream closes the connection, and an announced length allocates no memory.
 func TestReader_CorruptStreamClosesTheConnection(t *testing.T) {
-	block := compression.Append(nil, make([]byte, 100))
+	block := compression.AppendBlock(nil, make([]byte, 100))
 	long := append([]byte(nil), block...)
 	binary.LittleEndian.PutUint32(long[17:], compression.MaxBlockSize+1)
 	for name, rest := range map[string][]byte{"checksum": append([]byte{1}, block[1:]...), "length": long, "no blocks": make([]byte, 100)} {

@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// TestCredits_AcquireMayGoIntoDebt: while one credit is free, any number can be acquired, and the balance goes negative.
-func TestCredits_AcquireMayGoIntoDebt(t *testing.T) {
+// TestCredits_BalanceMayGoNegative: while one credit is free, any number can be acquired, and the balance goes negative.
+func TestCredits_BalanceMayGoNegative(t *testing.T) {
 	c := NewCredits(4)
 	if !c.Acquire(3) || !c.Acquire(100) {
 		t.Fatal("refused though a credit is free")
@@ -71,10 +71,10 @@ func TestCredits_CloseEndsWaiting(t *testing.T) {
 	}
 }
 
-func testShared(requests, large, arriving int) *Shared {
-	return NewShared(admission.New(admission.Options{Outstanding: requests, LargeBytes: large, ArrivalBytes: arriving}))
+func testShared(requests, large, arriving int) *SharedLimits {
+	return NewSharedLimits(admission.New(admission.Options{MaxOutstanding: requests, MaxLargeRequestBytes: large, MaxUploadBytes: arriving}))
 }
 
-func testWindow(n int, all *Shared) *Window {
-	return NewWindow(n, all, netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
+func testWindow(n int, all *SharedLimits) *FlowWindow {
+	return NewFlowWindow(n, all, netip.AddrPort{}, []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}})
 }

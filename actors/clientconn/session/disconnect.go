@@ -38,7 +38,7 @@ func malformed(err error) bool {
 }
 
 // because converts package connection's reason for closing to an error.
-func (s *Session) because(e *connection.End) error {
+func (s *Session) because(e *connection.CloseReason) error {
 	switch {
 	case e != nil:
 		if e.Reason == connection.TooManyIdentities {
@@ -82,7 +82,7 @@ func (s *Session) countEnd(why disconnects.Reason) {
 	case noHello:
 		t.SessionlessTimeouts.Add(1)
 	case tooLong:
-		t.TooLarge.Add(1)
+		t.OversizedRequests.Add(1)
 	case disconnects.Reason(connection.NotServing):
 		t.ClosedWhileUnavailable.Add(1)
 	}
@@ -97,7 +97,7 @@ func (s *Session) onBroken(m *ReadFailed, do []connection.Effect) []connection.E
 		return do // the last answer still has to be written
 	}
 	s.broken = m.Err
-	return s.conn.HangUp(do)
+	return s.conn.OnClientClosed(do)
 }
 
 // finish ends the connection once the socket has accepted everything that was written.
@@ -118,7 +118,7 @@ func (s *Session) finish(c actor.Context, why error) {
 
 // inFlightAtLeader reports whether the leader may still be processing requests of this connection.
 func (s *Session) inFlightAtLeader() bool {
-	return s.conn.HasForwarded() && len(s.outstanding) > 0 && s.o.Role != nil
+	return s.conn.HasForwardedRequests() && len(s.outstanding) > 0 && s.o.Role != nil
 }
 
 // awaitLeader asks the leader to say when it has finished all requests from the connection. The answer is

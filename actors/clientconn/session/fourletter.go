@@ -11,7 +11,7 @@ import (
 func (s *Session) onWord(c actor.Context, m *FourLetterWord) {
 	s.received(1)
 	s.state, s.word = answering, m
-	stats, lists := s.o.FourLetterWords.Needs(m.FourLetterWord)
+	stats, lists := s.o.FourLetterWords.NeedsTreeStats(m.FourLetterWord)
 	if s.o.Tree == nil || !stats && !lists {
 		s.answerWord(c, nil)
 		return
@@ -26,7 +26,7 @@ func (s *Session) describe(c actor.Context, lists bool) {
 	if lists && s.o.Role != nil {
 		who = s.o.Role
 	}
-	c.Request(who, &tree.Describe{Lists: lists})
+	c.Request(who, &tree.GetStats{IncludeLists: lists})
 }
 
 func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
@@ -39,7 +39,7 @@ func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
 
 // answered returns why the connection ends after a four-letter word.
 func (s *Session) answered() error {
-	switch is, allowed := s.o.FourLetterWords.Known(s.word.FourLetterWord); {
+	switch is, allowed := s.o.FourLetterWords.Lookup(s.word.FourLetterWord); {
 	case !is:
 		return disconnects.NewError(unknownWord, "word", s.word.FourLetterWord)
 	case !allowed:

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestHasHungUp_IsTrueOnlyAtTheEndOfTheInput(t *testing.T) {
+func TestHasHungUp_IsTrueOnlyAtEOF(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -15,12 +15,12 @@ import (
 )
 
 // listen starts a reader on a new connection. told gets the messages that the reader sends to the actor.
-func listen(t *testing.T, all *Shared) (client io.Writer, told chan any, w *Window) {
+func listen(t *testing.T, all *SharedLimits) (client io.Writer, told chan any, w *FlowWindow) {
 	t.Helper()
 	server, conn := pair(t)
 	told, w = make(chan any, 1000), testWindow(100, all)
-	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrame: 1 << 20, HelloTimeout: time.Minute}}, w, func(m any) { told <- m })
-	w.SetHooks(admission.Hooks{Waiting: r.onWait})
+	r := newReader(&Options{Conn: server, Stats: new(metrics.Connection), Settings: &Settings{MaxFrame: 1 << 20, ConnectTimeout: time.Minute}}, w, func(m any) { told <- m })
+	w.SetHooks(admission.Hooks{OnWaiting: r.onWait})
 	go r.run()
 	t.Cleanup(func() { w.Close(); server.Close() })
 	return conn, told, w
@@ -40,10 +40,10 @@ func setDataFrame(n int) []byte {
 	return e.Bytes()
 }
 
-// TestReader_LargeFrameWaitsForRoom: a fully received large frame waits while other requests hold all the memory
+// TestReader_LargeFrameWaitsForMemoryBudget: a fully received large frame waits while other requests hold all the memory
 // budget, but small requests do not. Meanwhile the reader reports the client alive. Requests in flight hold their
 // budget until the window is closed, even after the client has disconnected.
-func TestReader_LargeFrameWaitsForRoom(t *testing.T) {
+func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 	all := testShared(1000, 300_000, 1<<25)
 	first, firstTold, w := listen(t, all)
 	frame := setDataFrame(300_000)
@@ -52,42 +52,42 @@ func TestReader_LargeFrameWaitsForRoom(t *testing.T) {
 		t.Fatal("no hello")
 	}
 	m := frames(t, firstTold)
-	if m.Large != len(frame) || len(m.Frames) != 1 || len(m.Frames[0].Request.(*wire.SetData).Data) != 300_000 {
-		t.Fatalf("%d bytes count as large, want %d", m.Large, len(frame))
+	if m.LargeBytes != len(frame) || len(m.Frames) != 1 || len(m.Frames[0].Request.(*wire.SetData).Data) != 300_000 {
+		t.Fatalf("%d bytes count as large, want %d", m.LargeBytes, len(frame))
 	}
 	second, secondTold, w2 := listen(t, all)
 	write(t, second, bytes.Join([][]byte{hello(), setDataFrame(1000), frame}, nil))
 	wait.For(t, secondTold)
-	if m := frames(t, secondTold); m.Large != 0 {
+	if m := frames(t, secondTold); m.LargeBytes != 0 {
 		t.Fatalf("the small request does not come first: %+v", m)
 	}
 	for range 3 {
-		if m, ok := wait.For(t, secondTold).(*Alive); !ok {
+		if m, ok := wait.For(t, secondTold).(*ClientAlive); !ok {
 			t.Fatalf("the actor gets %T while the frame waits", m)
 		}
 	}
-	w.Settle(0, m.Grants[:]...)
-	if m := frames(t, secondTold); m.Large != len(frame) {
-		t.Fatalf("%d bytes count as large, want %d", m.Large, len(frame))
+	w.ChargeAndRelease(0, m.Grants[:]...)
+	if m := frames(t, secondTold); m.LargeBytes != len(frame) {
+		t.Fatalf("%d bytes count as large, want %d", m.LargeBytes, len(frame))
 	}
 	w2.Shut()
-	if got := all.Held(admission.Large); got != len(frame) {
+	if got := all.LaneUsage(admission.LaneLargeRequests); got != len(frame) {
 		t.Errorf("%d bytes are held after the client has left, want the %d of its request in flight", got, len(frame))
 	}
 	w2.Close()
-	if large, arriving := all.Held(admission.Large), all.Held(admission.QuickArrival); large != 0 || arriving != 0 {
+	if large, arriving := all.LaneUsage(admission.LaneLargeRequests), all.LaneUsage(admission.LaneFastUploads); large != 0 || arriving != 0 {
 		t.Errorf("%d bytes in flight and %d arriving are held after Close, want none", large, arriving)
 	}
 }
 
-// frames returns the next requests that a reader sends to the actor, and skips Alive messages.
+// frames returns the next requests that a reader sends to the actor, and skips ClientAlive messages.
 func frames(t *testing.T, told chan any) *Frames {
 	t.Helper()
 	for {
 		switch m := wait.For(t, told).(type) {
 		case *Frames:
 			return m
-		case *Alive:
+		case *ClientAlive:
 		default:
 			t.Fatalf("the actor gets %T: %+v", m, m)
 		}
@@ -98,11 +98,11 @@ func frames(t *testing.T, told chan any) *Frames {
 func TestReader_ReportsClientAliveWhileQueued(t *testing.T) {
 	all := testShared(1, 1, 1<<25)
 	other := testWindow(1, all)
-	other.Acquire(admission.Pipeline, 1, nil)
+	other.Acquire(admission.LaneWrites, 1, nil)
 	client, told, _ := listen(t, all)
 	write(t, client, append(hello(), setDataFrame(0)...))
 	wait.For(t, told)
-	if m, ok := wait.For(t, told).(*Alive); !ok {
+	if m, ok := wait.For(t, told).(*ClientAlive); !ok {
 		t.Fatalf("the actor gets %T", m)
 	}
 	other.Close()
@@ -117,16 +117,16 @@ func TestReader_ReportsClientAliveWhileQueued(t *testing.T) {
 func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 	w := testWindow(10, testShared(1000, 1000, 1<<25))
 	w.own.Acquire(1)
-	w.Charge(50)
+	w.ChargeCredits(50)
 	got := make(chan bool, 1)
 	go func() { got <- w.own.Acquire(1) }()
-	w.Written(41) // the balance is now 0
+	w.ReleaseCredits(41) // the balance is now 0
 	select {
 	case <-got:
 		t.Fatal("acquired though no credit is free")
 	default:
 	}
-	w.Written(10)
+	w.ReleaseCredits(10)
 	if !wait.For(t, got) {
 		t.Error("acquiring credits failed; want it to succeed")
 	}
@@ -145,11 +145,11 @@ func TestReader_MultiTakesCreditsByOperation(t *testing.T) {
 	e.RequestFrame(1, m)
 	write(t, client, append(hello(), e.Bytes()...))
 	wait.For(t, told)
-	if f := frames(t, told); len(f.Frames) != 1 || f.Extra != 149 {
+	if f := frames(t, told); len(f.Frames) != 1 || f.ExtraOps != 149 {
 		t.Fatalf("got %+v; want one frame and 149 extra credits", f)
 	}
-	if all.Held(admission.Pipeline) != 150 || w.own.free != -50 {
-		t.Errorf("%d shared credits are held and %d own ones are free, want 150 and -50", all.Held(admission.Pipeline), w.own.free)
+	if all.LaneUsage(admission.LaneWrites) != 150 || w.own.free != -50 {
+		t.Errorf("%d shared credits are held and %d own ones are free, want 150 and -50", all.LaneUsage(admission.LaneWrites), w.own.free)
 	}
 }
 
@@ -185,15 +185,15 @@ func TestNextBatch_LimitsOperationsPerBatch(t *testing.T) {
 
 func TestReader_ThrottledLargeFrameHoldsNoSharedMemory(t *testing.T) {
 	all := testShared(1000, 1<<20, 1<<25)
-	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.Everyone: 1}})
+	all.SetPolicy(fair.Policy{Limits: fair.Rules{fair.DefaultRuleKey: 1}})
 	client, told, w := listen(t, all)
-	w.Settle(1 << 30) // exceeds the rate limit for days
+	w.ChargeAndRelease(1 << 30) // exceeds the rate limit for days
 	write(t, client, append(hello(), setDataFrame(70_000)...))
 	wait.Until(t, "the frame waits for the rate limit", func() bool {
-		m, ok := wait.For(t, told).(*Alive)
+		m, ok := wait.For(t, told).(*ClientAlive)
 		return ok && !m.WaitingSince.IsZero()
 	})
-	if held := all.Held(admission.Large) + all.Held(admission.QuickArrival) + all.Held(admission.SlowArrival); held != 0 {
+	if held := all.LaneUsage(admission.LaneLargeRequests) + all.LaneUsage(admission.LaneFastUploads) + all.LaneUsage(admission.LaneSlowUploads); held != 0 {
 		t.Errorf("a throttled client holds %d bytes that others may wait for, want none", held)
 	}
 }

@@ -110,9 +110,9 @@ func (s *Session) nextShared(e *wire.Encoder) net.Buffers {
 		parts, stat = append(parts, b.Data[s.partial:end]), &b.Stat
 		s.partial = end % len(b.Data)
 	case *wire.NamesReply:
-		parts, s.partial = s.o.All.lists.appendChunks(parts, b.Names, s.partial)
+		parts, s.partial = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.partial)
 	case *wire.NamesStatReply:
-		parts, s.partial = s.o.All.lists.appendChunks(parts, b.Names, s.partial)
+		parts, s.partial = s.o.SharedLimits.lists.appendChunks(parts, b.Names, s.partial)
 		stat = &b.Stat
 	}
 	head := e.Len()

@@ -32,7 +32,7 @@ func (r *reader) onWait(now time.Time, rateLimited bool) (waive bool) {
 		r.silent = r.isSilent(now)
 	}
 	if due {
-		m := &Alive{At: now, WaitingSince: r.last}
+		m := &ClientAlive{At: now, WaitingSince: r.last}
 		if r.aliveSentAt = now; !r.throttled.IsZero() {
 			m.WaitingSince = r.throttled
 		}

@@ -23,15 +23,15 @@ type (
 	}
 	// Frames are the requests of one socket read.
 	Frames struct {
-		At     time.Time
-		Frames []connection.Frame
-		Large  int                // size in bytes if this is a single large request, otherwise 0
-		Extra  int                // operations beyond one per request, as in multis
-		Grants [2]admission.Grant // held until all are answered; the second is for the bytes of a large request
-		sample pathSample
+		ReceivedAt time.Time
+		Frames     []connection.Frame
+		LargeBytes int                // size in bytes if this is a single large request, otherwise 0
+		ExtraOps   int                // operations beyond one per request, as in multis
+		Grants     [2]admission.Grant // held until all are answered; the second is for the bytes of a large request
+		sample     pathSample
 	}
-	// Alive reports that the client is alive although no request has been passed on.
-	Alive struct {
+	// ClientAlive reports that the client is alive although no request has been passed on.
+	ClientAlive struct {
 		At           time.Time
 		WaitingSince time.Time // since when its requests have been waiting for admission; zero if they are not
 	}
@@ -44,7 +44,7 @@ type (
 // Messages from the gateway.
 type (
 	// Close closes the connection at once.
-	Close struct{ Why error }
+	Close struct{ Reason error }
 	// LeaderLost reports that the server has lost its leader.
 	LeaderLost struct{}
 	// LeaderFound reports that clients can be served again. Role is this server's leader or follower actor.
@@ -55,14 +55,14 @@ type (
 type (
 	// Ended reports that a session actor stops. It replaces a death watch, which would add 5 % to an idle session's
 	// memory.
-	Ended struct{ Who *actor.PID }
+	Ended struct{ PID *actor.PID }
 )
 
 // Messages that the session actor sends to itself.
 type (
 	// waited ends a connection.WaitForLeader.
 	waited struct{ number int }
-	// delayed ends a connection.Delay.
+	// delayed ends a connection.DelayAuthReply.
 	delayed struct{}
 	// writeTurn allows the actor to write its queue to the socket.
 	writeTurn struct{ grant admission.Grant }

@@ -46,8 +46,8 @@ type arrival struct {
 }
 
 func newArrivals() *arrivals {
-	return &arrivals{quick: pool{admission.QuickArrival, minQuickRate, make(map[*arrival]bool)},
-		slow: pool{admission.SlowArrival, minSlowRate, make(map[*arrival]bool)}}
+	return &arrivals{quick: pool{admission.LaneFastUploads, minQuickRate, make(map[*arrival]bool)},
+		slow: pool{admission.LaneSlowUploads, minSlowRate, make(map[*arrival]bool)}}
 }
 
 // poolFor returns the pool for a request whose first sample bytes took this long.

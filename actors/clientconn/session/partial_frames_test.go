@@ -9,9 +9,9 @@ import (
 	"troupe/actors/telemetry/disconnects"
 )
 
-// TestArrivals_SlowPoolDisconnectsTheMostOverdueRequest: a request may take any time as long as it arrives at the speed that the slow pool requires.
+// TestSlowUploads_MostOverdueIsDisconnectedFirst: a request may take any time as long as it arrives at the speed that the slow pool requires.
 // Of slower ones, the one that is most overdue is disconnected first.
-func TestArrivals_SlowPoolDisconnectsTheMostOverdueRequest(t *testing.T) {
+func TestSlowUploads_MostOverdueIsDisconnectedFirst(t *testing.T) {
 	now, cut := time.Now(), ""
 	s := newArrivals()
 	enter := func(name string) *arrival {
@@ -44,9 +44,9 @@ func TestArrivals_SlowPoolDisconnectsTheMostOverdueRequest(t *testing.T) {
 	}
 }
 
-// TestArrivals_SlowRequestMovesToTheSlowPool: when others need room in the quick pool, slow requests move to the slow pool. They are
+// TestSlowUploads_MoveToTheSlowPool: when others need room in the quick pool, slow requests move to the slow pool. They are
 // cut off only if they have stalled.
-func TestArrivals_SlowRequestMovesToTheSlowPool(t *testing.T) {
+func TestSlowUploads_MoveToTheSlowPool(t *testing.T) {
 	now, cut := time.Now(), ""
 	all := testShared(1, 1, 4000) // 1000 of these bytes go to the quick pool
 	s, w := all.arrivals, testWindow(1, all)
@@ -64,8 +64,8 @@ func TestArrivals_SlowRequestMovesToTheSlowPool(t *testing.T) {
 	now = now.Add(stallTimeout + time.Second)
 	s.progress(first, 1, now)
 	now = now.Add(time.Second)
-	if s.relieve(&s.quick, now); cut != "" || first.in != &s.slow || all.Held(s.quick.lane) != 0 || all.Held(s.slow.lane) != 2000 {
-		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.Held(s.quick.lane), all.Held(s.slow.lane))
+	if s.relieve(&s.quick, now); cut != "" || first.in != &s.slow || all.LaneUsage(s.quick.lane) != 0 || all.LaneUsage(s.slow.lane) != 2000 {
+		t.Fatalf("%q is cut off; %d and %d bytes are held, want 0 and 2000", cut, all.LaneUsage(s.quick.lane), all.LaneUsage(s.slow.lane))
 	}
 	enter("last ", &s.slow, 2000) // now the slow pool is full
 	second := enter("second ", &s.quick, 2000)
@@ -105,8 +105,8 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	second, secondTold, _ := listen(t, all)
 	write(t, second, append(hello(), frame...))
 	wait.For(t, secondTold)
-	if m := frames(t, secondTold); m.Large != len(frame) {
-		t.Errorf("%d bytes come as large, of %d", m.Large, len(frame))
+	if m := frames(t, secondTold); m.LargeBytes != len(frame) {
+		t.Errorf("%d bytes come as large, of %d", m.LargeBytes, len(frame))
 	}
 	for {
 		if b, ok := wait.For(t, firstTold).(*ReadFailed); ok {
@@ -117,5 +117,5 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 			break
 		}
 	}
-	wait.Until(t, "the room is given back", func() bool { return all.Held(all.arrivals.quick.lane) == 0 })
+	wait.Until(t, "the room is given back", func() bool { return all.LaneUsage(all.arrivals.quick.lane) == 0 })
 }

@@ -136,7 +136,7 @@ func (p *poller) admit(r *reader, fd int) bool {
 // the reader any more.
 func (r *reader) leaveToPoller() bool {
 	p, admitted := idlePoller(), false
-	if p == nil || r.raw == nil || r.secure != nil && !r.secure.Drained() {
+	if p == nil || r.raw == nil || r.secure != nil && !r.secure.HasNoBufferedData() {
 		return false
 	}
 	err := r.raw.Control(func(fd uintptr) { admitted = p.admit(r, int(fd)) })

@@ -53,7 +53,7 @@ func (p *testConn) accept(t *testing.T, listener net.Listener) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.server.Close() })
-	p.r = newReader(&Options{Conn: p.server, Settings: &Settings{MaxFrame: 1 << 20, HelloTimeout: time.Minute}},
+	p.r = newReader(&Options{Conn: p.server, Settings: &Settings{MaxFrame: 1 << 20, ConnectTimeout: time.Minute}},
 		testWindow(100, testShared(100, 1<<20, 1<<25)), func(m any) { p.told <- m })
 }
 
@@ -184,8 +184,8 @@ func TestPoller_IdleClientsHaveNoGoroutine(t *testing.T) {
 	}
 }
 
-// TestPoller_DoesNotMissDataDuringHandover: a request that arrives while the reader is being parked in the poller is not missed.
-func TestPoller_DoesNotMissDataDuringHandover(t *testing.T) {
+// TestPoller_DoesNotMissDataWhileParkingAReader: a request that arrives while the reader is being parked in the poller is not missed.
+func TestPoller_DoesNotMissDataWhileParkingAReader(t *testing.T) {
 	_, stream := requests(rand.New(rand.NewSource(1)), 1)
 	for range 100 {
 		p := unreadLine(t)

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	largeFrame = 64 << 10          // frames of at least this size must be granted memory before they are read
-	maxBatch   = admission.Quantum // largest number of requests that are decoded at a time
-	wordSize   = 4                 // size of a four-letter word, and of a frame's length
+	largeFrame = 64 << 10               // frames of at least this size must be granted memory before they are read
+	maxBatch   = admission.MaxBatchCost // largest number of requests that are decoded at a time
+	wordSize   = 4                      // size of a four-letter word, and of a frame's length
 )
 
-// aliveEvery is the minimum interval between Alive messages, which are sent while the reader waits for admission or a
+// aliveEvery is the minimum interval between ClientAlive messages, which are sent while the reader waits for admission or a
 // request arrives slowly.
 const aliveEvery = admission.WaitTick * 9 / 10
 
@@ -31,7 +31,7 @@ const idleAfter = time.Second
 type reader struct {
 	conn         net.Conn
 	send         func(any)
-	window       *Window
+	window       *FlowWindow
 	maxFrame     int
 	hello        time.Duration         // how long the connect request may take
 	raw          syscall.RawConn       // nil if the connection has no file descriptor
@@ -57,8 +57,8 @@ type reader struct {
 	fd    int  // the connection's descriptor, as the poller knows it
 }
 
-func newReader(o *Options, window *Window, send func(any)) *reader {
-	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrame, hello: o.HelloTimeout, size: firstBuffer}
+func newReader(o *Options, window *FlowWindow, send func(any)) *reader {
+	r := &reader{conn: o.Conn, send: send, window: window, maxFrame: o.MaxFrame, hello: o.ConnectTimeout, size: firstBuffer}
 	r.try = r.attempt
 	r.stats, r.linearizable = o.Stats, o.LinearizableReads
 	socket := o.Conn
@@ -135,7 +135,7 @@ func (r *reader) requests() error {
 			if err != nil {
 				return err
 			}
-			frames, large, at = frames[len(m.Frames):], nil, m.At
+			frames, large, at = frames[len(m.Frames):], nil, m.ReceivedAt
 			r.send(m)
 		}
 		if err != nil {
@@ -155,7 +155,7 @@ func (r *reader) onPartialFrame() error {
 	}
 	if now.Sub(r.aliveSentAt) >= aliveEvery {
 		r.aliveSentAt = now
-		r.send(&Alive{At: now})
+		r.send(&ClientAlive{At: now})
 	}
 	if r.arrival != nil {
 		r.window.all.arrivals.progress(r.arrival, r.filled, now)
@@ -186,12 +186,12 @@ func (r *reader) expect(size int, took time.Duration) error {
 }
 
 // arrived waits until the server may work on a large frame that has arrived completely. The arrival's grant is then one of
-// the lane admission.Large.
+// the lane admission.LaneLargeRequests.
 func (r *reader) arrived() error {
 	a := r.arrival
 	r.arrival = nil
 	r.window.all.arrivals.end(a)
-	grant, ok := r.window.Acquire(admission.Large, a.size, nil)
+	grant, ok := r.window.Acquire(admission.LaneLargeRequests, a.size, nil)
 	r.window.Release(a.grant)
 	if a.grant = grant; !ok {
 		return net.ErrClosed

@@ -38,7 +38,7 @@ const testFrame = 1 << 19
 func play(input []byte, piece func() int) (told []any) {
 	newReader(&Options{Conn: &scriptedConn{left: input, piece: piece}, Settings: &Settings{MaxFrame: testFrame}}, testWindow(1<<40, testShared(1<<40, 1<<40, 1<<25)),
 		func(m any) {
-			if _, ok := m.(*Alive); !ok { // the number of keepalives depends on timing
+			if _, ok := m.(*ClientAlive); !ok { // the number of keepalives depends on timing
 				told = append(told, m)
 			}
 		}).run()
@@ -164,9 +164,9 @@ func TestReader_RecognizesFourLetterWords(t *testing.T) {
 	}
 }
 
-// TestReader_AnnouncedBytesCostNothing: memory is allocated for bytes that have arrived, and not for the length that a
+// TestReader_DeclaredLengthAllocatesNoMemory: memory is allocated for bytes that have arrived, and not for the length that a
 // client announces.
-func TestReader_AnnouncedBytesCostNothing(t *testing.T) {
+func TestReader_DeclaredLengthAllocatesNoMemory(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	for range 100 {

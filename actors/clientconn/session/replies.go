@@ -26,7 +26,7 @@ const maxQueue = 1 << 16
 const bytesPerCredit = 8 << 10
 
 // turnBytes is what a connection may write in one turn.
-const turnBytes = admission.Quantum * fair.UnitBytes
+const turnBytes = admission.MaxBatchCost * fair.UnitBytes
 
 // deliver sends the client its replies and events, in the tree's order.
 func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
@@ -47,7 +47,7 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		s.window.replyBytes.Store(max(int64(min(bytes/replies, turnBytes)), s.window.replyBytes.Load()/2))
 	}
 	if extra > 0 {
-		s.window.Charge(extra)
+		s.window.ChargeCredits(extra)
 		s.unwritten += extra
 	}
 	if m.ResourceUsage != s.held.tree {
@@ -86,7 +86,7 @@ func (s *Session) askTurn(bulk bool) bool {
 	if s.state != open { // the last replies must not be lost
 		return false
 	}
-	if !s.awaitsTurn && s.o.All.Contended() {
+	if !s.awaitsTurn && s.o.SharedLimits.Contended() {
 		s.awaitsTurn = s.window.AcquireWriteTurn(bulk, func(g admission.Grant) { s.out.send(&writeTurn{g}) })
 	}
 	return s.awaitsTurn
@@ -118,7 +118,7 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	if len(s.queue) == 0 {
 		s.queue, s.burst = nil, 0
 	}
-	s.window.Settle(written, done...)
+	s.window.ChargeAndRelease(written, done...)
 	s.returnCredits()
 	s.report()
 	if e.Xid64 = nil; cap(e.Bytes()) <= 2*keepBuffer {
@@ -176,8 +176,8 @@ func (s *Session) lastChunk() bool {
 }
 
 func (s *Session) noteSize(size int) {
-	s.o.Metrics.Responses.Observe(size)
-	if size > s.o.MaxFrame && !s.conn.ForKeeper() { // ClickHouse accepts replies of any size
+	s.o.Metrics.ResponseSizes.Observe(size)
+	if size > s.o.MaxFrame && !s.conn.UsesKeeperProtocol() { // ClickHouse accepts replies of any size
 		s.o.Metrics.LargeReplies.Add(1)
 		s.o.Disconnects.Add(s.o.Stats.Remote, disconnects.NewError(largeReply, "session", s.conn.Session().String(), "bytes", size+wordSize,
 			"jute.maxbuffer", s.o.MaxFrame))
@@ -194,7 +194,7 @@ func (s *Session) write(c actor.Context, b []byte) bool {
 
 // wrote counts the bytes of a write, and closes the connection if the write has failed.
 func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
-	s.o.Metrics.Traffic.Out.Add(int64(bytes))
+	s.o.Metrics.Traffic.BytesOut.Add(int64(bytes))
 	if err != nil {
 		s.stop(c, err)
 		return false
@@ -205,7 +205,7 @@ func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
 // returnCredits gives the session its own credits back once the socket has accepted all replies.
 func (s *Session) returnCredits() {
 	if !s.out.draining && len(s.queue) == 0 && s.unwritten > 0 {
-		s.window.Written(s.unwritten)
+		s.window.ReleaseCredits(s.unwritten)
 		s.unwritten = 0
 	}
 }

@@ -89,7 +89,7 @@ func (s *Session) report() {
 	}
 	h.changed = s.out.draining // the outbox's buffers have to be reported again when they are gone
 	ephemerals := int64(h.tree.Ephemerals)
-	s.window.Report(admission.Amount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes},
-		admission.Amount{Count: ephemerals, Bytes: ephemerals * (s.window.ephemeralBytes.Load() + ephemeralOverhead)},
-		admission.Amount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))})
+	s.window.ReportUsage(admission.ResourceAmount{Count: int64(h.tree.Watches), Bytes: h.tree.WatchBytes},
+		admission.ResourceAmount{Count: ephemerals, Bytes: ephemerals * (s.window.ephemeralBytes.Load() + ephemeralOverhead)},
+		admission.ResourceAmount{Count: int64(len(s.queue)), Bytes: int64(h.queueBytes + cap(s.out.writing) + s.out.shared + cap(s.out.next))})
 }

@@ -32,7 +32,7 @@ func resuming(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any
 }
 
 // resumingOf is like resuming, with given credits.
-func resumingOf(t *testing.T, all *Shared) (client io.ReadWriter, asked chan any, tell func(any)) {
+func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	system := actor.NewActorSystem()
 	t.Cleanup(system.Shutdown)
@@ -48,8 +48,8 @@ func resumingOf(t *testing.T, all *Shared) (client io.ReadWriter, asked chan any
 	server, conn := pair(t)
 	registry := metrics.NewRegistry()
 	s := New(Options{Conn: server, ReleaseSlot: func() {}, ID: 1, RemoteIP: "127.0.0.1", Gateway: note, Tree: note, Role: note,
-		Stats: registry.Open(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{All: all, Outstanding: 10,
-			MaxFrame: 1 << 20, HelloTimeout: time.Minute, Limits: connection.Limits{MinTimeout: time.Second, MaxTimeout: time.Minute, MaxWait: time.Minute}, Metrics: registry,
+		Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: all, MaxOutstanding: 10,
+			MaxFrame: 1 << 20, ConnectTimeout: time.Minute, Limits: connection.Limits{MinTimeout: time.Second, MaxTimeout: time.Minute, MaxLeaderWait: time.Minute}, Metrics: registry,
 			Log: zerolog.Nop(), Disconnects: disconnects.New(zerolog.Nop())}})
 	pid := spawn(s)
 	var e wire.Encoder
@@ -70,11 +70,11 @@ func resumed(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)
 }
 
 // resumedOf is like resumed, with given credits.
-func resumedOf(t *testing.T, all *Shared) (client io.ReadWriter, asked chan any, tell func(any)) {
+func resumedOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	client, asked, tell = resumingOf(t, all)
 	must[*tree.Connect](t, asked)
-	tell(&responder.Verified{Verdict: responder.Accepted})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	must[*sessions.Admit](t, asked)
 	tell(&responder.Attached{Session: 7, Generation: 1, Timeout: 4000, Password: make([]byte, wire.PasswordSize)})
 	return client, asked, tell
@@ -94,12 +94,12 @@ func must[T any](t *testing.T, from chan any) T {
 	}
 }
 
-// TestSession_ReportsExpiryThatTheLeaderKnowsFirst: the leader says that the session has ended, and then the tree confirms it. The
+// TestResume_ReportsExpiryBeforeItIsAppliedLocally: the leader says that the session has ended, and then the tree confirms it. The
 // client is told that its session has expired.
-func TestSession_ReportsExpiryThatTheLeaderKnowsFirst(t *testing.T) {
+func TestResume_ReportsExpiryBeforeItIsAppliedLocally(t *testing.T) {
 	client, asked, tell := resuming(t)
 	must[*tree.Connect](t, asked)
-	tell(&responder.Verified{Verdict: responder.Accepted})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	if a := must[*sessions.Admit](t, asked); a.Session != 7 {
 		t.Errorf("got %+v; want session 7", a)
 	}
@@ -107,7 +107,7 @@ func TestSession_ReportsExpiryThatTheLeaderKnowsFirst(t *testing.T) {
 	if y := must[*responder.Revalidate](t, asked); y.Session != 7 {
 		t.Errorf("got %+v; want session 7", y)
 	}
-	tell(&responder.Verified{Verdict: responder.NoSession})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.NoSession})
 	b, err := io.ReadAll(client)
 	if err != nil || len(b) < 4 {
 		t.Fatalf("got %x, %v; want a connect response", b, err)
@@ -122,11 +122,11 @@ func TestSession_ReportsExpiryThatTheLeaderKnowsFirst(t *testing.T) {
 func TestSession_ClosesWhileExpiryIsNotYetApplied(t *testing.T) {
 	client, asked, tell := resuming(t)
 	must[*tree.Connect](t, asked)
-	tell(&responder.Verified{Verdict: responder.Accepted})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	must[*sessions.Admit](t, asked)
 	tell(&responder.SessionGone{})
 	must[*responder.Revalidate](t, asked)
-	tell(&responder.Verified{Verdict: responder.Accepted})
+	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
 	must[*sessions.Admit](t, asked)
 	tell(&responder.SessionGone{})
 	if b, err := io.ReadAll(client); err != nil || len(b) > 0 {
@@ -182,7 +182,7 @@ func TestSession_DryRunsLargeWrites(t *testing.T) {
 	reply := []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Err: wire.BadVersion}}}
 
 	trial()
-	tell(&responder.Deliver{Replies: reply, Syncs: 1})
+	tell(&responder.Deliver{Replies: reply, AnsweredSyncs: 1})
 	submitted(0, 100)
 	tell(&responder.Deliver{Replies: reply})
 	trial()
@@ -210,13 +210,13 @@ func TestSession_CloseEndsAtOnceWhenTheLeaderIsLost(t *testing.T) {
 	must[*Ended](t, asked)
 }
 
-// TestSession_StopsWithItsLeader: the actor of a closed connection waits until the leader has finished its requests. It
+// TestClosedConnection_StopsWaitingWhenLeaderIsLost: the actor of a closed connection waits until the leader has finished its requests. It
 // stops at once if the leader is lost, since it would hold shared credits forever.
-func TestSession_StopsWithItsLeader(t *testing.T) {
+func TestClosedConnection_StopsWaitingWhenLeaderIsLost(t *testing.T) {
 	client, asked, tell := resumed(t)
 	write(t, client, setDataFrame(1))
 	must[*sessions.Submit](t, asked)
-	tell(&Close{Why: io.ErrUnexpectedEOF})
+	tell(&Close{Reason: io.ErrUnexpectedEOF})
 	must[*tree.Detach](t, asked)
 	must[*Ended](t, asked)
 
@@ -264,7 +264,7 @@ func TestSession_CloseFlushesEarlierLargeReplies(t *testing.T) {
 		}
 	}
 	tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 2}}}})
-	tell(&responder.Ended{Why: "closed by the client"})
+	tell(&responder.Ended{Reason: "closed by the client"})
 	if b, err := io.ReadAll(client); err != nil || len(b) < wire.ReplyHeaderSize {
 		t.Errorf("got %x, %v; want a reply before the close", b, err)
 	}
@@ -273,7 +273,7 @@ func TestSession_CloseFlushesEarlierLargeReplies(t *testing.T) {
 // TestSession_SlowReaderStaysAlive: reading a long reply keeps the session alive, since the client's pings may wait behind it.
 func TestSession_SlowReaderStaysAlive(t *testing.T) {
 	_, asked, tell := resumed(t)
-	time.Sleep(sessions.TouchEvery(4 * time.Second))
+	time.Sleep(sessions.TouchInterval(4 * time.Second))
 	tell(&SocketWritten{})
 	must[*sessions.Touch](t, asked)
 }
@@ -302,9 +302,9 @@ func TestSession_FinishesPendingWriteAfterClientHangsUp(t *testing.T) {
 	must[*tree.Detach](t, asked)
 }
 
-// TestSession_ReleasesGrantsDespiteUnreadReplies: a session has moved, and its former client does not read the replies that are left. The
+// TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies: a session has moved, and its former client does not read the replies that are left. The
 // connection gives all shared credits back once the leader has finished its requests.
-func TestSession_ReleasesGrantsDespiteUnreadReplies(t *testing.T) {
+func TestSession_ReleasesAdmissionCapacityDespiteUnreadReplies(t *testing.T) {
 	all := testShared(100, 1<<20, 1<<25)
 	client, asked, tell := resumedOf(t, all)
 	var e wire.Encoder
@@ -317,20 +317,20 @@ func TestSession_ReleasesGrantsDespiteUnreadReplies(t *testing.T) {
 	must[*sessions.Submit](t, asked)
 	must[*responder.Sync](t, asked)
 	tell(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1}, Body: &wire.DataReply{Data: make([]byte, 32<<20)}}}})
-	tell(&responder.Ended{Why: "moved"})
+	tell(&responder.Ended{Reason: "moved"})
 	must[*tree.Drain](t, asked)
-	if got := all.Held(admission.Pipeline); got != 4 {
+	if got := all.LaneUsage(admission.LaneWrites); got != 4 {
 		t.Fatalf("the requests at the leader hold %d credits, want the 4 of their batch", got)
 	}
 	tell(&tree.Drained{})
-	wait.Until(t, "all credits are back", func() bool { return all.Held(admission.Pipeline) == 0 })
+	wait.Until(t, "all credits are back", func() bool { return all.LaneUsage(admission.LaneWrites) == 0 })
 }
 
 // TestSession_LargeRepliesAreLoggedOnce: a client that reads a large znode again and again does not fill the log.
 func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	registry := metrics.NewRegistry()
-	s := New(Options{Stats: registry.Open(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{All: testShared(1, 1, 1<<25),
+	s := New(Options{Stats: registry.AddConnection(1, netip.MustParseAddrPort("127.0.0.1:1")), Settings: &Settings{SharedLimits: testShared(1, 1, 1<<25),
 		Metrics: registry, MaxFrame: 1000, Disconnects: disconnects.New(zerolog.New(&log)), Log: zerolog.New(&log)}})
 	for range 10 {
 		s.encode(new(wire.Encoder), &wire.Reply{Body: &wire.DataReply{Data: make([]byte, 2000)}})
@@ -343,7 +343,7 @@ func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 // TestSession_LastZxidIgnoresWatchEvents: the last zxid is that of the last reply, and not of an event, which has none.
 func TestSession_LastZxidIgnoresWatchEvents(t *testing.T) {
 	registry := metrics.NewRegistry()
-	s := New(Options{Stats: registry.Open(1, netip.AddrPort{}), Settings: &Settings{All: testShared(1, 1, 1<<25), Metrics: registry}})
+	s := New(Options{Stats: registry.AddConnection(1, netip.AddrPort{}), Settings: &Settings{SharedLimits: testShared(1, 1, 1<<25), Metrics: registry}})
 	s.replied(&responder.Deliver{Replies: []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Zxid: 5}},
 		{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: ^wire.Zxid(0)}, Body: &wire.WatchEvent{}}}}, 1, nil)
 	if z := s.o.Stats.LastZxid.Load(); z != 5 {

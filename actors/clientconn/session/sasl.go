@@ -21,31 +21,31 @@ func (s *Session) delay() time.Duration { return min(authFailureDelay, s.conn.Ti
 // sasl handles one token of a SASL exchange.
 func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 	if q.Token == nil {
-		return connection.AuthResult{End: &connection.End{Reason: connection.BadRequest, Fields: []any{"error", "malformed SASL token"}}}
+		return connection.AuthResult{CloseReason: &connection.CloseReason{Reason: connection.BadRequest, Fields: []any{"error", "malformed SASL token"}}}
 	}
-	if s.o.Auth.SASL == nil {
+	if s.o.Auth.NewSASLServer == nil {
 		// Apache ZooKeeper answers with success and no token, after which some clients ask again forever.
 		return s.rejectAuth(saslToken{}, noSASL)
 	}
 	if s.saslServer == nil {
-		s.saslServer = s.o.Auth.now().SASL()
+		s.saslServer = s.o.Auth.now().NewSASLServer()
 	}
 	a, err := s.saslServer.Step(q.Token)
 	if err != nil {
 		s.saslServer = nil
 		return s.failedSASL(err)
 	}
-	p := connection.AuthResult{Answer: &responder.PresetReply{Body: saslToken{a.Token}}}
+	p := connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{a.Token}}}
 	if a.Done {
 		s.saslServer = nil
 		p.IDs = []wire.ID{{Scheme: "sasl", ID: a.User}}
 		if slices.Contains(s.o.Auth.now().SuperUsers, a.User) {
 			p.IDs = append(p.IDs, wire.ID{Scheme: "super"})
 		}
-		if a.OldPassword {
-			s.o.Metrics.OldPasswords.Add(1)
+		if a.UsedOldPassword {
+			s.o.Metrics.OldPasswordAuths.Add(1)
 		}
-		s.o.Log.Debug().Stringer("session", s.conn.Session()).Stringer("client", s.o.Stats.Remote).Str("user", truncate(a.User)).Bool("old_password", a.OldPassword).Msg("client authenticated by SASL")
+		s.o.Log.Debug().Stringer("session", s.conn.Session()).Stringer("client", s.o.Stats.Remote).Str("user", truncate(a.User)).Bool("old_password", a.UsedOldPassword).Msg("client authenticated by SASL")
 	}
 	return p
 }
@@ -53,13 +53,13 @@ func (s *Session) sasl(q *wire.Sasl) connection.AuthResult {
 // failedSASL returns the delayed reply to a failed SASL authentication. It does not reveal the cause to the client.
 func (s *Session) failedSASL(why error) connection.AuthResult {
 	required := slices.Contains(s.o.Limits.RequiredSchemes, "sasl")
-	if s.o.Auth.AllowFailed && !required {
+	if s.o.Auth.AllowFailedSASL && !required {
 		s.o.Metrics.AuthFailed.Add(1)
-		return connection.AuthResult{Answer: &responder.PresetReply{Body: saslToken{}}, Delay: s.delay()}
+		return connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{}}, DelayAuthReply: s.delay()}
 	}
 	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
-	if p.Delay = s.delay(); required {
-		p.Answer.Err = wire.SessionClosedSasl
+	if p.DelayAuthReply = s.delay(); required {
+		p.Reply.Err = wire.SessionClosedSasl
 	}
 	return p
 }
@@ -74,17 +74,17 @@ func (t saslToken) Encode(e *wire.Encoder) { e.Buffer(t.token) }
 type Authenticator struct {
 	authn.Settings
 
-	SASL        func() sasl.Server // starts a SASL exchange; nil if SASL is not configured
-	SuperUsers  []string           // SASL users who bypass ACLs
-	AllowFailed bool               // a client may stay connected after a failed SASL authentication
+	NewSASLServer   func() sasl.Server // starts a SASL exchange; nil if SASL is not configured
+	SuperUsers      []string           // SASL users who bypass ACLs
+	AllowFailedSASL bool               // a client may stay connected after a failed SASL authentication
 
-	// Current returns the Authenticator with the credentials of the last reload; nil if there are no reloads.
-	Current func() *Authenticator
+	// Reloaded returns the Authenticator with the credentials of the last reload; nil if there are no reloads.
+	Reloaded func() *Authenticator
 }
 
 func (a *Authenticator) now() *Authenticator {
-	if a.Current == nil {
+	if a.Reloaded == nil {
 		return a
 	}
-	return a.Current()
+	return a.Reloaded()
 }

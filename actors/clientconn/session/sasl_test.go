@@ -33,11 +33,11 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 		{name: "unknown user", user: "eve", password: "secret", err: failed, ends: true},
 		{name: "a login is required", user: "bob", password: "no", required: "sasl", err: required, ends: true},
 		{name: "another login is required", user: "bob", password: "no", required: "digest", err: failed, ends: true},
-		{name: "a client that fails may stay", user: "bob", password: "no", auth: Authenticator{AllowFailed: true}},
-		{name: "it may not stay if a login is required", user: "bob", password: "no", auth: Authenticator{AllowFailed: true}, required: "sasl", err: required, ends: true},
+		{name: "a client that fails may stay", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true}},
+		{name: "it may not stay if a login is required", user: "bob", password: "no", auth: Authenticator{AllowFailedSASL: true}, required: "sasl", err: required, ends: true},
 	} {
-		c.auth.SASL = func() sasl.Server { return sasl.NewDigestServer(users) }
-		settings := &Settings{All: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(), Limits: connection.Limits{MinTimeout: time.Second}}
+		c.auth.NewSASLServer = func() sasl.Server { return sasl.NewDigestServer(users) }
+		settings := &Settings{SharedLimits: testShared(1, 1, 4), Auth: &c.auth, Metrics: metrics.NewRegistry(), Log: zerolog.Nop(), Limits: connection.Limits{MinTimeout: time.Second}}
 		if c.required != "" {
 			settings.RequiredSchemes = []string{c.required}
 		}
@@ -50,15 +50,15 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p = s.Identify(&wire.Sasl{Token: next})
-			token = p.Answer.Body.(saslToken).token
+			p = s.Authenticate(&wire.Sasl{Token: next})
+			token = p.Reply.Body.(saslToken).token
 		}
 		var e wire.Encoder
-		p.Answer.Body.Encode(&e)
+		p.Reply.Body.Encode(&e)
 		body := hex.EncodeToString(e.Bytes())
 		good := c.ids > 0
-		if p.Answer.Err != c.err || len(p.IDs) != c.ids || (p.End != nil) != c.ends || (body == null) == good || good && !strings.Contains(string(token), "rspauth=") {
-			t.Errorf("%s: got %+v with %s, %v, %v; want the error code, identities and token of the test case", c.name, p.Answer, body, p.IDs, p.End)
+		if p.Reply.Err != c.err || len(p.IDs) != c.ids || (p.CloseReason != nil) != c.ends || (body == null) == good || good && !strings.Contains(string(token), "rspauth=") {
+			t.Errorf("%s: got %+v with %s, %v, %v; want the error code, identities and token of the test case", c.name, p.Reply, body, p.IDs, p.CloseReason)
 		}
 		if s.saslServer != nil {
 			t.Errorf("%s: the login has not ended", c.name)

@@ -28,22 +28,22 @@ type Options struct {
 	*Settings
 	Conn        net.Conn
 	ReleaseSlot func() // frees the connection's slot in the connection limits; called before Conn is closed
-	ID          watch.Conn
+	ID          watch.ConnID
 	RemoteIP    string
 	Identities  []wire.ID // from the client's certificate
 	Gateway     *actor.PID
 	Tree, Role  *actor.PID // Role is a leader, a follower or a read-only role. Both are nil while the server does not serve
-	Service     connection.Service
+	Service     connection.ServiceLevel
 	Stats       *metrics.Connection
 }
 
 // Settings are the same for all connections.
 type Settings struct {
 	connection.Limits
-	All             *Shared
-	Outstanding     int // number of requests of one session that may be outstanding
+	SharedLimits    *SharedLimits
+	MaxOutstanding  int // number of requests of one session that may be outstanding
 	MaxFrame        int // largest size of a request in bytes (jute.maxbuffer)
-	HelloTimeout    time.Duration
+	ConnectTimeout  time.Duration
 	Auth            *Authenticator
 	FourLetterWords FourLetterWords
 	Metrics         *metrics.Registry
@@ -55,10 +55,10 @@ type Settings struct {
 type FourLetterWords interface {
 	// Answer returns the reply to a four-letter word. The statistics are nil if the server is not serving.
 	Answer(word string, arg []byte, d *responder.TreeStats) []byte
-	// Needs reports which tree statistics the reply to a four-letter word needs.
-	Needs(word string) (stats, lists bool)
-	// Known reports whether a four-letter word exists, and whether the whitelist allows it.
-	Known(word string) (is, allowed bool)
+	// NeedsTreeStats reports which tree statistics the reply to a four-letter word needs.
+	NeedsTreeStats(word string) (stats, lists bool)
+	// Lookup reports whether a four-letter word exists, and whether the whitelist allows it.
+	Lookup(word string) (is, allowed bool)
 	// AuditWord records a four-letter word and the client's IP address in the audit log.
 	AuditWord(word, ip string)
 }
@@ -82,7 +82,7 @@ type Session struct {
 	out         *outbox
 	in          *reader
 	dialect     wire.Dialect
-	window      *Window
+	window      *FlowWindow
 	state       state
 	outstanding []group      // requests without a reply, in order
 	queue       []wire.Reply // replies and events for which the outbox has no room yet
@@ -105,13 +105,13 @@ type Session struct {
 // New returns the actor, which then owns the connection.
 func New(o Options) *Session {
 	ids := append([]wire.ID{{Scheme: "ip", ID: o.RemoteIP}}, o.Identities...)
-	s := &Session{o: o, window: NewWindow(o.Outstanding, o.All, o.Stats.Client(), ids)}
+	s := &Session{o: o, window: NewFlowWindow(o.MaxOutstanding, o.SharedLimits, o.Stats.Client(), ids)}
 	s.conn = connection.New(o.ID, &o.Settings.Limits, s, ids...)
 	return s
 }
 
-// Abandon closes the account of a connection whose actor has failed. Any goroutine may call it.
-func (s *Session) Abandon() { s.window.Close() }
+// ReleaseAfterFailure closes the account of a connection whose actor has failed. Any goroutine may call it.
+func (s *Session) ReleaseAfterFailure() { s.window.Close() }
 
 // Receive implements actor.Actor.
 func (s *Session) Receive(c actor.Context) {
@@ -126,23 +126,23 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.onFrames(c, m, do)
 	case *responder.Deliver:
 		s.deliver(c, m)
-		do = s.conn.SyncsAnswered(m.Syncs, do)
+		do = s.conn.OnSyncsAnswered(m.AnsweredSyncs, do)
 	case *actor.Started:
 		s.onStarted(c)
-	case *Alive:
+	case *ClientAlive:
 		do = s.onAlive(c, m, do)
 	case *ConnectFrame:
 		do = s.onHello(c, m, do)
 	case *responder.NeedsProposal:
 		s.skipsDryRun = true
 		do = s.conn.DryRunPassed(do)
-	case *responder.Verified:
-		do = s.conn.Verified(m, do)
+	case *responder.ConnectResult:
+		do = s.conn.OnSessionVerified(m, do)
 	case *responder.Attached:
 		do = s.conn.AttachSession(m, do)
 	case *responder.Ended:
 		s.window.SessionEnded()
-		do = s.conn.Closed(m, do)
+		do = s.conn.OnSessionEnded(m, do)
 	case *FourLetterWord:
 		s.onWord(c, m)
 	case *responder.TreeStats:
@@ -161,17 +161,17 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.onBroken(m, do)
 	case *Close:
 		s.o.Role = nil // the role has stopped, too
-		s.stop(c, m.Why)
+		s.stop(c, m.Reason)
 	case *LeaderLost:
 		do = s.onLeaderLost(c, do)
 	case *responder.AnsweredCount:
-		do = s.conn.AnswersCounted(m.Answered, do)
+		do = s.conn.OnAnsweredCount(m.Answered, do)
 	case *tree.Drained:
 		s.release() // the leader has finished all requests
 	case *responder.SessionGone:
-		do = s.conn.Refused(do)
+		do = s.conn.OnSessionRefused(do)
 	case *responder.Redirect:
-		do = s.conn.Redirected(do)
+		do = s.conn.OnRedirect(do)
 	case *LeaderFound:
 		s.o.Tree, s.o.Role, s.o.Service = m.Tree, m.Role, connection.ServeAll
 		do = s.conn.LeaderFound(do)
@@ -204,29 +204,29 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 				f.Password = make([]byte, wire.PasswordSize)
 				rand.Read(f.Password) // crypto/rand.Read never fails
 			} else {
-				s.o.Metrics.Traffic.Resumes.Add(1)
+				s.o.Metrics.Traffic.SessionResumes.Add(1)
 			}
 			c.Send(s.o.Role, f)
 		case *wire.ConnectResponse:
 			s.respond(c, f)
-		case connection.Identities:
-			s.window.Identify(f)
+		case connection.SetIdentities:
+			s.window.SetIdentities(f)
 			c.Send(s.o.Tree, &tree.SetAuth{Conn: s.o.ID, Auth: f})
 		case connection.CountAnswered:
 			c.Send(s.o.Tree, &responder.CountAnswered{Conn: s.o.ID})
 		case connection.WaitForLeader:
 			self, root := c.Self(), c.ActorSystem().Root
-			time.AfterFunc(f.For, func() { root.Send(self, &waited{f.Number}) })
-		case connection.Delay:
+			time.AfterFunc(f.Timeout, func() { root.Send(self, &waited{f.TimerID}) })
+		case connection.DelayAuthReply:
 			s.excludeDelay(f.Duration)
 			self, root := c.Self(), c.ActorSystem().Root
 			time.AfterFunc(f.Duration, func() { root.Send(self, &delayed{}) })
-		case connection.Dropped:
+		case connection.DroppedRequests:
 			s.drop(int(f))
-		case connection.Finish:
-			s.finish(c, s.because(f.End))
-		case connection.Stop:
-			s.stop(c, s.because(f.End))
+		case connection.FlushAndClose:
+			s.finish(c, s.because(f.CloseReason))
+		case connection.CloseNow:
+			s.stop(c, s.because(f.CloseReason))
 		default:
 			panic(fmt.Sprintf("a connection wants %T", f))
 		}
@@ -254,21 +254,21 @@ func (s *Session) onStarted(c actor.Context) {
 	send := func(m any) { root.Send(self, m) }
 	s.out = newOutbox(s.o.Conn, send)
 	s.in = newReader(&s.o, s.window, func(m any) { supervise.SendInline(root, self, m) })
-	s.window.SetHooks(admission.Hooks{Waiting: s.in.onWait, Evict: func(why error) { send(&Close{why}) }})
+	s.window.SetHooks(admission.Hooks{OnWaiting: s.in.onWait, Evict: func(why error) { send(&Close{why}) }})
 	go s.in.run()
 }
 
 func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) []connection.Effect {
 	if s.waits() && slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Op == wire.OpPing }) {
-		s.answerPing(c, m.At, s.o.Stats.LastReply.Load(), s.conn.Timeout()/4)
+		s.answerPing(c, m.ReceivedAt, s.o.Stats.LastReply.Load(), s.conn.Timeout()/4)
 	}
 	s.count(m)
-	return s.conn.Requests(m.Frames, m.At, do)
+	return s.conn.HandleRequests(m.Frames, m.ReceivedAt, do)
 }
 
 // onAlive keeps the session of a client alive whose pings can't get through. If its requests have been queued for long,
 // other replies are not enough: kazoo disconnects unless each ping is answered before the next one is due.
-func (s *Session) onAlive(c actor.Context, m *Alive, do []connection.Effect) []connection.Effect {
+func (s *Session) onAlive(c actor.Context, m *ClientAlive, do []connection.Effect) []connection.Effect {
 	if often := s.conn.Timeout() / 8; !m.WaitingSince.IsZero() && m.At.Sub(m.WaitingSince) >= often {
 		s.answerPing(c, m.At, s.pinged, often)
 	} else {
@@ -298,7 +298,7 @@ func (s *Session) onHello(c actor.Context, m *ConnectFrame, do []connection.Effe
 func (s *Session) respond(c actor.Context, r *wire.ConnectResponse) {
 	s.window.Release(s.connecting)
 	if r.Session != 0 {
-		s.window.Attach(r.Session, s.conn.Timeout(), s.creates)
+		s.window.SetSession(r.Session, s.conn.Timeout(), s.creates)
 		s.o.Stats.Session.Store(int64(r.Session))
 		s.o.Stats.Timeout.Store(r.Timeout)
 		s.o.Stats.LastZxid.Store(s.o.Metrics.AppliedZxid.Load())
@@ -336,7 +336,7 @@ func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connec
 	s.o.Role = nil
 	switch s.state {
 	case answering: // the role may have ended before it asked the tree for a description, so ask once more
-		_, lists := s.o.FourLetterWords.Needs(s.word.FourLetterWord)
+		_, lists := s.o.FourLetterWords.NeedsTreeStats(s.word.FourLetterWord)
 		s.describe(c, lists)
 		s.release()
 		return do

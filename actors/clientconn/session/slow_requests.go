@@ -9,16 +9,16 @@ import (
 
 // finished describes a group of requests that have just been answered. For writes it includes the times of their stages
 // on this server; only the leader knows when a write was proposed.
-func (s *Session) finished(now time.Time, g *group, z wire.Zxid) metrics.Request {
-	r := metrics.Request{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
+func (s *Session) finished(now time.Time, g *group, z wire.Zxid) metrics.TracedRequest {
+	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
 		Client: s.o.Stats.Client().String(), BatchSize: g.n, Zxid: z, Began: g.at, Ended: now, Parent: g.trace}
 	if !r.Write {
 		return r
 	}
 	last := g.at
-	for _, stage := range []metrics.Stage{metrics.Ordered, metrics.Logged, metrics.Applied} {
-		if at, ok := s.o.Metrics.Stages.At(stage, z); ok && !at.Before(last) && !at.After(now) {
-			r.Stages = append(r.Stages, metrics.StageTime{Stage: stage, At: at})
+	for _, stage := range []metrics.WriteStage{metrics.StageOrdered, metrics.StageLogged, metrics.Applied} {
+		if at, ok := s.o.Metrics.WriteStages.ReachedAt(stage, z); ok && !at.Before(last) && !at.After(now) {
+			r.WriteStages = append(r.WriteStages, metrics.StageTime{WriteStage: stage, At: at})
 			last = at
 		}
 	}
@@ -46,8 +46,8 @@ func (s *Session) logSlow(now time.Time, g *group, z wire.Zxid) {
 		e.Stringer("zxid", z)
 	}
 	last := r.Began
-	for _, p := range r.Stages {
-		e.Dur("until_"+p.Stage.String()+"_ms", p.At.Sub(last))
+	for _, p := range r.WriteStages {
+		e.Dur("until_"+p.WriteStage.String()+"_ms", p.At.Sub(last))
 		last = p.At
 	}
 	e.Dur("until_answered_ms", now.Sub(last))

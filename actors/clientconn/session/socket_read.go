@@ -23,7 +23,7 @@ func (r *reader) need(n int) error {
 func (r *reader) read() error {
 	switch {
 	case r.hold == nil && r.secure != nil:
-		if err := r.secure.Await(); err != nil {
+		if err := r.secure.WaitReadable(); err != nil {
 			return err
 		}
 		r.use(take(r.size))

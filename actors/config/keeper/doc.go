@@ -5,5 +5,5 @@
 //	keys.go       directories, members, limits and features
 //	listen.go     addresses and ports
 //	tls.go        certificates
-//	ignored.go    the keys that no step reads: each is refused, or gets a warning
+//	ignored_keys.go    the keys that no step reads: each is refused, or gets a warning
 package keeper

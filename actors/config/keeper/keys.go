@@ -46,7 +46,7 @@ func (t *translator) servers() {
 		server := t.use(raft.child(e, e.Name))
 		n, host, ok := t.raftServer(server, numbers)
 		t.startAsFollower(server, ok && n == own)
-		t.Rejected[AnyRaftServer] = t.Rejected[AnyRaftServer] || !ok
+		t.RejectedKeys[AnyRaftServer] = t.RejectedKeys[AnyRaftServer] || !ok
 		if numbers = append(numbers, n); ok && n == own {
 			ownHost = host
 		}
@@ -57,7 +57,7 @@ func (t *translator) servers() {
 	case !id.exists():
 	case err != nil || own < 0:
 		t.bad(t.entry(id), "want a number: the id of this server in raft_configuration")
-	case ownHost == "" && !t.Rejected[AnyRaftServer]:
+	case ownHost == "" && !t.RejectedKeys[AnyRaftServer]:
 		t.bad(t.entry(id), "raft_configuration has no server with this id")
 	default:
 		t.ID = wire.ServerID(own)
@@ -85,7 +85,7 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 	if !s.exists() {
 		return -1, "", false
 	}
-	if slices.ContainsFunc([]string{"id", "hostname", "port"}, func(name string) bool { return len(s.All(name)) > 1 }) {
+	if slices.ContainsFunc([]string{"id", "hostname", "port"}, func(name string) bool { return len(s.ChildrenNamed(name)) > 1 }) {
 		t.refuse(t.entry(s), "want one id, one hostname and one port; each server needs an element of its own")
 		s.Children = nil
 		return -1, "", false
@@ -113,7 +113,7 @@ func (t *translator) raftServer(s setting, earlier []int) (id int, host string, 
 	}
 	if priority := s.Find("priority"); priority != nil && priority.Text == "0" {
 		t.below(s, "priority")
-		t.Settings.NeverLeaders = append(t.Settings.NeverLeaders, wire.ServerID(id))
+		t.Settings.PriorityZeroServers = append(t.Settings.PriorityZeroServers, wire.ServerID(id))
 	}
 	election := serverlist.KeeperServer(wire.ServerID(id), host, at, role).ElectionPort
 	t.put(fmt.Sprint("server.", id), fmt.Sprintf("%s:%d:%v", net.JoinHostPort(host, strconv.Itoa(at)), election, role), s)
@@ -225,7 +225,7 @@ func (t *translator) features() {
 		switch {
 		case feature == 0:
 		case !t.on(t.use(s), true):
-			t.Hidden |= feature & wire.AllFeatures
+			t.HiddenFeatures |= feature & wire.AllFeatures
 		case feature&wire.AllFeatures == 0:
 			t.warn(t.entry(s), "ignored: Troupe does not support this feature, and ClickHouse works without it")
 		}

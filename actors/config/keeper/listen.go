@@ -25,7 +25,7 @@ func (t *translator) ports() {
 	}
 	plain := open(keeperServer+"tcp_port", "clientPort", "clientPortAddress")
 	if secure := open(keeperServer+"tcp_port_secure", "secureClientPort", "secureClientPortAddress"); !plain && !secure {
-		t.Rejected["clientPort"] = true
+		t.RejectedKeys["clientPort"] = true
 		if t.root.Find(keeperServer+"tcp_port") == nil {
 			t.missing(keeperServer+"tcp_port", "not set, so no client could connect; want a port, usually 9181")
 		}
@@ -61,7 +61,7 @@ type host struct {
 
 // hosts returns the valid hosts in the top-level elements with a name.
 func (t *translator) hosts(element string) (all []host) {
-	for _, e := range t.root.All(element) {
+	for _, e := range t.root.ChildrenNamed(element) {
 		if s := t.use(setting{e, e.Name}); s.exists() {
 			if name, ok := t.peerHost(s); ok {
 				all = append(all, host{s, name})

@@ -124,11 +124,11 @@ func (t *translator) stores(prefix string, authorities setting, proves bool) {
 
 // lacks reports a missing setting once, under Keeper's name, and suppresses the message about the zoo.cfg key.
 func (t *translator) lacks(path, name, reason string) {
-	if !t.Rejected[path] {
+	if !t.RejectedKeys[path] {
 		t.missing(path, reason)
 	}
-	t.Rejected[path], t.Rejected[name] = true, true
-	t.Absent = append(t.Absent, Entry{Key: path, Name: name, File: t.file})
+	t.RejectedKeys[path], t.RejectedKeys[name] = true, true
+	t.MissingEntries = append(t.MissingEntries, Entry{KeeperKey: path, ZooCfgKey: name, File: t.file})
 }
 
 // keyFile finds the file with the private key, which Keeper may have apart from the certificates.

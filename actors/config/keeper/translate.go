@@ -40,7 +40,7 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	if err != nil {
 		return nil, err
 	}
-	t := &translator{Translation: Translation{ID: wire.Nobody, Rejected: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
+	t := &translator{Translation: Translation{ID: wire.Nobody, RejectedKeys: map[string]bool{}}, file: path, root: root, read: map[*keeperfile.Element]bool{}}
 	if root.Find("keeper_server") == nil {
 		t.missing("keeper_server", "not set; a configuration of ClickHouse Keeper has this element, and a zoo.cfg has a line dataDir")
 		return &t.Translation, nil
@@ -75,11 +75,11 @@ func (t *translator) use(s setting) setting {
 	if s.Element == nil {
 		return s
 	}
-	if s.Unresolved != "" && !t.read[s.Element] {
-		t.refuse(t.entry(s), s.Unresolved)
+	if s.UnresolvedReason != "" && !t.read[s.Element] {
+		t.refuse(t.entry(s), s.UnresolvedReason)
 	}
 	t.read[s.Element] = true
-	if s.Unresolved != "" {
+	if s.UnresolvedReason != "" {
 		s.Element = nil
 	}
 	return s
@@ -112,16 +112,16 @@ func (t *translator) first(paths ...string) setting {
 // entry returns a setting in the form for messages.
 func (t *translator) entry(s setting) Entry {
 	if !s.exists() {
-		return Entry{Key: s.path, Name: s.path, File: t.file}
+		return Entry{KeeperKey: s.path, ZooCfgKey: s.path, File: t.file}
 	}
-	return Entry{Key: s.path, Text: s.Text, Name: s.path, Value: s.Text, File: s.File, Line: s.Line}
+	return Entry{KeeperKey: s.path, KeeperValue: s.Text, ZooCfgKey: s.path, Value: s.Text, File: s.File, Line: s.Line}
 }
 
 // put sets a key of the zoo.cfg because of a setting. It replaces an earlier value.
 func (t *translator) put(name, value string, because setting) {
 	e := t.entry(because)
-	e.Name, e.Value = name, value
-	t.Entries = append(slices.DeleteFunc(t.Entries, func(earlier Entry) bool { return earlier.Name == name }), e)
+	e.ZooCfgKey, e.Value = name, value
+	t.Entries = append(slices.DeleteFunc(t.Entries, func(earlier Entry) bool { return earlier.ZooCfgKey == name }), e)
 }
 
 func (t *translator) warn(e Entry, reason string) {
@@ -131,7 +131,7 @@ func (t *translator) bad(e Entry, reason string) {
 	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, BadValue, reason})
 }
 func (t *translator) refuse(e Entry, reason string) {
-	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, Refusal, reason})
+	t.Diagnostics = append(t.Diagnostics, Diagnostic{e, Refused, reason})
 }
 func (t *translator) missing(path, reason string) { t.refuse(t.entry(setting{path: path}), reason) }
 

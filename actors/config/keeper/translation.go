@@ -12,24 +12,24 @@ const (
 	RaftKey         = keeperServer + "raft_configuration"
 )
 
-// AnyRaftServer is the name in Translation.Rejected that stands for any server of raft_configuration.
+// AnyRaftServer is the name in Translation.RejectedKeys that stands for any server of raft_configuration.
 const AnyRaftServer = "server.N"
 
 // Translation is what a Keeper configuration means.
 type Translation struct {
-	Entries     []Entry // each Name occurs once
+	Entries     []Entry // each ZooCfgKey occurs once
 	Diagnostics []Diagnostic
-	// Rejected has the zoo.cfg keys that a Diagnostic already explains, so that their absence needs no further message.
-	// Absent has those of them that other checks expect to find.
-	Rejected map[string]bool
-	Absent   []Entry
+	// RejectedKeys has the zoo.cfg keys that a Diagnostic already explains, so that their absence needs no further message.
+	// MissingEntries has those of them that other checks expect to find.
+	RejectedKeys   map[string]bool
+	MissingEntries []Entry
 
 	// Values has all of the file's values, in order, after merging and substitution.
 	Values []Value
 
-	ID       wire.ServerID // wire.Nobody if it is not known
-	Hidden   wire.Features
-	Settings Settings
+	ID             wire.ServerID // wire.Nobody if it is not known
+	HiddenFeatures wire.Features
+	Settings       Settings
 
 	KeyFile     string // the private key of CertificateFile, if it is in another file
 	Certificate Entry  // where Settings.HTTPS has its key store from
@@ -37,10 +37,10 @@ type Translation struct {
 
 // Entry is a key of a zoo.cfg, and the element that it comes from.
 type Entry struct {
-	Name, Value string // the key and its value in zoo.cfg terms
-	Key, Text   string // the element's path and text in Keeper's file
-	File        string
-	Line        int // 0 for a default
+	ZooCfgKey, Value       string // the key and its value in zoo.cfg terms
+	KeeperKey, KeeperValue string // the element's path and text in Keeper's file
+	File                   string
+	Line                   int // 0 for a default
 }
 
 // Value is an element without children.
@@ -63,7 +63,7 @@ type Severity int
 const (
 	Warning  Severity = iota // the server starts
 	BadValue                 // the server does not start, and the message shows the value
-	Refusal                  // the server does not start, and the message hides the value, which may be secret
+	Refused                  // the server does not start, and the message hides the value, which may be secret
 )
 
 // Settings holds the Keeper settings that have no zoo.cfg key.
@@ -75,8 +75,8 @@ type Settings struct {
 	RaftHosts   []string // where the quorum port listens; nil for the default
 	RaftIPv4    bool     // the quorum port accepts no IPv6
 
-	NeverLeaders []wire.ServerID // the servers with priority 0
-	Umask        int             // permission bits that the server's files must not have
+	PriorityZeroServers []wire.ServerID // the servers with priority 0
+	Umask               int             // permission bits that the server's files must not have
 
 	AllowList              string // four_letter_word_allow_list, as written
 	ReadyPath, MetricsPath string // further paths of /ready and /metrics; "" for none

@@ -13,8 +13,8 @@ type Element struct {
 	File     string
 	Line     int
 	Children []*Element
-	// Unresolved says why the element's value cannot be determined; "" if it is known.
-	Unresolved string
+	// UnresolvedReason says why the element's value cannot be determined; "" if it is known.
+	UnresolvedReason string
 
 	attributes map[string]string
 }
@@ -28,7 +28,7 @@ const (
 // Find returns the first element at a path below e, with dots between the names. It returns nil if there is none, or if e is nil.
 func (e *Element) Find(path string) *Element {
 	for name := range strings.SplitSeq(path, ".") {
-		all := e.All(name)
+		all := e.ChildrenNamed(name)
 		if len(all) == 0 {
 			return nil
 		}
@@ -37,8 +37,8 @@ func (e *Element) Find(path string) *Element {
 	return e
 }
 
-// All returns the children with a name. e may be nil.
-func (e *Element) All(name string) (all []*Element) {
+// ChildrenNamed returns the children with a name. e may be nil.
+func (e *Element) ChildrenNamed(name string) (all []*Element) {
 	if e == nil {
 		return nil
 	}

@@ -160,18 +160,18 @@ func (s *substitution) apply(e *Element, depth int) {
 		s.include(e, name)
 	}
 	if e.has("from_zk") {
-		e.Unresolved = "Troupe does not support from_zk: write the value into the file"
+		e.UnresolvedReason = "Troupe does not support from_zk: write the value into the file"
 	}
 	if e.has("encrypted_by") {
-		e.Unresolved = "Troupe does not support encrypted_by: use from_env instead"
+		e.UnresolvedReason = "Troupe does not support encrypted_by: use from_env instead"
 	}
 	var children []*Element
 	for _, c := range e.Children {
 		own := *c // copied, because an element may be included in several places
 		s.apply(&own, depth+1)
 		switch {
-		case own.Unresolved != "" && own.has("optional") && own.has("incl"):
-		case own.Name == "include" && own.Unresolved == "":
+		case own.UnresolvedReason != "" && own.has("optional") && own.has("incl"):
+		case own.Name == "include" && own.UnresolvedReason == "":
 			children = append(children, own.Children...)
 		default:
 			children = append(children, &own)
@@ -181,10 +181,10 @@ func (s *substitution) apply(e *Element, depth int) {
 }
 
 func (s *substitution) include(e *Element, name string) {
-	found := s.source.All(name)
+	found := s.source.ChildrenNamed(name)
 	switch {
 	case len(found) == 0:
-		e.Unresolved = fmt.Sprintf("incl=%q is not in a file that include_from names", name)
+		e.UnresolvedReason = fmt.Sprintf("incl=%q is not in a file that include_from names", name)
 	case e.has("replace"):
 		e.Text, e.Children = found[0].Text, found[0].Children
 	default:
@@ -197,13 +197,13 @@ func (e *Element) fromEnvironment(name string) {
 	value, set := os.LookupEnv(name)
 	if !set {
 		if e.Text == "" && len(e.Children) == 0 {
-			e.Unresolved = fmt.Sprintf("the environment variable %q is not set", name)
+			e.UnresolvedReason = fmt.Sprintf("the environment variable %q is not set", name)
 		}
 		return
 	}
 	content, err := parseXML("$"+name, "<v>"+value+"</v>")
 	if err != nil {
-		e.Unresolved = fmt.Sprintf("the environment variable %q is not valid in XML; write & as &amp; and < as &lt;", name)
+		e.UnresolvedReason = fmt.Sprintf("the environment variable %q is not valid in XML; write & as &amp; and < as &lt;", name)
 		return
 	}
 	e.Text, e.Children = content.Text, content.Children

@@ -62,7 +62,7 @@ func (s Server) addressList() string {
 func (s *Server) parseAddresses(value string) error {
 	var all []Address
 	role := ""
-	for one := range strings.SplitSeq(strings.TrimRight(properties.Trim(value), "|"), "|") {
+	for one := range strings.SplitSeq(strings.TrimRight(properties.TrimSpace(value), "|"), "|") {
 		a, r, err := parseAddress(one)
 		if err != nil {
 			return err
@@ -87,7 +87,7 @@ func (s *Server) parseAddresses(value string) error {
 
 // parseAddress parses host:quorumPort:electionPort and the role that may follow.
 func parseAddress(value string) (a Address, role string, err error) {
-	fields, err := HostAndFields(value)
+	fields, err := SplitHostFields(value)
 	if err != nil {
 		return a, "", err
 	}

@@ -56,8 +56,8 @@ func IsWildcard(s string) bool {
 	return s == "" || err == nil && addr.IsUnspecified()
 }
 
-// OrWildcard returns the host, or 0.0.0.0 if it is empty.
-func OrWildcard(host string) string { return cmp.Or(host, "0.0.0.0") }
+// HostOrWildcard returns the host, or 0.0.0.0 if it is empty.
+func HostOrWildcard(host string) string { return cmp.Or(host, "0.0.0.0") }
 
 // javaHost writes a host as Java does in front of a port.
 func javaHost(host string) string {

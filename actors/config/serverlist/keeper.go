@@ -19,9 +19,9 @@ func KeeperServer(id wire.ServerID, host string, port int, role PeerType) Server
 	return Server{ID: id, Host: host, QuorumPort: port, ElectionPort: port%65535 + 1, Role: role}
 }
 
-// InKeeperForm reports whether a request has Keeper's form and not ZooKeeper's. A request that only removes servers is the same in both,
+// IsKeeperReconfig reports whether a request has Keeper's form and not ZooKeeper's. A request that only removes servers is the same in both,
 // so the client's protocol decides.
-func InKeeperForm(q *wire.Reconfig, keeperClient bool) bool {
+func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
 	joining := parts(q.Joining, ",")
 	if len(joining) == 0 || q.NewMembers != "" {
 		return keeperClient && q.NewMembers == ""
@@ -42,7 +42,7 @@ func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next strin
 		return "", err
 	case q.ConfigID != -1:
 		return "", wire.BadVersion.Because("want version -1")
-	case l.Groups.Any():
+	case l.Groups.IsHierarchical():
 		return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 	case len(parts(q.Joining, ","))+len(parts(q.Leaving, ",")) == 0:
 		return "", errors.New("the request adds and removes no server")

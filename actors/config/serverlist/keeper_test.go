@@ -24,14 +24,14 @@ func TestReconfigureAsKeeper_FollowsKeeperRules(t *testing.T) {
 		{leaving: "1,2", refused: "too few voters"},
 		{refused: "the request adds and removes no server"},
 	} {
-		got, err := ReconfigureAsKeeper(one+two, &wire.Reconfig{Joining: c.joining, Leaving: c.leaving, ConfigID: -1}, Rules{Keeper: true})
+		got, err := ReconfigureAsKeeper(one+two, &wire.Reconfig{Joining: c.joining, Leaving: c.leaving, ConfigID: -1}, Rules{AcceptKeeperFormat: true})
 		if got != c.want || err != nil && (c.refused == "" || !strings.Contains(err.Error(), c.refused)) {
 			t.Errorf("add %q, remove %q: got %q, %v; want %q, %q", c.joining, c.leaving, got, err, c.want, c.refused)
 		}
 	}
 }
 
-func TestInKeeperForm_LeavesZooKeepersRequestsAlone(t *testing.T) {
+func TestIsKeeperReconfig_IsFalseForZooKeeperRequests(t *testing.T) {
 	for _, c := range []struct {
 		q                  wire.Reconfig
 		keeperClient, want bool
@@ -44,7 +44,7 @@ func TestInKeeperForm_LeavesZooKeepersRequestsAlone(t *testing.T) {
 		{wire.Reconfig{Leaving: "2"}, false, false},
 		{wire.Reconfig{NewMembers: "server.2=h:1"}, true, false},
 	} {
-		if got := InKeeperForm(&c.q, c.keeperClient); got != c.want {
+		if got := IsKeeperReconfig(&c.q, c.keeperClient); got != c.want {
 			t.Errorf("%+v: got %v, want %v", c, got, c.want)
 		}
 	}

@@ -14,11 +14,11 @@ import (
 // Reconfigure returns the membership that a reconfig request asks for. list is the active one; both are formatted as in
 // /zookeeper/config. If the error wraps a wire.ErrorCode, the client gets that code, otherwise BadArguments.
 func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
-	var l List
+	var l Membership
 	if q.NewMembers != "" {
 		l, err = parseNewMembers(q.NewMembers)
 	} else if l, err = Parse(list); err == nil {
-		if l.Groups.Any() {
+		if l.Groups.IsHierarchical() {
 			return "", errors.New("an ensemble with groups or weights cannot be changed incrementally: give the complete new membership")
 		}
 		l.Servers, err = applyIncremental(l.Servers, q)
@@ -30,7 +30,7 @@ func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err e
 }
 
 // validate checks l, which is to replace list, and returns its text.
-func validate(list string, l List, q *wire.Reconfig, rules Rules) (next string, err error) {
+func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next string, err error) {
 	if err := unique(l.Servers, rules); err != nil {
 		return "", err
 	}
@@ -41,7 +41,7 @@ func validate(list string, l List, q *wire.Reconfig, rules Rules) (next string, 
 		}
 		l.inherit(was, q.NewMembers)
 	} else { // earlier releases cannot parse these lines
-		l.LastID, l.Paused, l.Reason = 0, false, ""
+		l.LastID, l.AutopilotPaused, l.ChangeReason = 0, false, ""
 	}
 	voters := l.Voters()
 	if len(voters) == 0 || len(voters) == 1 && rules.StandaloneEnabled {
@@ -67,7 +67,7 @@ func validate(list string, l List, q *wire.Reconfig, rules Rules) (next string, 
 
 // parseNewMembers parses the membership of a non-incremental request. It is a properties file in which commas also end
 // lines; the last line for a key wins.
-func parseNewMembers(members string) (l List, err error) {
+func parseNewMembers(members string) (l Membership, err error) {
 	lines, last := properties.Parse(properties.Text{Content: strings.ReplaceAll(members, ",", "\n")}), make(map[string]int)
 	for i, line := range lines {
 		last[line.Key] = i
@@ -78,10 +78,10 @@ func parseNewMembers(members string) (l List, err error) {
 			continue
 		}
 		if _, err := strconv.ParseInt(value, 16, 64); err != nil && key == "version" {
-			return List{}, wire.MarshallingError.Because("the version is not a hexadecimal number")
+			return Membership{}, wire.MarshallingError.Because("the version is not a hexadecimal number")
 		}
 		if err := l.set(key, value); err != nil {
-			return List{}, err
+			return Membership{}, err
 		}
 	}
 	return l, nil
@@ -131,7 +131,7 @@ func joining(line string) (Server, error) {
 // parts splits a list, and leaves out white space and empty parts.
 func parts(list, separator string) (all []string) {
 	for part := range strings.SplitSeq(list, separator) {
-		if part = properties.Trim(part); part != "" {
+		if part = properties.TrimSpace(part); part != "" {
 			all = append(all, part)
 		}
 	}
@@ -144,7 +144,7 @@ func unique(servers []Server, rules Rules) error {
 	for _, s := range servers {
 		for _, a := range s.Addresses() {
 			ports := []int{a.QuorumPort, a.ElectionPort}
-			if rules.Keeper { // Keeper's election ports are placeholders: see KeeperServer
+			if rules.AcceptKeeperFormat { // Keeper's election ports are placeholders: see KeeperServer
 				ports = ports[:1]
 			}
 			for _, port := range ports {
@@ -161,10 +161,10 @@ func unique(servers []Server, rules Rules) error {
 
 // Rules restrict the memberships that clients may request.
 type Rules struct {
-	StandaloneEnabled bool // standaloneEnabled=true: a membership needs at least two voters
-	MultiAddress      bool // a server may have several addresses
-	AssignsIDs        bool // the ensemble assigns server ids itself
-	Keeper            bool // the configuration is ClickHouse Keeper's, so requests may have Keeper's form
+	StandaloneEnabled  bool // standaloneEnabled=true: a membership needs at least two voters
+	MultiAddress       bool // a server may have several addresses
+	AssignsIDs         bool // the ensemble assigns server ids itself
+	AcceptKeeperFormat bool // the configuration is ClickHouse Keeper's, so requests may have Keeper's form
 	// KeeperSkipsACL lets every client make requests in Keeper's form, whatever the ACL of /zookeeper/config is.
 	KeeperSkipsACL bool
 }

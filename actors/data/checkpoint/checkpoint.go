@@ -85,12 +85,12 @@ func (w *Writer) onSave(c actor.Context, m *Save) {
 }
 
 func (w *Writer) encode(s *znode.Snapshot) *snapshot.Checkpoint {
-	out := &snapshot.Checkpoint{Zxid: s.Zxid, Digest: s.Digest, ClusterVersion: s.ClusterVersion, LiveBytes: s.Live, Nodes: w.nodes(s.Nodes),
+	out := &snapshot.Checkpoint{Zxid: s.Zxid, Digest: s.Digest, ClusterVersion: s.ClusterVersion, LiveBytes: s.LiveBytes, Nodes: w.nodes(s.Nodes),
 		Sessions: make([]snapshot.SessionValue, 0, len(s.Sessions))}
 	for id, ses := range s.Sessions {
 		v := snapshot.SessionValue{ID: int64(id)}
 		if ses != nil {
-			v.Value = w.packer.Session(nil, ses)
+			v.Value = w.packer.PackSession(nil, ses)
 		}
 		out.Sessions = append(out.Sessions, v)
 	}
@@ -112,7 +112,7 @@ func (w *Writer) nodes(all iter.Seq2[string, *schema.Znode]) iter.Seq2[string, [
 				}
 				continue
 			}
-			if value = w.packer.Znode(value[:0], z); !yield(path, value) {
+			if value = w.packer.PackZnode(value[:0], z); !yield(path, value) {
 				return
 			}
 		}

@@ -36,7 +36,7 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 	d, told, busy = &fakeDisk{make(chan *snapshot.Checkpoint, 10), make(chan error)}, make(chan any, 100), new(sync.WaitGroup)
 	record := func(c actor.Context) {
 		switch m := c.Message().(type) {
-		case *Saved, *txlog.Trim, *supervise.Failed:
+		case *Saved, *txlog.Trim, *supervise.ChildFailed:
 			told <- m
 		case *txlog.Barrier:
 			c.Send(m.To, m.Message)
@@ -129,7 +129,7 @@ func TestWriter_FailedCheckpointStopsTheActor(t *testing.T) {
 	wait.For(t, d.calls)
 	why := errors.New("input/output error")
 	d.done <- why
-	f, ok := wait.For(t, told).(*supervise.Failed)
+	f, ok := wait.For(t, told).(*supervise.ChildFailed)
 	if err, isErr := f.Reason.(error); !ok || !isErr || !errors.Is(err, why) {
 		t.Fatalf("told %+v; want ok, isErr, why", f)
 	}

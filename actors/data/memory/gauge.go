@@ -8,11 +8,11 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Gauge tracks the process's memory pressure, and logs when its level changes.
-type Gauge struct {
-	// FullAt is the percentage of the limit at which the process counts as full; 0 disables that.
-	FullAt int
-	// SoftLimit is a number of bytes at which the process counts as full even below FullAt; 0 disables that.
+// PressureGauge tracks the process's memory pressure, and logs when its level changes.
+type PressureGauge struct {
+	// FullPercent is the percentage of the limit at which the process counts as full; 0 disables that.
+	FullPercent int
+	// SoftLimit is a number of bytes at which the process counts as full even below FullPercent; 0 disables that.
 	SoftLimit int64
 	Log       zerolog.Logger
 
@@ -39,12 +39,12 @@ const hysteresis = 2
 const collectEvery = 2 * time.Second
 
 // Sample returns the memory usage in percent, and whether the process is full. It logs changes of level.
-func (g *Gauge) Sample() (percent int, isFull bool) {
+func (g *PressureGauge) Sample() (percent int, isFull bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	percent = UsedPercent()
-	if g.SoftLimit > 0 { // scaled so that the limit is at FullAt
-		percent = max(percent, int(Needed()*int64(g.FullAt)/g.SoftLimit))
+	if g.SoftLimit > 0 { // scaled so that the limit is at FullPercent
+		percent = max(percent, int(UsedBytes()*int64(g.FullPercent)/g.SoftLimit))
 	}
 	if g.step(percent) {
 		g.logLevel(percent)
@@ -57,7 +57,7 @@ func (g *Gauge) Sample() (percent int, isFull bool) {
 }
 
 // step updates the level, and reports whether it has changed.
-func (g *Gauge) step(percent int) (changed bool) {
+func (g *PressureGauge) step(percent int) (changed bool) {
 	was := g.level
 	slack := func(l level) int {
 		if was >= l {
@@ -66,9 +66,9 @@ func (g *Gauge) step(percent int) (changed bool) {
 		return 0
 	}
 	switch {
-	case g.FullAt > 0 && percent >= g.FullAt-slack(full):
+	case g.FullPercent > 0 && percent >= g.FullPercent-slack(full):
 		g.level = full
-	case percent >= WarnAt-slack(high):
+	case percent >= WarnPercent-slack(high):
 		g.level = high
 	default:
 		g.level = fine
@@ -76,12 +76,12 @@ func (g *Gauge) step(percent int) (changed bool) {
 	return g.level != was
 }
 
-func (g *Gauge) logLevel(percent int) {
+func (g *PressureGauge) logLevel(percent int) {
 	if g.level == fine {
 		g.Log.Info().Str("code", "memory_recovered").Int("percent", percent).Msg("memory use is back below the threshold")
 		return
 	}
-	log := g.Log.With().Int("percent", percent).Int64("limit", GoLimit()).Int("memory.fullAt", g.FullAt).Logger()
+	log := g.Log.With().Int("percent", percent).Int64("limit", GoMemoryLimit()).Int("memory.fullAt", g.FullPercent).Logger()
 	if g.level == full {
 		log.Warn().Str("code", "memory_full").Msg("this server's memory is full: writes that add data are rejected unless a quorum has free memory; " +
 			"give the servers more memory, or delete znodes; memory.fullAt sets this threshold, and 0 disables it")

@@ -9,10 +9,10 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestGauge_LevelsHaveHysteresis: each memory level is entered at its threshold, and left only somewhat below it (hysteresis).
-func TestGauge_LevelsHaveHysteresis(t *testing.T) {
+// TestMemoryPressure_LevelsHaveHysteresis: each memory level is entered at its threshold, and left only somewhat below it (hysteresis).
+func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 	var log bytes.Buffer
-	g := Gauge{FullAt: RefuseAt, Log: zerolog.New(&log)}
+	g := PressureGauge{FullPercent: RefusePercent, Log: zerolog.New(&log)}
 	for _, c := range []struct {
 		percent int
 		level   level
@@ -22,11 +22,11 @@ func TestGauge_LevelsHaveHysteresis(t *testing.T) {
 			t.Errorf("%d %%: level %d, want %d", c.percent, g.level, c.level)
 		}
 	}
-	if g.FullAt = 0; !g.step(120) || g.level != high {
+	if g.FullPercent = 0; !g.step(120) || g.level != high {
 		t.Errorf("without a mark: level %d", g.level)
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(held()))
-	g.FullAt = RefuseAt
+	g.FullPercent = RefusePercent
 	if _, isFull := g.Sample(); !isFull || !strings.Contains(log.String(), "memory.fullAt") || strings.Count(log.String(), "\n") != 1 {
 		t.Errorf("full = %v, log %s; want full, and one line that names memory.fullAt", isFull, &log)
 	}

@@ -8,8 +8,8 @@ import (
 
 // Limit is a limit for the memory of this process.
 type Limit struct {
-	Bytes int64
-	From  string // the limit's source, for operators: a file, a ulimit flag or a variable
+	Bytes  int64
+	Source string // the limit's source, for operators: a file, a ulimit flag or a variable
 }
 
 // variable is the environment variable that sets Go's memory limit.
@@ -50,8 +50,8 @@ func ApplyLimit() Limit {
 // measurements; the minimum is for the binary.
 func reserve(limit int64) int64 { return min(max(limit/10, 16<<20), limit/2) }
 
-// GoLimit returns how much memory Go may use: the lower of its own limit and the system's limit less the reserve.
-func GoLimit() int64 {
+// GoMemoryLimit returns how much memory Go may use: the lower of its own limit and the system's limit less the reserve.
+func GoMemoryLimit() int64 {
 	system := allowed.Load()
 	if system == 0 {
 		system = SystemLimit().Bytes

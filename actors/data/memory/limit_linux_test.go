@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestGroupFiles_IncludeAncestorsAndContainerMounts: the limits of all ancestor cgroups apply, and a container finds its own cgroup although it is mounted
+// TestCgroupFiles_IncludeAncestorsAndContainerMounts: the limits of all ancestor cgroups apply, and a container finds its own cgroup although it is mounted
 // under another path.
-func TestGroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
+func TestCgroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 	const v1 = "36 32 0:33 %s /sys/fs/cgroup/memory rw,relatime - cgroup cgroup rw,memory\n37 32 0:34 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu\n"
 	const v2 = "30 23 0:26 %s /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw\n"
 	for name, c := range map[string]struct{ mounts, root, groups, want string }{
@@ -33,7 +33,7 @@ func TestGroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 	}
 }
 
-func TestGroupLimit_ReadsTheHierarchicalLimitOfVersion1(t *testing.T) {
+func TestCgroupLimit_ReadsHierarchicalLimitOfCgroupV1(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		want       int64
@@ -57,19 +57,19 @@ func TestApplyLimit_TakesTheLowerOfGOMEMLIMITAndTheSystemsLimit(t *testing.T) {
 	for limit, want := range map[int64]Limit{math.MaxInt64: system, 2 * system.Bytes: system, 123456789: {123456789, variable}} {
 		requested = limit
 		debug.SetMemoryLimit(limit)
-		if got := ApplyLimit(); got != want || debug.SetMemoryLimit(-1) != want.Bytes || GoLimit() != want.Bytes {
+		if got := ApplyLimit(); got != want || debug.SetMemoryLimit(-1) != want.Bytes || GoMemoryLimit() != want.Bytes {
 			t.Errorf("GOMEMLIMIT=%d: Adopt() = %+v with Go's limit at %d, want %+v", limit, got, debug.SetMemoryLimit(-1), want)
 		}
 	}
 }
 
-// TestUsedPercent_FollowsTheMemoryLimit: the used percentage rises as the limit falls, and headroom ends at RefuseAt percent.
+// TestUsedPercent_FollowsTheMemoryLimit: the used percentage rises as the limit falls, and headroom ends at RefusePercent percent.
 func TestUsedPercent_FollowsTheMemoryLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	data := make([]byte, 40<<20)
 	runtime.GC()
 	defer runtime.KeepAlive(data)
-	needed := Needed()
+	needed := UsedBytes()
 	debug.SetMemoryLimit(2 * needed)
 	if full, room := UsedPercent(), Headroom(); full < 45 || full > 55 || room < needed/2 || room > needed {
 		t.Errorf("half full: %d %%, room for %d of %d bytes", full, room, 2*needed)
@@ -85,7 +85,7 @@ func TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit(t *testing.T) {
 	runtime.GC()
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	debug.SetMemoryLimit(2 * held())
-	if full, room := UsedPercent(), Headroom(); full >= RefuseAt || room == 0 {
-		t.Errorf("%d %% of %d bytes are needed, with room for %d", full, GoLimit(), room)
+	if full, room := UsedPercent(), Headroom(); full >= RefusePercent || room == 0 {
+		t.Errorf("%d %% of %d bytes are needed, with room for %d", full, GoMemoryLimit(), room)
 	}
 }

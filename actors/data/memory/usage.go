@@ -6,9 +6,9 @@ import (
 )
 
 const (
-	// WarnAt and RefuseAt are percentages of GoLimit. At WarnAt operators are warned. At RefuseAt a server is full: it
+	// WarnPercent and RefusePercent are percentages of GoMemoryLimit. At WarnPercent operators are warned. At RefusePercent a server is full: it
 	// can keep working, but should accept no more data.
-	WarnAt, RefuseAt = 80, 90
+	WarnPercent, RefusePercent = 80, 90
 	// Startup, checkpoints and snapshot transfers need temporary memory: at most work bytes, plus 1/workShare of the
 	// data. Under a small limit the first part is capped at maxWorkPercent of the limit, so that an empty server still
 	// has headroom.
@@ -25,23 +25,23 @@ var maxEphemerals atomic.Int64
 // SetMaxEphemerals records the largest number of ephemerals that one session owns.
 func SetMaxEphemerals(ephemerals int) { maxEphemerals.Store(int64(ephemerals)) }
 
-// Needed returns how much memory this process needs with the data that it holds.
-func Needed() int64 {
+// UsedBytes returns how much memory this process needs with the data that it holds.
+func UsedBytes() int64 {
 	lives := held()
-	return lives + max(lives/workShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(work, GoLimit()/100*maxWorkPercent)
+	return lives + max(lives/workShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(work, GoMemoryLimit()/100*maxWorkPercent)
 }
 
-// UsedPercent returns Needed as a percentage of GoLimit. It can exceed 100.
-func UsedPercent() int { return int(Needed() * 100 / max(GoLimit(), 1)) }
+// UsedPercent returns UsedBytes as a percentage of GoMemoryLimit. It can exceed 100.
+func UsedPercent() int { return int(UsedBytes() * 100 / max(GoMemoryLimit(), 1)) }
 
 // Headroom returns how many more bytes of data fit before the process is full.
 func Headroom() int64 {
-	free := GoLimit()/100*RefuseAt - Needed()
+	free := GoMemoryLimit()/100*RefusePercent - UsedBytes()
 	return max(free-free/workShare, 0)
 }
 
-// Collections returns the number of completed garbage collections. Needed reflects the last one.
-func Collections() int64 { return read("/gc/cycles/total:gc-cycles")[0] }
+// GCCycles returns the number of completed garbage collections. Needed reflects the last one.
+func GCCycles() int64 { return read("/gc/cycles/total:gc-cycles")[0] }
 
 // held returns the live heap after the last garbage collection, plus stacks and runtime metadata.
 func held() int64 {

@@ -8,7 +8,7 @@ import (
 )
 
 // Auditor is an actor system extension whose function receives the outcome of every record.
-type Auditor struct{ Tell responder.Audit }
+type Auditor struct{ OnRecord responder.Audit }
 
 var auditorID = extensions.NextExtensionID()
 
@@ -19,7 +19,7 @@ func (*Auditor) ExtensionID() extensions.ExtensionID { return auditorID }
 func (t *Tree) onStarted(c actor.Context) {
 	var tell responder.Audit
 	if a, ok := c.ActorSystem().Extensions.Get(auditorID).(*Auditor); ok {
-		tell = a.Tell
+		tell = a.OnRecord
 	}
 	t.SetAudit(tell)
 	t.findLargest()

@@ -34,7 +34,7 @@ func benchmarkReads(b *testing.B, batch int) {
 	props := func(kind string, a actor.Actor) *actor.Props {
 		return supervise.Props(zerolog.Nop(), kind, func() actor.Actor { return a })
 	}
-	pid := system.Root.Spawn(props("tree", New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointEvery: math.MaxInt, CheckpointBytes: math.MaxInt64})))
+	pid := system.Root.Spawn(props("tree", New(Options{Tree: znode.New(), Log: zerolog.Nop(), CheckpointRecords: math.MaxInt, CheckpointBytes: math.MaxInt64})))
 	var records []schema.Record
 	commit := func(session wire.SessionID, q wire.Request) {
 		records = append(records, schema.Record{Zxid: wire.Zxid(len(records) + 1), ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Session: session, Request: q})
@@ -42,11 +42,11 @@ func benchmarkReads(b *testing.B, batch int) {
 	for s := range sessions {
 		commit(wire.SessionID(s+1), &wire.CreateSession{Timeout: 4000})
 	}
-	reads := make([]responder.Item, keys)
+	reads := make([]responder.QueuedRequest, keys)
 	for i := range reads {
 		path := fmt.Sprintf("/k%04d", i)
 		commit(1, &wire.Create{Kind: wire.OpCreate, Path: path, Data: make([]byte, 1024), ACL: wire.OpenACL})
-		reads[i] = responder.Item{Request: &wire.GetData{Path: path}}
+		reads[i] = responder.QueuedRequest{Request: &wire.GetData{Path: path}}
 	}
 	system.Root.Send(pid, &Commit{Records: records})
 	local := []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}}
@@ -55,7 +55,7 @@ func benchmarkReads(b *testing.B, batch int) {
 		rnd := rand.New(rand.NewSource(int64(s)))
 		batches := make([]*responder.Requests, 64)
 		for i := range batches {
-			m := &responder.Requests{Conn: watch.Conn(s + 1), Auth: local}
+			m := &responder.Requests{Conn: watch.ConnID(s + 1), Auth: local}
 			for range batch {
 				m.Items = append(m.Items, reads[rnd.Intn(keys)])
 			}
@@ -88,8 +88,8 @@ func benchmarkReads(b *testing.B, batch int) {
 		if s == 0 {
 			b.ResetTimer()
 		}
-		system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: watch.Conn(s + 1)}})
-		system.Root.Send(pid, &responder.Attach{Conn: watch.Conn(s + 1), Session: wire.SessionID(s + 1), Generation: 1, Auth: local})
+		system.Root.Send(pid, &Connect{Actor: client, Connect: responder.Connect{Conn: watch.ConnID(s + 1)}})
+		system.Root.Send(pid, &responder.Attach{Conn: watch.ConnID(s + 1), Session: wire.SessionID(s + 1), Generation: 1, Auth: local})
 	}
 	all.Wait()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "reads/s")

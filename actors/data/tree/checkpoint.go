@@ -15,7 +15,7 @@ func (t *Tree) save(c actor.Context) {
 
 // onSave answers once a checkpoint contains everything applied so far.
 func (t *Tree) onSave(c actor.Context) {
-	now := t.o.Tree.Applied()
+	now := t.o.Tree.AppliedZxid()
 	if !t.saving && t.records == 0 {
 		t.respond(c, &CheckpointSaved{now})
 		return
@@ -26,7 +26,7 @@ func (t *Tree) onSave(c actor.Context) {
 	}
 }
 
-// onSaved answers the Save requests that the finished checkpoint covers, and starts another for those that arrived
+// onSaved answers the SaveCheckpoint requests that the finished checkpoint covers, and starts another for those that arrived
 // after it began.
 func (t *Tree) onSaved(c actor.Context, at wire.Zxid) {
 	for len(t.savers) > 0 && t.savers[0].zxid <= at {

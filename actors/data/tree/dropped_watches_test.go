@@ -20,20 +20,20 @@ func TestTree_ReclaimsTheWatchesOfAClosedConnection(t *testing.T) {
 	defer system.Shutdown()
 	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(Options{Tree: znode.New(), Log: zerolog.Nop()}) }))
 	const each = 10_000
-	for conn := watch.Conn(1); conn <= 2; conn++ {
+	for conn := watch.ConnID(1); conn <= 2; conn++ {
 		system.Root.Send(pid, &Connect{Actor: actor.NewPID(system.Address(), "a session"), Connect: responder.Connect{Conn: conn}})
-		system.Root.Send(pid, &responder.Attach{Conn: conn, Session: wire.SessionID(conn), Generation: 1, Timeout: 10_000, Password: []byte("local")})
+		system.Root.Send(pid, &responder.Attach{Conn: conn, Session: wire.SessionID(conn), Generation: 1, TimeoutMillis: 10_000, Password: []byte("local")})
 		q := &wire.SetWatches{Kind: wire.OpSetWatches}
 		for i := range each {
 			q.Exist = append(q.Exist, fmt.Sprintf("/%d/%d", conn, i))
 		}
-		system.Root.Send(pid, &responder.Requests{Conn: conn, Items: []responder.Item{{Xid: wire.XidSetWatches, Request: q}}})
+		system.Root.Send(pid, &responder.Requests{Conn: conn, Items: []responder.QueuedRequest{{Xid: wire.XidSetWatches, Request: q}}})
 	}
 	system.Root.Send(pid, &Detach{Conn: 1})
 	// Each query queues behind a step of reclaiming, so the number of queries is bounded.
 	var got *responder.TreeStats
 	for range 100 {
-		answer, err := system.Root.RequestFuture(pid, &Describe{}, time.Minute).Result()
+		answer, err := system.Root.RequestFuture(pid, &GetStats{}, time.Minute).Result()
 		if got, _ = answer.(*responder.TreeStats); got == nil || got.Watches != each {
 			t.Fatalf("got %+v, %v; want %d watches", answer, err, each)
 		}

@@ -10,9 +10,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLargestSession_ReservesMemoryForItsClose: the tree tracks the session with the most ephemerals, whose close needs the most memory, and finds the
+// TestLargestSession_ReservesMemoryForDeletingItsEphemerals: the tree tracks the session with the most ephemerals, whose close needs the most memory, and finds the
 // next largest when it ends.
-func TestLargestSession_ReservesMemoryForItsClose(t *testing.T) {
+func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 	defer memory.SetMaxEphemerals(0)
 	tree := New(Options{Tree: znode.New()})
 	zxid := wire.Zxid(0)
@@ -39,8 +39,8 @@ func TestLargestSession_ReservesMemoryForItsClose(t *testing.T) {
 	if tree.largest != (largest{}) {
 		t.Errorf("with few ephemerals left: %+v", tree.largest)
 	}
-	before := memory.Needed()
-	if memory.SetMaxEphemerals(1 << 30); memory.Needed()-before < 1<<36 {
+	before := memory.UsedBytes()
+	if memory.SetMaxEphemerals(1 << 30); memory.UsedBytes()-before < 1<<36 {
 		t.Error("the end of a session needs no memory")
 	}
 }

@@ -18,9 +18,11 @@ func TestTree_InitialMembershipVersionMatchesConfigZnode(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	for shown, want := range map[string]wire.Zxid{"": 0, "server.1=a:1:2\nversion=0": 0, "server.1=a:1:2\nversion=500000001": 0x500000001} {
-		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(Options{Tree: znode.New(), Config: shown, Log: zerolog.Nop()}) }))
-		answer, err := system.Root.RequestFuture(pid, &Servers{}, 10*time.Second).Result()
-		if m, ok := answer.(*ServerList); err != nil || !ok || m.List != "" || m.Version != want {
+		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
+			return New(Options{Tree: znode.New(), InitialConfigZnode: shown, Log: zerolog.Nop()})
+		}))
+		answer, err := system.Root.RequestFuture(pid, &GetMembership{}, 10*time.Second).Result()
+		if m, ok := answer.(*MembershipInfo); err != nil || !ok || m.Membership != "" || m.Version != want {
 			t.Errorf("%+v, %v, want version %v", answer, err, want)
 		}
 	}

@@ -25,11 +25,11 @@ type (
 		responder.Connect
 	}
 	// Detach says that a connection has been closed. Sent by its session actor.
-	Detach struct{ Conn watch.Conn }
+	Detach struct{ Conn watch.ConnID }
 	// SetAuth sets the identities of a connection, which decide which watch events it may get.
 	// Sent by its session actor.
 	SetAuth struct {
-		Conn watch.Conn
+		Conn watch.ConnID
 		Auth []wire.ID
 	}
 	// Commit carries committed records, in zxid order. Sent by the leader or follower.
@@ -44,19 +44,19 @@ type (
 	// applied. Zxid 0 stands for the last record. Sent by the role; answered to the sender by Digest, or
 	// not at all if the digest is not kept any more.
 	DigestAt struct{ Zxid wire.Zxid }
-	// Save requests a checkpoint of everything applied so far. Sent by the server; answered by CheckpointSaved once it
+	// SaveCheckpoint requests a checkpoint of everything applied so far. Sent by the server; answered by CheckpointSaved once it
 	// is on disk.
-	Save struct{}
-	// Describe requests the statistics that four-letter words show; answered by TreeStats. With Lists it is routed
-	// through the role, which adds the sessions' expiry times in Unix milliseconds: Ends for global sessions (leader
-	// only), and LocalEnds for local ones.
-	Describe struct {
-		Lists           bool
-		Ends, LocalEnds map[wire.SessionID]int64
+	SaveCheckpoint struct{}
+	// GetStats requests the statistics that four-letter words show; answered by TreeStats. With IncludeLists it is routed
+	// through the role, which adds the sessions' expiry times in Unix milliseconds: SessionExpiry for global sessions (leader
+	// only), and LocalSessionExpiry for local ones.
+	GetStats struct {
+		IncludeLists                      bool
+		SessionExpiry, LocalSessionExpiry map[wire.SessionID]int64
 	}
 )
 
-// Requests that the tree accepts wrapped in a responder.Reached.
+// Requests that the tree accepts wrapped in a responder.AwaitZxid.
 type (
 	// Drain asks to be told when all earlier requests of a connection have been handled; answered by
 	// Drained, also if the connection has ended.
@@ -73,7 +73,7 @@ type (
 type (
 	// Applied says that the records of a Commit have been applied.
 	Applied struct{ Zxid wire.Zxid }
-	// CheckpointSaved answers Save.
+	// CheckpointSaved answers SaveCheckpoint.
 	CheckpointSaved struct{ Zxid wire.Zxid }
 )
 

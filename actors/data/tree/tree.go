@@ -27,16 +27,16 @@ type Options struct {
 	Tree                  *znode.Tree
 	UncheckpointedRecords int // number of records in the tree that are not in the last checkpoint
 	Checkpoint            *actor.PID
-	CheckpointEvery       int // number of records
+	CheckpointRecords     int // number of records
 	CheckpointBytes       int64
 	CheckpointNodes       int                // number of changed znodes that triggers a checkpoint; 0 for no limit
 	Flags                 schema.RecordFlags // from this server's configuration
 	Log                   zerolog.Logger
-	Applied               func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
-	Config                string                            // data of /zookeeper/config while the tree has none; see responder.New
+	OnApplied             func(last wire.Zxid, records int) // called after each batch, for metrics; may be nil
+	InitialConfigZnode    string                            // data of /zookeeper/config while the tree has none; see responder.New
 	ServingSince          int64                             // see responder.SetServingSince
 	ApacheDigest          *responder.ApacheDigest           // the Apache-compatible digest; nil unless a migration needs it
-	UnusedSince           int64                             // see responder.SetUnusedSince
+	ContainerAgeBase      int64                             // see responder.SetContainerAgeBase
 	Keeper                responder.KeeperInfo              // what ClickHouse reads under /keeper
 }
 
@@ -44,17 +44,17 @@ type Options struct {
 type Tree struct {
 	*responder.Responder
 	o         Options
-	sessions  map[watch.Conn]*actor.PID // session actors of the connections
-	drains    []waiter                  // Drains whose zxid has not been applied, in order
-	savers    []waiter                  // Saves whose zxid is in no checkpoint, in order
-	records   int                       // number of records since the last checkpoint began
-	bytes     int64                     // total size of those records' bodies
-	saving    bool                      // a checkpoint is being captured or written
-	asked     *actor.PID                // waits for the digest at askedAt, which is not applied yet; nil if there is no waiter
+	sessions  map[watch.ConnID]*actor.PID // session actors of the connections
+	drains    []waiter                    // Drains whose zxid has not been applied, in order
+	savers    []waiter                    // Saves whose zxid is in no checkpoint, in order
+	records   int                         // number of records since the last checkpoint began
+	bytes     int64                       // total size of those records' bodies
+	saving    bool                        // a checkpoint is being captured or written
+	asked     *actor.PID                  // waits for the digest at askedAt, which is not applied yet; nil if there is no waiter
 	askedAt   wire.Zxid
 	sender    *actor.PID            // of the message that is being handled
 	deferred  []envelope            // messages deferred behind records that are being applied in chunks, in order
-	queued    map[watch.Conn]int    // number of deferred Requests, by connection
+	queued    map[watch.ConnID]int  // number of deferred Requests, by connection
 	left      int                   // work budget left in this chunk
 	admission *admission.Controller // nil before the first Commit
 	fanOut    supervise.Broadcast
@@ -71,13 +71,13 @@ type waiter struct {
 
 // New returns the tree actor.
 func New(o Options) *Tree {
-	r := responder.New(o.Tree, o.Flags, o.Config)
-	r.SetUnusedSince(o.UnusedSince)
+	r := responder.New(o.Tree, o.Flags, o.InitialConfigZnode)
+	r.SetContainerAgeBase(o.ContainerAgeBase)
 	r.SetServingSince(o.ServingSince)
 	r.SetChunkSize(sliceWork)
 	r.SetKeeper(o.Keeper)
 	r.TrackApacheDigest(o.ApacheDigest)
-	return &Tree{Responder: r, o: o, sessions: make(map[watch.Conn]*actor.PID), queued: make(map[watch.Conn]int), records: o.UncheckpointedRecords}
+	return &Tree{Responder: r, o: o, sessions: make(map[watch.ConnID]*actor.PID), queued: make(map[watch.ConnID]int), records: o.UncheckpointedRecords}
 }
 
 // Receive implements actor.Actor.
@@ -94,8 +94,8 @@ func (t *Tree) Receive(c actor.Context) {
 		delete(t.sessions, m.Conn)
 	case *SetAuth:
 		t.Authenticate(m.Conn, m.Auth)
-	case *Describe:
-		if m.Lists { // lists can be long
+	case *GetStats:
+		if m.IncludeLists { // lists can be long
 			t.inOrder(c, envelope{message: m, from: c.Sender()})
 			break
 		}
@@ -140,23 +140,23 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 		return t.onTrial(m)
 	case responder.LongRead:
 		return t.onRead(m)
-	case *responder.Reached:
+	case *responder.AwaitZxid:
 		t.onReached(c, m)
-	case *responder.Attach, *responder.Refuse, *responder.Redirect, *responder.SessionMoved, *responder.Expire, *responder.CountAnswered:
-		t.Handle(m, t.connected)
+	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
+		t.HandleSessionMessage(m, t.connected)
 	case *ListSessions:
 		t.drains = nil // they were sent to the former leader, and sessions know that it was lost
 		t.respond(c, t.Sessions())
 	case *DigestAt:
 		t.onDigestAt(c, m)
-	case *responder.Sweep:
-		r := t.Sweep(m)
+	case *responder.FindExpiredNodes:
+		r := t.FindExpiredNodes(m)
 		t.respond(c, &r)
-	case *Servers:
+	case *GetMembership:
 		t.onServers(c, m)
 	case *responder.SizeExpiryBatch:
 		t.respond(c, t.SizeExpiryBatch(m))
-	case *Describe:
+	case *GetStats:
 		t.onDescribe(c, m)
 	case *responder.Inspect:
 		t.respond(c, t.Inspect(m))
@@ -166,7 +166,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 		t.respond(c, t.SampleWatches(m))
 	case *responder.FindSession:
 		t.respond(c, t.FindSession(m))
-	case *Save:
+	case *SaveCheckpoint:
 		t.onSave(c)
 	case *checkpoint.Saved:
 		t.saving = false
@@ -202,7 +202,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		t.onApplied(c, n)
 	}
 	if done = l.applied == len(m.Records); done && m.ReplyTo != nil {
-		c.Send(m.ReplyTo, &Applied{t.o.Tree.Applied()})
+		c.Send(m.ReplyTo, &Applied{t.o.Tree.AppliedZxid()})
 	}
 	return done
 }
@@ -210,15 +210,15 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 // onApplied answers what waited for the applied records, and starts a checkpoint if one is due.
 func (t *Tree) onApplied(c actor.Context, records int) {
 	t.records += records
-	if t.asked != nil && t.o.Tree.Applied() >= t.askedAt {
+	if t.asked != nil && t.o.Tree.AppliedZxid() >= t.askedAt {
 		t.sendDigest(c, t.asked, t.askedAt)
 		t.asked = nil
 	}
 	t.drain(c)
-	if t.o.Applied != nil {
-		t.o.Applied(t.o.Tree.Applied(), records)
+	if t.o.OnApplied != nil {
+		t.o.OnApplied(t.o.Tree.AppliedZxid(), records)
 	}
-	if !t.saving && !t.Applying() && t.due() {
+	if !t.saving && !t.InProgress() && t.due() {
 		t.save(c)
 	}
 }
@@ -226,7 +226,7 @@ func (t *Tree) onApplied(c actor.Context, records int) {
 // due reports whether a checkpoint is due. The number of changed znodes counts too, because a checkpoint holds each in
 // memory, and a few multis can change very many.
 func (t *Tree) due() bool {
-	return t.records >= t.o.CheckpointEvery || t.bytes >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
+	return t.records >= t.o.CheckpointRecords || t.bytes >= t.o.CheckpointBytes || t.o.CheckpointNodes > 0 && t.o.Tree.DirtyCount() >= t.o.CheckpointNodes
 }
 
 func (t *Tree) takeSlice(c actor.Context) {
@@ -237,23 +237,23 @@ func (t *Tree) takeSlice(c actor.Context) {
 	c.Send(c.Self(), &slice{})
 }
 
-func (t *Tree) onDescribe(c actor.Context, m *Describe) {
-	d := t.Describe(m.Lists)
-	d.SessionEnds, d.LocalEnds = m.Ends, m.LocalEnds
+func (t *Tree) onDescribe(c actor.Context, m *GetStats) {
+	d := t.Stats(m.IncludeLists)
+	d.SessionExpiry, d.LocalSessionExpiry = m.SessionExpiry, m.LocalSessionExpiry
 	t.respond(c, d)
 }
 
 // flush sends the replies and events for each connection to its session actor.
 func (t *Tree) flush(c actor.Context) {
-	t.Flush(func(to watch.Conn, m any) { t.sendToConn(c, to, m) })
+	t.Flush(func(to watch.ConnID, m any) { t.sendToConn(c, to, m) })
 	t.fanOut.Flush()
 }
 
 // connected reports whether a connection is still there.
-func (t *Tree) connected(id watch.Conn) bool { return t.sessions[id] != nil }
+func (t *Tree) connected(id watch.ConnID) bool { return t.sessions[id] != nil }
 
 // sendToConn sends a message to a connection's actor, unless it has detached.
-func (t *Tree) sendToConn(c actor.Context, to watch.Conn, m any) {
+func (t *Tree) sendToConn(c actor.Context, to watch.ConnID, m any) {
 	pid := t.sessions[to]
 	if d, ok := m.(*responder.Deliver); ok && d.FanOut && pid != nil {
 		t.fanOut.Send(c, pid, m)
@@ -262,8 +262,8 @@ func (t *Tree) sendToConn(c actor.Context, to watch.Conn, m any) {
 	}
 }
 
-func (t *Tree) onReached(c actor.Context, m *responder.Reached) {
-	if d, ok := m.Waiting.(*Drain); ok {
+func (t *Tree) onReached(c actor.Context, m *responder.AwaitZxid) {
+	if d, ok := m.Request.(*Drain); ok {
 		t.drains = append(t.drains, waiter{d.Actor, m.Zxid})
 		t.drain(c)
 		return
@@ -273,14 +273,14 @@ func (t *Tree) onReached(c actor.Context, m *responder.Reached) {
 
 // drain answers the Drains whose zxid has been applied.
 func (t *Tree) drain(c actor.Context) {
-	for len(t.drains) > 0 && t.drains[0].zxid <= t.o.Tree.Applied() {
+	for len(t.drains) > 0 && t.drains[0].zxid <= t.o.Tree.AppliedZxid() {
 		c.Send(t.drains[0].pid, &Drained{})
 		t.drains = t.drains[1:]
 	}
 }
 
 func (t *Tree) onDigestAt(c actor.Context, m *DigestAt) {
-	if m.Zxid > t.o.Tree.Applied() {
+	if m.Zxid > t.o.Tree.AppliedZxid() {
 		t.asked, t.askedAt = t.sender, m.Zxid
 		return
 	}

@@ -27,7 +27,7 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 		behind int
 		due    bool
 	}{{89, false}, {90, true}} {
-		tree := New(Options{Tree: znode.New(), UncheckpointedRecords: c.behind, Checkpoint: saver, CheckpointEvery: 100, CheckpointBytes: 1 << 20,
+		tree := New(Options{Tree: znode.New(), UncheckpointedRecords: c.behind, Checkpoint: saver, CheckpointRecords: 100, CheckpointBytes: 1 << 20,
 			Log: zerolog.Nop()})
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return tree }))
 		system.Root.Send(pid, &Commit{Records: records})
@@ -43,14 +43,14 @@ func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 // TestTree_ManyChangedZnodesTriggerACheckpoint: a few short records that change many znodes make a checkpoint due.
 func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 	content := znode.New()
-	tree := New(Options{Tree: content, CheckpointEvery: 100, CheckpointBytes: 1 << 20, CheckpointNodes: 50, Log: zerolog.Nop()})
+	tree := New(Options{Tree: content, CheckpointRecords: 100, CheckpointBytes: 1 << 20, CheckpointNodes: 50, Log: zerolog.Nop()})
 	apply := func(session wire.SessionID, q wire.Request) {
-		r := &schema.Record{Zxid: content.Applied() + 1, Session: session, Op: q.Op(), Request: q}
+		r := &schema.Record{Zxid: content.AppliedZxid() + 1, Session: session, Op: q.Op(), Request: q}
 		txn, out := znode.Evaluate(content, r)
 		if out.Err != wire.OK {
 			t.Fatal(out.Err)
 		}
-		content.Perform(r, &txn, nil)
+		content.ApplyTxn(r, &txn, nil)
 	}
 	apply(1, &wire.CreateSession{Timeout: 1000})
 	for round, due := range []bool{false, true} {

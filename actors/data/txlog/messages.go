@@ -8,14 +8,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// Accepts. All messages except Read and Trim are executed in arrival order.
+// Accepts. All messages except ReadEntries and Trim are executed in arrival order.
 type (
 	// Append asks for entries, in zxid order, to be written and synced. Sent by a role. Durable is sent to ReplyTo, and
 	// may answer several Appends.
 	Append struct {
-		Entries   []schema.Entry
-		Committed wire.Zxid // the last zxid that the sender knows to be committed
-		ReplyTo   *actor.PID
+		Entries       []schema.Entry
+		CommittedZxid wire.Zxid // the last zxid that the sender knows to be committed
+		ReplyTo       *actor.PID
 	}
 	// SetAcceptedEpoch persists Zab's accepted epoch. Sent by a role; answered to ReplyTo by AcceptedEpochSet.
 	SetAcceptedEpoch struct {
@@ -26,7 +26,7 @@ type (
 	// MarkIntact, it also persists the cluster id, and marks the log as having every acknowledged record.
 	SetCurrentEpoch struct {
 		Epoch      wire.Epoch
-		Ensemble   string
+		ClusterID  string
 		MarkIntact bool
 		ReplyTo    *actor.PID
 	}
@@ -46,12 +46,12 @@ type (
 		To      *actor.PID
 		Message any
 	}
-	// Read asks for the entries after a zxid, which a learner lacks. Sent by
+	// ReadEntries asks for the entries after a zxid, which a learner lacks. Sent by
 	// the leader; answered to the sender by Entries.
-	Read struct {
-		Peer  wire.ServerID
-		Join  peermsg.JoinID
-		After wire.Zxid
+	ReadEntries struct {
+		Peer   wire.ServerID
+		JoinID peermsg.JoinID
+		After  wire.Zxid
 	}
 	// Trim allows the log to remove entries below a zxid. Sent by the checkpointer.
 	Trim struct{ Below wire.Zxid }
@@ -67,19 +67,19 @@ type (
 	CurrentEpochSet struct{ Epoch wire.Epoch }
 	// Flushed answers Flush.
 	Flushed struct {
-		Accepted, Current wire.Epoch
-		Last              wire.Zxid
-		Ends              []wire.Zxid // the last record of each epoch, newest first
-		History           peermsg.History
-		Ensemble          string
-		LogIntact         bool // the log has all records that this server has acknowledged
-		Imported          bool // all data is imported, and no leader has served it yet
-		UnverifiedImport  bool // the imported tree may differ from another server's at the same zxid
+		AcceptedEpoch, CurrentEpoch wire.Epoch
+		LastZxid                    wire.Zxid
+		EpochEnds                   []wire.Zxid // the last record of each epoch, newest first
+		History                     peermsg.History
+		ClusterID                   string
+		LogIntact                   bool // the log has all records that this server has acknowledged
+		Imported                    bool // all data is imported, and no leader has served it yet
+		UnverifiedImport            bool // the imported tree may differ from another server's at the same zxid
 	}
-	// Entries answers Read.
+	// Entries answers ReadEntries.
 	Entries struct {
 		Peer    wire.ServerID
-		Join    peermsg.JoinID
+		JoinID  peermsg.JoinID
 		Entries []schema.Entry
 		Trimmed bool  // the records were trimmed or are unreadable, so the learner needs a snapshot
 		Err     error // the read error, if they are unreadable

@@ -30,14 +30,14 @@ type Disk interface {
 	ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry, error)
 	EpochEnds(above wire.Zxid) ([]wire.Zxid, error)
 	Epochs() (accepted, current wire.Epoch)
-	EnsembleID() string
+	ClusterID() string
 	IsIntact() bool
 	Imported() (imported, unverified bool)
 	TrimmedZxid() wire.Zxid
 	End() wire.Zxid
 }
 
-// readBytes is the approximate size of one Read's result.
+// readBytes is the approximate size of the reply to one ReadEntries.
 const readBytes = 512 << 10
 
 // maxGroupBytes caps a group commit. The first records can then be applied while the rest is written, and buffers of
@@ -63,7 +63,7 @@ type Log struct {
 	bytes     int  // bytes of data in queue
 	slow      bool // the last write took slowWrite or longer
 	committed wire.Zxid
-	turn      supervise.Turn
+	turn      supervise.BatchFlusher
 	trimming  bool
 	trimNext  wire.Zxid
 }
@@ -76,8 +76,8 @@ func (l *Log) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *Append:
 		l.onAppend(c, m)
-	case supervise.EndOfTurn:
-		l.turn.Ended()
+	case supervise.FlushBatch:
+		l.turn.Flushed()
 		l.write(c)
 	case *SetAcceptedEpoch:
 		l.write(c)
@@ -101,7 +101,7 @@ func (l *Log) Receive(c actor.Context) {
 	case *Barrier:
 		l.write(c)
 		c.Send(m.To, m.Message)
-	case *Read:
+	case *ReadEntries:
 		l.onRead(c, m)
 	case *Trim:
 		l.trimNext = max(l.trimNext, m.Below)
@@ -117,14 +117,14 @@ func (l *Log) Receive(c actor.Context) {
 // of them.
 func (l *Log) onAppend(c actor.Context, m *Append) {
 	l.queue = append(l.queue, m.Entries...)
-	l.committed, l.tell = m.Committed, m.ReplyTo
+	l.committed, l.tell = m.CommittedZxid, m.ReplyTo
 	for i := range m.Entries {
 		l.bytes += len(m.Entries[i].Data)
 	}
 	if l.bytes >= maxSlowGroupBytes || l.bytes >= maxGroupBytes && !l.slow {
 		l.write(c)
 	} else {
-		l.turn.Await(c)
+		l.turn.Schedule(c)
 	}
 }
 
@@ -147,7 +147,7 @@ func (l *Log) write(c actor.Context) {
 
 func (l *Log) enter(m *SetCurrentEpoch) error {
 	if m.MarkIntact {
-		return l.disk.EnterEpoch(m.Epoch, m.Ensemble)
+		return l.disk.EnterEpoch(m.Epoch, m.ClusterID)
 	}
 	return l.disk.SetCurrentEpoch(m.Epoch)
 }
@@ -161,17 +161,17 @@ func (l *Log) position() *Flushed {
 	if low := l.disk.TrimmedZxid(); low > 0 && len(ends) < wal.MaxEpochEnds && (len(ends) == 0 || ends[len(ends)-1].Epoch() > low.Epoch()) {
 		ends = append(ends, low)
 	}
-	f := &Flushed{Last: l.disk.End(), Ends: ends, History: l.disk.History(), Ensemble: l.disk.EnsembleID(), LogIntact: l.disk.IsIntact()}
+	f := &Flushed{LastZxid: l.disk.End(), EpochEnds: ends, History: l.disk.History(), ClusterID: l.disk.ClusterID(), LogIntact: l.disk.IsIntact()}
 	f.Imported, f.UnverifiedImport = l.disk.Imported()
-	f.Accepted, f.Current = l.disk.Epochs()
+	f.AcceptedEpoch, f.CurrentEpoch = l.disk.Epochs()
 	return f
 }
 
-func (l *Log) onRead(c actor.Context, m *Read) {
+func (l *Log) onRead(c actor.Context, m *ReadEntries) {
 	sender, root := c.Sender(), c.ActorSystem().Root
 	l.busy.Go(func() {
 		entries, err := l.disk.ReadOffline(m.After+1, readBytes)
-		e := &Entries{Peer: m.Peer, Join: m.Join, Entries: entries, Trimmed: err != nil}
+		e := &Entries{Peer: m.Peer, JoinID: m.JoinID, Entries: entries, Trimmed: err != nil}
 		if err != nil && !errors.Is(err, persistence.ErrTrimmed) {
 			e.Err = fmt.Errorf("transaction log: %w", err)
 		}

@@ -59,7 +59,7 @@ func (d *fakeDisk) History() peermsg.History                 { return nil }
 func (d *fakeDisk) SetHistory(peermsg.History) error         { return d.order(0) }
 func (d *fakeDisk) EpochEnds(wire.Zxid) ([]wire.Zxid, error) { return []wire.Zxid{7}, nil }
 func (d *fakeDisk) Epochs() (accepted, current wire.Epoch)   { return 3, 2 }
-func (d *fakeDisk) EnsembleID() string                       { return "e" }
+func (d *fakeDisk) ClusterID() string                        { return "e" }
 func (d *fakeDisk) IsIntact() bool                           { return true }
 func (d *fakeDisk) Imported() (imported, unverified bool)    { return false, false }
 func (d *fakeDisk) TrimmedZxid() wire.Zxid                   { return 3 }
@@ -96,7 +96,7 @@ func newBench(t *testing.T) *bench {
 	spawned := make(chan *actor.PID, 1)
 	record := func(c actor.Context) {
 		switch m := c.Message().(type) {
-		case string, *Durable, *AcceptedEpochSet, *CurrentEpochSet, *Flushed, *Entries, *supervise.Failed:
+		case string, *Durable, *AcceptedEpochSet, *CurrentEpochSet, *Flushed, *Entries, *supervise.ChildFailed:
 			b.told <- m
 		}
 	}
@@ -118,7 +118,7 @@ func newBench(t *testing.T) *bench {
 }
 
 func (b *bench) append(committed wire.Zxid, zxids ...wire.Zxid) {
-	m := &Append{Committed: committed, ReplyTo: b.leader}
+	m := &Append{CommittedZxid: committed, ReplyTo: b.leader}
 	for _, z := range zxids {
 		m.Entries = append(m.Entries, schema.Entry{Zxid: z, Data: []byte{byte(z)}})
 	}
@@ -225,8 +225,8 @@ func TestLog_LargeWritesAreSplit(t *testing.T) {
 	b.silent()
 }
 
-// TestLog_EveryEntryOnceInOrder: all entries are written once and in order, whenever their Appends come.
-func TestLog_EveryEntryOnceInOrder(t *testing.T) {
+// TestLog_WritesEveryEntryOnceInOrder: all entries are written once and in order, whenever their Appends come.
+func TestLog_WritesEveryEntryOnceInOrder(t *testing.T) {
 	b := newBench(t)
 	rnd := rand.New(rand.NewSource(1))
 	const last = 3000
@@ -269,8 +269,8 @@ func TestLog_FailedWriteStopsTheActor(t *testing.T) {
 	w := wait.For(t, b.disk.writes)
 	b.append(0, 2)
 	w.done <- errDisk
-	f, ok := wait.For(t, b.told).(*supervise.Failed)
-	if err, isErr := f.Reason.(error); !ok || f.Who.Id != b.log.Id || !isErr || !errors.Is(err, errDisk) {
+	f, ok := wait.For(t, b.told).(*supervise.ChildFailed)
+	if err, isErr := f.Reason.(error); !ok || f.Child.Id != b.log.Id || !isErr || !errors.Is(err, errDisk) {
 		t.Fatalf("parent got %+v, want the log actor's failure with the disk error", f)
 	}
 	b.append(0, 3)
@@ -290,14 +290,14 @@ func TestLog_FailedTrimStopsTheActor(t *testing.T) {
 	b.root.Send(b.log, &Trim{Below: 5})
 	w := wait.For(t, b.disk.trims)
 	w.done <- errDisk
-	if f, ok := wait.For(t, b.told).(*supervise.Failed); !ok {
+	if f, ok := wait.For(t, b.told).(*supervise.ChildFailed); !ok {
 		t.Fatalf("told %+v; want ok", f)
 	}
 }
 
-// TestLog_TrimRunsBesideWrites: writes do not wait for a trim, and the Trims that come
+// TestLog_TrimRunsConcurrentlyWithWrites: writes do not wait for a trim, and the Trims that come
 // during one are done together.
-func TestLog_TrimRunsBesideWrites(t *testing.T) {
+func TestLog_TrimRunsConcurrentlyWithWrites(t *testing.T) {
 	b := newBench(t)
 	b.root.Send(b.log, &Trim{Below: 10})
 	trim := wait.For(t, b.disk.trims)
@@ -352,7 +352,7 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 	send(&Append{Entries: entries(3, 4), ReplyTo: b.leader})
 	send(&Truncate{After: 3})
 	send(&Append{Entries: entries(4), ReplyTo: b.leader})
-	send(&SetCurrentEpoch{Epoch: 9, Ensemble: "e", ReplyTo: b.leader})
+	send(&SetCurrentEpoch{Epoch: 9, ClusterID: "e", ReplyTo: b.leader})
 	send(&Flush{})
 	first.done <- nil
 	for _, want := range []struct {
@@ -377,18 +377,18 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 			}
 		}
 	}
-	if f := wait.For(t, b.told).(*Flushed); f.Last != 7 || f.Accepted != 3 || f.Current != 2 || !f.LogIntact || f.Ensemble != "e" || len(f.Ends) != 1 {
+	if f := wait.For(t, b.told).(*Flushed); f.LastZxid != 7 || f.AcceptedEpoch != 3 || f.CurrentEpoch != 2 || !f.LogIntact || f.ClusterID != "e" || len(f.EpochEnds) != 1 {
 		t.Errorf("got %+v, want an intact log of cluster e up to zxid 7, with accepted epoch 3, current epoch 2 and one epoch end", f)
 	}
-	send(&Read{Peer: 2, Join: 5, After: 2})
-	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.Join != 5 {
+	send(&ReadEntries{Peer: 2, JoinID: 5, After: 2})
+	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || e.Err != nil || e.Peer != 2 || e.JoinID != 5 {
 		t.Errorf("got %+v, want Trimmed without an error, for peer 2 and join 5", e)
 	}
-	send(&Read{Peer: 2, Join: 5, After: 3}) // fails, and the actor continues
+	send(&ReadEntries{Peer: 2, JoinID: 5, After: 3}) // fails, and the actor continues
 	if e := wait.For(t, b.told).(*Entries); !e.Trimmed || !errors.Is(e.Err, persistence.ErrDamaged) {
 		t.Errorf("got %+v, want Trimmed with ErrDamaged", e)
 	}
-	send(&Read{Peer: 2, Join: 5, After: 6})
+	send(&ReadEntries{Peer: 2, JoinID: 5, After: 6})
 	if e := wait.For(t, b.told).(*Entries); e.Trimmed || len(e.Entries) != 1 || e.Entries[0].Zxid != 7 {
 		t.Errorf("got %+v, want only the entry with zxid 7", e)
 	}
@@ -408,7 +408,7 @@ func (*manyEpochs) EpochEnds(wire.Zxid) (ends []wire.Zxid, err error) {
 // TestLog_ReportsEpochEndsWithoutGap: the ends of epochs have no gap. A server that was away during many elections has
 // applied records of an epoch in the gap, and would count as one whose history has forked.
 func TestLog_ReportsEpochEndsWithoutGap(t *testing.T) {
-	ends := (&Log{disk: &manyEpochs{}}).position().Ends
+	ends := (&Log{disk: &manyEpochs{}}).position().EpochEnds
 	for i, end := range ends {
 		if end.Epoch() != 100-wire.Epoch(i) {
 			t.Fatalf("epoch ends = %v, want consecutive epochs from 100 down", ends)

@@ -78,8 +78,8 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 	}
 }
 
-// TestClientActivity_ExpiresWithTimeAndEpoch: client activity at an old server counts only under the current leader, and only for a while.
-func TestClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
+// TestOldServerClientActivity_ExpiresWithTimeAndEpoch: client activity at an old server counts only under the current leader, and only for a while.
+func TestOldServerClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
 	var s clientActivity
 	if s.openPortReason(0) != "" {
 		t.Error("nobody was there")

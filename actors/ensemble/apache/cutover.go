@@ -24,67 +24,67 @@ const (
 
 // cutover is the state of a takeover.
 type cutover struct {
-	ended       chan<- answer // receives the result of the takeover in progress; nil if there is none
-	reconfigure bool
-	until       time.Time      // deadline for retries
-	sent        bool           // the old ensemble was asked to hand over, and may have done so
-	votes       bool           // this server follows the old leader with a vote, and not as an observer
-	quiet       bool           // the server is rejoining as a voter; clients wait without being disconnected
-	outside     clientActivity // the latest client activity seen at the old servers
-	cut         wire.Zxid      // the last transaction of the old ensemble, once it has handed over
+	ended             chan<- answer // receives the result of the takeover in progress; nil if there is none
+	reconfigure       bool
+	until             time.Time      // deadline for retries
+	sent              bool           // the old ensemble was asked to hand over, and may have done so
+	votes             bool           // this server follows the old leader with a vote, and not as an observer
+	rejoining         bool           // the server is rejoining as a voter; clients wait without being disconnected
+	oldClientActivity clientActivity // the latest client activity seen at the old servers
+	cut               wire.Zxid      // the last transaction of the old ensemble, once it has handed over
 }
 
 // onHandOver begins a takeover, if this server has applied all writes of the old ensemble.
-func (f *Follower) onHandOver(c actor.Context, m *HandOver) {
-	compared, differs := f.o.Ensemble.digestChecker.result()
+func (f *Follower) onHandOver(c actor.Context, m *StartTakeover) {
+	compared, differs := f.o.OldEnsemble.digestChecker.result()
 	why := ""
 	switch {
 	case f.over:
-		m.Ended <- answer{Zxid: f.cut}
+		m.Result <- answer{Zxid: f.cut}
 		return
 	case m.Resumed:
-		f.ended, f.cutover.reconfigure, f.until, f.sent = m.Ended, m.Reconfigure, m.Until, true
+		f.ended, f.cutover.reconfigure, f.until, f.sent = m.Result, m.Reconfigure, m.Deadline, true
 		f.resolveOutcome(c)
 		return
 	case f.leaderConn == nil || !f.serving:
 		why = "the leader of the old ensemble cannot be reached"
 	case differs != 0:
 		why = fmt.Sprintf("after %v this server's tree differs from the old ensemble's", differs)
-	case m.Reconfigure && f.o.Ensemble.config.ReconfigMembers(oldServerID) == "":
+	case m.Reconfigure && f.o.OldEnsemble.config.ReconfigMembers(oldServerID) == "":
 		why = "a reconfiguration needs a server.N line for this server in its zoo.cfg"
 	}
 	if why != "" {
-		m.Ended <- answer{Why: why}
+		m.Result <- answer{FailureReason: why}
 		return
 	}
-	f.o.Ensemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.Applied()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_requested").Stringer("zxid", f.learner.Applied()).Int("digests_compared", compared).Bool("reconfigure", m.Reconfigure).
 		Msg("takeover requested; checking that this server is up to date with the old ensemble")
-	f.ended, f.cutover.reconfigure, f.until, f.sent = m.Ended, m.Reconfigure, m.Until, false
-	f.step(c, apache.Sync{Waiting: &caughtUp{time.Now()}})
+	f.ended, f.cutover.reconfigure, f.until, f.sent = m.Result, m.Reconfigure, m.Deadline, false
+	f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 }
 
 // refuse fails the takeover in progress, if there is one. Nothing has been changed.
 func (f *Follower) refuse(why string) {
 	if f.ended != nil {
-		f.ended <- answer{Why: why}
+		f.ended <- answer{FailureReason: why}
 		f.ended = nil
 	}
 }
 
 func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
-	behind, open := time.Since(m.asked), f.outside.openPortReason(f.learner.Epoch())
+	behind, open := time.Since(m.asked), f.oldClientActivity.openPortReason(f.learner.Epoch())
 	switch {
 	case f.ended == nil: // the leader was lost meanwhile, or the command was interrupted
 	case behind > maxLag:
 		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on either", behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
 		f.since = time.Now()
-		f.step(c, apache.SetMark{Mark: apache.Vote})
+		f.step(c, apache.CreateMarker{MarkerKind: apache.Vote})
 	case open != "":
 		f.refuse(open)
 	default:
 		f.sent = true
-		f.step(c, apache.SetMark{Mark: apache.Last})
+		f.step(c, apache.CreateMarker{MarkerKind: apache.MarkerCutover})
 	}
 }
 
@@ -92,7 +92,7 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 // has, this server applies the cutover before the sync returns.
 func (f *Follower) resolveOutcome(c actor.Context) {
 	if f.ended != nil && f.sent && f.serving && f.leaderConn != nil {
-		f.step(c, apache.Sync{Waiting: &outcomeKnown{}})
+		f.step(c, apache.Sync{Request: &outcomeKnown{}})
 	}
 }
 
@@ -101,7 +101,7 @@ func (f *Follower) onOutcomeKnown(c actor.Context) {
 	case !f.sent || f.over:
 	case f.cutover.reconfigure && time.Now().Before(f.until): // the server had to copy the snapshot again when it rejoined as a voter
 		f.sent = false
-		f.step(c, apache.Sync{Waiting: &caughtUp{time.Now()}})
+		f.step(c, apache.Sync{Request: &caughtUp{time.Now()}})
 	default:
 		f.refuse("the connection to the old ensemble's leader was lost; try again")
 	}
@@ -124,18 +124,18 @@ func (f *Follower) rejoinAsVoter(c actor.Context) {
 
 // onRejoinTimeout tells clients that there is no leader, because the old one has not accepted this server again.
 func (f *Follower) onRejoinTimeout(c actor.Context, m *rejoinTimeout) {
-	if f.quiet && f.leaderConn == nil && !f.over && m.since.Equal(f.since) {
-		f.o.Ensemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("the leader of the old ensemble did not accept this server as a follower again; clients wait for the next leader")
+	if f.rejoining && f.leaderConn == nil && !f.over && m.since.Equal(f.since) {
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_rejoin_failed").Msg("the leader of the old ensemble did not accept this server as a follower again; clients wait for the next leader")
 		f.suspend(c)
 	}
 }
 
 // onRejoined forwards the requests that were buffered while the server rejoined.
 func (f *Follower) onRejoined(c actor.Context) {
-	f.o.Ensemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_acknowledging").Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
 		Msg("this server acknowledges the old ensemble's writes now, so that a reconfiguration can make it a voter")
 	held := f.held
-	f.quiet, f.held = false, nil
+	f.rejoining, f.held = false, nil
 	for _, m := range held {
 		f.forward(c, m)
 	}
@@ -146,12 +146,12 @@ func (f *Follower) onRejoined(c actor.Context) {
 func (f *Follower) askToReconfigure(c actor.Context) {
 	if f.ended != nil && f.cutover.reconfigure && f.leaderConn != nil {
 		f.sent = true
-		f.step(c, apache.Reconfigure{Members: f.o.Ensemble.config.ReconfigMembers(oldServerID)})
+		f.step(c, apache.Reconfigure{Members: f.o.OldEnsemble.config.ReconfigMembers(oldServerID)})
 	}
 }
 
 // onDenied retries the reconfiguration while other servers of this ensemble may still be joining the old leader.
-func (f *Follower) onDenied(c actor.Context, x apache.Denied) {
+func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
 	f.sent = false
 	switch {
 	case x.Err == wire.NewConfigNoQuorum && time.Since(f.since) < quorumTimeout:

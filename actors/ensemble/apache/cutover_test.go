@@ -22,8 +22,8 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 	root := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop()))).Root
 	told := make(chan any, 10)
 	role := "observer"
-	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), Role: func(mode string) { role = mode }})
-	f.quiet, f.serving = true, true
+	f := New(Options{OldEnsemble: NewOldEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), SetRole: func(mode string) { role = mode }})
+	f.rejoining, f.serving = true, true
 	f.held = []any{"a request"}
 	child := actor.PropsFromFunc(func(c actor.Context) {
 		if m, ok := c.Message().(*rejoinTimeout); ok {
@@ -55,15 +55,15 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 			t.Fatal("nothing comes")
 		}
 	}
-	if role != "" || f.quiet || f.serving {
-		t.Errorf("role %q, quiet %v, serving %v", role, f.quiet, f.serving)
+	if role != "" || f.rejoining || f.serving {
+		t.Errorf("role %q, quiet %v, serving %v", role, f.rejoining, f.serving)
 	}
 }
 
 // rejoining returns a server that has left the old leader to join it again as a follower. Its mode goes to role.
 func rejoining(role *string) *Follower {
-	f := New(Options{Ensemble: NewEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), Role: func(mode string) { *role = mode }})
-	f.quiet, f.votes = true, true
+	f := New(Options{OldEnsemble: NewOldEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), SetRole: func(mode string) { *role = mode }})
+	f.rejoining, f.votes = true, true
 	return f
 }
 
@@ -87,12 +87,12 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 	}
 }
 
-// TestFollower_RejoinBeforeServingStopsBuffering: a server that starts in the middle of a takeover sees the Vote marker
+// TestFollower_StopsBufferingRequestsAfterEarlyRejoin: a server that starts in the middle of a takeover sees the Vote marker
 // while it catches up, and rejoins as a voter before it has served a client. It must then stop buffering requests.
-func TestFollower_RejoinBeforeServingStopsBuffering(t *testing.T) {
+func TestFollower_StopsBufferingRequestsAfterEarlyRejoin(t *testing.T) {
 	var role string
 	f := rejoining(&role)
-	f.leaderConn, f.learner = &leaderConn{}, apache.New(apache.Options{Votes: true})
+	f.leaderConn, f.learner = &leaderConn{}, apache.New(apache.Options{IsVoter: true})
 	f.learner.Start()
 	for _, kind := range []peermsg.PacketKind{peermsg.PacketLeaderInfo, peermsg.PacketDiff, peermsg.PacketNewLeader, peermsg.PacketUpToDate} {
 		f.learner.Step(apache.Received{Packet: &peermsg.Packet{Kind: kind}})

@@ -4,10 +4,10 @@
 //
 //	session --writes, session requests, syncs--> follower --REQUEST--> the old leader
 //	follower --Append--> txlog --Durable--> follower --Commit--> tree
-//	follower --Serving, Suspended, Rebuild, HandedOver--> replica
+//	follower --Serving, Suspended, Rebuild, TakeoverDone--> replica
 //
 // Besides the actor, goroutines watch for takeover requests (requestWatcher), vote in the old ensemble's elections
-// (election), and monitor it after the takeover (Ensemble.Watch).
+// (election), and monitor it after the takeover (OldEnsemble.WatchForSplitBrain).
 //
 // Every server follows independently. After the cutover, all of them have applied the same last transaction, and they
 // elect a leader as after any restart. Client requests that arrive meanwhile are forwarded to that leader.

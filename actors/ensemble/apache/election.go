@@ -41,10 +41,10 @@ func electionAddresses(list string) (addresses []string) {
 
 // prepareToVote persists that the old ensemble may need this server's vote, before the server becomes a voter.
 // Otherwise a restart could leave the old ensemble without a quorum.
-func (e *Ensemble) prepareToVote(ctx context.Context, votes bool) {
+func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 	for votes && e.ElectionAddresses == nil && ctx.Err() == nil {
 		addresses := electionAddresses(e.list.Load())
-		err := e.Voting(addresses)
+		err := e.PersistVoting(addresses)
 		if err == nil {
 			e.ElectionAddresses = addresses
 			return
@@ -67,7 +67,7 @@ type election struct {
 }
 
 // vote takes part in the old ensemble's elections until ctx ends.
-func (e *Ensemble) vote(ctx context.Context, addresses []string) *election {
+func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 	p := &election{Options: e.options(), conns: make(map[net.Conn]struct{})}
 	e.log.Info().Str("code", "takeover_voting").Strs("servers", addresses).Msg("voting in the old ensemble's election, which may need this server for a quorum")
 	for _, address := range addresses {
@@ -120,7 +120,7 @@ func (p *election) exchangeVotes(ctx context.Context, address string) error {
 		if err != nil {
 			return err
 		}
-		if handedOver(list, p.Successors) {
+		if handedOver(list, p.NewServerIDs) {
 			p.over.Store(true)
 		}
 		if state != looking {

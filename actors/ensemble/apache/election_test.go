@@ -65,8 +65,8 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 	return l.Addr().String(), got
 }
 
-// TestEnsemble_VotesLikeOldServers: this server first asks for the votes of the old servers, and then votes as they do.
-func TestEnsemble_VotesLikeOldServers(t *testing.T) {
+// TestElection_EchoesVotesOfApacheServers: this server first asks for the votes of the old servers, and then votes as they do.
+func TestElection_EchoesVotesOfApacheServers(t *testing.T) {
 	cfg := config.Default()
 	cfg.MyID, cfg.Servers = 1, []serverlist.Server{{ID: 1}, {ID: 2}}
 	for list, over := range map[string]bool{
@@ -75,7 +75,7 @@ func TestEnsemble_VotesLikeOldServers(t *testing.T) {
 	} {
 		address, votes := fakeVoter(t, list)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		p := NewEnsemble(nil, &cfg, zerolog.Nop(), func(health.Reason) {}).vote(ctx, []string{address})
+		p := NewOldEnsemble(nil, &cfg, zerolog.Nop(), func(health.Reason) {}).vote(ctx, []string{address})
 		for i, want := range []int64{0, 3} {
 			select {
 			case got := <-votes:

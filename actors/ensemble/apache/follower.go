@@ -21,10 +21,10 @@ import (
 
 // Options configure a Follower.
 type Options struct {
-	Ensemble        *Ensemble
+	OldEnsemble     *OldEnsemble
 	LeaderHandshake *LeaderHandshake // the connection to the old leader with which the actor starts
 	Log, Tree       *actor.PID
-	Role            func(mode string) // called with "observer", and with "" while there is no leader
+	SetRole         func(mode string) // called with "observer", and with "" while there is no leader
 	WasVoter        bool              // this server has been a voting follower of the old leader before
 }
 
@@ -70,11 +70,11 @@ func (f *Follower) Receive(c actor.Context) {
 		f.onDurable(c, m)
 	case *sessions.Submit, *sessions.Admit, *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain, *sessions.Touch:
 		f.forward(c, m)
-	case *NewRole:
+	case *RoleStarted:
 		f.onNewRole(c, m)
-	case *tree.Describe:
+	case *tree.GetStats:
 		c.Forward(f.o.Tree)
-	case *HandOver:
+	case *StartTakeover:
 		f.onHandOver(c, m)
 	case *caughtUp:
 		f.onCaughtUp(c, m)
@@ -104,7 +104,7 @@ func (f *Follower) Receive(c actor.Context) {
 		f.o.LeaderHandshake = nil
 		ctx, end := context.WithCancel(context.Background())
 		f.end = end
-		go f.o.Ensemble.watchRequests(ctx, c.ActorSystem().Root, c.Self())
+		go f.o.OldEnsemble.watchRequests(ctx, c.ActorSystem().Root, c.Self())
 	case *actor.Stopping:
 		f.end()
 		f.disconnect()
@@ -123,7 +123,7 @@ func (f *Follower) disconnect() {
 // begin follows a leader to which this server has connected.
 func (f *Follower) begin(c actor.Context, j *LeaderHandshake) {
 	f.leaderConn, f.learner, f.unlogged = j.leaderConn, j.learner, nil
-	f.leaderConn.silence = ticks(f.o.Ensemble.config, f.o.Ensemble.config.SyncLimit, defaultSync)
+	f.leaderConn.readTimeout = ticks(f.o.OldEnsemble.config, f.o.OldEnsemble.config.SyncLimit, defaultSync)
 	self, root, l := c.Self(), c.ActorSystem().Root, j.leaderConn
 	f.step(c, j.first)
 	go func() {
@@ -159,9 +159,9 @@ func (f *Follower) step(c actor.Context, e apache.Event) {
 	for _, x := range f.learner.Step(e) {
 		f.perform(c, x)
 	}
-	f.outside.record(f.learner.ForeignWrite())
+	f.oldClientActivity.record(f.learner.ForeignWrite())
 	f.flush(c)
-	if f.quiet && f.leaderConn != nil && !f.votes && f.learner.Idle() {
+	if f.rejoining && f.leaderConn != nil && !f.votes && f.learner.Idle() {
 		f.rejoinAsVoter(c)
 	}
 }
@@ -179,35 +179,35 @@ func (f *Follower) onPacket(c actor.Context, m *heard) {
 
 func (f *Follower) perform(c actor.Context, x apache.Effect) {
 	switch x := x.(type) {
-	case apache.Write:
+	case apache.SendPacket:
 		f.leaderConn.send(&x.Packet)
 		return
 	case apache.Append:
-		f.entries = append(f.entries, schema.Entry{Zxid: x.Zxid, Data: f.packer.Record(nil, &x.Record)})
+		f.entries = append(f.entries, schema.Entry{Zxid: x.Zxid, Data: f.packer.PackRecord(nil, &x.Record)})
 		f.upTo = x.Committed
 		return
 	case apache.Commit:
 		f.records = append(f.records, x.Record)
 		if x.HasDigest {
-			f.o.Ensemble.digestChecker.expect(x.Zxid, x.Digest)
+			f.o.OldEnsemble.digestChecker.expect(x.Zxid, x.Digest)
 		}
 		return
 	}
 	f.flush(c) // the following effects must come after these messages
 	switch x := x.(type) {
 	case apache.OldMembership:
-		f.o.Ensemble.list.Store(&x.List)
+		f.o.OldEnsemble.list.Store(&x.Config)
 	case apache.Truncate:
 		c.Send(f.o.Log, &txlog.Truncate{After: x.After})
 	case apache.Answer:
 		f.answer(c, x.Answer)
 	case apache.Serve:
 		c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: x.Epoch, ReplyTo: c.Self()})
-	case apache.Revote:
-		f.quiet = true
-	case apache.Marked:
+	case apache.RejoinAsVoter:
+		f.rejoining = true
+	case apache.VoteMarkerCreated:
 		c.Send(c.Self(), &retryReconfig{})
-	case apache.Denied:
+	case apache.ReconfigDenied:
 		f.onDenied(c, x)
 	case apache.Cutover:
 		f.onCutover(c, x)
@@ -218,8 +218,8 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 
 // answer routes the old leader's response to the tree, or to this actor if the request was its own.
 func (f *Follower) answer(c actor.Context, a sessions.Answer) {
-	if r, ok := a.(sessions.Reach); ok {
-		switch m := r.Waiting.(type) {
+	if r, ok := a.(sessions.AwaitZxid); ok {
+		switch m := r.Request.(type) {
 		case *caughtUp, *outcomeKnown:
 			c.Send(c.Self(), m)
 			return
@@ -231,7 +231,7 @@ func (f *Follower) answer(c actor.Context, a sessions.Answer) {
 // flush sends the records that have been collected to the log and to the tree.
 func (f *Follower) flush(c actor.Context) {
 	if len(f.entries) > 0 {
-		c.Send(f.o.Log, &txlog.Append{Entries: f.entries, Committed: f.upTo, ReplyTo: c.Self()})
+		c.Send(f.o.Log, &txlog.Append{Entries: f.entries, CommittedZxid: f.upTo, ReplyTo: c.Self()})
 		f.entries = nil
 	}
 	if len(f.records) > 0 {
@@ -254,29 +254,29 @@ func (f *Follower) onEpochAccepted(c actor.Context) {
 	// The server may have rejoined as a follower before it ever served. It stops buffering requests, and drops the
 	// buffered ones: no session waits for a reply while the server does not serve.
 	if f.votes {
-		f.quiet, f.held = false, nil
+		f.rejoining, f.held = false, nil
 	}
 	f.serving = true
 	f.resolveOutcome(c)
-	f.o.Role("observer")
-	f.o.Ensemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
+	f.o.SetRole("observer")
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_following").Uint32("epoch", uint32(f.learner.Epoch())).Stringer("zxid", f.learner.Applied()).Dur("took_ms", time.Since(f.since)).
 		Msg("following the old ensemble; this server serves clients, and forwards their writes to the old leader")
 	c.Send(c.Parent(), &peer.Serving{Role: c.Self()})
 }
 
 func (f *Follower) onOver(c actor.Context, x apache.RoleEnded) {
-	if x.NeedState {
-		f.o.Ensemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Why).Msg("a new snapshot of the old ensemble is needed")
+	if x.NeedSnapshot {
+		f.o.OldEnsemble.log.Warn().Str("code", "takeover_resync").Str("why", x.Reason).Msg("a new snapshot of the old ensemble is needed")
 		f.rebuild(c)
 		return
 	}
-	f.onLost(c, &lost{f.leaderConn, fmt.Errorf("%s", x.Why)})
+	f.onLost(c, &lost{f.leaderConn, fmt.Errorf("%s", x.Reason)})
 }
 
 // rebuild ends this actor. The next one joins the leader with an empty tree.
 func (f *Follower) rebuild(c actor.Context) {
 	f.disconnect()
-	c.Send(c.Parent(), &peer.Rebuild{Finish: func() error { return nil }})
+	c.Send(c.Parent(), &peer.RestartFromSnapshot{Finish: func() error { return nil }})
 }
 
 // onLost looks for the next leader. Clients keep their connections, and wait.
@@ -284,7 +284,7 @@ func (f *Follower) onLost(c actor.Context, m *lost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
 	}
-	f.o.Ensemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.Applied()).Msg("lost the leader of the old ensemble; looking for the next one")
+	f.o.OldEnsemble.log.Warn().Str("code", "takeover_leader_lost").Err(m.err).Stringer("zxid", f.learner.Applied()).Msg("lost the leader of the old ensemble; looking for the next one")
 	f.disconnect()
 	if f.pause = min(2*f.pause+minBackoff, maxBackoff); time.Since(f.since) > maxBackoff {
 		f.pause = 0
@@ -296,9 +296,9 @@ func (f *Follower) onLost(c actor.Context, m *lost) {
 
 // suspend tells clients that there is no leader. Sessions know which requests have had no answer.
 func (f *Follower) suspend(c actor.Context) {
-	if f.quiet, f.held = false, nil; f.serving {
+	if f.rejoining, f.held = false, nil; f.serving {
 		f.serving = false
-		f.o.Role("")
+		f.o.SetRole("")
 		c.Send(c.Parent(), &peer.Suspended{})
 	}
 	if !f.sent {
@@ -308,8 +308,8 @@ func (f *Follower) suspend(c actor.Context) {
 
 // findLeader searches for the next leader in a goroutine, and joins it.
 func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
-	o := apache.Options{Votes: f.votes, ForeignWrite: f.outside.ForeignWrite, Accepted: f.position.Accepted, Current: f.position.Last.Epoch(), Last: f.position.Last, Committed: f.learner.Applied(),
-		Tail: f.learner.Unapplied(), Sessions: m.Sessions, Attached: m.Attached}
+	o := apache.Options{IsVoter: f.votes, ForeignWrite: f.oldClientActivity.ForeignWrite, AcceptedEpoch: f.position.AcceptedEpoch, CurrentEpoch: f.position.LastZxid.Epoch(), LastZxid: f.position.LastZxid, CommittedZxid: f.learner.Applied(),
+		UnappliedTxns: f.learner.Unapplied(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions}
 	ctx, cancel := context.WithCancel(context.Background())
 	f.stop = cancel
 	self, root, pause := c.Self(), c.ActorSystem().Root, f.pause
@@ -318,8 +318,8 @@ func (f *Follower) findLeader(c actor.Context, m *responder.SessionList) {
 		case <-ctx.Done():
 		case <-time.After(pause):
 		}
-		f.o.Ensemble.prepareToVote(ctx, o.Votes)
-		j, err := f.o.Ensemble.Join(ctx, o)
+		f.o.OldEnsemble.prepareToVote(ctx, o.IsVoter)
+		j, err := f.o.OldEnsemble.Join(ctx, o)
 		m := &joined{LeaderHandshake: j, err: err}
 		if err == nil {
 			m.keep = context.AfterFunc(ctx, j.Close) // closes the connection if this actor stops before it receives the message
@@ -343,11 +343,11 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 
 // onCutover sends all further requests to this server's own ensemble.
 func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
-	f.o.Ensemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.Unanswered)).
+	f.o.OldEnsemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.UnansweredRequests)).
 		Msg("the old ensemble has handed over, and its later writes are ignored; stop its servers")
 	f.over, f.cut = true, x.Zxid
 	f.disconnect()
-	for _, request := range x.Unanswered {
+	for _, request := range x.UnansweredRequests {
 		if record, is := request.(*schema.Record); is {
 			request = &sessions.Submit{Requests: []schema.Record{*record}}
 		}
@@ -356,7 +356,7 @@ func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	epoch := x.Zxid.Epoch() + 1 // clients may have seen later zxids of the old leader
 	c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: epoch, ReplyTo: c.Self()})
 	c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: epoch, ReplyTo: c.Self()})
-	c.Send(c.Parent(), &HandedOver{x.Zxid, x.Sessions})
+	c.Send(c.Parent(), &TakeoverDone{x.Zxid, x.Sessions})
 	if f.ended != nil {
 		f.ended <- answer{Zxid: x.Zxid}
 		f.ended = nil
@@ -370,7 +370,7 @@ func (f *Follower) forward(c actor.Context, m any) {
 	case f.newRole != nil:
 		c.Send(f.newRole, m)
 		return
-	case f.over || f.quiet:
+	case f.over || f.rejoining:
 		f.held = append(f.held, m)
 		return
 	}
@@ -382,11 +382,11 @@ func (f *Follower) forward(c actor.Context, m any) {
 	case *sessions.Touch:
 		f.step(c, apache.Touch{Session: m.Session})
 	default:
-		f.step(c, apache.Sync{Waiting: m})
+		f.step(c, apache.Sync{Request: m})
 	}
 }
 
-func (f *Follower) onNewRole(c actor.Context, m *NewRole) {
+func (f *Follower) onNewRole(c actor.Context, m *RoleStarted) {
 	f.newRole = m.Role
 	for _, h := range f.held {
 		c.Send(f.newRole, h)

@@ -24,16 +24,16 @@ import (
 	"troupe/wire/schema"
 )
 
-// Ensemble is the Apache ZooKeeper ensemble that this server follows.
-type Ensemble struct {
+// OldEnsemble is the Apache ZooKeeper ensemble that this server follows.
+type OldEnsemble struct {
 	servers []string       // quorum addresses
 	config  *config.Config // this server's configuration
 	log     zerolog.Logger
 	waiting func(why health.Reason)
 	// ElectionAddresses are those of the old servers, once this server votes in their elections.
 	ElectionAddresses []string
-	// Voting persists that the old ensemble may need this server's vote from now on.
-	Voting        func(electionAddresses []string) error
+	// PersistVoting persists that the old ensemble may need this server's vote from now on.
+	PersistVoting func(electionAddresses []string) error
 	digestChecker digestChecker
 	list          atomicString // the old ensemble's membership; "" if it is not known
 }
@@ -49,15 +49,15 @@ func (t *atomicString) Load() string {
 	return ""
 }
 
-// NewEnsemble returns the old ensemble, whose servers have these quorum addresses. The configuration is this server's.
+// NewOldEnsemble returns the old ensemble, whose servers have these quorum addresses. The configuration is this server's.
 // waiting is called with the reason while there is no leader, and with the zero Reason once there is one.
-func NewEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why health.Reason)) *Ensemble {
-	return &Ensemble{servers: servers, config: c, log: log, waiting: waiting, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
+func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why health.Reason)) *OldEnsemble {
+	return &OldEnsemble{servers: servers, config: c, log: log, waiting: waiting, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
 }
 
 // ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old leader's.
-func (e *Ensemble) ApacheDigest() *responder.ApacheDigest {
-	return &responder.ApacheDigest{Of: zookeeper.DigestFunc(), OnDigest: e.digestChecker.compare}
+func (e *OldEnsemble) ApacheDigest() *responder.ApacheDigest {
+	return &responder.ApacheDigest{NodeDigest: zookeeper.DigestFunc(), OnDigest: e.digestChecker.compare}
 }
 
 // LeaderHandshake is a connection to the old leader, which has just announced how it will synchronize this server (DIFF, TRUNC
@@ -85,13 +85,13 @@ func oldServerID(id wire.ServerID) wire.ServerID {
 }
 
 // Join looks for the old leader until it finds one, and joins it.
-func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake, error) {
+func (e *OldEnsemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the participation in an election
 	began, reported, part := time.Now(), time.Time{}, (*election)(nil)
 	for {
 		common := e.options()
-		o.Self, o.Successors, o.Clock = common.Self, common.Successors, common.Clock
+		o.Self, o.NewServerIDs, o.NowMillis = common.Self, common.NewServerIDs, common.NowMillis
 		var why []error
 		for _, address := range e.servers {
 			j, err := e.tryJoin(ctx, address, o)
@@ -110,7 +110,7 @@ func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if o.Votes && part == nil && time.Since(began) > voteAfter {
+		if o.IsVoter && part == nil && time.Since(began) > voteAfter {
 			part = e.vote(ctx, e.ElectionAddresses)
 		}
 		if time.Since(began) > time.Second && (e.takenOver(ctx) || part != nil && part.over.Load()) {
@@ -131,7 +131,7 @@ func (e *Ensemble) Join(ctx context.Context, o apache.Options) (*LeaderHandshake
 }
 
 // noLeaderReason returns why this server is unavailable after it has tried all old servers.
-func (e *Ensemble) noLeaderReason(tried []error) health.Reason {
+func (e *OldEnsemble) noLeaderReason(tried []error) health.Reason {
 	if len(e.servers) == 0 {
 		return reason.TakeoverIncomplete.New()
 	}
@@ -155,7 +155,7 @@ func ticks(c *config.Config, n, usual int) time.Duration {
 }
 
 // tryJoin joins the server at an address if that is the leader.
-func (e *Ensemble) tryJoin(ctx context.Context, address string, o apache.Options) (*LeaderHandshake, error) {
+func (e *OldEnsemble) tryJoin(ctx context.Context, address string, o apache.Options) (*LeaderHandshake, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return nil, errors.New("it does not lead, or does not run")
@@ -183,10 +183,10 @@ func (j *LeaderHandshake) handshake() error {
 	for {
 		for _, x := range effects {
 			switch x := x.(type) {
-			case apache.Write:
+			case apache.SendPacket:
 				j.send(&x.Packet)
 			case apache.RoleEnded:
-				return errors.New(x.Why)
+				return errors.New(x.Reason)
 			}
 		}
 		h, err := j.next()
@@ -216,14 +216,14 @@ func (j *LeaderHandshake) Close() { j.close() }
 // Epoch returns the leader's epoch.
 func (j *LeaderHandshake) Epoch() wire.Epoch { return j.learner.Epoch() }
 
-// Load reads the leader's snapshot, and the transactions that make the fuzzy snapshot consistent.
-func (j *LeaderHandshake) Load(ctx context.Context, log zerolog.Logger) (*znode.Tree, error) {
+// LoadSnapshot reads the leader's snapshot, and the transactions that make the fuzzy snapshot consistent.
+func (j *LeaderHandshake) LoadSnapshot(ctx context.Context, log zerolog.Logger) (*znode.Tree, error) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	began := time.Now()
 	log.Info().Str("code", "takeover_copy_started").Stringer("zxid", j.first.Zxid).Msg("receiving a snapshot from the old ensemble")
-	r, reported := znode.NewRestorer(zookeeper.Password), time.Now()
-	state, err := j.in.State(j.first.Zxid, r, func(bytes int64, nodes int) {
-		_ = j.conn.SetReadDeadline(time.Now().Add(j.silence)) // an error here would also fail the next read
+	r, reported := znode.NewRestorer(zookeeper.SessionPassword), time.Now()
+	state, err := j.in.ReadSnapshot(j.first.Zxid, r, func(bytes int64, nodes int) {
+		_ = j.conn.SetReadDeadline(time.Now().Add(j.readTimeout)) // an error here would also fail the next read
 		if time.Since(reported) > progressTime {
 			reported = time.Now()
 			log.Info().Str("code", "takeover_copy_progress").Int("znodes", nodes).Int64("bytes", bytes).Msg("receiving a snapshot from the old ensemble")
@@ -238,17 +238,17 @@ func (j *LeaderHandshake) Load(ctx context.Context, log zerolog.Logger) (*znode.
 	t := r.Tree(state.Zxid, zookeeper.NextConfig(r.Lookup(znode.ConfigPath).Data, 0))
 	sessions := make(map[wire.SessionID]int32)
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) { sessions[id] = s.Timeout })
-	j.learner.Loaded(state.Zxid, sessions)
+	j.learner.SnapshotLoaded(state.Zxid, sessions)
 	log.Info().Str("code", "takeover_copy_finished").Stringer("zxid", state.Zxid).Int("znodes", t.Counts().Nodes).Int("sessions", t.Counts().Sessions).
 		Dur("took_ms", time.Since(began)).Msg("received a snapshot from the old ensemble")
 	return t, nil
 }
 
 // follow applies the transactions that were committed during the snapshot transfer.
-func (j *LeaderHandshake) follow(state *zookeeper.Copy) error {
+func (j *LeaderHandshake) follow(state *zookeeper.FuzzySnapshot) error {
 	var proposed [][]byte
 	for {
-		if err := j.conn.SetReadDeadline(time.Now().Add(j.silence)); err != nil {
+		if err := j.conn.SetReadDeadline(time.Now().Add(j.readTimeout)); err != nil {
 			return err
 		}
 		p, err := j.in.Next()

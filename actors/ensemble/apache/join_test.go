@@ -32,7 +32,7 @@ func fakeLeader(t *testing.T, follows func(*wire.Encoder)) (address string) {
 		if err != nil {
 			return
 		}
-		in := zookeeper.NewStream(conn)
+		in := zookeeper.NewLearnerStream(conn)
 		for _, answer := range []func(*wire.Encoder){func(e *wire.Encoder) {
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketLeaderInfo, Zxid: 3 << 32})
 		}, follows} {
@@ -86,7 +86,7 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 		}
 	}()
 	cfg := config.Default()
-	e := NewEnsemble([]string{gone.Addr().String(), fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
+	e := NewOldEnsemble([]string{gone.Addr().String(), fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	j, err := e.Join(ctx, apache.Options{})
@@ -94,19 +94,19 @@ func TestEnsemble_JoinFindsLeaderAndLoadsSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer j.Close()
-	tree, err := j.Load(ctx, zerolog.Nop())
+	tree, err := j.LoadSnapshot(ctx, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.Applied() == 2<<32+5 && ok && string(s.Password) == string(zookeeper.Password(7)) {
+	if s, ok := tree.Session(7); !j.SendsSnapshot() && j.Epoch() == 3 && tree.AppliedZxid() == 2<<32+5 && ok && string(s.Password) == string(zookeeper.SessionPassword(7)) {
 		return
 	}
-	t.Errorf("epoch %d, the tree stands at %v", j.Epoch(), tree.Applied())
+	t.Errorf("epoch %d, the tree stands at %v", j.Epoch(), tree.AppliedZxid())
 }
 
-// TestEnsemble_DoesNotCopyAfterTheTakeover: the old ensemble still runs, but another new server already leads the new
+// TestJoin_CopiesNoSnapshotAfterTakeover: the old ensemble still runs, but another new server already leads the new
 // ensemble, so no snapshot may be copied.
-func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
+func TestJoin_CopiesNoSnapshotAfterTakeover(t *testing.T) {
 	other, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
 	cfg := config.Default()
 	cfg.MyID = 1
 	cfg.Servers = []serverlist.Server{{ID: 1, Host: "127.0.0.1"}, {ID: 2, Host: "127.0.0.1", ClientPort: other.Addr().(*net.TCPAddr).Port}}
-	e := NewEnsemble([]string{fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
+	e := NewOldEnsemble([]string{fakeLeader(t, state)}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := e.Join(ctx, apache.Options{}); err != ErrTakenOver {
@@ -130,11 +130,11 @@ func TestEnsemble_DoesNotCopyAfterTheTakeover(t *testing.T) {
 	}
 }
 
-// TestEnsemble_Join_Canceled: the search ends with its context.
-func TestEnsemble_Join_Canceled(t *testing.T) {
+// TestJoin_EndsWhenContextIsCanceled: the search ends with its context.
+func TestJoin_EndsWhenContextIsCanceled(t *testing.T) {
 	cfg := config.Default()
 	ctx, cancel := context.WithCancel(t.Context())
-	e := NewEnsemble([]string{fakeLeader(t, func(*wire.Encoder) { cancel() })}, &cfg, zerolog.Nop(), func(health.Reason) {})
+	e := NewOldEnsemble([]string{fakeLeader(t, func(*wire.Encoder) { cancel() })}, &cfg, zerolog.Nop(), func(health.Reason) {})
 	if _, err := e.Join(ctx, apache.Options{}); err != context.Canceled {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}

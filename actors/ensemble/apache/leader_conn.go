@@ -13,19 +13,19 @@ import (
 
 // leaderConn is a connection to the old ensemble's leader.
 type leaderConn struct {
-	conn    net.Conn
-	in      *zookeeper.Stream
-	silence time.Duration // read timeout, after which the leader counts as lost
-	out     outbox
-	gone    chan struct{} // closed with the connection
-	slots   chan struct{} // semaphore for transactions that are not durable yet
+	conn        net.Conn
+	in          *zookeeper.LearnerStream
+	readTimeout time.Duration // read timeout, after which the leader counts as lost
+	out         outbox
+	gone        chan struct{} // closed with the connection
+	slots       chan struct{} // semaphore for transactions that are not durable yet
 }
 
 // maxUnlogged is the maximum number of transactions that are read before they are durable.
 const maxUnlogged = 1 << 13
 
-func newLeaderConn(conn net.Conn, silence time.Duration) *leaderConn {
-	l := &leaderConn{conn: conn, in: zookeeper.NewStream(conn), silence: silence, slots: make(chan struct{}, maxUnlogged), gone: make(chan struct{})}
+func newLeaderConn(conn net.Conn, readTimeout time.Duration) *leaderConn {
+	l := &leaderConn{conn: conn, in: zookeeper.NewLearnerStream(conn), readTimeout: readTimeout, slots: make(chan struct{}, maxUnlogged), gone: make(chan struct{})}
 	l.out.wake.L = &l.out.mu
 	go l.out.run(conn)
 	return l
@@ -33,7 +33,7 @@ func newLeaderConn(conn net.Conn, silence time.Duration) *leaderConn {
 
 // next reads a packet.
 func (l *leaderConn) next() (h apache.Received, err error) {
-	if err := l.conn.SetReadDeadline(time.Now().Add(l.silence)); err != nil {
+	if err := l.conn.SetReadDeadline(time.Now().Add(l.readTimeout)); err != nil {
 		return h, err
 	}
 	if h.Packet, err = l.in.Next(); err != nil {

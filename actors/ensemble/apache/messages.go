@@ -12,32 +12,32 @@ import (
 // Messages that the Follower accepts, besides the session messages that every leader and follower receives (see package
 // leader).
 type (
-	// HandOver asks this server to take over from the old ensemble.
-	HandOver struct {
+	// StartTakeover asks this server to take over from the old ensemble.
+	StartTakeover struct {
 		// Reconfigure ends the old ensemble by a reconfiguration, after which its servers stop by themselves.
 		Reconfigure bool
 		// Resumed asks for the result of a takeover that an earlier actor started. A reconfiguration that has had no
 		// effect is retried.
 		Resumed bool
-		// Until is the deadline for automatic retries.
-		Until time.Time
-		// Ended receives the result. It must be buffered.
-		Ended chan<- answer
+		// Deadline is the deadline for automatic retries.
+		Deadline time.Time
+		// Result receives the result. It must be buffered.
+		Result chan<- answer
 	}
 	// CancelTakeover ends the takeover that is in progress, if that is still possible.
 	CancelTakeover struct{}
-	// NewRole names the leader or follower of this server's own ensemble, which gets clients' requests
+	// RoleStarted names the leader or follower of this server's own ensemble, which gets clients' requests
 	// from now on. Sent by the replica.
-	NewRole struct{ Role *actor.PID }
+	RoleStarted struct{ Role *actor.PID }
 )
 
 // Messages that the Follower sends to the replica, besides those that package peer also sends.
 type (
-	// HandedOver reports that this server's ensemble now orders writes. Zxid is the old ensemble's last transaction,
-	// and Sessions are its sessions at that zxid.
-	HandedOver struct {
-		Zxid     wire.Zxid
-		Sessions Sessions
+	// TakeoverDone reports that this server's ensemble now orders writes. Zxid is the old ensemble's last transaction,
+	// and SessionTimeouts has its sessions at that zxid.
+	TakeoverDone struct {
+		Zxid            wire.Zxid
+		SessionTimeouts SessionTimeouts
 	}
 )
 

@@ -15,19 +15,19 @@ import (
 // requestWatcher polls the takeover request file, passes requests to the actor, and writes the results to the answer
 // file.
 type requestWatcher struct {
-	*Ensemble
+	*OldEnsemble
 	root      *actor.RootContext
 	to        *actor.PID
-	current   *Request   // the takeover in progress; nil if there is none
-	checked   chan error // result of checking that the old client ports are closed
+	current   *TakeoverRequest // the takeover in progress; nil if there is none
+	checked   chan error       // result of checking that the old client ports are closed
 	ended     chan answer
 	lastError string // the last error, so that it is logged only once
 }
 
 // watchRequests passes on takeover requests until ctx ends. A takeover that is in progress then is answered by the next
 // actor.
-func (e *Ensemble) watchRequests(ctx context.Context, root *actor.RootContext, to *actor.PID) {
-	a := &requestWatcher{Ensemble: e, root: root, to: to, checked: make(chan error, 1), ended: make(chan answer, 1)}
+func (e *OldEnsemble) watchRequests(ctx context.Context, root *actor.RootContext, to *actor.PID) {
+	a := &requestWatcher{OldEnsemble: e, root: root, to: to, checked: make(chan error, 1), ended: make(chan answer, 1)}
 	a.report(a.resume())
 	for {
 		select {
@@ -36,9 +36,9 @@ func (e *Ensemble) watchRequests(ctx context.Context, root *actor.RootContext, t
 		case err := <-a.checked:
 			a.begin(err)
 		case last := <-a.ended:
-			last.Number, a.current = a.current.Number, nil
-			if last.Why != "" {
-				e.log.Warn().Str("code", "takeover_failed").Str("why", last.Why).Msg("the takeover failed")
+			last.RequestID, a.current = a.current.RequestID, nil
+			if last.FailureReason != "" {
+				e.log.Warn().Str("code", "takeover_failed").Str("why", last.FailureReason).Msg("the takeover failed")
 			}
 			a.report(finish(e.config.DataDir, last))
 		case <-time.After(requestEvery):
@@ -61,7 +61,7 @@ func (a *requestWatcher) resume() error {
 	q, found, err := inProgress(a.config.DataDir)
 	if found && err == nil {
 		a.current = &q
-		a.root.Send(a.to, &HandOver{Resumed: true, Reconfigure: q.Reconfigure, Until: q.Until, Ended: a.ended})
+		a.root.Send(a.to, &StartTakeover{Resumed: true, Reconfigure: q.Reconfigure, Deadline: q.Deadline, Result: a.ended})
 	}
 	return err
 }
@@ -72,30 +72,30 @@ func (a *requestWatcher) poll(ctx context.Context) error {
 	if a.current != nil {
 		return a.withdraw()
 	}
-	var q Request
+	var q TakeoverRequest
 	found, err := fetch(a.file(requestFileName), &q)
 	if !found {
 		return err
 	}
-	if err != nil || !time.Now().Before(q.Until) {
+	if err != nil || !time.Now().Before(q.Deadline) {
 		return errors.Join(err, os.Remove(a.file(requestFileName)))
 	}
 	if err := durable.Rename(a.file(requestFileName), a.file(workingFileName)); err != nil {
 		return err
 	}
 	a.current = &q
-	go func() { a.checked <- verifyOldClientPortsClosed(ctx, a.list.Load(), q.Closed) }()
+	go func() { a.checked <- verifyOldClientPortsClosed(ctx, a.list.Load(), q.ClosedClientAddrs) }()
 	return nil
 }
 
 func (a *requestWatcher) begin(refused error) {
 	switch {
 	case refused != nil:
-		a.ended <- answer{Why: refused.Error()}
+		a.ended <- answer{FailureReason: refused.Error()}
 	case a.current.withdrawn:
-		a.ended <- answer{Why: interrupted}
+		a.ended <- answer{FailureReason: interrupted}
 	default:
-		a.root.Send(a.to, &HandOver{Reconfigure: a.current.Reconfigure, Until: a.current.Until, Ended: a.ended})
+		a.root.Send(a.to, &StartTakeover{Reconfigure: a.current.Reconfigure, Deadline: a.current.Deadline, Result: a.ended})
 	}
 }
 
@@ -105,7 +105,7 @@ func (a *requestWatcher) withdraw() error {
 	if !found {
 		return err
 	}
-	if number == a.current.Number {
+	if number == a.current.RequestID {
 		a.current.withdrawn = true
 		a.root.Send(a.to, &CancelTakeover{}) // does nothing before the takeover has begun
 	}

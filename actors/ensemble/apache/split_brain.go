@@ -23,32 +23,32 @@ const (
 	expirySlack = 2 * time.Second
 )
 
-// Sessions are sessions of the old ensemble, with their timeouts in milliseconds.
-type Sessions map[wire.SessionID]int32
+// SessionTimeouts are sessions of the old ensemble, with their timeouts in milliseconds.
+type SessionTimeouts map[wire.SessionID]int32
 
 // stillUsed returns a session that is still open in the old ensemble although no new server has kept it alive for a
 // long time, which means that its client is connected to an old server. It returns 0 if there is none.
-func (s Sessions) stillUsed(alone time.Duration) wire.SessionID {
+func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
-		if !apache.IsMarker(id, apache.Last) && !apache.IsMarker(id, apache.Vote) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
+		if !apache.IsMarker(id, apache.MarkerCutover) && !apache.IsMarker(id, apache.Vote) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
 			return id
 		}
 	}
 	return 0
 }
 
-// Watch monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port was left
-// open, or if its servers are started again. A write there is a split brain, and Watch returns a description of that
+// WatchForSplitBrain monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port was left
+// open, or if its servers are started again. A write there is a split brain, and WatchForSplitBrain returns a description of that
 // write. cut is the old ensemble's last zxid before the cutover. Watch uses sessions to warn of clients that only read
 // there.
-func (e *Ensemble) Watch(ctx context.Context, cut wire.Zxid, sessions Sessions) string {
+func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, sessions SessionTimeouts) string {
 	at := cut
 	sessions = maps.Clone(sessions) // cloned, because the learner deletes the sessions that end
 	for ctx.Err() == nil {
 		for _, address := range e.servers {
 			o := e.options()
 			o.Sessions = sessions
-			o.Self, o.Accepted, o.Current, o.Last, o.Committed = watcherID, cut.Epoch(), cut.Epoch(), at, at
+			o.Self, o.AcceptedEpoch, o.CurrentEpoch, o.LastZxid, o.CommittedZxid = watcherID, cut.Epoch(), cut.Epoch(), at, at
 			j, err := e.tryJoin(ctx, address, o)
 			if err != nil {
 				continue // that old server is down, or is not the leader
@@ -67,21 +67,21 @@ func (e *Ensemble) Watch(ctx context.Context, cut wire.Zxid, sessions Sessions) 
 }
 
 // options returns the options that all of this server's learners share.
-func (e *Ensemble) options() apache.Options {
+func (e *OldEnsemble) options() apache.Options {
 	self := oldServerID(e.config.MyID)
-	o := apache.Options{Self: byte(self), Clock: inject.Wall().UnixMilli()}
+	o := apache.Options{Self: byte(self), NowMillis: inject.Wall().UnixMilli()}
 	for _, s := range e.config.Servers {
-		o.Successors = append(o.Successors, oldServerID(s.ID))
+		o.NewServerIDs = append(o.NewServerIDs, oldServerID(s.ID))
 	}
-	if !slices.Contains(o.Successors, self) { // a standalone server may be missing from its own membership
-		o.Successors = append(o.Successors, self)
+	if !slices.Contains(o.NewServerIDs, self) { // a standalone server may be missing from its own membership
+		o.NewServerIDs = append(o.NewServerIDs, self)
 	}
 	return o
 }
 
 // listen follows the old leader without storing anything, until a client writes there or the connection ends. It
 // returns the last zxid that it has seen.
-func (e *Ensemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions Sessions) (apache.ForeignWrite, wire.Zxid) {
+func (e *OldEnsemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid, sessions SessionTimeouts) (apache.ForeignWrite, wire.Zxid) {
 	defer context.AfterFunc(ctx, func() { _ = j.conn.Close() })()
 	defer j.close()
 	if j.NeedsSnapshot(at) { // the leader no longer has the transactions in between
@@ -94,12 +94,12 @@ func (e *Ensemble) listen(ctx context.Context, j *LeaderHandshake, at wire.Zxid,
 	from, listed, retired := at, false, false
 	for h := j.first; err == nil; h, err = j.next() {
 		if h.Kind == peermsg.PacketNewLeader {
-			listed, retired = true, handedOver(string(h.Data), e.options().Successors)
+			listed, retired = true, handedOver(string(h.Data), e.options().NewServerIDs)
 		}
 		for events := []apache.Event{h}; len(events) > 0; events = events[1:] {
 			for _, x := range j.learner.Step(events[0]) {
 				switch x := x.(type) {
-				case apache.Write:
+				case apache.SendPacket:
 					j.send(&x.Packet)
 				case apache.Append:
 					at = x.Zxid

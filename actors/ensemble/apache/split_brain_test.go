@@ -42,7 +42,7 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 	cfg := config.Default()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	seen := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {}).Watch(ctx, cut, Sessions{7: 4000})
+	seen := NewOldEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {}).WatchForSplitBrain(ctx, cut, SessionTimeouts{7: 4000})
 	if !strings.Contains(seen, "server 2, began") || !strings.Contains(seen, address) {
 		t.Errorf("split brain report = %q, want a new session at server 2, seen at %s", seen, address)
 	}
@@ -50,7 +50,7 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 
 // TestSessions_UnexpiredSessionRevealsClientAtOldServer: a session that outlives its timeout must have a client at an old server.
 func TestSessions_UnexpiredSessionRevealsClientAtOldServer(t *testing.T) {
-	s := Sessions{7: 4000, apache.Marker(201, apache.Last): 1}
+	s := SessionTimeouts{7: 4000, apache.MarkerSessionID(201, apache.MarkerCutover): 1}
 	if id := s.stillUsed(9 * time.Second); id != 0 {
 		t.Errorf("session in use after 9s = %v, want none", id)
 	}
@@ -72,9 +72,9 @@ func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketNewLeader, Zxid: 4 << 32, Data: fmt.Appendf(nil, "server.%d=127.0.0.1:2888:3888:participant", id)})
 			peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketSnap}) // an unexpected packet, which makes the learner disconnect
 		})
-		e := NewEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {})
+		e := NewOldEnsemble([]string{address}, &cfg, zerolog.Nop(), func(health.Reason) {})
 		o := e.options()
-		o.Self, o.Last, o.Committed = watcherID, cut, cut
+		o.Self, o.LastZxid, o.CommittedZxid = watcherID, cut, cut
 		j, err := e.tryJoin(t.Context(), address, o)
 		if err != nil {
 			t.Fatal(err)

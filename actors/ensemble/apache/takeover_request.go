@@ -26,13 +26,13 @@ const (
 	withdrawTimeout = 2 * time.Second
 )
 
-// Request asks the server of a dataDir to take over from the ensemble that it follows.
-type Request struct {
-	Number      int64     `json:"Number"` // request id, which the answer repeats
-	Reconfigure bool      `json:"Reconfigure"`
-	Closed      []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
-	Until       time.Time `json:"Until"`  // the request is not valid after this time
-	withdrawn   bool      // the command was interrupted
+// TakeoverRequest asks the server of a dataDir to take over from the ensemble that it follows.
+type TakeoverRequest struct {
+	RequestID         int64     `json:"Number"` // request id, which the answer repeats
+	Reconfigure       bool      `json:"Reconfigure"`
+	ClosedClientAddrs []string  `json:"Closed"` // the old servers' client addresses, as the operator has named them
+	Deadline          time.Time `json:"Until"`  // the request is not valid after this time
+	withdrawn         bool      // the command was interrupted
 }
 
 // interrupted is the failure reason of a withdrawn takeover.
@@ -40,9 +40,9 @@ const interrupted = "the command was interrupted"
 
 // answer is the result of a takeover.
 type answer struct {
-	Number int64     `json:"Number"`
-	Zxid   wire.Zxid `json:"Zxid"`
-	Why    string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
+	RequestID     int64     `json:"Number"`
+	Zxid          wire.Zxid `json:"Zxid"`
+	FailureReason string    `json:"Why"` // why the takeover failed, with nothing changed; "" on success
 }
 
 // ErrInProgress reports that a takeover has not finished yet.
@@ -50,19 +50,19 @@ var ErrInProgress = errors.New("the takeover is still at work")
 
 // result converts the answer to the cutover's zxid, or to an error.
 func (a *answer) result() (wire.Zxid, error) {
-	if a.Why != "" {
-		return 0, errors.New(a.Why)
+	if a.FailureReason != "" {
+		return 0, errors.New(a.FailureReason)
 	}
 	return a.Zxid, nil
 }
 
 // RequestTakeover asks a server to take over, and returns the old ensemble's last zxid. The error is ErrInProgress if
 // ctx ends first. After any other error, nothing has changed. interrupt aborts the takeover if that is still possible.
-func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir string, q Request) (wire.Zxid, error) {
-	if _, err := Result(dataDir); errors.Is(err, ErrInProgress) {
+func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir string, q TakeoverRequest) (wire.Zxid, error) {
+	if _, err := TakeoverResult(dataDir); errors.Is(err, ErrInProgress) {
 		return 0, err
 	}
-	q.Number = time.Now().UnixNano()
+	q.RequestID = time.Now().UnixNano()
 	request := filepath.Join(dataDir, requestFileName)
 	if err := store(request, q); err != nil {
 		return 0, err
@@ -73,7 +73,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 		if err != nil {
 			return 0, errors.Join(err, ErrInProgress)
 		}
-		if found && a.Number == q.Number {
+		if found && a.RequestID == q.RequestID {
 			return a.result()
 		}
 		select {
@@ -87,7 +87,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 			late, cancel := context.WithTimeout(ctx, withdrawTimeout)
 			defer cancel()
 			ctx = late
-			if err := store(filepath.Join(dataDir, withdrawFileName), q.Number); err != nil {
+			if err := store(filepath.Join(dataDir, withdrawFileName), q.RequestID); err != nil {
 				return 0, errors.Join(err, ErrInProgress)
 			}
 		case <-time.After(requestEvery):
@@ -96,7 +96,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 }
 
 // inProgress returns the request of the takeover in progress, if there is one.
-func inProgress(dataDir string) (q Request, found bool, err error) {
+func inProgress(dataDir string) (q TakeoverRequest, found bool, err error) {
 	found, err = fetch(filepath.Join(dataDir, workingFileName), &q)
 	return q, found, err
 }
@@ -112,8 +112,8 @@ func finish(dataDir string, a answer) error {
 // errNotRequested reports that no takeover was requested.
 var errNotRequested = errors.New("this server was not asked to take over")
 
-// Result returns the result of the last takeover that was requested of a server, like RequestTakeover.
-func Result(dataDir string) (wire.Zxid, error) {
+// TakeoverResult returns the result of the last takeover that was requested of a server, like RequestTakeover.
+func TakeoverResult(dataDir string) (wire.Zxid, error) {
 	if _, found, err := inProgress(dataDir); err != nil {
 		return 0, err
 	} else if found {
@@ -134,7 +134,7 @@ func RecordSuccess(dataDir string, last wire.Zxid) error {
 	if !found || err != nil {
 		return err
 	}
-	return finish(dataDir, answer{Number: q.Number, Zxid: last})
+	return finish(dataDir, answer{RequestID: q.RequestID, Zxid: last})
 }
 
 // store writes a file atomically and durably: after a power loss, only these files record a takeover's result.

@@ -36,11 +36,11 @@ func (o *watchedDir) open() (end func()) {
 	root := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop()))).Root
 	to := root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		switch m := c.Message().(type) {
-		case *HandOver, *CancelTakeover:
+		case *StartTakeover, *CancelTakeover:
 			o.told <- m
 		}
 	}))
-	e := NewEnsemble(nil, &config.Config{DataDir: o.dir}, zerolog.Nop(), func(health.Reason) {})
+	e := NewOldEnsemble(nil, &config.Config{DataDir: o.dir}, zerolog.Nop(), func(health.Reason) {})
 	ctx, done := context.WithCancel(o.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); e.watchRequests(ctx, root, to) }()
@@ -58,23 +58,23 @@ func (o *watchedDir) ask(interrupt <-chan struct{}, timeout time.Duration) <-cha
 	go func() {
 		ctx, cancel := context.WithTimeout(o.Context(), timeout)
 		defer cancel()
-		z, err := RequestTakeover(ctx, interrupt, o.dir, Request{Reconfigure: true, Until: time.Now().Add(time.Minute)})
+		z, err := RequestTakeover(ctx, interrupt, o.dir, TakeoverRequest{Reconfigure: true, Deadline: time.Now().Add(time.Minute)})
 		done <- result{z, err}
 	}()
 	return done
 }
 
 // leave runs a command that exits as soon as the server has started the takeover. It returns the actor's message.
-func (o *watchedDir) leave() *HandOver {
+func (o *watchedDir) leave() *StartTakeover {
 	o.Helper()
 	ctx, cancel := context.WithCancel(o.Context())
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() {
-		_, err := RequestTakeover(ctx, nil, o.dir, Request{Reconfigure: true, Until: time.Now().Add(time.Minute)})
+		_, err := RequestTakeover(ctx, nil, o.dir, TakeoverRequest{Reconfigure: true, Deadline: time.Now().Add(time.Minute)})
 		ended <- err
 	}()
-	m := wait.For(o, o.told).(*HandOver)
+	m := wait.For(o, o.told).(*StartTakeover)
 	cancel()
 	if err := wait.For(o, ended); !errors.Is(err, ErrInProgress) {
 		o.Errorf("the command ends with %v", err)
@@ -85,17 +85,17 @@ func (o *watchedDir) leave() *HandOver {
 // outcome waits until the takeover has ended, and returns why it has failed.
 func (o *watchedDir) outcome() (err error) {
 	o.Helper()
-	wait.Until(o, "the takeover ends", func() bool { _, err = Result(o.dir); return !errors.Is(err, ErrInProgress) })
+	wait.Until(o, "the takeover ends", func() bool { _, err = TakeoverResult(o.dir); return !errors.Is(err, ErrInProgress) })
 	return err
 }
 
-// TestRequest_ReportsEveryOutcome: each request ends with the old ensemble's last transaction, with the reason why nothing has changed, or with ErrInProgress.
-func TestRequest_ReportsEveryOutcome(t *testing.T) {
+// TestTakeoverRequest_ReportsEveryOutcome: each request ends with the old ensemble's last transaction, with the reason why nothing has changed, or with ErrInProgress.
+func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 	for why, want := range map[string]string{"": "", "no leader": "no leader"} {
 		o := newWatchedDir(t)
 		end := o.open()
 		asked := o.ask(nil, time.Minute)
-		(<-o.told).(*HandOver).Ended <- answer{Zxid: 9, Why: why}
+		(<-o.told).(*StartTakeover).Result <- answer{Zxid: 9, FailureReason: why}
 		if r := <-asked; want == "" && (r.err != nil || r.zxid != 9) || want != "" && (r.err == nil || !strings.Contains(r.err.Error(), want)) {
 			t.Errorf("result = %+v, want the error %q, or zxid 9 if that is empty", r, want)
 		}
@@ -110,27 +110,27 @@ func TestRequest_ReportsEveryOutcome(t *testing.T) {
 	}
 }
 
-// TestRequest_ResumesAfterActorRestart: the actor is lost in the middle of a takeover, and the next one is asked how it has ended.
-func TestRequest_ResumesAfterActorRestart(t *testing.T) {
+// TestTakeoverRequest_ResumesAfterActorRestart: the actor is lost in the middle of a takeover, and the next one is asked how it has ended.
+func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 	o := newWatchedDir(t)
 	end := o.open()
 	if m := o.leave(); m.Resumed {
 		t.Errorf("first request = %+v, want a new takeover, not a resumed one", m)
 	}
 	end()
-	if _, err := Result(o.dir); !errors.Is(err, ErrInProgress) {
+	if _, err := TakeoverResult(o.dir); !errors.Is(err, ErrInProgress) {
 		t.Errorf("got %v, want ErrAtWork", err)
 	}
 	end = o.open()
 	defer end()
-	m := (<-o.told).(*HandOver)
+	m := (<-o.told).(*StartTakeover)
 	if !m.Resumed || !m.Reconfigure {
 		t.Errorf("request after the restart = %+v, want a resumed reconfiguration", m)
 	}
 	if r := <-o.ask(nil, time.Minute); !errors.Is(r.err, ErrInProgress) {
 		t.Errorf("a second takeover begins: %+v", r)
 	}
-	m.Ended <- answer{Why: "lost"}
+	m.Result <- answer{FailureReason: "lost"}
 	if err := o.outcome(); err == nil || err.Error() != "lost" {
 		t.Errorf("takeover error = %v, want \"lost\"", err)
 	}
@@ -142,13 +142,13 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	defer o.open()()
 	interrupt := make(chan struct{})
 	asked := o.ask(interrupt, time.Minute)
-	m := (<-o.told).(*HandOver)
+	m := (<-o.told).(*StartTakeover)
 	interrupted := time.Now()
 	close(interrupt)
 	if _, ok := (<-o.told).(*CancelTakeover); !ok {
 		t.Error("the actor is not told")
 	}
-	m.Ended <- answer{Why: "interrupted"}
+	m.Result <- answer{FailureReason: "interrupted"}
 	r := <-asked
 	if errors.Is(r.err, ErrInProgress) && time.Since(interrupted) >= withdrawTimeout { // the disk was too slow for the command
 		r.err = o.outcome()
@@ -158,10 +158,10 @@ func TestRequest_InterruptAbortsTakeover(t *testing.T) {
 	}
 }
 
-// TestRecordSuccess_AnswersRequestFromBeforeRestart: this server's ensemble has taken over while the server was down.
-func TestRecordSuccess_AnswersRequestFromBeforeRestart(t *testing.T) {
+// TestTakeoverRequest_IsAnsweredAfterServerRestart: this server's ensemble has taken over while the server was down.
+func TestTakeoverRequest_IsAnsweredAfterServerRestart(t *testing.T) {
 	o := newWatchedDir(t)
-	if _, err := Result(o.dir); err != errNotRequested {
+	if _, err := TakeoverResult(o.dir); err != errNotRequested {
 		t.Errorf("Result error = %v, want errNotRequested", err)
 	}
 	end := o.open()
@@ -170,7 +170,7 @@ func TestRecordSuccess_AnswersRequestFromBeforeRestart(t *testing.T) {
 	if err := RecordSuccess(o.dir, 7); err != nil {
 		t.Error(err)
 	}
-	if z, err := Result(o.dir); z != 7 || err != nil {
+	if z, err := TakeoverResult(o.dir); z != 7 || err != nil {
 		t.Errorf("Result = %v, %v; want zxid 7", z, err)
 	}
 }

@@ -21,8 +21,8 @@ const askTimeout = time.Second
 
 // takenOver asks the other new servers whether they have already taken over. A server that was down during the cutover
 // cannot tell by itself, because the old leader may be gone for another reason.
-func (e *Ensemble) takenOver(ctx context.Context) bool {
-	for _, s := range e.config.Others() {
+func (e *OldEnsemble) takenOver(ctx context.Context) bool {
+	for _, s := range e.config.OtherServers() {
 		if port := e.config.ClientPortOf(s); port != 0 && ownEnsembleMode.MatchString(srvr(ctx, net.JoinHostPort(s.Host, strconv.Itoa(port)))) {
 			return true
 		}

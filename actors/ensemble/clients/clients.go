@@ -26,7 +26,7 @@ func New(join peermsg.JoinID, tree *actor.PID, local bool) *Clients {
 }
 
 // OwnLocalSessions makes this role the owner of the local sessions until the role ends.
-func (s *Clients) OwnLocalSessions(m *OwnLocal) {
+func (s *Clients) OwnLocalSessions(m *OwnLocalSessions) {
 	if s.Clients.OwnLocalSessions(m.Sessions.Sessions(), m.Sessions.Now()) {
 		s.local = m.Sessions
 	}
@@ -41,7 +41,7 @@ func (s *Clients) End() (created []wire.SessionID) {
 // Admit attaches a connection to a local session, or returns the request for the leader; nil if none is needed.
 func (s *Clients) Admit(c actor.Context, q *sessions.Admit, inForce uint8) *peermsg.OpenSessionRequest {
 	answer, ask := s.Clients.Admit(q, inForce, s.local.Now())
-	s.local.Report()
+	s.local.ReportMetrics()
 	SendToTree(c, s.tree, answer)
 	return ask
 }
@@ -49,15 +49,15 @@ func (s *Clients) Admit(c actor.Context, q *sessions.Admit, inForce uint8) *peer
 // FilterWrites returns those of a connection's writes that the leader has to propose.
 func (s *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 	passed := s.Clients.FilterWrites(requests)
-	s.local.Report()
+	s.local.ReportMetrics()
 	return passed
 }
 
-// Committed takes note of sessions that the ensemble has created. It must be called with all records, before the tree
+// OnCommitted takes note of sessions that the ensemble has created. It must be called with all records, before the tree
 // gets them.
-func (s *Clients) Committed(records []schema.Record) {
+func (s *Clients) OnCommitted(records []schema.Record) {
 	s.Clients.Committed(records)
-	s.local.Report()
+	s.local.ReportMetrics()
 }
 
 // Touch notes that a session's client is alive. It returns false if the leader has to be told.
@@ -66,17 +66,17 @@ func (s *Clients) Touch(id wire.SessionID) bool { return s.Clients.Touch(id, s.l
 // Tick ends the local sessions that have expired.
 func (s *Clients) Tick(c actor.Context) {
 	over := s.Clients.Tick(s.local.Now())
-	s.local.Report()
+	s.local.ReportMetrics()
 	s.local.ReportExpired(c, s.tree, over)
 }
 
-// Describe forwards a request for statistics to the tree, with the sessions' expiry times added.
-func (s *Clients) Describe(c actor.Context, m *tree.Describe, ends map[wire.SessionID]int64) {
-	c.RequestWithCustomSender(s.tree, &tree.Describe{Lists: m.Lists, Ends: ends, LocalEnds: s.local.ExpiryTimes()}, c.Sender())
+// ForwardStatsRequest forwards a request for statistics to the tree, with the sessions' expiry times added.
+func (s *Clients) ForwardStatsRequest(c actor.Context, m *tree.GetStats, ends map[wire.SessionID]int64) {
+	c.RequestWithCustomSender(s.tree, &tree.GetStats{IncludeLists: m.IncludeLists, SessionExpiry: ends, LocalSessionExpiry: s.local.ExpiryTimes()}, c.Sender())
 }
 
-// Answer passes the leader's answer on to the tree.
-func (s *Clients) Answer(c actor.Context, m peermsg.PeerMessage) {
+// ForwardAnswer passes the leader's answer on to the tree.
+func (s *Clients) ForwardAnswer(c actor.Context, m peermsg.PeerMessage) {
 	SendToTree(c, s.tree, s.Received(m))
 }
 

@@ -9,11 +9,11 @@ import (
 
 // TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded: local sessions that are handed over just after a role has ended belong to the next role.
 func TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded(t *testing.T) {
-	local := NewLocalSessions(LocalOptions{Self: 1, TickTime: time.Second, Count: func(int) {}, Logger: zerolog.Nop()})
+	local := NewLocalSessions(LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, Logger: zerolog.Nop()})
 	ended, next := New(1, nil, true), New(2, nil, true)
 	ended.End()
-	ended.OwnLocalSessions(&OwnLocal{Sessions: local})
-	next.OwnLocalSessions(&OwnLocal{Sessions: local})
+	ended.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
+	next.OwnLocalSessions(&OwnLocalSessions{Sessions: local})
 	if ended.local != nil || next.local != local {
 		t.Errorf("the local sessions are used by the role that has ended: %v, by the next one: %v", ended.local != nil, next.local != nil)
 	}

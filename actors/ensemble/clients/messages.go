@@ -3,12 +3,12 @@
 // tree. LocalSessions are the sessions that only this server knows.
 //
 //	session --Admit, Submit, Sync, Revalidate, DryRun, Drain, Touch--> leader or follower
-//	peer    --OwnLocal--> leader or follower
+//	peer    --OwnLocalSessions--> leader or follower
 package clients
 
 // To a leader or follower, from the peer.
 type (
-	// OwnLocal makes a role the owner of the local sessions until the role ends. It arrives after the role is ready to
+	// OwnLocalSessions makes a role the owner of the local sessions until the role ends. It arrives after the role is ready to
 	// serve, and before any message from a connection.
-	OwnLocal struct{ Sessions *LocalSessions }
+	OwnLocalSessions struct{ Sessions *LocalSessions }
 )

@@ -2,7 +2,7 @@
 // servers which leader this server follows. It lives as long as the peer.
 //
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection, PeerProbeResult,
-//	       Configured, PositionChanged, SteppedDown--> elector --Elected, LeaderLost--> peer
+//	       ConfigChanged, PositionChanged, SteppedDown--> elector --Elected, LeaderLost--> peer
 //	elector --role.Send--> other servers
 package elector
 
@@ -26,22 +26,22 @@ type (
 	PeerDisconnected struct{ Peer wire.ServerID }
 	// Received carries another server's notification.
 	Received struct {
-		From wire.ServerID
-		What *peermsg.Notification
+		From         wire.ServerID
+		Notification *peermsg.Notification
 	}
 	// StartElection begins an election; answered by Elected.
 	StartElection struct {
-		Number           uint64 // repeated in Elected
+		ElectionID       uint64 // repeated in Elected
 		LogPosition      peermsg.LogPosition
 		Config           quorum.Config
 		Ineligible       bool // this server must not lead
 		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
-		Served           bool // this server has served clients since its process began
+		HasServed        bool // this server has served clients since its process began
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications.
 	PeerProbeResult struct{ election.PeerProbeResult }
-	// Configured says that a new membership is active.
-	Configured struct{ Config quorum.Config }
+	// ConfigChanged says that a new membership is active.
+	ConfigChanged struct{ Config quorum.Config }
 	// PositionChanged updates this server's log position while it follows or leads.
 	PositionChanged struct{ LogPosition peermsg.LogPosition }
 	// SteppedDown says that this server has stopped leading. StartElection follows once the log is flushed.
@@ -50,30 +50,30 @@ type (
 
 // Messages to the peer.
 type (
-	// Elected ends an election: this server leads if it is Leader, and otherwise follows Leader. Election is the Number
+	// Elected ends an election: this server leads if it is Leader, and otherwise follows Leader. ElectionID is the ElectionID
 	// of the last StartElection.
 	Elected struct {
-		Leader   wire.ServerID
-		Election uint64
+		Leader     wire.ServerID
+		ElectionID uint64
 	}
-	// LeaderLost says that this server's chosen leader has stopped leading, or will not lead after all. If By is this
+	// LeaderLost says that this server's chosen leader has stopped leading, or will not lead after all. If ReportedBy is this
 	// server, a quorum follows another leader.
-	LeaderLost struct{ By wire.ServerID }
+	LeaderLost struct{ ReportedBy wire.ServerID }
 )
 
 // Messages that the elector sends to itself.
 type (
-	// expired says that the timer of an election.Wait or election.AwaitAbsentVoters has fired.
+	// expired says that the timer of an election.StartFinalizeTimer or election.AwaitAbsentVoters has fired.
 	expired struct{ wait uint64 }
 )
 
 // Elector is the actor that drives the leader election state machine.
 type Elector struct {
-	core    *election.Elector
-	look    uint64 // Number of the last StartElection
-	outbox  *role.Outbox
-	absent  time.Duration // the duration of an election.AwaitAbsentVoters
-	effects []election.Effect
+	core       *election.Elector
+	electionID uint64 // Number of the last StartElection
+	outbox     *role.Outbox
+	absent     time.Duration // the duration of an election.AwaitAbsentVoters
+	effects    []election.Effect
 }
 
 // New returns an Elector. absent is how long an empty ensemble waits for unreachable voters before it bootstraps.
@@ -89,20 +89,20 @@ func (e *Elector) Receive(c actor.Context) {
 	case *PeerDisconnected:
 		e.step(c, election.PeerDisconnected{Peer: m.Peer})
 	case *Received:
-		e.step(c, election.Received{From: m.From, What: m.What})
+		e.step(c, election.Received{From: m.From, Notification: m.Notification})
 	case *StartElection:
-		e.look = m.Number
-		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport, Served: m.Served})
+		e.electionID = m.ElectionID
+		e.step(c, election.StartElection{LogPosition: m.LogPosition, Config: m.Config, Ineligible: m.Ineligible, UnverifiedImport: m.UnverifiedImport, HasServed: m.HasServed})
 	case *PeerProbeResult:
 		e.step(c, m.PeerProbeResult)
-	case *Configured:
-		e.step(c, election.Configured{Config: m.Config})
+	case *ConfigChanged:
+		e.step(c, election.ConfigChanged{Config: m.Config})
 	case *PositionChanged:
 		e.step(c, election.PositionChanged{LogPosition: m.LogPosition})
 	case *SteppedDown:
 		e.step(c, election.SteppedDown{})
 	case *expired:
-		e.step(c, election.Expired{Wait: m.wait})
+		e.step(c, election.TimerExpired{TimerID: m.wait})
 	}
 }
 
@@ -111,15 +111,15 @@ func (e *Elector) step(c actor.Context, ev election.Event) {
 	for _, f := range e.effects {
 		switch f := f.(type) {
 		case election.Send:
-			e.outbox.SendNow(c, f.To, f.What)
+			e.outbox.SendNow(c, f.To, f.Notification)
 		case election.Elected:
-			c.Send(c.Parent(), &Elected{f.Leader, e.look})
+			c.Send(c.Parent(), &Elected{f.Leader, e.electionID})
 		case election.LeaderLost:
-			c.Send(c.Parent(), &LeaderLost{f.By})
-		case election.Wait:
-			wait(c, election.FinalizeWait, f.Number)
+			c.Send(c.Parent(), &LeaderLost{f.ReportedBy})
+		case election.StartFinalizeTimer:
+			wait(c, election.FinalizeWait, f.TimerID)
 		case election.AwaitAbsentVoters:
-			wait(c, e.absent, f.Number)
+			wait(c, e.absent, f.TimerID)
 		}
 	}
 }

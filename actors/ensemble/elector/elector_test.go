@@ -13,7 +13,7 @@ import (
 )
 
 func has(counter uint32) peermsg.LogPosition {
-	return peermsg.LogPosition{Current: 1, Last: wire.MakeZxid(1, counter)}
+	return peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, counter)}
 }
 
 // votes waits until this server tells another one that it votes for leader. Each notification replaces the one before,
@@ -21,7 +21,7 @@ func has(counter uint32) peermsg.LogPosition {
 func votes(t *testing.T, other *actortest.Recorder, leader wire.ServerID) {
 	t.Helper()
 	for {
-		if n := actortest.Sent[*peermsg.Notification](other); n.State == peermsg.Looking && n.Leader == leader {
+		if n := actortest.NextPeerMessage[*peermsg.Notification](other); n.State == peermsg.Looking && n.Leader == leader {
 			return
 		}
 	}
@@ -35,23 +35,23 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 		return New(1, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, senders, time.Minute)
 	})
 
-	s.Tell(&PeerConnected{Peer: 2})
-	s.Tell(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)})
+	s.SendToActor(&PeerConnected{Peer: 2})
+	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(5)})
 	votes(t, others[2], 1)
 
 	// Server 2 has a longer history, and votes for itself. Server 3 cannot be reached, so nobody waits for its vote.
 	better := &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 2, LogPosition: has(6), Electable: true}
-	s.Tell(&Received{From: 2, What: better})
-	if e := actortest.Next[*Elected](s.Parent); e.Leader != 2 {
+	s.SendToActor(&Received{From: 2, Notification: better})
+	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 2 {
 		t.Errorf("this server joins server %d, not 2", e.Leader)
 	}
 
 	// The elected leader steps down.
 	lost := *better
 	lost.Leader = wire.Nobody
-	s.Tell(&Received{From: 2, What: &lost})
-	if f := actortest.Next[*LeaderLost](s.Parent); f.By != 2 {
-		t.Errorf("server %d is lost, not 2", f.By)
+	s.SendToActor(&Received{From: 2, Notification: &lost})
+	if f := actortest.NextMessage[*LeaderLost](s.Parent); f.ReportedBy != 2 {
+		t.Errorf("server %d is lost, not 2", f.ReportedBy)
 	}
 }
 
@@ -62,11 +62,11 @@ func TestElector_ObserverJoinsTheLeader(t *testing.T) {
 	s.Start("elector", func() actor.Actor {
 		return New(1, quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, senders, time.Minute)
 	})
-	s.Tell(&PeerConnected{Peer: 2})
-	s.Tell(&PeerConnected{Peer: 3})
-	s.Tell(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)})
-	s.Tell(&Received{From: 2, What: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1, LogPosition: has(5), Electable: true}})
-	if e := actortest.Next[*Elected](s.Parent); e.Leader != 1 {
+	s.SendToActor(&PeerConnected{Peer: 2})
+	s.SendToActor(&PeerConnected{Peer: 3})
+	s.SendToActor(&StartElection{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}, LogPosition: has(6)})
+	s.SendToActor(&Received{From: 2, Notification: &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: 1, LogPosition: has(5), Electable: true}})
+	if e := actortest.NextMessage[*Elected](s.Parent); e.Leader != 1 {
 		t.Errorf("server %d leads, not 1", e.Leader)
 	}
 }

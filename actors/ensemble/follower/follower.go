@@ -25,13 +25,13 @@ type Options struct {
 	Position  zab.Position
 	Senders   *role.Senders
 	Log, Tree *actor.PID
-	// Receive starts storing the leader's snapshot as of zxid z, whose tree has this digest.
-	Receive    func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
-	DiskUsers  *sync.WaitGroup // counts the goroutines that use the disk
-	Local      bool            // this server keeps local sessions: clients.OwnLocal brings them
-	Logger     zerolog.Logger
-	Memory     func() zab.MemoryUsage          // samples this server's memory pressure
-	OnProgress func([]peermsg.LearnerProgress) // called with the progress of all servers when the leader reports it, and with nil at first
+	// ReceiveSnapshot starts storing the leader's snapshot as of zxid z, whose tree has this digest.
+	ReceiveSnapshot func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
+	DiskUsers       *sync.WaitGroup // counts the goroutines that use the disk
+	LocalSessions   bool            // this server keeps local sessions: clients.OwnLocal brings them
+	Logger          zerolog.Logger
+	SampleMemory    func() zab.MemoryUsage          // samples this server's memory pressure
+	OnProgress      func([]peermsg.LearnerProgress) // called with the progress of all servers when the leader reports it, and with nil at first
 }
 
 // Follower is the actor that drives zab.Follower for one leadership.
@@ -39,7 +39,7 @@ type Follower struct {
 	o         Options
 	zab       *zab.Follower // nil until the tree has listed this server's connections
 	outbox    *role.Outbox
-	turn      supervise.Turn
+	turn      supervise.BatchFlusher
 	effects   []zab.Effect
 	started   time.Time
 	clients   *clients.Clients
@@ -50,8 +50,8 @@ type Follower struct {
 
 // New returns the follower actor.
 func New(o Options) *Follower {
-	f := &Follower{o: o, started: time.Now(), clients: clients.New(o.Zab.Join, o.Tree, o.Local)}
-	f.outbox = role.NewOutbox(o.Senders).WithTurn(&f.turn)
+	f := &Follower{o: o, started: time.Now(), clients: clients.New(o.Zab.JoinID, o.Tree, o.LocalSessions)}
+	f.outbox = role.NewOutbox(o.Senders).WithFlusher(&f.turn)
 	return f
 }
 
@@ -64,11 +64,11 @@ func (f *Follower) Receive(c actor.Context) {
 		f.onReceived(c, m)
 	case *sessions.Submit:
 		if requests := f.clients.FilterWrites(m.Requests); len(requests) > 0 {
-			f.send(c, &peermsg.SubmitRequest{JoinID: f.o.Zab.Join, Requests: requests})
+			f.send(c, &peermsg.SubmitRequest{JoinID: f.o.Zab.JoinID, Requests: requests})
 		}
-	case supervise.EndOfTurn:
-		f.turn.Ended()
-		f.outbox.Post(c)
+	case supervise.FlushBatch:
+		f.turn.Flushed()
+		f.outbox.Flush(c)
 	case *txlog.Durable:
 		f.step(c, zab.Logged{Zxid: m.Zxid})
 	case *responder.Sync, *responder.Revalidate, *responder.DryRun, *tree.Drain:
@@ -81,14 +81,14 @@ func (f *Follower) Receive(c actor.Context) {
 		if !f.clients.Touch(m.Session) {
 			f.clients.Forwarder.Touch(m.Session)
 		}
-	case *clients.OwnLocal:
+	case *clients.OwnLocalSessions:
 		f.clients.OwnLocalSessions(m)
 	case *sessions.Admit:
-		if ask := f.clients.Admit(c, m, f.eval()); ask != nil {
+		if ask := f.clients.Admit(c, m, f.clusterVersion()); ask != nil {
 			f.send(c, ask)
 		}
-	case *tree.Describe:
-		f.clients.Describe(c, m, nil)
+	case *tree.GetStats:
+		f.clients.ForwardStatsRequest(c, m, nil)
 	case tick:
 		f.onTick(c)
 	case *txlog.AcceptedEpochSet:
@@ -96,7 +96,7 @@ func (f *Follower) Receive(c actor.Context) {
 	case *txlog.CurrentEpochSet:
 		f.step(c, zab.CurrentEpochStored{Epoch: m.Epoch})
 	case *responder.Digest:
-		f.send(c, &peermsg.Digest{JoinID: f.o.Zab.Join, Zxid: m.Zxid, Value: m.Value})
+		f.send(c, &peermsg.Digest{JoinID: f.o.Zab.JoinID, Zxid: m.Zxid, Value: m.Value})
 	case *responder.SessionList:
 		f.onSessionList(c, m)
 	case *stored:
@@ -114,14 +114,14 @@ func (f *Follower) Receive(c actor.Context) {
 		c.Request(f.o.Tree, &tree.ListSessions{})
 		f.tickLater(c)
 	case *actor.Stopping:
-		f.outbox.Post(c)
+		f.outbox.Flush(c)
 		f.timer.Stop()
 		f.abort()
 	}
 }
 
-// eval returns the active cluster version, or 0 before this server has joined the leader.
-func (f *Follower) eval() uint8 {
+// clusterVersion returns the active cluster version, or 0 before this server has joined the leader.
+func (f *Follower) clusterVersion() uint8 {
 	if f.zab == nil {
 		return 0
 	}
@@ -130,14 +130,14 @@ func (f *Follower) eval() uint8 {
 
 func (f *Follower) tickLater(c actor.Context) {
 	self, root := c.Self(), c.ActorSystem().Root
-	f.timer = time.AfterFunc(sessions.ForwardEvery, func() { root.Send(self, tick{}) })
+	f.timer = time.AfterFunc(sessions.ForwardInterval, func() { root.Send(self, tick{}) })
 }
 
 func (f *Follower) send(c actor.Context, m peermsg.PeerMessage) { f.outbox.Send(c, f.o.Zab.Leader, m) }
 
 // onSessionList joins the leader, and tells it which sessions are connected to this server.
 func (f *Follower) onSessionList(c actor.Context, m *responder.SessionList) {
-	f.zab = zab.NewFollower(f.o.Zab, f.o.Position, m.Attached)
+	f.zab = zab.NewFollower(f.o.Zab, f.o.Position, m.AttachedSessions)
 	f.step(c, zab.Start{Now: f.now()})
 }
 
@@ -147,14 +147,14 @@ func (f *Follower) step(c actor.Context, e zab.Event) {
 	if f.zab == nil {
 		switch e := e.(type) {
 		case zab.Shutdown:
-			f.perform(c, zab.RoleEnded{Why: "stopped"})
+			f.perform(c, zab.RoleEnded{Reason: "stopped"})
 		case zab.PeerDisconnected:
 			if e.Peer == f.o.Zab.Leader {
-				f.perform(c, zab.RoleEnded{Why: "the leader cannot be reached"})
+				f.perform(c, zab.RoleEnded{Reason: "the leader cannot be reached"})
 			}
 		case zab.Received:
 			if info, joins := e.Message.(*peermsg.FollowerInfo); joins {
-				f.perform(c, zab.NotLeading(e.From, info))
+				f.perform(c, zab.NotLeaderReply(e.From, info))
 			}
 		}
 		return
@@ -171,16 +171,16 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 	case zab.Send:
 		f.outbox.Send(c, x.To, x.Message)
 	case zab.Append:
-		c.Send(f.o.Log, &txlog.Append{Entries: x.Batch.Entries, Committed: f.zab.Applied(), ReplyTo: c.Self()})
+		c.Send(f.o.Log, &txlog.Append{Entries: x.Batch.Entries, CommittedZxid: f.zab.Applied(), ReplyTo: c.Self()})
 	case zab.Commit:
-		f.clients.Committed(x.Records)
+		f.clients.OnCommitted(x.Records)
 		c.Send(f.o.Tree, &tree.Commit{Records: x.Records})
 	case zab.TruncateLog:
 		c.Send(f.o.Log, &txlog.Truncate{After: x.After})
 	case zab.SetAcceptedEpoch:
 		c.Send(f.o.Log, &txlog.SetAcceptedEpoch{Epoch: x.Epoch, ReplyTo: c.Self()})
 	case zab.SetCurrentEpoch:
-		c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: x.Epoch, Ensemble: x.Ensemble, MarkIntact: x.LogIntact, ReplyTo: c.Self()})
+		c.Send(f.o.Log, &txlog.SetCurrentEpoch{Epoch: x.Epoch, ClusterID: x.ClusterID, MarkIntact: x.LogIntact, ReplyTo: c.Self()})
 	case zab.SetEpochHistory:
 		c.Send(f.o.Log, &txlog.SetEpochHistory{History: x.History})
 	case zab.LogDiverged:
@@ -193,13 +193,13 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:
 		c.Send(c.Parent(), &role.ClusterVersionChanged{ClusterVersionChanged: x})
-	case zab.Configured:
-		c.Send(c.Parent(), &role.Configured{Configured: x})
+	case zab.ConfigChanged:
+		c.Send(c.Parent(), &role.ConfigChanged{ConfigChanged: x})
 	case zab.Serve:
-		c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{Current: x.Epoch, Last: f.zab.Applied()}})
+		c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: x.Epoch, LastZxid: f.zab.Applied()}})
 	case zab.RoleEnded:
-		m := &role.Ended{Role: c.Self(), Why: x.Why, NeedSnapshot: x.NeedSnapshot, Halt: x.Halt,
-			CarryOver: f.o.Position.CarryOver(), Created: f.clients.End()}
+		m := &role.Ended{Role: c.Self(), Reason: x.Reason, NeedSnapshot: x.NeedSnapshot, Halt: x.Halt,
+			CarryOver: f.o.Position.CarryOver(), CreatedSessions: f.clients.End()}
 		if f.zab != nil {
 			m.CarryOver = f.zab.CarryOver()
 		}
@@ -210,8 +210,8 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 func (f *Follower) onTick(c actor.Context) {
 	f.tickLater(c)
 	f.step(c, zab.Tick{Now: f.now()})
-	f.step(c, f.o.Memory())
-	if t := f.clients.Touched(); t != nil {
+	f.step(c, f.o.SampleMemory())
+	if t := f.clients.TakeTouched(); t != nil {
 		f.send(c, t)
 	}
 	f.clients.Tick(c)
@@ -225,11 +225,11 @@ func (f *Follower) onReceived(c actor.Context, m *role.Received) {
 	}
 	switch q := m.Message.(type) {
 	case *peermsg.OpenSessionReply, *peermsg.SyncReply, *peermsg.SessionMovedNotice:
-		f.clients.Answer(c, q)
-	case *peermsg.TransferBegin:
+		f.clients.ForwardAnswer(c, q)
+	case *peermsg.SnapshotBegin:
 		f.step(c, zab.Received{From: m.From, Message: q, Now: f.now()})
 		f.onTransferBegin(c, q)
-	case *peermsg.TransferChunk:
+	case *peermsg.SnapshotChunk:
 		f.onTransferChunk(c, q)
 	default:
 		f.step(c, zab.Received{From: m.From, Message: m.Message, Now: f.now()})

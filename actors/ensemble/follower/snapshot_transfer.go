@@ -17,8 +17,8 @@ import (
 type IncomingSnapshot interface {
 	// Put stores a chunk.
 	Put(chunk []byte) error
-	// Keep makes Finish quarantine the current data instead of deleting them, and returns the quarantine directory.
-	Keep() (dir string, err error)
+	// QuarantineOldData makes Finish quarantine the current data instead of deleting them, and returns the quarantine directory.
+	QuarantineOldData() (dir string, err error)
 	// Finish installs the snapshot for the next start. The current data must not be written to afterwards.
 	Finish() error
 	// Abort deletes the chunks stored so far.
@@ -38,21 +38,21 @@ type receiving struct {
 	total    uint64
 	got      uint64
 	reported time.Time
-	chunks   chan *peermsg.TransferChunk
+	chunks   chan *peermsg.SnapshotChunk
 	keep     bool // the current data may be the only copy of some writes, and are quarantined
 	insist   bool // the transfer fails if they can't be quarantined
 	taken    bool // the snapshot is complete and must not be aborted; set before chunks is closed
 }
 
 // onTransferBegin starts the goroutine that stores a snapshot.
-func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.TransferBegin) {
-	if m.JoinID != f.o.Zab.Join || f.receiving != nil {
+func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.SnapshotBegin) {
+	if m.JoinID != f.o.Zab.JoinID || f.receiving != nil {
 		return
 	}
 	f.o.Logger.Info().Str("code", "snapshot_receive_started").Int64("leader", int64(f.o.Zab.Leader)).Stringer("zxid", m.Zxid).Uint64("bytes", m.Bytes).
 		Msg("receiving a snapshot from the leader, which will replace this server's data")
 	r := &receiving{zxid: m.Zxid, digest: m.Digest, total: m.Bytes, reported: time.Now(), keep: f.forked || f.o.Position.MayHoldOnlyCopy(), insist: f.forked || f.o.Position.WasStandalone(),
-		chunks: make(chan *peermsg.TransferChunk, chunksWaiting)}
+		chunks: make(chan *peermsg.SnapshotChunk, chunksWaiting)}
 	f.receiving = r
 	self, root := c.Self(), c.ActorSystem().Root
 	f.o.DiskUsers.Go(func() { f.store(r, func(s *stored) { root.Send(self, s) }) })
@@ -60,7 +60,7 @@ func (f *Follower) onTransferBegin(c actor.Context, m *peermsg.TransferBegin) {
 
 // store is the goroutine that stores a snapshot. It ends when r.chunks is closed, or after a failure.
 func (f *Follower) store(r *receiving, tell func(*stored)) {
-	in, err := f.o.Receive(r.zxid, r.digest)
+	in, err := f.o.ReceiveSnapshot(r.zxid, r.digest)
 	if err != nil {
 		tell(&stored{err: err})
 		return
@@ -91,15 +91,15 @@ func (f *Follower) store(r *receiving, tell func(*stored)) {
 // onForked logs that this server's log has diverged, and that the leader's snapshot will replace it.
 func (f *Follower) onForked(c actor.Context, m zab.LogDiverged) {
 	f.forked = true
-	why := reason.LogDiverged.Format(m.Own)
-	f.o.Logger.Warn().Str("code", "log_diverged").Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.Own).Stringer("leaders", m.Last).Msg(why)
-	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Why: why})
+	why := reason.LogDiverged.Format(m.LearnerZxid)
+	f.o.Logger.Warn().Str("code", "log_diverged").Int64("leader", int64(f.o.Zab.Leader)).Stringer("own", m.LearnerZxid).Stringer("leaders", m.LeaderZxid).Msg(why)
+	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Reason: why})
 }
 
 // keep quarantines this server's data before the leader's snapshot replaces them. Unless insist is set, a failure is
 // only logged, so that a corrupt replica can heal without an operator.
 func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
-	switch dir, err := in.Keep(); {
+	switch dir, err := in.QuarantineOldData(); {
 	case err == nil:
 		f.o.Logger.Warn().Str("code", "data_quarantined").Str("directory", dir).Msg("this server's own data, which the ensemble may lack, are moved to this directory; remove it when you no longer need it")
 	case insist:
@@ -110,9 +110,9 @@ func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
 	return nil
 }
 
-func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.TransferChunk) {
+func (f *Follower) onTransferChunk(c actor.Context, m *peermsg.SnapshotChunk) {
 	r := f.receiving
-	if r == nil || m.JoinID != f.o.Zab.Join {
+	if r == nil || m.JoinID != f.o.Zab.JoinID {
 		return
 	}
 	r.got += uint64(len(m.Data))
@@ -138,7 +138,7 @@ func (f *Follower) onStored(c actor.Context, m *stored) {
 		f.abort()
 		c.Send(c.Parent(), &role.SnapshotReceived{Finish: m.finish})
 	default:
-		f.send(c, &peermsg.TransferCredit{JoinID: f.o.Zab.Join})
+		f.send(c, &peermsg.SnapshotCredit{JoinID: f.o.Zab.JoinID})
 	}
 }
 

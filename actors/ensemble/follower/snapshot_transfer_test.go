@@ -12,24 +12,24 @@ import (
 type fakeIncoming struct {
 	put, finished, aborted int
 	err                    error // returned by Put
-	unkept                 error // returned by Keep
+	unkept                 error // returned by QuarantineOldData
 }
 
-func (i *fakeIncoming) Put([]byte) error      { i.put++; return i.err }
-func (i *fakeIncoming) Keep() (string, error) { return "", i.unkept }
-func (i *fakeIncoming) Finish() error         { i.finished++; return nil }
-func (i *fakeIncoming) Abort() error          { i.aborted++; return nil }
+func (i *fakeIncoming) Put([]byte) error                   { i.put++; return i.err }
+func (i *fakeIncoming) QuarantineOldData() (string, error) { return "", i.unkept }
+func (i *fakeIncoming) Finish() error                      { i.finished++; return nil }
+func (i *fakeIncoming) Abort() error                       { i.aborted++; return nil }
 
 // TestStore_DiscardsSnapshotThatCompletesAfterTheRoleEnds: a snapshot whose last chunk arrives after the role has ended is deleted. By then the server
 // may have acknowledged transactions that the snapshot lacks.
 func TestStore_DiscardsSnapshotThatCompletesAfterTheRoleEnds(t *testing.T) {
 	for name, err := range map[string]error{"complete": nil, "the disk is full": errors.New("full")} {
 		in := &fakeIncoming{err: err}
-		f := &Follower{o: Options{Receive: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
-		f.receiving = &receiving{chunks: make(chan *peermsg.TransferChunk, 2)}
+		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
+		f.receiving = &receiving{chunks: make(chan *peermsg.SnapshotChunk, 2)}
 		r := f.receiving
-		r.chunks <- &peermsg.TransferChunk{}
-		r.chunks <- &peermsg.TransferChunk{Last: true}
+		r.chunks <- &peermsg.SnapshotChunk{}
+		r.chunks <- &peermsg.SnapshotChunk{Last: true}
 		f.abort()
 		f.store(r, func(*stored) {})
 		if in.put == 0 || in.finished != 0 || in.aborted != 1 {
@@ -43,9 +43,9 @@ func TestStore_DiscardsSnapshotThatCompletesAfterTheRoleEnds(t *testing.T) {
 func TestStore_KeepsDivergedDataIfQuarantineFails(t *testing.T) {
 	for _, insist := range []bool{true, false} {
 		in := &fakeIncoming{unkept: errors.New("ten folders")}
-		f := &Follower{o: Options{Receive: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
-		r := &receiving{keep: true, insist: insist, taken: true, chunks: make(chan *peermsg.TransferChunk, 1)}
-		r.chunks <- &peermsg.TransferChunk{Last: true}
+		f := &Follower{o: Options{ReceiveSnapshot: func(wire.Zxid, uint64) (IncomingSnapshot, error) { return in, nil }}}
+		r := &receiving{keep: true, insist: insist, taken: true, chunks: make(chan *peermsg.SnapshotChunk, 1)}
+		r.chunks <- &peermsg.SnapshotChunk{Last: true}
 		close(r.chunks)
 		var last stored
 		f.store(r, func(s *stored) { last = *s })

@@ -21,38 +21,38 @@ import (
 // AutopilotOptions make the leader manage the membership by itself, for an ensemble without server.N lines.
 type AutopilotOptions struct {
 	autopilot.Options
-	Membership func() (list serverlist.List, version wire.Zxid) // returns the active membership
+	Membership func() (list serverlist.Membership, version wire.Zxid) // returns the active membership
 	// AmendView adds to the leader's view what only the replica knows.
-	AmendView func(*autopilot.View)
-	Changed   func()                  // called when a membership change is proposed
+	AmendView func(*autopilot.LeaderView)
+	OnChange  func()                  // called when a membership change is proposed
 	OnHealth  func(membership.Health) // called at each tick, for status and metrics
 }
 
 // autopilotState is the leader's state for automatic membership changes.
 type autopilotState struct {
 	pilot *autopilot.Autopilot
-	view  autopilot.View
+	view  autopilot.LeaderView
 	asked wire.Request // the last change; nil if there was none
 }
 
 // autopilotView returns the members as the leader sees them.
-func (l *Leader) autopilotView() autopilot.View {
+func (l *Leader) autopilotView() autopilot.LeaderView {
 	list, version := l.o.Autopilot.Membership()
-	v := autopilot.View{Now: l.now(), Last: list.LastID, Paused: list.Paused, Fresh: !membership.ConfigIsFinal(version, l.zab.Committed())}
+	v := autopilot.LeaderView{Now: l.now(), LastID: list.LastID, Paused: list.AutopilotPaused, NotFinal: !membership.ConfigIsFinal(version, l.zab.LastCommitted())}
 	progress := l.zab.Stats().Progress
 	for _, s := range list.Servers {
-		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, Server: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
-		v.Last = max(v.Last, s.ID)
+		v.Members = append(v.Members, membership.Member{ID: s.ID, Voter: s.Role == serverlist.Participant, ServerLine: s.Endpoints()}.WithProgress(l.o.Zab.Self, progress))
+		v.LastID = max(v.LastID, s.ID)
 	}
 	slices.SortFunc(v.Members, func(a, b membership.Member) int { return int(a.ID - b.ID) })
 	_, earlier, _ := l.zab.ProposalClusterVersion()
 	switch {
 	case !l.zab.Serving():
-		v.Busy = "the leader is not serving yet"
+		v.BlockedReason = "the leader is not serving yet"
 	case len(earlier) > 0:
-		v.Busy = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version", strings.Trim(fmt.Sprint(role.IDs(earlier)), "[]"))
-	case list.Groups.Any():
-		v.Busy = "the membership has groups or weights, so only reconfig can change it"
+		v.BlockedReason = fmt.Sprintf("an upgrade is in progress: server %s runs an earlier version", strings.Trim(fmt.Sprint(role.ServerIDsForLog(earlier)), "[]"))
+	case list.Groups.IsHierarchical():
+		v.BlockedReason = "the membership has groups or weights, so only reconfig can change it"
 	}
 	if l.o.Autopilot.AmendView != nil {
 		l.o.Autopilot.AmendView(&v)
@@ -71,26 +71,26 @@ func (l *Leader) runAutopilot(c actor.Context) {
 	if change == nil {
 		return
 	}
-	l.o.Autopilot.Changed()
+	l.o.Autopilot.OnChange()
 	l.change(c, change)
 }
 
 // change proposes a new membership, as a client's reconfig would.
-func (l *Leader) change(c actor.Context, change *autopilot.Change) {
+func (l *Leader) change(c actor.Context, change *autopilot.MembershipChange) {
 	_, version := l.o.Autopilot.Membership()
-	l.asked = change.Request(version)
+	l.asked = change.ReconfigRequest(version)
 	var servers []string
 	for _, m := range change.Members {
 		servers = append(servers, strings.TrimSpace(m.Line()))
 	}
-	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Why).Strs("servers", servers).Msg("the leader proposes a membership change")
+	l.o.Logger.Info().Str("code", "membership_change_proposed").Str("why", change.Reason).Strs("servers", servers).Msg("the leader proposes a membership change")
 	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})
 }
 
 // receiveList handles the messages about membership.
 func (l *Leader) receiveList(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *tree.ServerList:
+	case *tree.MembershipInfo:
 		l.onServerList(c, m)
 	case *MembershipRequest:
 		l.onMembershipRequest(c, m)
@@ -100,17 +100,17 @@ func (l *Leader) receiveList(c actor.Context) {
 // onMembershipRequest answers a server that asks to join, to leave, or to pause or resume automatic changes.
 func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	if l.pilot == nil {
-		c.Respond(&MembershipReply{Why: "this ensemble is not self-managed, so only reconfig can change its membership"})
+		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed, so only reconfig can change its membership"})
 		return
 	}
 	v := l.autopilotView()
 	if holds := m.Kind == peermsg.RequestHold; holds || m.Kind == peermsg.RequestResume {
 		if v.Paused == holds {
-			c.Respond(&MembershipReply{Number: m.ID})
+			c.Respond(&MembershipReply{ServerID: m.ID})
 			return
 		}
-		l.change(c, &autopilot.Change{Members: v.Members, Last: v.Last, Paused: holds, Why: "an operator wants to " + string(m.Kind) + " the changes of the list"})
-		c.Respond(&MembershipReply{Why: "a membership change is in progress"})
+		l.change(c, &autopilot.MembershipChange{Members: v.Members, LastID: v.LastID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " the changes of the list"})
+		c.Respond(&MembershipReply{PendingReason: "a membership change is in progress"})
 		return
 	}
 	number, why := l.pilot.HandleRequest(m.Request, v)

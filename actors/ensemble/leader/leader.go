@@ -26,25 +26,25 @@ import (
 
 // Options configure the leader actor.
 type Options struct {
-	Zab            zab.Options
-	Position       zab.Position
-	Senders        *role.Senders
-	Log, Tree      *actor.PID
-	Servers        string                      // the configuration file's membership, in the format of /zookeeper/config
-	ReconfigRules  serverlist.Rules            // validates the memberships that reconfig asks for
-	Export         Exporter                    // reads snapshots for learners that are far behind
-	Password       func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
-	TickTime       time.Duration
-	SweepEvery     time.Duration // 0: never
-	SweepMax       int           // maximum number of containers and TTL nodes that one sweep deletes
-	SweepNeverUsed time.Duration
-	Local          bool // this server keeps local sessions: clients.OwnLocal brings them
-	Logger         zerolog.Logger
-	Proposed       func(batch []schema.Entry) // called with each proposed batch, for the counters
-	Expired        func(sessions int)         // called with the number of sessions that have expired together
-	OnStats        func(zab.LeaderStats)      // called at each tick, for the counters
-	Memory         func() zab.MemoryUsage     // samples this server's memory pressure
-	Autopilot      *AutopilotOptions          // nil if only reconfig changes the membership
+	Zab                    zab.Options
+	Position               zab.Position
+	Senders                *role.Senders
+	Log, Tree              *actor.PID
+	InitialMembership      string                      // the configuration file's membership, in the format of /zookeeper/config
+	ReconfigRules          serverlist.Rules            // validates the memberships that reconfig asks for
+	ExportSnapshot         Exporter                    // reads snapshots for learners that are far behind
+	SessionPassword        func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
+	TickTime               time.Duration
+	ContainerCheckInterval time.Duration // 0: never
+	MaxContainersPerCheck  int           // maximum number of containers and TTL nodes that one sweep deletes
+	MaxNeverUsedInterval   time.Duration
+	LocalSessions          bool // this server keeps local sessions: clients.OwnLocal brings them
+	Logger                 zerolog.Logger
+	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for the counters
+	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
+	OnStats                func(zab.LeaderStats)      // called at each tick, for the counters
+	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure
+	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
 }
 
 // probeEvery is how often the trees' digests are compared.
@@ -62,7 +62,7 @@ type Leader struct {
 	clients   *clients.Clients // for the clients of this server
 	writes    *fair.WriteScheduler[request]
 	admission *admission.Controller // has the policy for writes
-	turn      supervise.Turn
+	turn      supervise.BatchFlusher
 	unsent    bool // there were events since the last zab.Flush
 	over      bool
 	timers    map[any]*time.Timer // by the message that each sends
@@ -79,12 +79,12 @@ type Leader struct {
 func New(o Options) *Leader {
 	z := zab.NewLeader(o.Zab, o.Position)
 	s := sessions.NewLeader(o.Zab.Self, z)
-	s.Password, s.Local = o.Password, o.Local
-	l := &Leader{o: o, zab: z, sessions: s, clients: clients.New(0, o.Tree, o.Local),
+	s.Password, s.LocalSessions = o.SessionPassword, o.LocalSessions
+	l := &Leader{o: o, zab: z, sessions: s, clients: clients.New(0, o.Tree, o.LocalSessions),
 		started: time.Now(), writes: fair.NewWriteScheduler[request](),
 		every:  clients.ExpiryCheckInterval(o.TickTime),
 		timers: make(map[any]*time.Timer), sending: make(map[wire.ServerID]*transfer), pinned: make(map[wire.ServerID]func())}
-	l.outbox = role.NewOutbox(o.Senders).WithTurn(&l.turn)
+	l.outbox = role.NewOutbox(o.Senders).WithFlusher(&l.turn)
 	if o.Autopilot != nil {
 		l.pilot = autopilot.New(o.Autopilot.Options)
 	}
@@ -101,7 +101,7 @@ func (l *Leader) Receive(c actor.Context) {
 		l.onSubmit(c, m)
 	case *tree.Applied:
 		l.onApplied(c, m)
-	case supervise.EndOfTurn:
+	case supervise.FlushBatch:
 		l.onEndOfTurn(c)
 	case flushTimer:
 		l.step(c, zab.Flush{Now: l.now()})
@@ -115,11 +115,11 @@ func (l *Leader) Receive(c actor.Context) {
 		if !l.clients.Touch(m.Session) {
 			l.sessions.Touch(m.Session, l.now())
 		}
-	case *Expire, *responder.ExpiryBatch, *tree.Drained:
+	case *ExpireSessions, *responder.ExpiryBatch, *tree.Drained:
 		l.onExpiring(c, m)
-	case *tree.Describe:
-		l.clients.Describe(c, m, l.sessions.ExpiryTimes(l.now(), inject.Wall().UnixMilli()))
-	case *clients.OwnLocal:
+	case *tree.GetStats:
+		l.clients.ForwardStatsRequest(c, m, l.sessions.ExpiryTimes(l.now(), inject.Wall().UnixMilli()))
+	case *clients.OwnLocalSessions:
 		l.clients.OwnLocalSessions(m)
 	case *sessions.Admit:
 		if ask := l.clients.Admit(c, m, l.zab.AppliedClusterVersion()); ask != nil {
@@ -129,9 +129,9 @@ func (l *Leader) Receive(c actor.Context) {
 		l.onTick(c)
 	case sweepTime:
 		l.onSweepTime(c)
-	case *tree.ServerList, *MembershipRequest:
+	case *tree.MembershipInfo, *MembershipRequest:
 		l.receiveList(c)
-	case *responder.Reapable:
+	case *responder.ExpiredNodes:
 		l.onReapable(c, m)
 	case probeTime:
 		l.onProbeTime(c)
@@ -151,9 +151,9 @@ func (l *Leader) Receive(c actor.Context) {
 		l.stopSending(m.Peer)
 		l.step(c, zab.PeerDisconnected{Peer: m.Peer})
 		l.o.OnStats(l.zab.Stats())
-	case *Settings:
+	case *SetRecordFlags:
 		l.o.Zab.Flags = m.Flags
-		l.step(c, zab.Settings{Flags: m.Flags})
+		l.step(c, zab.SetRecordFlags{Flags: m.Flags})
 	case *role.TransferLeadership:
 		l.step(c, zab.TransferLeadership{To: m.To})
 	case *role.Shutdown:
@@ -171,18 +171,18 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 		l.o.Logger.Error().Str("code", "wal_read_failed").Err(m.Err).Int64("server", int64(m.Peer)).
 			Msg("cannot read the WAL, so lagging servers get a full snapshot; once all serve, stop this one, move its data away and start it again")
 	}
-	l.step(c, zab.LogRead{Peer: m.Peer, Join: m.Join, Entries: m.Entries, Trimmed: m.Trimmed})
+	l.step(c, zab.LogRead{Peer: m.Peer, JoinID: m.JoinID, Entries: m.Entries, Trimmed: m.Trimmed})
 }
 
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
 	l.after(c, l.every, tick{})
-	l.step(c, zab.MemoryUsage{Percent: l.o.Memory().Percent}) // for the first records; the quorum's memory is known only once followers have joined
+	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent}) // for the first records; the quorum's memory is known only once followers have joined
 	l.step(c, zab.Start{Now: l.now()})
 }
 
 func (l *Leader) onStopping(c actor.Context) {
-	l.outbox.Post(c)
+	l.outbox.Flush(c)
 	for _, t := range l.timers {
 		t.Stop()
 	}
@@ -211,7 +211,7 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 	l.effects = effects
 	if _, flushed := e.(zab.Flush); !flushed && !l.over {
 		l.unsent = true
-		l.turn.Await(c)
+		l.turn.Schedule(c)
 	}
 }
 
@@ -219,9 +219,9 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 func (l *Leader) onEndOfTurn(c actor.Context) {
 	l.unsent = false
 	l.step(c, zab.Flush{Now: l.now()})
-	l.outbox.Post(c)
-	if l.turn.Ended(); l.unsent {
-		l.turn.Await(c)
+	l.outbox.Flush(c)
+	if l.turn.Flushed(); l.unsent {
+		l.turn.Schedule(c)
 	}
 }
 
@@ -230,14 +230,14 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.Send:
 		l.outbox.Send(c, f.To, f.Message)
 	case zab.Append:
-		l.o.Proposed(f.Batch.Entries)
-		c.Send(l.o.Log, &txlog.Append{Entries: f.Batch.Entries, Committed: l.zab.Committed(), ReplyTo: c.Self()})
+		l.o.OnProposed(f.Batch.Entries)
+		c.Send(l.o.Log, &txlog.Append{Entries: f.Batch.Entries, CommittedZxid: l.zab.LastCommitted(), ReplyTo: c.Self()})
 	case zab.Commit:
 		l.commit(c, f.Records)
-	case zab.CheckServers:
+	case zab.ValidateReconfig:
 		l.onCheckServers(c, f)
-	case zab.Configured:
-		c.Send(c.Parent(), &role.Configured{Configured: f})
+	case zab.ConfigChanged:
+		c.Send(c.Parent(), &role.ConfigChanged{ConfigChanged: f})
 	case zab.FlushWithin:
 		l.after(c, f.Delay, flushTimer{f.Timer})
 	case zab.SyncPoint:
@@ -245,16 +245,16 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.SetAcceptedEpoch:
 		c.Send(l.o.Log, &txlog.SetAcceptedEpoch{Epoch: f.Epoch, ReplyTo: c.Self()})
 	case zab.SetCurrentEpoch:
-		c.Send(l.o.Log, &txlog.SetCurrentEpoch{Epoch: f.Epoch, Ensemble: f.Ensemble, MarkIntact: f.LogIntact, ReplyTo: c.Self()})
+		c.Send(l.o.Log, &txlog.SetCurrentEpoch{Epoch: f.Epoch, ClusterID: f.ClusterID, MarkIntact: f.LogIntact, ReplyTo: c.Self()})
 	case zab.SetEpochHistory:
 		c.Send(l.o.Log, &txlog.SetEpochHistory{History: f.History})
 	case zab.ReadLog:
-		c.Request(l.o.Log, &txlog.Read{Peer: f.Peer, Join: f.Join, After: f.After})
+		c.Request(l.o.Log, &txlog.ReadEntries{Peer: f.Peer, JoinID: f.JoinID, After: f.After})
 	case zab.Serve:
 		l.onServe(c, f)
-	case zab.Joined:
+	case zab.LearnerJoined:
 		l.unpin(f.Peer)
-		l.performSessions(c, l.sessions.Joined(f, l.now(), nil))
+		l.performSessions(c, l.sessions.OnLearnerJoined(f, l.now(), nil))
 		l.o.OnStats(l.zab.Stats())
 	case zab.SlowDisk:
 		l.o.Logger.Warn().Str("code", "leader_disk_slow").Int64("server", int64(f.To)).Dur("write_ms", f.Latency).Dur("quorum_ms", f.QuorumLatency).
@@ -267,8 +267,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.beginTransfer(c, f)
 	case zab.RoleEnded:
 		l.over = true
-		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Why: f.Why, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt, Yield: f.Yield,
-			CarryOver: l.zab.CarryOver(), Created: l.clients.End()})
+		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt, SuspendCandidacy: f.SuspendCandidacy,
+			CarryOver: l.zab.CarryOver(), CreatedSessions: l.clients.End()})
 	}
 }
 
@@ -283,14 +283,14 @@ func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 }
 
 func (l *Leader) onSessionList(c actor.Context, m *responder.SessionList) {
-	effects := l.sessions.Begin(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, Attached: m.Attached, Tick: l.every,
-		Wall: inject.Clock(c).UnixMilli()}, l.now(), nil)
+	effects := l.sessions.Begin(sessions.SessionList{Epoch: l.zab.Epoch(), Sessions: m.Sessions, AttachedSessions: m.AttachedSessions, TickInterval: l.every,
+		WallMillis: inject.Clock(c).UnixMilli()}, l.now(), nil)
 	l.after(c, probeEvery, probeTime{})
-	if l.o.SweepEvery > 0 {
-		l.after(c, l.o.SweepEvery, sweepTime{})
+	if l.o.ContainerCheckInterval > 0 {
+		l.after(c, l.o.ContainerCheckInterval, sweepTime{})
 	}
-	p := l.zab.Proposed()
-	c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{Current: l.zab.Epoch(), Last: p}})
+	p := l.zab.LastProposed()
+	c.Send(c.Parent(), &role.Serving{Role: c.Self(), LogPosition: peermsg.LogPosition{CurrentEpoch: l.zab.Epoch(), LastZxid: p}})
 	l.performSessions(c, effects)
 }
 
@@ -308,12 +308,12 @@ func (l *Leader) onTick(c actor.Context) {
 }
 
 func (l *Leader) onSweepTime(c actor.Context) {
-	l.after(c, l.o.SweepEvery, sweepTime{})
-	c.Request(l.o.Tree, &responder.Sweep{Now: inject.Clock(c).UnixMilli(), Max: l.o.SweepMax,
-		NeverUsed: l.o.SweepNeverUsed.Milliseconds()})
+	l.after(c, l.o.ContainerCheckInterval, sweepTime{})
+	c.Request(l.o.Tree, &responder.FindExpiredNodes{NowMillis: inject.Clock(c).UnixMilli(), Max: l.o.MaxContainersPerCheck,
+		NeverUsedMillis: l.o.MaxNeverUsedInterval.Milliseconds()})
 }
 
-func (l *Leader) onReapable(c actor.Context, m *responder.Reapable) {
+func (l *Leader) onReapable(c actor.Context, m *responder.ExpiredNodes) {
 	records := make([]schema.Record, len(m.Nodes))
 	for i := range m.Nodes {
 		records[i] = sessions.NewRequest(0, 0, &m.Nodes[i])
@@ -324,7 +324,7 @@ func (l *Leader) onReapable(c actor.Context, m *responder.Reapable) {
 // onProbeTime asks the tree for its digest, to be compared with those of the other servers, if there are any.
 func (l *Leader) onProbeTime(c actor.Context) {
 	l.after(c, probeEvery, probeTime{})
-	if l.zab.Stats().Attached > 0 {
+	if l.zab.Stats().Learners > 0 {
 		c.Request(l.o.Tree, &tree.DigestAt{})
 	}
 }

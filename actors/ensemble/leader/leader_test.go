@@ -60,9 +60,9 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 				}
 			}
 			switch m := c.Message().(type) {
-			case *responder.Sweep:
+			case *responder.FindExpiredNodes:
 				if m.Max == 7 {
-					c.Respond(&responder.Reapable{Nodes: []wire.DeleteContainer{{Path: "/c", Czxid: 3, Mtime: 4}}})
+					c.Respond(&responder.ExpiredNodes{Nodes: []wire.DeleteContainer{{Path: "/c", Czxid: 3, Mtime: 4}}})
 				}
 			case *tree.ListSessions:
 				c.Respond(&responder.SessionList{Sessions: sessions})
@@ -71,8 +71,8 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	}
 	b.treePID = record(b.tree)
 	o := Options{Log: record(b.log), Tree: b.treePID, Zab: zab.Options{Self: 3, Flags: schema.FlagEnforceQuota},
-		Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{3}}, Last: last, Committed: last, LogIntact: true}, TickTime: time.Hour,
-		Proposed: func([]schema.Entry) {}, Expired: func(int) {}, OnStats: func(zab.LeaderStats) {}, Memory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}
+		Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{3}}, LastZxid: last, CommittedZxid: last, LogIntact: true}, TickTime: time.Hour,
+		OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}
 	if change != nil {
 		change(&o)
 	}
@@ -102,8 +102,8 @@ func closing(c actor.Context) bool {
 	case *responder.SizeExpiryBatch:
 		c.Respond(&responder.ExpiryBatch{Sessions: min(2, len(m.Sessions))})
 		return true
-	case *responder.Reached:
-		_, drain := m.Waiting.(*tree.Drain)
+	case *responder.AwaitZxid:
+		_, drain := m.Request.(*tree.Drain)
 		return drain
 	}
 	return false
@@ -122,7 +122,7 @@ func (b *bench) records() (all []*schema.Record, committed wire.Zxid) {
 		}
 		all = append(all, r)
 	}
-	return all, m.Committed
+	return all, m.CommittedZxid
 }
 
 // written is like records, but also tells the leader that they are durable, and waits until they are committed.
@@ -139,16 +139,16 @@ func (b *bench) written() (all []*schema.Record, committed wire.Zxid) {
 func (b *bench) quiet() {
 	b.Helper()
 	b.send(&responder.Sync{Conn: 99})
-	if p := receive[*responder.Reached](b.T, b.tree); p.Waiting.(*responder.Sync).Conn != 99 || len(b.log) != 0 {
+	if p := receive[*responder.AwaitZxid](b.T, b.tree); p.Request.(*responder.Sync).Conn != 99 || len(b.log) != 0 {
 		b.Fatalf("%+v, and %d messages to the log", p, len(b.log))
 	}
 }
 
-func newRequest(session wire.SessionID, g schema.Generation, cxid wire.Xid) schema.Record {
+func newRequest(session wire.SessionID, g schema.SessionGeneration, cxid wire.Xid) schema.Record {
 	var e wire.Encoder
 	q := &wire.Delete{Path: "/a", Version: int32(cxid)}
 	e.EncodeRequest(q)
-	return schema.Record{Op: q.Op(), Session: session, Generation: g, Cxid: cxid, Body: e.Bytes(), Request: q,
+	return schema.Record{Op: q.Op(), Session: session, SessionGeneration: g, Cxid: cxid, Body: e.Bytes(), Request: q,
 		Auth: []wire.ID{{Scheme: "ip", ID: "1.2.3.4"}}}
 }
 
@@ -162,7 +162,7 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 	}
 	for i, r := range first {
 		want := newRequest(wire.SessionID(1+i/2), 9, wire.Xid(1+i))
-		if r.Zxid != wire.MakeZxid(4, uint32(11+i)) || r.Op != wire.OpDelete || r.Session != want.Session || r.Generation != 9 ||
+		if r.Zxid != wire.MakeZxid(4, uint32(11+i)) || r.Op != wire.OpDelete || r.Session != want.Session || r.SessionGeneration != 9 ||
 			r.Cxid != want.Cxid || string(r.Body) != string(want.Body) || r.Flags != schema.FlagEnforceQuota || r.ClusterVersion != schema.MaxClusterVersion ||
 			r.Time < before || r.Time > time.Now().UnixMilli() || len(r.Auth) != 1 {
 			t.Errorf("record %d: %+v; want the request with its zxid, the current time and one identity", i, r)
@@ -186,13 +186,13 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 
 // TestLeader_ReleasesRetainedWALOnceTheLearnerJoins: WAL entries retained for a learner may be trimmed once it has joined.
 func TestLeader_ReleasesRetainedWALOnceTheLearnerJoins(t *testing.T) {
-	l := New(Options{TickTime: time.Second, Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}, Zab: zab.Options{Self: 1}, OnStats: func(zab.LeaderStats) {}, Memory: func() zab.MemoryUsage { return zab.MemoryUsage{} }})
+	l := New(Options{TickTime: time.Second, Position: zab.Position{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}, Zab: zab.Options{Self: 1}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }})
 	released := make(chan any, 10)
 	for _, id := range []wire.ServerID{2, 3, 2} {
 		l.onExported(nil, &exported{peer: id, release: func() { released <- id }})
 	}
 	for _, id := range []wire.ServerID{2, 3} {
-		l.perform(nil, zab.Joined{Peer: id})
+		l.perform(nil, zab.LearnerJoined{Peer: id})
 		for range 4 - id {
 			if got := receive[wire.ServerID](t, released); got != id {
 				t.Errorf("the log of server %d is released when server %d joins", got, id)
@@ -206,28 +206,28 @@ func TestLeader_SyncPointIsTheLastProposed(t *testing.T) {
 	b.send(&responder.Sync{Conn: 1, Xid: 5, Path: "/s"})
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(1, 9, 1), newRequest(1, 9, 2)}})
 	b.send(&responder.Sync{Conn: 1, Xid: 6, Path: "/s"})
-	if p := receive[*responder.Reached](t, b.tree); *p.Waiting.(*responder.Sync) != (responder.Sync{Conn: 1, Xid: 5, Path: "/s"}) || p.Zxid != 10 {
+	if p := receive[*responder.AwaitZxid](t, b.tree); *p.Request.(*responder.Sync) != (responder.Sync{Conn: 1, Xid: 5, Path: "/s"}) || p.Zxid != 10 {
 		t.Errorf("got %+v; want the sync with xid 5 at zxid 10", p)
 	}
-	if p := receive[*responder.Reached](t, b.tree); *p.Waiting.(*responder.Sync) != (responder.Sync{Conn: 1, Xid: 6, Path: "/s"}) || p.Zxid != 12 {
+	if p := receive[*responder.AwaitZxid](t, b.tree); *p.Request.(*responder.Sync) != (responder.Sync{Conn: 1, Xid: 6, Path: "/s"}) || p.Zxid != 12 {
 		t.Errorf("got %+v; want the sync with xid 6 at zxid 12", p)
 	}
 }
 
 // admit attaches a connection, and returns the message that the tree gets.
-func (b *bench) admit(conn watch.Conn, session wire.SessionID) *responder.Attach {
+func (b *bench) admit(conn watch.ConnID, session wire.SessionID) *responder.Attach {
 	b.Helper()
-	b.send(&sessions.Admit{Conn: uint64(conn), Session: session, Timeout: 4000, Password: []byte("secret"), Auth: []wire.ID{{Scheme: "ip", ID: "x"}}})
+	b.send(&sessions.Admit{Conn: uint64(conn), Session: session, TimeoutMillis: 4000, Password: []byte("secret"), Auth: []wire.ID{{Scheme: "ip", ID: "x"}}})
 	return receive[*responder.Attach](b.T, b.tree)
 }
 
 func TestLeader_AdmitsNewSessions(t *testing.T) {
 	b := newBench(t, wire.MakeZxid(4, 0), nil, nil)
 	seen := map[wire.SessionID]bool{}
-	var last schema.Generation
-	for conn := watch.Conn(1); conn <= 5; conn++ {
+	var last schema.SessionGeneration
+	for conn := watch.ConnID(1); conn <= 5; conn++ {
 		a := b.admit(conn, 0)
-		if a.Conn != conn || !a.Fresh || seen[a.Session] || uint64(a.Session)>>56 != 3 || a.Generation <= last ||
+		if a.Conn != conn || !a.IsNew || seen[a.Session] || uint64(a.Session)>>56 != 3 || a.Generation <= last ||
 			a.Generation>>32 != 4 || len(a.Auth) != 1 {
 			t.Errorf("got %+v; want a new session with a generation of epoch 4 and one identity", a)
 		}
@@ -235,21 +235,21 @@ func TestLeader_AdmitsNewSessions(t *testing.T) {
 		r, _ := b.written()
 		q, err := wire.DecodeRequest(r[0].Op, r[0].Body)
 		if s, ok := q.(*wire.CreateSession); !ok || err != nil || s.Timeout != 4000 || string(s.Password) != "secret" ||
-			r[0].Session != a.Session || r[0].Generation != a.Generation {
+			r[0].Session != a.Session || r[0].SessionGeneration != a.Generation {
 			t.Errorf("got %+v, %+v, %v; want a createSession record for the attached session", r[0], q, err)
 		}
 	}
 }
 
-// TestLeader_IgnoresFormerConnections: a write from a connection that the session has left gets no zxid.
-func TestLeader_IgnoresFormerConnections(t *testing.T) {
+// TestLeader_IgnoresWritesFromSupersededConnections: a write from a connection that the session has left gets no zxid.
+func TestLeader_IgnoresWritesFromSupersededConnections(t *testing.T) {
 	b := newBench(t, 0, nil, nil)
 	old := b.admit(1, 0)
 	b.written()
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(old.Session, old.Generation, 1)}})
 	b.written()
 	moved := b.admit(2, old.Session)
-	if moved.Fresh || moved.Session != old.Session || moved.Generation <= old.Generation {
+	if moved.IsNew || moved.Session != old.Session || moved.Generation <= old.Generation {
 		t.Fatalf("got %+v, then %+v; want the same session with a higher generation", old, moved)
 	}
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(old.Session, old.Generation, 2), newRequest(77, 1, 3), newRequest(moved.Session, moved.Generation, 4)}})
@@ -268,8 +268,8 @@ func TestLeader_RefusesClosedSessions(t *testing.T) {
 	closing.Op = wire.OpCloseSession
 	b.send(&sessions.Submit{Requests: []schema.Record{closing}})
 	b.written()
-	b.send(&sessions.Admit{Conn: 1, Session: 6, Timeout: 4000})
-	if m := receive[*responder.Refuse](t, b.tree); m.Conn != 1 {
+	b.send(&sessions.Admit{Conn: 1, Session: 6, TimeoutMillis: 4000})
+	if m := receive[*responder.RefuseSession](t, b.tree); m.Conn != 1 {
 		t.Errorf("got %+v; want connection 1 refused", m)
 	}
 	b.quiet()
@@ -280,17 +280,17 @@ func TestLeader_ExpiresSilentSessions(t *testing.T) {
 	expired, begin := make(chan int, 10), time.Now()
 	b := newBench(t, 0, map[wire.SessionID]int32{5: 50, 6: 3600_000}, func(o *Options) {
 		o.TickTime = 20 * time.Millisecond
-		o.Expired = func(n int) { expired <- n }
+		o.OnExpired = func(n int) { expired <- n }
 	})
 	r, _ := b.written()
-	if len(r) != 1 || r[0].Op != wire.OpCloseSession || r[0].Session != 5 || r[0].Generation != 0 || <-expired != 1 {
+	if len(r) != 1 || r[0].Op != wire.OpCloseSession || r[0].Session != 5 || r[0].SessionGeneration != 0 || <-expired != 1 {
 		t.Fatalf("got %+v; want one closeSession record for session 5", r)
 	}
 	if d := time.Since(begin); d < 40*time.Millisecond {
 		t.Errorf("after %v; want expiry no sooner than 40ms", d)
 	}
 	b.send(&tree.Drained{})
-	b.send(&sessions.Admit{Conn: 1, Session: 0, Timeout: 50})
+	b.send(&sessions.Admit{Conn: 1, Session: 0, TimeoutMillis: 50})
 	a := receive[*responder.Attach](t, b.tree)
 	b.written()
 	if r, _ := b.written(); r[0].Op != wire.OpCloseSession || r[0].Session != a.Session {
@@ -323,10 +323,10 @@ func TestLeader_ClosesExpiredSessionsInBatches(t *testing.T) {
 // finds.
 func TestLeader_SweepsExpiredContainersRepeatedly(t *testing.T) {
 	b := newBench(t, 0, nil, func(o *Options) {
-		o.SweepEvery, o.SweepMax, o.SweepNeverUsed = 10*time.Millisecond, 7, time.Minute
+		o.ContainerCheckInterval, o.MaxContainersPerCheck, o.MaxNeverUsedInterval = 10*time.Millisecond, 7, time.Minute
 	})
-	m := receive[*responder.Sweep](t, b.tree)
-	if m.Max != 7 || m.NeverUsed != 60000 || m.Now < time.Now().Add(-time.Minute).UnixMilli() {
+	m := receive[*responder.FindExpiredNodes](t, b.tree)
+	if m.Max != 7 || m.NeverUsedMillis != 60000 || m.NowMillis < time.Now().Add(-time.Minute).UnixMilli() {
 		t.Errorf("got %+v; want Max 7, NeverUsed 60000 and the current time", m)
 	}
 	for range 2 {
@@ -342,7 +342,7 @@ func TestLeader_SweepsExpiredContainersRepeatedly(t *testing.T) {
 // TestLeader_ProposesNoEmptyBatch: there is no record without a write.
 func TestLeader_ProposesNoEmptyBatch(t *testing.T) {
 	b := newBench(t, 0, nil, nil)
-	b.send(&responder.Reapable{})
+	b.send(&responder.ExpiredNodes{})
 	b.send(&sessions.Submit{})
 	b.quiet()
 }

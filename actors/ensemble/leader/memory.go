@@ -9,14 +9,14 @@ import (
 // watchMemory reports this server's memory pressure to package zab, and logs when the ensemble starts or stops refusing
 // new data.
 func (l *Leader) watchMemory(c actor.Context) {
-	l.step(c, l.o.Memory())
-	refuses, full := l.zab.Refuses()
+	l.step(c, l.o.SampleMemory())
+	refuses, full := l.zab.IsMemoryFull()
 	if refuses == l.refuses {
 		return
 	}
 	l.refuses = refuses
 	if refuses {
-		l.o.Logger.Error().Str("code", "writes_refused_memory_full").Ints64("full", role.IDs(full)).Msg("no quorum of servers has free memory: writes that add data are refused with SystemError; " +
+		l.o.Logger.Error().Str("code", "writes_refused_memory_full").Ints64("full", role.ServerIDsForLog(full)).Msg("no quorum of servers has free memory: writes that add data are refused with SystemError; " +
 			"reads, deletes and writes that shrink data still work. Give the listed servers more memory, or delete znodes; memory.fullAt sets the threshold")
 		return
 	}

@@ -12,18 +12,18 @@ import (
 
 // Accepts, besides the messages of packages role and clients, and the answers of the log and the tree.
 type (
-	// Expire expires the given session or, if Session is 0, all sessions whose timeout is at most By. Sent by test
+	// ExpireSessions expires the given session or, if Session is 0, all sessions whose timeout is at most MaxTimeout. Sent by test
 	// servers; answered by Expired.
-	Expire struct {
-		Session wire.SessionID
-		By      time.Duration
+	ExpireSessions struct {
+		Session    wire.SessionID
+		MaxTimeout time.Duration
 	}
 	// MembershipRequest is a server's request to join, leave, pause or resume. Forwarded by the peer; answered by
 	// MembershipReply.
 	MembershipRequest struct{ membership.Request }
-	// Settings carries the flags for the next records, after another server has announced its configuration. Sent by
+	// SetRecordFlags carries the flags for the next records, after another server has announced its configuration. Sent by
 	// the peer.
-	Settings struct{ Flags schema.RecordFlags }
+	SetRecordFlags struct{ Flags schema.RecordFlags }
 )
 
 // Messages that the leader sends.
@@ -31,13 +31,13 @@ type (
 	// MembershipReply answers MembershipRequest: the server's id once the request has taken effect, or why it has not
 	// yet.
 	MembershipReply struct {
-		Number wire.ServerID
-		Why    string
+		ServerID      wire.ServerID
+		PendingReason string
 	}
-	// Expired answers Expire. Early says that the leader does not know the sessions yet.
+	// Expired answers ExpireSessions. NotReady says that the leader does not know the sessions yet.
 	Expired struct {
 		Sessions []wire.SessionID
-		Early    bool
+		NotReady bool
 	}
 )
 

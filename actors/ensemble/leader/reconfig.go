@@ -18,32 +18,32 @@ import (
 
 // onCheckServers starts validating a reconfig. It asks the tree for the current membership, and whether the client may
 // change it. The tree has applied all earlier records by the time it answers.
-func (l *Leader) onCheckServers(c actor.Context, f zab.CheckServers) {
+func (l *Leader) onCheckServers(c actor.Context, f zab.ValidateReconfig) {
 	l.reconfig = f.Request
-	c.Request(l.o.Tree, &tree.Servers{Auth: f.Request.Auth})
+	c.Request(l.o.Tree, &tree.GetMembership{Auth: f.Request.Auth})
 }
 
 // onServerList validates the reconfig against the current membership, and computes the new one.
-func (l *Leader) onServerList(c actor.Context, m *tree.ServerList) {
-	from := cmp.Or(m.List, l.o.Servers)
+func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
+	from := cmp.Or(m.Membership, l.o.InitialMembership)
 	own := l.asked != nil && l.reconfig.Request == l.asked // the leader's own request
-	v := zab.ServersChecked{ChangeServers: schema.ChangeServers{From: from}, Denied: !m.MayChange && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
+	v := zab.ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: from}, Denied: !m.CanReconfigure && !own && l.o.Zab.Flags&schema.FlagSkipACL == 0}
 	req, err := wire.DecodeRequest(wire.OpReconfig, l.reconfig.Body)
 	q, ok := req.(*wire.Reconfig)
 	reconfigure := serverlist.Reconfigure
-	asKeeper := ok && l.o.ReconfigRules.Keeper && serverlist.InKeeperForm(q, l.reconfig.Flags&schema.FlagKeeper != 0)
+	asKeeper := ok && l.o.ReconfigRules.AcceptKeeperFormat && serverlist.IsKeeperReconfig(q, l.reconfig.Flags&schema.FlagKeeper != 0)
 	if asKeeper {
 		reconfigure, v.Denied = serverlist.ReconfigureAsKeeper, v.Denied && !l.o.ReconfigRules.KeeperSkipsACL
 	}
 	switch {
 	case err != nil || !ok:
 		v.Err = wire.MarshallingError
-	case !config.MatchesConfigVersion(q.ConfigID, m.Version) && !(own && m.List == ""): // an import leaves a version without a list
+	case !config.MatchesConfigVersion(q.ConfigID, m.Version) && !(own && m.Membership == ""): // an import leaves a version without a list
 		v.Err = wire.BadVersion
 	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body): // Keeper's client sends an empty list in place of none
 		v.Err = wire.BadArguments
 	default:
-		if v.To, err = reconfigure(from, q, l.o.ReconfigRules); err != nil {
+		if v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules); err != nil {
 			l.o.Logger.Warn().Str("code", "reconfig_refused").Err(err).Msg("a client's reconfiguration was refused")
 			if !errors.As(err, &v.Err) {
 				v.Err = wire.BadArguments
@@ -51,7 +51,7 @@ func (l *Leader) onServerList(c actor.Context, m *tree.ServerList) {
 		}
 	}
 	l.step(c, v)
-	if asKeeper && m.List == "" && q.Joining != "" && v.Err == wire.OK && !v.Denied {
+	if asKeeper && m.Membership == "" && q.Joining != "" && v.Err == wire.OK && !v.Denied {
 		l.storeMembership(c, from, m.Version)
 	}
 }

@@ -23,10 +23,10 @@ func (l *Leader) onReceived(c actor.Context, m *role.Received) {
 	case *peermsg.SyncRequest:
 		l.scheduleSync(c, request{m.From, q})
 		return
-	case *peermsg.OpenSessionRequest, *peermsg.TouchRequest:
+	case *peermsg.OpenSessionRequest, *peermsg.TouchSessions:
 		l.onRequest(c, m.From, q)
 		return
-	case *peermsg.TransferCredit:
+	case *peermsg.SnapshotCredit:
 		l.onCredit(m.From, q)
 	}
 	l.step(c, zab.Received{From: m.From, Message: m.Message, Now: l.now()})
@@ -45,10 +45,10 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 		case sessions.Propose:
 			l.submit(c, f.Requests)
 		case sessions.VerifyLeader:
-			l.step(c, zab.Sync{Ticket: f.Ticket})
+			l.step(c, zab.Sync{Ticket: f.PendingRequest})
 		case sessions.Send:
 			if f.To == l.o.Zab.Self {
-				l.clients.Answer(c, f.Message)
+				l.clients.ForwardAnswer(c, f.Message)
 			} else {
 				l.outbox.Send(c, f.To, f.Message)
 			}
@@ -57,14 +57,14 @@ func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 }
 
 func (l *Leader) submit(c actor.Context, records []schema.Record) {
-	l.step(c, zab.Submit{Requests: records, Now: inject.Clock(c).UnixMilli()})
+	l.step(c, zab.Submit{Requests: records, NowMillis: inject.Clock(c).UnixMilli()})
 }
 
 // onSyncPoint answers a sync with the last zxid that had been proposed when the sync came.
 func (l *Leader) onSyncPoint(c actor.Context, f zab.SyncPoint) {
-	if t, ok := f.Ticket.(*sessions.Ticket); ok {
-		l.performSessions(c, l.sessions.Confirmed(t, f.Zxid, l.now(), nil))
+	if t, ok := f.Ticket.(*sessions.PendingRequest); ok {
+		l.performSessions(c, l.sessions.OnLeaderVerified(t, f.Zxid, l.now(), nil))
 		return
 	}
-	c.Send(l.o.Tree, &responder.Reached{Waiting: f.Ticket, Zxid: f.Zxid})
+	c.Send(l.o.Tree, &responder.AwaitZxid{Request: f.Ticket, Zxid: f.Zxid})
 }

@@ -24,17 +24,17 @@ const (
 	ackTimeout = time.Minute
 )
 
-// Export reads a snapshot as of one zxid.
-type Export interface {
+// SnapshotExport reads a snapshot as of one zxid.
+type SnapshotExport interface {
 	Zxid() wire.Zxid
 	Digest() uint64
-	Bytes() int64
-	Next(maxBytes int) (chunk []byte, done bool, err error)
+	EstimatedBytes() int64
+	NextChunk(maxBytes int) (chunk []byte, done bool, err error)
 	Close()
 }
 
 // Exporter starts an Export. The WAL after the snapshot is retained until release is called; release is idempotent.
-type Exporter func() (e Export, release func(), err error)
+type Exporter func() (e SnapshotExport, release func(), err error)
 
 // transfer is a snapshot that is being sent to a learner.
 type transfer struct {
@@ -46,26 +46,26 @@ type transfer struct {
 // beginTransfer starts the goroutine that sends a snapshot to a learner.
 func (l *Leader) beginTransfer(c actor.Context, f zab.SendSnapshot) {
 	l.stopSending(f.Peer)
-	t := &transfer{f.Join, make(chan struct{}, 2*maxChunksInFlight), make(chan struct{})}
+	t := &transfer{f.JoinID, make(chan struct{}, 2*maxChunksInFlight), make(chan struct{})}
 	for range maxChunksInFlight {
 		t.credits <- struct{}{}
 	}
 	l.sending[f.Peer] = t
-	l.outbox.Post(c) // messages that must precede the snapshot, such as peermsg.LogDiverged
+	l.outbox.Flush(c) // messages that must precede the snapshot, such as peermsg.LogDiverged
 	self, root, outbox := c.Self(), c.ActorSystem().Root, role.NewOutbox(l.o.Senders)
 	go func() {
 		release, err := l.export(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
 		if release != nil {
 			time.AfterFunc(pinTime, release) // also if this actor has stopped by then
 		}
-		root.Send(self, &exported{f.Peer, f.Join, release, err})
+		root.Send(self, &exported{f.Peer, f.JoinID, release, err})
 	}()
 }
 
 // export is the goroutine of a snapshot transfer. After a complete transfer the following WAL is retained until release
 // is called. Otherwise release is nil, since the learner will need a newer snapshot.
 func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerMessage)) (release func(), err error) {
-	e, unpin, err := l.o.Export()
+	e, unpin, err := l.o.ExportSnapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -74,9 +74,9 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 			unpin()
 		}
 	}()
-	l.o.Logger.Info().Str("code", "snapshot_send_started").Int64("server", int64(f.Peer)).Stringer("zxid", e.Zxid()).Int64("bytes", e.Bytes()).
+	l.o.Logger.Info().Str("code", "snapshot_send_started").Int64("server", int64(f.Peer)).Stringer("zxid", e.Zxid()).Int64("bytes", e.EstimatedBytes()).
 		Msg("sending a snapshot to a server that is far behind")
-	send(&peermsg.TransferBegin{JoinID: f.Join, Zxid: e.Zxid(), Digest: e.Digest(), Bytes: uint64(e.Bytes())})
+	send(&peermsg.SnapshotBegin{JoinID: f.JoinID, Zxid: e.Zxid(), Digest: e.Digest(), Bytes: uint64(e.EstimatedBytes())})
 	for {
 		select {
 		case <-t.stop:
@@ -85,11 +85,11 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 		case <-time.After(ackTimeout):
 			return nil, fmt.Errorf("server %d has not acknowledged any snapshot chunk for %v", f.Peer, ackTimeout)
 		}
-		chunk, done, err := e.Next(chunkBytes)
+		chunk, done, err := e.NextChunk(chunkBytes)
 		if err != nil {
 			return nil, err
 		}
-		send(&peermsg.TransferChunk{JoinID: f.Join, Last: done, Data: chunk})
+		send(&peermsg.SnapshotChunk{JoinID: f.JoinID, Last: done, Data: chunk})
 		if done {
 			return unpin, nil
 		}
@@ -97,7 +97,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 }
 
 // onCredit allows another chunk to be sent.
-func (l *Leader) onCredit(from wire.ServerID, m *peermsg.TransferCredit) {
+func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
 	if t := l.sending[from]; t != nil && t.join == m.JoinID {
 		select {
 		case t.credits <- struct{}{}:
@@ -125,7 +125,7 @@ func (l *Leader) onExported(c actor.Context, m *exported) {
 	delete(l.sending, m.peer)
 	if m.err != nil {
 		l.o.Logger.Error().Str("code", "snapshot_send_failed").Err(m.err).Int64("server", int64(m.peer)).Msg("cannot send a snapshot")
-		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinID: m.join, Why: fmt.Sprintf("its snapshot could not be sent: %v", m.err)})
+		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinID: m.join, Reason: fmt.Sprintf("its snapshot could not be sent: %v", m.err)})
 		l.step(c, zab.PeerDisconnected{Peer: m.peer})
 	}
 }

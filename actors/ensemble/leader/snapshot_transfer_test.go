@@ -19,12 +19,12 @@ type twoChunks struct {
 	read int
 }
 
-func (*twoChunks) Zxid() wire.Zxid { return 7 }
-func (*twoChunks) Digest() uint64  { return 0 }
-func (*twoChunks) Bytes() int64    { return 0 }
-func (*twoChunks) Close()          {}
+func (*twoChunks) Zxid() wire.Zxid       { return 7 }
+func (*twoChunks) Digest() uint64        { return 0 }
+func (*twoChunks) EstimatedBytes() int64 { return 0 }
+func (*twoChunks) Close()                {}
 
-func (e *twoChunks) Next(int) (chunk []byte, done bool, err error) {
+func (e *twoChunks) NextChunk(int) (chunk []byte, done bool, err error) {
 	if e.read++; e.read == 2 {
 		return nil, true, e.err
 	}
@@ -45,7 +45,7 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 		"stopped at first": {0, nil, false},
 	} {
 		released := 0
-		l := &Leader{o: Options{Export: func() (Export, func(), error) { return &twoChunks{err: c.err}, func() { released++ }, nil }}}
+		l := &Leader{o: Options{ExportSnapshot: func() (SnapshotExport, func(), error) { return &twoChunks{err: c.err}, func() { released++ }, nil }}}
 		to := &transfer{credits: make(chan struct{}), stop: make(chan struct{})}
 		go func() {
 			for range c.credits {
@@ -65,19 +65,19 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 func TestTransfer_StartsAfterEarlierMessages(t *testing.T) {
 	s := actortest.New(t)
 	senders, servers := s.Senders(2)
-	l := New(Options{Senders: senders, Export: func() (Export, func(), error) { return &twoChunks{}, func() {}, nil }})
+	l := New(Options{Senders: senders, ExportSnapshot: func() (SnapshotExport, func(), error) { return &twoChunks{}, func() {}, nil }})
 	checked := make(chan struct{})
 	s.Start("leader", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(zab.SendSnapshot); ok {
-				l.outbox.Send(c, m.Peer, &peermsg.LogDiverged{JoinID: m.Join})
+				l.outbox.Send(c, m.Peer, &peermsg.LogDiverged{JoinID: m.JoinID})
 				l.beginTransfer(c, m)
 				<-checked // the actor is still handling the same message
 			}
 		})
 	})
-	s.Tell(zab.SendSnapshot{Peer: 2, Join: 7})
-	first := actortest.Next[*role.Send](servers[2])
+	s.SendToActor(zab.SendSnapshot{Peer: 2, JoinID: 7})
+	first := actortest.NextMessage[*role.Send](servers[2])
 	close(checked)
 	m, err := peermsg.UnpackPeer(first.Messages[0])
 	if _, forked := m.(*peermsg.LogDiverged); !forked || err != nil {

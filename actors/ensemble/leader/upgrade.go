@@ -22,11 +22,11 @@ type upgrade struct {
 // watchUpgrade logs once which servers keep the cluster version from being raised.
 func (l *Leader) watchUpgrade() {
 	u := &l.upgrade
-	eval, earlier, absent := l.zab.ProposalClusterVersion()
+	clusterVersion, earlier, absent := l.zab.ProposalClusterVersion()
 	if len(earlier)+len(absent) == 0 {
-		held := eval < schema.MaxClusterVersion && l.zab.ClusterVersionHeld()
+		held := clusterVersion < schema.MaxClusterVersion && l.zab.ClusterVersionHeld()
 		if held && !u.held {
-			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", eval).Uint8("later", schema.MaxClusterVersion).
+			l.o.Logger.Info().Str("code", "cluster_version_held").Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
 				Msg("the cluster version is held by upgrade.autoFinalize=false: a rollback is possible until 'troupe ensemble finalize'")
 		}
 		*u = upgrade{held: held}
@@ -39,7 +39,7 @@ func (l *Leader) watchUpgrade() {
 		return
 	}
 	u.logged = true
-	l.o.Logger.Info().Str("code", "upgrade_waiting").Ints64("earlier_version", role.IDs(earlier)).Ints64("absent", role.IDs(absent)).
-		Uint8("evaluation_version", eval).Uint8("later", schema.MaxClusterVersion).
+	l.o.Logger.Info().Str("code", "upgrade_waiting").Ints64("earlier_version", role.ServerIDsForLog(earlier)).Ints64("absent", role.ServerIDsForLog(absent)).
+		Uint8("evaluation_version", clusterVersion).Uint8("later", schema.MaxClusterVersion).
 		Msg("the cluster version is raised once every member runs this release and is serving")
 }

@@ -54,7 +54,7 @@ type inboundConn struct {
 	n             *Network
 	quota         int                      // the connection's index in connLimiter.waiting
 	leaf          *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
-	unlisted      bool                     // unauthenticated, and from no member's address: see confirm.go
+	unlisted      bool                     // unauthenticated, and from no member's address: see verify_source_address.go
 	claims        atomic.Pointer[peerConn] // the member that it claims to be, until that is confirmed
 	read          atomic.Int64             // number of bytes read before it was trusted
 	trusted       atomic.Bool              // the link has accepted it

@@ -248,8 +248,8 @@ func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)
 	return n
 }
 
-// TestHosts_KnowsServerAddedDuringLookup: a server is known at once, though a lookup had begun when it was added.
-func TestHosts_KnowsServerAddedDuringLookup(t *testing.T) {
+// TestKnownHosts_IncludeServerAddedDuringDNSLookup: a server is known at once, though a lookup had begun when it was added.
+func TestKnownHosts_IncludeServerAddedDuringDNSLookup(t *testing.T) {
 	begun, added := make(chan struct{}), make(chan struct{})
 	begin := sync.OnceFunc(func() { close(begun) })
 	n := withResolver(t, func(context.Context) (net.Conn, error) {
@@ -267,8 +267,8 @@ func TestHosts_KnowsServerAddedDuringLookup(t *testing.T) {
 	}
 }
 
-// TestHosts_AnswersDespiteConstantChanges: a caller gets a result although the membership changes during every lookup.
-func TestHosts_AnswersDespiteConstantChanges(t *testing.T) {
+// TestKnownHosts_LookupCompletesDespiteMembershipChanges: a caller gets a result although the membership changes during every lookup.
+func TestKnownHosts_LookupCompletesDespiteMembershipChanges(t *testing.T) {
 	var n *Network
 	n = withResolver(t, func(context.Context) (net.Conn, error) {
 		n.SetServer(3, "127.0.0.9:1")
@@ -281,7 +281,7 @@ func TestHosts_AnswersDespiteConstantChanges(t *testing.T) {
 	}
 }
 
-func TestSharedFilter_LimitsLines(t *testing.T) {
+func TestLogFilter_RateLimitsLines(t *testing.T) {
 	t.Parallel()
 	var c sharedFilter
 	logged := 0

@@ -17,16 +17,16 @@ func (n *Network) Resolver() *resolver.Resolver { return n.o.Resolver }
 // Address returns the address at which a server is dialed; "" if the server is unknown.
 func (n *Network) Address(id wire.ServerID) string { return n.address(id) }
 
-// Relocate overrides the address at which a peer is dialed, until SetServer changes its listed address.
-func (n *Network) Relocate(id wire.ServerID, address string) {
+// OverrideAddress overrides the address at which a peer is dialed, until SetServer changes its listed address.
+func (n *Network) OverrideAddress(id wire.ServerID, address string) {
 	if p := n.peers.relocate(id, address); p != nil {
 		n.names.expire()
 		p.retryNow()
 	}
 }
 
-// Linked returns the Hello of the connected peer, or nil if its link is down.
-func (n *Network) Linked(id wire.ServerID) *peermsg.Hello {
+// PeerHello returns the Hello of the connected peer, or nil if its link is down.
+func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 	if p := n.peers.get(id); p != nil {
 		return p.linked.Load()
 	}
@@ -52,10 +52,10 @@ func (n *Network) Port() string {
 	return strconv.Itoa(n.addr.(*net.TCPAddr).Port)
 }
 
-// ClaimPort lets a server find its own port among seed addresses with different ports. Unless it already listens on the
+// BindAdvertisedPort lets a server find its own port among seed addresses with different ports. Unless it already listens on the
 // port of a local address, it also listens on the first such port that is free. It claims at most one port. Calls must
 // not overlap.
-func (n *Network) ClaimPort(ctx context.Context, addresses []string) {
+func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 	var ports []string
 	for _, address := range addresses {
 		if host, port, err := net.SplitHostPort(address); err == nil && n.isLocal(ctx, host) {
@@ -77,7 +77,7 @@ func (n *Network) ClaimPort(ctx context.Context, addresses []string) {
 
 // isLocal reports whether a host has an address of this machine.
 func (n *Network) isLocal(ctx context.Context, host string) bool {
-	ips, _ := n.Resolver().Host(ctx, host) // a host without addresses is not local; probes report the error
+	ips, _ := n.Resolver().LookupHost(ctx, host) // a host without addresses is not local; probes report the error
 	for _, ip := range ips {
 		if l, err := net.Listen("tcp", net.JoinHostPort(ip.String(), "0")); err == nil {
 			return l.Close() == nil

@@ -7,11 +7,11 @@ import (
 )
 
 func securities(b *testing.B) map[string]Security {
-	secret, err := FromSecret([]byte("a secret for benchmarks"))
+	secret, err := AuthBySecret([]byte("a secret for benchmarks"))
 	if err != nil {
 		b.Fatal(err)
 	}
-	return map[string]Security{"plain": AddressesOnly(), "secret": secret}
+	return map[string]Security{"plain": AuthByAddress(), "secret": secret}
 }
 
 // BenchmarkLink_OneByOne sends messages of 1 KiB, each by itself, and at most

@@ -15,7 +15,7 @@ func CheckTLS(ctx context.Context, q *config.QuorumTLS, hosts []string) error {
 	if err != nil {
 		return err
 	}
-	s := FromStores(own)
+	s := AuthByCertificates(own)
 	s.anyName, s.noReverse = q.AnyName, q.NoReverseLookup
 	return tlsserver.Handshake(ctx, s.config(true, hosts), s.config(false, nil))
 }

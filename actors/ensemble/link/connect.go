@@ -29,7 +29,7 @@ func (n *Network) attempt(ctx context.Context, d net.Dialer, address string, tur
 	if _, noAddress := netip.ParseAddr(host); err != nil || noAddress == nil || host == "" {
 		return n.attemptOne(ctx, d, address)
 	}
-	ips, err := n.Resolver().Host(ctx, host)
+	ips, err := n.Resolver().LookupHost(ctx, host)
 	if err != nil {
 		return nil, err
 	}

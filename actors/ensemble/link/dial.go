@@ -19,15 +19,15 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Refusal is the error with which a peer has rejected this server's stream.
-type Refusal struct{ Why string }
+// RejectedError is the error with which a peer has rejected this server's stream.
+type RejectedError struct{ Reason string }
 
-func (r *Refusal) Error() string { return r.Why }
+func (r *RejectedError) Error() string { return r.Reason }
 
 // notListed occurs in the error that every release sends to a non-member. It is part of the protocol.
 const notListed = "is not in the list of server"
 
-func (r *Refusal) unlisted() bool { return strings.Contains(r.Why, notListed) }
+func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, notListed) }
 
 // dial connects to the server with a given name.
 func (n *Network) dial(ctx context.Context, name string) (net.Conn, error) {
@@ -207,7 +207,7 @@ func (s *outStream) Header() (metadata.MD, error) { return nil, nil }
 // Trailer implements grpc.ClientStream.
 func (s *outStream) Trailer() metadata.MD { return nil }
 
-// streamError converts a stream's final gRPC status into a Refusal if the peer rejected the stream.
+// streamError converts a stream's final gRPC status into a RejectedError if the peer rejected the stream.
 func streamError(err error) error {
 	st, ok := status.FromError(err)
 	if !ok {
@@ -215,7 +215,7 @@ func streamError(err error) error {
 	}
 	switch st.Code() {
 	case codes.PermissionDenied, codes.FailedPrecondition, codes.InvalidArgument:
-		return &Refusal{st.Message()}
+		return &RejectedError{st.Message()}
 	case codes.Canceled:
 		return errClosedLocally
 	}

@@ -20,15 +20,15 @@ import (
 // discoveryProtocol is the ALPN name that distinguishes discovery connections from links.
 const discoveryProtocol = "troupe-card"
 
-// Caller is the sender of a discovery request.
-type Caller struct {
+// DiscoveryCaller is the sender of a discovery request.
+type DiscoveryCaller struct {
 	Info          peermsg.NodeInfo
 	From          net.Addr
 	Authenticated bool // the caller has authenticated with the quorum secret or a certificate
 }
 
 // OnNodeInfo sets the handler of discovery requests. The handler may take a few seconds.
-func (n *Network) OnNodeInfo(f func(context.Context, Caller) peermsg.NodeInfo) {
+func (n *Network) OnNodeInfo(f func(context.Context, DiscoveryCaller) peermsg.NodeInfo) {
 	n.onNodeInfo.Store(&f)
 }
 
@@ -49,7 +49,7 @@ func (n *Network) serveDiscovery(a *inboundConn, c net.Conn) error {
 		return fmt.Errorf("the peer's node info cannot be decoded: %w", err)
 	}
 	var answer peermsg.NodeInfo
-	switch q := (Caller{info, a.RemoteAddr(), n.o.Security.authenticates()}); {
+	switch q := (DiscoveryCaller{info, a.RemoteAddr(), n.o.Security.authenticates()}); {
 	case info.UsageRequest:
 		answer.Usage = n.usageFor(a.RemoteAddr())
 	case info.HealthCheck && health != nil:

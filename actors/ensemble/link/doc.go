@@ -19,7 +19,7 @@
 // handshake starts again.
 //
 // Without a quorum secret or certificates, a stream from an unlisted address must be confirmed before it is accepted:
-// see confirm.go.
+// see verify_source_address.go.
 //
 // Backpressure: a server reads a stream only as fast as the actor quorum handles its frames, so a slow receiver blocks
 // the sender's remote. The owner bounds the messages in flight, and with that the queue there.

@@ -7,7 +7,7 @@ import (
 )
 
 // A frame is the value of a protobuf BytesValue. Its first byte is its kind. A hello continues with an encoded
-// peermsg.Hello. All other kinds continue with the link's nonce (8 bytes), a sequence number (8 bytes), and:
+// peermsg.PackHello. All other kinds continue with the link's nonce (8 bytes), a sequence number (8 bytes), and:
 //
 //	messages   complete messages, each with a length prefix
 //	piece      a fragment of a large message, except the last

@@ -23,34 +23,34 @@ const (
 // so long that it is out of date, so onConnected sends another one.
 func (l *Link) dial() {
 	h := l.hello()
-	l.peerConn.dial(h.ID, packHello(&h))
+	l.peerConn.dial(h.Nonce, packHello(&h))
 }
 
 // sendHello sends a Hello with this server's description and both nonces.
-func (l *Link) sendHello() { l.answer(l.theirs.ID) }
+func (l *Link) sendHello() { l.answer(l.theirs.Nonce) }
 
 // answer sends a Hello that echoes the given nonce.
 func (l *Link) answer(echo uint64) {
 	h := l.hello()
-	h.Echo = echo
-	l.maxMessage, l.echoed = h.MaxMessage, h.Echo
-	l.peerConn.hello(h.ID, packHello(&h))
+	h.EchoedNonce = echo
+	l.maxMessage, l.echoed = h.MaxMessageBytes, h.EchoedNonce
+	l.peerConn.hello(h.Nonce, packHello(&h))
 }
 
 func packHello(h *peermsg.Hello) []byte {
-	return peermsg.NewPacker().Hello([]byte{kindHello}, h)
+	return peermsg.NewPacker().PackHello([]byte{kindHello}, h)
 }
 
 // hello returns the owner's Hello with the link's own fields.
 func (l *Link) hello() peermsg.Hello {
 	h := l.o.Hello()
 	h.Server, h.Address = l.o.Network.o.Self, cmp.Or(l.o.Network.Advertised(), h.Address)
-	h.ID, h.Echo = l.id, l.theirs.ID
-	if h.Link == (peermsg.Versions{}) {
-		h.Link = peermsg.Versions{Low: minLinkVersion, High: maxLinkVersion}
+	h.Nonce, h.EchoedNonce = l.id, l.theirs.Nonce
+	if h.LinkVersions == (peermsg.VersionRange{}) {
+		h.LinkVersions = peermsg.VersionRange{Low: minLinkVersion, High: maxLinkVersion}
 	}
-	if h.MaxMessage == 0 {
-		h.MaxMessage = DefaultMaxMessage
+	if h.MaxMessageBytes == 0 {
+		h.MaxMessageBytes = DefaultMaxMessage
 	}
 	return h
 }
@@ -87,9 +87,9 @@ func (l *Link) onGotHello(c actor.Context, g *gotHello) {
 	if l.o.OnHello != nil {
 		l.o.OnHello(c, g.hello)
 	}
-	another := l.up && (g.in != l.in || g.hello.ID != l.theirs.ID)
+	another := l.up && (g.in != l.in || g.hello.Nonce != l.theirs.Nonce)
 	switch {
-	case another && g.hello.Incarnation != l.theirs.Incarnation:
+	case another && g.hello.ProcessID != l.theirs.ProcessID:
 		l.challenge(g)
 		return
 	case another:
@@ -120,9 +120,9 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	mine := l.hello()
 	for _, v := range []struct {
 		what         string
-		here, theirs peermsg.Versions
-	}{{"links", mine.Link, h.Link}, {"records", mine.Record, h.Record}, {"evaluation", mine.ClusterVersions, h.ClusterVersions}} {
-		if _, ok := v.here.Common(v.theirs); !ok {
+		here, theirs peermsg.VersionRange
+	}{{"links", mine.LinkVersions, h.LinkVersions}, {"records", mine.RecordVersions, h.RecordVersions}, {"evaluation", mine.ClusterVersions, h.ClusterVersions}} {
+		if _, ok := v.here.HighestCommon(v.theirs); !ok {
 			return fmt.Errorf("server %d and server %d have no version of %s in common: %s and %s",
 				mine.Server, h.Server, v.what, v.here, v.theirs)
 		}
@@ -136,10 +136,10 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	if differences != "" && !inLog && l.differences.isNew(differences) {
 		l.log.Warn().Str("code", "peer_membership_differs").Str("differences", differences).Msg("the peer's membership differs from this server's; their quorums still overlap")
 	}
-	if l.o.Check == nil {
+	if l.o.CheckHello == nil {
 		return nil
 	}
-	return l.o.Check(*h)
+	return l.o.CheckHello(*h)
 }
 
 // accept makes the stream that brought a Hello the link's inbound stream.
@@ -150,10 +150,10 @@ func (l *Link) accept(c actor.Context, g *gotHello) {
 	l.in, l.theirs = g.in, g.hello
 	defer g.decide(nil) // last, so that the stream's next frames find the link up
 	l.peerConn.retryNow()
-	if l.connected && l.echoed != l.theirs.ID {
+	if l.connected && l.echoed != l.theirs.Nonce {
 		l.sendHello()
 	}
-	if l.connected && l.theirs.Echo == l.id {
+	if l.connected && l.theirs.EchoedNonce == l.id {
 		l.goUp(c)
 	}
 }
@@ -163,29 +163,29 @@ func (l *Link) goUp(c actor.Context) {
 	l.up = true
 	l.seen, l.acked, l.ackedAt = 0, 0, 0
 	l.heard, l.since = l.clock.now, l.clock.now
-	l.in.begin(l.theirs.ID, l.maxMessage, l.o.Deliver)
-	l.peerConn.begin(l.id, l.theirs.MaxMessage)
+	l.in.begin(l.theirs.Nonce, l.maxMessage, l.o.Deliver)
+	l.peerConn.begin(l.id, l.theirs.MaxMessageBytes)
 	theirs := l.theirs
 	l.peerConn.linked.Store(&theirs)
 	l.refusals.forget()
 	l.refused.forget()
 	l.peerConn.setLastError("")
-	l.o.Network.counters.Up.Add(1)
+	l.o.Network.counters.LinksUp.Add(1)
 	l.log.Info().Str("code", "link_up").Str("address", l.o.Network.address(l.o.Peer)).Stringer("from", l.in.conn).Msg("link up")
-	l.o.Up(c, l.theirs)
+	l.o.OnUp(c, l.theirs)
 }
 
-// goDown closes both directions and calls Down.
+// goDown closes both directions and calls OnDown.
 func (l *Link) goDown(c actor.Context, why error) {
 	l.up = false
 	l.peerConn.linked.Store(nil)
 	l.peerConn.end()
 	l.in.end()
-	l.o.Network.counters.Up.Add(-1)
-	l.o.Network.counters.Broken.Add(1)
+	l.o.Network.counters.LinksUp.Add(-1)
+	l.o.Network.counters.LinksBroken.Add(1)
 	l.log.Info().Str("code", "link_down").Str("address", l.o.Network.address(l.o.Peer)).AnErr("why", why).Msg("link down")
 	l.adjustBackoff()
-	l.o.Down(c, why)
+	l.o.OnDown(c, why)
 }
 
 // adjustBackoff doubles the pause before the next attempt, or resets it if the link or the connection
@@ -213,7 +213,7 @@ func (l *Link) fail(c actor.Context, why error) {
 // onDisconnected starts the next attempt: at once, or after a pause if attempts fail or the other
 // server refuses this one.
 func (l *Link) onDisconnected(c actor.Context, why error) {
-	var refusal *Refusal
+	var refusal *RejectedError
 	refused := errors.As(why, &refusal)
 	if l.up {
 		l.fail(c, fmt.Errorf("the outbound stream has ended: %w", why))

@@ -11,7 +11,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-func TestCompare_CountsDifferingVoters(t *testing.T) {
+func TestCompareMemberships_CountsDifferingVoters(t *testing.T) {
 	t.Parallel()
 	list := func(voters string, observers string) (m []peermsg.Member) {
 		for _, c := range voters {
@@ -65,9 +65,9 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 		wrong func(*peermsg.Hello)
 		words []string
 	}{
-		"link versions":   {func(h *peermsg.Hello) { h.Link = peermsg.Versions{Low: 7, High: 9} }, []string{"version of links", "1", "7 to 9"}},
-		"record versions": {func(h *peermsg.Hello) { h.Record = peermsg.Versions{Low: 3, High: 3} }, []string{"version of records", "1 to 2", "3"}},
-		"evaluation":      {func(h *peermsg.Hello) { h.ClusterVersions = peermsg.Versions{Low: 2, High: 3} }, []string{"version of evaluation", "2 to 3"}},
+		"link versions":   {func(h *peermsg.Hello) { h.LinkVersions = peermsg.VersionRange{Low: 7, High: 9} }, []string{"version of links", "1", "7 to 9"}},
+		"record versions": {func(h *peermsg.Hello) { h.RecordVersions = peermsg.VersionRange{Low: 3, High: 3} }, []string{"version of records", "1 to 2", "3"}},
+		"evaluation":      {func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 2, High: 3} }, []string{"version of evaluation", "2 to 3"}},
 		"members": {func(h *peermsg.Hello) {
 			h.Members = append(h.Members, peermsg.Member{ID: 3, Voter: true}, peermsg.Member{ID: 4, Voter: true})
 		}, []string{"server 1", "server 2", "[1 2]", "[1 2 3 4]"}},
@@ -97,9 +97,9 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 // them logs both texts once.
 func TestLink_LogsRefusalsOnce(t *testing.T) {
 	t.Parallel()
-	a, b := twoWith(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.Versions{Low: 7, High: 7} })
+	a, b := twoWith(t, func(h *peermsg.Hello) { h.ClusterVersions = peermsg.VersionRange{Low: 7, High: 7} })
 	for _, s := range []*testServer{a, b} {
-		wait.Until(t, "three refusals", func() bool { return s.net.Counters().Refused.Load() >= 3 })
+		wait.Until(t, "three refusals", func() bool { return s.net.Counters().StreamsRefused.Load() >= 3 })
 		for _, line := range []string{"peer_rejected", "rejected_by_peer"} {
 			if n := strings.Count(s.log.String(), line); n > 1 {
 				t.Errorf("server %d logs this %d times: %s", s.id, n, line)
@@ -124,8 +124,8 @@ func TestLink_WarnsIfMembershipDiffersByOneVoter(t *testing.T) {
 	}
 }
 
-// TestLink_OwnerCanRejectPeer: the owner of one side refuses the peer. Both servers log why.
-func TestLink_OwnerCanRejectPeer(t *testing.T) {
+// TestLink_HelloCheckCanRejectPeer: the owner of one side refuses the peer. Both servers log why.
+func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a, b := f.listen(t, 1, []wire.ServerID{2}, setup{}), f.listen(t, 2, []wire.ServerID{1}, setup{})
@@ -197,9 +197,9 @@ func TestLink_RecoversQuicklyFromSilentRestart(t *testing.T) {
 	exchange(t, a, second)
 }
 
-// TestLink_StaleHelloDoesNotBlockNext: a Hello that an earlier actor of the link has already decided about does not
+// TestLink_StaleHelloDoesNotBlockNextHandshake: a Hello that an earlier actor of the link has already decided about does not
 // block the next one.
-func TestLink_StaleHelloDoesNotBlockNext(t *testing.T) {
+func TestLink_StaleHelloDoesNotBlockNextHandshake(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	l := a.links[2].link

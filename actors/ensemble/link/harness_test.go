@@ -282,8 +282,8 @@ func (f *testNetwork) listen(t testing.TB, id wire.ServerID, peers []wire.Server
 		members = append(members, peermsg.Member{ID: p, Voter: true})
 		addresses[p] = "" // f.address supplies this peer's address
 	}
-	s.hello.Store(&peermsg.Hello{Incarnation: incarnations.Add(1), Members: members,
-		Record: peermsg.Versions{Low: 1, High: 2}, ClusterVersions: peermsg.Versions{Low: 1, High: 1}})
+	s.hello.Store(&peermsg.Hello{ProcessID: incarnations.Add(1), Members: members,
+		RecordVersions: peermsg.VersionRange{Low: 1, High: 2}, ClusterVersions: peermsg.VersionRange{Low: 1, High: 1}})
 	options := NetworkOptions{System: s.system, Self: id, Bind: o.bind, Addresses: addresses, Resolve: f.address,
 		Security: o.security, Dial: f.dialer(id, &s.dead), Log: z,
 		PeerTimeout: 10 * waitTimeout} // so that gRPC does not end a connection because the machine is busy
@@ -313,19 +313,19 @@ func (s *testServer) link(peer wire.ServerID, o setup) *testLink {
 			}
 			return *s.hello.Load()
 		},
-		Check: func(h peermsg.Hello) error {
+		CheckHello: func(h peermsg.Hello) error {
 			if f := e.check.Load(); f != nil {
 				return (*f)(h)
 			}
 			return nil
 		},
-		Up: func(_ actor.Context, h peermsg.Hello) {
+		OnUp: func(_ actor.Context, h peermsg.Hello) {
 			if e.isUp.Swap(true) {
 				s.t.Error("up twice")
 			}
 			e.ups <- h
 		},
-		Down: func(_ actor.Context, why error) {
+		OnDown: func(_ actor.Context, why error) {
 			if !e.isUp.Swap(false) {
 				s.t.Error("down without up")
 			}

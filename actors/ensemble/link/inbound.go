@@ -25,7 +25,7 @@ import (
 // frames to the remote only from a stream that a link has accepted.
 
 func (n *Network) refuseUnary(context.Context, any, *grpc.UnaryServerInfo, grpc.UnaryHandler) (any, error) {
-	n.counters.Refused.Add(1)
+	n.counters.StreamsRefused.Add(1)
 	return nil, status.Error(codes.Unimplemented, "closed")
 }
 
@@ -62,7 +62,7 @@ type inbound struct {
 	pid      *actor.PID
 	peerConn *peerConn                 // of the peer that its Hello names
 	accepted bool                      // the link has accepted the stream
-	answers  int                       // number of answers that its Hellos have triggered: see confirm.go
+	answers  int                       // number of answers that its Hellos have triggered: see verify_source_address.go
 	refused  error                     // why the stream is being closed; nil while it is not
 	unread   []*remote.MessageEnvelope // the rest of the last batch
 	passed   bool                      // a frame is at the actor quorum, and its acknowledgement has not been read
@@ -92,7 +92,7 @@ func (g *guarded) RecvMsg(message any) error {
 		if m.GetConnectRequest().GetServerConnection() != nil && in.peerConn == nil {
 			return nil
 		}
-		if in.n.o.Unassigned {
+		if in.n.o.NoServerID {
 			return status.Error(codes.Unavailable, "the peer has no server id yet")
 		}
 		if err := in.check(m.GetMessageBatch()); err != nil {
@@ -124,7 +124,7 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	e := in.unread[0]
 	in.unread = in.unread[1:]
 	switch b, _ := leadingField(fieldValue, e.MessageData); {
-	case inject.Lost(inject.Frame):
+	case inject.Lost(inject.KindPeerFrame):
 	case b[0] == kindHello:
 		in.onHello(b[1:])
 	case !in.accepted:
@@ -161,7 +161,7 @@ func (in *inbound) check(b *remote.MessageBatch) error {
 		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
 			return fmt.Errorf("this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
 				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
-		case !in.accepted && len(e.MessageData) > peermsg.MaxHello+16:
+		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
 			return errors.New("too long for a hello")
 		case !isBytesValue(e.MessageData):
 			return errors.New("not a bytes value")
@@ -274,7 +274,7 @@ func (in *inbound) admitUnlisted(h *peermsg.Hello) error {
 
 // refuse ends the stream with a reason, which the other side receives.
 func (in *inbound) refuse(err error) {
-	in.n.counters.Refused.Add(1)
+	in.n.counters.StreamsRefused.Add(1)
 	in.refused = status.Error(codes.FailedPrecondition, err.Error())
 }
 

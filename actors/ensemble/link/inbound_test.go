@@ -66,8 +66,8 @@ func framed(b []byte, f func(*remote.MessageBatch)) *remote.RemoteMessage {
 
 // validHello returns a valid Hello from server 2 to server 1.
 func validHello() []byte {
-	return packHello(&peermsg.Hello{Server: 2, Incarnation: 99, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}},
-		Link: peermsg.Versions{Low: 1, High: 1}, Record: peermsg.Versions{Low: 1, High: 1}, ClusterVersions: peermsg.Versions{Low: 1, High: 1}, ID: 5})
+	return packHello(&peermsg.Hello{Server: 2, ProcessID: 99, Members: []peermsg.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}},
+		LinkVersions: peermsg.VersionRange{Low: 1, High: 1}, RecordVersions: peermsg.VersionRange{Low: 1, High: 1}, ClusterVersions: peermsg.VersionRange{Low: 1, High: 1}, Nonce: 5})
 }
 
 // connectRequest is the first message on a stream.
@@ -98,9 +98,9 @@ func (a *rawStream) refused(messages ...*remote.RemoteMessage) *status.Status {
 	}
 }
 
-// TestGuard_RefusesAllButFrames: a message ends its stream, and is counted, if it would crash a Remote
+// TestInboundStream_AcceptsOnlyPeerFrames: a message ends its stream, and is counted, if it would crash a Remote
 // without a guard, or reach anything but the stream's own process. Actors and links are not affected.
-func TestGuard_RefusesAllButFrames(t *testing.T) {
+func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	var reached atomic.Int64
@@ -160,7 +160,7 @@ func TestGuard_RefusesAllButFrames(t *testing.T) {
 			b.Envelopes = append([]*remote.MessageEnvelope{{}}, b.Envelopes...)
 		}),
 		"a frame first":    framed(header(kindMessages, 5, 1), nil),
-		"a long hello":     framed(append([]byte{kindHello}, make([]byte, peermsg.MaxHello)...), nil),
+		"a long hello":     framed(append([]byte{kindHello}, make([]byte, peermsg.MaxHelloBytes)...), nil),
 		"a bad hello":      framed([]byte{kindHello, 0xdd, 0xff, 0xff, 0xff, 0xff}, nil),
 		"an unknown frame": framed([]byte{200}, nil),
 		"disconnect":       {MessageType: &remote.RemoteMessage_DisconnectRequest{DisconnectRequest: &remote.DisconnectRequest{}}},

@@ -22,8 +22,8 @@ type Options struct {
 	PeerTimeout time.Duration
 	// Hello returns this server's hello as of now. The link adds its own fields.
 	Hello func() peermsg.Hello
-	// Check returns an error if the owner refuses the peer, which will try again.
-	Check func(peermsg.Hello) error
+	// CheckHello returns an error if the owner refuses the peer, which will try again.
+	CheckHello func(peermsg.Hello) error
 	// OnReachable is called when the outbound stream opens, and when it closes. While it is open the peer's process runs,
 	// but may still be recovering. It may be nil.
 	OnReachable func(c actor.Context, open bool)
@@ -32,10 +32,10 @@ type Options struct {
 	// OnNotMember is called when the peer rejects this server as a non-member, in which case it sends no Hello. It may
 	// be nil.
 	OnNotMember func(c actor.Context)
-	// Up is called when the link is up in both directions.
-	Up func(c actor.Context, h peermsg.Hello)
-	// Down is called once for each Up.
-	Down func(c actor.Context, why error)
+	// OnUp is called when the link is up in both directions.
+	OnUp func(c actor.Context, h peermsg.Hello)
+	// OnDown is called once for each OnUp.
+	OnDown func(c actor.Context, why error)
 	// Deliver is called for each message, in order, while the link is up. It runs on the actor quorum, so it blocks all
 	// links. An error takes the link down. The owner may retain the message.
 	Deliver func(message []byte) error
@@ -116,7 +116,7 @@ func (l *Link) Receive(c actor.Context) {
 	case *redial:
 		l.onRedial(m)
 	case *Disconnect:
-		l.fail(c, fmt.Errorf("cut here: %s", m.Why))
+		l.fail(c, fmt.Errorf("cut here: %s", m.Reason))
 	case *Goodbye:
 		l.onGoodbye(c)
 	}

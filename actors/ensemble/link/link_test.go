@@ -75,7 +75,7 @@ func TestLink_DeliversAnyLength(t *testing.T) {
 func TestLink_BreaksOnATooLongMessage(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
-	change(b, func(h *peermsg.Hello) { h.MaxMessage = 1 << 20 })
+	change(b, func(h *peermsg.Hello) { h.MaxMessageBytes = 1 << 20 })
 	b.send(1, &Disconnect{"a new limit"})
 	again(t, a, b)
 	a.send(2, one(make([]byte, 1<<20)))
@@ -126,10 +126,10 @@ func TestLink_DropsOldMessagesAfterReconnect(t *testing.T) {
 		}
 		exchange(t, a, b)
 	}
-	if n := a.net.Counters().Broken.Load(); n != 6 {
+	if n := a.net.Counters().LinksBroken.Load(); n != 6 {
 		t.Errorf("%d broken links are counted, want 6", n)
 	}
-	if n := a.net.Counters().Up.Load(); n != 1 {
+	if n := a.net.Counters().LinksUp.Load(); n != 1 {
 		t.Errorf("%d links are counted as up, want 1", n)
 	}
 }

@@ -58,7 +58,7 @@ func (n *Network) lastKnownBind() (all []string) {
 	defer cancel()
 	for address := range strings.SplitSeq(n.o.Bind, "|") {
 		if host, port, err := net.SplitHostPort(address); err == nil && host != "" {
-			if ips, err := n.Resolver().Host(ctx, host); err == nil {
+			if ips, err := n.Resolver().LookupHost(ctx, host); err == nil {
 				all = append(all, net.JoinHostPort(ips[0].String(), port))
 			}
 		}

@@ -5,8 +5,8 @@ import "troupe/wire/peermsg"
 // Accepts, from the link's owner. Messages for the peer go to the sender, as role.Send.
 type (
 	// Disconnect breaks the link, after which the servers shake hands again.
-	Disconnect struct{ Why string }
-	// Goodbye tells the peer that this server is shutting down. Down is called on both servers at once. After that the
+	Disconnect struct{ Reason string }
+	// Goodbye tells the peer that this server is shutting down. OnDown is called on both servers at once. After that the
 	// link sends nothing, and starts no handshake.
 	Goodbye struct{}
 )
@@ -24,7 +24,7 @@ type (
 		verdict chan error
 	}
 	// claimed reports that a stream from an unlisted address claims to be the peer's. id is the nonce in its Hello. See
-	// confirm.go.
+	// verify_source_address.go.
 	claimed struct{ id uint64 }
 	// gotHeartbeat is a heartbeat that has arrived.
 	gotHeartbeat struct {

@@ -29,9 +29,9 @@ type NetworkOptions struct {
 
 	System *actor.ActorSystem
 	Self   wire.ServerID
-	// Unassigned reports that this server has no id yet and only takes part in discovery. Peers may learn its id before it
+	// NoServerID reports that this server has no id yet and only takes part in discovery. Peers may learn its id before it
 	// does, and dial it.
-	Unassigned bool
+	NoServerID bool
 	Bind       string                     // host:port to listen on, or several with | between them; port 0 is picked by the kernel
 	Addresses  map[wire.ServerID]string   // the peers' addresses, as in SetServer; names are resolved at dial time
 	Resolve    func(wire.ServerID) string // if not nil, returns the present address of a server, in place of the one in Addresses
@@ -49,7 +49,7 @@ type NetworkOptions struct {
 	Resolver *resolver.Resolver
 	// SelfManaged reports that the ensemble assigns the servers' ids, which changes the advice in messages.
 	SelfManaged bool
-	// AnyPort reports that the port in Bind is a guess. If it is taken, the kernel picks one: see ClaimPort.
+	// AnyPort reports that the port in Bind is a guess. If it is taken, the kernel picks one: see BindAdvertisedPort.
 	AnyPort bool
 
 	helloTimeout time.Duration // how long a connection may take to send a valid Hello; 0: defaultHelloTimeout
@@ -67,15 +67,15 @@ type Network struct {
 	peers          peerConns
 	names          hosts
 	onUnlisted     atomic.Pointer[func(peermsg.Hello) error]
-	onProbe        atomic.Pointer[func(Caller) peermsg.NodeInfo]
-	onNodeInfo     atomic.Pointer[func(context.Context, Caller) peermsg.NodeInfo]
+	onProbe        atomic.Pointer[func(DiscoveryCaller) peermsg.NodeInfo]
+	onNodeInfo     atomic.Pointer[func(context.Context, DiscoveryCaller) peermsg.NodeInfo]
 	onHealth       atomic.Pointer[func() peermsg.Health]
 	onUsage        atomic.Pointer[func() json.RawMessage]
 	connLimiter    connLimiter
 	streams        atomic.Uint64   // numbers inbound streams
 	refusalFilters [2]sharedFilter // limits log lines about rejected connections, by inboundConn.quota
 	advertised     atomic.Pointer[string]
-	claimed        atomic.Pointer[string] // an additional listening port: see ClaimPort
+	claimed        atomic.Pointer[string] // an additional listening port: see BindAdvertisedPort
 	done           context.Context        // ends when the network is closed
 	end            context.CancelFunc
 }

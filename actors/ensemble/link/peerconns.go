@@ -15,7 +15,7 @@ type peerConns struct {
 	conns     map[wire.ServerID]*peerConn
 	former    map[wire.ServerID]*peerConn // removed peers to which the remote still has a stream; reused if the peer is added again
 	addresses map[wire.ServerID]string
-	located   map[wire.ServerID]string // overrides of addresses: see Relocate
+	located   map[wire.ServerID]string // overrides of addresses: see OverrideAddress
 	started   bool                     // the actor system has its address, so that processes can be registered
 }
 
@@ -152,8 +152,8 @@ func (n *Network) SetServer(id wire.ServerID, address string) {
 	}
 }
 
-// KeepServers removes the peers for which listed returns false. Their links must have stopped.
-func (n *Network) KeepServers(listed func(wire.ServerID) bool) {
+// RetainServers removes the peers for which listed returns false. Their links must have stopped.
+func (n *Network) RetainServers(listed func(wire.ServerID) bool) {
 	for _, p := range n.peers.all() {
 		if !listed(p.peer) {
 			n.RemoveServer(p.peer)

@@ -21,7 +21,7 @@ import (
 	"troupe/actors/security/trust"
 )
 
-// Security is how peers authenticate each other. The zero value is AddressesOnly.
+// Security is how peers authenticate each other. The zero value is AuthByAddress.
 type Security struct {
 	secrets   func() *secretKeys    // the current ones; nil without a secret
 	stores    *tlsstore.Credentials // instead of a secret; nil without certificates
@@ -30,9 +30,9 @@ type Security struct {
 	revoked   *revocation.Checker
 }
 
-// AddressesOnly identifies peers by their addresses, and confirms streams from other addresses as confirm.go describes.
+// AuthByAddress identifies peers by their addresses, and confirms streams from other addresses as verify_source_address.go describes.
 // Nothing is authenticated or encrypted.
-func AddressesOnly() Security { return Security{} }
+func AuthByAddress() Security { return Security{} }
 
 // PBKDF2 parameters for the quorum secret. The application-specific salt defeats precomputed tables, and each guess
 // costs tens of milliseconds.
@@ -50,10 +50,10 @@ type secretKeys struct {
 	accepted    []ed25519.PublicKey // the keys that peers may use, the own one included
 }
 
-// FromSecret authenticates peers by the quorum secret. A key is derived from it, and both sides of a TLS connection
+// AuthBySecret authenticates peers by the quorum secret. A key is derived from it, and both sides of a TLS connection
 // must prove possession of that key. The secret itself is never sent. Peers may also use one of the accepted secrets,
 // so that the secret can be rotated.
-func FromSecret(secret []byte, accepted ...[]byte) (Security, error) {
+func AuthBySecret(secret []byte, accepted ...[]byte) (Security, error) {
 	keys := new(secretKeys)
 	for i, one := range append([][]byte{secret}, accepted...) {
 		private, err := deriveKey(one)
@@ -76,7 +76,7 @@ func FromSecret(secret []byte, accepted ...[]byte) (Security, error) {
 }
 
 // RotatingSecurity returns a Security that asks current for every handshake. current has to return results of
-// FromSecret. Established connections are not affected by a change.
+// AuthBySecret. Established connections are not affected by a change.
 func RotatingSecurity(current func() Security) Security {
 	return Security{secrets: func() *secretKeys { return current().secrets() }}
 }
@@ -97,9 +97,9 @@ func deriveKey(secret []byte) (ed25519.PrivateKey, error) {
 	return key.(ed25519.PrivateKey), nil
 }
 
-// FromStores authenticates peers by mutual TLS. own has this server's certificate and the trusted CAs. A peer's
+// AuthByCertificates authenticates peers by mutual TLS. own has this server's certificate and the trusted CAs. A peer's
 // certificate must be valid for the host in its address.
-func FromStores(own *tlsstore.Credentials) Security { return Security{stores: own} }
+func AuthByCertificates(own *tlsstore.Credentials) Security { return Security{stores: own} }
 
 // SkipHostnameVerification accepts any certificate of the trusted CAs, regardless of its host names.
 func (s Security) SkipHostnameVerification() Security { s.anyName = true; return s }
@@ -170,13 +170,13 @@ func (s Security) verify(cs tls.ConnectionState) error {
 		}
 		return nil
 	}
-	chains, err := s.stores.Current().Trust.Chains(cs.PeerCertificates, x509.ExtKeyUsageAny)
+	chains, err := s.stores.Current().Trust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageAny)
 	if err != nil {
 		return fmt.Errorf("the peer's certificate is not trusted: %w", err)
 	}
 	late, cancel := context.WithTimeout(context.Background(), revocationTimeout)
 	defer cancel()
-	return s.revoked.CheckAny(late, chains)
+	return s.revoked.CheckAnyChain(late, chains)
 }
 
 // verifyHostname checks that a certificate is valid for one of a peer's hosts.

@@ -34,7 +34,7 @@ func secret(t testing.TB, s string) Security {
 	t.Helper()
 	deriving.Lock()
 	defer deriving.Unlock()
-	security, err := FromSecret([]byte(s))
+	security, err := AuthBySecret([]byte(s))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,10 +96,10 @@ func (a *authority) server(name, ip string) Security {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	return FromStores(own)
+	return AuthByCertificates(own)
 }
 
-func TestSecurity_MatchingCredentialsLink(t *testing.T) {
+func TestSecurity_PeersWithMatchingCredentialsConnect(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	for name, of := range map[string][2]Security{
@@ -132,9 +132,9 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 		inA, inB []string // words that the logs must have
 	}{
 		"two secrets": {secret(t, aSecret), secret(t, anotherSecret), []string{"secrets"}, []string{"secrets"}},
-		"secret and none": {secret(t, aSecret), AddressesOnly(), []string{"does not use TLS"},
+		"secret and none": {secret(t, aSecret), AuthByAddress(), []string{"does not use TLS"},
 			[]string{"peer uses TLS", "this server has neither"}},
-		"PEM and none":        {ca.server("one", "127.0.0.1"), AddressesOnly(), []string{"does not use TLS"}, []string{"peer uses TLS"}},
+		"PEM and none":        {ca.server("one", "127.0.0.1"), AuthByAddress(), []string{"does not use TLS"}, []string{"peer uses TLS"}},
 		"PEM and secret":      {ca.server("two", "127.0.0.1"), secret(t, aSecret), []string{"the CAs"}, []string{"secrets"}},
 		"two authorities":     {ca.server("three", "127.0.0.1"), other.server("three", "127.0.0.1"), []string{"the CAs"}, []string{"the CAs"}},
 		"another host's name": {ca.server("four", "127.0.0.1"), ca.server("five", "10.0.0.7"), []string{"not valid for its host"}, []string{"host names", "compare"}},
@@ -209,7 +209,7 @@ func TestSecurity_TheSecretIsNeverSent(t *testing.T) {
 
 func TestFromSecret_IsDeterministicAndRejectsEmpty(t *testing.T) {
 	t.Parallel()
-	if _, err := FromSecret(nil); err == nil {
+	if _, err := AuthBySecret(nil); err == nil {
 		t.Error("an empty secret is accepted")
 	}
 	if s, other := secret(t, aSecret), secret(t, aSecret); !s.secrets().accepted[0].Equal(other.secrets().accepted[0]) {

@@ -27,9 +27,9 @@ func newBootstrapState() bootstrapState {
 // onMet learns from a Hello whether the other server has data, also if the link to it is refused.
 func (p *Peer) onMet(c actor.Context, m *met) {
 	if l := m.hello.Lineage; l != nil {
-		p.perform(c, p.node.Observed(p.facts(), *l, false))
+		p.perform(c, p.node.OnPeerLineage(p.facts(), *l, false))
 	}
-	if ensemble, hasData := m.hello.Data(); hasData {
+	if ensemble, hasData := m.hello.DataClusterID(); hasData {
 		p.learn(c, m.peer, ensemble)
 	}
 }
@@ -45,7 +45,7 @@ func (p *Peer) learn(c actor.Context, id wire.ServerID, ensemble string) {
 func (p *Peer) await(c actor.Context, id wire.ServerID, older bool) {
 	if !p.reachable[id] {
 		p.elsewhere[id] = true
-		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, Older: older}})
+		c.Send(p.elector, &elector.PeerProbeResult{PeerProbeResult: election.PeerProbeResult{Peer: id, Listening: true, HasData: true, HasOlderData: older}})
 	}
 }
 
@@ -67,7 +67,7 @@ func (p *Peer) probeClientPorts(c actor.Context) {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), clientProbeTimeout)
 			defer cancel()
-			hasData, alone := p.o.Ensemble.HasData(ctx, id)
+			hasData, alone := p.o.Ensemble.PeerHasData(ctx, id)
 			root.Send(self, &asked{id, hasData, alone})
 		}()
 	}
@@ -93,7 +93,7 @@ func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
 		return health.Reason{}
 	}
 	for _, id := range p.servers().Observers {
-		if p.elsewhere[id] || p.node.Notification(id) != nil && p.node.Notification(id).Last != 0 {
+		if p.elsewhere[id] || p.node.Notification(id) != nil && p.node.Notification(id).LastZxid != 0 {
 			return reason.OnlyObserverHasData.New(id)
 		}
 	}
@@ -111,7 +111,7 @@ func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
 // hasOnlyCopy reports whether this server is an observer with data, and all voters have said that they have none.
 func (p *Peer) hasOnlyCopy() bool {
 	mayHaveData := func(id wire.ServerID) bool {
-		return p.node.Notification(id) == nil || p.node.Notification(id).Last != 0
+		return p.node.Notification(id) == nil || p.node.Notification(id).LastZxid != 0
 	}
-	return p.position.Last != 0 && slices.Contains(p.servers().Observers, p.o.Self) && !slices.ContainsFunc(p.servers().AllVoters(), mayHaveData)
+	return p.position.LastZxid != 0 && slices.Contains(p.servers().Observers, p.o.Self) && !slices.ContainsFunc(p.servers().AllVoters(), mayHaveData)
 }

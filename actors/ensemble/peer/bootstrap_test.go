@@ -16,15 +16,15 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestPeer_EmptyServerResetsEpochsForOlderData: a server that has bootstrapped empty learns of older data. Its elector
+// TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData: a server that has bootstrapped empty learns of older data. Its elector
 // must not bootstrap again, even for a moment.
-func TestPeer_EmptyServerResetsEpochsForOlderData(t *testing.T) {
+func TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	s := actortest.New(t)
 	log, electing := s.Recorder("the log", nil), s.Recorder("the elector", nil)
 	p := New(Options{Self: 1, Log: log.PID, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	p.elector = electing.PID
-	p.node.Serving()
-	p.node.Flushed(zab.Disk{Accepted: 1, Current: 1, Ensemble: "new", LogIntact: true})
+	p.node.OnRoleServing()
+	p.node.Flushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true})
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(*met); ok {
@@ -32,12 +32,12 @@ func TestPeer_EmptyServerResetsEpochsForOlderData(t *testing.T) {
 			}
 		})
 	})
-	s.Tell(&met{3, peermsg.Hello{Server: 3, Ensemble: "old"}})
-	if m := actortest.Next[*elector.PeerProbeResult](electing); !m.HasData || !m.Older {
+	s.SendToActor(&met{3, peermsg.Hello{Server: 3, ClusterID: "old"}})
+	if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || !m.HasOlderData {
 		t.Errorf("probe result = %+v, want HasData and Older", m)
 	}
-	actortest.Next[*txlog.ResetEpochs](log)
-	if m := actortest.Next[*elector.PositionChanged](electing); !m.LogPosition.LostLog || !p.node.MayBootstrap() {
+	actortest.NextMessage[*txlog.ResetEpochs](log)
+	if m := actortest.NextMessage[*elector.PositionChanged](electing); !m.LogPosition.LostLog || !p.node.MayBootstrap() {
 		t.Errorf("%+v; it counts as having served: %v", m, !p.node.MayBootstrap())
 	}
 }
@@ -47,8 +47,8 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 	s := actortest.New(t)
 	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 	p.elector = s.Recorder("the elector", nil).PID
-	p.node.Flushed(zab.Disk{})
-	p.node.Received(3, &peermsg.Notification{LogPosition: peermsg.LogPosition{Last: 1}})
+	p.node.Flushed(zab.DiskState{})
+	p.node.Received(3, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: 1}})
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {
 			if m, ok := c.Message().(*down); ok {
@@ -57,8 +57,8 @@ func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 			}
 		})
 	})
-	s.Tell(&down{peer: 3, losses: new(atomic.Int32)})
-	if got := actortest.Next[string](s.Parent); got != reason.PeerHasData.Format(3) {
+	s.SendToActor(&down{peer: 3, losses: new(atomic.Int32)})
+	if got := actortest.NextMessage[string](s.Parent); got != reason.PeerHasData.Format(3) {
 		t.Errorf("reason = %q, want that server 3 has data", got)
 	}
 }
@@ -71,7 +71,7 @@ func TestPeer_ResetsEpochsOnlyForStandalonePeer(t *testing.T) {
 		log, electing := s.Recorder("the log", nil), s.Recorder("the elector", nil)
 		p := New(Options{Self: 1, Log: log.PID, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})
 		p.elector = electing.PID
-		p.node.Flushed(zab.Disk{Accepted: 1, Current: 1, Ensemble: "this", LogIntact: true})
+		p.node.Flushed(zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "this", LogIntact: true})
 		s.Start("peer", func() actor.Actor {
 			return actor.ReceiveFunc(func(c actor.Context) {
 				if m, ok := c.Message().(*asked); ok {
@@ -79,12 +79,12 @@ func TestPeer_ResetsEpochsOnlyForStandalonePeer(t *testing.T) {
 				}
 			})
 		})
-		s.Tell(&asked{peer: 3, hasData: true, alone: alone})
-		if m := actortest.Next[*elector.PeerProbeResult](electing); !m.HasData || m.Older != alone {
+		s.SendToActor(&asked{peer: 3, hasData: true, alone: alone})
+		if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || m.HasOlderData != alone {
 			t.Errorf("formerly standalone = %v: got %+v, want data that is older only in that case", alone, m)
 		}
 		if alone {
-			actortest.Next[*txlog.ResetEpochs](log)
+			actortest.NextMessage[*txlog.ResetEpochs](log)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // and calls next for the others.
 func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
-		if why := zab.Outdated(h.Server, h.ClusterVersions.High, uint8(p.eval.Load())); why != "" {
+		if why := zab.OutdatedReason(h.Server, h.ClusterVersions.High, uint8(p.clusterVersion.Load())); why != "" {
 			return errors.New(why)
 		}
 		if next == nil {
@@ -32,7 +32,7 @@ func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) 
 // checkVersion refuses them on reconnect. Otherwise they would retry joining the leader forever, and older releases
 // stop backing off after a minute.
 func (p *Peer) onRaised(c actor.Context, m *role.ClusterVersionChanged) {
-	p.eval.Store(uint32(m.To))
+	p.clusterVersion.Store(uint32(m.To))
 	for _, id := range p.outdated(m.To) {
 		c.Stop(p.links[id])
 	}
@@ -47,7 +47,7 @@ func (p *Peer) onSettings(c actor.Context, m *up) {
 	was := p.flags()
 	p.checksACLs[m.peer], p.imported[m.peer] = m.checksACLs, m.imported
 	if now := p.flags(); now != was && p.leads() {
-		c.Send(p.role, &leader.Settings{Flags: now})
+		c.Send(p.role, &leader.SetRecordFlags{Flags: now})
 	}
 }
 
@@ -55,7 +55,7 @@ func (p *Peer) onSettings(c actor.Context, m *up) {
 // rights, is set only if no member is known to check ACLs. The setting can thus be changed in a rolling restart.
 func (p *Peer) flags() schema.RecordFlags {
 	f := p.o.Leader.Zab.Flags
-	for _, id := range p.servers().All() {
+	for _, id := range p.servers().AllServers() {
 		if id != p.o.Self && p.checksACLs[id] {
 			f &^= schema.FlagSkipACL
 		}
@@ -65,9 +65,9 @@ func (p *Peer) flags() schema.RecordFlags {
 
 // outdated returns the connected servers that do not support a cluster version. They are all non-members, since a
 // version is activated only when every member supports it.
-func (p *Peer) outdated(eval uint8) (ids []wire.ServerID) {
-	for id, latest := range p.evals {
-		if p.links[id] != nil && !slices.Contains(p.servers().All(), id) && zab.Outdated(id, latest, eval) != "" {
+func (p *Peer) outdated(clusterVersion uint8) (ids []wire.ServerID) {
+	for id, latest := range p.clusterVersions {
+		if p.links[id] != nil && !slices.Contains(p.servers().AllServers(), id) && zab.OutdatedReason(id, latest, clusterVersion) != "" {
 			ids = append(ids, id)
 		}
 	}

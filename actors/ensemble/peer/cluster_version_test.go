@@ -16,12 +16,12 @@ import (
 func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
 	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{3}}}})
 	for id, latest := range map[wire.ServerID]uint8{2: 5, 3: 5, 4: 5, 5: 4, 6: 0} {
-		p.links[id], p.evals[id] = &actor.PID{}, latest
+		p.links[id], p.clusterVersions[id] = &actor.PID{}, latest
 	}
-	for eval, want := range map[uint8][]wire.ServerID{schema.ClusterVersionFirst: nil, 4: {6}, 5: {5, 6}} {
-		got := p.outdated(eval)
+	for clusterVersion, want := range map[uint8][]wire.ServerID{schema.ClusterVersionFirst: nil, 4: {6}, 5: {5, 6}} {
+		got := p.outdated(clusterVersion)
 		if slices.Sort(got); !slices.Equal(got, want) {
-			t.Errorf("version %d: %v, want %v", eval, got, want)
+			t.Errorf("version %d: %v, want %v", clusterVersion, got, want)
 		}
 	}
 }

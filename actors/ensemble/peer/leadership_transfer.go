@@ -10,7 +10,7 @@ import (
 // receiveLead handles leadership transfer, and forwards membership requests to the leader role.
 func (p *Peer) receiveLead(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *Yield:
+	case *StepDown:
 		p.perform(c, p.node.Yield(len(p.links) == 0))
 	case *RequestLeadership:
 		if p.role != nil && !p.leads() {
@@ -22,7 +22,7 @@ func (p *Peer) receiveLead(c actor.Context) {
 		}
 	case *leader.MembershipRequest:
 		if !p.leads() {
-			c.Respond(&leader.MembershipReply{Why: "this server is not the leader"})
+			c.Respond(&leader.MembershipReply{PendingReason: "this server is not the leader"})
 			return
 		}
 		c.Forward(p.role)

@@ -23,14 +23,14 @@ import (
 // this server serves. After the session has ended, it must not become local again.
 func TestPeer_SessionUpgradeCommittedBeforeServingIsKept(t *testing.T) {
 	s := actortest.New(t)
-	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, Count: func(int) {}, Expired: func(int) {}, Logger: zerolog.Nop()})
-	admitted := local.Sessions().Admit(&sessions.Admit{Timeout: 60_000, Password: []byte("a")}, true, local.Now()).(sessions.Attach)
-	local.Sessions().FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: admitted.Session, Generation: admitted.Generation}})
+	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
+	admitted := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 60_000, Password: []byte("a")}, true, local.Now()).(sessions.Attach)
+	local.Sessions().FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: admitted.Session, SessionGeneration: admitted.Generation}})
 
 	last := wire.MakeZxid(1, 1)
 	log := s.Recorder("the log", func(c actor.Context) {
 		if _, ok := c.Message().(*txlog.Flush); ok {
-			c.Respond(&txlog.Flushed{LogIntact: true, Accepted: 1, Current: 1, Last: last, Ends: []wire.Zxid{last}})
+			c.Respond(&txlog.Flushed{LogIntact: true, AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: last, EpochEnds: []wire.Zxid{last}})
 		}
 	})
 	asked := make(chan *actor.PID, 10)
@@ -40,17 +40,17 @@ func TestPeer_SessionUpgradeCommittedBeforeServingIsKept(t *testing.T) {
 		}
 	})
 	o := standaloneOptions(s, log)
-	o.Leader.Tree, o.Leader.Local, o.Local = nodes.PID, true, local
+	o.Leader.Tree, o.Leader.LocalSessions, o.LocalSessions = nodes.PID, true, local
 	create := schema.Record{Zxid: last, Op: wire.OpCreateSession, Session: admitted.Session, ClusterVersion: schema.MaxClusterVersion}
 	o.CarryOver.Tail = []*zab.Batch{{Records: []schema.Record{create}, Entries: []schema.Entry{{Zxid: last}}}}
 	s.Start("peer", func() actor.Actor { return New(o) })
 	s.Send(<-asked, &role.Shutdown{})
 	s.Send(<-asked, &responder.SessionList{})
 	serving := next[*Serving](t, s)
-	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, Timeout: 60_000, Password: []byte("a"), Unchecked: true, Lost: true})
+	s.Send(serving.Role, &sessions.Admit{Conn: 1, Session: admitted.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true})
 	for {
-		switch m := actortest.Next[any](nodes).(type) {
-		case *responder.Refuse:
+		switch m := actortest.NextMessage[any](nodes).(type) {
+		case *responder.RefuseSession:
 			return
 		case *responder.Attach:
 			t.Fatalf("the client gets its ended session back: %+v", m)

@@ -19,22 +19,22 @@ import (
 
 // Ensemble is the peer's access to the other servers, whose addresses may change at run time.
 type Ensemble interface {
-	// Link returns the options of the link to a server, without the callbacks for its messages.
-	Link(wire.ServerID) link.Options
-	// Configured puts a new membership in effect. list has the format of /zookeeper/config. When it returns,
+	// LinkOptions returns the options of the link to a server, without the callbacks for its messages.
+	LinkOptions(wire.ServerID) link.Options
+	// ApplyMembership puts a new membership in effect. list has the format of /zookeeper/config. When it returns,
 	// servers can be reached at their new addresses.
-	Configured(list string, version wire.Zxid)
+	ApplyMembership(list string, version wire.Zxid)
 	// SetNonMemberAddress sets the address of a server that is not in the membership.
 	SetNonMemberAddress(id wire.ServerID, address string)
-	// Imported reports whether this server holds only restored or imported data.
-	Imported() bool
+	// HasOnlyImportedData reports whether this server holds only restored or imported data.
+	HasOnlyImportedData() bool
 	// UnreachableReason returns why a server is unreachable and how to fix it, or "" if the cause is unknown.
 	UnreachableReason(wire.ServerID) string
 	// ForgetAddress deletes the address of a server whose link has ended.
 	ForgetAddress(wire.ServerID)
-	// HasData probes a server's client port to find out whether it has data and whether it runs standalone. It may
+	// PeerHasData probes a server's client port to find out whether it has data and whether it runs standalone. It may
 	// block for several seconds.
-	HasData(context.Context, wire.ServerID) (hasData, alone bool)
+	PeerHasData(context.Context, wire.ServerID) (hasData, alone bool)
 	// RunsStandalone probes a server's client port and reports whether it runs standalone, with or without data.
 	RunsStandalone(context.Context, wire.ServerID) bool
 	// CheckUnrelatedData returns an error if both this server and the sender of h have data, and their histories are
@@ -48,12 +48,12 @@ type Ensemble interface {
 	SetPeerWarning(about wire.ServerID, what health.Reason)
 	// DataConflict returns the reason if this server and another reject each other because of their data, or else zero.
 	DataConflict(wire.ServerID) health.Reason
-	// Facts describes this server's disk and configuration. Any goroutine may call it.
-	Facts() node.Facts
+	// LocalState describes this server's disk and configuration. Any goroutine may call it.
+	LocalState() node.LocalState
 	// Probe sends this server's lineage to an address, and returns that of the member there, or nil.
 	Probe(ctx context.Context, address string, own peermsg.Lineage) *peermsg.Lineage
 	// OnProbe sets the function that answers probes, or nil.
-	OnProbe(func(link.Caller) peermsg.Lineage)
+	OnProbe(func(link.DiscoveryCaller) peermsg.Lineage)
 	// Discover resolves the discovery addresses. It returns none if that fails, and may take some seconds.
 	Discover(context.Context) []string
 }
@@ -62,7 +62,7 @@ type Ensemble interface {
 const unknownPeerTimeout = 30 * time.Second
 
 // servers returns the membership according to the whole log. Its last change may not be committed yet.
-func (p *Peer) servers() quorum.Config { return p.position.Servers() }
+func (p *Peer) servers() quorum.Config { return p.position.LatestConfig() }
 
 // connect starts links to all members. The link to a removed server is kept while it is up, because that server still
 // follows the leader and serves its clients.
@@ -70,7 +70,7 @@ func (p *Peer) connect(c actor.Context) {
 	if p.o.Ensemble == nil {
 		return
 	}
-	all := p.servers().All()
+	all := p.servers().AllServers()
 	for _, id := range all {
 		if id != p.o.Self && p.links[id] == nil {
 			p.spawnLink(c, id)
@@ -104,23 +104,23 @@ func (p *Peer) onUnknownPeer(c actor.Context, m *UnknownPeer) {
 
 // dropUnknownPeer ends the link to a server if it is down and the server is not in the membership.
 func (p *Peer) dropUnknownPeer(c actor.Context, id wire.ServerID) {
-	if p.links[id] != nil && !p.reachable[id] && !slices.Contains(p.servers().All(), id) {
+	if p.links[id] != nil && !p.reachable[id] && !slices.Contains(p.servers().AllServers(), id) {
 		p.disconnect(c, id)
 	}
 }
 
 // onConfigured puts a new membership in effect.
-func (p *Peer) onConfigured(c actor.Context, m *role.Configured) {
+func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	p.position.Config, p.position.Tail = m.Config, nil // role.Ended restores the tail
-	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.IDs(m.Config.Voters)).Ints64("observers", role.IDs(m.Config.Observers)).
+	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Msg("the membership has changed")
 	if p.o.Ensemble != nil {
-		p.o.Ensemble.Configured(m.List, m.Zxid)
+		p.o.Ensemble.ApplyMembership(m.Text, m.Zxid)
 	}
-	c.Send(p.elector, &elector.Configured{Config: m.Config})
+	c.Send(p.elector, &elector.ConfigChanged{Config: m.Config})
 	p.connect(c)
-	if p.node.Serves() {
-		p.o.Role(p.mode())
+	if p.node.IsServing() {
+		p.o.OnRoleChange(p.mode())
 	}
 }
 
@@ -129,6 +129,6 @@ func (p *Peer) onConfigured(c actor.Context, m *role.Configured) {
 func (p *Peer) dropFormer(c actor.Context) {
 	if p.position.Config.Former != nil {
 		p.position.Config = p.position.Config.WithoutFormer()
-		c.Send(p.elector, &elector.Configured{Config: p.position.Config})
+		c.Send(p.elector, &elector.ConfigChanged{Config: p.position.Config})
 	}
 }

@@ -12,7 +12,7 @@
 //	link --up, down, heard--> peer
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection--> elector --Elected, LeaderLost--> peer
 //	peer --Received, PeerDisconnected, Shutdown, OwnLocal--> role --Serving, Ended, SnapshotReceived--> peer
-//	peer --Serving, ServingReadOnly, Waiting, Suspended, Rebuild, Stopped--> replica
+//	peer --Serving, ServingReadOnly, Unavailable, Suspended, RestartFromSnapshot, Stopped--> replica
 package peer
 
 import (
@@ -31,10 +31,10 @@ import (
 type (
 	// up says that the link to another server is connected.
 	up struct {
-		peer       wire.ServerID
-		eval       uint8 // the highest cluster version that it supports
-		checksACLs bool  // it is configured to check ACLs
-		imported   bool  // it holds only restored or imported data
+		peer           wire.ServerID
+		clusterVersion uint8 // the highest cluster version that it supports
+		checksACLs     bool  // it is configured to check ACLs
+		imported       bool  // it holds only restored or imported data
 	}
 	// down says that the link to another server is disconnected.
 	down struct {
@@ -92,8 +92,8 @@ type (
 	discovered struct{ addresses []string }
 	// silent says that unknownPeerTimeout has expired for a non-member's link.
 	silent struct{ id wire.ServerID }
-	// remind triggers the periodic report of why this server is unavailable.
-	remind struct {
+	// scheduleStatusReport triggers the periodic report of why this server is unavailable.
+	scheduleStatusReport struct {
 		since    time.Time     // when this period of unavailability began
 		logAfter time.Duration // the reason is also logged once the period has lasted this long
 	}
@@ -103,8 +103,8 @@ type (
 type (
 	// Shutdown asks the peer to end its role gracefully and close its links; answered by Stopped.
 	Shutdown struct{}
-	// Yield asks a leader to step down and follow another server. Sent by the server.
-	Yield struct{}
+	// StepDown asks a leader to step down and follow another server. Sent by the server.
+	StepDown struct{}
 	// RequestLeadership has a follower ask for leadership. Sent by the server.
 	RequestLeadership struct{}
 	// UnknownPeer says that a server outside the membership asks for a link.
@@ -113,19 +113,19 @@ type (
 		Address string
 	}
 	// Fence stops this server from serving, to prevent a split brain.
-	Fence struct{ Why string }
+	Fence struct{ Reason string }
 )
 
 // Messages to the replica.
 type (
-	// Waiting says why this server is unavailable. It is repeated until the server serves.
-	Waiting struct{ Why health.Reason }
+	// Unavailable says why this server is unavailable. It is repeated until the server serves.
+	Unavailable struct{ Why health.Reason }
 	// Serving says that Role is ready to serve clients.
 	Serving struct{ Role *actor.PID }
 	// Suspended says that there is no leader. Clients stay connected and wait for the next one.
 	Suspended struct{}
-	// Rebuild asks the replica to stop all actors, call Finish to install a new snapshot, and restart from it.
-	Rebuild struct{ Finish func() error }
+	// RestartFromSnapshot asks the replica to stop all actors, call Finish to install a new snapshot, and restart from it.
+	RestartFromSnapshot struct{ Finish func() error }
 	// Stopped answers Shutdown.
 	Stopped struct{}
 )

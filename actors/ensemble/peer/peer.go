@@ -27,18 +27,18 @@ import (
 
 // Options configure a Peer.
 type Options struct {
-	Self      wire.ServerID
-	Ensemble  Ensemble         // nil for a standalone server
-	Leader    leader.Options   // template: the peer fills in the fields that change with each role
-	Follower  follower.Options // template for the follower's options, filled in like Leader
-	Log       *actor.PID
-	Local     *clients.LocalSessions // the local sessions; nil if they are disabled
-	CarryOver zab.CarryOver          // the log state found by recovery
+	Self          wire.ServerID
+	Ensemble      Ensemble         // nil for a standalone server
+	Leader        leader.Options   // template: the peer fills in the fields that change with each role
+	Follower      follower.Options // template for the follower's options, filled in like Leader
+	Log           *actor.PID
+	LocalSessions *clients.LocalSessions // the local sessions; nil if they are disabled
+	CarryOver     zab.CarryOver          // the log state found by recovery
 	// TrustEmpty makes this server's vote count although it may have lost records.
 	TrustEmpty       bool
 	Logger           zerolog.Logger
-	Role             func(mode string)   // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
-	Elected          func(wire.ServerID) // called with the elected leader, and with Nobody when a new election is about to start
+	OnRoleChange     func(mode string)   // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
+	OnElected        func(wire.ServerID) // called with the elected leader, and with Nobody when a new election is about to start
 	OnDigestMismatch func()              // called on a digest mismatch
 	ReadOnlyOptions  ReadOnlyOptions
 	Node             node.Options // options of the node state machine; the peer sets the server id and the read-only delay
@@ -50,9 +50,9 @@ type Peer struct {
 	links             map[wire.ServerID]*actor.PID
 	senders           *role.Senders             // the sender process of each link
 	route             atomic.Pointer[actor.PID] // the role that links deliver to directly; nil if they deliver to the peer
-	eval              atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
+	clusterVersion    atomic.Uint32             // cluster version of the last record applied, read by the links' goroutines
 	reachable         map[wire.ServerID]bool
-	evals             map[wire.ServerID]uint8 // the highest cluster version that each reachable server supports
+	clusterVersions   map[wire.ServerID]uint8 // the highest cluster version that each reachable server supports
 	checksACLs        map[wire.ServerID]bool  // whether each server checks ACLs, according to its last Hello
 	imported          map[wire.ServerID]bool  // servers that hold only restored or imported data
 	elector           *actor.PID
@@ -71,13 +71,13 @@ type Peer struct {
 
 // New returns a Peer.
 func New(o Options) *Peer {
-	o.Node.Self, o.Node.ReadsAfter = o.Self, o.ReadOnlyOptions.After
+	o.Node.Self, o.Node.ReadOnlyDelay = o.Self, o.ReadOnlyOptions.LeaderlessDelay
 	p := &Peer{o: o, links: make(map[wire.ServerID]*actor.PID), senders: &role.Senders{},
-		reachable: make(map[wire.ServerID]bool), evals: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool), imported: make(map[wire.ServerID]bool),
+		reachable: make(map[wire.ServerID]bool), clusterVersions: make(map[wire.ServerID]uint8), checksACLs: make(map[wire.ServerID]bool), imported: make(map[wire.ServerID]bool),
 		standaloneMembers: make(map[wire.ServerID]time.Time),
 		bootstrapState:    newBootstrapState(), node: node.New(o.Node)}
 	p.position.Resume(o.CarryOver)
-	p.eval.Store(uint32(o.CarryOver.ClusterVersion))
+	p.clusterVersion.Store(uint32(o.CarryOver.ClusterVersion))
 	return p
 }
 
@@ -85,7 +85,7 @@ func New(o Options) *Peer {
 func (p *Peer) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *heard:
-		p.onHeard(c, m)
+		p.onPeerMessage(c, m)
 	case *up:
 		p.onUp(c, m)
 	case *down:
@@ -105,43 +105,43 @@ func (p *Peer) Receive(c actor.Context) {
 	case *txlog.Flushed:
 		p.onFlushed(c, m)
 	case *elector.Elected:
-		p.perform(c, p.node.Elected(m.Election, m.Leader))
+		p.perform(c, p.node.Elected(m.ElectionID, m.Leader))
 	case *elector.LeaderLost:
-		if p.role != nil && m.By == p.node.Leader() {
-			c.Send(p.role, &role.PeerDisconnected{Peer: m.By})
+		if p.role != nil && m.ReportedBy == p.node.Leader() {
+			c.Send(p.role, &role.PeerDisconnected{Peer: m.ReportedBy})
 		}
 	case *role.Serving:
 		p.onServing(c, m)
 	case *role.LogDiverged:
 		if m.Role.Equal(p.role) {
-			p.forked = m.Why
+			p.forked = m.Reason
 		}
-	case *role.Configured:
+	case *role.ConfigChanged:
 		p.onConfigured(c, m)
 	case *UnknownPeer:
 		p.onUnknownPeer(c, m)
 	case *Fence:
-		p.perform(c, p.node.Fence(node.Fence{Why: m.Why}))
+		p.perform(c, p.node.Fence(node.Fence{Reason: m.Reason}))
 	case *silent:
 		p.dropUnknownPeer(c, m.id)
 	case *role.ClusterVersionChanged:
 		p.onRaised(c, m)
 	case *role.Ended:
-		p.onOver(c, m)
+		p.onRoleEnded(c, m)
 	case *role.SnapshotReceived:
-		c.Send(c.Parent(), &Rebuild{Finish: m.Finish})
+		c.Send(c.Parent(), &RestartFromSnapshot{Finish: m.Finish})
 	case *timer, *probed, *discovered, *observed, *actor.Stopping:
 		p.receiveNode(c)
-	case *remind:
-		p.onRemind(c, m)
-	case *Yield, *RequestLeadership, *role.StepDown, *leader.MembershipRequest:
+	case *scheduleStatusReport:
+		p.onStatusReport(c, m)
+	case *StepDown, *RequestLeadership, *role.StepDown, *leader.MembershipRequest:
 		p.receiveLead(c)
 	case *Shutdown:
 		p.perform(c, p.node.Shutdown())
 	case *actor.Terminated:
 		p.onTerminated(c, m)
-	case *supervise.Failed:
-		panic(fmt.Errorf("%s failed: %v", m.Who.Id, m.Reason))
+	case *supervise.ChildFailed:
+		panic(fmt.Errorf("%s failed: %v", m.Child.Id, m.Reason))
 	case *actor.Started:
 		p.onStarted(c)
 	}
@@ -153,11 +153,11 @@ func (p *Peer) receiveNode(c actor.Context) {
 	case *timer:
 		p.perform(c, m.event())
 	case *probed:
-		p.perform(c, p.node.Probed(p.facts(), m.address, m.lineage))
+		p.perform(c, p.node.OnProbeResult(p.facts(), m.address, m.lineage))
 	case *discovered:
 		p.perform(c, p.node.Discovered(p.facts(), m.addresses))
 	case *observed:
-		p.perform(c, p.node.Observed(p.facts(), m.lineage, m.trusted))
+		p.perform(c, p.node.OnPeerLineage(p.facts(), m.lineage, m.trusted))
 	case *actor.Stopping:
 		if p.o.Ensemble != nil {
 			p.o.Ensemble.OnProbe(nil)
@@ -176,21 +176,21 @@ func (p *Peer) onStarted(c actor.Context) {
 func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 	self, root := c.Self(), c.ActorSystem().Root
 	tell := func(m any) { root.Send(self, m) }
-	o := p.o.Ensemble.Link(id)
-	var eval atomic.Uint32                  // the highest cluster version that the other server supports
+	o := p.o.Ensemble.LinkOptions(id)
+	var clusterVersion atomic.Uint32        // the highest cluster version that the other server supports
 	var hello atomic.Pointer[peermsg.Hello] // the last Hello received from this peer
 	p.withLineage(&o)
-	o.Check = p.checkVersion(o.Check)
+	o.CheckHello = p.checkVersion(o.CheckHello)
 	o.OnHello = func(_ actor.Context, h peermsg.Hello) { tell(&met{id, h}) }
 	o.OnNotMember = func(actor.Context) { tell(&unlisted{id}) }
 	o.OnReachable = func(_ actor.Context, open bool) { tell(&answers{id, open}) }
-	o.Up = func(_ actor.Context, h peermsg.Hello) {
-		eval.Store(uint32(h.ClusterVersions.High))
+	o.OnUp = func(_ actor.Context, h peermsg.Hello) {
+		clusterVersion.Store(uint32(h.ClusterVersions.High))
 		hello.Store(&h)
 		tell(&up{id, h.ClusterVersions.High, config.ChecksACLs(h.Settings), h.Imported})
 	}
 	losses := new(atomic.Int32)
-	o.Down = func(actor.Context, error) { tell(p.lost(root, id, losses)) }
+	o.OnDown = func(actor.Context, error) { tell(p.lost(root, id, losses)) }
 	o.Deliver = func(b []byte) error {
 		m, err := peermsg.UnpackPeer(b)
 		if err != nil {
@@ -198,7 +198,7 @@ func (p *Peer) spawnLink(c actor.Context, id wire.ServerID) {
 		}
 		info, joins := m.(*peermsg.FollowerInfo)
 		if joins {
-			info.ClusterVersion, info.Hold = uint8(eval.Load()), config.HoldsVersion(hello.Load().Settings)
+			info.ClusterVersion, info.HoldsClusterVersion = uint8(clusterVersion.Load()), config.HoldsClusterVersion(hello.Load().Settings)
 		}
 		_, notified := m.(*peermsg.Notification)
 		if joins || notified { // this server may have received data since the link came up
@@ -246,10 +246,10 @@ func received(from wire.ServerID, m peermsg.PeerMessage) *role.Received {
 	return &role.Received{From: from, Message: m}
 }
 
-// onHeard handles a message of another server, or passes it on to the elector or the role.
-func (p *Peer) onHeard(c actor.Context, m *heard) {
+// onPeerMessage handles a message of another server, or passes it on to the elector or the role.
+func (p *Peer) onPeerMessage(c actor.Context, m *heard) {
 	if n, ok := m.message.(*peermsg.Notification); ok {
-		c.Send(p.elector, &elector.Received{From: m.from, What: n})
+		c.Send(p.elector, &elector.Received{From: m.from, Notification: n})
 	}
 	pass, answer := p.node.Received(m.from, m.message)
 	if answer != nil {
@@ -265,7 +265,7 @@ func (p *Peer) send(c actor.Context, to wire.ServerID, m peermsg.PeerMessage) {
 }
 
 func (p *Peer) onUp(c actor.Context, m *up) {
-	p.reachable[m.peer], p.evals[m.peer] = true, m.eval
+	p.reachable[m.peer], p.clusterVersions[m.peer] = true, m.clusterVersion
 	p.node.PeerConnected(m.peer)
 	p.perform(c, nil)
 	delete(p.elsewhere, m.peer)
@@ -276,11 +276,11 @@ func (p *Peer) onUp(c actor.Context, m *up) {
 }
 
 func (p *Peer) onDown(c actor.Context, m *down) {
-	if n := p.node.Notification(m.peer); n != nil && n.Last != 0 {
+	if n := p.node.Notification(m.peer); n != nil && n.LastZxid != 0 {
 		p.elsewhere[m.peer] = true
 	}
 	delete(p.reachable, m.peer)
-	delete(p.evals, m.peer)
+	delete(p.clusterVersions, m.peer)
 	p.node.PeerDisconnected(m.peer)
 	p.perform(c, nil)
 	c.Send(p.elector, &elector.PeerDisconnected{Peer: m.peer})

@@ -57,11 +57,11 @@ func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
 			}
 		})
 	})
-	s.Tell(lost)
-	if to := actortest.Next[*actor.PID](s.Parent); to != p.role {
+	s.SendToActor(lost)
+	if to := actortest.NextMessage[*actor.PID](s.Parent); to != p.role {
 		t.Errorf("the link's messages go to %v", to)
 	}
-	if m := actortest.Next[*role.PeerDisconnected](current); m.Peer != 2 {
+	if m := actortest.NextMessage[*role.PeerDisconnected](current); m.Peer != 2 {
 		t.Errorf("role got %+v, want the disconnect of peer 2", m)
 	}
 }

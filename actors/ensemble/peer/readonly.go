@@ -11,8 +11,8 @@ import (
 
 // ReadOnlyOptions configures read-only mode, in which a server without a leader serves clients that accept a read-only server.
 type ReadOnlyOptions struct {
-	After     time.Duration // how long there must have been no leader; 0 for never
-	StartRole func()        // called when the server begins to serve reads
+	LeaderlessDelay time.Duration // how long there must have been no leader; 0 for never
+	StartRole       func()        // called when the server begins to serve reads
 }
 
 // Messages to the replica.
@@ -23,10 +23,10 @@ type (
 
 // read begins to serve reads if this server has been without a leader for long enough.
 func (p *Peer) read(c actor.Context) {
-	if !p.node.Read(time.Since(p.since)) {
+	if !p.node.EnterReadOnly(time.Since(p.since)) {
 		return
 	}
-	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, Local: p.o.Local, ClusterVersion: uint8(p.eval.Load()), WallMillis: inject.Clock(c).UnixMilli()}
+	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, Local: p.o.LocalSessions, ClusterVersion: uint8(p.clusterVersion.Load()), WallMillis: inject.Clock(c).UnixMilli()}
 	p.readOnly = p.spawn(c, "reader", func() actor.Actor { return readonly.New(o) })
 	p.o.ReadOnlyOptions.StartRole()
 	p.o.Logger.Warn().Str("code", "read_only").Dur("for_ms", time.Since(p.since)).Msg("this server has no leader, and has entered read-only mode")

@@ -20,14 +20,14 @@ import (
 
 // TestReadOnly_WaitsUntilTheDiskIsRead: until the disk has been read, the server does not know whether it has lost its data.
 func TestReadOnly_WaitsUntilTheDiskIsRead(t *testing.T) {
-	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{After: time.Second, StartRole: func() { t.Fatal("reads are served") }}})
+	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{LeaderlessDelay: time.Second, StartRole: func() { t.Fatal("reads are served") }}})
 	p.since = time.Now().Add(-time.Hour)
 	p.read(nil)
 }
 
-// TestPeer_OneOwnerOfLocalSessions: clients are not told of a leader while the read-only role still owns the local
+// TestPeer_LocalSessionsHaveOneOwnerAtATime: clients are not told of a leader while the read-only role still owns the local
 // sessions. If the leader is lost first, they are told that the server is unavailable.
-func TestPeer_OneOwnerOfLocalSessions(t *testing.T) {
+func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	s := actortest.New(t)
 	working, resume := make(chan bool), make(chan bool)
 	asked := make(chan *actor.PID, 10)
@@ -41,18 +41,18 @@ func TestPeer_OneOwnerOfLocalSessions(t *testing.T) {
 	o.Leader.Tree, o.Follower.Tree = nodes.PID, nodes.PID
 	o.CarryOver.Config.Voters = []wire.ServerID{1, 2} // and server 2 cannot be reached
 	o.CarryOver.ClusterVersion = schema.MaxClusterVersion
-	o.ReadOnlyOptions = ReadOnlyOptions{After: time.Nanosecond, StartRole: func() {}}
-	o.Leader.Local = true
-	o.Local = clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, Count: func(int) {}, Expired: func(int) {},
-		Password: func(wire.SessionID) []byte { working <- true; <-resume; return []byte("a") }})
+	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, StartRole: func() {}}
+	o.Leader.LocalSessions = true
+	o.LocalSessions = clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},
+		SessionPassword: func(wire.SessionID) []byte { working <- true; <-resume; return []byte("a") }})
 	s.Start("peer", func() actor.Actor { return New(o) })
-	s.Send(next[*ServingReadOnly](t, s).Role, &sessions.Admit{Conn: 1, Timeout: 4000})
+	s.Send(next[*ServingReadOnly](t, s).Role, &sessions.Admit{Conn: 1, TimeoutMillis: 4000})
 	<-working
 
-	s.Tell(&role.Configured{Configured: zab.Configured{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.ConfigChanged{ConfigChanged: zab.ConfigChanged{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	leader := <-asked
-	s.Tell(&role.Serving{Role: leader})
-	s.Tell(&role.Ended{Role: leader, Why: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.Serving{Role: leader})
+	s.SendToActor(&role.Ended{Role: leader, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
 	<-asked // by the next leader
 	resume <- true

@@ -29,20 +29,20 @@ func later(c actor.Context, d time.Duration, m any) {
 func (p *Peer) awaitLog(c actor.Context) {
 	if p.since.IsZero() {
 		p.since = time.Now()
-		p.remind(c, firstReminder, firstLogged)
+		p.scheduleStatusReport(c, firstReminder, firstLogged)
 	}
-	p.o.Elected(wire.Nobody)
+	p.o.OnElected(wire.Nobody)
 	c.Request(p.o.Log, &txlog.Flush{})
 }
 
 func (p *Peer) onFlushed(c actor.Context, m *txlog.Flushed) {
-	p.perform(c, p.node.Flushed(zab.Disk{Accepted: m.Accepted, Current: m.Current, Last: m.Last, EpochEnds: m.Ends, History: m.History, Ensemble: m.Ensemble,
+	p.perform(c, p.node.Flushed(zab.DiskState{AcceptedEpoch: m.AcceptedEpoch, CurrentEpoch: m.CurrentEpoch, LastZxid: m.LastZxid, EpochEnds: m.EpochEnds, History: m.History, ClusterID: m.ClusterID,
 		LogIntact: m.LogIntact, Imported: m.Imported, UnverifiedImport: m.UnverifiedImport, TrustEmpty: p.o.TrustEmpty}))
 }
 
 // begin spawns the leader or follower actor after an election.
 func (p *Peer) begin(c actor.Context, f node.StartRole) {
-	p.o.Elected(f.Leader)
+	p.o.OnElected(f.Leader)
 	p.position.NeedSnapshot = p.node.NeedSnapshot()
 	if f.Leader == p.o.Self {
 		o := p.o.Leader
@@ -52,8 +52,8 @@ func (p *Peer) begin(c actor.Context, f node.StartRole) {
 	} else {
 		o := p.o.Follower
 		o.Position, o.Senders = p.position, p.senders
-		o.Zab.LeaderVersion = p.evals[f.Leader]
-		o.Zab.Leader, o.Zab.Join, o.Zab.Voter = f.Leader, p.node.Join(f.Leader, inject.Wall().UnixNano()), p.servers().IsVoter(p.o.Self)
+		o.Zab.LeaderVersion = p.clusterVersions[f.Leader]
+		o.Zab.Leader, o.Zab.JoinID, o.Zab.Voter = f.Leader, p.node.NextJoinID(f.Leader, inject.Wall().UnixNano()), p.servers().IsVoter(p.o.Self)
 		p.role = p.spawn(c, "follower", func() actor.Actor { return follower.New(o) })
 		if !p.reachable[f.Leader] {
 			c.Send(p.role, &role.PeerDisconnected{Peer: f.Leader})
@@ -73,23 +73,23 @@ func (p *Peer) leads() bool { return p.node.Leader() == p.o.Self }
 func (p *Peer) onServing(c actor.Context, m *role.Serving) {
 	if p.role != nil && m.Role.Equal(p.role) {
 		p.has = m.LogPosition
-		p.perform(c, p.node.Serving())
+		p.perform(c, p.node.OnRoleServing())
 	}
 }
 
 // serve begins to serve clients.
 func (p *Peer) serve(c actor.Context, f node.Serve) {
-	if p.o.Local != nil {
-		p.o.Local.Created(p.created)
+	if p.o.LocalSessions != nil {
+		p.o.LocalSessions.MarkGlobal(p.created)
 		p.created = nil
-		c.Send(p.role, &clients.OwnLocal{Sessions: p.o.Local})
+		c.Send(p.role, &clients.OwnLocalSessions{Sessions: p.o.LocalSessions})
 	}
 	p.forked = ""
 	p.dropFormer(c)
 	mode := p.mode()
-	p.o.Role(mode)
-	if f.First {
-		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.has.Current)).
+	p.o.OnRoleChange(mode)
+	if f.FirstOfLeadership {
+		p.o.Logger.Info().Str("code", "serving").Str("mode", mode).Int64("leader", int64(p.node.Leader())).Uint32("epoch", uint32(p.has.CurrentEpoch)).
 			Dur("took_ms", time.Since(p.since)).Msg("the ensemble has a leader; serving clients")
 	}
 	p.since = time.Time{}
@@ -98,7 +98,7 @@ func (p *Peer) serve(c actor.Context, f node.Serve) {
 }
 
 func (p *Peer) suspend(c actor.Context) {
-	p.o.Role("")
+	p.o.OnRoleChange("")
 	c.Send(c.Parent(), &Suspended{})
 }
 
@@ -114,8 +114,8 @@ func (p *Peer) mode() string {
 	return "follower"
 }
 
-// onOver stops a role that has ended, and keeps its state for the next one.
-func (p *Peer) onOver(c actor.Context, m *role.Ended) {
+// onRoleEnded stops a role that has ended, and keeps its state for the next one.
+func (p *Peer) onRoleEnded(c actor.Context, m *role.Ended) {
 	if p.role == nil || !m.Role.Equal(p.role) {
 		return
 	}
@@ -125,10 +125,10 @@ func (p *Peer) onOver(c actor.Context, m *role.Ended) {
 		e = p.o.Logger.Error().Str("code", "digest_mismatch")
 		p.o.OnDigestMismatch()
 	}
-	e.Str("role", p.mode()).Str("why", m.Why).Msg("this server has stopped following or leading")
+	e.Str("role", p.mode()).Str("why", m.Reason).Msg("this server has stopped following or leading")
 	p.role = nil
 	p.route.Store(nil)
 	p.position.Resume(m.CarryOver)
-	p.created = append(p.created, m.Created...)
-	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Why: m.Why, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt, Yield: m.Yield}))
+	p.created = append(p.created, m.CreatedSessions...)
+	p.perform(c, p.node.RoleEnded(zab.RoleEnded{Reason: m.Reason, NeedSnapshot: m.NeedSnapshot, Halt: m.Halt, SuspendCandidacy: m.SuspendCandidacy}))
 }

@@ -26,7 +26,7 @@ func startStandalone(t *testing.T) (s *actortest.Harness, log *actortest.Recorde
 	log = answeringLog(s)
 	told := make(chan string, 10)
 	o := standaloneOptions(s, log)
-	o.Role = func(mode string) { told <- mode }
+	o.OnRoleChange = func(mode string) { told <- mode }
 	s.Start("peer", func() actor.Actor { return New(o) })
 	return s, log, told
 }
@@ -54,19 +54,19 @@ func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
 			c.Respond(&responder.SessionList{})
 		}
 	})
-	return Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID, Role: func(string) {}, Elected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
+	return Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}, Log: log.PID, OnRoleChange: func(string) {}, OnElected: func(wire.ServerID) {}, OnDigestMismatch: func() {},
 		Leader: leader.Options{Log: log.PID, Tree: nodes.PID, Zab: zab.Options{Self: 1}, TickTime: time.Hour,
-			Proposed: func([]schema.Entry) {}, Expired: func(int) {}, OnStats: func(zab.LeaderStats) {}, Memory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}
+			OnProposed: func([]schema.Entry) {}, OnExpired: func(int) {}, OnStats: func(zab.LeaderStats) {}, SampleMemory: func() zab.MemoryUsage { return zab.MemoryUsage{} }}}
 }
 
-// next returns the next message to the replica, apart from Waiting. The test fails unless it is a T.
+// next returns the next message to the replica, apart from Unavailable. The test fails unless it is a T.
 func next[T any](t *testing.T, s *actortest.Harness) T {
 	t.Helper()
 	for {
-		switch m := actortest.Next[any](s.Parent).(type) {
+		switch m := actortest.NextMessage[any](s.Parent).(type) {
 		case T:
 			return m
-		case *Waiting:
+		case *Unavailable:
 		default:
 			t.Fatalf("the replica gets %T %+v", m, m)
 		}
@@ -76,10 +76,10 @@ func next[T any](t *testing.T, s *actortest.Harness) T {
 // TestPeer_StartsElectionWhenRoleEnds: after role.Ended, the peer starts a new election.
 func TestPeer_StartsElectionWhenRoleEnds(t *testing.T) {
 	s, log, modes := startStandalone(t)
-	actortest.Next[*txlog.Flush](log)
+	actortest.NextMessage[*txlog.Flush](log)
 	first := next[*Serving](t, s)
-	s.Tell(&role.Ended{Role: s.Actor, Why: "not from the role"})
-	s.Tell(&role.Ended{Role: first.Role, Why: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
+	s.SendToActor(&role.Ended{Role: s.Actor, Reason: "not from the role"})
+	s.SendToActor(&role.Ended{Role: first.Role, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
 	if second := next[*Serving](t, s); second.Role.Equal(first.Role) {
 		t.Error("the role serves after its term")
@@ -92,12 +92,12 @@ func TestPeer_StartsElectionWhenRoleEnds(t *testing.T) {
 // TestPeer_HaltsIfNoQuorumAgreesOnATree: if no quorum agrees on a tree, the server does not run an election again, and says why.
 func TestPeer_HaltsIfNoQuorumAgreesOnATree(t *testing.T) {
 	s, _, _ := startStandalone(t)
-	s.Tell(&role.Ended{Role: next[*Serving](t, s).Role, Halt: true, Why: "for the test"})
+	s.SendToActor(&role.Ended{Role: next[*Serving](t, s).Role, Halt: true, Reason: "for the test"})
 	next[*Suspended](t, s)
-	if got := actortest.Next[*Waiting](s.Parent).Why; !strings.Contains(got.Text, "digest mismatch") {
+	if got := actortest.NextMessage[*Unavailable](s.Parent).Why; !strings.Contains(got.Text, "digest mismatch") {
 		t.Errorf("the reason is %q", got)
 	}
-	s.Tell(&Shutdown{})
+	s.SendToActor(&Shutdown{})
 	next[*Stopped](t, s) // and nothing in between
 }
 
@@ -107,8 +107,8 @@ func TestPeer_RebuildsFromReceivedSnapshot(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	next[*Serving](t, s)
 	finished := false
-	s.Tell(&role.SnapshotReceived{Finish: func() error { finished = true; return nil }})
-	if err := next[*Rebuild](t, s).Finish(); err != nil || !finished {
+	s.SendToActor(&role.SnapshotReceived{Finish: func() error { finished = true; return nil }})
+	if err := next[*RestartFromSnapshot](t, s).Finish(); err != nil || !finished {
 		t.Errorf("Finish: called = %v, error = %v; want the snapshot's own Finish to succeed", finished, err)
 	}
 }
@@ -117,7 +117,7 @@ func TestPeer_RebuildsFromReceivedSnapshot(t *testing.T) {
 func TestPeer_ShutdownStopsTheRoleFirst(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	next[*Serving](t, s)
-	s.Tell(&Shutdown{})
+	s.SendToActor(&Shutdown{})
 	next[*Suspended](t, s)
 	next[*Stopped](t, s)
 }
@@ -141,7 +141,7 @@ func TestPeer_OnlyTheLastElectionStartsARole(t *testing.T) {
 	})
 	s.Start("peer", func() actor.Actor { return New(standaloneOptions(s, log)) })
 	next[*Serving](t, s)
-	s.Tell(&Shutdown{})
+	s.SendToActor(&Shutdown{})
 	next[*Suspended](t, s)
 	next[*Stopped](t, s)
 	if len(roles) != 1 {

@@ -31,11 +31,11 @@ func (p *Peer) onCheckStandalone(c actor.Context) {
 		return
 	}
 	p.checkStandalone(c)
-	if !p.node.Serves() {
+	if !p.node.IsServing() {
 		return
 	}
 	self, root := c.Self(), c.ActorSystem().Root
-	for _, id := range p.servers().All() {
+	for _, id := range p.servers().AllServers() {
 		if id == p.o.Self || p.reachable[id] {
 			continue
 		}

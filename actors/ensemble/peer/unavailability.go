@@ -25,26 +25,26 @@ const (
 	laterLogged   = 30 * time.Second
 )
 
-// remind schedules the next report of why this server is unavailable.
-func (p *Peer) remind(c actor.Context, in, logAfter time.Duration) {
-	later(c, in, &remind{p.since, logAfter})
+// scheduleStatusReport schedules the next report of why this server is unavailable.
+func (p *Peer) scheduleStatusReport(c actor.Context, in, logAfter time.Duration) {
+	later(c, in, &scheduleStatusReport{p.since, logAfter})
 }
 
-// onRemind reports why this server is unavailable, and logs it at a lower rate. It also drives the switch to read-only
+// onStatusReport reports why this server is unavailable, and logs it at a lower rate. It also drives the switch to read-only
 // mode and the client port probes.
-func (p *Peer) onRemind(c actor.Context, m *remind) {
-	if p.node.Serves() || p.node.Halted() || p.node.Stopped() || m.since != p.since {
+func (p *Peer) onStatusReport(c actor.Context, m *scheduleStatusReport) {
+	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.since {
 		return
 	}
 	p.read(c)
 	p.probeClientPorts(c)
 	o, waited, logAfter := p.unavailability(), time.Since(p.since), m.logAfter
-	c.Send(c.Parent(), &Waiting{health.Reason{Code: o.why.Code, Text: o.String()}})
+	c.Send(c.Parent(), &Unavailable{health.Reason{Code: o.why.Code, Text: o.String()}})
 	if waited >= logAfter {
 		logAfter = waited + laterLogged
-		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).Ints64("unreachable", role.IDs(o.Unreachable)).Ints64("empty", role.IDs(o.Empty))
-		if o.Needed > 0 {
-			e.Int("needed", o.Needed)
+		e := p.o.Logger.Warn().Str("code", o.why.Code).Dur("for_ms", waited).Ints64("unreachable", role.ServerIDsForLog(o.Unreachable)).Ints64("empty", role.ServerIDsForLog(o.EmptyVoters))
+		if o.QuorumSize > 0 {
+			e.Int("needed", o.QuorumSize)
 		}
 		if o.Leader != wire.Nobody {
 			e.Int64("leader", int64(o.Leader))
@@ -55,7 +55,7 @@ func (p *Peer) onRemind(c actor.Context, m *remind) {
 		}
 		e.Msg(served + o.why.Text)
 	}
-	p.remind(c, nextReminder, logAfter)
+	p.scheduleStatusReport(c, nextReminder, logAfter)
 }
 
 // unavailability describes why a server is unavailable.
@@ -74,14 +74,14 @@ func (o *unavailability) String() string {
 	if len(o.Unreachable) > 0 {
 		details = append(details, "unreachable: "+numbers(o.Unreachable))
 	}
-	if len(o.Empty) > 0 {
-		details = append(details, "empty: "+numbers(o.Empty))
+	if len(o.EmptyVoters) > 0 {
+		details = append(details, "empty: "+numbers(o.EmptyVoters))
 	}
 	if o.Leader != wire.Nobody {
 		details = append(details, fmt.Sprint("leader: ", o.Leader))
 	}
-	if o.Needed > 0 {
-		details = append(details, fmt.Sprint("voters needed: ", o.Needed))
+	if o.QuorumSize > 0 {
+		details = append(details, fmt.Sprint("voters needed: ", o.QuorumSize))
 	}
 	if len(details) == 0 {
 		return o.why.Text
@@ -92,13 +92,15 @@ func (o *unavailability) String() string {
 // isImported reports whether a server holds only restored or imported data.
 func (p *Peer) isImported(id wire.ServerID) bool {
 	if id == p.o.Self {
-		return p.o.Ensemble != nil && p.o.Ensemble.Imported()
+		return p.o.Ensemble != nil && p.o.Ensemble.HasOnlyImportedData()
 	}
 	return p.imported[id]
 }
 
 // numbers formats server ids, separated by spaces.
-func numbers(ids []wire.ServerID) string { return strings.Trim(fmt.Sprint(role.IDs(ids)), "[]") }
+func numbers(ids []wire.ServerID) string {
+	return strings.Trim(fmt.Sprint(role.ServerIDsForLog(ids)), "[]")
+}
 
 // except returns the ids for which drop is false.
 func except(ids []wire.ServerID, drop func(wire.ServerID) bool) []wire.ServerID {
@@ -121,7 +123,7 @@ func (p *Peer) because(symptom reason.Kind, unreachable ...wire.ServerID) health
 		}
 	}
 	if conflict.Text == "" {
-		return symptom.Because(details)
+		return symptom.WithDetails(details)
 	}
 	conflict.Text = strings.Join(append([]string{conflict.Text}, details...), "; ")
 	return conflict

@@ -11,9 +11,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestPeer_ReasonRespectsWeights: two of three voters are no quorum if the third has most of the weight. The one with most of
+// TestUnavailableReason_RespectsQuorumWeights: two of three voters are no quorum if the third has most of the weight. The one with most of
 // the weight is a quorum by itself.
-func TestPeer_ReasonRespectsWeights(t *testing.T) {
+func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 	for weights, want := range map[string]string{
 		"":                                "no leader has been elected yet (unreachable: 3; voters needed: 2)",
 		"group.1=1:2:3\nweight.3=3":       "too few voters can be reached; start the others (unreachable: 3)",
@@ -44,8 +44,8 @@ func (e troubled) DataConflict(id wire.ServerID) health.Reason { return e.confli
 // UnreachableReason implements Ensemble.
 func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerDown.Format(id, "a:1") }
 
-// Imported implements Ensemble.
-func (troubled) Imported() bool { return false }
+// HasOnlyImportedData implements Ensemble.
+func (troubled) HasOnlyImportedData() bool { return false }
 
 // TestPeer_ReasonExplainsEachUnreachableServer: it says of each server why it can't be reached, and which servers were restored while others were not.
 func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
@@ -79,8 +79,8 @@ func TestPeer_ReasonNamesUnreachableLeader(t *testing.T) {
 	}
 }
 
-// TestPeer_ReasonNamesFormerVoters: if zoo.cfg replaces two of three servers at once by empty ones, it helps nobody to start the others.
-func TestPeer_ReasonNamesFormerVoters(t *testing.T) {
+// TestUnavailableReason_NamesFormerVoters: if zoo.cfg replaces two of three servers at once by empty ones, it helps nobody to start the others.
+func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	former, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestPeer_ReasonNamesFormerVoters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: c.After([]quorum.Config{former})}})
+	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: c.WithFormer([]quorum.Config{former})}})
 	for id := range wire.ServerID(2) {
 		p.node.Received(4+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LostLog: true}})
 	}
@@ -98,17 +98,17 @@ func TestPeer_ReasonNamesFormerVoters(t *testing.T) {
 	}
 }
 
-// TestPeer_ReasonNamesObserverWithOnlyCopy: an observer that has the only data says the same as the voters, which wait because of it.
-func TestPeer_ReasonNamesObserverWithOnlyCopy(t *testing.T) {
+// TestUnavailableReason_NamesObserverWithOnlyCopyOfData: an observer that has the only data says the same as the voters, which wait because of it.
+func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := New(Options{Self: 3, CarryOver: zab.CarryOver{Config: c}})
-	p.position.Last = 7
+	p.position.LastZxid = 7
 	for last, want := range map[wire.Zxid]health.Reason{0: reason.OnlyObserverHasData.New(3), 7: reason.NoLeaderElected.New()} {
 		for id := range wire.ServerID(2) {
-			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{Last: last, LostLog: last == 0}})
+			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: last, LostLog: last == 0}})
 		}
 		if got := p.unavailability().why; got != want {
 			t.Errorf("the voters are at %v: %s", last, got)

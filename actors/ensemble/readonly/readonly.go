@@ -17,7 +17,7 @@ import (
 )
 
 // tickEvery is how often the actor looks for sessions that have expired.
-const tickEvery = 2 * sessions.ForwardEvery
+const tickEvery = 2 * sessions.ForwardInterval
 
 // Messages that the actor sends to itself.
 type (
@@ -62,18 +62,18 @@ func (r *Role) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *sessions.Admit:
 		answer := r.sessions.Admit(m, r.now())
-		r.o.Local.Report()
+		r.o.Local.ReportMetrics()
 		clients.SendToTree(c, r.o.Tree, answer)
 	case *sessions.Touch:
 		r.sessions.Touch(m.Session, r.now())
 	case *sessions.Submit:
 		r.sessions.Submit(m)
-		r.o.Local.Report()
-	case *tree.Describe:
-		c.RequestWithCustomSender(r.o.Tree, &tree.Describe{Lists: m.Lists, LocalEnds: r.o.Local.ExpiryTimes()}, c.Sender())
+		r.o.Local.ReportMetrics()
+	case *tree.GetStats:
+		c.RequestWithCustomSender(r.o.Tree, &tree.GetStats{IncludeLists: m.IncludeLists, LocalSessionExpiry: r.o.Local.ExpiryTimes()}, c.Sender())
 	case tick:
 		over := r.sessions.Tick(r.now())
-		r.o.Local.Report()
+		r.o.Local.ReportMetrics()
 		r.o.Local.ReportExpired(c, r.o.Tree, over)
 		r.tickLater(c)
 	case *actor.Started:

@@ -14,8 +14,8 @@ import (
 // TestNew_PausesLocalSessionTimeouts: local sessions do not expire while the server has no leader, since a client that
 // refuses read-only servers cannot reconnect. Their timeouts resume with the next leader.
 func TestNew_PausesLocalSessionTimeouts(t *testing.T) {
-	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, Count: func(int) {}, Expired: func(int) {}, Logger: zerolog.Nop()})
-	if _, ok := local.Sessions().Admit(&sessions.Admit{Timeout: 1000}, true, local.Now()).(sessions.Attach); !ok {
+	local := clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {}, Logger: zerolog.Nop()})
+	if _, ok := local.Sessions().Admit(&sessions.Admit{TimeoutMillis: 1000}, true, local.Now()).(sessions.Attach); !ok {
 		t.Fatal("there is no session")
 	}
 	New(Options{Self: 1, Local: local, ClusterVersion: schema.MaxClusterVersion})
@@ -29,7 +29,7 @@ func TestNew_PausesLocalSessionTimeouts(t *testing.T) {
 	if n := expired(); n != 0 {
 		t.Errorf("%d sessions expire without a leader", n)
 	}
-	clients.New(0, nil, true).OwnLocalSessions(&clients.OwnLocal{Sessions: local})
+	clients.New(0, nil, true).OwnLocalSessions(&clients.OwnLocalSessions{Sessions: local})
 	if n := expired(); n != 1 {
 		t.Errorf("%d sessions expire with the next leader, not 1", n)
 	}

@@ -12,8 +12,8 @@ const Unknown = "unavailable"
 // Code returns the reason's stable code.
 func (k Kind) Code() string { return table[k].code }
 
-// Of returns the reason that an error wraps, or else the error's text with the code Unknown.
-func Of(err error) health.Reason {
+// FromError returns the reason that an error wraps, or else the error's text with the code Unknown.
+func FromError(err error) health.Reason {
 	if r, ok := errors.AsType[health.Reason](err); ok {
 		return r
 	}

@@ -3,7 +3,7 @@
 //
 // To add a reason, add its constant, its table entry, and its translation in
 // actors/admin/httpapi/console/translations.js. To report it, pass the result of Kind.New to
-// metrics.Registry.SetUnavailableReason or, from a child of the replica, send it as peer.Waiting.
+// metrics.Registry.SetUnavailableReason or, from a child of the replica, send it as peer.Unavailable.
 package reason
 
 import (
@@ -71,9 +71,9 @@ const (
 	PeerHasData
 	// OnlyObserverHasData says that no voter has data, and the observer in the argument has.
 	OnlyObserverHasData
-	// BootstrappedWithout warns that the ensemble bootstrapped empty while the servers in the argument were
+	// BootstrappedWithoutVoters warns that the ensemble bootstrapped empty while the servers in the argument were
 	// unreachable. This server serves clients.
-	BootstrappedWithout
+	BootstrappedWithoutVoters
 	// StandaloneMember says that a server of the membership runs standalone. This one serves clients.
 	StandaloneMember
 	// ClusterIDMismatch says that two servers have data of different ensembles. The arguments are one of them, preferably one that serves, what it has,
@@ -100,8 +100,8 @@ const (
 	Bootstrapping
 	// StandalonePeerHasData says that the server at an address has data and is in no ensemble.
 	StandalonePeerHasData
-	// HasOwnData says that this server has data of its own, and that the server at an address is in an ensemble.
-	HasOwnData
+	// HasStandaloneData says that this server has data of its own, and that the server at an address is in an ensemble.
+	HasStandaloneData
 	// MembersUnreachable says that an ensemble exists, but none of its servers answers. The argument lists their
 	// addresses.
 	MembersUnreachable
@@ -118,18 +118,18 @@ const (
 	Fenced
 	// SplitBrain says that another group, which the argument describes, has a different history. This server is not fenced.
 	SplitBrain
-	// Superseded says that the server at an address has a committed configuration that this server's log lacks.
-	Superseded
-	// Probing says that this server listens for members of an existing ensemble before it bootstraps, or leads alone.
-	Probing
+	// ConfigSuperseded says that the server at an address has a committed configuration that this server's log lacks.
+	ConfigSuperseded
+	// ProbingForEnsemble says that this server listens for members of an existing ensemble before it bootstraps, or leads alone.
+	ProbingForEnsemble
 	// StandaloneMismatch says that this server and the one in the argument bring different standalone data.
 	StandaloneMismatch
-	// JoinOnly says that this server is empty and must not bootstrap an ensemble.
-	JoinOnly
+	// StartAsFollower says that this server is empty and must not bootstrap an ensemble.
+	StartAsFollower
 	// DiskDamaged says that this server's files are damaged. The arguments are the damage, and why the repair waits.
 	DiskDamaged
-	// LatentDamage says that the scrub has found the damage in the argument. This server serves clients.
-	LatentDamage
+	// LatentCorruption says that the scrub has found the damage in the argument. This server serves clients.
+	LatentCorruption
 	kinds
 )
 
@@ -183,7 +183,7 @@ var table = [kinds]entry{
 	PeerHasData: {"peer_has_data", "server %v may have data, but runs standalone or with a different membership",
 		"restart it with the membership configuration of this server"},
 	OnlyObserverHasData: {"only_observer_has_data", "no voter has data, but the observer %v has a copy", "see Only an observer has data in 'troupe help recovery'"},
-	BootstrappedWithout: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
+	BootstrappedWithoutVoters: {"bootstrapped_without_peer", "this ensemble bootstrapped empty while server %v, which may have data, was unreachable",
 		"start that server; if it has data, nothing is deleted, and both sides report the conflict"},
 	StandaloneMember: {"split_brain", "split brain: server %v runs standalone, so its clients do not see this ensemble's data",
 		"stop it, and start it with the membership configuration of this server"},
@@ -197,15 +197,15 @@ var table = [kinds]entry{
 	DiskStalled:       {"disk_stalled", "%v: a write has hung for %v", ""},
 	DiscoveryFailed:   {"discovery_failed", "ensemble.servers does not resolve: %v", "correct the setting or the DNS record"},
 	OwnAddressUnknown: {"own_address_unknown", "ensemble.servers has no address of this server", "add its address, or set ensemble.address"},
-	BootstrapWaiting:  {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",
+	BootstrapWaiting: {"bootstrap_waiting", "the bootstrap needs all %v servers, and %v does not answer (%v)",
 		"start it; if it is permanently gone, remove it from ensemble.servers and restart this server"},
-	WrongServerCount:  {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
+	WrongServerCount: {"bootstrap_size_mismatch", "the bootstrap needs %v servers, but %v", "start the missing servers, or set the same ensemble.size on all servers"},
 	Bootstrapping: {"bootstrapping", "all servers have answered, and are about to bootstrap the ensemble",
 		"if this persists, set the same ensemble.servers on all servers"},
 	StandalonePeerHasData: {"peer_has_data", "%v has standalone data, and is in no ensemble yet",
 		"start it with the same ensemble.servers; if this server has data too, choose the data to keep, " +
 			"move the directory troupe in the dataDir and dataLogDir of the other server to a safe place, and restart that server"},
-	HasOwnData: {"cluster_id_mismatch", "this server has data of its own, and %v belongs to an ensemble with other data; nothing is deleted",
+	HasStandaloneData: {"cluster_id_mismatch", "this server has data of its own, and %v belongs to an ensemble with other data; nothing is deleted",
 		"to join that ensemble, move the directory troupe in this server's dataDir and dataLogDir to a safe place, and restart it; " +
 			"to keep this server's data, do the same on all servers of that ensemble instead"},
 	MembersUnreachable: {"members_unreachable", "an ensemble exists, but none of its members answers: %v",
@@ -226,18 +226,18 @@ var table = [kinds]entry{
 			"move the directory troupe in their dataDir and dataLogDir to a safe place, " +
 			"and start them with the serving ensemble's configuration; to keep their data instead, " +
 			"see Split brain in 'troupe help self-managed'"},
-	Superseded: {"stale_membership", "this server's data are out of date: %v has a later membership configuration",
+	ConfigSuperseded: {"stale_membership", "this server's data are out of date: %v has a later membership configuration",
 		"start the other members; this server then catches up with their leader; if they are permanently lost, restart this server; if it is their only voter, " +
 			"see A majority has lost its disks in 'troupe help self-managed'"},
-	Probing: {"probing", "this server checks whether it belongs to an ensemble that is already running", ""},
+	ProbingForEnsemble: {"probing", "this server checks whether it belongs to an ensemble that is already running", ""},
 	StandaloneMismatch: {"digest_mismatch", "this server and server %v each ran standalone, and their data differ; nothing is deleted",
 		"keep the data of one server: stop the others, move the directory troupe in their dataDir and dataLogDir to a safe place, " +
 			"and set trustEmptyServers=true on them for one start"},
-	JoinOnly: {"join_only", "this server is empty and starts as a follower, so it does not bootstrap an ensemble",
+	StartAsFollower: {"join_only", "this server is empty and starts as a follower, so it does not bootstrap an ensemble",
 		"add it to the running ensemble, or, for a new ensemble, remove startAsFollower (start_as_follower) on one server"},
 	DiskDamaged: {"disk_damaged", "this server has damaged data (%v), and repairs itself once a healthy quorum confirms that it does not need this server: %v",
 		"see Automatic repair in 'troupe help reliability'"},
-	LatentDamage: {"latent_damage", "the scrub has found damaged files, and this server serves from memory: %v",
+	LatentCorruption: {"latent_damage", "the scrub has found damaged files, and this server serves from memory: %v",
 		"do not restart it; see Background scrub in 'troupe help reliability'"},
 }
 
@@ -249,8 +249,8 @@ func (k Kind) New(args ...any) health.Reason {
 	return health.Reason{Code: k.Code(), Text: k.Format(args...)}
 }
 
-// Because returns the reason with the given details in place of its remedy, if there are any.
-func (k Kind) Because(details []string) health.Reason {
+// WithDetails returns the reason with the given details in place of its remedy, if there are any.
+func (k Kind) WithDetails(details []string) health.Reason {
 	if len(details) == 0 {
 		return k.New()
 	}
@@ -264,8 +264,8 @@ func (k Kind) format() string {
 	return table[k].cause + "; " + table[k].remedy
 }
 
-// All returns all reasons, with {} in place of each argument.
-func All() (all []health.Reason) {
+// AllTemplates returns all reasons, with {} in place of each argument.
+func AllTemplates() (all []health.Reason) {
 	for k := range kinds {
 		all = append(all, health.Reason{Code: k.Code(), Text: strings.ReplaceAll(k.format(), "%v", "{}")})
 	}

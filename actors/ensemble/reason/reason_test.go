@@ -10,7 +10,7 @@ import (
 
 func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 	snakeCase, seen := regexp.MustCompile(`^[a-z]+(_[a-z]+)*$`), make(map[string]bool)
-	for i, r := range All() {
+	for i, r := range AllTemplates() {
 		if r.Text == "" || strings.ContainsAny(r.Text, "\n%") || seen[r.Text] || !snakeCase.MatchString(r.Code) {
 			t.Errorf("reason %d = %#v, want a unique line and a code in snake case", i, r)
 		}
@@ -29,10 +29,10 @@ func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 
 func TestOf_KeepsTheCodeOfAWrappedReason(t *testing.T) {
 	want := ApplyLag.New(7, "2s")
-	if got := Of(fmt.Errorf("not ready: %w", want)); got != want {
+	if got := FromError(fmt.Errorf("not ready: %w", want)); got != want {
 		t.Errorf("Of(wrapped reason) = %#v, want %#v", got, want)
 	}
-	if got := Of(errors.New(want.Text)); got.Code != Unknown {
+	if got := FromError(errors.New(want.Text)); got.Code != Unknown {
 		t.Errorf("code of a plain error with a reason's text = %q, want %q", got.Code, Unknown)
 	}
 }

@@ -50,24 +50,24 @@ type Repairer struct {
 
 // Health returns this server's answer to a damaged peer. log is nil before the first recovery.
 func (r *Repairer) Health(log *wal.Log) peermsg.Health {
-	h := peermsg.Health{Server: r.Config.MyID, Damaged: r.Metrics.Disk.Damaged.Load(), Servers: r.Config.List().String()}
+	h := peermsg.Health{Server: r.Config.MyID, Damaged: r.Metrics.Disk.Damaged.Load(), Membership: r.Config.List().String()}
 	if list := r.Metrics.Ensemble.Membership.Load(); list != nil {
-		h.Servers = list.Servers
+		h.Membership = list.Servers
 	}
 	if role := r.Metrics.Role(); log == nil || role == "" || role == metrics.ReadOnly {
 		return h
 	}
 	ends, err := log.EpochEnds(0)
-	h.Ensemble, h.Ends, h.Serving = log.EnsembleID(), ends, err == nil && log.IsIntact()
+	h.ClusterID, h.EpochEnds, h.Serving = log.ClusterID(), ends, err == nil && log.IsIntact()
 	if low := log.TrimmedZxid(); low != 0 && len(ends) < wal.MaxEpochEnds {
-		h.Ends = append(h.Ends, low)
+		h.EpochEnds = append(h.EpochEnds, low)
 	}
 	return h
 }
 
 // LoadHistory sets the metrics of earlier repairs.
 func (r *Repairer) LoadHistory() {
-	times, err := persistence.Repairs(r.Config.DataDir)
+	times, err := persistence.RepairTimes(r.Config.DataDir)
 	if err != nil {
 		r.Log.Warn().Str("code", "repair_history_unreadable").Err(err).Msg("cannot read the history of automatic repairs")
 	}
@@ -78,15 +78,15 @@ func (r *Repairer) LoadHistory() {
 }
 
 // Repair waits until a healthy quorum confirms that it does not need this server's data, and quarantines them. It
-// returns nil then, or when an operator has replaced the data. The server's files must be closed, and Refusal must
+// returns nil then, or when an operator has replaced the data. The server's files must be closed, and CheckRepairable must
 // allow the repair.
 //
 // A damage that Scrub has returned is confirmed already. Asking again could leave a server waiting that was able to
 // serve.
 func (r *Repairer) Repair(ctx context.Context, damage error) error {
-	cfg, finding := r.Config, Finding(damage)
+	cfg, finding := r.Config, DescribeDamage(damage)
 	r.Metrics.Disk.Damaged.Store(true)
-	r.Metrics.Notices.Set(wire.Nobody, health.Reason{})
+	r.Metrics.PeerWarnings.Set(wire.Nobody, health.Reason{})
 	r.Metrics.SetRole("")
 	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "it is asking its peers"))
 	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).Msg("data files are damaged; this server does not vote or serve until it has repaired them")
@@ -127,7 +127,7 @@ type confirmedDamage struct {
 func (c *confirmedDamage) Unwrap() error { return c.error }
 
 func (r *Repairer) quarantine(finding string, healthy []wire.ServerID) error {
-	dir, err := persistence.Quarantine(r.Config.DataDir, r.Config.DataLogDir, persistence.QuarantineOptions{Confirmed: true, SelfManaged: r.Config.Gather.Enabled(), Now: time.Now()})
+	dir, err := persistence.Quarantine(r.Config.DataDir, r.Config.DataLogDir, persistence.QuarantineOptions{ConfirmedByQuorum: true, SelfManaged: r.Config.Gather.Enabled(), Now: time.Now()})
 	if err != nil {
 		return fmt.Errorf("%s, and the files cannot be quarantined: %w", finding, err)
 	}
@@ -150,14 +150,14 @@ func (r *Repairer) trimQuarantine() {
 // questioner asks the peers about one damage.
 type questioner struct {
 	*Repairer
-	local     rules.Local
+	local     rules.LocalData
 	addresses []string
 }
 
 // newQuestioner reads what this server has. Metrics.Disk.Damaged must be set before the first question.
 func (r *Repairer) newQuestioner() *questioner {
 	p := persistence.ProvenanceOf(r.Config.DataDir, r.Config.DataLogDir)
-	q := &questioner{Repairer: r, local: rules.Local{Self: r.Config.MyID, Ensemble: p.Ensemble, Committed: p.Committed, Empty: p.Empty}}
+	q := &questioner{Repairer: r, local: rules.LocalData{Self: r.Config.MyID, ClusterID: p.ClusterID, CommittedZxid: p.CommittedZxid, Empty: p.Empty}}
 	q.learn(r.Config.Servers)
 	return q
 }
@@ -195,9 +195,9 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 		if h == nil {
 			continue
 		}
-		if list, err := serverlist.Parse(h.Servers); err == nil && len(list.Voters()) > 0 {
+		if list, err := serverlist.Parse(h.Membership); err == nil && len(list.Voters()) > 0 {
 			peers = append(peers, rules.Peer{Health: *h, Config: list.Quorum()})
-			if h.Ensemble != "" && h.Ensemble == q.local.Ensemble {
+			if h.ClusterID != "" && h.ClusterID == q.local.ClusterID {
 				q.learn(list.Servers)
 			}
 		}
@@ -210,21 +210,21 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 func (q *questioner) seeds(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	addresses, _ := q.Network.Resolver().Seeds(ctx, q.Config.Gather.Names) // the last known members are asked in any case
+	addresses, _ := q.Network.Resolver().ResolveSeeds(ctx, q.Config.Gather.Names) // the last known members are asked in any case
 	return addresses
 }
 
 func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
-	byHand := fmt.Sprintf("; to discard its data and copy theirs anyway, run '%s'", Command(q.Config))
+	byHand := fmt.Sprintf("; to discard its data and copy theirs anyway, run '%s'", RepairCommand(q.Config))
 	switch v {
-	case rules.Confirmed:
+	case rules.SafeToRepair:
 		return ""
 	case rules.UnknownCluster:
 		return "the files no longer tell which cluster they are from, so its peers may lack them" + byHand
 	case rules.OtherCluster:
 		return "the servers that serve belong to another cluster, so this may be the last copy" + byHand
 	case rules.PeersLackWrites:
-		return fmt.Sprintf("the quorum lacks the committed zxid %v, so this may be the last copy%s", q.local.Committed, byHand)
+		return fmt.Sprintf("the quorum lacks the committed zxid %v, so this may be the last copy%s", q.local.CommittedZxid, byHand)
 	}
 	const startOthers = "; start the other servers or, if they cannot form a quorum, follow Repair without a quorum"
 	if len(healthy) == 0 {

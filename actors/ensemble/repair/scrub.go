@@ -45,7 +45,7 @@ func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal
 			}
 			if nextScrub = time.Now().Add(interval); err == nil || errors.Is(err, persistence.ErrDamaged) {
 				damage, q = err, nil
-				if r.finishPass(damage); damage != nil && Refusal(r.Config, damage, time.Now()) == nil {
+				if r.finishPass(damage); damage != nil && CheckRepairable(r.Config, damage, time.Now()) == nil {
 					q = r.newQuestioner()
 				}
 			} else {
@@ -73,7 +73,7 @@ func (r *Repairer) finishPass(damage error) {
 	if damage == nil {
 		r.Metrics.Disk.LastScrub.Store(time.Now().Unix())
 	} else {
-		r.Log.Error().Str("code", "latent_damage").Str("damage", Finding(damage)).
+		r.Log.Error().Str("code", "latent_damage").Str("damage", DescribeDamage(damage)).
 			Msg("the scrub has found damaged files; this server keeps serving from memory, so do not restart it")
 	}
 	r.Metrics.Disk.Scrubs.Add(1)
@@ -84,9 +84,9 @@ func (r *Repairer) report(damage error) {
 	r.Metrics.Disk.Damaged.Store(damage != nil)
 	var notice health.Reason
 	if damage != nil {
-		notice = reason.LatentDamage.New(Finding(damage))
+		notice = reason.LatentCorruption.New(DescribeDamage(damage))
 	}
-	r.Metrics.Notices.Set(wire.Nobody, notice)
+	r.Metrics.PeerWarnings.Set(wire.Nobody, notice)
 }
 
 // pacer returns the function that holds one pass to scrubRate.

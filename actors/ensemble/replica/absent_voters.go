@@ -12,33 +12,33 @@ import (
 // An ensemble may have bootstrapped empty while a voter with data was down. The members persist which voters were
 // unreachable, and warn the operator until those have connected.
 
-// recall restores the warnings about voters that were unreachable at bootstrap.
-func (e *ensemble) recall() error {
+// loadAbsentVoters restores the warnings about voters that were unreachable at bootstrap.
+func (e *ensemble) loadAbsentVoters() error {
 	unreachableAtBootstrap, err := metadata.UnreachableAtBootstrap(e.r.o.Config.DataDir, e.r.o.Persistence.Files)
-	e.note(unreachableAtBootstrap)
+	e.warnAbsentVoters(unreachableAtBootstrap)
 	return err
 }
 
-func (e *ensemble) note(unreachableAtBootstrap []wire.ServerID) {
+func (e *ensemble) warnAbsentVoters(unreachableAtBootstrap []wire.ServerID) {
 	for _, id := range unreachableAtBootstrap {
-		what := reason.BootstrappedWithout.New(id)
+		what := reason.BootstrappedWithoutVoters.New(id)
 		e.unreachableAtBootstrap.Store(id, true)
-		e.r.o.Metrics.Notices.Set(id, what)
-		e.r.o.Log.Warn().Str("code", reason.BootstrappedWithout.Code()).Int64("peer", int64(id)).Msg(what.Text)
+		e.r.o.Metrics.PeerWarnings.Set(id, what)
+		e.r.o.Log.Warn().Str("code", reason.BootstrappedWithoutVoters.Code()).Int64("peer", int64(id)).Msg(what.Text)
 	}
 }
 
 // BootstrappedWithout implements peer.Ensemble.
 func (e *ensemble) BootstrappedWithout(unreachableAtBootstrap []wire.ServerID) {
 	if len(unreachableAtBootstrap) > 0 {
-		e.note(unreachableAtBootstrap)
+		e.warnAbsentVoters(unreachableAtBootstrap)
 		e.r.busy.Go(e.storeUnreachable)
 	}
 }
 
 // SetPeerWarning implements peer.Ensemble.
 func (e *ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
-	e.r.o.Metrics.Notices.Set(about, what)
+	e.r.o.Metrics.PeerWarnings.Set(about, what)
 	if _, was := e.unreachableAtBootstrap.Load(about); was && what.Text == "" {
 		e.unreachableAtBootstrap.Delete(about)
 		e.r.busy.Go(e.storeUnreachable)
@@ -47,7 +47,7 @@ func (e *ensemble) SetPeerWarning(about wire.ServerID, what health.Reason) {
 
 // DataConflict implements peer.Ensemble.
 func (e *ensemble) DataConflict(id wire.ServerID) health.Reason {
-	if w := e.r.o.Metrics.Notices.Get(id); w.Code == reason.RestoreConflict.Code() || w.Code == reason.ClusterIDMismatch.Code() {
+	if w := e.r.o.Metrics.PeerWarnings.Get(id); w.Code == reason.RestoreConflict.Code() || w.Code == reason.ClusterIDMismatch.Code() {
 		return w
 	}
 	return health.Reason{}

@@ -38,7 +38,7 @@ type bootstrapRun struct {
 	own          string                           // this server's address; "" while it is not known
 	callers      callers
 	listenUntil  time.Time // no bootstrap before: see node.ListenTime
-	said         string    // the last reason logged
+	loggedReason string    // the last reason logged
 	began        time.Time
 }
 
@@ -54,16 +54,16 @@ func (r *Replica) runBootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	info.ProcessID, info.Size = r.o.Incarnation, cfg.Gather.Size
-	if g.disk.Disk == "" {
-		g.disk.Disk = rand.Text()
+	info.ProcessID, info.EnsembleSize = r.o.ProcessID, cfg.Gather.Size
+	if g.disk.DiskID == "" {
+		g.disk.DiskID = rand.Text()
 		if err := g.store(); err != nil {
 			return err
 		}
 	}
 	g.bootstrapper = g.disk.Bootstrapper(info, cfg.TrustEmpty)
-	g.tell()
-	r.o.Network.OnNodeInfo(func(_ context.Context, q link.Caller) peermsg.NodeInfo {
+	g.publish()
+	r.o.Network.OnNodeInfo(func(_ context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
 		g.callers.note(q)
 		return *g.info.Load()
 	})
@@ -85,7 +85,7 @@ func (g *bootstrapRun) store() error {
 	return metadata.SetMembership(g.o.Config.DataDir, g.o.Persistence.Files, metadata.Membership(g.disk))
 }
 
-func (g *bootstrapRun) tell() {
+func (g *bootstrapRun) publish() {
 	c := g.bootstrapper.NodeInfo()
 	g.info.Store(&c)
 }
@@ -93,12 +93,12 @@ func (g *bootstrapRun) tell() {
 // round probes all known addresses once and performs the bootstrapper's next step. It returns the pause before the next
 // round.
 func (g *bootstrapRun) round(ctx context.Context) (pause time.Duration, err error) {
-	r := bootstrap.Round{Listening: time.Now().Before(g.listenUntil)}
+	r := bootstrap.DiscoveryRound{AwaitingProbes: time.Now().Before(g.listenUntil)}
 	addresses, err := g.seeds(ctx)
 	if err != nil {
 		r.DiscoveryError = err.Error()
 	}
-	if r.Answers, r.Server, err = g.survey(ctx, addresses, g.callers.addTo(slices.Clone(addresses))); err != nil {
+	if r.Answers, r.ServerLine, err = g.survey(ctx, addresses, g.callers.addTo(slices.Clone(addresses))); err != nil {
 		return 0, err
 	}
 	h := &roundHost{bootstrapRun: g, ctx: ctx}
@@ -114,14 +114,14 @@ type roundHost struct {
 	err   error // ends the bootstrap
 }
 
-// Store implements bootstrap.Host.
-func (h *roundHost) Store() { h.err = h.store() }
+// PersistState implements bootstrap.Host.
+func (h *roundHost) PersistState() { h.err = h.store() }
 
 // Join implements bootstrap.Host.
 func (h *roundHost) Join(leader string, info peermsg.NodeInfo) {
 	h.info.Store(&info) // the leader calls back to verify the request
 	var step bootstrap.Step
-	if answer, err := h.question(h.ctx, leader, info); err != nil {
+	if answer, err := h.exchange(h.ctx, leader, info); err != nil {
 		step = h.bootstrapper.JoinAnswered(leader, nil, err.Error())
 	} else {
 		step = h.bootstrapper.JoinAnswered(leader, &answer, "")
@@ -131,34 +131,34 @@ func (h *roundHost) Join(leader string, info peermsg.NodeInfo) {
 
 // Restart implements bootstrap.Host.
 func (h *roundHost) Restart(b bootstrap.BecomeMember) {
-	h.o.Log.Info().Str("code", "member_id_assigned").Int64("number", int64(b.Number)).Strs("servers", strings.Split(strings.TrimSpace(b.Servers), "\n")).Msg("this server has received its id and the membership")
+	h.o.Log.Info().Str("code", "member_id_assigned").Int64("number", int64(b.ID)).Strs("servers", strings.Split(strings.TrimSpace(b.Membership), "\n")).Msg("this server has received its id and the membership")
 	h.err = cmp.Or(h.err, ErrJoined)
 }
 
-// Report implements bootstrap.Host.
-func (h *roundHost) Report(w bootstrap.Wait) { h.say(w) }
+// ReportWait implements bootstrap.Host.
+func (h *roundHost) ReportWait(w bootstrap.Wait) { h.report(w) }
 
 // NextRound implements bootstrap.Host.
 func (h *roundHost) NextRound(pause time.Duration) {
 	if h.pause = pause; h.err == nil {
-		h.tell()
+		h.publish()
 	}
 }
 
-func (g *bootstrapRun) question(ctx context.Context, address string, info peermsg.NodeInfo) (peermsg.NodeInfo, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+func (g *bootstrapRun) exchange(ctx context.Context, address string, info peermsg.NodeInfo) (peermsg.NodeInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	return g.o.Network.ExchangeNodeInfo(ctx, address, info)
 }
 
-// say reports why this server is waiting, and logs the reason when it changes.
-func (g *bootstrapRun) say(w bootstrap.Wait) {
+// report reports why this server is waiting, and logs the reason when it changes.
+func (g *bootstrapRun) report(w bootstrap.Wait) {
 	why := explainWait(w, g.o.Config.Gather.Size)
 	g.o.Metrics.SetUnavailableReason(why)
-	if why.Text != g.said {
-		g.said = why.Text
+	if why.Text != g.loggedReason {
+		g.loggedReason = why.Text
 		level := zerolog.WarnLevel
-		if w.For == bootstrap.Listening || w.For == bootstrap.AwaitingAgreement { // part of every first start
+		if w.Cause == bootstrap.AwaitingProbes || w.Cause == bootstrap.AwaitingAgreement { // part of every first start
 			level = zerolog.InfoLevel
 		}
 		g.o.Log.WithLevel(level).Str("code", why.Code).Msg("no clients are served: " + why.Text)
@@ -167,21 +167,21 @@ func (g *bootstrapRun) say(w bootstrap.Wait) {
 
 // explainWait returns the reason for a Wait. size is this server's ensemble.size.
 func explainWait(w bootstrap.Wait, size int) health.Reason {
-	switch who := strings.Join(w.Who, ", "); w.For {
+	switch who := strings.Join(w.Addresses, ", "); w.Cause {
 	case bootstrap.DiscoveryFailed:
-		return reason.DiscoveryFailed.New(w.What)
+		return reason.DiscoveryFailed.New(w.Detail)
 	case bootstrap.OwnAddressUnknown:
 		return reason.OwnAddressUnknown.New()
 	case bootstrap.PeersUnreachable:
-		return reason.BootstrapWaiting.New(w.Among, who, w.What)
+		return reason.BootstrapWaiting.New(w.Count, who, w.Detail)
 	case bootstrap.WrongServerCount:
-		return reason.WrongServerCount.New(size, fmt.Sprint("discovery finds ", w.Among))
+		return reason.WrongServerCount.New(size, fmt.Sprint("discovery finds ", w.Count))
 	case bootstrap.SizeMismatch:
-		return reason.WrongServerCount.New(size, fmt.Sprintf("%s has ensemble.size=%d", who, w.Among))
+		return reason.WrongServerCount.New(size, fmt.Sprintf("%s has ensemble.size=%d", who, w.Count))
 	case bootstrap.AwaitingAgreement:
 		return reason.Bootstrapping.New()
-	case bootstrap.Listening:
-		return reason.Probing.New()
+	case bootstrap.AwaitingProbes:
+		return reason.ProbingForEnsemble.New()
 	case bootstrap.PeerHasData:
 		return reason.StandalonePeerHasData.New(who)
 	case bootstrap.MembersUnreachable:
@@ -189,13 +189,13 @@ func explainWait(w bootstrap.Wait, size int) health.Reason {
 	case bootstrap.Leaderless:
 		return reason.Leaderless.New(who)
 	case bootstrap.JoinPending:
-		return reason.JoinPending.New(who, cmp.Or(w.What, "the request has just been sent"))
-	case bootstrap.HasOwnData:
-		return reason.HasOwnData.New(who)
+		return reason.JoinPending.New(who, cmp.Or(w.Detail, "the request has just been sent"))
+	case bootstrap.HasStandaloneData:
+		return reason.HasStandaloneData.New(who)
 	case bootstrap.OnlyObserverHasData:
 		return reason.OnlyObserverHasData.New(who)
 	case bootstrap.RestoreConflict:
-		return reason.RestoreConflict.New(w.What)
+		return reason.RestoreConflict.New(w.Detail)
 	case bootstrap.PromisedPeersMissing:
 		return reason.BootstrapInterrupted.New()
 	}

@@ -24,8 +24,8 @@ import (
 // askTime is the timeout of each step of a client port probe.
 const askTime = time.Second
 
-// HasData implements peer.Ensemble.
-func (e *ensemble) HasData(ctx context.Context, id wire.ServerID) (hasData, alone bool) {
+// PeerHasData implements peer.Ensemble.
+func (e *ensemble) PeerHasData(ctx context.Context, id wire.ServerID) (hasData, alone bool) {
 	a, hasData := e.ask(ctx, id)
 	return hasData, hasData && !a.member
 }

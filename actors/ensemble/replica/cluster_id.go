@@ -12,16 +12,16 @@ import (
 	"troupe/wire/schema"
 )
 
-// holds summarizes this server's data for its Hello.
-func (e *ensemble) holds() peermsg.DataSummary {
+// dataSummary summarizes this server's data for its Hello.
+func (e *ensemble) dataSummary() peermsg.DataSummary {
 	log := e.m.log
 	last := end(log)
 	if last == 0 || !log.IsIntact() {
 		return peermsg.DataSummary{}
 	}
-	h := peermsg.DataSummary{Ensemble: log.EnsembleID(), Last: last, Znodes: uint64(max(0, e.r.o.Metrics.Znodes.Load()))}
+	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.r.o.Metrics.Znodes.Load()))}
 	_ = log.Scan(last, func(entry schema.Entry) error { // it fails if the record was trimmed; then the time is not known
-		r, err := Decode(entry)
+		r, err := DecodeRecord(entry)
 		if err == nil {
 			h.LastWriteTime = r.Time
 		}
@@ -45,7 +45,7 @@ func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first
 	}
-	return reason.ClusterIDMismatch.New(first.Server, described(first), second.Server, described(second))
+	return reason.ClusterIDMismatch.New(first.Server, describeHello(first), second.Server, describeHello(second))
 }
 
 func (e *ensemble) includes(last wire.Zxid) bool {
@@ -53,16 +53,16 @@ func (e *ensemble) includes(last wire.Zxid) bool {
 	return err != nil || node.MayIncludeStandaloneLog(e.m.log.TrimmedZxid(), ends, last) // on a read error, leave the check to the leader
 }
 
-func described(h peermsg.Hello) string {
+func describeHello(h peermsg.Hello) string {
 	state, written := "serving with a quorum", "at an unknown time"
 	if h.Leaderless {
 		state = "not serving"
 	}
-	if h.Stored.Last == 0 {
+	if h.StoredData.LastZxid == 0 {
 		return state
 	}
-	if h.Stored.LastWriteTime != 0 {
-		written = time.UnixMilli(h.Stored.LastWriteTime).UTC().Format(time.RFC3339)
+	if h.StoredData.LastWriteTime != 0 {
+		written = time.UnixMilli(h.StoredData.LastWriteTime).UTC().Format(time.RFC3339)
 	}
-	return fmt.Sprintf("%s, %d znodes, zxid %v, last write %s", state, h.Stored.Znodes, h.Stored.Last, written)
+	return fmt.Sprintf("%s, %d znodes, zxid %v, last write %s", state, h.StoredData.Znodes, h.StoredData.LastZxid, written)
 }

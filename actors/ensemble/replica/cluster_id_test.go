@@ -11,10 +11,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestEnsemble_TrimmedLogStillIncludesItsStandaloneOrigin: an ensemble was bootstrapped from a standalone server's
+// TestTrimmedLog_IsStillRecognizedAsFormerlyStandalone: an ensemble was bootstrapped from a standalone server's
 // data, and the link to that server predates the bootstrap. The link stays up after that data is trimmed from the log.
 // Other standalone data is unrelated.
-func TestEnsemble_TrimmedLogStillIncludesItsStandaloneOrigin(t *testing.T) {
+func TestTrimmedLog_IsStillRecognizedAsFormerlyStandalone(t *testing.T) {
 	l, _, err := persistence.OpenLog(t.TempDir(), persistence.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -40,10 +40,10 @@ func TestEnsemble_TrimmedLogStillIncludesItsStandaloneOrigin(t *testing.T) {
 	}
 }
 
-// TestEnsemble_DropsNoticeOfRemovedServer: operators hear no more of a server that has left the list.
-func TestEnsemble_DropsNoticeOfRemovedServer(t *testing.T) {
+// TestPeerWarning_IsClearedWhenServerIsRemoved: operators hear no more of a server that has left the list.
+func TestPeerWarning_IsClearedWhenServerIsRemoved(t *testing.T) {
 	e := &ensemble{r: New(Options{Network: &link.Network{}, Metrics: new(metrics.Registry)})}
-	if e.SetPeerWarning(3, reason.BootstrappedWithout.New(3)); e.r.o.Metrics.StatusText() == "" {
+	if e.SetPeerWarning(3, reason.BootstrappedWithoutVoters.New(3)); e.r.o.Metrics.StatusText() == "" {
 		t.Error("there is no notice")
 	}
 	if e.ForgetAddress(3); e.r.o.Metrics.StatusText() != "" {

@@ -10,30 +10,30 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// ListDifference is a difference between the membership in the configuration file and the active, dynamically
+// MembershipDiff is a difference between the membership in the configuration file and the active, dynamically
 // configured one.
-type ListDifference struct {
+type MembershipDiff struct {
 	Text  string
 	Lines []string
 }
 
-func compareLists(cfg *config.Config, inForce serverlist.List) (all []ListDifference) {
+func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []MembershipDiff) {
 	if cfg.Gather.Enabled() { // the file has no list
 		return nil
 	}
 	file := cfg.List()
-	if idle := file.Without(inForce); len(idle) > 0 {
-		all = append(all, ListDifference{"these lines in zoo.cfg have no effect, since reconfig has changed the list of servers: use 'troupe ensemble add', remove or replace", serverlist.Lines(idle)})
+	if idle := file.ServersNotIn(inForce); len(idle) > 0 {
+		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, since reconfig has changed the list of servers: use 'troupe ensemble add', remove or replace", serverlist.FormatLines(idle)})
 	}
-	if missing := inForce.Without(file); len(missing) > 0 {
-		all = append(all, ListDifference{"zoo.cfg lacks these lines of the ensemble's list of servers: add them, for a start without data", serverlist.Lines(missing)})
+	if missing := inForce.ServersNotIn(file); len(missing) > 0 {
+		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the ensemble's list of servers: add them, for a start without data", serverlist.FormatLines(missing)})
 	}
 	return all
 }
 
-// CompareStored compares the membership in the configuration file with the latest one that storeList has written beside
+// DiffStoredMembership compares the membership in the configuration file with the latest one that storeList has written beside
 // it. It returns nil if there is none.
-func CompareStored(cfg *config.Config) ([]ListDifference, error) {
+func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 	if cfg.VersionedList == "" {
 		return nil, nil
 	}

@@ -10,11 +10,11 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// TestCompareStored_NamesEditedServerLines: lines that were edited by hand after a reconfig are named, by the newest list that the server has stored.
-func TestCompareStored_NamesEditedServerLines(t *testing.T) {
+// TestMembershipDiff_NamesEditedServerLines: lines that were edited by hand after a reconfig are named, by the newest list that the server has stored.
+func TestMembershipDiff_NamesEditedServerLines(t *testing.T) {
 	cfg := config.Default()
 	cfg.VersionedList = filepath.Join(t.TempDir(), "zoo.cfg.dynamic")
-	if d, err := CompareStored(&cfg); d != nil || err != nil {
+	if d, err := DiffStoredMembership(&cfg); d != nil || err != nil {
 		t.Errorf("without a stored list: %v, %v", d, err)
 	}
 	for version, list := range map[string]string{"100000002": "server.9=old:1:2", "200000001": "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2", "tmp": "?"} {
@@ -26,12 +26,12 @@ func TestCompareStored_NamesEditedServerLines(t *testing.T) {
 	if cfg.Servers, err = serverlist.ParseServers("server.1=a:1:2\nserver.3=c:1:2"); err != nil {
 		t.Fatal(err)
 	}
-	d, err := CompareStored(&cfg)
+	d, err := DiffStoredMembership(&cfg)
 	if err != nil || len(d) != 2 || !strings.HasPrefix(strings.Join(d[0].Lines, " "), "server.3=c:") || !strings.HasPrefix(strings.Join(d[1].Lines, " "), "server.2=b:") {
 		t.Errorf("differences = %v, %v; want the lines of server.3 and server.2", d, err)
 	}
 	cfg.Gather.Names = []string{"zk:2888"}
-	if d, err := CompareStored(&cfg); d != nil || err != nil {
+	if d, err := DiffStoredMembership(&cfg); d != nil || err != nil {
 		t.Errorf("without a list in the file: %v, %v", d, err)
 	}
 }

@@ -14,13 +14,13 @@ import (
 // same member.
 
 // storeStatic stores the membership under which a member of a static ensemble serves.
-func (e *ensemble) storeStatic(list serverlist.List) {
+func (e *ensemble) storeStatic(list serverlist.Membership) {
 	cfg := e.r.o.Config
 	if !e.listed(list) {
 		return
 	}
 	err := e.updateMemberState(func(p *bootstrap.MemberState) {
-		p.Disk, p.Number, p.Servers, p.Leaving, p.HasLeft = cmp.Or(p.Disk, rand.Text()), cfg.MyID, list.String(), false, false
+		p.DiskID, p.ServerID, p.Config, p.Leaving, p.HasLeft = cmp.Or(p.DiskID, rand.Text()), cfg.MyID, list.String(), false, false
 	})
 	if err != nil {
 		e.r.o.Log.Warn().Str("code", "membership_not_stored").Err(err).Msg("the membership cannot be stored; only a conversion to ensemble.servers needs it")
@@ -31,7 +31,7 @@ func (e *ensemble) storeStatic(list serverlist.List) {
 // back.
 func (e *ensemble) converting() string {
 	for _, s := range e.list.Load().Servers {
-		if h := e.r.o.Network.Linked(s.ID); h != nil && h.Static {
+		if h := e.r.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {
 			return fmt.Sprintf("a conversion is in progress: server %d does not use ensemble.servers yet", s.ID)
 		}
 	}

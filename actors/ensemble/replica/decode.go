@@ -9,9 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Decode decodes a record of the transaction log, or of a copy of it. It returns ErrNewerFormat for a record that a later version
+// DecodeRecord decodes a record of the transaction log, or of a copy of it. It returns ErrNewerFormat for a record that a later version
 // has written, and ErrDamaged for a damaged one.
-func Decode(e schema.Entry) (*schema.Record, error) {
+func DecodeRecord(e schema.Entry) (*schema.Record, error) {
 	r, err := schema.UnpackRecord(e.Data)
 	switch {
 	case errors.Is(err, wire.ErrNewer):

@@ -11,7 +11,7 @@ import (
 // TestDecode_DistinguishesNewerVersionFromCorruption: the errors for a later version and for damage differ, since an operator has to install that version in the first case,
 // and to restore the data in the second.
 func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
-	pack := func(r *schema.Record) []byte { return schema.NewPacker().Record(nil, r) }
+	pack := func(r *schema.Record) []byte { return schema.NewPacker().PackRecord(nil, r) }
 	later := pack(&schema.Record{Zxid: 7, ClusterVersion: 1})
 	const formatAt = 1 // offset of the format: the number of fields comes first
 	later[formatAt]++
@@ -20,13 +20,13 @@ func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
 		want error
 	}{
 		"a record":                   {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion}), nil},
-		"a later cluster version": {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion + 1}), persistence.ErrNewerFormat},
+		"a later cluster version":    {pack(&schema.Record{Zxid: 7, ClusterVersion: schema.MaxClusterVersion + 1}), persistence.ErrNewerFormat},
 		"a later format":             {later, persistence.ErrNewerFormat},
 		"half a record":              {later[:3], persistence.ErrDamaged},
 		"rubbish":                    {[]byte("x"), persistence.ErrDamaged},
 		"a record with another zxid": {pack(&schema.Record{Zxid: 8, ClusterVersion: 1}), persistence.ErrDamaged},
 	} {
-		if r, err := Decode(schema.Entry{Zxid: 7, Data: c.data}); !errors.Is(err, c.want) || (err == nil) != (r != nil) {
+		if r, err := DecodeRecord(schema.Entry{Zxid: 7, Data: c.data}); !errors.Is(err, c.want) || (err == nil) != (r != nil) {
 			t.Errorf("%s: Decode = %+v, %v; want the error %v", what, r, err, c.want)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // storeList writes a membership to a file with its version in the name, as Apache ZooKeeper does, and to
 // dynamicConfigFile. Apache instead rewrites zoo.cfg to point to the new file. Scripts that look the file up in zoo.cfg
 // find the same membership either way, and zoo.cfg stays untouched. Failures are only logged.
-func (e *ensemble) storeList(list serverlist.List, version wire.Zxid) {
+func (e *ensemble) storeList(list serverlist.Membership, version wire.Zxid) {
 	cfg := e.r.o.Config
 	if cfg.VersionedList == "" || version == 0 {
 		return
@@ -44,7 +44,7 @@ func (e *ensemble) storeList(list serverlist.List, version wire.Zxid) {
 
 // updateDynamicFile writes the active membership to dynamicConfigFile, unless the file already has it or this server
 // could not start with it: a removed server needs its own line in order to start and be added again.
-func updateDynamicFile(cfg *config.Config, list serverlist.List, text []byte) error {
+func updateDynamicFile(cfg *config.Config, list serverlist.Membership, text []byte) error {
 	path, err := filepath.EvalSymlinks(cfg.DynamicFile)
 	if err != nil {
 		return err

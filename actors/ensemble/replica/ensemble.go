@@ -30,9 +30,9 @@ import (
 type ensemble struct {
 	r                      *Replica
 	m                      *recovered
-	list                   atomic.Pointer[serverlist.List]
+	list                   atomic.Pointer[serverlist.Membership]
 	version                atomic.Uint64 // of the membership; 0 for that of the configuration file
-	told                   sync.Map      // per server: the settings differences that were last logged
+	loggedDifferences      sync.Map      // per server: the settings differences that were last logged
 	storing                sync.Mutex    // serializes writes of membership files
 	unreachableAtBootstrap sync.Map      // voters that were unreachable at bootstrap and have not connected since
 	memberState                          // used by self-managed servers
@@ -62,31 +62,33 @@ func (r *Replica) newEnsemble(m *recovered) (*ensemble, error) {
 	}
 	// A new membership is written to the configuration files once it is committed, possibly before the log has recorded
 	// that commit. Until the log has, use the previous membership, like the servers that have not seen the change.
-	isFile := func(l serverlist.List) bool { return l.Quorum().Rule() == servers.Quorum().Rule() }
+	isFile := func(l serverlist.Membership) bool {
+		return l.Quorum().QuorumRuleText() == servers.Quorum().QuorumRuleText()
+	}
 	if list == "" && slices.IndexFunc(logged, isFile) > 0 {
 		servers = logged[0]
 	}
 	e.set(servers, version)
 	if r.o.Config.Gather.Enabled() {
-		if e.place, err = metadata.MembershipOf(r.o.Config.DataDir, r.o.Persistence.Files); err != nil {
+		if e.stored, err = metadata.MembershipOf(r.o.Config.DataDir, r.o.Persistence.Files); err != nil {
 			return nil, err
 		}
 	}
 	// A server that is only in the configuration file gets no link. The network must treat it as a non-member, so that
 	// it can ask for one.
-	r.o.Network.KeepServers(func(id wire.ServerID) bool {
+	r.o.Network.RetainServers(func(id wire.ServerID) bool {
 		return slices.ContainsFunc(servers.Servers, func(s serverlist.Server) bool { return s.ID == id })
 	})
 	if e.restored, err = r.readRestored(); err != nil {
 		return nil, err
 	}
 	e.reachOthers(logged)
-	return e, e.recall()
+	return e, e.loadAbsentVoters()
 }
 
 // reachOthers registers the addresses of servers that appear only in uncommitted reconfigurations, because an election
 // needs a quorum of both the old and the new membership.
-func (e *ensemble) reachOthers(lists []serverlist.List) {
+func (e *ensemble) reachOthers(lists []serverlist.Membership) {
 	known := e.list.Load().Servers
 	for _, l := range lists {
 		e.reach(slices.DeleteFunc(slices.Clone(l.Servers), func(s serverlist.Server) bool {
@@ -96,15 +98,15 @@ func (e *ensemble) reachOthers(lists []serverlist.List) {
 }
 
 // loggedLists returns the memberships before and after each change that is logged but not known to be committed.
-func (r *recovered) loggedLists() (all []serverlist.List, err error) {
+func (r *recovered) loggedLists() (all []serverlist.Membership, err error) {
 	for _, b := range r.tail {
 		for i := range b.Records {
 			if b.Records[i].Op != wire.OpChangeServers {
 				continue
 			}
 			lists, err := schema.DecodeChangeServers(b.Records[i].Body)
-			from, badFrom := serverlist.Parse(lists.From)
-			to, badTo := serverlist.Parse(lists.To)
+			from, badFrom := serverlist.Parse(lists.OldMembership)
+			to, badTo := serverlist.Parse(lists.NewMembership)
 			if err = errors.Join(err, badFrom, badTo); err != nil {
 				return nil, fmt.Errorf("%w: transaction log, %v: %w", errDamaged, b.Records[i].Zxid, err)
 			}
@@ -115,7 +117,7 @@ func (r *recovered) loggedLists() (all []serverlist.List, err error) {
 }
 
 // set puts a membership in effect.
-func (e *ensemble) set(list serverlist.List, version wire.Zxid) {
+func (e *ensemble) set(list serverlist.Membership, version wire.Zxid) {
 	e.list.Store(&list)
 	e.version.Store(uint64(version))
 	e.reach(list.Servers)
@@ -135,8 +137,8 @@ func (e *ensemble) members() []peermsg.Member {
 	return config.Config{Servers: e.list.Load().Servers}.Members()
 }
 
-// Configured implements peer.Ensemble.
-func (e *ensemble) Configured(list string, version wire.Zxid) {
+// ApplyMembership implements peer.Ensemble.
+func (e *ensemble) ApplyMembership(list string, version wire.Zxid) {
 	servers, err := serverlist.Parse(list)
 	if err != nil {
 		e.r.o.Log.Error().Str("code", "membership_undecodable").Err(err).Str("list", list).Msg("bug: the ensemble's new membership cannot be decoded")
@@ -154,8 +156,8 @@ func (e *ensemble) SetNonMemberAddress(id wire.ServerID, address string) {
 	e.r.o.Network.SetServer(id, address)
 }
 
-// Imported implements peer.Ensemble.
-func (e *ensemble) Imported() bool {
+// HasOnlyImportedData implements peer.Ensemble.
+func (e *ensemble) HasOnlyImportedData() bool {
 	last := end(e.m.log)
 	return last != 0 && uint64(last) == e.origin.Load()
 }
@@ -169,32 +171,32 @@ func (e *ensemble) ForgetAddress(id wire.ServerID) {
 	e.SetPeerWarning(id, health.Reason{}) // warnings about a removed server are obsolete
 }
 
-// Link implements peer.Ensemble.
-func (e *ensemble) Link(id wire.ServerID) link.Options {
+// LinkOptions implements peer.Ensemble.
+func (e *ensemble) LinkOptions(id wire.ServerID) link.Options {
 	cfg := e.r.o.Config
 	self := cfg.Self()
 	return link.Options{Network: e.r.o.Network, Peer: id, PeerTimeout: cfg.PeerTimeout, Log: e.r.o.Log,
 		Hello: func() peermsg.Hello {
 			h := e.identity()
-			h.Incarnation, h.Address, h.Imported, h.Static = e.r.o.Incarnation, self.FirstQuorumAddress(), e.Imported(), !cfg.Gather.Enabled()
-			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.Release())
-			h.Record, h.ClusterVersions = peermsg.Versions{Low: 1, High: 1}, peermsg.Versions{Low: 1, High: schema.MaxClusterVersion}
-			h.MaxMessage = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer) // a full batch, or the largest request
+			h.ProcessID, h.Address, h.Imported, h.StaticMembership = e.r.o.ProcessID, self.FirstQuorumAddress(), e.HasOnlyImportedData(), !cfg.Gather.Enabled()
+			h.Settings = append(slices.Clip(cfg.LiveSharedSettings()), cfg.AdminURLSetting(), config.ReleaseSetting())
+			h.RecordVersions, h.ClusterVersions = peermsg.VersionRange{Low: 1, High: 1}, peermsg.VersionRange{Low: 1, High: schema.MaxClusterVersion}
+			h.MaxMessageBytes = link.DefaultMaxMessage + uint64(cfg.JuteMaxBuffer) // a full batch, or the largest request
 			return h
 		},
-		Check: e.check}
+		CheckHello: e.check}
 }
 
 // identity returns the part of this server's Hello that describes its data and its membership.
 func (e *ensemble) identity() peermsg.Hello {
-	return peermsg.Hello{Server: e.r.o.Config.MyID, Ensemble: e.id(), Members: e.members(), ConfigVersion: e.version.Load(), Groups: e.groups(),
-		Stored: e.holds(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
+	return peermsg.Hello{Server: e.r.o.Config.MyID, ClusterID: e.id(), Members: e.members(), ConfigVersion: e.version.Load(), Groups: e.groups(),
+		StoredData: e.dataSummary(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
 }
 
 // check refuses a known server whose data, cluster id or quorum rule is incompatible with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
-	own := handshake.Local{Hello: e.identity(), RetiredClusters: e.restored.replaced, MayInclude: e.includes}
-	own.Hello.Stored.Ensemble = e.m.log.EnsembleID()
+	own := handshake.LocalState{Hello: e.identity(), RetiredClusters: e.restored.replaced, MayInclude: e.includes}
+	own.Hello.StoredData.ClusterID = e.m.log.ClusterID()
 	verdict, err := handshake.CheckData(own, h)
 	switch verdict {
 	case handshake.Accepted:
@@ -214,22 +216,22 @@ func (e *ensemble) check(h peermsg.Hello) error {
 // whenever the differences change.
 func (e *ensemble) compareSettings(h peermsg.Hello) {
 	e.r.o.Metrics.Ensemble.AdminURLs.Store(h.Server, config.AdminURLOf(h.Settings))
-	e.r.o.Metrics.Ensemble.Releases.Store(h.Server, health.Release{Version: config.ReleaseOf(h.Settings), MaxClusterVersion: h.ClusterVersions.High, Hold: config.HoldsVersion(h.Settings)})
-	differences := config.DiffShared(e.r.o.Config.LiveSharedSettings(), h.Settings)
+	e.r.o.Metrics.Ensemble.PeerReleases.Store(h.Server, health.Release{Version: config.ReleaseOf(h.Settings), MaxClusterVersion: h.ClusterVersions.High, HoldsClusterVersion: config.HoldsClusterVersion(h.Settings)})
+	differences := config.DiffSharedSettings(e.r.o.Config.LiveSharedSettings(), h.Settings)
 	text := strings.Join(differences, "\n")
-	if was, _ := e.told.Swap(h.Server, text); text != "" && was != text {
+	if was, _ := e.loggedDifferences.Swap(h.Server, text); text != "" && was != text {
 		e.r.o.Log.Warn().Str("code", "settings_mismatch").Int64("peer", int64(h.Server)).Strs("differences", differences).
 			Msg("a peer's zoo.cfg differs from this server's in settings that have to be the same on all servers")
 	}
 }
 
-// id returns the cluster id to announce: see node.Facts.ClusterID.
+// id returns the cluster id to announce: see node.LocalState.ClusterID.
 func (e *ensemble) id() string {
 	log := e.m.log
-	f := node.Facts{Last: end(log), Ensemble: log.EnsembleID()}
-	_, f.Current = log.Epochs()
+	f := node.LocalState{LastZxid: end(log), StoredClusterID: log.ClusterID()}
+	_, f.CurrentEpoch = log.Epochs()
 	if f.Imported, _ = log.Imported(); !f.Imported { // it may have received imported data in a snapshot
-		f.Imported = strings.HasPrefix(f.ClusterID(), adopted+"-") && uint64(f.Last) == e.origin.Load()
+		f.Imported = strings.HasPrefix(f.ClusterID(), importedID+"-") && uint64(f.LastZxid) == e.origin.Load()
 	}
 	return f.ClusterID()
 }

@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 )
 
-// TestPipeline_ReadsLittleAhead: read-ahead during recovery is bounded in bytes, however large the records are.
-func TestPipeline_ReadsLittleAhead(t *testing.T) {
+// TestLoadPipeline_BoundsReadAhead: read-ahead during recovery is bounded in bytes, however large the records are.
+func TestLoadPipeline_BoundsReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, used := make(chan struct{}, 100), 0
 		err := pipeline(func(hand func(int, int) error) error {

@@ -11,7 +11,7 @@ func (r *Replica) local(self wire.ServerID) *clients.LocalSessions {
 	if !cfg.UsesLocalSessions() {
 		return nil
 	}
-	return clients.NewLocalSessions(clients.LocalOptions{Self: self, TickTime: cfg.TickTime, Password: passwords(cfg), Logger: r.o.Log,
-		Count:   func(n int) { m.Ensemble.LocalSessions.Store(int64(n)) },
-		Expired: func(n int) { m.SessionsExpired.Add(int64(n)) }})
+	return clients.NewLocalSessions(clients.LocalOptions{Self: self, TickTime: cfg.TickTime, SessionPassword: passwords(cfg), Logger: r.o.Log,
+		ReportCount: func(n int) { m.Ensemble.LocalSessions.Store(int64(n)) },
+		OnExpired:   func(n int) { m.SessionsExpired.Add(int64(n)) }})
 }

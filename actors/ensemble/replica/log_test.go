@@ -118,7 +118,7 @@ func stateAt(t *testing.T, z wire.Zxid) []byte {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	chunk, done, err := e.Next(1 << 20)
+	chunk, done, err := e.NextChunk(1 << 20)
 	if err != nil || !done {
 		t.Fatalf("done %v: %v", done, err)
 	}

@@ -23,14 +23,14 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 		return c, err
 	}
 	if !held.HasData {
-		files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
+		files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
 		return peermsg.NodeInfo{Imported: files != nil}, err
 	}
 	if c.Imported = held.ImportedZxid != 0; left {
 		return c, nil
 	}
-	if err := checkAlone(cfg, o); errors.As(err, new(notAloneError)) {
-		return c, cmp.Or(persistence.CheckMembershipKept(cfg.DataDir, cfg.DataLogDir), errNoMembership)
+	if err := checkStandaloneOnDisk(cfg, o); errors.As(err, new(ensembleDataError)) {
+		return c, cmp.Or(persistence.CheckMembershipFileExists(cfg.DataDir, cfg.DataLogDir), errNoMembership)
 	} else if err != nil {
 		return c, err
 	}

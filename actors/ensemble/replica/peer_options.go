@@ -38,7 +38,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 	var others peer.Ensemble
 	if _, _, ok := r.o.Metrics.Checkpoint.Last(); !ok { // none written since the process started, so report the one that was loaded
 		saved, _ := m.state.Applied()
-		r.o.Metrics.Checkpoint.Written(saved, time.Now())
+		r.o.Metrics.Checkpoint.RecordWritten(saved, time.Now())
 	}
 	servers := quorum.Config{}
 	_, version := m.tree.Membership()
@@ -48,31 +48,31 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 		self = max(self, 1) // session ids contain this number, which is 1 for Apache ZooKeeper's standalone servers, too
 		servers.Voters = []wire.ServerID{self}
 	}
-	gauge := &memory.Gauge{FullAt: cfg.MemoryFullAt, SoftLimit: cfg.Keeper.MemorySoftLimit, Log: r.o.Log}
+	gauge := &memory.PressureGauge{FullPercent: cfg.MemoryFullAt, SoftLimit: cfg.Keeper.MemorySoftLimit, Log: r.o.Log}
 	filled := func() zab.MemoryUsage {
 		percent, full := gauge.Sample()
 		return zab.MemoryUsage{Percent: percent, Full: full}
 	}
 	keep := r.autopilotOptions()
 	return peer.Options{Self: self, Ensemble: others, Log: log,
-		CarryOver: zab.CarryOver{Tail: m.tail, Applied: m.tree.Applied(), ClusterVersion: m.tree.ClusterVersion(), Config: servers}, TrustEmpty: cfg.TrustEmpty, Logger: r.o.Log, Role: r.o.Metrics.SetRole,
-		Elected: r.o.Metrics.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
-		Leader: leader.Options{Servers: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), Password: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, SweepEvery: cfg.ContainerCheckInterval,
-			SweepMax:       perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
-			SweepNeverUsed: cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, Export: exporter(m, &counters.SnapshotsSent), Autopilot: keep,
-			Proposed: r.o.Metrics.ObserveProposed, Memory: filled,
-			Expired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
+		CarryOver: zab.CarryOver{Tail: m.tail, AppliedZxid: m.tree.AppliedZxid(), ClusterVersion: m.tree.ClusterVersion(), Config: servers}, TrustEmpty: cfg.TrustEmpty, Logger: r.o.Log, OnRoleChange: r.o.Metrics.SetRole,
+		OnElected: r.o.Metrics.SetLeader, OnDigestMismatch: func() { counters.DigestMismatches.Add(1) },
+		Leader: leader.Options{InitialMembership: cfg.List().String(), ReconfigRules: cfg.ReconfigRules(), SessionPassword: passwords(cfg), Log: log, Tree: r.tree, TickTime: cfg.TickTime, ContainerCheckInterval: cfg.ContainerCheckInterval,
+			MaxContainersPerCheck: perSweep(cfg.ContainerMaxPerMinute, cfg.ContainerCheckInterval),
+			MaxNeverUsedInterval:  cfg.ContainerMaxNeverUsedInterval, Logger: r.o.Log, ExportSnapshot: exporter(m, &counters.SnapshotsSent), Autopilot: keep,
+			OnProposed: r.o.Metrics.ObserveProposed, SampleMemory: filled,
+			OnExpired: func(n int) { r.o.Metrics.SessionsExpired.Add(int64(n)) },
 			OnStats: func(c zab.LeaderStats) {
-				counters.Learners.Store(int64(c.Attached))
+				counters.Learners.Store(int64(c.Learners))
 				counters.SyncedFollowers.Store(int64(c.Followers))
 				counters.SyncedObservers.Store(int64(c.Observers))
-				counters.PendingSyncs.Store(int64(c.Syncs))
+				counters.PendingSyncs.Store(int64(c.PendingSyncs))
 				r.o.Metrics.SetLearnerProgress(c.Progress)
 			},
-			Zab: zab.Options{Self: self, Reconfig: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, Changed: version != 0 || m.log.EnsembleID() != "", Hold: cfg.HoldVersion, Flags: flags(cfg), Ensemble: newID(m.takenOver),
+			Zab: zab.Options{Self: self, ReconfigEnabled: others != nil && cfg.Reconfig, Standalone: others == nil && cfg.Reconfig, MembershipChanged: version != 0 || m.log.ClusterID() != "", HoldClusterVersion: cfg.HoldVersion, Flags: flags(cfg), ClusterID: newID(m.takenOver),
 				InitTimeout: ticks(cfg.InitLimit, cfg), QuorumTimeout: quorumTimeout, SyncTimeout: ticks(cfg.SyncLimit, cfg),
-				WindowBytes: windowBytes, KeepBytes: keepBytes, LastCounter: r.o.LastCounter}},
-		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, Memory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, Receive: r.receiver(m), DiskUsers: r.busy,
+				WindowBytes: windowBytes, CacheBytes: keepBytes, RolloverCounter: r.o.LastCounter}},
+		Follower: follower.Options{OnProgress: r.o.Metrics.SetLearnerProgress, SampleMemory: filled, Log: log, Tree: r.tree, Logger: r.o.Log, ReceiveSnapshot: r.receiver(m), DiskUsers: r.busy,
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }
 
@@ -85,19 +85,19 @@ func newID(takenOver bool) string {
 	rand.Read(b) // crypto/rand.Read never fails
 	id := hex.EncodeToString(b)
 	if takenOver {
-		id = adopted + "-" + id
+		id = importedID + "-" + id
 	}
 	return id
 }
 
-// adopted is the placeholder cluster id of a server that has imported data, from Apache ZooKeeper or a backup, and has
+// importedID is the placeholder cluster id of a server that has imported data, from Apache ZooKeeper or a backup, and has
 // not served it yet. It is also the prefix of the id of every ensemble that started from such data.
-const adopted = node.ImportedID
+const importedID = node.ImportedID
 
 // exporter returns the function by which the leader opens a snapshot for a learner. It exports the last checkpoint, and
 // pins the log after it.
 func exporter(m *recovered, sent *atomic.Int64) leader.Exporter {
-	return func() (leader.Export, func(), error) {
+	return func() (leader.SnapshotExport, func(), error) {
 		sent.Add(1)
 		e, err := m.state.Export()
 		if err != nil {
@@ -111,7 +111,7 @@ func exporter(m *recovered, sent *atomic.Int64) leader.Exporter {
 // log that it replaces, the server may lose records that it has acknowledged, so the new log is not marked as intact
 // until a leader has synchronized it.
 type incoming struct {
-	*persistence.Incoming
+	*persistence.IncomingSnapshot
 	log  *wal.Log
 	zxid wire.Zxid
 }
@@ -124,11 +124,11 @@ func (i incoming) Finish() error {
 	if !logIntact && i.zxid == 0 {
 		accepted, current = max(accepted, current), 0 // or zab.EnteredEpochEmpty would conclude that nothing was lost
 	}
-	ensemble := i.log.EnsembleID()
+	ensemble := i.log.ClusterID()
 	if last == 0 {
 		ensemble = "" // the id of an empty log is provisional
 	}
-	return i.Incoming.Finish(accepted, current, ensemble, logIntact)
+	return i.IncomingSnapshot.Finish(accepted, current, ensemble, logIntact)
 }
 
 func (r *Replica) receiver(m *recovered) func(wire.Zxid, uint64) (follower.IncomingSnapshot, error) {

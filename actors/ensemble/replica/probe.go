@@ -23,15 +23,15 @@ func (r *Replica) nodeOptions() node.Options {
 		Reconfig: cfg.Reconfig, SelfManaged: cfg.Gather.Enabled(), JoinOnly: cfg.StartAsFollower}
 }
 
-// Facts implements peer.Ensemble.
-func (e *ensemble) Facts() node.Facts {
+// LocalState implements peer.Ensemble.
+func (e *ensemble) LocalState() node.LocalState {
 	cfg, log, list := e.r.o.Config, e.m.log, e.list.Load()
-	f := node.Facts{Applied: wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()), Znodes: max(0, e.r.o.Metrics.Znodes.Load()-systemZnodes),
-		Standalone: e.m.standalone, Config: list.Quorum(), Version: wire.Zxid(e.version.Load()),
+	f := node.LocalState{AppliedZxid: wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()), Znodes: max(0, e.r.o.Metrics.Znodes.Load()-systemZnodes),
+		StandaloneLog: e.m.standalone, Config: list.Quorum(), ConfigVersion: wire.Zxid(e.version.Load()),
 		Addresses: map[wire.ServerID]string{cfg.MyID: e.addressOf(cfg.Self())}}
-	_, f.Current = log.Epochs()
-	f.Last, f.History, f.LogIntact, f.Ensemble, f.Imported = end(log), log.History(), log.IsIntact(), log.EnsembleID(), e.id() == adopted
-	if f.Version == 0 { // after a change of the configuration file, a quorum of the former voters is needed, too
+	_, f.CurrentEpoch = log.Epochs()
+	f.LastZxid, f.History, f.LogIntact, f.StoredClusterID, f.Imported = end(log), log.History(), log.IsIntact(), log.ClusterID(), e.id() == importedID
+	if f.ConfigVersion == 0 { // after a change of the configuration file, a quorum of the former voters is needed, too
 		f.Config.Former = e.m.counted.Former
 	}
 	for _, s := range list.Servers {
@@ -42,7 +42,7 @@ func (e *ensemble) Facts() node.Facts {
 
 // Probe implements peer.Ensemble.
 func (e *ensemble) Probe(ctx context.Context, address string, own peermsg.Lineage) *peermsg.Lineage {
-	info := peermsg.NodeInfo{ProcessID: e.r.o.Incarnation}
+	info := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID}
 	if e.r.o.Config.Gather.Enabled() { // an empty server at the address learns that there is an ensemble
 		info = e.nodeInfo()
 	}
@@ -55,13 +55,13 @@ func (e *ensemble) Probe(ctx context.Context, address string, own peermsg.Lineag
 }
 
 // OnProbe implements peer.Ensemble.
-func (e *ensemble) OnProbe(f func(link.Caller) peermsg.Lineage) {
+func (e *ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.Lineage) {
 	if f == nil {
 		e.r.o.Network.OnProbe(nil)
 		return
 	}
-	e.r.o.Network.OnProbe(func(q link.Caller) peermsg.NodeInfo {
-		answer := peermsg.NodeInfo{ProcessID: e.r.o.Incarnation}
+	e.r.o.Network.OnProbe(func(q link.DiscoveryCaller) peermsg.NodeInfo {
+		answer := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID}
 		if q.Info.ProcessID != answer.ProcessID { // else a discovery address is this server's own
 			own := f(q)
 			answer.Lineage = &own

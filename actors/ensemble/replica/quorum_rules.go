@@ -10,10 +10,10 @@ import (
 	"troupe/persistence/metadata"
 )
 
-// count determines this server's quorum rule under a static membership: the voters, groups and weights in the
+// loadQuorumRules determines this server's quorum rule under a static membership: the voters, groups and weights in the
 // configuration file and, if those have changed, the former ones too until the server has served. A new rule is
 // persisted before the server votes. trustEmptyServers drops the former rules at once.
-func (r *Replica) count(m *recovered) (err error) {
+func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	cfg := r.o.Config
 	if list, _ := m.tree.Membership(); list != "" {
 		return nil
@@ -45,7 +45,7 @@ func (r *Replica) forgetFormer() {
 		return
 	}
 	m, o := r.servers.m, r.o
-	rules := []string{m.counted.Rule()}
+	rules := []string{m.counted.QuorumRuleText()}
 	if slices.Equal(m.rules, rules) {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 // member's request to join: it then lists the member at the new address as an observer, and promotes it once it has caught up.
 func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Probe) {
 	leader, found := discovery.LegacyLeader(e.nodeInfo(), probes)
-	if !found || e.r.o.Network.Linked(leader.Info.ID) != nil {
+	if !found || e.r.o.Network.PeerHello(leader.Info.ID) != nil {
 		return
 	}
 	// The leader calls back, and expects the same request in the response.
@@ -21,7 +21,7 @@ func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Pr
 		return
 	}
 	defer e.pendingRequest.CompareAndSwap(&join, nil)
-	ctx, cancel := context.WithTimeout(ctx, 2*wantTime)
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	answer, err := e.r.o.Network.ExchangeNodeInfo(ctx, leader.Address, e.nodeInfo())
 	e.r.o.Log.Info().Str("code", "address_change_requested").Int64("leader", int64(leader.Info.ID)).Str("why", answer.PendingReason).Err(err).

@@ -29,18 +29,18 @@ type disk struct {
 type recovered struct {
 	disk
 	tree       *znode.Tree
-	checkpoint wire.Zxid           // the last record in the checkpoint
-	replayed   int                 // number of records replayed after the checkpoint
-	took       time.Duration       // time for the whole recovery
-	tookLog    time.Duration       // time for replaying the log
-	since      int64               // earliest time from which never-used containers age, in Unix ms
-	tail       []*zab.Batch        // records at the end of the log that are not known to be committed
-	copiedUpTo wire.Zxid           // see wal.Recovery
-	takenOver  bool                // the data began as an import from Apache ZooKeeper or a backup
-	origin     wire.Zxid           // where the imported data ended; 0 if there was none
-	standalone peermsg.Fingerprint // of a log that only a standalone server has written
-	counted    quorum.Config       // the quorum rule under a static membership; see count
-	rules      []string            // the persisted quorum rules; see count
+	checkpoint wire.Zxid              // the last record in the checkpoint
+	replayed   int                    // number of records replayed after the checkpoint
+	took       time.Duration          // time for the whole recovery
+	tookLog    time.Duration          // time for replaying the log
+	since      int64                  // earliest time from which never-used containers age, in Unix ms
+	tail       []*zab.Batch           // records at the end of the log that are not known to be committed
+	copiedUpTo wire.Zxid              // see wal.Recovery
+	takenOver  bool                   // the data began as an import from Apache ZooKeeper or a backup
+	origin     wire.Zxid              // where the imported data ended; 0 if there was none
+	standalone peermsg.LogFingerprint // of a log that only a standalone server has written
+	counted    quorum.Config          // the quorum rule under a static membership; see count
+	rules      []string               // the persisted quorum rules; see count
 }
 
 // errDamaged says that the data on disk is damaged or contradicts itself.
@@ -64,7 +64,7 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 	if r.since, err = txlog.ContainerAgeBase(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
-	if r.replayed, err = r.rebuild(); err != nil {
+	if r.replayed, err = r.restartIncarnation(); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
 	r.takenOver = r.takenOver || imported(r.tree)
@@ -75,10 +75,10 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 	r.took = time.Since(started)
 	warnOfCopy(found, end(txlog), log)
 	e := log.Info().Str("code", "recovered")
-	if found.Dropped > 0 {
-		e = log.Warn().Str("code", "wal_tail_dropped").Stringer("tail", found.Tail).Int64("dropped_bytes", found.Dropped)
+	if found.DroppedBytes > 0 {
+		e = log.Warn().Str("code", "wal_tail_dropped").Stringer("tail", found.Tail).Int64("dropped_bytes", found.DroppedBytes)
 	}
-	e.Stringer("zxid", r.tree.Applied()).Stringer("checkpoint", r.checkpoint).Int("replayed", r.replayed).Int("uncommitted", len(r.tail)).
+	e.Stringer("zxid", r.tree.AppliedZxid()).Stringer("checkpoint", r.checkpoint).Int("replayed", r.replayed).Int("uncommitted", len(r.tail)).
 		Int("znodes", r.tree.Counts().Nodes).Int("sessions", r.tree.Counts().Sessions).
 		Dur("took_ms", r.took).Msg("state recovered")
 	return r, nil
@@ -86,8 +86,8 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 
 func (d *disk) close() error { return errors.Join(d.log.Close(), d.state.Close()) }
 
-// rebuild loads the checkpoint and replays the log.
-func (r *recovered) rebuild() (replayed int, err error) {
+// restartIncarnation loads the checkpoint and replays the log.
+func (r *recovered) restartIncarnation() (replayed int, err error) {
 	zxid, _ := r.state.Applied()
 	if err := r.log.CheckSnapshotZxid(zxid); err != nil {
 		return 0, err
@@ -103,14 +103,14 @@ func (r *recovered) rebuild() (replayed int, err error) {
 // replay applies the records after the checkpoint, and collects those that are not known to be committed.
 func (r *recovered) replay() (n int, err error) {
 	var events []znode.Event
-	committed := r.log.Committed()
+	committed := r.log.CommittedZxid()
 	err = pipeline(r.read, func(e *replaying) error {
 		if e.Zxid > committed {
 			r.tail = append(r.tail, &zab.Batch{Records: []schema.Record{*e.record}, Entries: []schema.Entry{e.Entry}})
 			return nil
 		}
 		txn, _ := znode.Evaluate(r.tree, e.record)
-		events = r.tree.Perform(e.record, &txn, events[:0])
+		events = r.tree.ApplyTxn(e.record, &txn, events[:0])
 		n++
 		return nil
 	})
@@ -125,14 +125,14 @@ type replaying struct {
 
 // read reads and decodes the records after the checkpoint.
 func (r *recovered) read(hand func(replaying, int) error) error {
-	committed := r.log.Committed()
+	committed := r.log.CommittedZxid()
 	return r.log.Scan(r.checkpoint+1, func(e schema.Entry) error {
-		rec, err := Decode(e)
+		rec, err := DecodeRecord(e)
 		if err != nil {
 			return err
 		}
 		if len(e.Data) < batchBytes || e.Zxid > committed { // leave large committed requests encoded: a decoded multi is several times larger
-			rec.Request, rec.Malformed = wire.DecodeRequest(rec.Op, rec.Body)
+			rec.Request, rec.DecodeErr = wire.DecodeRequest(rec.Op, rec.Body)
 		}
 		return hand(replaying{e, rec}, len(e.Data))
 	})

@@ -44,13 +44,13 @@ func fill(b *testing.B, cfg *config.Config, n int) {
 		if out.Err != wire.OK {
 			b.Fatal(out.Err)
 		}
-		t.Perform(r, &txn, nil)
+		t.ApplyTxn(r, &txn, nil)
 	}
 	t.BeginSnapshot()
 	s := t.ContinueSnapshot(n + 10)
 	c.Nodes = func(yield func(string, []byte) bool) {
 		for path, z := range s.Nodes {
-			if !yield(path, packer.Znode(nil, z)) {
+			if !yield(path, packer.PackZnode(nil, z)) {
 				return
 			}
 		}
@@ -62,7 +62,7 @@ func fill(b *testing.B, cfg *config.Config, n int) {
 	}
 	last := &schema.Record{Zxid: s.Zxid, ClusterVersion: schema.MaxClusterVersion, Op: wire.OpCloseSession}
 	for _, err := range []error{state.Commit(c),
-		log.Append([]schema.Entry{{Zxid: s.Zxid, Data: packer.Record(nil, last)}}, s.Zxid), state.Close(), log.Close()} {
+		log.Append([]schema.Entry{{Zxid: s.Zxid, Data: packer.PackRecord(nil, last)}}, s.Zxid), state.Close(), log.Close()} {
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -66,7 +66,7 @@ func (d *disks) log(records ...*schema.Record) {
 	p := schema.NewPacker()
 	var entries []schema.Entry
 	for _, r := range records {
-		entries = append(entries, schema.Entry{Zxid: r.Zxid, Data: p.Record(nil, r)})
+		entries = append(entries, schema.Entry{Zxid: r.Zxid, Data: p.PackRecord(nil, r)})
 	}
 	d.entries(entries...)
 }
@@ -90,11 +90,11 @@ func (d *disks) save(t *znode.Tree, change func(*snapshot.Checkpoint, map[string
 	c := &snapshot.Checkpoint{Zxid: s.Zxid, Digest: s.Digest, ClusterVersion: s.ClusterVersion}
 	values := make(map[string][]byte)
 	for path, z := range s.Nodes {
-		values[path] = p.Znode(nil, z)
+		values[path] = p.PackZnode(nil, z)
 	}
 	c.Nodes = maps.All(values)
 	for id, ses := range s.Sessions {
-		c.Sessions = append(c.Sessions, snapshot.SessionValue{ID: int64(id), Value: p.Session(nil, ses)})
+		c.Sessions = append(c.Sessions, snapshot.SessionValue{ID: int64(id), Value: p.PackSession(nil, ses)})
 	}
 	if change != nil {
 		change(c, values)
@@ -119,7 +119,7 @@ func history(from, to wire.Zxid, t *znode.Tree) (records []*schema.Record) {
 		e.EncodeRequest(q)
 		r := &schema.Record{Zxid: z, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Time: int64(z), Session: 7, Body: e.Bytes()}
 		txn, _ := znode.Evaluate(t, r)
-		t.Perform(r, &txn, nil)
+		t.ApplyTxn(r, &txn, nil)
 		records = append(records, r)
 	}
 	return records
@@ -127,7 +127,7 @@ func history(from, to wire.Zxid, t *znode.Tree) (records []*schema.Record) {
 
 func TestRecover_StartsEmptyWithoutFiles(t *testing.T) {
 	r, err := newDisks(t).recover()
-	if err != nil || r.tree.Applied() != 0 || r.checkpoint != 0 || r.tree.Digest() != znode.New().Digest() {
+	if err != nil || r.tree.AppliedZxid() != 0 || r.checkpoint != 0 || r.tree.Digest() != znode.New().Digest() {
 		t.Errorf("recovered %+v, %v; want an empty tree", r, err)
 	}
 }
@@ -136,7 +136,7 @@ func TestRecover_FromTheLogAlone(t *testing.T) {
 	d, want := newDisks(t), znode.New()
 	d.log(history(1, 20, want)...)
 	r, err := d.recover()
-	if err != nil || r.tree.Applied() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != 0 {
+	if err != nil || r.tree.AppliedZxid() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != 0 {
 		t.Fatalf("recovered %+v, %v; want the tree at zxid 20, without a checkpoint", r, err)
 	}
 	if got := r.tree.Ephemerals(7); len(got) != 19 {
@@ -152,7 +152,7 @@ func TestRecover_FromCheckpointAndLog(t *testing.T) {
 		records = append(records, history(at+1, 20, want)...)
 		d.log(records...)
 		r, err := d.recover()
-		if err != nil || r.tree.Applied() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != at || r.tree.Counts() != want.Counts() ||
+		if err != nil || r.tree.AppliedZxid() != 20 || r.tree.Digest() != want.Digest() || r.checkpoint != at || r.tree.Counts() != want.Counts() ||
 			r.tree.ClusterVersion() != schema.MaxClusterVersion {
 			t.Errorf("checkpoint at %v: recovered %+v, %v; want the latest cluster version", at, r, err)
 		}
@@ -168,7 +168,7 @@ func TestRecover_KeepsUncommittedRecordsUnapplied(t *testing.T) {
 	digest := want.Digest()
 	d.log(append(records, history(16, 20, want)...)...)
 	r, err := d.recover()
-	if err != nil || r.tree.Applied() != 15 || r.tree.Digest() != digest || len(r.tail) != 5 || r.tail[0].Entries[0].Zxid != 16 ||
+	if err != nil || r.tree.AppliedZxid() != 15 || r.tree.Digest() != digest || len(r.tail) != 5 || r.tail[0].Entries[0].Zxid != 16 ||
 		r.tail[4].Last() != 20 || r.tail[4].Records[0].Zxid != 20 {
 		t.Fatalf("recovered %+v, %v; want uncommitted records up to zxid 20", r, err)
 	}
@@ -181,7 +181,7 @@ func TestRecover_FailedRecordsOnlyAdvanceTheZxid(t *testing.T) {
 	records = append(records, &schema.Record{Zxid: 4, ClusterVersion: 1, Op: wire.OpGetData, Session: 7, Body: []byte{0, 0, 0, 1, '/', 0}},
 		&schema.Record{Zxid: 5, ClusterVersion: 1, Op: wire.OpCreate, Session: 7, Body: []byte("rubbish")})
 	d.log(records...)
-	if r, err := d.recover(); err != nil || r.tree.Applied() != 5 || r.tree.Digest() != want.Digest() {
+	if r, err := d.recover(); err != nil || r.tree.AppliedZxid() != 5 || r.tree.Digest() != want.Digest() {
 		t.Errorf("recovered %+v, %v; want the tree at zxid 5", r, err)
 	}
 }
@@ -226,7 +226,7 @@ func TestRecover_RefusesDamagedCheckpoint(t *testing.T) {
 		"digest": func(c *snapshot.Checkpoint, _ map[string][]byte) { c.Digest++ },
 		"parent": func(_ *snapshot.Checkpoint, values map[string][]byte) {
 			acl := wire.OpenACL
-			values["/none/x"] = schema.NewPacker().Znode(nil, &schema.Znode{ACL: &acl})
+			values["/none/x"] = schema.NewPacker().PackZnode(nil, &schema.Znode{ACL: &acl})
 		},
 		"znode":      func(_ *snapshot.Checkpoint, values map[string][]byte) { values["/"] = []byte("rubbish") },
 		"session 0x": func(c *snapshot.Checkpoint, _ map[string][]byte) { c.Sessions[0].Value = []byte("rubbish") },

@@ -55,10 +55,10 @@ type (
 	RemovedFromEnsemble struct{}
 	// Fatal says that the replica has given up, and why.
 	Fatal struct{ Err error }
-	// MembershipReply answers MembershipRequest. Why says why the request is still pending, or is "" once it is done.
+	// MembershipReply answers MembershipRequest. PendingReason says why the request is still pending, or is "" once it is done.
 	MembershipReply struct {
-		Why string
-		Err error
+		PendingReason string
+		Err           error
 	}
 	// Closed answers Close.
 	Closed struct{ Err error }
@@ -75,26 +75,26 @@ type (
 
 // Messages that the replica sends to itself.
 type (
-	// staying polls whether a server that asked to leave before its restart is still a member, or must rejoin.
-	staying struct {
+	// checkPendingLeave polls whether a server that asked to leave before its restart is still a member, or must rejoin.
+	checkPendingLeave struct {
 		role  *actor.PID
 		since time.Time // when role started serving
 	}
-	// booted carries the result of recovery from disk.
-	booted struct {
+	// recoveryDone carries the result of recovery from disk.
+	recoveryDone struct {
 		r   *recovered
 		err error
 	}
-	// closed says that the incarnation's files are closed.
-	closed struct {
+	// filesClosed says that the incarnation's files are closed.
+	filesClosed struct {
 		err      error
 		replaced bool // a snapshot from the leader was installed
 	}
-	// rebuild starts the next incarnation after the backoff.
-	rebuild struct{}
-	// divided reports a split brain: a client wrote to the old Apache ensemble after the cutover. old describes the
+	// restartIncarnation starts the next incarnation after the backoff.
+	restartIncarnation struct{}
+	// takeoverSplitBrain reports a split brain: a client wrote to the old Apache ensemble after the cutover. old describes the
 	// write.
-	divided struct{ old string }
+	takeoverSplitBrain struct{ old string }
 )
 
 // retainedLog is the size below which the log is not trimmed, even if checkpoints cover its records. Deleting records
@@ -141,7 +141,7 @@ func (l *retainingLog) ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry
 func (l *retainingLog) End() wire.Zxid { return end(l.Log) }
 
 // end returns the zxid of the last record, also if that was trimmed.
-func end(l *wal.Log) wire.Zxid { return max(l.Last(), l.TrimmedZxid()) }
+func end(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }
 
 // Options configure a Replica.
 type Options struct {
@@ -150,7 +150,7 @@ type Options struct {
 	Metrics     *metrics.Registry
 	Log         zerolog.Logger
 	Network     *link.Network // nil for a standalone server
-	Incarnation uint64        // identifies this process, unlike the replica's own incarnations
+	ProcessID   uint64        // identifies this process, unlike the replica's own incarnations
 	LastCounter uint32        // see zab.Options
 }
 
@@ -179,49 +179,49 @@ func New(o Options) *Replica { return &Replica{o: o, children: make(map[string]b
 // Receive implements actor.Actor.
 func (r *Replica) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *actor.Started, *rebuild:
+	case *actor.Started, *restartIncarnation:
 		r.boot(c)
-	case *booted:
-		r.onBooted(c, m)
-	case *apache.HandedOver:
+	case *recoveryDone:
+		r.onRecoveryDone(c, m)
+	case *apache.TakeoverDone:
 		r.onHandedOver(c, m)
-	case *divided:
-		r.onDivided(c, m)
+	case *takeoverSplitBrain:
+		r.onTakeoverSplitBrain(c, m)
 	case *peer.Serving:
 		if !r.ending {
 			r.forgetFormer()
 			r.updateMemberState(c, m.Role)
 			r.introduce(c, m.Role)
-			r.tell(c, &Serving{Tree: r.tree, Role: m.Role})
+			r.notifyParent(c, &Serving{Tree: r.tree, Role: m.Role})
 		}
 	case *peer.ServingReadOnly:
 		if !r.ending {
-			r.tell(c, &ServingReadOnly{Tree: r.tree, Role: m.Role})
+			r.notifyParent(c, &ServingReadOnly{Tree: r.tree, Role: m.Role})
 		}
-	case *peer.Waiting:
+	case *peer.Unavailable:
 		r.o.Metrics.SetUnavailableReason(m.Why)
 	case *peer.Suspended:
-		r.tell(c, &Suspended{})
-	case *peer.Rebuild:
+		r.notifyParent(c, &Suspended{})
+	case *peer.RestartFromSnapshot:
 		if !r.ending { // otherwise the files may already be closed, so the snapshot is discarded
 			r.replace = m.Finish
 		}
 		r.end(c)
 	case *peer.Stopped:
 		r.end(c)
-	case *supervise.Failed:
+	case *supervise.ChildFailed:
 		r.onFailed(c, m)
 	case *actor.Terminated:
 		delete(r.children, m.Who.Id)
 		r.closeWhenStopped(c)
-	case *staying:
-		r.onStaying(c, m)
+	case *checkPendingLeave:
+		r.onCheckPendingLeave(c, m)
 	case *MembershipRequest:
-		r.onWant(c, m)
+		r.onMembershipRequest(c, m)
 	case *Close:
 		r.onClose(c)
-	case *closed:
-		r.onClosed(c, m)
+	case *filesClosed:
+		r.onFilesClosed(c, m)
 	}
 }
 
@@ -232,7 +232,7 @@ func (r *Replica) boot(c actor.Context) {
 	}
 	r.booting = true
 	r.starts = append(r.starts, time.Now())
-	r.o.Metrics.Incarnations.Add(1)
+	r.o.Metrics.ReplicaStarts.Add(1)
 	self, root := c.Self(), c.ActorSystem().Root
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancelStart = cancel
@@ -247,34 +247,34 @@ func (r *Replica) boot(c actor.Context) {
 			rec, err = r.begin(ctx)
 		}
 		if err == nil && r.o.Network != nil {
-			if err = errors.Join(r.count(rec), rec.fingerprint()); err != nil {
+			if err = errors.Join(r.loadQuorumRules(rec), rec.fingerprint()); err != nil {
 				r.leaveOld()
 				err = errors.Join(err, rec.close())
 			}
 		}
-		root.Send(self, &booted{rec, err})
+		root.Send(self, &recoveryDone{rec, err})
 	}()
 }
 
-func (r *Replica) onBooted(c actor.Context, m *booted) {
+func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	r.booting = false
 	if m.err != nil && r.closing { // cancelStart has ended the recovery
-		r.tell(c, &Closed{})
+		r.notifyParent(c, &Closed{})
 		return
 	}
 	if m.err != nil {
-		r.tell(c, &Fatal{m.err})
+		r.notifyParent(c, &Fatal{m.err})
 		return
 	}
 	err := error(nil)
 	if r.o.Network != nil {
 		r.servers, err = r.newEnsemble(m.r)
 	} else {
-		err = m.r.alone(r.o.Config, r.o.Persistence)
+		err = m.r.checkStandalone(r.o.Config, r.o.Persistence)
 	}
 	if err != nil {
 		r.leaveOld()
-		r.tell(c, &Fatal{errors.Join(err, m.r.close())})
+		r.notifyParent(c, &Fatal{errors.Join(err, m.r.close())})
 		return
 	}
 	r.disk, r.busy, r.failure = &m.r.disk, new(sync.WaitGroup), nil
@@ -287,10 +287,10 @@ func (r *Replica) onBooted(c actor.Context, m *booted) {
 		return
 	}
 	r.o.Metrics.Znodes.Store(int64(m.r.tree.Counts().Nodes))
-	r.o.Metrics.ObserveApplied(m.r.tree.Applied(), 0) // from now on, only the tree's actor may use the tree
-	r.o.Metrics.Disk.Recovered(m.r.took, m.r.tookLog, m.r.replayed)
+	r.o.Metrics.ObserveApplied(m.r.tree.AppliedZxid(), 0) // from now on, only the tree's actor may use the tree
+	r.o.Metrics.Disk.ObserveRecovery(m.r.took, m.r.tookLog, m.r.replayed)
 	r.spawn(c, m.r)
-	r.tell(c, &Recovered{})
+	r.notifyParent(c, &Recovered{})
 }
 
 // spawn starts the actors of an incarnation.
@@ -301,18 +301,18 @@ func (r *Replica) spawn(c actor.Context, m *recovered) {
 		return checkpoint.New(checkpoint.CountFailures(m.state, &r.o.Metrics.Checkpoint.Failed), log, m.checkpoint, r.busy)
 	})
 	r.tree = r.child(c, "tree", func() actor.Actor {
-		return tree.New(tree.Options{Tree: m.tree, UncheckpointedRecords: m.replayed, Checkpoint: saver, CheckpointEvery: min(cfg.SnapCount, checkpointRecords),
-			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, Applied: r.observer(m),
-			Config: listed(cfg.ConfigNode(), m.tree), UnusedSince: m.since, ServingSince: inject.Clock(c).UnixMilli(),
-			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, Zone: cfg.Keeper.Zone, Standalone: cfg.StandaloneLine()}})
+		return tree.New(tree.Options{Tree: m.tree, UncheckpointedRecords: m.replayed, Checkpoint: saver, CheckpointRecords: min(cfg.SnapCount, checkpointRecords),
+			ApacheDigest: r.oldDigest(), CheckpointBytes: checkpointBytes, CheckpointNodes: checkpointNodes, Flags: flags(cfg), Log: r.o.Log, OnApplied: r.observer(m),
+			InitialConfigZnode: listed(cfg.ConfigZnodeData(), m.tree), ContainerAgeBase: m.since, ServingSince: inject.Clock(c).UnixMilli(),
+			Keeper: responder.KeeperInfo{Features: wire.AllFeatures &^ cfg.Keeper.Hidden, MaxRequestSize: cfg.JuteMaxBuffer, Zone: cfg.Keeper.Zone, StandaloneServerLine: cfg.StandaloneServerLine()}})
 	})
 	options := r.peerOptions(m, log)
 	if m.counted.Voters != nil {
 		options.CarryOver.Config = m.counted
 	}
 	options.ReadOnlyOptions, options.Node = r.reads(), r.nodeOptions()
-	options.Local = r.local(options.Self)
-	options.Leader.Local, options.Follower.Local = options.Local != nil, options.Local != nil
+	options.LocalSessions = r.local(options.Self)
+	options.Leader.LocalSessions, options.Follower.LocalSessions = options.LocalSessions != nil, options.LocalSessions != nil
 	r.join(c, options)
 }
 
@@ -332,9 +332,9 @@ func (r *Replica) child(c actor.Context, kind string, producer actor.Producer) *
 }
 
 // onFailed ends the incarnation after a child has failed.
-func (r *Replica) onFailed(c actor.Context, m *supervise.Failed) {
+func (r *Replica) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if r.failure == nil {
-		r.failure = fmt.Errorf("%s: %v", m.Who.Id, m.Reason)
+		r.failure = fmt.Errorf("%s: %v", m.Child.Id, m.Reason)
 		if err, ok := m.Reason.(error); ok {
 			r.failure = err
 		}
@@ -353,7 +353,7 @@ func (r *Replica) end(c actor.Context) {
 	if r.disk != nil {
 		r.disk.state.CancelWaits()
 	}
-	r.tell(c, &Ended{})
+	r.notifyParent(c, &Ended{})
 	for _, pid := range c.Children() {
 		c.Stop(pid)
 	}
@@ -373,7 +373,7 @@ func (r *Replica) closeWhenStopped(c actor.Context) {
 		if replace != nil {
 			err = replace()
 		}
-		root.Send(self, &closed{errors.Join(err, d.close()), replace != nil})
+		root.Send(self, &filesClosed{errors.Join(err, d.close()), replace != nil})
 	}()
 }
 
@@ -386,25 +386,25 @@ func (r *Replica) onClose(c actor.Context) {
 	case r.disk != nil && !r.ending:
 		c.Send(r.peer, &peer.Shutdown{})
 	case !r.booting && !r.ending:
-		r.tell(c, &Closed{})
+		r.notifyParent(c, &Closed{})
 	}
 }
 
-func (r *Replica) onClosed(c actor.Context, m *closed) {
+func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	r.ending = false
 	if m.replaced && r.failure == nil {
 		r.failure = m.err
 	}
 	switch {
 	case r.closing:
-		r.tell(c, &Closed{m.err})
+		r.notifyParent(c, &Closed{m.err})
 	case m.replaced && m.err == nil:
 		r.o.Log.Info().Str("code", "snapshot_loading").Msg("loading the snapshot that was received from the leader")
 		r.boot(c)
 	case errors.Is(r.failure, persistence.ErrDamaged): // the next incarnation would find the same damage
-		r.tell(c, &Fatal{r.failure})
+		r.notifyParent(c, &Fatal{r.failure})
 	case r.tooMany():
-		r.tell(c, &Fatal{fmt.Errorf("the replica failed %d times within %v, last: %w", len(r.starts), incarnationWindow, r.failure)})
+		r.notifyParent(c, &Fatal{fmt.Errorf("the replica failed %d times within %v, last: %w", len(r.starts), incarnationWindow, r.failure)})
 	default:
 		pause := 50 * time.Millisecond << len(r.starts)
 		r.o.Metrics.SetRole("")
@@ -412,7 +412,7 @@ func (r *Replica) onClosed(c actor.Context, m *closed) {
 		r.o.Log.Warn().Str("code", "replica_restarting").AnErr("cause", r.failure).AnErr("closing_files", m.err).Int("incarnation", len(r.starts)+1).Dur("pause_ms", pause).
 			Msg("the replica failed and is rebuilt from disk; clients reconnect to their sessions")
 		self, root := c.Self(), c.ActorSystem().Root
-		time.AfterFunc(pause, func() { root.Send(self, &rebuild{}) })
+		time.AfterFunc(pause, func() { root.Send(self, &restartIncarnation{}) })
 	}
 }
 
@@ -424,4 +424,4 @@ func (r *Replica) tooMany() bool {
 	return len(r.starts) >= maxIncarnations
 }
 
-func (r *Replica) tell(c actor.Context, m any) { c.Send(c.Parent(), m) }
+func (r *Replica) notifyParent(c actor.Context, m any) { c.Send(c.Parent(), m) }

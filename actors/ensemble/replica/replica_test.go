@@ -36,8 +36,8 @@ func afterFailure(t *testing.T, failure error) error {
 		case *actor.Started:
 			r := &Replica{failure: failure}
 			r.o.Log, r.o.Metrics = zerolog.Nop(), metrics.NewRegistry()
-			r.onClosed(c, &closed{})
-		case *rebuild:
+			r.onFilesClosed(c, &filesClosed{})
+		case *restartIncarnation:
 			outcome <- nil
 		}
 	})

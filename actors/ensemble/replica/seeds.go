@@ -15,26 +15,26 @@ import (
 )
 
 const (
-	askLimit  = 2 * time.Second // timeout of a probe
-	nameLimit = 5 * time.Second // timeout of resolving the seeds; a slower lookup continues for a later call
+	probeTimeout   = 2 * time.Second // timeout of a probe
+	resolveTimeout = 5 * time.Second // timeout of resolving the seeds; a slower lookup continues for a later call
 )
 
 // seeds resolves ensemble.servers to addresses.
 func (r *Replica) seeds(ctx context.Context) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, nameLimit)
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
-	return r.o.Network.Resolver().Seeds(ctx, r.o.Config.Gather.Names)
+	return r.o.Network.Resolver().ResolveSeeds(ctx, r.o.Config.Gather.Names)
 }
 
 // self returns the inputs from which package discovery determines this server's own address.
-func (r *Replica) self() discovery.Self {
+func (r *Replica) self() discovery.AddressSelector {
 	g := r.o.Config.Gather
-	return discovery.Self{Process: r.o.Incarnation, Configured: g.Own, SRV: g.SRV(), Port: r.o.Network.Port()}
+	return discovery.AddressSelector{ProcessID: r.o.ProcessID, ConfiguredAddress: g.Own, SRV: g.UsesSRV(), Port: r.o.Network.Port()}
 }
 
 // probeAll sends a NodeInfo to all addresses at once.
 func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.Probe {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	probes := make([]discovery.Probe, len(addresses))
 	var all sync.WaitGroup
@@ -42,7 +42,7 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 		all.Go(func() {
 			answer, err := r.o.Network.ExchangeNodeInfo(ctx, address, info)
 			if probes[i] = (discovery.Probe{Address: address, Info: &answer}); err != nil {
-				probes[i] = discovery.Probe{Address: address, Why: err.Error(), Unresolved: errors.As(err, new(*net.DNSError))}
+				probes[i] = discovery.Probe{Address: address, Error: err.Error(), Unresolved: errors.As(err, new(*net.DNSError))}
 			}
 		})
 	}
@@ -52,10 +52,10 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 
 // claimPort makes a server that has not found itself among the seeds listen on the port that they list for its host.
 func (r *Replica) claimPort(ctx context.Context, seeds []string) {
-	if r.o.Config.Gather.PortVaries() {
-		ctx, cancel := context.WithTimeout(ctx, askLimit)
+	if r.o.Config.Gather.PortMayDiffer() {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		r.o.Network.ClaimPort(ctx, seeds)
+		r.o.Network.BindAdvertisedPort(ctx, seeds)
 	}
 }
 
@@ -68,15 +68,15 @@ func (g *bootstrapRun) survey(ctx context.Context, seeds, addresses []string) (a
 		probes = discovery.UsableProbes(probes)
 	}
 	for _, p := range probes {
-		answers = append(answers, bootstrap.Answer{Address: p.Address, NodeInfo: p.Info, Why: p.Why, FromCaller: !slices.Contains(seeds, p.Address)})
+		answers = append(answers, bootstrap.Answer{Address: p.Address, NodeInfo: p.Info, Error: p.Error, FromCaller: !slices.Contains(seeds, p.Address)})
 	}
 	ofSeeds := slices.DeleteFunc(slices.Clone(probes), func(p discovery.Probe) bool { return !slices.Contains(seeds, p.Address) })
-	if g.own = cmp.Or(self.Configured, self.Found(ofSeeds, g.own), g.own); g.own == "" {
+	if g.own = cmp.Or(self.ConfiguredAddress, self.AmongSeeds(ofSeeds, g.own), g.own); g.own == "" {
 		g.claimPort(ctx, seeds)
 	}
 	own := g.own
 	if own == "" && len(seeds) > 0 {
-		own = self.Unlisted(probes, time.Since(g.began))
+		own = self.NonSeedAddress(probes, time.Since(g.began))
 	}
 	if own != "" {
 		line, err = cfg.ServerLine(own)

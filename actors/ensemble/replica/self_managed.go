@@ -31,19 +31,19 @@ import (
 // membership. It answers discovery requests, and passes requests to join or leave on to the leader role.
 
 const (
-	// settleTime is how many ticks a new server must stay up to date before it is promoted to voter.
-	settleTime = 5
+	// stabilizationTicks is how many ticks a new server must stay up to date before it is promoted to voter.
+	stabilizationTicks = 5
 	// requestBatchWindow is how long membership requests are collected into one reconfiguration.
 	requestBatchWindow = time.Second
-	// wantTime is the timeout of a membership request to the leader.
-	wantTime = 2 * time.Second
-	// stayingEvery is the pause between two staying messages.
-	stayingEvery = 500 * time.Millisecond
+	// requestTimeout is the timeout of a membership request to the leader.
+	requestTimeout = 2 * time.Second
+	// pendingLeaveInterval is the pause between two staying messages.
+	pendingLeaveInterval = 500 * time.Millisecond
 )
 
 // memberState is the state of a self-managed member.
 type memberState struct {
-	place          metadata.Membership                       // as read from disk at startup
+	stored         metadata.Membership                       // as read from disk at startup
 	pendingRequest atomic.Pointer[peermsg.MembershipRequest] // this server's request to the leader, or nil
 	serves         atomic.Pointer[actor.PID]                 // the role that served most recently
 	request        func(any) (any, error)                    // sends a request to the peer and waits for the reply
@@ -59,12 +59,12 @@ func (r *Replica) autopilotOptions() *leader.AutopilotOptions {
 	}
 	counters := &r.o.Metrics.Ensemble
 	return &leader.AutopilotOptions{
-		Options:    autopilot.Options{Self: cfg.MyID, StabilizationTime: settleTime * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter},
-		Membership: func() (serverlist.List, wire.Zxid) { return *e.list.Load(), wire.Zxid(e.version.Load()) },
-		AmendView: func(v *autopilot.View) {
-			v.Moves, v.Busy, v.Unrecorded = e.moves(), cmp.Or(v.Busy, e.converting()), e.restored.point.ID != "" && e.version.Load() == 0
+		Options:    autopilot.Options{Self: cfg.MyID, StabilizationTime: stabilizationTicks * cfg.TickTime, BatchWindow: requestBatchWindow, ReplaceAfter: cfg.Gather.ReplaceAfter},
+		Membership: func() (serverlist.Membership, wire.Zxid) { return *e.list.Load(), wire.Zxid(e.version.Load()) },
+		AmendView: func(v *autopilot.LeaderView) {
+			v.AddressChanges, v.BlockedReason, v.MembershipNotLogged = e.moves(), cmp.Or(v.BlockedReason, e.converting()), e.restored.point.ID != "" && e.version.Load() == 0
 		},
-		Changed:  func() { counters.Changes.Add(1) },
+		OnChange: func() { counters.MembershipChanges.Add(1) },
 		OnHealth: func(s membership.Health) { counters.Autopilot.Store(&s) },
 	}
 }
@@ -75,14 +75,14 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 		return
 	}
 	e.end = func() { root.Send(server, &RemovedFromEnsemble{}) }
-	e.request = func(m any) (any, error) { return root.RequestFuture(peer, m, wantTime).Result() }
+	e.request = func(m any) (any, error) { return root.RequestFuture(peer, m, requestTimeout).Result() }
 	e.startLocating()
-	e.r.o.Network.OnNodeInfo(func(ctx context.Context, q link.Caller) peermsg.NodeInfo {
+	e.r.o.Network.OnNodeInfo(func(ctx context.Context, q link.DiscoveryCaller) peermsg.NodeInfo {
 		c := e.nodeInfo()
 		e.noteCaller(c, q)
 		if q.Info.Request != "" && q.Info.ProcessID != c.ProcessID {
-			c.AssignedID, c.PendingReason = e.grant(ctx, q)
-			c.Servers = e.list.Load().String()
+			c.AssignedID, c.PendingReason = e.handleRequest(ctx, q)
+			c.Membership = e.list.Load().String()
 		}
 		return c
 	})
@@ -91,8 +91,8 @@ func (e *ensemble) answerDiscovery(root *actor.RootContext, peer, server *actor.
 // nodeInfo returns this server's discovery response.
 func (e *ensemble) nodeInfo() peermsg.NodeInfo {
 	cfg, list := e.r.o.Config, e.list.Load()
-	c := peermsg.NodeInfo{ProcessID: e.r.o.Incarnation, Member: true, ID: cfg.MyID, Ensemble: e.m.log.EnsembleID(), Servers: list.String(), Bootstrap: e.place.InitialCluster,
-		Imported: e.Imported(), Restore: e.restored.point}
+	c := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID, IsMember: true, ID: cfg.MyID, ClusterID: e.m.log.ClusterID(), Membership: list.String(), InitialCluster: e.stored.InitialCluster,
+		Imported: e.HasOnlyImportedData(), Restore: e.restored.point}
 	if w := e.pendingRequest.Load(); w != nil {
 		c.Request = *w
 	}
@@ -110,17 +110,17 @@ func (e *ensemble) leader() string {
 	return ""
 }
 
-// grant verifies another server's membership request and submits it.
-func (e *ensemble) grant(ctx context.Context, q link.Caller) (wire.ServerID, string) {
-	if err := e.confirm(ctx, q); err != nil {
+// handleRequest verifies another server's membership request and submits it.
+func (e *ensemble) handleRequest(ctx context.Context, q link.DiscoveryCaller) (wire.ServerID, string) {
+	if err := e.verifyRequest(ctx, q); err != nil {
 		return 0, err.Error()
 	}
-	return e.want(membership.Request{Kind: q.Info.Request, Disk: q.Info.DiskID, Server: q.Info.Server, ID: q.Info.ID})
+	return e.submitRequest(membership.Request{Kind: q.Info.Request, DiskID: q.Info.DiskID, ServerLine: q.Info.ServerLine, ID: q.Info.ID})
 }
 
-// want submits a membership request to this server's leader role. It returns the server's id once the request is done,
+// submitRequest submits a membership request to this server's leader role. It returns the server's id once the request is done,
 // and otherwise why it is not.
-func (e *ensemble) want(q membership.Request) (wire.ServerID, string) {
+func (e *ensemble) submitRequest(q membership.Request) (wire.ServerID, string) {
 	answer, err := e.request(&leader.MembershipRequest{Request: q})
 	if err != nil {
 		return 0, "the leader does not answer"
@@ -129,13 +129,13 @@ func (e *ensemble) want(q membership.Request) (wire.ServerID, string) {
 	if !ok {
 		return 0, "this server does not lead"
 	}
-	return a.Number, a.Why
+	return a.ServerID, a.PendingReason
 }
 
-// confirm verifies a membership request by calling back: the same process must answer at the requester's address, with
+// verifyRequest verifies a membership request by calling back: the same process must answer at the requester's address, with
 // the same request. An unauthenticated server may join only from an address in ensemble.servers.
-func (e *ensemble) confirm(ctx context.Context, q link.Caller) error {
-	address := membership.QuorumAddress(q.Info.Server)
+func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) error {
+	address := membership.QuorumAddress(q.Info.ServerLine)
 	if q.Info.Request != peermsg.RequestJoin {
 		servers := e.list.Load().Servers
 		i := slices.IndexFunc(servers, func(s serverlist.Server) bool { return s.ID == q.Info.ID })
@@ -143,7 +143,7 @@ func (e *ensemble) confirm(ctx context.Context, q link.Caller) error {
 			return nil // no longer a member, so there is nothing to change
 		}
 		address = e.addressOf(servers[i])
-	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.Server); err != nil || len(l) != 1 {
+	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil || len(l) != 1 {
 		return fmt.Errorf("its address can't be read: %w", err)
 	}
 	question := e.nodeInfo()
@@ -154,14 +154,14 @@ func (e *ensemble) confirm(ctx context.Context, q link.Caller) error {
 		return fmt.Errorf("the leader can't reach this server at %s: %w", address, err)
 	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:
 		return fmt.Errorf("at %s the leader finds another server: correct ensemble.address", address)
-	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.named(ctx, address):
+	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.isSeed(ctx, address):
 		return fmt.Errorf("%s is not among the addresses of ensemble.servers: without a quorumSecret, only these may join", address)
 	}
 	return nil
 }
 
-// named reports whether all IP addresses of an address's host are among those of ensemble.servers.
-func (e *ensemble) named(ctx context.Context, address string) bool {
+// isSeed reports whether all IP addresses of an address's host are among those of ensemble.servers.
+func (e *ensemble) isSeed(ctx context.Context, address string) bool {
 	known, err := e.r.seeds(ctx)
 	if err != nil {
 		return false
@@ -173,7 +173,7 @@ func (e *ensemble) named(ctx context.Context, address string) bool {
 func (e *ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Addr) {
 	for _, address := range addresses {
 		if host, _, err := net.SplitHostPort(address); err == nil {
-			found, _ := e.r.o.Network.Resolver().Host(ctx, host) // a failed lookup yields no addresses, and so authorizes nothing
+			found, _ := e.r.o.Network.Resolver().LookupHost(ctx, host) // a failed lookup yields no addresses, and so authorizes nothing
 			all = append(all, found...)
 		}
 	}
@@ -198,14 +198,14 @@ func (e *ensemble) RequestMembershipChange(ctx context.Context, w peermsg.Member
 		return "there is no leader", nil
 	}
 	if wire.ServerID(e.r.o.Metrics.Ensemble.Leader.Load()) == cfg.MyID {
-		number, why := e.want(membership.Request{Kind: w, ID: cfg.MyID})
-		return e.wanted(w, number, why)
+		number, why := e.submitRequest(membership.Request{Kind: w, ID: cfg.MyID})
+		return e.requestResult(w, number, why)
 	}
 	answer, err := e.r.o.Network.ExchangeNodeInfo(ctx, at, e.nodeInfo())
 	if err != nil {
 		return "the leader does not answer: " + err.Error(), nil
 	}
-	return e.wanted(w, answer.AssignedID, answer.PendingReason)
+	return e.requestResult(w, answer.AssignedID, answer.PendingReason)
 }
 
 // updateMemberState persists this server's member state when a role starts serving.
@@ -213,13 +213,13 @@ func (r *Replica) updateMemberState(c actor.Context, role *actor.PID) {
 	if r.servers == nil {
 		return
 	}
-	if r.servers.serves.Store(role); r.servers.place.Leaving {
-		c.Send(c.Self(), &staying{role, time.Now()})
+	if r.servers.serves.Store(role); r.servers.stored.Leaving {
+		c.Send(c.Self(), &checkPendingLeave{role, time.Now()})
 	}
 	r.storeMemberState(0)
 }
 
-func (r *Replica) onStaying(c actor.Context, m *staying) {
+func (r *Replica) onCheckPendingLeave(c actor.Context, m *checkPendingLeave) {
 	e, mode := r.servers, r.o.Metrics.Role()
 	if e == nil || r.ending || !m.role.Equal(e.serves.Load()) || mode == "" || mode == metrics.ReadOnly {
 		return
@@ -227,11 +227,11 @@ func (r *Replica) onStaying(c actor.Context, m *staying) {
 	servedFor := time.Since(m.since)
 	if r.storeMemberState(servedFor); servedFor < bootstrap.LeaveExpiry || !e.listed(*e.list.Load()) {
 		self, root := c.Self(), c.ActorSystem().Root
-		time.AfterFunc(stayingEvery, func() { root.Send(self, m) })
+		time.AfterFunc(pendingLeaveInterval, func() { root.Send(self, m) })
 	}
 }
 
-func (e *ensemble) listed(l serverlist.List) bool {
+func (e *ensemble) listed(l serverlist.Membership) bool {
 	return slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return s.ID == e.r.o.Config.MyID })
 }
 
@@ -240,23 +240,23 @@ func (r *Replica) storeMemberState(servedFor time.Duration) {
 	r.busy.Go(func() { e.storeMemberState(*e.list.Load(), wire.Zxid(e.version.Load()), true, servedFor) })
 }
 
-// onWant sends a membership request to the leader in the background, and replies to the sender when it has an answer.
-func (r *Replica) onWant(c actor.Context, m *MembershipRequest) {
+// onMembershipRequest sends a membership request to the leader in the background, and replies to the sender when it has an answer.
+func (r *Replica) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	root, to, e := c.ActorSystem().Root, c.Sender(), r.servers
 	if e == nil || r.disk == nil || r.ending {
-		c.Respond(&MembershipReply{Why: "this server is in no ensemble yet"})
+		c.Respond(&MembershipReply{PendingReason: "this server is in no ensemble yet"})
 		return
 	}
 	r.busy.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*wantTime)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*requestTimeout)
 		defer cancel()
 		why, err := e.RequestMembershipChange(ctx, m.Request)
 		root.Send(to, &MembershipReply{why, err})
 	})
 }
 
-// wanted turns the leader's answer into the result of RequestMembershipChange.
-func (e *ensemble) wanted(w peermsg.MembershipRequest, number wire.ServerID, why string) (string, error) {
+// requestResult turns the leader's answer into the result of RequestMembershipChange.
+func (e *ensemble) requestResult(w peermsg.MembershipRequest, number wire.ServerID, why string) (string, error) {
 	switch {
 	case number == 0:
 		return cmp.Or(why, "the leader has just been asked"), nil
@@ -283,7 +283,7 @@ func (e *ensemble) updateMemberState(change func(*bootstrap.MemberState)) error 
 
 // storeMemberState persists the active membership, which startup needs before the data are recovered, and restarts the
 // server if it has to rejoin.
-func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, serves bool, servedFor time.Duration) {
+func (e *ensemble) storeMemberState(list serverlist.Membership, version wire.Zxid, serves bool, servedFor time.Duration) {
 	cfg := e.r.o.Config
 	if !cfg.Gather.Enabled() {
 		if e.version.Load() == uint64(version) {
@@ -292,16 +292,16 @@ func (e *ensemble) storeMemberState(list serverlist.List, version wire.Zxid, ser
 		return
 	}
 	request := e.pendingRequest.Load()
-	o := bootstrap.Observation{Servers: list.String(), Listed: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
+	o := bootstrap.Observation{Servers: list.String(), InMembership: e.listed(list), ServedFor: servedFor, Leaving: request != nil && *request == peermsg.RequestLeave,
 		Final: serves && membership.ConfigIsFinal(version, wire.Zxid(e.r.o.Metrics.AppliedZxid.Load()))}
 	rejoin, warning := false, health.Reason{}
-	if !o.Listed {
+	if !o.InMembership {
 		warning = reason.NotAMember.New()
 	}
 	err := e.updateMemberState(func(p *bootstrap.MemberState) {
 		if e.version.Load() == uint64(version) { // otherwise a later membership is about to be stored
 			rejoin = p.Observe(o)
-			e.r.o.Metrics.Notices.Set(cfg.MyID, warning)
+			e.r.o.Metrics.PeerWarnings.Set(cfg.MyID, warning)
 		}
 	})
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // no client write.
 func (r *Replica) setAsideUnused() error {
 	cfg, o := r.o.Config, r.o.Persistence
-	if !cfg.NeedsBootstrap() && (cfg.Gather.Enabled() || len(cfg.Others()) == 0 || len(cfg.Follow) > 0) {
+	if !cfg.NeedsBootstrap() && (cfg.Gather.Enabled() || len(cfg.OtherServers()) == 0 || len(cfg.Follow) > 0) {
 		return nil
 	}
 	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
@@ -51,7 +51,7 @@ var errWritten = errors.New("a client's write")
 
 // isUnused reports whether a log was written in standalone mode, is complete, and has no client write.
 func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
-	stored.ClusterID, stored.Trimmed, stored.LogIntact = log.EnsembleID(), log.TrimmedZxid(), log.IsIntact()
+	stored.ClusterID, stored.Trimmed, stored.LogIntact = log.ClusterID(), log.TrimmedZxid(), log.IsIntact()
 	if stored.Accepted, _ = log.Epochs(); !stored.MayBeUnused() {
 		return false, nil
 	}
@@ -71,7 +71,7 @@ func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
 // fingerprint sets r.standalone if the server has only ever run standalone, so that its log can be compared with other
 // servers'.
 func (r *recovered) fingerprint() (err error) {
-	if end(r.log) == 0 || r.log.EnsembleID() != "" || r.takenOver {
+	if end(r.log) == 0 || r.log.ClusterID() != "" || r.takenOver {
 		return nil
 	}
 	f := &r.standalone
@@ -86,8 +86,8 @@ func (r *recovered) fingerprint() (err error) {
 		}
 		return xxhash.Sum64(entries[0].Data), nil
 	}
-	if f.First, err = hash(1); err == nil {
-		f.Last, err = hash(f.Zxid)
+	if f.FirstRecordHash, err = hash(1); err == nil {
+		f.LastRecordHash, err = hash(f.Zxid)
 	}
 	return err
 }

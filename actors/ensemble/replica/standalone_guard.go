@@ -21,9 +21,9 @@ import (
 // most likely a mistake, such as an empty variable in a template. The other members may still be running, so serving
 // would cause a split brain.
 
-// alone returns an error if the data shows that it belongs to an ensemble with other servers. cfg is a standalone
+// checkStandalone returns an error if the data shows that it belongs to an ensemble with other servers. cfg is a standalone
 // configuration.
-func (r *recovered) alone(cfg *config.Config, o persistence.Options) error {
+func (r *recovered) checkStandalone(cfg *config.Config, o persistence.Options) error {
 	self := max(cfg.MyID, 1)
 	list, _ := r.tree.Membership()
 	last, err := serverlist.Parse(list)
@@ -37,7 +37,7 @@ func (r *recovered) alone(cfg *config.Config, o persistence.Options) error {
 	if len(next) > 0 {
 		last = next[len(next)-1]
 	}
-	stored := node.StoredIdentity{ClusterID: r.log.EnsembleID(), Members: last.Quorum().All()}
+	stored := node.StoredIdentity{ClusterID: r.log.ClusterID(), Members: last.Quorum().AllServers()}
 	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil {
 		return err
 	}
@@ -47,18 +47,18 @@ func (r *recovered) alone(cfg *config.Config, o persistence.Options) error {
 	case err != nil:
 		return fmt.Errorf("%w: the voters of this server's ensemble: %w", errDamaged, err)
 	case len(stored.Members) > 0:
-		return errNotAlone("whose servers are\n"+last.String(), "these lines")
+		return errEnsembleData("whose servers are\n"+last.String(), "these lines")
 	case len(voters) > 0:
-		return errNotAlone("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
+		return errEnsembleData("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
 	}
-	return errNotAlone("of several servers, ", "the server.N lines of all of them")
+	return errEnsembleData("of several servers, ", "the server.N lines of all of them")
 }
 
-// notAloneError says that a server without a membership has the data of an ensemble.
-type notAloneError struct{ error }
+// ensembleDataError says that a server without a membership has the data of an ensemble.
+type ensembleDataError struct{ error }
 
-func errNotAlone(whose, missing string) error {
-	return notAloneError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to it. "+
+func errEnsembleData(whose, missing string) error {
+	return ensembleDataError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to it. "+
 		"To go on alone with these data, write them into a new directory by 'troupe export', and start the server with that as its dataDir", whose, missing)}
 }
 
@@ -69,7 +69,7 @@ const attempts = 5
 // CheckStandaloneData returns the error with which a standalone server, or a self-managed non-member, would refuse its data. It
 // writes nothing, and is safe while the server runs.
 func CheckStandaloneData(cfg *config.Config) (err error) {
-	check := checkAlone
+	check := checkStandaloneOnDisk
 	switch {
 	case cfg.NeedsBootstrap():
 		check = checkNonMember
@@ -87,7 +87,7 @@ func CheckStandaloneData(cfg *config.Config) (err error) {
 // CheckSoleVoter returns an error if the configuration file lists only this server, without making it standalone, while
 // the data is from an ensemble with other voters. Such a server would start but never serve.
 func CheckSoleVoter(cfg *config.Config) error {
-	if !cfg.Ensemble() || len(cfg.Others()) > 0 || cfg.Gather.Enabled() || cfg.TrustEmpty {
+	if !cfg.Ensemble() || len(cfg.OtherServers()) > 0 || cfg.Gather.Enabled() || cfg.TrustEmpty {
 		return nil
 	}
 	rules, err := metadata.QuorumRules(cfg.DataDir, nil)
@@ -98,10 +98,10 @@ func CheckSoleVoter(cfg *config.Config) error {
 	if err != nil || len(voters) == 0 {
 		return err
 	}
-	return errNotAlone("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
+	return errEnsembleData("with the voters "+strings.Trim(fmt.Sprint(voters), "[]")+", ", "the server.N lines of all its servers")
 }
 
-func checkAlone(cfg *config.Config, o persistence.Options) error {
+func checkStandaloneOnDisk(cfg *config.Config, o persistence.Options) error {
 	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || !held.HasData {
 		return err
@@ -110,7 +110,7 @@ func checkAlone(cfg *config.Config, o persistence.Options) error {
 	if err != nil {
 		return err
 	}
-	ensemble := log.EnsembleID()
+	ensemble := log.ClusterID()
 	if err := log.Close(); err != nil || ensemble == "" {
 		return err // without a cluster id there is nothing to check, so skip the full recovery
 	}
@@ -118,5 +118,5 @@ func checkAlone(cfg *config.Config, o persistence.Options) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.alone(cfg, o), r.close())
+	return errors.Join(r.checkStandalone(cfg, o), r.close())
 }

@@ -21,7 +21,7 @@ import (
 // begin recovers the replica. If there is only an Apache ZooKeeper's data, it is imported first, and the tree
 // that results is used without reading it again from disk.
 func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*recovered, error) {
-	tree, err := takeover.Run(cfg, o, log)
+	tree, err := takeover.Import(cfg, o, log)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*reco
 	if err != nil {
 		return nil, err
 	}
-	r := &recovered{disk: disk{txlog, state}, tree: tree, checkpoint: tree.Applied(), takenOver: true, origin: tree.Applied()}
+	r := &recovered{disk: disk{txlog, state}, tree: tree, checkpoint: tree.AppliedZxid(), takenOver: true, origin: tree.AppliedZxid()}
 	if r.since, err = txlog.ContainerAgeBase(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
@@ -46,9 +46,9 @@ func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*reco
 func (r *recovered) check(tree *znode.Tree) error {
 	zxid, digest := r.state.Applied()
 	err := r.log.CheckSnapshotZxid(zxid)
-	if err == nil && (zxid != tree.Applied() || digest != tree.Digest()) {
+	if err == nil && (zxid != tree.AppliedZxid() || digest != tree.Digest()) {
 		err = fmt.Errorf("%w: the state stands at %v with digest %x, and what was taken over at %v with %x", errDamaged,
-			zxid, digest, tree.Applied(), tree.Digest())
+			zxid, digest, tree.AppliedZxid(), tree.Digest())
 	}
 	return err
 }
@@ -58,10 +58,10 @@ func (r *recovered) check(tree *znode.Tree) error {
 type OfflineData struct {
 	Tree                        *znode.Tree
 	AcceptedEpoch, CurrentEpoch wire.Epoch
-	// Ensembles holds the data's cluster id, and the ids of the ensembles that the server was in before.
-	Ensembles []string
+	// ClusterIDs holds the data's cluster id, and the ids of the ensembles that the server was in before.
+	ClusterIDs []string
 	// UnusedRestore is the restore that made these data, if the server has not entered an epoch or logged a record since.
-	UnusedRestore metadata.Restore
+	UnusedRestore metadata.RestoreRecord
 }
 
 // ReadOffline reads the data of a server that is not running.
@@ -80,16 +80,16 @@ func ReadOffline(cfg *config.Config, o persistence.Options, log zerolog.Logger) 
 	for _, b := range r.tail {
 		for i := range b.Records {
 			txn, _ := znode.Evaluate(r.tree, &b.Records[i])
-			r.tree.Perform(&b.Records[i], &txn, nil)
+			r.tree.ApplyTxn(&b.Records[i], &txn, nil)
 		}
 	}
 	s := &OfflineData{Tree: r.tree}
 	s.AcceptedEpoch, s.CurrentEpoch = r.log.Epochs()
-	s.Ensembles, err = metadata.RetiredClusterIDs(cfg.DataDir, o.Files)
-	if id := r.log.EnsembleID(); id != "" {
-		s.Ensembles = append(s.Ensembles, id)
+	s.ClusterIDs, err = metadata.RetiredClusterIDs(cfg.DataDir, o.Files)
+	if id := r.log.ClusterID(); id != "" {
+		s.ClusterIDs = append(s.ClusterIDs, id)
 	}
-	if adopted, _ := r.log.Imported(); err == nil && adopted && end(r.log) == info.ImportedZxid {
+	if importedID, _ := r.log.Imported(); err == nil && importedID && end(r.log) == info.ImportedZxid {
 		s.UnusedRestore, err = metadata.RestoreOf(cfg.DataDir, o.Files)
 	}
 	return s, errors.Join(err, r.close())
@@ -118,7 +118,7 @@ func listed(list string, t *znode.Tree) string {
 // configuration does not ask for that.
 func passwords(cfg *config.Config) func(wire.SessionID) []byte {
 	if cfg.OldPasswords {
-		return zookeeper.Password
+		return zookeeper.SessionPassword
 	}
 	return nil
 }

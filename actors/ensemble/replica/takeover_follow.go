@@ -26,7 +26,7 @@ import (
 // oldEnsemble is the state of a live migration, in which this server follows an Apache ZooKeeper ensemble (the old
 // ensemble) until the cutover.
 type oldEnsemble struct {
-	former    *apache.Ensemble        // connects to the old ensemble
+	former    *apache.OldEnsemble     // connects to the old ensemble
 	takenOver bool                    // the cutover has happened
 	joined    *apache.LeaderHandshake // connection to the old ensemble's leader, made during the start; nil if this server does not follow it
 	forwarder *actor.PID              // after the cutover, the actor that followed the old ensemble; it forwards late requests
@@ -43,14 +43,14 @@ func (r *Replica) begin(ctx context.Context) (*recovered, error) {
 		return begin(cfg, r.o.Persistence, r.o.Log)
 	}
 	if len(cfg.Follow) == 0 {
-		return r.beginAlone(ctx)
+		return r.startStandalone(ctx)
 	}
-	r.former = apache.NewEnsemble(cfg.Follow, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
+	r.former = apache.NewOldEnsemble(cfg.Follow, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
 	f, err := &following{r}, error(nil)
 	if r.known, err = metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files); err != nil {
 		return nil, err
 	}
-	r.former.ElectionAddresses, r.former.Voting = r.known.ElectionAddresses, func(polls []string) error {
+	r.former.ElectionAddresses, r.former.PersistVoting = r.known.ElectionAddresses, func(polls []string) error {
 		return metadata.SaveMigrationState(cfg.DataDir, r.o.Persistence.Files, metadata.MigrationState{ElectionAddresses: polls})
 	}
 	m, err := f.recover()
@@ -76,7 +76,7 @@ type following struct{ *Replica }
 // the data shows that this server's ensemble has taken over.
 func (f *following) recover() (*recovered, error) {
 	cfg := f.o.Config
-	if files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
+	if files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); files != nil || err != nil {
 		return nil, errors.Join(err, fmt.Errorf("follow is set, and %s has an Apache ZooKeeper's data: give this server a dataDir of its own", cfg.DataDir))
 	}
 	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
@@ -87,7 +87,7 @@ func (f *following) recover() (*recovered, error) {
 	if err != nil {
 		return nil, err
 	}
-	id := m.log.EnsembleID()
+	id := m.log.ClusterID()
 	switch copied, _ := m.log.Imported(); {
 	case copied && !marked(m.tree):
 		return m, nil // the old ensemble has not handed over yet, as far as this server knows
@@ -97,7 +97,7 @@ func (f *following) recover() (*recovered, error) {
 		}
 	case id == "" && end(m.log) == 0:
 		return nil, m.close() // an earlier start ended before it had copied anything
-	case id != "" && !strings.HasPrefix(id, adopted+"-"):
+	case id != "" && !strings.HasPrefix(id, importedID+"-"):
 		return nil, errors.Join(m.close(), fmt.Errorf("follow is set, and %s has data that this server did not get from the old ensemble: "+
 			"move them away, or remove follow", cfg.StateDir()))
 	}
@@ -124,7 +124,9 @@ func current(l *wal.Log) wire.Epoch {
 
 // marked reports whether a tree contains the cutover marker session.
 func marked(t *znode.Tree) (is bool) {
-	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) { is = is || protocol.IsMarker(id, protocol.Last) })
+	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
+		is = is || protocol.IsMarker(id, protocol.MarkerCutover)
+	})
 	return is
 }
 
@@ -142,8 +144,8 @@ func (f *following) join(ctx context.Context, m *recovered) (*recovered, error) 
 	if m != nil {
 		o = position(m)
 	}
-	o.Votes = f.known.ElectionAddresses != nil
-	if o.Ended(f.known.CutoverZxid) {
+	o.IsVoter = f.known.ElectionAddresses != nil
+	if o.CutoverCommitted(f.known.CutoverZxid) {
 		return f.joinSuccessors(m, o)
 	}
 	for {
@@ -153,16 +155,16 @@ func (f *following) join(ctx context.Context, m *recovered) (*recovered, error) 
 			return f.joinSuccessors(m, o)
 		case err != nil:
 			return nil, errors.Join(err, m.giveUp())
-		case m != nil && o.Committed == m.tree.Applied() && !j.NeedsSnapshot(o.Committed):
+		case m != nil && o.CommittedZxid == m.tree.AppliedZxid() && !j.NeedsSnapshot(o.CommittedZxid):
 			f.joined = j
 			return m, nil
-		case j.SendsSnapshot() || o.Last == 0:
+		case j.SendsSnapshot() || o.LastZxid == 0:
 			return f.replace(ctx, m, j)
 		}
 		// The leader lacks transactions that this server has, so this server's data is of no use. The server joins again as one
 		// without data, and gets the leader's snapshot.
 		j.Close()
-		o = protocol.Options{Accepted: o.Accepted, Votes: o.Votes}
+		o = protocol.Options{AcceptedEpoch: o.AcceptedEpoch, IsVoter: o.IsVoter}
 	}
 }
 
@@ -173,7 +175,7 @@ func (f *following) replace(ctx context.Context, m *recovered, j *apache.LeaderH
 		err = persistence.RemoveImport(f.o.Config.DataDir, f.o.Config.DataLogDir, f.o.Persistence)
 	}
 	if err == nil {
-		err = takeover.StoreCopy(f.o.Config, f.o.Persistence, t, j.Epoch())
+		err = takeover.StoreLiveCopy(f.o.Config, f.o.Persistence, t, j.Epoch())
 	}
 	if err == nil {
 		m, err = recoverReplica(f.o.Config, f.o.Persistence, f.o.Log)
@@ -191,7 +193,7 @@ func (f *following) load(ctx context.Context, j *apache.LeaderHandshake) (*znode
 	if !j.SendsSnapshot() {
 		return znode.New(), nil
 	}
-	t, err := j.Load(ctx, f.o.Log)
+	t, err := j.LoadSnapshot(ctx, f.o.Log)
 	if err == nil && marked(t) {
 		err = errors.New("the old ensemble has handed over already, within the last minute; to join those that have taken over, remove follow; " +
 			"if you have gone back to the old ensemble, start again in a minute")
@@ -204,8 +206,8 @@ func (f *following) load(ctx context.Context, j *apache.LeaderHandshake) (*znode
 // leader. m may be nil.
 func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered, error) {
 	cfg, cut := f.o.Config, wire.Zxid(0)
-	if o.EndsMarked() {
-		cut = o.Last
+	if o.EndsWithCutoverMarker() {
+		cut = o.LastZxid
 	}
 	f.o.Log.Warn().Str("code", "takeover_joining").Strs("follow", cfg.Follow).Msg("this server's ensemble has taken over from the old one, and this server joins it")
 	var err error
@@ -213,7 +215,7 @@ func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered
 	case m == nil: // a crash may have interrupted the copying
 		err = persistence.DiscardPartialImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence)
 	case cut != 0:
-		err = errors.Join(m.log.SetCommitted(o.Last), m.enterNextEpoch(), m.close())
+		err = errors.Join(m.log.SetCommitted(o.LastZxid), m.enterNextEpoch(), m.close())
 	default:
 		err = errors.Join(m.close(), persistence.RemoveImport(cfg.DataDir, cfg.DataLogDir, f.o.Persistence))
 	}
@@ -236,12 +238,12 @@ func (r *recovered) giveUp() error {
 
 // position returns the log position and sessions with which a recovered server rejoins the old ensemble's leader.
 func position(m *recovered) protocol.Options {
-	o := protocol.Options{Last: end(m.log), Committed: m.tree.Applied(), Sessions: make(map[wire.SessionID]int32)}
-	o.Accepted, o.Current = m.log.Epochs()
+	o := protocol.Options{LastZxid: end(m.log), CommittedZxid: m.tree.AppliedZxid(), Sessions: make(map[wire.SessionID]int32)}
+	o.AcceptedEpoch, o.CurrentEpoch = m.log.Epochs()
 	m.tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { o.Sessions[id] = s.Timeout })
 	for _, b := range m.tail {
 		for i := range b.Records {
-			o.Tail = append(o.Tail, &peermsg.Relayed{Record: b.Records[i]})
+			o.UnappliedTxns = append(o.UnappliedTxns, &peermsg.ApacheTxn{Record: b.Records[i]})
 		}
 	}
 	return o
@@ -262,13 +264,13 @@ func (r *Replica) join(c actor.Context, o peer.Options) {
 		r.startPeer(c, nil)
 		return
 	}
-	f := apache.Options{Ensemble: r.former, LeaderHandshake: r.joined, Log: o.Log, Tree: r.tree, Role: o.Role, WasVoter: r.former.ElectionAddresses != nil}
+	f := apache.Options{OldEnsemble: r.former, LeaderHandshake: r.joined, Log: o.Log, Tree: r.tree, SetRole: o.OnRoleChange, WasVoter: r.former.ElectionAddresses != nil}
 	r.peer = r.child(c, "apache", func() actor.Actor { return apache.New(f) })
 }
 
 // startPeer starts the peer, which elects a leader with the other servers. old holds the old ensemble's sessions right
 // after a cutover, and is otherwise nil.
-func (r *Replica) startPeer(c actor.Context, old apache.Sessions) {
+func (r *Replica) startPeer(c actor.Context, old apache.SessionTimeouts) {
 	r.peer = r.child(c, "peer", func() actor.Actor { return peer.New(r.options) })
 	if r.servers != nil {
 		r.o.Network.OnUnlistedServer(r.servers.unlistedCheck(c.ActorSystem().Root, r.peer))
@@ -279,7 +281,7 @@ func (r *Replica) startPeer(c actor.Context, old apache.Sessions) {
 
 // onHandedOver starts the peer after the takeover. Sessions still send their requests to the actor that followed the old ensemble,
 // which passes them on.
-func (r *Replica) onHandedOver(c actor.Context, m *apache.HandedOver) {
+func (r *Replica) onHandedOver(c actor.Context, m *apache.TakeoverDone) {
 	if r.ending {
 		return
 	}
@@ -287,16 +289,16 @@ func (r *Replica) onHandedOver(c actor.Context, m *apache.HandedOver) {
 	// the old servers again.
 	r.forwarder, r.takenOver, r.known = r.peer, true, metadata.MigrationState{ElectionAddresses: r.former.ElectionAddresses, CutoverZxid: m.Zxid}
 	r.remember()
-	r.options.CarryOver.Tail, r.options.CarryOver.Applied, r.options.CarryOver.ClusterVersion = nil, m.Zxid, schema.ClusterVersionRelayed
+	r.options.CarryOver.Tail, r.options.CarryOver.AppliedZxid, r.options.CarryOver.ClusterVersion = nil, m.Zxid, schema.ClusterVersionRelayed
 	if r.servers != nil {
 		r.servers.origin.Store(uint64(m.Zxid))
 	}
-	r.startPeer(c, m.Sessions)
+	r.startPeer(c, m.SessionTimeouts)
 }
 
 // introduce tells the forwarder, if there is one, which role now takes its requests.
 func (r *Replica) introduce(c actor.Context, role *actor.PID) {
 	if r.forwarder != nil {
-		c.Send(r.forwarder, &apache.NewRole{Role: role})
+		c.Send(r.forwarder, &apache.RoleStarted{Role: role})
 	}
 }

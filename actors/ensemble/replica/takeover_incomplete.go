@@ -23,13 +23,13 @@ func (r *recovered) onlyCopied(cfg *config.Config) bool {
 	if !copied || unverified || marked(r.tree) {
 		return false
 	}
-	files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
 	return files == nil && err == nil
 }
 
-// beginAlone recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
+// startStandalone recovers a replica that has no follow= setting. If its data is from an unfinished migration, it waits
 // until another server has taken over.
-func (r *Replica) beginAlone(ctx context.Context) (*recovered, error) {
+func (r *Replica) startStandalone(ctx context.Context) (*recovered, error) {
 	cfg := r.o.Config
 	known, err := metadata.LoadMigrationState(cfg.DataDir, r.o.Persistence.Files)
 	if err == nil && known.SplitBrain != "" { // by removing follow=, the operator has chosen this ensemble
@@ -44,7 +44,7 @@ func (r *Replica) beginAlone(ctx context.Context) (*recovered, error) {
 		return m, err
 	}
 	r.known = known
-	r.former = apache.NewEnsemble(nil, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
+	r.former = apache.NewOldEnsemble(nil, cfg, r.o.Log, r.o.Metrics.SetUnavailableReason)
 	return (&following{r}).join(ctx, m)
 }
 

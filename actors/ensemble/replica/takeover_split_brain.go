@@ -19,13 +19,13 @@ import (
 // leader. If a client writes there, this server fences itself until an operator resolves the split brain.
 
 // watch starts watching the old ensemble, if the cutover has happened.
-func (r *Replica) watch(c actor.Context, sessions apache.Sessions) {
+func (r *Replica) watch(c actor.Context, sessions apache.SessionTimeouts) {
 	cfg := r.o.Config
 	if len(cfg.Follow) == 0 || !r.takenOver {
 		return
 	}
 	if r.known.SplitBrain != "" {
-		c.Send(r.peer, &peer.Fence{Why: r.known.SplitBrain})
+		c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrain})
 		return
 	}
 	r.known.CutoverZxid = cmp.Or(r.known.CutoverZxid, wire.Zxid(r.o.Metrics.AppliedZxid.Load())) // unknown if this server was down during the cutover
@@ -33,8 +33,8 @@ func (r *Replica) watch(c actor.Context, sessions apache.Sessions) {
 	r.unwatch = cancel
 	self, root, old, cut := c.Self(), c.ActorSystem().Root, r.former, r.known.CutoverZxid
 	go func() {
-		if seen := old.Watch(ctx, cut, sessions); seen != "" {
-			root.Send(self, &divided{seen})
+		if seen := old.WatchForSplitBrain(ctx, cut, sessions); seen != "" {
+			root.Send(self, &takeoverSplitBrain{seen})
 		}
 	}()
 }
@@ -47,8 +47,8 @@ func (r *Replica) endWatch() {
 	}
 }
 
-// onDivided fences this server. The reason is persisted, so that it stays fenced after a restart.
-func (r *Replica) onDivided(c actor.Context, m *divided) {
+// onTakeoverSplitBrain fences this server. The reason is persisted, so that it stays fenced after a restart.
+func (r *Replica) onTakeoverSplitBrain(c actor.Context, m *takeoverSplitBrain) {
 	if r.ending || r.unwatch == nil {
 		return
 	}
@@ -60,7 +60,7 @@ func (r *Replica) onDivided(c actor.Context, m *divided) {
 	}
 	r.known.SplitBrain = reason.TakeoverSplitBrain.Format(r.known.CutoverZxid, m.old, last, own)
 	r.remember()
-	c.Send(r.peer, &peer.Fence{Why: r.known.SplitBrain})
+	c.Send(r.peer, &peer.Fence{Reason: r.known.SplitBrain})
 }
 
 // remember persists the migration state in the background.

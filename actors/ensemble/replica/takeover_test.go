@@ -45,10 +45,10 @@ func TestConfigZnode_ShowsImportedVersion(t *testing.T) {
 // TestImport_RestartsAgeOfUnusedContainers: containers that never had a child are timed from the import on, and not from their creation
 // by the old server. Otherwise the first sweep would delete them all.
 func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
-	old := znode.NewRestorer(zookeeper.Password)
-	old.Insert("/c", &schema.Znode{Kind: wire.Container, ACL: &wire.OpenACL, Ctime: 1, Mtime: 1})
+	old := znode.NewRestorer(zookeeper.SessionPassword)
+	old.ChangeInsert("/c", &schema.Znode{Kind: wire.Container, ACL: &wire.OpenACL, Ctime: 1, Mtime: 1})
 	dir, before := t.TempDir(), time.Now().UnixMilli()
-	if _, err := zookeeper.WriteFiles(dir, 1, 1, &zookeeper.Content{Zxid: wire.MakeZxid(1, 5), Nodes: old.Tree(5, nil).All()}); err != nil {
+	if _, err := zookeeper.WriteFiles(dir, 1, 1, &zookeeper.SnapshotContent{Zxid: wire.MakeZxid(1, 5), Nodes: old.Tree(5, nil).All()}); err != nil {
 		t.Fatal(err)
 	}
 	cfg := config.Default()
@@ -58,17 +58,17 @@ func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.close()
-	if at := r.tree.Applied(); r.since < before || at.Epoch() < 2 || at.Counter() != 0 {
-		t.Errorf("timed from %d, at %v", r.since, r.tree.Applied())
+	if at := r.tree.AppliedZxid(); r.since < before || at.Epoch() < 2 || at.Counter() != 0 {
+		t.Errorf("timed from %d, at %v", r.since, r.tree.AppliedZxid())
 	}
 }
 
 // TestRecover_RemembersThatDataWasImported: a server knows that its data was imported, also when a leader's snapshot has replaced it before the
 // ensemble had an id. That id has to say so, or servers that are restored later would be refused.
 func TestRecover_RemembersThatDataWasImported(t *testing.T) {
-	tree := znode.NewRestorer(zookeeper.Password).Tree(5, nil)
+	tree := znode.NewRestorer(zookeeper.SessionPassword).Tree(5, nil)
 	dir, o := t.TempDir(), persistence.Options{}
-	if _, err := zookeeper.WriteFiles(dir, 1, 1, &zookeeper.Content{Zxid: wire.MakeZxid(1, 5), Nodes: tree.All()}); err != nil {
+	if _, err := zookeeper.WriteFiles(dir, 1, 1, &zookeeper.SnapshotContent{Zxid: wire.MakeZxid(1, 5), Nodes: tree.All()}); err != nil {
 		t.Fatal(err)
 	}
 	cfg := config.Default()
@@ -84,15 +84,15 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(in.Put(stateAt(t, r.tree.Applied())), incoming{in, r.log, r.tree.Applied()}.Finish(), r.close()); err != nil {
+	if err := errors.Join(in.Put(stateAt(t, r.tree.AppliedZxid())), incoming{in, r.log, r.tree.AppliedZxid()}.Finish(), r.close()); err != nil {
 		t.Fatal(err)
 	}
 	if r, err = recoverReplica(&cfg, o, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	defer r.close()
-	if taken, _ := r.log.Imported(); taken || !r.takenOver || r.log.EnsembleID() != "" {
-		t.Errorf("imported according to the log: %v, to the rest of the disk: %v; the ensemble's id is %q", taken, r.takenOver, r.log.EnsembleID())
+	if taken, _ := r.log.Imported(); taken || !r.takenOver || r.log.ClusterID() != "" {
+		t.Errorf("imported according to the log: %v, to the rest of the disk: %v; the ensemble's id is %q", taken, r.takenOver, r.log.ClusterID())
 	}
 }
 
@@ -103,7 +103,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	from, cfg := config.Default(), config.Default()
 	from.DataDir, cfg.DataDir = t.TempDir(), t.TempDir()
 	from.DataLogDir, cfg.DataLogDir = from.DataDir, cfg.DataDir
-	if _, err := zookeeper.WriteFiles(from.DataDir, 1, 1, &zookeeper.Content{Zxid: at, Nodes: znode.New().All()}); err != nil {
+	if _, err := zookeeper.WriteFiles(from.DataDir, 1, 1, &zookeeper.SnapshotContent{Zxid: at, Nodes: znode.New().All()}); err != nil {
 		t.Fatal(err)
 	}
 	imports, err := begin(&from, o, zerolog.Nop())
@@ -127,7 +127,7 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chunk, done, err := state.Next(1 << 20)
+	chunk, done, err := state.NextChunk(1 << 20)
 	if err := errors.Join(err, in.Put(chunk), incoming{in, r.log, state.Zxid()}.Finish(), r.close()); err != nil || !done {
 		t.Fatalf("snapshot transfer: done = %v, error = %v; want it to complete", done, err)
 	}
@@ -146,7 +146,7 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	cfg, o := config.Default(), persistence.Options{}
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
-	if err := takeover.StoreCopy(&cfg, o, znode.New(), 1); err != nil {
+	if err := takeover.StoreLiveCopy(&cfg, o, znode.New(), 1); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(os.WriteFile(filepath.Join(cfg.StateDir(), "adopting"), nil, 0o600), os.Remove(filepath.Join(cfg.StateDir(), "current"))); err != nil {
@@ -161,7 +161,7 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer m.close()
-	if n := m.tree.Applied(); n != 0 {
+	if n := m.tree.AppliedZxid(); n != 0 {
 		t.Errorf("it begins with data up to %v", n)
 	}
 }
@@ -173,7 +173,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		cfg, o := config.Default(), persistence.Options{}
 		cfg.DataDir, cfg.Follow = t.TempDir(), follow
 		cfg.DataLogDir = cfg.DataDir
-		if err := takeover.StoreCopy(&cfg, o, znode.New(), 1); err != nil {
+		if err := takeover.StoreLiveCopy(&cfg, o, znode.New(), 1); err != nil {
 			t.Fatal(err)
 		}
 		state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataDir, o)
@@ -182,9 +182,9 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		}
 		var body wire.Encoder
 		body.EncodeRequest(&wire.CreateSession{Timeout: protocol.MarkerTimeout})
-		last := schema.Record{Zxid: wire.MakeZxid(1, 1), Session: protocol.Marker(1, protocol.Last), Op: wire.OpCreateSession,
+		last := schema.Record{Zxid: wire.MakeZxid(1, 1), Session: protocol.MarkerSessionID(1, protocol.MarkerCutover), Op: wire.OpCreateSession,
 			Body: body.Bytes()}
-		err = log.Append([]schema.Entry{{Zxid: last.Zxid, Data: schema.NewPacker().Record(nil, &last)}}, 0)
+		err = log.Append([]schema.Entry{{Zxid: last.Zxid, Data: schema.NewPacker().PackRecord(nil, &last)}}, 0)
 		if err := errors.Join(err, log.Close(), state.Close(), metadata.SaveMigrationState(cfg.DataDir, o.Files, metadata.MigrationState{CutoverZxid: last.Zxid})); err != nil {
 			t.Fatal(err)
 		}
@@ -195,7 +195,7 @@ func TestTakeover_ServerKilledAfterCutoverRecovers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("with follow=%q: %v", follow, err)
 		}
-		if at, epoch := m.tree.Applied(), current(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
+		if at, epoch := m.tree.AppliedZxid(), current(m.log); !r.takenOver || at != last.Zxid || epoch != 2 {
 			t.Errorf("with follow=%q: taken over: %t; at %v in epoch %d", follow, r.takenOver, at, epoch)
 		}
 		if err := m.close(); err != nil {

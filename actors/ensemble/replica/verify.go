@@ -23,10 +23,10 @@ const maxQuickState = 16 << 20
 
 // Verification is the result of Verify for data that startup would accept.
 type Verification struct {
-	Last       wire.Zxid // the end of the log
-	Skipped    []string  // what was not verified
-	Latent     error     // corruption in a file that startup does not read
-	CopiedUpTo wire.Zxid // see wal.Recovery
+	LastZxid         wire.Zxid // the end of the log
+	NotVerified      []string  // what was not verified
+	LatentCorruption error     // corruption in a file that startup does not read
+	CopiedUpTo       wire.Zxid // see wal.Recovery
 	// DataBytes and LogBytes estimate how much startup writes to dataDir and dataLogDir. If these are the same
 	// directory, both hold the total.
 	DataBytes, LogBytes int64
@@ -39,16 +39,16 @@ func Verify(cfg *config.Config, full bool) (v Verification, err error) {
 	for range attempts {
 		view := unlocked.New()
 		v, err = verify(cfg, view.Options(), full)
-		v.DataBytes, v.LogBytes = view.Written(cfg.StateDir()), view.Written(cfg.LogDir())
+		v.DataBytes, v.LogBytes = view.WrittenBytes(cfg.StateDir()), view.WrittenBytes(cfg.LogDir())
 		// A running server changes its files while they are read, which looks like corruption. Only real corruption
 		// repeats identically.
-		found := errors.Join(err, v.Latent)
+		found := errors.Join(err, v.LatentCorruption)
 		if !errors.Is(found, errDamaged) && !errors.Is(found, fs.ErrNotExist) || found.Error() == previous {
 			return v, err
 		}
 		previous = found.Error()
 	}
-	return Verification{Skipped: []string{"the data files, which changed too fast to be read; the server's scrub verifies them"}}, nil
+	return Verification{NotVerified: []string{"the data files, which changed too fast to be read; the server's scrub verifies them"}}, nil
 }
 
 func verify(cfg *config.Config, o persistence.Options, full bool) (v Verification, err error) {
@@ -61,24 +61,24 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v Verificatio
 	if err != nil {
 		return v, err
 	}
-	if old, _ := zookeeper.Find(cfg.DataDir, cfg.DataLogDir); !held.HasData && (old != nil || len(cfg.Follow) > 0) {
+	if old, _ := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir); !held.HasData && (old != nil || len(cfg.Follow) > 0) {
 		return v, nil // the start would import data instead: see takeover.Check
 	}
 	recoverData := recoverReplica
 	if full = full || persistence.SnapshotBytes(cfg.DataDir, cfg.DataLogDir) <= maxQuickState; !full {
-		recoverData, v.Skipped = recoverWithoutTree, []string{"the tree's digest", "the log before the last checkpoint"}
+		recoverData, v.NotVerified = recoverWithoutTree, []string{"the tree's digest", "the log before the last checkpoint"}
 	}
 	r, err := recoverData(cfg, o, zerolog.Nop())
 	if err != nil {
 		return v, err
 	}
-	v.Last, v.CopiedUpTo = end(r.log), r.copiedUpTo
+	v.LastZxid, v.CopiedUpTo = end(r.log), r.copiedUpTo
 	_, err = r.log.EpochEnds(0) // the first election reads them
 	if err == nil && cfg.Ensemble() {
 		err = r.fingerprint()
 	}
 	if err == nil && full {
-		v.Latent = r.log.Scan(0, func(schema.Entry) error { return nil })
+		v.LatentCorruption = r.log.Scan(0, func(schema.Entry) error { return nil })
 	}
 	if err = errors.Join(err, r.close()); err == nil && cfg.NeedsBootstrap() {
 		if err := checkNonMember(cfg, o); errors.Is(err, errDamaged) {

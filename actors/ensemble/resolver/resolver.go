@@ -31,11 +31,11 @@ const (
 
 // Options configure a Resolver. The zero value uses the system's name servers and stores nothing.
 type Options struct {
-	Server string // host:port of the name server; "" for those of the system
+	NameServer string // host:port of the name server; "" for those of the system
 	// Dial replaces the connection to name servers, for tests.
-	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
-	Store Store // keeps the last answers across restarts; may be nil
-	Log   zerolog.Logger
+	Dial       func(ctx context.Context, network, address string) (net.Conn, error)
+	CacheStore CacheStore // keeps the last answers across restarts; may be nil
+	Log        zerolog.Logger
 }
 
 // Resolver resolves and caches the servers' DNS names. It is safe for concurrent use.
@@ -49,7 +49,7 @@ type Resolver struct {
 	entries map[question]*entry
 
 	saving sync.Mutex
-	saved  string // what the Store has
+	saved  string // what the CacheStore has
 }
 
 // question asks for the addresses of a host, or for SRV records.
@@ -78,9 +78,9 @@ func New(o Options) *Resolver {
 	switch {
 	case o.Dial != nil:
 		r.dns = &net.Resolver{PreferGo: true, Dial: o.Dial}
-	case o.Server != "":
+	case o.NameServer != "":
 		r.dns = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, o.Server)
+			return new(net.Dialer).DialContext(ctx, network, o.NameServer)
 		}}
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -95,8 +95,8 @@ func (r *Resolver) Close() {
 	r.cancel()
 }
 
-// Host returns the IP addresses of a host, IPv4 first.
-func (r *Resolver) Host(ctx context.Context, host string) ([]netip.Addr, error) {
+// LookupHost returns the IP addresses of a host, IPv4 first.
+func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip.Unmap()}, nil
 	}
@@ -111,9 +111,9 @@ func (r *Resolver) Host(ctx context.Context, host string) ([]netip.Addr, error) 
 	return ips, err
 }
 
-// Seeds returns the addresses that the names in ensemble.servers stand for, as host:port. A name without a port has SRV records. A
+// ResolveSeeds returns the addresses that the names in ensemble.servers stand for, as host:port. A name without a port has SRV records. A
 // single host name stands for all servers, and yields its IP addresses.
-func (r *Resolver) Seeds(ctx context.Context, names []string) (addresses []string, err error) {
+func (r *Resolver) ResolveSeeds(ctx context.Context, names []string) (addresses []string, err error) {
 	for _, name := range names {
 		host, port, err := net.SplitHostPort(name)
 		switch {
@@ -126,7 +126,7 @@ func (r *Resolver) Seeds(ctx context.Context, names []string) (addresses []strin
 		case len(names) > 1:
 			addresses = append(addresses, name)
 		default:
-			ips, err := r.Host(ctx, host)
+			ips, err := r.LookupHost(ctx, host)
 			if err != nil {
 				return nil, err
 			}
@@ -145,7 +145,7 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	ips, err := r.Host(ctx, host)
+	ips, err := r.LookupHost(ctx, host)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (r *Resolver) ask(ctx context.Context, q question) ([]string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if e.answers == nil && e.err == nil {
-		return nil, &net.DNSError{UnwrapErr: ctx.Err(), Err: "no name server has answered yet", Name: q.name, Server: r.o.Server, IsTimeout: true}
+		return nil, &net.DNSError{UnwrapErr: ctx.Err(), Err: "no name server has answered yet", Name: q.name, Server: r.o.NameServer, IsTimeout: true}
 	}
 	return e.answers, e.err
 }
@@ -300,8 +300,8 @@ func (r *Resolver) lookup(q question, absolute bool) (answers []string, err erro
 	} else if err != nil {
 		return nil, err
 	}
-	if failure.Name = q.name; r.o.Server != "" { // Go names the system's server, whichever was asked
-		failure.Server = r.o.Server
+	if failure.Name = q.name; r.o.NameServer != "" { // Go names the system's server, whichever was asked
+		failure.Server = r.o.NameServer
 	}
 	return nil, &failure
 }

@@ -73,8 +73,8 @@ func (n *nameServer) set(change func()) {
 	change()
 }
 
-func (n *nameServer) resolver(t *testing.T, store Store) *Resolver {
-	r := New(Options{Server: n.address, Store: store})
+func (n *nameServer) resolver(t *testing.T, store CacheStore) *Resolver {
+	r := New(Options{NameServer: n.address, CacheStore: store})
 	t.Cleanup(r.Close)
 	return r
 }
@@ -110,20 +110,20 @@ func TestSeeds_ExpandsEveryFormOfName(t *testing.T) {
 		"gone.test.:2888":               nil,
 		"_gone._tcp.zk.test.":           nil,
 	} {
-		got, err := n.resolver(t, nil).Seeds(t.Context(), strings.Split(names, ","))
+		got, err := n.resolver(t, nil).ResolveSeeds(t.Context(), strings.Split(names, ","))
 		if !slices.Equal(got, want) || (err != nil) != (want == nil) || err != nil && !strings.Contains(err.Error(), n.address) {
 			t.Errorf("Seeds(%s) = %v, %v, want %v", names, got, err, want)
 		}
 	}
 }
 
-func TestHost_LookupOutlivesItsCaller(t *testing.T) {
+func TestLookupHost_ContinuesAfterCallerCancels(t *testing.T) {
 	n, gate := serve(t, zone...), make(chan struct{})
 	n.set(func() { n.gate = gate })
 	r := n.resolver(t, nil)
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := r.Host(expired, "zk-0.zk.test.")
+	_, err := r.LookupHost(expired, "zk-0.zk.test.")
 	r.mu.Lock()
 	pending := r.entries[question{name: "zk-0.zk.test."}].pending
 	r.mu.Unlock()
@@ -132,7 +132,7 @@ func TestHost_LookupOutlivesItsCaller(t *testing.T) {
 		t.Fatalf("error before the answer = %v, want a DNS error", err)
 	}
 	<-pending
-	if ips, err := r.Host(expired, "zk-0.zk.test."); fmt.Sprint(ips) != "[10.0.0.1]" {
+	if ips, err := r.LookupHost(expired, "zk-0.zk.test."); fmt.Sprint(ips) != "[10.0.0.1]" {
 		t.Errorf("Host after the answer = %v, %v, want 10.0.0.1", ips, err)
 	}
 }
@@ -149,7 +149,7 @@ func TestHost_BacksOffOnNXDOMAIN(t *testing.T) {
 	e.due = e.due.Add(time.Hour) // so that the outcome does not depend on the machine's speed
 	n.set(func() { n.asked = nil })
 	for range 100 {
-		if _, err := r.Host(t.Context(), "gone.test."); err == nil {
+		if _, err := r.LookupHost(t.Context(), "gone.test."); err == nil {
 			t.Fatal("Host has no error, want the cached one")
 		}
 	}
@@ -162,7 +162,7 @@ func TestHost_BacksOffOnNXDOMAIN(t *testing.T) {
 
 func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 	n := serve(t, zone...)
-	store := Disk{DataDir: t.TempDir()}
+	store := DiskCache{DataDir: t.TempDir()}
 	if err := os.Mkdir(filepath.Join(store.DataDir, "troupe"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 	}{{dns.RcodeServerFailure, "[10.0.0.1]"}, {dns.RcodeNameError, "[]"}} {
 		n.set(func() { n.rcode = c.rcode })
 		restarted.refreshNow("zk-0.zk.test.")
-		if ips, err := restarted.Host(t.Context(), "zk-0.zk.test."); fmt.Sprint(ips) != c.want {
+		if ips, err := restarted.LookupHost(t.Context(), "zk-0.zk.test."); fmt.Sprint(ips) != c.want {
 			t.Errorf("Host after %s = %v, %v, want %s", dns.RcodeToString[c.rcode], ips, err, c.want)
 		}
 	}
@@ -185,7 +185,7 @@ func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 func TestHost_SRVTargetsAreAbsolute(t *testing.T) {
 	n := serve(t, zone...)
 	r := n.resolver(t, nil)
-	if _, err := r.Seeds(t.Context(), []string{"_quorum._tcp.zk.test."}); err != nil {
+	if _, err := r.ResolveSeeds(t.Context(), []string{"_quorum._tcp.zk.test."}); err != nil {
 		t.Fatal(err)
 	}
 	e := r.refreshNow("zk-1.zk.test") // which does not exist, so that the machine's search domains would be tried
@@ -197,7 +197,7 @@ func TestHost_SRVTargetsAreAbsolute(t *testing.T) {
 	})
 }
 
-func TestDial_PassesOverAnAddressThatDoesNotAnswer(t *testing.T) {
+func TestDial_SkipsUnresponsiveAddress(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.3:0")
 	if err != nil {
 		t.Fatal(err)

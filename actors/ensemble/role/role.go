@@ -40,26 +40,26 @@ type (
 	}
 	// Ended is the role's last message.
 	Ended struct {
-		Role         *actor.PID
-		Why          string
-		NeedSnapshot bool // this server's tree has to be replaced
-		Halt         bool // no server may serve, since no quorum agrees on a tree
-		Yield        bool // this server should stay out of elections for a while
-		CarryOver    zab.CarryOver
-		Created      []wire.SessionID // the sessions whose creation was committed while no role owned the local sessions
+		Role             *actor.PID
+		Reason           string
+		NeedSnapshot     bool // this server's tree has to be replaced
+		Halt             bool // no server may serve, since no quorum agrees on a tree
+		SuspendCandidacy bool // this server should stay out of elections for a while
+		CarryOver        zab.CarryOver
+		CreatedSessions  []wire.SessionID // the sessions whose creation was committed while no role owned the local sessions
 	}
 	// LogDiverged says that this server has committed records that the ensemble lacks, so that its data will be
 	// replaced.
 	LogDiverged struct {
-		Role *actor.PID
-		Why  string
+		Role   *actor.PID
+		Reason string
 	}
 	// StepDown says that another server should lead next.
 	StepDown struct{ Role *actor.PID }
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
-	// Configured says that a reconfiguration was committed.
-	Configured struct{ zab.Configured }
+	// ConfigChanged says that a reconfiguration was committed.
+	ConfigChanged struct{ zab.ConfigChanged }
 	// SnapshotReceived says that the leader's snapshot is on disk. Finish installs it, and may be called only after all
 	// actors have stopped using the current state.
 	SnapshotReceived struct{ Finish func() error }
@@ -69,13 +69,13 @@ type (
 // if the link is down.
 type Send struct{ Messages [][]byte }
 
-// Outbox encodes one actor's messages to other servers, and batches those of one turn (see supervise.Turn).
+// Outbox encodes one actor's messages to other servers, and batches those of one turn (see supervise.BatchFlusher).
 type Outbox struct {
 	senders *Senders
 	packer  *peermsg.Packer
 	waiting map[wire.ServerID]*Send
 	bytes   int // total size of the buffered messages
-	turn    *supervise.Turn
+	turn    *supervise.BatchFlusher
 }
 
 // enoughBytes is the buffered size at which messages are sent before the turn ends, so that a lagging server can start
@@ -87,16 +87,16 @@ func NewOutbox(s *Senders) *Outbox {
 	return &Outbox{senders: s, packer: peermsg.NewPacker(), waiting: make(map[wire.ServerID]*Send)}
 }
 
-// WithTurn sets the turn at whose end buffered messages are sent, and returns o. Send requires it; SendNow does not.
-func (o *Outbox) WithTurn(t *supervise.Turn) *Outbox {
+// WithFlusher sets the turn at whose end buffered messages are sent, and returns o. Send requires it; SendNow does not.
+func (o *Outbox) WithFlusher(t *supervise.BatchFlusher) *Outbox {
 	o.turn = t
 	return o
 }
 
-// Send buffers a message until the actor calls Post at the end of its turn, or until enoughBytes are buffered. If the
+// Send buffers a message until the actor calls Flush at the end of its turn, or until enoughBytes are buffered. If the
 // link is down, the message is dropped, and the actor gets PeerDisconnected.
 func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage) {
-	if o.senders.To(to) == nil {
+	if o.senders.Get(to) == nil {
 		return
 	}
 	s := o.waiting[to]
@@ -104,19 +104,19 @@ func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage
 		s = &Send{}
 		o.waiting[to] = s
 	}
-	packed := o.packer.Peer(nil, msg)
+	packed := o.packer.PackPeer(nil, msg)
 	s.Messages = append(s.Messages, packed)
 	if o.bytes += len(packed); o.bytes >= enoughBytes {
-		o.Post(c)
+		o.Flush(c)
 	} else {
-		o.turn.Await(c)
+		o.turn.Schedule(c)
 	}
 }
 
-// Post sends all buffered messages.
-func (o *Outbox) Post(c actor.SenderContext) {
+// Flush sends all buffered messages.
+func (o *Outbox) Flush(c actor.SenderContext) {
 	for to, s := range o.waiting {
-		if pid := o.senders.To(to); pid != nil { // else the server was removed after Send
+		if pid := o.senders.Get(to); pid != nil { // else the server was removed after Send
 			c.Send(pid, s)
 		}
 	}
@@ -126,13 +126,13 @@ func (o *Outbox) Post(c actor.SenderContext) {
 
 // SendNow sends a message at once.
 func (o *Outbox) SendNow(c actor.SenderContext, to wire.ServerID, msg peermsg.PeerMessage) {
-	if pid := o.senders.To(to); pid != nil {
-		c.Send(pid, &Send{Messages: [][]byte{o.packer.Peer(nil, msg)}})
+	if pid := o.senders.Get(to); pid != nil {
+		c.Send(pid, &Send{Messages: [][]byte{o.packer.PackPeer(nil, msg)}})
 	}
 }
 
-// IDs converts server ids to int64 for log fields.
-func IDs(ids []wire.ServerID) []int64 {
+// ServerIDsForLog converts server ids to int64 for log fields.
+func ServerIDsForLog(ids []wire.ServerID) []int64 {
 	all := make([]int64, len(ids))
 	for i, id := range ids {
 		all[i] = int64(id)

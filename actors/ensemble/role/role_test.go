@@ -24,7 +24,7 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 	}))
 	senders := &Senders{}
 	senders.Set(2, sender)
-	outbox := NewOutbox(senders).WithTurn(new(supervise.Turn))
+	outbox := NewOutbox(senders).WithFlusher(new(supervise.BatchFlusher))
 	sys.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		switch c.Message().(type) {
 		case *actor.Started:
@@ -32,11 +32,11 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 				outbox.Send(c, 2, &peermsg.Commit{})
 			}
 			for range 2 {
-				outbox.Send(c, 2, &peermsg.TransferChunk{Data: make([]byte, enoughBytes)})
+				outbox.Send(c, 2, &peermsg.SnapshotChunk{Data: make([]byte, enoughBytes)})
 			}
 			outbox.Send(c, 2, &peermsg.Commit{})
-		case supervise.EndOfTurn:
-			outbox.Post(c)
+		case supervise.FlushBatch:
+			outbox.Flush(c)
 		}
 	}))
 	for _, want := range []int{4, 1, 1} {

@@ -15,8 +15,8 @@ type Senders struct {
 	all atomic.Pointer[map[wire.ServerID]*actor.PID] // replaced as a whole
 }
 
-// To returns the actor that takes a Send for a server, or nil if there is none.
-func (s *Senders) To(id wire.ServerID) *actor.PID {
+// Get returns the actor that takes a Send for a server, or nil if there is none.
+func (s *Senders) Get(id wire.ServerID) *actor.PID {
 	if all := s.all.Load(); all != nil {
 		return (*all)[id]
 	}

@@ -10,39 +10,39 @@ import (
 	"troupe/wire/schema"
 )
 
-// Exported describes what Export has written, and what Apache ZooKeeper may treat differently.
-type Exported struct {
-	Snapshot string
-	Zxid     wire.Zxid
-	Nodes    int
-	Sessions int
-	// Lost is the number of sessions that cannot be resumed on ZooKeeper, which derives session passwords differently.
-	Lost int
-	// TTL counts the TTL znodes, which ZooKeeper deletes at startup unless extendedTypesEnabled is set. Containers
+// ExportResult describes what Export has written, and what Apache ZooKeeper may treat differently.
+type ExportResult struct {
+	SnapshotPath string
+	Zxid         wire.Zxid
+	Nodes        int
+	Sessions     int
+	// UnresumableSessions is the number of sessions that cannot be resumed on ZooKeeper, which derives session passwords differently.
+	UnresumableSessions int
+	// TTLNodes counts the TTL znodes, which ZooKeeper deletes at startup unless extendedTypesEnabled is set. Containers
 	// counts the container znodes, which ZooKeeper 3.4 does not support.
-	TTL, Containers int
+	TTLNodes, Containers int
 }
 
 // Export writes a tree as the data directory of an Apache ZooKeeper server.
-func Export(dir string, t *znode.Tree, accepted, current wire.Epoch) (*Exported, error) {
-	e := &Exported{Zxid: t.Applied(), Nodes: t.Counts().Nodes}
-	c := &zookeeper.Content{Zxid: t.Applied(), Sessions: make(map[wire.SessionID]int32), Nodes: exported(t)}
+func Export(dir string, t *znode.Tree, accepted, current wire.Epoch) (*ExportResult, error) {
+	e := &ExportResult{Zxid: t.AppliedZxid(), Nodes: t.Counts().Nodes}
+	c := &zookeeper.SnapshotContent{Zxid: t.AppliedZxid(), Sessions: make(map[wire.SessionID]int32), Nodes: exported(t)}
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
 		c.Sessions[id] = s.Timeout
-		if e.Sessions++; !bytes.Equal(s.Password, zookeeper.Password(id)) {
-			e.Lost++
+		if e.Sessions++; !bytes.Equal(s.Password, zookeeper.SessionPassword(id)) {
+			e.UnresumableSessions++
 		}
 	})
-	t.Reapable(func(_ string, z *schema.Znode, _ int) bool {
+	t.EachExpiringNode(func(_ string, z *schema.Znode, _ int) bool {
 		if z.Kind == wire.TTL {
-			e.TTL++
+			e.TTLNodes++
 		} else {
 			e.Containers++
 		}
 		return true
 	})
 	var err error
-	e.Snapshot, err = zookeeper.WriteFiles(dir, accepted, current, c)
+	e.SnapshotPath, err = zookeeper.WriteFiles(dir, accepted, current, c)
 	return e, err
 }
 

@@ -8,18 +8,18 @@ import (
 	"troupe/persistence/zookeeper"
 )
 
-// CheckExported returns an error if this server's data was exported into its data directory, and an Apache
+// CheckNoWritesSinceExport returns an error if this server's data was exported into its data directory, and an Apache
 // ZooKeeper has written there since. If this server went on with its own data, clients would miss those writes.
-func CheckExported(cfg *config.Config, o persistence.Options) error {
-	files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
-	if err != nil || files == nil || files.Exported == 0 {
+func CheckNoWritesSinceExport(cfg *config.Config, o persistence.Options) error {
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
+	if err != nil || files == nil || files.ExportedZxid == 0 {
 		return nil // damage in these files matters only when they are imported
 	}
 	standing, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil || !standing.HasData {
 		return err
 	}
-	since := max(files.Exported, standing.ImportedZxid)
+	since := max(files.ExportedZxid, standing.ImportedZxid)
 	later, err := files.LogAfter(since)
 	if err != nil || later == "" {
 		return err

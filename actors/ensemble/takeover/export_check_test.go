@@ -36,7 +36,7 @@ func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()
 	cfg.DataLogDir = cfg.DataDir
-	check := func() error { return CheckExported(&cfg, persistence.Options{}) }
+	check := func() error { return CheckNoWritesSinceExport(&cfg, persistence.Options{}) }
 	state, log, _, err := persistence.Open(cfg.DataDir, cfg.DataLogDir, persistence.Options{})
 	if err := errors.Join(err, log.Close(), state.Close(), check()); err != nil {
 		t.Fatal(err)

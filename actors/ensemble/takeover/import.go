@@ -22,9 +22,9 @@ import (
 // progressEvery is how often the progress of a takeover is logged.
 const progressEvery = 2 * time.Second
 
-// Run imports the Apache ZooKeeper files in the data directories, unless this server has data of its own. It returns
+// Import imports the Apache ZooKeeper files in the data directories, unless this server has data of its own. It returns
 // the tree, or nil if there was nothing to import.
-func Run(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
+func Import(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
 	files, err := find(cfg, o, log)
 	if err != nil {
 		return nil, err
@@ -36,8 +36,8 @@ func Run(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.
 	return t.run(o)
 }
 
-// Check does the same as Run, but stores nothing.
-func Check(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
+// CheckImport does the same as Import, but stores nothing.
+func CheckImport(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
 	files, err := find(cfg, o, log)
 	if files == nil || err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func Check(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znod
 
 // find looks for ZooKeeper data files to import.
 func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zookeeper.Files, error) {
-	files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
 	if files == nil && err == nil {
 		return nil, nil
 	}
@@ -72,7 +72,7 @@ func find(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zooke
 // checkNoLaterWrites returns an error if ZooKeeper has written to its files since they were imported.
 func checkNoLaterWrites(files *zookeeper.Files, adopted wire.Zxid, cfg *config.Config, log zerolog.Logger) error {
 	if adopted == 0 {
-		log.Warn().Str("code", "import_data_ignored").Str("files", files.Newest()).Str("own", cfg.StateDir()).
+		log.Warn().Str("code", "import_data_ignored").Str("files", files.NewestFile()).Str("own", cfg.StateDir()).
 			Msg("found Apache ZooKeeper data, which is ignored because this server has its own; to import it, stop this server and move its own data away")
 		return nil
 	}
@@ -95,10 +95,10 @@ type takeover struct {
 }
 
 // read rebuilds the tree from the old server's files.
-func (t *takeover) read() (*zookeeper.Loaded, error) {
+func (t *takeover) read() (*zookeeper.LoadResult, error) {
 	t.reported, t.files.LimitReader = time.Now(), LimitByMemory
 	found, err := t.files.Load(func() zookeeper.Tree {
-		t.restorer = znode.NewRestorer(zookeeper.Password)
+		t.restorer = znode.NewRestorer(zookeeper.SessionPassword)
 		return t.restorer
 	}, t.progress)
 	if err == nil {
@@ -108,20 +108,20 @@ func (t *takeover) read() (*zookeeper.Loaded, error) {
 }
 
 func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
-	t.log.Info().Str("code", "import_started").Str("files", t.files.Newest()).Msg("importing Apache ZooKeeper's data; its files are not changed")
+	t.log.Info().Str("code", "import_started").Str("files", t.files.NewestFile()).Msg("importing Apache ZooKeeper's data; its files are not changed")
 	found, err := t.read()
 	if err != nil {
 		return nil, err
 	}
 	last := found.Zxid
-	highest := max(t.files.Accepted, t.files.Current, last.Epoch())
-	if t.files.Exported != 0 && !t.cfg.Ensemble() {
+	highest := max(t.files.AcceptedEpoch, t.files.CurrentEpoch, last.Epoch())
+	if t.files.ExportedZxid != 0 && !t.cfg.Ensemble() {
 		highest += epochJump()
 	}
-	zxid, accepted, current := initialPosition(t.cfg, last, highest, max(t.files.Current, last.Epoch()))
+	zxid, accepted, current := initialPosition(t.cfg, last, highest, max(t.files.CurrentEpoch, last.Epoch()))
 	tree := t.restorer.Tree(zxid, zookeeper.NextConfig(t.restorer.Lookup(znode.ConfigPath).Data, found.Zxid))
 	read := time.Since(t.began)
-	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, Accepted: accepted, Current: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.Compared == 0 || found.FirstMismatch != 0}
+	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
 		return nil, fmt.Errorf("Apache ZooKeeper's data was read but could not be stored; its files are unchanged: %w", err)
 	}
@@ -131,7 +131,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	}
 	t.log.Info().Str("code", "import_finished").Stringer("old_zxid", found.Zxid).Stringer("zxid", zxid).Uint32("accepted_epoch", uint32(accepted)).
 		Int("znodes", counts.Nodes).Int("ephemerals", counts.Ephemerals).Int("sessions", counts.Sessions).
-		Int("replayed", found.Transactions).Int("digests_compared", found.Compared).
+		Int("replayed", found.Transactions).Int("digests_compared", found.ComparedDigests).
 		Dur("read_ms", read).Dur("took_ms", time.Since(t.began)).
 		Msg("imported Apache ZooKeeper's data")
 	t.log.Warn().Str("code", "import_old_files_stale").AnErr("text_file", writeReadme(t.cfg)).Msg(StaleFilesWarning)
@@ -178,12 +178,12 @@ func (t *takeover) progress(p zookeeper.Progress) {
 }
 
 // logFindings logs what the operator should know about the imported data.
-func (t *takeover) logFindings(f *zookeeper.Loaded) {
-	if len(f.Skipped) > 0 {
-		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.Skipped...)).Str("used", f.Snapshot).Msg("newer snapshots are incomplete; used an older one and the transaction logs after it")
+func (t *takeover) logFindings(f *zookeeper.LoadResult) {
+	if len(f.SkippedSnapshots) > 0 {
+		t.log.Warn().Str("code", "import_snapshots_skipped").Err(errors.Join(f.SkippedSnapshots...)).Str("used", f.Snapshot).Msg("newer snapshots are incomplete; used an older one and the transaction logs after it")
 	}
-	if f.Torn != "" {
-		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.Torn).Int64("offset", f.TornAt).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
+	if f.TornLog != "" {
+		t.log.Warn().Str("code", "import_torn_transaction").Str("file", f.TornLog).Int64("offset", f.TornAt).Msg("ignored a torn record at the end of ZooKeeper's log; that write was never acknowledged")
 	}
 	if f.NoLog {
 		t.log.Warn().Str("code", "import_no_transaction_log").Str("file", f.Snapshot).Msg("there is a snapshot but no transaction log; if the old server had its logs in another directory, stop this server, move its data away and set dataLogDir to that directory")
@@ -201,10 +201,10 @@ func (t *takeover) logFindings(f *zookeeper.Loaded) {
 
 // checkpoint returns a checkpoint with the whole tree.
 func checkpoint(t *znode.Tree) *snapshot.Checkpoint {
-	c := &snapshot.Checkpoint{Zxid: t.Applied(), Digest: t.Digest(), Nodes: packed(t)}
+	c := &snapshot.Checkpoint{Zxid: t.AppliedZxid(), Digest: t.Digest(), Nodes: packed(t)}
 	packer := schema.NewPacker()
 	t.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
-		c.Sessions = append(c.Sessions, snapshot.SessionValue{ID: int64(id), Value: packer.Session(nil, &s)})
+		c.Sessions = append(c.Sessions, snapshot.SessionValue{ID: int64(id), Value: packer.PackSession(nil, &s)})
 	})
 	return c
 }
@@ -213,7 +213,7 @@ func packed(t *znode.Tree) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		packer, b := schema.NewPacker(), []byte(nil)
 		for path, z := range t.All() {
-			if b = packer.Znode(b[:0], z); !yield(path, b) {
+			if b = packer.PackZnode(b[:0], z); !yield(path, b) {
 				return
 			}
 		}

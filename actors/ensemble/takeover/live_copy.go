@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// StoreCopy stores a tree that was copied from a running Apache ZooKeeper, with its leader's epoch.
-func StoreCopy(cfg *config.Config, o persistence.Options, t *znode.Tree, epoch wire.Epoch) error {
+// StoreLiveCopy stores a tree that was copied from a running Apache ZooKeeper, with its leader's epoch.
+func StoreLiveCopy(cfg *config.Config, o persistence.Options, t *znode.Tree, epoch wire.Epoch) error {
 	return persistence.Import(cfg.DataDir, cfg.DataLogDir, o,
-		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: t.Applied(), Accepted: epoch, Current: epoch})
+		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: t.AppliedZxid(), AcceptedEpoch: epoch, CurrentEpoch: epoch})
 }

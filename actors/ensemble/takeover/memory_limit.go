@@ -19,26 +19,26 @@ const (
 
 // LimitByMemory wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process would
 // be killed for lack of memory. The size of a compressed snapshot does not reveal that in advance.
-func LimitByMemory(in io.Reader) io.Reader { return &bounded{in: in, room: memory.Headroom} }
+func LimitByMemory(in io.Reader) io.Reader { return &bounded{in: in, freeMemory: memory.Headroom} }
 
 type bounded struct {
-	in   io.Reader
-	room func() int64
-	read int64
-	next int64 // the number of bytes after which to measure again
+	in         io.Reader
+	freeMemory func() int64
+	read       int64
+	next       int64 // the number of bytes after which to measure again
 }
 
 // Read implements io.Reader.
 func (b *bounded) Read(p []byte) (int, error) {
 	if b.read >= b.next {
-		if b.next > 0 || b.room() < minFreeMemory {
+		if b.next > 0 || b.freeMemory() < minFreeMemory {
 			runtime.GC() // free memory is measured as of the last collection
 		}
-		room := b.room()
-		if room < minFreeMemory {
+		freeMemory := b.freeMemory()
+		if freeMemory < minFreeMemory {
 			return 0, fmt.Errorf("%w: %d MB of it were read", zookeeper.ErrOutOfMemory, b.read>>20)
 		}
-		b.next = b.read + room/recheckFraction
+		b.next = b.read + freeMemory/recheckFraction
 	}
 	n, err := b.in.Read(p[:min(int64(len(p)), b.next-b.read)])
 	b.read += int64(n)

@@ -18,7 +18,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 func TestLimitByMemory_FailsBeforeMemoryRunsOut(t *testing.T) {
 	const all = 200 << 20
 	b := &bounded{in: zeros{}}
-	b.room = func() int64 { return all - 2*b.read } // simulate two bytes of memory per byte read
+	b.freeMemory = func() int64 { return all - 2*b.read } // simulate two bytes of memory per byte read
 	n, err := io.Copy(io.Discard, b)
 	if !errors.Is(err, zookeeper.ErrOutOfMemory) || n < all/4 || n > all/2 {
 		t.Errorf("read %d bytes, error %v; want ErrOutOfMemory after a quarter to a half of the input", n, err)
@@ -33,7 +33,7 @@ func TestLimitByMemory_IgnoresGarbageOfEarlierFailure(t *testing.T) {
 		return m.NumGC
 	}
 	before := collections()
-	b := &bounded{in: zeros{}, room: func() int64 { return int64(collections()-before) * minFreeMemory }}
+	b := &bounded{in: zeros{}, freeMemory: func() int64 { return int64(collections()-before) * minFreeMemory }}
 	if _, err := b.Read(make([]byte, 1)); err != nil {
 		t.Error(err)
 	}

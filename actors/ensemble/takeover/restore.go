@@ -18,51 +18,51 @@ const (
 	dummySessionTimeout = 100 // milliseconds
 )
 
-// Restored is a tree that was rebuilt from a backup.
-type Restored struct {
+// RestoredTree is a tree that was rebuilt from a backup.
+type RestoredTree struct {
 	*znode.Restorer
-	At       wire.Zxid  // the last record in the tree
-	Newest   wire.Zxid  // the latest zxid that any client may have seen
-	Accepted wire.Epoch // at least the highest accepted epoch of any server
-	// Servers is the initial membership of a restored member, and Version is its version. It is "" if the membership
+	Zxid           wire.Zxid  // the last record in the tree
+	NewestSeenZxid wire.Zxid  // the latest zxid that any client may have seen
+	AcceptedEpoch  wire.Epoch // at least the highest accepted epoch of any server
+	// Membership is the initial membership of a restored member, and MembershipVersion is its version. It is "" if the membership
 	// comes from the configuration.
-	Servers string
-	Version wire.Zxid
-	Time    time.Time // time of the last record in the tree
+	Membership        string
+	MembershipVersion wire.Zxid
+	Time              time.Time // time of the last record in the tree
 }
 
 // finish prepares the tree for serving. All servers that restore the same backup get the same tree. It closes all
 // sessions: their clients may hold locks or have seen data that the backup lacks, and session expiry tells them so.
-func (r *Restored) finish(cfg *config.Config) (t *znode.Tree, current wire.Epoch) {
+func (r *RestoredTree) finish(cfg *config.Config) (t *znode.Tree, current wire.Epoch) {
 	r.EndSessions()
-	r.Open(dummySession, dummySessionTimeout)
+	r.OpenSession(dummySession, dummySessionTimeout)
 	var zxid wire.Zxid
-	zxid, r.Accepted, current = initialPosition(cfg, r.At, max(r.Accepted, r.At.Epoch()), r.At.Epoch())
-	version := max(r.Newest, r.Version) + 1
+	zxid, r.AcceptedEpoch, current = initialPosition(cfg, r.Zxid, max(r.AcceptedEpoch, r.Zxid.Epoch()), r.Zxid.Epoch())
+	version := max(r.NewestSeenZxid, r.MembershipVersion) + 1
 	t = r.Tree(zxid, fmt.Appendf(nil, "version=%x", uint64(version)))
-	if r.Servers != "" && cfg.Ensemble() {
-		t.SetMembership(r.Servers, version, r.Time.UnixMilli())
+	if r.Membership != "" && cfg.Ensemble() {
+		t.SetMembership(r.Membership, version, r.Time.UnixMilli())
 	}
 	return t, current
 }
 
 // Store stores the tree in data directories that have no data.
-func (r *Restored) Store(cfg *config.Config, o persistence.Options) (*znode.Tree, error) {
+func (r *RestoredTree) Store(cfg *config.Config, o persistence.Options) (*znode.Tree, error) {
 	t, current := r.finish(cfg)
 	return t, persistence.Import(cfg.DataDir, cfg.DataLogDir, o,
-		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.At, Accepted: r.Accepted, Current: current, History: standaloneHistory(cfg, current), UnverifiedImport: true})
+		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current, History: standaloneHistory(cfg, current), UnverifiedImport: true})
 }
 
 // Replace stores the tree in new directories while a standalone server still uses its current ones. finish switches to
 // the new ones, so that the server loads the restored tree at its next rebuild.
-func (r *Restored) Replace(cfg *config.Config, o persistence.Options) (at wire.Zxid, finish func() error, err error) {
+func (r *RestoredTree) Replace(cfg *config.Config, o persistence.Options) (at wire.Zxid, finish func() error, err error) {
 	t, current := r.finish(cfg)
-	in, err := persistence.ReceiveSnapshot(cfg.DataDir, cfg.DataLogDir, o, t.Applied(), t.Digest())
+	in, err := persistence.ReceiveSnapshot(cfg.DataDir, cfg.DataLogDir, o, t.AppliedZxid(), t.Digest())
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := in.Fill(checkpoint(t)); err != nil {
+	if err := in.StoreCheckpoint(checkpoint(t)); err != nil {
 		return 0, nil, errors.Join(err, in.Abort())
 	}
-	return t.Applied(), func() error { return in.Finish(r.Accepted, current, "", true) }, nil
+	return t.AppliedZxid(), func() error { return in.Finish(r.AcceptedEpoch, current, "", true) }, nil
 }

@@ -13,10 +13,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// Stream writes a checkpoint in Apache ZooKeeper's snapshot format. It writes znode by znode, so that large trees need
+// StreamSnapshot writes a checkpoint in Apache ZooKeeper's snapshot format. It writes znode by znode, so that large trees need
 // little memory.
-func Stream(to io.Writer, e *snapshot.Export) error {
-	c := &zookeeper.Content{Zxid: e.Zxid(), Sessions: make(map[wire.SessionID]int32)}
+func StreamSnapshot(to io.Writer, e *snapshot.Export) error {
+	c := &zookeeper.SnapshotContent{Zxid: e.Zxid(), Sessions: make(map[wire.SessionID]int32)}
 	none := func(string, []byte) error { return nil }
 	err := e.Each(none, func(id int64, value []byte) error {
 		s, err := schema.UnpackSession(value)

@@ -28,15 +28,15 @@ func TestStream_EmptyTreeHasBuiltInZnodes(t *testing.T) {
 	}
 	defer e.Close()
 	var to bytes.Buffer
-	if err := Stream(&to, e); err != nil {
+	if err := StreamSnapshot(&to, e); err != nil {
 		t.Fatal(err)
 	}
-	r := znode.NewRestorer(zookeeper.Password)
+	r := znode.NewRestorer(zookeeper.SessionPassword)
 	found, err := zookeeper.ReadSnapshot(&to, r)
 	if err != nil || !found.Exact {
 		t.Fatalf("ReadSnapshot = %+v, %v; want an exact snapshot", found, err)
 	}
-	if got, want := r.At(0).Digest(), znode.New().Digest(); got != want {
+	if got, want := r.TreeAt(0).Digest(), znode.New().Digest(); got != want {
 		t.Errorf("its digest is %x, not %x", got, want)
 	}
 }

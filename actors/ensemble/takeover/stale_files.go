@@ -25,8 +25,8 @@ reads nor changes them any more: whoever copies them for a backup copies the dat
 To back up the data, use 'troupe backup'. 'troupe help backups' says how, and 'troupe help migration' how to go back.
 `
 
-// HasReadme reports whether an import has left its warning file.
-func HasReadme(cfg *config.Config) bool {
+// HasStaleFilesNotice reports whether an import has left its warning file.
+func HasStaleFilesNotice(cfg *config.Config) bool {
 	_, err := os.Stat(filepath.Join(cfg.DataDir, readmeName))
 	return err == nil
 }
@@ -43,11 +43,11 @@ func writeReadme(cfg *config.Config) (err error) {
 
 // ensureReadme writes the warning file if an earlier release imported the data without it.
 func ensureReadme(cfg *config.Config, o persistence.Options, log zerolog.Logger) error {
-	if HasReadme(cfg) {
+	if HasStaleFilesNotice(cfg) {
 		return nil
 	}
-	files, err := zookeeper.Find(cfg.DataDir, cfg.DataLogDir)
-	if err != nil || files == nil || files.Exported != 0 { // damage has been logged already, and exported files need no warning
+	files, err := zookeeper.FindFiles(cfg.DataDir, cfg.DataLogDir)
+	if err != nil || files == nil || files.ExportedZxid != 0 { // damage has been logged already, and exported files need no warning
 		return nil
 	}
 	standing, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)

@@ -26,22 +26,22 @@ func (digest) Authenticate(s *Settings, credentials []byte) ([]wire.ID, Verdict)
 	return ids, Authenticated
 }
 
-// Valid reports whether id has the form user:hash. It splits as Java does: empty parts at the end
+// IsValidID reports whether id has the form user:hash. It splits as Java does: empty parts at the end
 // do not count.
-func (digest) Valid(id string) bool {
+func (digest) IsValidID(id string) bool {
 	return len(strings.Split(strings.TrimRight(id, ":"), ":")) == 2
 }
 
 func (digest) Matches(acl, id string) bool { return acl == id }
 
-func (digest) User(id string) string {
+func (digest) UserName(id string) string {
 	user, _, _ := strings.Cut(id, ":")
 	return user
 }
 
-// WrongSuperPassword reports whether a client has sent the super user's name with a wrong password. The caller delays
+// IsWrongSuperPassword reports whether a client has sent the super user's name with a wrong password. The caller delays
 // the reply, against password guessing.
-func (s *Settings) WrongSuperPassword(ids []wire.ID) bool {
+func (s *Settings) IsWrongSuperPassword(ids []wire.ID) bool {
 	user, _, is := strings.Cut(s.SuperDigest, ":")
 	return is && len(ids) == 1 && ids[0].Scheme == "digest" && strings.HasPrefix(ids[0].ID, user+":")
 }

@@ -11,7 +11,7 @@ type ensemble struct{ none }
 
 func (ensemble) Authenticate(s *Settings, name []byte) ([]wire.ID, Verdict) {
 	switch {
-	case !s.Ensemble && len(s.EnsembleNames) == 0:
+	case !s.EnsembleSchemeEnabled && len(s.EnsembleNames) == 0:
 		return nil, Failed
 	case len(name) == 0 || len(s.EnsembleNames) == 0 || slices.Contains(s.EnsembleNames, string(name)):
 		return nil, Authenticated

@@ -14,7 +14,7 @@ type ip struct{ none }
 // Authenticate adds no identity: the address is already known from the connection.
 func (ip) Authenticate(*Settings, []byte) ([]wire.ID, Verdict) { return nil, Authenticated }
 
-func (ip) Valid(id string) bool {
+func (ip) IsValidID(id string) bool {
 	_, ok := parseRange(id)
 	return ok
 }

@@ -7,9 +7,9 @@ type sasl struct{ none }
 
 func (sasl) Matches(acl, id string) bool { return acl == id || id == "super" }
 
-// Valid reports whether an id that contains an @ has the form of a Kerberos principal:
+// IsValidID reports whether an id that contains an @ has the form of a Kerberos principal:
 // name@REALM or name/host@REALM.
-func (sasl) Valid(id string) bool {
+func (sasl) IsValidID(id string) bool {
 	name, realm, found := strings.Cut(id, "@")
 	return !found || !strings.ContainsAny(realm, "/@") && strings.Count(name, "/") <= 1
 }

@@ -10,40 +10,40 @@ import "troupe/wire"
 type Scheme interface {
 	// Authenticate returns the identities for the credentials of an auth request.
 	Authenticate(s *Settings, credentials []byte) ([]wire.ID, Verdict)
-	// Valid reports whether an id has the form that an ACL may name.
-	Valid(id string) bool
+	// IsValidID reports whether an id has the form that an ACL may name.
+	IsValidID(id string) bool
 	// Matches reports whether the id in an ACL includes a client's id.
 	Matches(acl, id string) bool
-	// User returns the part of an id that may be logged.
-	User(id string) string
+	// UserName returns the part of an id that may be logged.
+	UserName(id string) string
 }
 
 var schemes = map[string]Scheme{"digest": digest{}, "ip": ip{}, "sasl": sasl{}, "x509": x509{}, "ensemble": ensemble{}}
 
-// Lookup returns the scheme with a name. An unknown scheme authenticates nobody, and is invalid in ACLs.
-func Lookup(name string) Scheme {
+// LookupScheme returns the scheme with a name. An unknown scheme authenticates nobody, and is invalid in ACLs.
+func LookupScheme(name string) Scheme {
 	if s, known := schemes[name]; known {
 		return s
 	}
 	return none{}
 }
 
-// User returns the name of an identity for logs.
-func User(id wire.ID) string { return Lookup(id.Scheme).User(id.ID) }
+// UserName returns the name of an identity for logs.
+func UserName(id wire.ID) string { return LookupScheme(id.Scheme).UserName(id.ID) }
 
 // Settings configure the authentication schemes.
 type Settings struct {
-	NoDigest       bool     // the scheme digest is not supported
-	SuperDigest    string   // user:hash of the super user, who may do everything; "": there is none
-	OldSuperDigest string   // accepted besides SuperDigest during a rotation
-	DigestAlg      string   // SHA1, SHA-256 or SHA3-256
-	Ensemble       bool     // the "ensemble" scheme is enabled; without EnsembleNames it accepts every name
-	EnsembleNames  []string // names that the scheme ensemble accepts
+	NoDigest              bool     // the scheme digest is not supported
+	SuperDigest           string   // user:hash of the super user, who may do everything; "": there is none
+	OldSuperDigest        string   // accepted besides SuperDigest during a rotation
+	DigestAlg             string   // SHA1, SHA-256 or SHA3-256
+	EnsembleSchemeEnabled bool     // the "ensemble" scheme is enabled; without EnsembleNames it accepts every name
+	EnsembleNames         []string // names that the scheme ensemble accepts
 }
 
 // Authenticate returns the identities that a client proves with a scheme's credentials.
 func (s *Settings) Authenticate(scheme string, credentials []byte) ([]wire.ID, Verdict) {
-	return Lookup(scheme).Authenticate(s, credentials)
+	return LookupScheme(scheme).Authenticate(s, credentials)
 }
 
 // Verdict is the result of an attempt to authenticate.
@@ -60,6 +60,6 @@ const (
 type none struct{}
 
 func (none) Authenticate(*Settings, []byte) ([]wire.ID, Verdict) { return nil, Failed }
-func (none) Valid(string) bool                                   { return false }
+func (none) IsValidID(string) bool                               { return false }
 func (none) Matches(_, _ string) bool                            { return false }
-func (none) User(id string) string                               { return id }
+func (none) UserName(id string) string                           { return id }

@@ -49,7 +49,7 @@ func TestAuthenticate_ReturnsVerdictPerScheme(t *testing.T) {
 		{&Settings{NoDigest: true}, "digest", []byte("a:b"), Failed, 0},
 		{&full, "ensemble", []byte("two"), Authenticated, 0}, {&full, "ensemble", nil, Authenticated, 0},
 		{&full, "ensemble", []byte("three"), Disconnect, 0},
-		{&Settings{Ensemble: true}, "ensemble", []byte("any"), Authenticated, 0},
+		{&Settings{EnsembleSchemeEnabled: true}, "ensemble", []byte("any"), Authenticated, 0},
 	} {
 		ids, verdict := c.a.Authenticate(c.scheme, c.auth)
 		if verdict != c.verdict || len(ids) != c.ids {
@@ -73,7 +73,7 @@ func TestAuthenticate_FlagsOnlyWrongSuperPassword(t *testing.T) {
 		{digest, "bob:test", false}, {"", "super:test", false}, {"", "", false},
 	} {
 		a := Settings{SuperDigest: c.super}
-		if ids, _ := a.Authenticate("digest", []byte(c.credentials)); a.WrongSuperPassword(ids) != c.want {
+		if ids, _ := a.Authenticate("digest", []byte(c.credentials)); a.IsWrongSuperPassword(ids) != c.want {
 			t.Errorf("%q with the digest %q: %t", c.credentials, c.super, !c.want)
 		}
 	}

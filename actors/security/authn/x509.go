@@ -15,9 +15,9 @@ func (x509) Matches(acl, id string) bool { return acl == id }
 var attribute = regexp.MustCompile(`(?i)^\s*((OID\.)?\d+(\.\d+)+|CN|C|L|S|ST|O|OU|T|IP|STREET|DC|DNQUALIFIER|DNQ|SURNAME|` +
 	`GIVENNAME|INITIALS|GENERATION|EMAIL|EMAILADDRESS|UID|SERIALNUMBER)\s*=`)
 
-// Valid reports whether id has the form of a certificate's subject: NAME=value, separated by
+// IsValidID reports whether id has the form of a certificate's subject: NAME=value, separated by
 // commas.
-func (x509) Valid(id string) bool {
+func (x509) IsValidID(id string) bool {
 	quoted, begin := false, 0
 	for i := 0; i <= len(id); i++ {
 		switch {

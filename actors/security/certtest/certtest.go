@@ -35,15 +35,15 @@ type Identity struct {
 
 // Template describes a certificate to issue. Without dates, it is currently valid.
 type Template struct {
-	Subject           pkix.Name
-	Hosts             []string // names and addresses it is for
-	URIs              []string // host names and IP addresses that the certificate is valid for
-	OCSP, CRL         []string // URLs for revocation checks
-	NotBefore, Expiry time.Time
-	Uses              []x509.ExtKeyUsage // nil for servers and clients
-	SHA1              bool               // sign the certificate with SHA-1
-	IsCA              bool               // issue a CA certificate
-	Critical          bool               // add an unknown critical extension
+	Subject                  pkix.Name
+	Hosts                    []string // names and addresses it is for
+	URIs                     []string // host names and IP addresses that the certificate is valid for
+	OCSP, CRL                []string // URLs for revocation checks
+	NotBefore, Expiry        time.Time
+	ExtKeyUsages             []x509.ExtKeyUsage // nil for servers and clients
+	SHA1                     bool               // sign the certificate with SHA-1
+	IsCA                     bool               // issue a CA certificate
+	UnknownCriticalExtension bool               // add an unknown critical extension
 }
 
 // NewCA creates a self-signed CA.
@@ -60,15 +60,15 @@ func SelfSigned(t testing.TB, w Template) *Identity { return (*Identity)(nil).Is
 func (i *Identity) Issue(t testing.TB, w Template) *Identity {
 	t.Helper()
 	template := &x509.Certificate{Subject: w.Subject, KeyUsage: x509.KeyUsageDigitalSignature, OCSPServer: w.OCSP, CRLDistributionPoints: w.CRL,
-		ExtKeyUsage: w.Uses}
-	if w.Uses == nil {
+		ExtKeyUsage: w.ExtKeyUsages}
+	if w.ExtKeyUsages == nil {
 		template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	}
 	if w.IsCA {
-		template.IsCA, template.BasicConstraintsValid, template.ExtKeyUsage = true, true, w.Uses
+		template.IsCA, template.BasicConstraintsValid, template.ExtKeyUsage = true, true, w.ExtKeyUsages
 		template.KeyUsage |= x509.KeyUsageCertSign
 	}
-	if w.Critical {
+	if w.UnknownCriticalExtension {
 		template.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 2, 3, 4}, Critical: true, Value: []byte{5, 0}}}
 	}
 	if w.SHA1 {
@@ -106,8 +106,8 @@ func (i *Identity) CRL(t testing.TB, until time.Time, revoked ...*Identity) []by
 	return der
 }
 
-// Named returns a Template with a common name and host names.
-func Named(name string, hosts ...string) Template {
+// NamedTemplate returns a Template with a common name and host names.
+func NamedTemplate(name string, hosts ...string) Template {
 	return Template{Subject: pkix.Name{CommonName: name}, Hosts: hosts}
 }
 

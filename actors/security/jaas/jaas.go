@@ -24,8 +24,8 @@ type Module struct {
 	Class   string // the module's class name, without its Java package
 	Options map[string]string
 	Line    int // line number at which the module begins
-	// Repeated names the options that it has more than once. As in Java, the last value counts.
-	Repeated []string
+	// DuplicateOptions names the options that it has more than once. As in Java, the last value counts.
+	DuplicateOptions []string
 }
 
 // Error says why a file is refused. It contains no values, which may be secret.
@@ -129,7 +129,7 @@ func (p *parser) module() Module {
 		name := p.word("the name of an option, or ;")
 		p.want('=', "after the name of an option")
 		if _, twice := m.Options[name]; twice {
-			m.Repeated = append(m.Repeated, name)
+			m.DuplicateOptions = append(m.DuplicateOptions, name)
 		}
 		m.Options[name] = p.expand(p.value("a value"))
 	}

@@ -8,9 +8,9 @@ import (
 
 // Without the intermediate, the peer could not build a chain to its CA.
 func TestKeys_KeepsSHA1IntermediateInChain(t *testing.T) {
-	middle, own := certtest.Named("middle"), certtest.Named("own")
+	middle, own := certtest.NamedTemplate("middle"), certtest.NamedTemplate("own")
 	middle.IsCA, own.SHA1 = true, true
-	keys, err := Keys(certtest.NewCA(t, "root").Issue(t, middle).Issue(t, own).PKCS12(t), certtest.Password)
+	keys, err := ReadKeys(certtest.NewCA(t, "root").Issue(t, middle).Issue(t, own).PKCS12(t), certtest.Password)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 // errPassword is returned for a store that the password does not open.
 var errPassword = errors.New("the password is wrong, or the file is damaged")
 
-// Keys reads the private keys of a store, each with its certificate chain, leaf first.
-func Keys(data []byte, password string) ([]tls.Certificate, error) {
+// ReadKeys reads the private keys of a store, each with its certificate chain, leaf first.
+func ReadKeys(data []byte, password string) ([]tls.Certificate, error) {
 	var keys []tls.Certificate
 	var err error
 	switch kind(data) {
@@ -32,8 +32,8 @@ func Keys(data []byte, password string) ([]tls.Certificate, error) {
 	return keys, err
 }
 
-// Authorities reads the CA certificates of a trust store.
-func Authorities(data []byte, password string) ([]*x509.Certificate, error) {
+// ReadCACertificates reads the CA certificates of a trust store.
+func ReadCACertificates(data []byte, password string) ([]*x509.Certificate, error) {
 	var list []*x509.Certificate
 	var err error
 	switch kind(data) {

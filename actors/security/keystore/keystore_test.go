@@ -18,13 +18,13 @@ import (
 // TestKeys_ReadsKeytoolAndOpenSSLStores reads stores that those programs have written.
 func TestKeys_ReadsKeytoolAndOpenSSLStores(t *testing.T) {
 	for _, name := range []string{"keytool-rsa.jks", "keytool-ec.p12", "openssl.p12", "openssl.pem"} {
-		keys, err := Keys(read(t, name), certtest.Password)
+		keys, err := ReadKeys(read(t, name), certtest.Password)
 		if err != nil || len(keys) != 1 || len(keys[0].Certificate) != 2 || keys[0].Leaf.Subject.CommonName != "zk1.example" {
 			t.Errorf("%s: got %d keys, error %v; want one key for zk1.example with a chain of 2", name, len(keys), err)
 		}
 	}
 	for _, name := range []string{"keytool-trust.jks", "keytool-trust.p12", "openssl-trust.pem"} {
-		list, err := Authorities(read(t, name), certtest.Password)
+		list, err := ReadCACertificates(read(t, name), certtest.Password)
 		if err != nil || len(list) != 1 || list[0].Subject.CommonName != "Test CA" {
 			t.Errorf("%s: CAs = %v (%v), want Test CA", name, list, err)
 		}
@@ -43,13 +43,13 @@ func read(t *testing.T, name string) []byte {
 // TestErrors_NameTheCauseWithoutThePassword: each error says what is wrong, and none shows a password.
 func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
-	id := ca.Issue(t, certtest.Named("zk1"))
+	id := ca.Issue(t, certtest.NamedTemplate("zk1"))
 	locked, err := pkcs8.MarshalPrivateKey(id.Key, []byte(certtest.Password), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	encrypted := slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: locked}), id.CertificatePEM())
-	if keys, err := Keys(encrypted, certtest.Password); err != nil || len(keys) != 1 {
+	if keys, err := ReadKeys(encrypted, certtest.Password); err != nil || len(keys) != 1 {
 		t.Errorf("an encrypted key: %v, %v", keys, err)
 	}
 	old := "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: DES-EDE3-CBC,1\n\nAAAA\n-----END RSA PRIVATE KEY-----\n"
@@ -74,11 +74,11 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 		{"cut PKCS12", id.PKCS12(t)[:300], certtest.Password, "PKCS12"},
 		{"cut JKS", id.JKS(t)[:300], certtest.Password, "damaged"},
 	} {
-		if _, err := Keys(c.data, c.password); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2") {
+		if _, err := ReadKeys(c.data, c.password); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: error = %v, want %q and no password", c.name, err, c.want)
 		}
 	}
-	if list, err := Authorities(id.KeyPEM(t), certtest.Password); err == nil {
+	if list, err := ReadCACertificates(id.KeyPEM(t), certtest.Password); err == nil {
 		t.Errorf("a key has the authorities %v", list)
 	}
 }
@@ -87,7 +87,7 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 // trusted, too, and the others of their chains are not.
 func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
-	id := ca.Issue(t, certtest.Named("zk1"))
+	id := ca.Issue(t, certtest.NamedTemplate("zk1"))
 	for _, c := range []struct {
 		name          string
 		data          []byte
@@ -102,7 +102,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 		if c.data == nil {
 			c.data = read(t, c.name)
 		}
-		keys, err := Keys(c.data, certtest.Password)
+		keys, err := ReadKeys(c.data, certtest.Password)
 		var names []string
 		for _, k := range keys {
 			names = append(names, k.Leaf.Subject.CommonName)
@@ -111,7 +111,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 		if got := strings.Join(names, " "); err != nil || got != c.keys {
 			t.Errorf("%s has the keys %s, %v", c.name, got, err)
 		}
-		list, err := Authorities(c.data, certtest.Password)
+		list, err := ReadCACertificates(c.data, certtest.Password)
 		names = nil
 		for _, a := range list {
 			names = append(names, a.Subject.CommonName)
@@ -120,7 +120,7 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 		if got := strings.Join(names, " "); err != nil || got != c.trusted {
 			t.Errorf("%s trusts %s, error %v; want %s", c.name, got, err, c.trusted)
 		}
-		if _, err := Authorities(c.data, "hunter2"); err == nil || !strings.Contains(err.Error(), "the password is wrong") {
+		if _, err := ReadCACertificates(c.data, "hunter2"); err == nil || !strings.Contains(err.Error(), "the password is wrong") {
 			t.Errorf("%s with a wrong password: %v", c.name, err)
 		}
 	}
@@ -129,8 +129,8 @@ func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 // TestKeys_SortsCertificatesIntoChainOrder: the certificates are put in the order of the chain.
 func TestKeys_SortsCertificatesIntoChainOrder(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
-	id := ca.Issue(t, certtest.Named("zk1"))
-	keys, err := Keys(slices.Concat(ca.CertificatePEM(), id.CertificatePEM(), id.KeyPEM(t)), "")
+	id := ca.Issue(t, certtest.NamedTemplate("zk1"))
+	keys, err := ReadKeys(slices.Concat(ca.CertificatePEM(), id.CertificatePEM(), id.KeyPEM(t)), "")
 	if err != nil || len(keys) != 1 || len(keys[0].Certificate) != 2 {
 		t.Fatalf("keys = %v (%v), want one with two certificates", keys, err)
 	}
@@ -148,10 +148,10 @@ func FuzzKeys(f *testing.F) {
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if keys, err := Keys(data, certtest.Password); err == nil && len(keys) == 0 {
+		if keys, err := ReadKeys(data, certtest.Password); err == nil && len(keys) == 0 {
 			t.Error("no keys, and no error")
 		}
-		if list, err := Authorities(data, certtest.Password); err == nil && len(list) == 0 {
+		if list, err := ReadCACertificates(data, certtest.Password); err == nil && len(list) == 0 {
 			t.Error("no authorities, and no error")
 		}
 	})

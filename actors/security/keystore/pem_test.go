@@ -13,7 +13,7 @@ func TestAuthorities_ReadsOpenSSLTrustedCertificate(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
 	serverAuth := []byte{0x30, 12, 0x30, 10, 6, 8, 0x2b, 6, 1, 5, 5, 7, 3, 1}
 	data := pem.EncodeToMemory(&pem.Block{Type: "TRUSTED CERTIFICATE", Bytes: slices.Concat(ca.Certificate.Raw, serverAuth)})
-	if list, err := Authorities(data, ""); err != nil || len(list) != 1 || !list[0].Equal(ca.Certificate) {
+	if list, err := ReadCACertificates(data, ""); err != nil || len(list) != 1 || !list[0].Equal(ca.Certificate) {
 		t.Errorf("certificates = %v (%v), want the CA", list, err)
 	}
 }
@@ -29,7 +29,7 @@ CCqGSM49BAMCA0kAMEYCIQD+CGxM3ExaigDXQywXf+yoi4SZLugRT1Q2Hd4CF9B7
 2QIhANFKPDNC7cXWJwVNKJ3mys0viuGNN5/U3mLts/BIGTTs
 -----END CERTIFICATE-----
 `
-	if list, err := Authorities([]byte(text), ""); err != nil || len(list) != 1 || list[0].SerialNumber.Sign() > 0 {
+	if list, err := ReadCACertificates([]byte(text), ""); err != nil || len(list) != 1 || list[0].SerialNumber.Sign() > 0 {
 		t.Errorf("certificates = %v (%v), want one with a negative serial number", list, err)
 	}
 }

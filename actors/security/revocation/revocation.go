@@ -51,9 +51,9 @@ func New(m Methods) *Checker {
 // ErrRevoked is returned for a certificate that has been revoked.
 var ErrRevoked = errors.New("it has been revoked")
 
-// CheckAny returns nil if one of the chains has no revoked certificate. The last certificate of each chain is that of a
+// CheckAnyChain returns nil if one of the chains has no revoked certificate. The last certificate of each chain is that of a
 // trusted authority, which is not checked.
-func (c *Checker) CheckAny(ctx context.Context, chains [][]*x509.Certificate) error {
+func (c *Checker) CheckAnyChain(ctx context.Context, chains [][]*x509.Certificate) error {
 	if c == nil {
 		return nil
 	}

@@ -82,13 +82,13 @@ func (r *responder) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 
 // client issues a certificate that names the responder.
 func (r *responder) client() *certtest.Identity {
-	w := certtest.Named("client")
+	w := certtest.NamedTemplate("client")
 	w.OCSP, w.CRL = []string{r.URL + "/ocsp"}, []string{r.URL + "/crl"}
 	return r.ca.Issue(r.t, w)
 }
 
 func (r *responder) check(m Methods, c *certtest.Identity) error {
-	return New(m).CheckAny(r.t.Context(), [][]*x509.Certificate{{c.Certificate, r.ca.Certificate}})
+	return New(m).CheckAnyChain(r.t.Context(), [][]*x509.Certificate{{c.Certificate, r.ca.Certificate}})
 }
 
 // expect compares an error with a part of its text, or nil with "".
@@ -107,7 +107,7 @@ func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 	both := Methods{CRL: true}
 	expect(t, "a good certificate", r.check(both, good), "")
 	expect(t, "a revoked one", r.check(both, bad), "revoked")
-	expect(t, "one without an address", r.check(both, r.ca.Issue(t, certtest.Named("client"))), "no HTTP CRL distribution point")
+	expect(t, "one without an address", r.check(both, r.ca.Issue(t, certtest.NamedTemplate("client"))), "no HTTP CRL distribution point")
 	for what, c := range map[string]struct {
 		revocationList []byte
 		want           string
@@ -161,7 +161,7 @@ func TestCheck_RejectsRevokedIntermediate(t *testing.T) {
 	if err := c.check(t.Context(), chain[1:]); !errors.Is(err, ErrRevoked) {
 		t.Errorf("check = %v, want ErrRevoked", err)
 	}
-	if err := c.CheckAny(t.Context(), [][]*x509.Certificate{chain[1:], {leaf.Certificate, r.ca.Certificate}}); err != nil {
+	if err := c.CheckAnyChain(t.Context(), [][]*x509.Certificate{chain[1:], {leaf.Certificate, r.ca.Certificate}}); err != nil {
 		t.Errorf("another chain is good: %v", err)
 	}
 }
@@ -178,7 +178,7 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			if err := c.CheckAny(t.Context(), chains); err != nil {
+			if err := c.CheckAnyChain(t.Context(), chains); err != nil {
 				t.Error(err)
 			}
 		})
@@ -191,12 +191,12 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 	r.revocationList = r.ca.CRL(t, r.until, client)
 	r.mu.Unlock()
 	late.Store(int64(fresh))
-	expect(t, "it has been revoked meanwhile", c.CheckAny(t.Context(), chains), "revoked")
+	expect(t, "it has been revoked meanwhile", c.CheckAnyChain(t.Context(), chains), "revoked")
 	r.Close()
 	late.Add(int64(fresh))
-	expect(t, "the server does not answer", c.CheckAny(t.Context(), chains), "revoked")
+	expect(t, "the server does not answer", c.CheckAnyChain(t.Context(), chains), "revoked")
 	late.Add(int64(2 * time.Hour))
-	expect(t, "the last list is out of date", c.CheckAny(t.Context(), chains), "cannot be determined")
+	expect(t, "the last list is out of date", c.CheckAnyChain(t.Context(), chains), "cannot be determined")
 }
 
 // While the OCSP responder is down, its last response is used until it expires, unless the CRL lists the certificate.
@@ -209,7 +209,7 @@ func TestCheck_UsesStaleResponseWhileResponderIsDown(t *testing.T) {
 	c.answers.now = func() time.Time { return now.Add(late) }
 	c.lists.now = c.answers.now
 	check := func(of *certtest.Identity) error {
-		return c.CheckAny(t.Context(), [][]*x509.Certificate{{of.Certificate, r.ca.Certificate}})
+		return c.CheckAnyChain(t.Context(), [][]*x509.Certificate{{of.Certificate, r.ca.Certificate}})
 	}
 	expect(t, "a good certificate", check(good), "")
 	expect(t, "another", check(bad), "")
@@ -235,7 +235,7 @@ func TestCheck_UnknownStatusFallsBackToCRL(t *testing.T) {
 	c.answers.now = func() time.Time { return now.Add(late) }
 	c.lists.now = c.answers.now
 	check := func() error {
-		return c.CheckAny(t.Context(), [][]*x509.Certificate{{client.Certificate, r.ca.Certificate}})
+		return c.CheckAnyChain(t.Context(), [][]*x509.Certificate{{client.Certificate, r.ca.Certificate}})
 	}
 	expect(t, "known", check(), "")
 	revocationList := r.revocationList
@@ -254,7 +254,7 @@ func TestCheck_HungCRLServerEndsWithContext(t *testing.T) {
 	defer r.mu.Unlock()
 	late, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	err := New(Methods{CRL: true}).CheckAny(late, [][]*x509.Certificate{{r.client().Certificate, r.ca.Certificate}})
+	err := New(Methods{CRL: true}).CheckAnyChain(late, [][]*x509.Certificate{{r.client().Certificate, r.ca.Certificate}})
 	expect(t, "silence", err, "no answer in time")
 }
 

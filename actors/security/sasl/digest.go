@@ -46,25 +46,25 @@ type digestServer struct {
 }
 
 // Step implements Server.
-func (s *digestServer) Step(token []byte) (Answer, error) {
+func (s *digestServer) Step(token []byte) (StepResult, error) {
 	if s.nonce == "" {
 		if len(token) > 0 {
-			return Answer{}, fmt.Errorf("%w: DIGEST-MD5 starts with an empty token; the client may be using Kerberos", ErrMalformed)
+			return StepResult{}, fmt.Errorf("%w: DIGEST-MD5 starts with an empty token; the client may be using Kerberos", ErrMalformed)
 		}
 		s.nonce = newNonce()
-		return Answer{Token: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, s.nonce)}, nil
+		return StepResult{Token: fmt.Appendf(nil, `realm="%s",nonce="%s",charset=utf-8,algorithm=md5-sess`, digestRealm, s.nonce)}, nil
 	}
 	d, err := parseDirectives(token)
 	if err != nil {
-		return Answer{}, err
+		return StepResult{}, err
 	}
 	if err := s.check(d); err != nil {
-		return Answer{}, err
+		return StepResult{}, err
 	}
 	user := text(d["username"])
 	passwords := s.passwords(user)
 	if len(passwords) == 0 {
-		return Answer{}, fmt.Errorf("%w %q", ErrUnknownUser, user)
+		return StepResult{}, fmt.Errorf("%w %q", ErrUnknownUser, user)
 	}
 	// Clients encode characters beyond ASCII in different ways: Java hashes those of ISO 8859-1 as one
 	// byte, as the RFC demands, and kazoo hashes UTF-8.
@@ -72,11 +72,11 @@ func (s *digestServer) Step(token []byte) (Answer, error) {
 		for i, password := range passwords {
 			secret := d.secret(encode(user), encode(string(password)))
 			if subtle.ConstantTimeCompare([]byte(d.response(secret, "AUTHENTICATE:")), []byte(d["response"])) == 1 {
-				return Answer{Token: []byte("rspauth=" + d.response(secret, ":")), Done: true, User: user, OldPassword: i > 0}, nil
+				return StepResult{Token: []byte("rspauth=" + d.response(secret, ":")), Done: true, User: user, UsedOldPassword: i > 0}, nil
 			}
 		}
 	}
-	return Answer{}, fmt.Errorf("%w for the user %q", ErrWrongPassword, user)
+	return StepResult{}, fmt.Errorf("%w for the user %q", ErrWrongPassword, user)
 }
 
 // check checks the parts that do not depend on the password.

@@ -8,16 +8,16 @@ import "errors"
 // Server is the server side of one SASL authentication.
 type Server interface {
 	// Step handles a token from the client. If it returns an error, the login has failed.
-	Step(token []byte) (Answer, error)
+	Step(token []byte) (StepResult, error)
 }
 
-// Answer is the server's answer to a token.
-type Answer struct {
+// StepResult is the server's answer to a token.
+type StepResult struct {
 	Token []byte // the token to send to the client; may be nil
 	Done  bool   // the client has authenticated as User
 	User  string
-	// OldPassword reports that the client has not used the first of the user's passwords.
-	OldPassword bool
+	// UsedOldPassword reports that the client has not used the first of the user's passwords.
+	UsedOldPassword bool
 }
 
 // Client is the client side of one SASL authentication.

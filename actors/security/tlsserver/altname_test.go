@@ -68,7 +68,7 @@ func TestListener_IdentifiesClientByAltName(t *testing.T) {
 		{[]string{"spiffe://example.com/sa/"}, "[x509:CN=one]"},
 		{nil, "[x509:CN=one]"},
 	} {
-		w := certtest.Named("one")
+		w := certtest.NamedTemplate("one")
 		w.URIs = c.uris
 		if _, err := p.dial(p.client(p.ca.Issue(t, w))); err != nil {
 			t.Fatal(err)
@@ -93,7 +93,7 @@ func TestListener_RejectsRevokedCertificate(t *testing.T) {
 	var list []byte
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(list) }))
 	defer server.Close()
-	w := certtest.Named("one")
+	w := certtest.NamedTemplate("one")
 	w.CRL = []string{server.URL}
 	good, bad := p.ca.Issue(t, w), p.ca.Issue(t, w)
 	list = p.ca.CRL(t, time.Now().Add(time.Hour), bad)
@@ -126,7 +126,7 @@ func TestVerifyAddress_HungDNSEndsWithHandshakeTimeout(t *testing.T) {
 		}}}
 	late, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	leaf := certtest.NewCA(t, "ca").Issue(t, certtest.Named("one", "client.example.com")).Certificate
+	leaf := certtest.NewCA(t, "ca").Issue(t, certtest.NamedTemplate("one", "client.example.com")).Certificate
 	passed := wait.Clock(t)
 	if policy.verifyAddress(late, leaf, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) == nil {
 		t.Error("a client whose name could not be checked is accepted")

@@ -13,7 +13,7 @@ import (
 )
 
 // Conn is a client's TLS connection after the handshake. While it is Drained, its reader may hand it to a poller.
-// Writes never block: Seal only encrypts, and the caller writes the result.
+// Writes never block: Encrypt only encrypts, and the caller writes the result.
 type Conn struct {
 	*tls.Conn
 	transport *recordConn
@@ -34,7 +34,7 @@ func newConn(tcp net.Conn, config *tls.Config) (*Conn, error) {
 // Identities returns the identities that the client's certificate proves.
 func (c *Conn) Identities() []wire.ID { return c.ids }
 
-// Socket returns the connection below TLS, to write what Seal returns and to wait for data.
+// Socket returns the connection below TLS, to write what Encrypt returns and to wait for data.
 func (c *Conn) Socket() net.Conn { return c.transport.Conn }
 
 // Read reads the data that has arrived, from several records if they came together.
@@ -54,28 +54,28 @@ func (c *Conn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Drained reports whether all received data has been read.
-func (c *Conn) Drained() bool { return !c.more && c.transport.quiet() }
+// HasNoBufferedData reports whether all received data has been read.
+func (c *Conn) HasNoBufferedData() bool { return !c.more && c.transport.quiet() }
 
-// Await waits until there is data to read. It needs no buffer meanwhile.
-func (c *Conn) Await() error {
-	if !c.Drained() {
+// WaitReadable waits until there is data to read. It needs no buffer meanwhile.
+func (c *Conn) WaitReadable() error {
+	if !c.HasNoBufferedData() {
 		return nil
 	}
 	return c.transport.fill()
 }
 
-// Seal encrypts b, and calls pass to write the result to the socket, in the order of the calls to Seal.
+// Encrypt encrypts b, and calls pass to write the result to the socket, in the order of the calls to Encrypt.
 // It never waits.
-func (c *Conn) Seal(b []byte, pass func([]byte) error) error {
+func (c *Conn) Encrypt(b []byte, pass func([]byte) error) error {
 	if _, err := c.Conn.Write(b); err != nil {
 		return err
 	}
 	return c.transport.release(pass)
 }
 
-// Busy records whether a write is in progress or incomplete, in which case Close sends no close_notify.
-func (c *Conn) Busy(is bool) { c.busy.Store(is) }
+// SetWriting records whether a write is in progress or incomplete, in which case Close sends no close_notify.
+func (c *Conn) SetWriting(is bool) { c.busy.Store(is) }
 
 // Close closes the connection. It sends close_notify if that does not block.
 func (c *Conn) Close() error {
@@ -100,8 +100,8 @@ var _ net.Error = nothing{}
 // handshakeRecord is the first byte that a client with TLS sends.
 const handshakeRecord = 0x16
 
-// SpeaksTLS waits for the first byte from a client, which shows whether the client speaks TLS. It does not consume the byte.
-func SpeaksTLS(c net.Conn) (bool, error) {
+// SniffTLS waits for the first byte from a client, which shows whether the client speaks TLS. It does not consume the byte.
+func SniffTLS(c net.Conn) (bool, error) {
 	sc, ok := c.(syscall.Conn)
 	if !ok {
 		return false, errors.New("no socket")

@@ -19,7 +19,7 @@ import (
 func TestHTTPS_ReloadLogNamesAdminCertificates(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	renew := func() {
-		certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.Named("admin", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
+		certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.NamedTemplate("admin", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	}
 	renew()
 	var log bytes.Buffer

@@ -12,7 +12,7 @@ import (
 
 // TestListener_AcceptsCertificateInTrustStoreLikeJava: a client comes in with a certificate that Java accepts and Go refuses, since it is in the trust store.
 func TestListener_AcceptsCertificateInTrustStoreLikeJava(t *testing.T) {
-	old := certtest.SelfSigned(t, certtest.Template{Subject: certtest.Named("old").Subject, NotBefore: time.Unix(0, 0), Expiry: time.Unix(1e9, 0)})
+	old := certtest.SelfSigned(t, certtest.Template{Subject: certtest.NamedTemplate("old").Subject, NotBefore: time.Unix(0, 0), Expiry: time.Unix(1e9, 0)})
 	path := filepath.Join(t.TempDir(), "trust.pem")
 	p := open(t, false, func(s *Settings) {
 		ca, err := os.ReadFile(s.TrustStore.Path)

@@ -106,7 +106,7 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	if err := tcp.SetDeadline(time.Now().Add(settings.DetectTimeout)); err != nil {
 		return nil, err
 	}
-	encrypted, err := SpeaksTLS(tcp)
+	encrypted, err := SniffTLS(tcp)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil, disconnects.NewError(silent, "waited", settings.DetectTimeout.String())

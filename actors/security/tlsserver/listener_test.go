@@ -39,7 +39,7 @@ type port struct {
 func open(t *testing.T, unified bool, change func(*Settings)) *port {
 	t.Helper()
 	p := &port{t: t, ca: certtest.NewCA(t, "ca"), dir: t.TempDir(), log: &bytes.Buffer{}}
-	certtest.Write(t, p.dir, map[string][]byte{"key.pem": p.ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "ca.pem": p.ca.CertificatePEM()})
+	certtest.Write(t, p.dir, map[string][]byte{"key.pem": p.ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": p.ca.CertificatePEM()})
 	s := Settings{KeyStore: tlsstore.Store{Path: filepath.Join(p.dir, "key.pem")}, TrustStore: tlsstore.Store{Path: filepath.Join(p.dir, "ca.pem")},
 		ClientAuth: tls.RequireAndVerifyClientCert, DetectTimeout: time.Minute, Handshakes: 100,
 		Protocols: [2]uint16{tls.VersionTLS12, tls.VersionTLS13}}
@@ -94,7 +94,7 @@ func (p *port) accept() net.Conn {
 func TestConn_TransfersDataOfAnySize(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		p := open(t, false, nil)
-		settings := p.client(p.ca.Issue(t, certtest.Named("one")))
+		settings := p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))
 		settings.MaxVersion = version
 		client, err := p.dial(settings)
 		if err != nil {
@@ -120,7 +120,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 		}()
 		var got []byte
 		for buf := make([]byte, 20_000); len(got) < len(sent); {
-			if err := server.Await(); err != nil {
+			if err := server.WaitReadable(); err != nil {
 				t.Fatal(err)
 			}
 			n, err := server.Read(buf)
@@ -129,12 +129,12 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 			}
 			got = append(got, buf[:n]...)
 		}
-		if !bytes.Equal(got, sent) || !server.Drained() {
-			t.Errorf("%s: the same %t, quiet %t", tls.VersionName(version), bytes.Equal(got, sent), server.Drained())
+		if !bytes.Equal(got, sent) || !server.HasNoBufferedData() {
+			t.Errorf("%s: the same %t, quiet %t", tls.VersionName(version), bytes.Equal(got, sent), server.HasNoBufferedData())
 		}
 		go func() {
 			for rest := sent; len(rest) > 0; rest = rest[min(len(rest), 50_000):] {
-				_ = server.Seal(rest[:min(len(rest), 50_000)], func(b []byte) error { // if it fails, so does the comparison below
+				_ = server.Encrypt(rest[:min(len(rest), 50_000)], func(b []byte) error { // if it fails, so does the comparison below
 					_, err := server.Socket().Write(b)
 					return err
 				})
@@ -149,7 +149,7 @@ func TestConn_TransfersDataOfAnySize(t *testing.T) {
 
 // TestListener_AcceptsOnlyTrustedCertificates: which clients are accepted, and which errors the others get.
 func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
-	untrusted := certtest.NewCA(t, "other").Issue(t, certtest.Named("one"))
+	untrusted := certtest.NewCA(t, "other").Issue(t, certtest.NamedTemplate("one"))
 	want := func(s *Settings) { s.ClientAuth = tls.VerifyClientCertIfGiven }
 	for _, c := range []struct {
 		name   string
@@ -157,7 +157,7 @@ func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
 		own    func(*port) *certtest.Identity
 		refuse string
 	}{
-		{"a certificate", nil, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.Named("one")) }, ""},
+		{"a certificate", nil, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one")) }, ""},
 		{"none", nil, func(*port) *certtest.Identity { return nil }, "certificate required"},
 		{"none, want", want, func(*port) *certtest.Identity { return nil }, ""},
 		{"another CA's, want", want, func(*port) *certtest.Identity { return untrusted }, "unknown certificate authority"},
@@ -169,12 +169,12 @@ func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
 			return p.ca.Issue(t, certtest.Template{NotBefore: time.Unix(0, 0), Expiry: time.Unix(1, 0)})
 		}, "expired certificate"},
 		{"signed with SHA-1", nil, func(p *port) *certtest.Identity {
-			return p.ca.Issue(t, certtest.Template{Subject: certtest.Named("weak").Subject, SHA1: true})
+			return p.ca.Issue(t, certtest.Template{Subject: certtest.NamedTemplate("weak").Subject, SHA1: true})
 		}, ""},
-		{"for its address", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.Named("one", "127.0.0.1")) }, ""},
-		{"for another", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.Named("one", "127.0.0.2")) }, "bad certificate"},
+		{"for its address", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.1")) }, ""},
+		{"for another", func(s *Settings) { s.ClientNames = true }, func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one", "127.0.0.2")) }, "bad certificate"},
 		{"a suite that is not listed", func(s *Settings) { s.Suites = []uint16{tls.TLS_AES_256_GCM_SHA384} },
-			func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.Named("one")) }, "bad certificate"},
+			func(p *port) *certtest.Identity { return p.ca.Issue(t, certtest.NamedTemplate("one")) }, "bad certificate"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := open(t, false, c.change)
@@ -210,7 +210,7 @@ func TestListener_AcceptsOnlyTrustedCertificates(t *testing.T) {
 // TestListener_UnifiedPortAcceptsTLSAndPlaintext: one port accepts clients with and without TLS.
 func TestListener_UnifiedPortAcceptsTLSAndPlaintext(t *testing.T) {
 	p := open(t, true, nil)
-	if _, err := p.dial(p.client(p.ca.Issue(t, certtest.Named("one")))); err != nil {
+	if _, err := p.dial(p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := p.accept().(*Conn); !ok {
@@ -256,7 +256,7 @@ func TestListener_HandshakeFloodEvictsOnlyItsSource(t *testing.T) {
 		}
 		open = append(open, c)
 	}
-	client := tls.Client(slow, p.client(p.ca.Issue(t, certtest.Named("one"))))
+	client := tls.Client(slow, p.client(p.ca.Issue(t, certtest.NamedTemplate("one"))))
 	if err := client.Handshake(); err != nil {
 		t.Fatal(err)
 	}
@@ -291,7 +291,7 @@ func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
 			}
 		}
 	}
-	settings := p.client(p.ca.Issue(t, certtest.Named("one")))
+	settings := p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))
 	for i := range 4 * limit {
 		go func() { // each handshake is ended to make room, or ends with the listener
 			if c, err := p.dial(settings); err == nil {
@@ -342,7 +342,7 @@ func TestListener_ClosesSilentConnection(t *testing.T) {
 // TestOpen_ReloadsCertificatesAndKeepsOldOnError: new certificates are used without a restart. If a file is damaged, the old ones stay in use.
 func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 	p := open(t, false, func(s *Settings) { s.Reload = true })
-	one := p.client(p.ca.Issue(t, certtest.Named("one")))
+	one := p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))
 	serial := func() string {
 		t.Helper()
 		c, err := p.dial(one)
@@ -358,13 +358,13 @@ func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(p.dir, "key.pem"), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.ln.policy.own.Reread()
+		p.ln.policy.own.ForceReloadCheck()
 	}
 	write([]byte("rubbish"))
 	if serial() != first {
 		t.Error("the certificate has changed, though the file is damaged")
 	}
-	next := p.ca.Issue(t, certtest.Named("server", "127.0.0.1"))
+	next := p.ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1"))
 	write(next.PEM(t))
 	if got := serial(); got != next.Certificate.SerialNumber.String() {
 		t.Error("the server still uses the old certificate")

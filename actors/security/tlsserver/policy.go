@@ -96,7 +96,7 @@ func unverified(a tls.ClientAuthType) tls.ClientAuthType {
 }
 
 // verify checks a client's certificate.
-func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own tlsstore.Material, remote net.Addr) error {
+func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own tlsstore.KeyMaterial, remote net.Addr) error {
 	if t.settings.Suites != nil && !slices.Contains(t.settings.Suites, cs.CipherSuite) {
 		return fmt.Errorf("ssl.ciphersuites does not have %s", tls.CipherSuiteName(cs.CipherSuite))
 	}
@@ -104,7 +104,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 		return nil
 	}
 	leaf := cs.PeerCertificates[0]
-	chains, err := own.Trust.Chains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
+	chains, err := own.Trust.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		return fmt.Errorf("the client's certificate is not trusted: %w", err)
 	}
@@ -112,7 +112,7 @@ func (t *Policy) verify(handshake context.Context, cs tls.ConnectionState, own t
 	// names the one that hung.
 	late, cancel := context.WithTimeout(handshake, handshakeTimeoutFactor*t.settings.DetectTimeout*3/4)
 	defer cancel()
-	if err := t.revoked.CheckAny(late, chains); err != nil {
+	if err := t.revoked.CheckAnyChain(late, chains); err != nil {
 		return err
 	}
 	if t.settings.ClientNames {

@@ -24,12 +24,12 @@ type Credentials struct {
 	mu      sync.Mutex
 	checked time.Time   // when the files were last compared with states
 	states  []fileState // size and modification time of the files when they were read
-	current Material
+	current KeyMaterial
 	refused error // why the last reload failed
 }
 
-// Material is the content of a key store and a trust store.
-type Material struct {
+// KeyMaterial is the content of a key store and a trust store.
+type KeyMaterial struct {
 	Keys  []tls.Certificate // the best one for a server first
 	Trust *trust.Anchors    // nil if there is no trust store
 }
@@ -66,7 +66,7 @@ func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 }
 
 // Current returns the keys and certificates that are valid now.
-func (c *Credentials) Current() Material {
+func (c *Credentials) Current() KeyMaterial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if now := time.Now(); c.follows && now.Sub(c.checked) >= rereadEvery {
@@ -103,8 +103,8 @@ func (c *Credentials) fileStates() []fileState {
 	return all
 }
 
-func (c *Credentials) read() (Material, error) {
-	var p Material
+func (c *Credentials) read() (KeyMaterial, error) {
+	var p KeyMaterial
 	var err error
 	if c.key.Path != "" {
 		if p.Keys, err = c.key.Keys(); err != nil {
@@ -115,7 +115,7 @@ func (c *Credentials) read() (Material, error) {
 	if c.trust.Path == "" {
 		return p, nil
 	}
-	list, err := c.trust.Authorities()
+	list, err := c.trust.CACertificates()
 	if err != nil {
 		return p, fmt.Errorf("trust store %s: %w", c.trust.Path, err)
 	}
@@ -123,8 +123,8 @@ func (c *Credentials) read() (Material, error) {
 	return p, nil
 }
 
-// Reread makes the next call of Current check the files, however recent the last check was.
-func (c *Credentials) Reread() {
+// ForceReloadCheck makes the next call of Current check the files, however recent the last check was.
+func (c *Credentials) ForceReloadCheck() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.checked = time.Time{}

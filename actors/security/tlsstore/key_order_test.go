@@ -12,11 +12,11 @@ import (
 
 // TestOpen_PrefersValidServerCertificate: like Java, a server shows the certificate that is valid and for servers, wherever it is in the store.
 func TestOpen_PrefersValidServerCertificate(t *testing.T) {
-	old, forClients := certtest.Named("expired"), certtest.Named("for clients")
+	old, forClients := certtest.NamedTemplate("expired"), certtest.NamedTemplate("for clients")
 	old.NotBefore, old.Expiry = time.Now().Add(-48*time.Hour), time.Now().Add(-24*time.Hour)
-	forClients.Uses = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	forClients.ExtKeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	var store []byte
-	for _, w := range []certtest.Template{forClients, old, certtest.Named("first"), certtest.Named("second")} {
+	for _, w := range []certtest.Template{forClients, old, certtest.NamedTemplate("first"), certtest.NamedTemplate("second")} {
 		store = append(store, certtest.SelfSigned(t, w).PEM(t)...)
 	}
 	dir := t.TempDir()

@@ -47,15 +47,15 @@ func (u *InUse) Reload() {
 // Certificate is a certificate in use.
 type Certificate struct {
 	*x509.Certificate
-	Path    string // path of the certificate's store
-	Trusted bool   // the certificate is in a trust store, not in a key store
+	Path         string // path of the certificate's store
+	InTrustStore bool   // the certificate is in a trust store, not in a key store
 }
 
-// Check returns the certificates in use, each once, and the errors of the stores whose last reload was refused.
+// LoadedCertificates returns the certificates in use, each once, and the errors of the stores whose last reload was refused.
 // Stores that follow their files are brought up to date first.
-func (u *InUse) Check() (certificates []Certificate, refused error) {
+func (u *InUse) LoadedCertificates() (certificates []Certificate, refused error) {
 	add := func(c *x509.Certificate, path string, trusted bool) {
-		if !slices.ContainsFunc(certificates, func(other Certificate) bool { return other.Equal(c) && other.Trusted == trusted }) {
+		if !slices.ContainsFunc(certificates, func(other Certificate) bool { return other.Equal(c) && other.InTrustStore == trusted }) {
 			certificates = append(certificates, Certificate{c, path, trusted})
 		}
 	}
@@ -68,7 +68,7 @@ func (u *InUse) Check() (certificates []Certificate, refused error) {
 				}
 			}
 		}
-		for _, one := range now.Trust.List() {
+		for _, one := range now.Trust.Certificates() {
 			add(one, c.trust.Path, true)
 		}
 		c.mu.Lock()

@@ -32,8 +32,8 @@ func checkPEM(data []byte) error {
 	return nil
 }
 
-// Truncated reports whether a file of the store has an incomplete PEM block.
-func (s Store) Truncated() bool {
+// HasTruncatedPEM reports whether a file of the store has an incomplete PEM block.
+func (s Store) HasTruncatedPEM() bool {
 	for _, path := range s.parts("tls.key", "tls.crt", "ca.crt") {
 		if data, err := ReadPEM(path); err == nil && checkPEM(data) != nil {
 			return true

@@ -7,7 +7,7 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-func TestCheckPEM_RefusesEveryCutInsideABlock(t *testing.T) {
+func TestCheckPEM_RefusesTruncatedBlocks(t *testing.T) {
 	first := certtest.NewCA(t, "first").CertificatePEM()
 	whole := append(bytes.Clone(first), certtest.NewCA(t, "second").CertificatePEM()...)
 	for n := len(first); n <= len(whole); n++ {

@@ -19,8 +19,8 @@ func ReadSecret(path string) (string, error) {
 	if len(data) > maxSecret {
 		return "", fmt.Errorf("more than %d bytes: not a secret", maxSecret)
 	}
-	if t, err := properties.Decode(data); err == nil && t.IsPlain() {
-		return properties.Trim(t.Content), nil
+	if t, err := properties.Decode(data); err == nil && t.IsNormalized() {
+		return properties.TrimSpace(t.Content), nil
 	}
 	return strings.TrimRight(string(data), "\r\n"), nil
 }

@@ -42,12 +42,12 @@ func (Password) GoString() string { return "***" }
 
 // Keys reads the private keys with their certificate chains.
 func (s Store) Keys() ([]tls.Certificate, error) {
-	return openStore(s, keystore.Keys, "tls.key", "tls.crt")
+	return openStore(s, keystore.ReadKeys, "tls.key", "tls.crt")
 }
 
-// Authorities reads the CA certificates.
-func (s Store) Authorities() ([]*x509.Certificate, error) {
-	return openStore(s, keystore.Authorities, "ca.crt")
+// CACertificates reads the CA certificates.
+func (s Store) CACertificates() ([]*x509.Certificate, error) {
+	return openStore(s, keystore.ReadCACertificates, "ca.crt")
 }
 
 // openStore reads a store. inFolder are the file names to use if it is a directory.
@@ -125,7 +125,7 @@ func ReadPEM(path string) ([]byte, error) {
 	}
 	var b strings.Builder
 	for line := range strings.Lines(t.Content) {
-		b.WriteString(properties.Trim(line)) // lines may be indented, as in YAML
+		b.WriteString(properties.TrimSpace(line)) // lines may be indented, as in YAML
 		b.WriteByte('\n')
 	}
 	return []byte(b.String()), nil

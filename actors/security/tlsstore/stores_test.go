@@ -66,7 +66,7 @@ func TestReadPEM_NormalizesEncodingAndIndentation(t *testing.T) {
 func TestStore_ReadsAndReloadsKubernetesSecretDirectory(t *testing.T) {
 	dir, authority := t.TempDir(), certtest.NewCA(t, "CA")
 	renew := func(name string) {
-		one := authority.Issue(t, certtest.Named(name))
+		one := authority.Issue(t, certtest.NamedTemplate(name))
 		certtest.Write(t, dir, map[string][]byte{"tls.key": one.KeyPEM(t), "tls.crt": one.CertificatePEM(), "ca.crt": authority.CertificatePEM()})
 	}
 	renew("first")
@@ -81,7 +81,7 @@ func TestStore_ReadsAndReloadsKubernetesSecretDirectory(t *testing.T) {
 	})
 	for _, name := range []string{"first", "the second"} {
 		renew(name)
-		c.Reread()
+		c.ForceReloadCheck()
 		now := c.Current()
 		leaf, err := x509.ParseCertificate(now.Keys[0].Certificate[0])
 		if err != nil || leaf.Subject.CommonName != name || now.Trust == nil {

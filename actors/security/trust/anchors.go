@@ -36,9 +36,9 @@ func (a *Anchors) Pool() *x509.CertPool {
 	return a.pool
 }
 
-// Chains verifies a peer's certificates, leaf first, and returns the chains to trust anchors. It does not check host
+// VerifyChains verifies a peer's certificates, leaf first, and returns the chains to trust anchors. It does not check host
 // names: see VerifyHost.
-func (a *Anchors) Chains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(shown) == 0 {
 		return nil, errors.New("it presents no certificate")
 	}
@@ -114,8 +114,8 @@ func explain(err error, leaf *x509.Certificate) error {
 
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// List returns the certificates of the trust store. The caller must not change them.
-func (a *Anchors) List() []*x509.Certificate {
+// Certificates returns the certificates of the trust store. The caller must not change them.
+func (a *Anchors) Certificates() []*x509.Certificate {
 	if a == nil {
 		return nil
 	}

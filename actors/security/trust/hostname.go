@@ -69,7 +69,7 @@ func (a *Anchors) ClientConfig(settings *tls.Config, host string, further func([
 	}
 	c.InsecureSkipVerify = true // VerifyConnection verifies the certificate instead
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
-		chains, err := a.Chains(cs.PeerCertificates, x509.ExtKeyUsageServerAuth)
+		chains, err := a.VerifyChains(cs.PeerCertificates, x509.ExtKeyUsageServerAuth)
 		if err == nil && host != "" {
 			err = VerifyHost(cs.PeerCertificates[0], host)
 		}

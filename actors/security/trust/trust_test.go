@@ -11,7 +11,7 @@ import (
 
 // expired returns the template of an expired certificate for a name and hosts.
 func expired(name string, hosts ...string) certtest.Template {
-	w := certtest.Named(name, hosts...)
+	w := certtest.NamedTemplate(name, hosts...)
 	w.NotBefore, w.Expiry = time.Now().Add(-100*24*time.Hour), time.Now().Add(-10*24*time.Hour)
 	return w
 }
@@ -22,17 +22,17 @@ func TestChains_MatchJavasVerdicts(t *testing.T) {
 	old.IsCA = true
 	oldCA := certtest.SelfSigned(t, old)
 	ca, untrusted := certtest.NewCA(t, "authority"), certtest.NewCA(t, "stranger")
-	own, forServers := certtest.SelfSigned(t, expired("own")), certtest.Named("server")
-	forServers.Uses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	own, forServers := certtest.SelfSigned(t, expired("own")), certtest.NamedTemplate("server")
+	forServers.ExtKeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	server := certtest.SelfSigned(t, forServers)
-	withSHA1 := certtest.Named("sha1")
+	withSHA1 := certtest.NamedTemplate("sha1")
 	withSHA1.SHA1 = true
-	limited := certtest.Named("limited")
-	limited.Critical = true
-	middle := certtest.Named("middle")
+	limited := certtest.NamedTemplate("limited")
+	limited.UnknownCriticalExtension = true
+	middle := certtest.NamedTemplate("middle")
 	middle.IsCA = true
 	between := ca.Issue(t, middle)
-	noCA := ca.Issue(t, certtest.Named("no authority"))
+	noCA := ca.Issue(t, certtest.NamedTemplate("no authority"))
 
 	serverWithSHA1, lateMiddle := forServers, expired("late middle")
 	serverWithSHA1.SHA1, lateMiddle.IsCA = true, true
@@ -46,28 +46,28 @@ func TestChains_MatchJavasVerdicts(t *testing.T) {
 	}{
 		{"in the store, and expired", []*certtest.Identity{own}, ""},
 		{"in the store, and for servers only", []*certtest.Identity{server}, ""},
-		{"signed by an authority that has expired", []*certtest.Identity{oldCA.Issue(t, certtest.Named("x"))}, ""},
+		{"signed by an authority that has expired", []*certtest.Identity{oldCA.Issue(t, certtest.NamedTemplate("x"))}, ""},
 		{"signed with SHA-1", []*certtest.Identity{ca.Issue(t, withSHA1)}, ""},
 		{"signed with SHA-1, by an authority between", []*certtest.Identity{between.Issue(t, withSHA1), between}, ""},
-		{"signed by an authority between", []*certtest.Identity{between.Issue(t, certtest.Named("x")), between}, ""},
+		{"signed by an authority between", []*certtest.Identity{between.Issue(t, certtest.NamedTemplate("x")), between}, ""},
 		{"expired", []*certtest.Identity{ca.Issue(t, expired("late"))}, `the certificate of "CN=late" is valid from`},
 		{"for servers only", []*certtest.Identity{ca.Issue(t, forServers)}, `the extended key usage of the certificate of "CN=server" does not allow this use`},
 		{"for servers only, with SHA-1", []*certtest.Identity{ca.Issue(t, serverWithSHA1)}, "the extended key usage"},
 		{"signed with SHA-1, by an authority between that has expired", []*certtest.Identity{late.Issue(t, withSHA1), late}, `"CN=late middle" is valid from`},
-		{"reissued", []*certtest.Identity{certtest.SelfSigned(t, certtest.Named("own"))}, `has a different certificate of "CN=own"`},
-		{"of an authority that was made anew", []*certtest.Identity{certtest.NewCA(t, "authority").Issue(t, certtest.Named("x"))}, `has a different certificate of "CN=authority"`},
-		{"signed by one in the store that is no authority", []*certtest.Identity{server.Issue(t, certtest.Named("x"))}, `"CN=server" in the trust store is not marked as a CA`},
+		{"reissued", []*certtest.Identity{certtest.SelfSigned(t, certtest.NamedTemplate("own"))}, `has a different certificate of "CN=own"`},
+		{"of an authority that was made anew", []*certtest.Identity{certtest.NewCA(t, "authority").Issue(t, certtest.NamedTemplate("x"))}, `has a different certificate of "CN=authority"`},
+		{"signed by one in the store that is no authority", []*certtest.Identity{server.Issue(t, certtest.NamedTemplate("x"))}, `"CN=server" in the trust store is not marked as a CA`},
 		{"with an unknown limit", []*certtest.Identity{ca.Issue(t, limited)}, "unhandled critical extension"},
-		{"of a stranger", []*certtest.Identity{untrusted.Issue(t, certtest.Named("x"))}, `neither the certificate of "CN=x" nor that of its issuer "CN=stranger"`},
+		{"of a stranger", []*certtest.Identity{untrusted.Issue(t, certtest.NamedTemplate("x"))}, `neither the certificate of "CN=x" nor that of its issuer "CN=stranger"`},
 		{"of a stranger, with SHA-1", []*certtest.Identity{untrusted.Issue(t, withSHA1)}, "CN=stranger"},
-		{"signed by somebody who is no authority", []*certtest.Identity{noCA.Issue(t, certtest.Named("x")), noCA}, "cannot sign this kind of certificate"},
+		{"signed by somebody who is no authority", []*certtest.Identity{noCA.Issue(t, certtest.NamedTemplate("x")), noCA}, "cannot sign this kind of certificate"},
 		{"signed with SHA-1 by somebody who is no authority", []*certtest.Identity{noCA.Issue(t, withSHA1), noCA}, "x509"},
 	} {
 		var shown []*x509.Certificate
 		for _, i := range c.shown {
 			shown = append(shown, i.Certificate)
 		}
-		chains, err := a.Chains(shown, x509.ExtKeyUsageClientAuth)
+		chains, err := a.VerifyChains(shown, x509.ExtKeyUsageClientAuth)
 		if c.refused == "" && (err != nil || len(chains) == 0) || c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused)) {
 			t.Errorf("%s: %v, want %q", c.what, err, c.refused)
 		}
@@ -80,15 +80,15 @@ func TestVerifyHost_MatchesAltNamesOrCommonName(t *testing.T) {
 		host     string
 		ok       bool
 	}{
-		{certtest.Named("localhost"), "localhost", true},
-		{certtest.Named("LocalHost"), "localhost", true},
-		{certtest.Named("*.example.com"), "zk1.example.com", true},
-		{certtest.Named("*.example.com"), "example.com", false},
-		{certtest.Named("127.0.0.1"), "127.0.0.1", true},
-		{certtest.Named("localhost"), "127.0.0.1", false},
-		{certtest.Named("zk1", "zk2"), "zk1", false}, // an alternative name counts alone
-		{certtest.Named("zk1", "zk2"), "zk2", true},
-		{certtest.Named(""), "localhost", false},
+		{certtest.NamedTemplate("localhost"), "localhost", true},
+		{certtest.NamedTemplate("LocalHost"), "localhost", true},
+		{certtest.NamedTemplate("*.example.com"), "zk1.example.com", true},
+		{certtest.NamedTemplate("*.example.com"), "example.com", false},
+		{certtest.NamedTemplate("127.0.0.1"), "127.0.0.1", true},
+		{certtest.NamedTemplate("localhost"), "127.0.0.1", false},
+		{certtest.NamedTemplate("zk1", "zk2"), "zk1", false}, // an alternative name counts alone
+		{certtest.NamedTemplate("zk1", "zk2"), "zk2", true},
+		{certtest.NamedTemplate(""), "localhost", false},
 	} {
 		if err := VerifyHost(certtest.SelfSigned(t, c.template).Certificate, c.host); (err == nil) != c.ok {
 			t.Errorf("VerifyHost(%s %v, %s) = %v, want accepted = %t", c.template.Subject, c.template.Hosts, c.host, err, c.ok)

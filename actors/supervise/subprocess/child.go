@@ -29,7 +29,7 @@ func SpawnFrom(enter func() error, cmd *exec.Cmd) (*Child, error) {
 	started := make(chan error, 1)
 	// The kernel sends Pdeathsig when the thread that started the child exits, not when the process does. That thread
 	// is therefore kept until the child has exited.
-	thread.Go(func() {
+	thread.GoLocked(func() {
 		var err error
 		if enter == nil {
 			defer runtime.UnlockOSThread() // the thread was not modified, so the runtime may reuse it

@@ -4,8 +4,8 @@ package thread
 
 import "runtime"
 
-// Go calls do on a locked thread, which ends when do returns without having unlocked it.
-func Go(do func()) { start(do, make(chan struct{})) }
+// GoLocked calls do on a locked thread, which ends when do returns without having unlocked it.
+func GoLocked(do func()) { start(do, make(chan struct{})) }
 
 // start runs do on a locked thread other than the main thread, and closes placed once it has one.
 func start(do func(), placed chan struct{}) {
@@ -24,9 +24,9 @@ func start(do func(), placed chan struct{}) {
 	}()
 }
 
-// Run is like Go, but waits for the function and returns its error.
-func Run(do func() error) error {
+// RunLocked is like Go, but waits for the function and returns its error.
+func RunLocked(do func() error) error {
 	done := make(chan error)
-	Go(func() { done <- do() })
+	GoLocked(func() { done <- do() })
 	return <-done
 }

@@ -11,11 +11,11 @@ import (
 	"troupe/actors/actortest/wait"
 )
 
-// TestRun_ThreadEnds: every thread ends, though Go's scheduler picks the main thread for some goroutines.
-func TestRun_ThreadEnds(t *testing.T) {
+// TestRunLocked_OSThreadExitsAfterwards: every thread ends, though Go's scheduler picks the main thread for some goroutines.
+func TestRunLocked_OSThreadExitsAfterwards(t *testing.T) {
 	var threads []int
 	for range 2000 {
-		err := Run(func() error {
+		err := RunLocked(func() error {
 			threads = append(threads, syscall.Gettid())
 			return fs.ErrExist
 		})

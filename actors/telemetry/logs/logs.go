@@ -100,8 +100,8 @@ func (c *Control) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Recent returns the last lines of the log, as JSON objects.
-func (c *Control) Recent() []byte {
+// RecentLines returns the last lines of the log, as JSON objects.
+func (c *Control) RecentLines() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return bytes.Join(c.recent, nil)

@@ -32,7 +32,7 @@ func TestRecent_KeepsTheLastWholeLines(t *testing.T) {
 	for i := range 50_000 {
 		log.Info().Int("n", i).Msg("a line")
 	}
-	got := c.Recent()
+	got := c.RecentLines()
 	if len(got) > maxRecent || got[0] != '{' || !bytes.HasSuffix(got, []byte(`"n":49999,"message":"a line"}`+"\n")) {
 		t.Errorf("%d bytes, from %.40q; want at most %d, whole lines, up to the last", len(got), got, maxRecent)
 	}

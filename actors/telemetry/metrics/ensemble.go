@@ -16,7 +16,7 @@ type Ensemble struct {
 	Leader           atomic.Int64 // id of the leader that this server follows, -1 without one
 	LastLeader       atomic.Int64 // id of the last leader that this server has followed or been, -1 before the first
 	AdminURLs        sync.Map     // maps the id of each peer to its admin URL (config.AdminURLOf)
-	Releases         sync.Map     // maps the id of each peer to the health.Release of its last handshake
+	PeerReleases     sync.Map     // maps the id of each peer to the health.Release of its last handshake
 	Election         Election
 	Membership       atomic.Pointer[Membership]
 	SnapshotsSent    atomic.Int64 // snapshots sent to learners
@@ -24,15 +24,15 @@ type Ensemble struct {
 	LocalSessions    atomic.Int64 // local sessions
 
 	// Automatic membership; updated only by the leader.
-	Changes   atomic.Int64 // membership changes that autopilot has made
-	Autopilot atomic.Pointer[membership.Health]
+	MembershipChanges atomic.Int64 // membership changes that autopilot has made
+	Autopilot         atomic.Pointer[membership.Health]
 
 	// Only a leader updates these. They are shown only while it leads.
 	SyncedFollowers atomic.Int64 // learners with a vote that are up to date
 	SyncedObservers atomic.Int64 // learners without a vote that are up to date
 	Learners        atomic.Int64 // learners that are connected
 	PendingSyncs    atomic.Int64 // syncs that wait until a quorum has confirmed the leader
-	ProposalSize    Size
+	ProposalSize    SizeStats
 }
 
 // Membership is the active membership after a reconfiguration.
@@ -41,29 +41,29 @@ type Membership struct {
 	Version wire.Zxid
 }
 
-// Size tracks the last, minimum and maximum of a size. Concurrent updates may lose a value.
-type Size struct{ last, least, most atomic.Int64 } // each value is stored plus 1, so that 0 means none
+// SizeStats tracks the last, minimum and maximum of a size. Concurrent updates may lose a value.
+type SizeStats struct{ last, minimum, maximum atomic.Int64 } // each value is stored plus 1, so that 0 means none
 
 // Observe adds a size in bytes.
-func (s *Size) Observe(bytes int) {
+func (s *SizeStats) Observe(bytes int) {
 	v := int64(bytes) + 1
 	s.last.Store(v)
-	if least := s.least.Load(); least == 0 || v < least {
-		s.least.Store(v)
+	if minimum := s.minimum.Load(); minimum == 0 || v < minimum {
+		s.minimum.Store(v)
 	}
-	if v > s.most.Load() {
-		s.most.Store(v)
+	if v > s.maximum.Load() {
+		s.maximum.Store(v)
 	}
 }
 
 // Stats returns the last, minimum and maximum size in bytes, or -1 before the first.
-func (s *Size) Stats() (last, least, most int64) {
-	return s.last.Load() - 1, s.least.Load() - 1, s.most.Load() - 1
+func (s *SizeStats) Stats() (last, minimum, maximum int64) {
+	return s.last.Load() - 1, s.minimum.Load() - 1, s.maximum.Load() - 1
 }
 
 // Reset forgets all sizes.
-func (s *Size) Reset() {
-	for _, v := range []*atomic.Int64{&s.last, &s.least, &s.most} {
+func (s *SizeStats) Reset() {
+	for _, v := range []*atomic.Int64{&s.last, &s.minimum, &s.maximum} {
 		v.Store(0)
 	}
 }
@@ -79,8 +79,8 @@ type written struct {
 	at   time.Time
 }
 
-// Written notes a checkpoint.
-func (c *Checkpoint) Written(z wire.Zxid, at time.Time) { c.last.Store(&written{z, at}) }
+// RecordWritten notes a checkpoint.
+func (c *Checkpoint) RecordWritten(z wire.Zxid, at time.Time) { c.last.Store(&written{z, at}) }
 
 // Last returns the zxid of the last checkpoint, and when it was written. ok is false if there is none.
 func (c *Checkpoint) Last() (z wire.Zxid, at time.Time, ok bool) {
@@ -102,7 +102,7 @@ func (r *Registry) SetRole(role string) {
 	now := time.Now()
 	r.roleState.Store(&roleState{role: role, since: now})
 	if role == "" {
-		r.Ensemble.Election.Began(now)
+		r.Ensemble.Election.Started(now)
 	} else {
 		r.Ensemble.Election.ServingResumed(now, role == "leader")
 	}
@@ -114,7 +114,7 @@ func (r *Registry) SetLeader(leader wire.ServerID) {
 	e.Leader.Store(int64(leader))
 	if leader == wire.Nobody {
 		e.Elections.Add(1)
-		e.Election.Began(time.Now())
+		e.Election.Started(time.Now())
 	} else {
 		e.LastLeader.Store(int64(leader))
 		e.Election.LeaderElected(time.Now())

@@ -2,8 +2,8 @@ package metrics
 
 import "math"
 
-// Interval computes quantiles of the values that Summaries have got between two calls. Only one goroutine may use it.
-type Interval struct {
+// QuantileInterval computes quantiles of the values that Summaries have got between two calls. Only one goroutine may use it.
+type QuantileInterval struct {
 	last map[*Summary]*seen
 }
 
@@ -15,7 +15,7 @@ type seen struct {
 
 // Quantiles returns the given quantiles (0 to 1) of the values added to the summaries since the last call. They are NaN
 // without values, and on the first call.
-func (in *Interval) Quantiles(shares []float64, summaries ...*Summary) []float64 {
+func (in *QuantileInterval) Quantiles(shares []float64, summaries ...*Summary) []float64 {
 	var counts [len(buckets{})]uint64
 	for _, s := range summaries {
 		in.addNew(s, &counts)
@@ -28,8 +28,8 @@ func (in *Interval) Quantiles(shares []float64, summaries ...*Summary) []float64
 	return out
 }
 
-func (in *Interval) addNew(s *Summary, counts *[len(buckets{})]uint64) {
-	p := s.spread.Load()
+func (in *QuantileInterval) addNew(s *Summary, counts *[len(buckets{})]uint64) {
+	p := s.histogram.Load()
 	if p == nil {
 		return
 	}

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-func TestInterval_CountsOnlyNewValuesAcrossWindows(t *testing.T) {
+func TestQuantileInterval_CountsOnlyValuesSinceLastCall(t *testing.T) {
 	var s Summary
-	var in Interval
+	var in QuantileInterval
 	s.EnableQuantiles()
 	median := func() float64 { return in.Quantiles([]float64{0.5}, &s)[0] }
 	s.Add(30, 100)
@@ -20,7 +20,7 @@ func TestInterval_CountsOnlyNewValuesAcrossWindows(t *testing.T) {
 		t.Errorf("median = %v, want 5", got)
 	}
 	s.Add(7, 3)
-	s.spread.Load().quantiles(nil, nil, time.Now().Add(window)) // reading the quantiles starts a new histogram window
+	s.histogram.Load().quantiles(nil, nil, time.Now().Add(window)) // reading the quantiles starts a new histogram window
 	s.Add(9, 1)
 	if got := median(); got != 7 {
 		t.Errorf("median across windows = %v, want 7", got)

@@ -15,35 +15,35 @@ import (
 
 // Registry contains the counters of a server.
 type Registry struct {
-	Started  time.Time
-	Received atomic.Int64 // packets from clients
-	Sent     atomic.Int64 // packets to clients, watch events included
-	Latency  Requests     // latency from reading a request until writing its reply
+	Started         time.Time
+	PacketsReceived atomic.Int64   // packets from clients
+	PacketsSent     atomic.Int64   // packets to clients, watch events included
+	Latency         RequestLatency // latency from reading a request until writing its reply
 
-	Proposals         atomic.Int64 // records that this server has proposed as the leader
-	Applied           atomic.Int64 // records applied
-	AppliedZxid       atomic.Uint64
-	Znodes            atomic.Int64 // number of znodes after the last applied record
-	SessionsExpired   atomic.Int64
-	Rejected          atomic.Int64 // connections rejected by a connection limit
-	SlowReadersClosed atomic.Int64 // connections closed because the client did not read
-	BadFrames         atomic.Int64 // connections closed because of a malformed frame
-	AuthFailed        atomic.Int64
-	OldPasswords      atomic.Int64 // SASL authentications with a password that is being rotated out
-	Incarnations      atomic.Int64 // starts of the replica's actors, the first included
-	LargeReplies      atomic.Int64 // replies over jute.maxbuffer
-	Responses         Size         // sizes of replies, in bytes
-	Checkpoint        Checkpoint
-	Notices           Notices
-	Disk              Disk
-	CommitLatency     Timer // on the leader: from proposing a write until applying it
-	Stages            Stages
-	SlowRequests      SlowRequests
-	Traces            Traces
-	Traffic           Traffic
-	Snapshots         Transfers
-	Restores          Transfers
-	ApplyTime         ApplyTime
+	Proposals           atomic.Int64 // records that this server has proposed as the leader
+	RecordsApplied      atomic.Int64 // records applied
+	AppliedZxid         atomic.Uint64
+	Znodes              atomic.Int64 // number of znodes after the last applied record
+	SessionsExpired     atomic.Int64
+	RejectedConnections atomic.Int64 // connections rejected by a connection limit
+	SlowReadersClosed   atomic.Int64 // connections closed because the client did not read
+	BadFrames           atomic.Int64 // connections closed because of a malformed frame
+	AuthFailed          atomic.Int64
+	OldPasswordAuths    atomic.Int64 // SASL authentications with a password that is being rotated out
+	ReplicaStarts       atomic.Int64 // starts of the replica's actors, the first included
+	LargeReplies        atomic.Int64 // replies over jute.maxbuffer
+	ResponseSizes       SizeStats    // sizes of replies, in bytes
+	Checkpoint          Checkpoint
+	PeerWarnings        PeerWarnings
+	Disk                Disk
+	CommitLatency       Timer // on the leader: from proposing a write until applying it
+	WriteStages         WriteStages
+	SlowRequests        SlowRequests
+	TraceSampler        TraceSampler
+	Traffic             Traffic
+	Snapshots           SnapshotOps
+	Restores            SnapshotOps
+	ApplyTime           ApplyTime
 	// Mailboxes returns mailbox statistics by kind of actor; nil if they are unavailable.
 	Mailboxes atomic.Pointer[func() map[string]Mailboxes]
 
@@ -59,7 +59,7 @@ type Registry struct {
 func NewRegistry() *Registry {
 	r := &Registry{Started: time.Now(), conns: make(map[uint64]*Connection)}
 	r.Ensemble.LastLeader.Store(int64(wire.Nobody))
-	for _, t := range []*Timer{&r.Latency.Reads, &r.Latency.Updates, &r.CommitLatency, &r.Disk.Sync, &r.Disk.Queue, &r.Disk.QueueAndSync, &r.Disk.Snapshot,
+	for _, t := range []*Timer{&r.Latency.Reads, &r.Latency.Updates, &r.CommitLatency, &r.Disk.SyncTime, &r.Disk.QueueTime, &r.Disk.QueueAndSyncTime, &r.Disk.SnapshotTime,
 		&r.ApplyTime.Writes} {
 		t.EnableQuantiles()
 	}
@@ -130,8 +130,8 @@ func (c *Connection) Client() netip.AddrPort {
 	return netip.AddrPortFrom(c.Remote.Addr().Unmap(), c.Remote.Port())
 }
 
-// Open adds a connection.
-func (r *Registry) Open(id uint64, remote netip.AddrPort) *Connection {
+// AddConnection adds a connection.
+func (r *Registry) AddConnection(id uint64, remote netip.AddrPort) *Connection {
 	c := &Connection{Remote: remote, Established: time.Now()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -139,8 +139,8 @@ func (r *Registry) Open(id uint64, remote netip.AddrPort) *Connection {
 	return c
 }
 
-// Close removes a connection.
-func (r *Registry) Close(id uint64) {
+// RemoveConnection removes a connection.
+func (r *Registry) RemoveConnection(id uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.conns, id)
@@ -158,8 +158,8 @@ func (r *Registry) Connections() []*Connection {
 	return list
 }
 
-// Alive returns the number of open connections.
-func (r *Registry) Alive() int {
+// OpenConnections returns the number of open connections.
+func (r *Registry) OpenConnections() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.conns)
@@ -177,10 +177,10 @@ func (r *Registry) Outstanding() (n int64) {
 
 // ResetServer resets the server's counters, for srst.
 func (r *Registry) ResetServer() {
-	r.Received.Store(0)
-	r.Sent.Store(0)
+	r.PacketsReceived.Store(0)
+	r.PacketsSent.Store(0)
 	r.Latency.Reset()
-	r.Responses.Reset()
+	r.ResponseSizes.Reset()
 	r.Ensemble.ProposalSize.Reset()
 }
 

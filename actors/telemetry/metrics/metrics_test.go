@@ -49,10 +49,10 @@ func TestLatency_IsSafeForConcurrentUse(t *testing.T) {
 func TestRegistry_TracksOpenConnections(t *testing.T) {
 	r := NewRegistry()
 	for _, id := range []uint64{3, 1, 2} {
-		r.Open(id, netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(id))).Outstanding.Store(int64(10 * id))
+		r.AddConnection(id, netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(id))).Outstanding.Store(int64(10 * id))
 	}
-	r.Close(2)
-	r.Close(99)
+	r.RemoveConnection(2)
+	r.RemoveConnection(99)
 	list := r.Connections()
 	if len(list) != 2 || list[0].Remote.Port() != 1 || list[1].Remote.Port() != 3 || r.Outstanding() != 40 {
 		t.Errorf("got %d connections with %d outstanding requests, want those from ports 1 and 3 with 40", len(list), r.Outstanding())
@@ -62,19 +62,19 @@ func TestRegistry_TracksOpenConnections(t *testing.T) {
 		c.Sent.Store(6)
 		c.Latency.Observe(time.Second, 1)
 	}
-	r.Received.Store(7)
-	r.Sent.Store(8)
+	r.PacketsReceived.Store(7)
+	r.PacketsSent.Store(8)
 	r.Latency.Observe(time.Second, 1, 0)
 	r.ResetConnections()
-	if c := list[0]; c.Received.Load() != 0 || c.Sent.Load() != 0 || c.Latency.Stats().Count != 0 || r.Received.Load() != 7 {
+	if c := list[0]; c.Received.Load() != 0 || c.Sent.Load() != 0 || c.Latency.Stats().Count != 0 || r.PacketsReceived.Load() != 7 {
 		t.Error("crst does not reset exactly the counters of connections")
 	}
 	r.ResetServer()
-	if r.Received.Load() != 0 || r.Sent.Load() != 0 || r.Latency.Stats().Count != 0 || r.Outstanding() != 40 {
+	if r.PacketsReceived.Load() != 0 || r.PacketsSent.Load() != 0 || r.Latency.Stats().Count != 0 || r.Outstanding() != 40 {
 		t.Error("srst does not reset exactly the counters of the server")
 	}
 	r.ObserveApplied(wire.MakeZxid(1, 2), 3)
-	if r.ObserveApplied(wire.MakeZxid(1, 4), 2); r.Applied.Load() != 5 || wire.Zxid(r.AppliedZxid.Load()) != wire.MakeZxid(1, 4) {
+	if r.ObserveApplied(wire.MakeZxid(1, 4), 2); r.RecordsApplied.Load() != 5 || wire.Zxid(r.AppliedZxid.Load()) != wire.MakeZxid(1, 4) {
 		t.Error("applied is miscounted")
 	}
 }
@@ -92,11 +92,11 @@ func TestRegistry_TracksCurrentRole(t *testing.T) {
 }
 
 func TestSize_TracksLastMinMax(t *testing.T) {
-	stats := func(s *Size) [3]int64 {
-		last, least, most := s.Stats()
-		return [3]int64{last, least, most}
+	stats := func(s *SizeStats) [3]int64 {
+		last, minimum, maximum := s.Stats()
+		return [3]int64{last, minimum, maximum}
 	}
-	var s Size
+	var s SizeStats
 	if got := stats(&s); got != [3]int64{-1, -1, -1} {
 		t.Errorf("stats without samples = %v, want -1 for each", got)
 	}

@@ -15,15 +15,15 @@ import (
 // OtherEnsemble is the key of the warning about a split brain. It sorts first, so its code outranks all others.
 const OtherEnsemble wire.ServerID = math.MinInt64
 
-// Notices are warnings that are shown even while this server serves clients. The key is the id of the server that a
+// PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a
 // warning is about, OtherEnsemble, or wire.Nobody for this server's disk.
-type Notices struct {
+type PeerWarnings struct {
 	mu sync.Mutex
 	of map[wire.ServerID]health.Reason
 }
 
 // Set replaces a warning; the zero Reason clears it.
-func (n *Notices) Set(about wire.ServerID, what health.Reason) {
+func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.of == nil {
@@ -35,14 +35,14 @@ func (n *Notices) Set(about wire.ServerID, what health.Reason) {
 }
 
 // Get returns a warning, or the zero Reason.
-func (n *Notices) Get(about wire.ServerID) health.Reason {
+func (n *PeerWarnings) Get(about wire.ServerID) health.Reason {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.of[about]
 }
 
 // All returns the warnings, in the order of their keys.
-func (n *Notices) All() (all []health.Reason) {
+func (n *PeerWarnings) All() (all []health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(n.of)) {
@@ -52,13 +52,13 @@ func (n *Notices) All() (all []health.Reason) {
 }
 
 // Summary returns all warnings in one line, with the code of the first.
-func (n *Notices) Summary() health.Reason { return n.appendTo(health.Reason{}) }
+func (n *PeerWarnings) Summary() health.Reason { return n.appendTo(health.Reason{}) }
 
 // String returns the text of Summary.
-func (n *Notices) String() string { return n.Summary().Text }
+func (n *PeerWarnings) String() string { return n.Summary().Text }
 
 // appendTo appends the warnings that a reason does not already contain.
-func (n *Notices) appendTo(r health.Reason) health.Reason {
+func (n *PeerWarnings) appendTo(r health.Reason) health.Reason {
 	for _, w := range n.All() {
 		switch r.Code = cmp.Or(r.Code, w.Code); {
 		case r.Text == "":
@@ -73,8 +73,8 @@ func (n *Notices) appendTo(r health.Reason) health.Reason {
 // Status returns why this server is unavailable or read-only, followed by the warnings. During a split brain the code
 // is that of the split brain, since a missing quorum is then only a symptom.
 func (r *Registry) Status() health.Reason {
-	status := r.Notices.appendTo(r.UnavailableReason())
-	status.Code = cmp.Or(r.Notices.Get(OtherEnsemble).Code, status.Code)
+	status := r.PeerWarnings.appendTo(r.UnavailableReason())
+	status.Code = cmp.Or(r.PeerWarnings.Get(OtherEnsemble).Code, status.Code)
 	return status
 }
 

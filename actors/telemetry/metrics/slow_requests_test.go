@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-func TestSlow_RateLimitsLogging(t *testing.T) {
+func TestSlowRequests_LoggingIsRateLimited(t *testing.T) {
 	var s SlowRequests
 	if s.IsSlow(time.Hour) {
 		t.Error("a request counts as slow though there is no limit")
 	}
-	s.After.Store(int64(time.Second))
-	s.PerMinute.Store(2)
+	s.ThresholdNanos.Store(int64(time.Second))
+	s.MaxLogsPerMinute.Store(2)
 	if s.IsSlow(time.Second-1) || !s.IsSlow(time.Second) {
 		t.Error("the limit is not a second")
 	}

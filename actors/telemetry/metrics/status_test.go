@@ -10,8 +10,8 @@ import (
 func TestStatus_SplitBrainOutranksOtherReasonsAndSurvivesAScrub(t *testing.T) {
 	var r Registry
 	r.SetUnavailableReason(health.Reason{Code: "no_quorum", Text: "no quorum"})
-	r.Notices.Set(OtherEnsemble, health.Reason{Code: "split_brain", Text: "split brain"})
-	r.Notices.Set(wire.Nobody, health.Reason{}) // a scrub that finds nothing
+	r.PeerWarnings.Set(OtherEnsemble, health.Reason{Code: "split_brain", Text: "split brain"})
+	r.PeerWarnings.Set(wire.Nobody, health.Reason{}) // a scrub that finds nothing
 	if got, want := r.Status(), (health.Reason{Code: "split_brain", Text: "no quorum. split brain"}); got != want {
 		t.Errorf("Status() = %#v, want %#v", got, want)
 	}

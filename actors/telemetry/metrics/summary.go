@@ -11,8 +11,8 @@ import (
 // Summary tracks the count, sum, minimum and maximum of values and, after EnableQuantiles, their distribution. It is safe for
 // concurrent use.
 type Summary struct {
-	count, sum, least, most atomic.Int64 // the minimum is stored plus 1, so that 0 means no value
-	spread                  atomic.Pointer[spread]
+	count, sum, minimum, maximum atomic.Int64 // the minimum is stored plus 1, so that 0 means no value
+	histogram                    atomic.Pointer[histogram]
 }
 
 // Timer is a Summary of durations.
@@ -26,31 +26,31 @@ func (s *Summary) Add(v int64, n int) {
 	v = max(v, 0) // negative if a clock was set back
 	s.count.Add(int64(n))
 	s.sum.Add(v * int64(n))
-	for old := s.least.Load(); (old == 0 || v+1 < old) && !s.least.CompareAndSwap(old, v+1); old = s.least.Load() {
+	for old := s.minimum.Load(); (old == 0 || v+1 < old) && !s.minimum.CompareAndSwap(old, v+1); old = s.minimum.Load() {
 	}
-	for old := s.most.Load(); v > old && !s.most.CompareAndSwap(old, v); old = s.most.Load() {
+	for old := s.maximum.Load(); v > old && !s.maximum.CompareAndSwap(old, v); old = s.maximum.Load() {
 	}
-	if p := s.spread.Load(); p != nil {
+	if p := s.histogram.Load(); p != nil {
 		p.now.Load()[bucket(v)].Add(uint32(n))
 	}
 }
 
 // EnableQuantiles enables the histogram that Quantiles needs.
-func (s *Summary) EnableQuantiles() { s.spread.CompareAndSwap(nil, newSpread()) }
+func (s *Summary) EnableQuantiles() { s.histogram.CompareAndSwap(nil, newHistogram()) }
 
 // Totals are the count, sum, minimum and maximum of a Summary.
 type Totals struct{ Count, Sum, Min, Max int64 }
 
 // Totals returns a snapshot of s.
 func (s *Summary) Totals() Totals {
-	return Totals{s.count.Load(), s.sum.Load(), max(s.least.Load()-1, 0), s.most.Load()}
+	return Totals{s.count.Load(), s.sum.Load(), max(s.minimum.Load()-1, 0), s.maximum.Load()}
 }
 
 // Quantiles returns the given quantiles (0 to 1) over the last five to ten minutes. They are NaN without values, or
 // without EnableQuantiles.
 func (s *Summary) Quantiles(shares ...float64) []float64 {
 	out := make([]float64, len(shares))
-	p := s.spread.Load()
+	p := s.histogram.Load()
 	for i := range out {
 		out[i] = math.NaN()
 	}
@@ -62,11 +62,11 @@ func (s *Summary) Quantiles(shares ...float64) []float64 {
 
 // Reset resets all statistics.
 func (s *Summary) Reset() {
-	for _, v := range []*atomic.Int64{&s.count, &s.sum, &s.least, &s.most} {
+	for _, v := range []*atomic.Int64{&s.count, &s.sum, &s.minimum, &s.maximum} {
 		v.Store(0)
 	}
-	if p := s.spread.Load(); p != nil {
-		s.spread.CompareAndSwap(p, newSpread())
+	if p := s.histogram.Load(); p != nil {
+		s.histogram.CompareAndSwap(p, newHistogram())
 	}
 }
 
@@ -81,16 +81,16 @@ const (
 // buckets count values by size, up to about twelve days in microseconds.
 type buckets [steps * 38]atomic.Uint32
 
-// spread is a histogram over two windows, which rotate when it is read.
-type spread struct {
+// histogram is a histogram over two windows, which rotate when it is read.
+type histogram struct {
 	now    atomic.Pointer[buckets] // values of the present window
 	mu     sync.Mutex
 	before *buckets // values of the window before
 	since  time.Time
 }
 
-func newSpread() *spread {
-	p := &spread{since: time.Now(), before: new(buckets)}
+func newHistogram() *histogram {
+	p := &histogram{since: time.Now(), before: new(buckets)}
 	p.now.Store(new(buckets))
 	return p
 }
@@ -114,7 +114,7 @@ func middle(i int) float64 {
 }
 
 // quantiles computes the quantiles for shares into out. It leaves out unchanged if there are no values.
-func (p *spread) quantiles(shares, out []float64, now time.Time) {
+func (p *histogram) quantiles(shares, out []float64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now.Sub(p.since) >= window {

@@ -45,7 +45,7 @@ func TestBucket_IsMonotonicWithBoundedError(t *testing.T) {
 
 // TestQuantiles_DropValuesAfterTwoWindows checks that quantiles ignore values older than two histogram windows.
 func TestQuantiles_DropValuesAfterTwoWindows(t *testing.T) {
-	p, out := newSpread(), []float64{0}
+	p, out := newHistogram(), []float64{0}
 	at := func(later time.Duration) float64 {
 		out[0] = math.NaN()
 		p.quantiles([]float64{1}, out, p.since.Add(later))

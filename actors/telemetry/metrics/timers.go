@@ -8,14 +8,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// Requests measures request latency as clients see it.
-type Requests struct {
+// RequestLatency measures request latency as clients see it.
+type RequestLatency struct {
 	Reads   Timer // latency of reads, including pings
 	Updates Timer // latency of successful writes
 }
 
 // Observe adds n requests that took d each. updates is the number of those that changed something.
-func (r *Requests) Observe(d time.Duration, n, updates int) {
+func (r *RequestLatency) Observe(d time.Duration, n, updates int) {
 	if n > updates {
 		r.Reads.Observe(d, n-updates)
 	}
@@ -25,7 +25,7 @@ func (r *Requests) Observe(d time.Duration, n, updates int) {
 }
 
 // Stats returns the latency of reads and updates together. Last is not set.
-func (r *Requests) Stats() LatencyStats {
+func (r *RequestLatency) Stats() LatencyStats {
 	a, b := r.Reads.Totals(), r.Updates.Totals()
 	if a.Count == 0 || b.Count > 0 && b.Min < a.Min {
 		a.Min = b.Min
@@ -38,25 +38,25 @@ func (r *Requests) Stats() LatencyStats {
 }
 
 // Reset resets all statistics.
-func (r *Requests) Reset() {
+func (r *RequestLatency) Reset() {
 	r.Reads.Reset()
 	r.Updates.Reset()
 }
 
 // Disk has the metrics of the WAL, checkpoints and recovery.
 type Disk struct {
-	Sync      Timer   // each WAL append, including fsync
-	Batch     Summary // number of records in a write
+	SyncTime  Timer   // each WAL append, including fsync
+	BatchSize Summary // number of records in a write
 	SlowSyncs atomic.Int64
-	// Synced is called after each write, to report slow ones. It may be nil.
-	Synced       atomic.Pointer[func(z wire.Zxid, records int, took time.Duration)]
-	Queue        Timer // on the leader: from assigning the zxid until the WAL append starts
-	QueueAndSync Timer // the sum of Queue and Sync
-	Snapshot     Timer // writing a checkpoint
+	// OnSync is called after each write, to report slow ones. It may be nil.
+	OnSync           atomic.Pointer[func(z wire.Zxid, records int, took time.Duration)]
+	QueueTime        Timer // on the leader: from assigning the zxid until the WAL append starts
+	QueueAndSyncTime Timer // the sum of QueueTime and SyncTime
+	SnapshotTime     Timer // writing a checkpoint
 
-	Load     Timer   // recovery at startup, in total
-	Replay   Timer   // the WAL replay within Load
-	Replayed Summary // number of records that were read
+	LoadTime        Timer   // recovery at startup, in total
+	ReplayTime      Timer   // the WAL replay within LoadTime
+	ReplayedRecords Summary // number of records that were read
 
 	Damaged    atomic.Bool  // files are known to be damaged, and are not replaced yet
 	Repairs    atomic.Int64 // automatic repairs, as counted on the disk
@@ -66,25 +66,25 @@ type Disk struct {
 	LastScrub  atomic.Int64 // end of the last clean scrub pass, in Unix seconds; 0 for none
 }
 
-// Recovered records the duration of recovery, that of its WAL replay, and the number of records replayed.
-func (d *Disk) Recovered(took, log time.Duration, records int) {
-	d.Load.Observe(took, 1)
-	d.Replay.Observe(log, 1)
-	d.Replayed.Add(int64(records), 1)
+// ObserveRecovery records the duration of recovery, that of its WAL replay, and the number of records replayed.
+func (d *Disk) ObserveRecovery(took, log time.Duration, records int) {
+	d.LoadTime.Observe(took, 1)
+	d.ReplayTime.Observe(log, 1)
+	d.ReplayedRecords.Add(int64(records), 1)
 }
 
 // Election measures how long an ensemble goes without a leader.
 type Election struct {
-	Time        Timer        // from the start of an election until a leader is known
-	Unavailable Timer        // from the start of an election until clients are served again
-	Won         Timer        // like Unavailable, if this server becomes the leader
-	Enabled     atomic.Bool  // false for a server that is not in an ensemble
-	began       atomic.Int64 // start of the election in Unix nanoseconds; 0 if none is running
-	found       atomic.Bool  // a leader is elected, but clients are not served yet
+	Time                  Timer        // from the start of an election until a leader is known
+	UnavailableTime       Timer        // from the start of an election until clients are served again
+	LeaderUnavailableTime Timer        // like UnavailableTime, if this server becomes the leader
+	Enabled               atomic.Bool  // false for a server that is not in an ensemble
+	began                 atomic.Int64 // start of the election in Unix nanoseconds; 0 if none is running
+	found                 atomic.Bool  // a leader is elected, but clients are not served yet
 }
 
-// Began records the start of an election.
-func (e *Election) Began(now time.Time) {
+// Started records the start of an election.
+func (e *Election) Started(now time.Time) {
 	if e.Enabled.Load() && e.began.CompareAndSwap(0, now.UnixNano()) {
 		e.found.Store(false)
 	}
@@ -107,18 +107,18 @@ func (e *Election) ServingResumed(now time.Time, leads bool) {
 	if !e.found.Load() {
 		e.Time.Observe(took, 1)
 	}
-	e.Unavailable.Observe(took, 1)
+	e.UnavailableTime.Observe(took, 1)
 	if leads {
-		e.Won.Observe(took, 1)
+		e.LeaderUnavailableTime.Observe(took, 1)
 	}
 }
 
 // Traffic counts client bytes, sessions, authentications, TLS handshakes and some causes of disconnects.
 type Traffic struct {
-	In, Out                atomic.Int64 // bytes received from and sent to clients
+	BytesIn, BytesOut      atomic.Int64 // bytes received from and sent to clients
 	Connects               atomic.Int64 // sessions begun or resumed
-	Resumes                atomic.Int64 // sessions resumed, which are also in Connects
-	TooLarge               atomic.Int64 // requests longer than jute.maxbuffer
+	SessionResumes         atomic.Int64 // sessions resumed, which are also in Connects
+	OversizedRequests      atomic.Int64 // requests longer than jute.maxbuffer
 	SessionlessTimeouts    atomic.Int64 // connections closed because they had no session in time
 	ClosedWhileUnavailable atomic.Int64 // connections closed because the server did not serve clients
 
@@ -126,10 +126,10 @@ type Traffic struct {
 	Handshakes, HandshakesRefused, HandshakesFailed         atomic.Int64 // TLS handshakes: in progress, and refused
 }
 
-// Transfers measures the snapshots or the restores that operators request.
-type Transfers struct {
-	Errors, Limited atomic.Int64 // Limited counts those refused by the rate limit
-	Time            Timer
+// SnapshotOps measures the snapshots or the restores that operators request.
+type SnapshotOps struct {
+	Errors, RateLimited atomic.Int64 // RateLimited counts those refused by the rate limit
+	Time                Timer
 }
 
 // ApplyTime measures the time that the tree actor spends applying writes.
@@ -137,25 +137,25 @@ type ApplyTime struct {
 	Writes Timer // applying a batch of committed writes
 }
 
-// Logged notes that records up to a zxid are durable.
-func (r *Registry) Logged(z wire.Zxid, records int, took time.Duration) {
-	r.Disk.Sync.Observe(took, 1)
-	if f := r.Disk.Synced.Load(); f != nil {
+// ObserveLogged notes that records up to a zxid are durable.
+func (r *Registry) ObserveLogged(z wire.Zxid, records int, took time.Duration) {
+	r.Disk.SyncTime.Observe(took, 1)
+	if f := r.Disk.OnSync.Load(); f != nil {
 		(*f)(z, records, took)
 	}
-	r.Disk.Batch.Add(int64(records), 1)
+	r.Disk.BatchSize.Add(int64(records), 1)
 	now := time.Now()
-	r.Stages.Record(Logged, z, now)
-	if at, ok := r.Stages.At(Ordered, z); ok {
-		r.Disk.Queue.Observe(now.Sub(at)-took, 1)
-		r.Disk.QueueAndSync.Observe(now.Sub(at), 1)
+	r.WriteStages.Record(StageLogged, z, now)
+	if at, ok := r.WriteStages.ReachedAt(StageOrdered, z); ok {
+		r.Disk.QueueTime.Observe(now.Sub(at)-took, 1)
+		r.Disk.QueueAndSyncTime.Observe(now.Sub(at), 1)
 	}
 }
 
-// Saved notes that a checkpoint was written.
-func (r *Registry) Saved(z wire.Zxid, took time.Duration) {
-	r.Disk.Snapshot.Observe(took, 1)
-	r.Checkpoint.Written(z, time.Now())
+// ObserveCheckpoint notes that a checkpoint was written.
+func (r *Registry) ObserveCheckpoint(z wire.Zxid, took time.Duration) {
+	r.Disk.SnapshotTime.Observe(took, 1)
+	r.Checkpoint.RecordWritten(z, time.Now())
 }
 
 // ObserveProposed records a batch that the leader has proposed.
@@ -164,7 +164,7 @@ func (r *Registry) ObserveProposed(entries []schema.Entry) {
 		return
 	}
 	r.Proposals.Add(int64(len(entries)))
-	r.Stages.Record(Ordered, entries[len(entries)-1].Zxid, time.Now())
+	r.WriteStages.Record(StageOrdered, entries[len(entries)-1].Zxid, time.Now())
 	for i := range entries {
 		r.Ensemble.ProposalSize.Observe(len(entries[i].Data))
 	}
@@ -172,14 +172,14 @@ func (r *Registry) ObserveProposed(entries []schema.Entry) {
 
 // ObserveApplied notes that n records were applied, up to a zxid.
 func (r *Registry) ObserveApplied(z wire.Zxid, n int) {
-	r.Applied.Add(int64(n))
+	r.RecordsApplied.Add(int64(n))
 	r.AppliedZxid.Store(uint64(z))
 	if n == 0 {
 		return
 	}
 	now := time.Now()
-	r.Stages.Record(Applied, z, now)
-	if at, ok := r.Stages.At(Ordered, z); ok {
+	r.WriteStages.Record(Applied, z, now)
+	if at, ok := r.WriteStages.ReachedAt(StageOrdered, z); ok {
 		r.CommitLatency.Observe(now.Sub(at), 1)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// Request describes a batch of requests that were answered together, for tracing.
-type Request struct {
+// TracedRequest describes a batch of requests that were answered together, for tracing.
+type TracedRequest struct {
 	Op              string
 	Write           bool
 	Path            string // the requests' path; "" if they have none, or different ones
@@ -18,14 +18,14 @@ type Request struct {
 	BatchSize       int       // number of requests
 	Zxid            wire.Zxid // zxid of the last request, if it is a write
 	Began, Ended    time.Time
-	Stages          []StageTime       // when a write reached each stage, in order
+	WriteStages     []StageTime       // when a write reached each stage, in order
 	Parent          *wire.TraceParent // the client's span; nil if it sent none
 }
 
 // StageTime is when a write reached a stage.
 type StageTime struct {
-	Stage Stage
-	At    time.Time
+	WriteStage WriteStage
+	At         time.Time
 }
 
 // slowTraces and tracedTraces limit the exports per second of slow requests and of requests in clients' traces, so that
@@ -35,10 +35,10 @@ const (
 	tracedTraces = 1000
 )
 
-// Traces decides which requests are exported as traces: a random sample, and the slow ones.
-type Traces struct {
+// TraceSampler decides which requests are exported as traces: a random sample, and the slow ones.
+type TraceSampler struct {
 	one    atomic.Int64 // sampling ratio: one in this many requests is exported; 0 disables tracing
-	export atomic.Pointer[func(Request)]
+	export atomic.Pointer[func(TracedRequest)]
 
 	mu     sync.Mutex
 	second int64 // the current rate limit window, in Unix seconds
@@ -47,13 +47,13 @@ type Traces struct {
 }
 
 // Start enables the export of slow requests, and of a random sample of one in the given number of requests.
-func (t *Traces) Start(one int, export func(Request)) {
+func (t *TraceSampler) Start(one int, export func(TracedRequest)) {
 	t.export.Store(&export)
 	t.one.Store(int64(one))
 }
 
 // Sample reports whether a request should be exported.
-func (t *Traces) Sample(now time.Time, slow bool) bool {
+func (t *TraceSampler) Sample(now time.Time, slow bool) bool {
 	one := t.one.Load()
 	if one == 0 {
 		return false
@@ -66,7 +66,7 @@ func (t *Traces) Sample(now time.Time, slow bool) bool {
 
 // SampleInClientTrace reports whether a request within a client's trace should be exported, which requires that the client
 // samples that trace.
-func (t *Traces) SampleInClientTrace(now time.Time, p *wire.TraceParent) bool {
+func (t *TraceSampler) SampleInClientTrace(now time.Time, p *wire.TraceParent) bool {
 	if t.one.Load() == 0 || !p.Sampled {
 		return false
 	}
@@ -78,14 +78,14 @@ func (t *Traces) SampleInClientTrace(now time.Time, p *wire.TraceParent) bool {
 }
 
 // begin resets the limits at the start of each second.
-func (t *Traces) begin(now time.Time) {
+func (t *TraceSampler) begin(now time.Time) {
 	if s := now.Unix(); s != t.second {
 		t.second, t.slow, t.traced = s, 0, 0
 	}
 }
 
 // allowSlow counts a slow request, and reports whether it may be exported.
-func (t *Traces) allowSlow(now time.Time) bool {
+func (t *TraceSampler) allowSlow(now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.begin(now)
@@ -94,4 +94,4 @@ func (t *Traces) allowSlow(now time.Time) bool {
 }
 
 // Export exports a request that Sample has selected.
-func (t *Traces) Export(r Request) { (*t.export.Load())(r) }
+func (t *TraceSampler) Export(r TracedRequest) { (*t.export.Load())(r) }

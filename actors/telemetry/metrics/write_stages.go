@@ -7,26 +7,26 @@ import (
 	"troupe/wire"
 )
 
-// Stage is a step of a write on its way through this server.
-type Stage int
+// WriteStage is a step of a write on its way through this server.
+type WriteStage int
 
 // The stages, in their order.
 const (
-	Ordered Stage = iota // assigned a zxid; on the leader only
-	Logged               // the write is durable in this server's WAL
-	Applied              // the write is committed, and applied to this server's tree
+	StageOrdered WriteStage = iota // assigned a zxid; on the leader only
+	StageLogged                    // the write is durable in this server's WAL
+	Applied                        // the write is committed, and applied to this server's tree
 	stages
 )
 
 // String returns the stage's name.
-func (s Stage) String() string { return [...]string{"ordered", "logged", "applied"}[s] }
+func (s WriteStage) String() string { return [...]string{"ordered", "logged", "applied"}[s] }
 
 // keptNotes is how many batches each stage remembers. It must cover the slowest write.
 const keptNotes = 1 << 10
 
-// Stages records when recent batches of writes reached each stage, so that a slow write can be explained without
+// WriteStages records when recent batches of writes reached each stage, so that a slow write can be explained without
 // carrying timestamps.
-type Stages struct {
+type WriteStages struct {
 	mu   sync.Mutex
 	kept [stages]struct {
 		notes [keptNotes]note // ring buffer of the most recent batches
@@ -40,7 +40,7 @@ type note struct {
 }
 
 // Record records that all writes up to a zxid have reached a stage.
-func (s *Stages) Record(what Stage, z wire.Zxid, at time.Time) {
+func (s *WriteStages) Record(what WriteStage, z wire.Zxid, at time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := &s.kept[what]
@@ -48,8 +48,8 @@ func (s *Stages) Record(what Stage, z wire.Zxid, at time.Time) {
 	k.next++
 }
 
-// At returns when a write passed a stage, if that is still known.
-func (s *Stages) At(what Stage, z wire.Zxid) (time.Time, bool) {
+// ReachedAt returns when a write passed a stage, if that is still known.
+func (s *WriteStages) ReachedAt(what WriteStage, z wire.Zxid) (time.Time, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := &s.kept[what]

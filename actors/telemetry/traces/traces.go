@@ -61,7 +61,7 @@ func New(o Options) (*Exporter, error) {
 }
 
 // Export exports a request.
-func (e *Exporter) Export(r metrics.Request) {
+func (e *Exporter) Export(r metrics.TracedRequest) {
 	about := []attribute.KeyValue{attribute.String("zookeeper.session", r.Session), attribute.String("client.address", r.Client)}
 	if r.Path != "" {
 		about = append(about, attribute.String("zookeeper.path", shown(r.Path)))
@@ -80,10 +80,10 @@ func (e *Exporter) Export(r metrics.Request) {
 		s.End(trace.WithTimestamp(at))
 		last = at
 	}
-	for _, p := range r.Stages {
-		stage("until "+p.Stage.String(), p.At)
+	for _, p := range r.WriteStages {
+		stage("until "+p.WriteStage.String(), p.At)
 	}
-	if len(r.Stages) > 0 {
+	if len(r.WriteStages) > 0 {
 		stage("until answered", r.Ended)
 	}
 	request.End(trace.WithTimestamp(r.Ended))

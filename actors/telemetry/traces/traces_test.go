@@ -36,8 +36,8 @@ func TestExporter_SendsWriteSpanWithStages(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := time.Unix(1_700_000_000, 0)
-	e.Export(metrics.Request{Op: "setData", Write: true, Path: "/a\n<b>\xff" + strings.Repeat("é", 1<<19), Session: "0x1", Client: "127.0.0.1:5", Zxid: 9, Began: at, Ended: at.Add(9 * time.Millisecond),
-		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true}, Stages: []metrics.StageTime{{Stage: metrics.Logged, At: at.Add(5 * time.Millisecond)}, {Stage: metrics.Applied, At: at.Add(8 * time.Millisecond)}}})
+	e.Export(metrics.TracedRequest{Op: "setData", Write: true, Path: "/a\n<b>\xff" + strings.Repeat("é", 1<<19), Session: "0x1", Client: "127.0.0.1:5", Zxid: 9, Began: at, Ended: at.Add(9 * time.Millisecond),
+		Parent: &wire.TraceParent{Trace: [16]byte{1, 2}, Span: 0x0300, Sampled: true}, WriteStages: []metrics.StageTime{{WriteStage: metrics.StageLogged, At: at.Add(5 * time.Millisecond)}, {WriteStage: metrics.Applied, At: at.Add(8 * time.Millisecond)}}})
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,9 @@ import (
 const (
 	// Number is the version of this program.
 	Number = "0.2.0"
-	// ZooKeeper is the version of Apache ZooKeeper whose behaviour this program
+	// ZooKeeperVersion is the version of Apache ZooKeeperVersion whose behaviour this program
 	// has. Clients read it to decide which features they use.
-	ZooKeeper = "3.9.6"
+	ZooKeeperVersion = "3.9.6"
 )
 
 // Build says from which source the running program was built. Unknown fields
@@ -103,14 +103,14 @@ func ownTags(tags string) string {
 	return strings.Join(own, ",")
 }
 
-// Shown returns the version in the form that ZooKeeper's clients and monitors parse:
+// ZooKeeperFormat returns the version in the form that ZooKeeperVersion's clients and monitors parse:
 // 3.9.6-troupe.0.2.0, built on 2026-01-31 12:00 UTC.
-func (b Build) Shown() string {
+func (b Build) ZooKeeperFormat() string {
 	built := "unknown date"
 	if !b.Time.IsZero() {
 		built = b.Time.Format("2006-01-02 15:04 UTC")
 	}
-	return ZooKeeper + "-troupe." + Number + ", built on " + built
+	return ZooKeeperVersion + "-troupe." + Number + ", built on " + built
 }
 
 // String returns the version in human-readable form.
@@ -126,5 +126,5 @@ func (b Build) String() string {
 		source += ", tags " + b.Tags
 	}
 	return fmt.Sprintf("troupe %s (%s, %s, %s/%s), like ZooKeeper %s", Number, source, runtime.Version(),
-		runtime.GOOS, runtime.GOARCH, ZooKeeper)
+		runtime.GOOS, runtime.GOARCH, ZooKeeperVersion)
 }

@@ -12,31 +12,31 @@ import (
 
 // History is what one worker did between two restarts.
 type History struct {
-	Root    string // root of the worker's subtree
-	Base    *State // state of that subtree after the previous restart
-	Account clients.RequestLog
-	Session wire.SessionID // 0 if there is none
-	Resumed bool           // the session could be resumed after the restart
+	Root           string // root of the worker's subtree
+	InitialState   *Model // state of that subtree after the previous restart
+	RequestLog     clients.RequestLog
+	Session        wire.SessionID // 0 if there is none
+	SessionResumed bool           // the session could be resumed after the restart
 }
 
-// Observation is a server's tree as it was read after a restart.
-type Observation struct {
+// TreeSnapshot is a server's tree as it was read after a restart.
+type TreeSnapshot struct {
 	Zxid wire.Zxid // zxid of the server's last transaction
 	Tree clients.Tree
 }
 
 // Round is all that happened between two restarts.
 type Round struct {
-	Before, After *Observation
-	Parent        string // parent of the shared sequential znodes
-	Histories     []*History
+	Before, After  *TreeSnapshot
+	SequenceParent string // parent of the shared sequential znodes
+	Histories      []*History
 }
 
 // Result is the outcome of checking a round.
 type Result struct {
-	Violations []string
-	States     []*State // each worker's part of the tree; nil if it has violations
-	Applied    int      // number of requests without a reply that were applied
+	Violations        []string
+	States            []*Model // each worker's part of the tree; nil if it has violations
+	AppliedUnanswered int      // number of requests without a reply that were applied
 }
 
 // checker holds the state of checking one round.
@@ -74,8 +74,8 @@ func (j *checker) report(format string, args ...any) {
 // visible is the data of all nodes in the shared part.
 func (r *Round) visible() map[string]bool {
 	seen := map[string]bool{}
-	for path, n := range r.After.Tree.Below(SharedRoot) {
-		if path == Contended || strings.HasPrefix(path, r.Parent+"/") {
+	for path, n := range r.After.Tree.Subtree(SharedRoot) {
+		if path == ContendedPath || strings.HasPrefix(path, r.SequenceParent+"/") {
 			seen[n.Data] = true
 		}
 	}
@@ -87,8 +87,8 @@ func (r *Round) visible() map[string]bool {
 // one.
 func (j *checker) order(h *History) {
 	last, lost := j.Before.Zxid, false
-	for i := range h.Account {
-		o := &h.Account[i]
+	for i := range h.RequestLog {
+		o := &h.RequestLog[i]
 		switch {
 		case !o.Answered:
 			lost = true
@@ -131,9 +131,9 @@ func (j *checker) sequential() {
 			byData[m.data] = m
 		}
 	}
-	prefix := j.Parent + "/s-"
-	children := j.After.Tree.Below(j.Parent)
-	delete(children, j.Parent)
+	prefix := j.SequenceParent + "/s-"
+	children := j.After.Tree.Subtree(j.SequenceParent)
+	delete(children, j.SequenceParent)
 	paths := slices.Sorted(maps.Keys(children))
 	var last wire.Zxid
 	for i, path := range paths {
@@ -157,9 +157,9 @@ func (j *checker) sequential() {
 	for _, m := range byData {
 		j.report("%s %q at %v is gone", m.path, m.data, m.zxid)
 	}
-	parent := j.After.Tree[j.Parent].Stat
+	parent := j.After.Tree[j.SequenceParent].Stat
 	if n := int32(len(paths)); parent.Cversion != n || parent.NumChildren != n || (n > 0 && parent.Pzxid != last) {
-		j.report("%s has %d children, the last at %v, but its stat is %+v", j.Parent, n, last, parent)
+		j.report("%s has %d children, the last at %v, but its stat is %+v", j.SequenceParent, n, last, parent)
 	}
 }
 
@@ -175,34 +175,34 @@ func (j *checker) contended() {
 		}
 	}
 	slices.SortFunc(acked, func(a, b mark) int { return int(a.version - b.version) })
-	version, zxid := j.Before.Tree[Contended].Stat.Version, j.Before.Tree[Contended].Stat.Mzxid
-	last := j.Before.Tree[Contended].Data
+	version, zxid := j.Before.Tree[ContendedPath].Stat.Version, j.Before.Tree[ContendedPath].Stat.Mzxid
+	last := j.Before.Tree[ContendedPath].Data
 	between := int32(len(unknown)) // unknown sets, each of which may have added a version
 	for _, m := range acked {
 		if m.version <= version || m.version > version+1+between || m.zxid < zxid || m.mzxid != m.zxid {
-			j.report("a set of %s was acknowledged with version %d at %v (mzxid %v), after version %d at %v", Contended, m.version, m.zxid, m.mzxid, version, zxid)
+			j.report("a set of %s was acknowledged with version %d at %v (mzxid %v), after version %d at %v", ContendedPath, m.version, m.zxid, m.mzxid, version, zxid)
 		}
 		between -= m.version - version - 1
 		version, zxid, last = m.version, m.zxid, m.data
 	}
-	n := j.After.Tree[Contended]
+	n := j.After.Tree[ContendedPath]
 	if n.Stat.Version == version {
 		if n.Data != last || n.Stat.Mzxid != zxid {
-			j.report("%s has data %q of %v at version %d, but %q of %v was acknowledged", Contended, n.Data, n.Stat.Mzxid, version, last, zxid)
+			j.report("%s has data %q of %v at version %d, but %q of %v was acknowledged", ContendedPath, n.Data, n.Stat.Mzxid, version, last, zxid)
 		}
 		return
 	}
 	written := func(m mark) bool { return m.data == n.Data }
 	if n.Stat.Version < version || n.Stat.Version > version+between || n.Stat.Mzxid < zxid || !slices.ContainsFunc(unknown, written) {
 		j.report("%s has data %q at version %d of %v. The last acknowledged version is %d of %v, and the unknown sets are %+v",
-			Contended, n.Data, n.Stat.Version, n.Stat.Mzxid, version, zxid, unknown)
+			ContendedPath, n.Data, n.Stat.Version, n.Stat.Mzxid, version, zxid, unknown)
 	}
 }
 
 // unexplained checks the nodes that no worker writes to: none may appear, change or disappear.
 func (j *checker) unexplained() {
 	ours := func(path string) bool {
-		if path == Contended || path == j.Parent || strings.HasPrefix(path, j.Parent+"/") {
+		if path == ContendedPath || path == j.SequenceParent || strings.HasPrefix(path, j.SequenceParent+"/") {
 			return true
 		}
 		if path == AbandonedRoot || strings.HasPrefix(path, AbandonedRoot+"/") {

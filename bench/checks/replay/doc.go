@@ -13,8 +13,8 @@
 // which is different in each write. Sessions that were not closed must be resumable, with their ephemerals.
 //
 //	worker  -> History (its account)     \
-//	                                      Round.Judge -> violations, State for the next round
-//	restart -> Observation (whole tree)  /
+//	                                      Round.Check -> violations, Model for the next round
+//	restart -> TreeSnapshot (whole tree)  /
 //
 // The judge must accept simulated rounds without an error, and find each of some forty errors that tests put into them.
 package replay

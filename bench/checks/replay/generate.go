@@ -21,12 +21,12 @@ type Generator struct {
 	rng    *rand.Rand
 	root   string // the worker's part of the tree
 	parent string // parent of the shared sequential znodes
-	guess  *State // the tree if all requests are carried out
+	guess  *Model // the tree if all requests are carried out
 	made   int    // number of tokens so far
 }
 
 // NewGenerator begins a round in which a worker's part of the tree is at first as base says.
-func NewGenerator(rng *rand.Rand, root, parent string, base *State) *Generator {
+func NewGenerator(rng *rand.Rand, root, parent string, base *Model) *Generator {
 	return &Generator{rng: rng, root: root, parent: parent, guess: base.clone()}
 }
 
@@ -73,7 +73,7 @@ func (g *Generator) write() wire.Request {
 	case n < 96:
 		return g.create(g.parent+"/s-", []byte(g.token()), wire.ModePersistentSequential)
 	}
-	return &wire.SetData{Path: Contended, Data: []byte(g.token()), Version: -1}
+	return &wire.SetData{Path: ContendedPath, Data: []byte(g.token()), Version: -1}
 }
 
 func (g *Generator) multi() wire.Request {

@@ -13,8 +13,8 @@ import (
 // The shared part of the tree, where all workers write: each round has a parent for sequential nodes, and there is
 // one node that all workers set.
 const (
-	SharedRoot = "/shared"
-	Contended  = "/shared/contended"
+	SharedRoot    = "/shared"
+	ContendedPath = "/shared/contended"
 )
 
 // AbandonedRoot holds ephemerals of sessions that may expire at any time. Check leaves them to its caller.
@@ -22,17 +22,17 @@ const AbandonedRoot = "/abandoned"
 
 func isShared(path string) bool { return strings.HasPrefix(path, SharedRoot+"/") }
 
-// State is the model of one worker's part of the tree. Its times are 0.
-type State struct {
+// Model is the model of one worker's part of the tree. Its times are 0.
+type Model struct {
 	nodes  clients.Tree
 	closed wire.SessionID // the last session that was closed
-	plain  bool           // see NewState
+	plain  bool           // see NewModel
 }
 
-// NewState returns the model of a part of a tree. plainInMulti says that the server answers a create2 in a multi like a create, as
+// NewModel returns the model of a part of a tree. plainInMulti says that the server answers a create2 in a multi like a create, as
 // Debian's ZooKeeper 3.8 does.
-func NewState(part clients.Tree, plainInMulti bool) *State {
-	s := &State{nodes: clients.Tree{}, plain: plainInMulti}
+func NewModel(part clients.Tree, plainInMulti bool) *Model {
+	s := &Model{nodes: clients.Tree{}, plain: plainInMulti}
 	for path, n := range part {
 		n.Stat = withoutTimes(n.Stat)
 		s.nodes[path] = n
@@ -40,14 +40,14 @@ func NewState(part clients.Tree, plainInMulti bool) *State {
 	return s
 }
 
-func (s *State) clone() *State { return &State{maps.Clone(s.nodes), s.closed, s.plain} }
+func (s *Model) clone() *Model { return &Model{maps.Clone(s.nodes), s.closed, s.plain} }
 
 // anyBody stands for the body of a reply that the model cannot predict.
 type anyBody struct{ wire.Body }
 
 // apply carries out a request as the server must, as transaction zxid, and returns the reply that the server must
 // send. A request that fails changes nothing.
-func (s *State) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) (wire.Body, wire.ErrorCode) {
+func (s *Model) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) (wire.Body, wire.ErrorCode) {
 	switch r := req.(type) {
 	case *wire.Create:
 		return s.create(r, zxid, session)
@@ -65,7 +65,7 @@ func (s *State) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) 
 		return nil, wire.OK
 	case *wire.GetData:
 		n, code := s.find(r.Path, -1)
-		if n.Null {
+		if n.DataIsNull {
 			return &wire.DataReply{Stat: n.Stat}, code
 		}
 		return &wire.DataReply{Data: []byte(n.Data), Stat: n.Stat}, code
@@ -77,7 +77,7 @@ func (s *State) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) 
 }
 
 // find returns a node, or an error if it does not exist or has another version.
-func (s *State) find(path string, version int32) (clients.Node, wire.ErrorCode) {
+func (s *Model) find(path string, version int32) (clients.Node, wire.ErrorCode) {
 	n, found := s.nodes[path]
 	switch {
 	case !found:
@@ -88,7 +88,7 @@ func (s *State) find(path string, version int32) (clients.Node, wire.ErrorCode) 
 	return n, wire.OK
 }
 
-func (s *State) create(r *wire.Create, zxid wire.Zxid, session wire.SessionID) (wire.Body, wire.ErrorCode) {
+func (s *Model) create(r *wire.Create, zxid wire.Zxid, session wire.SessionID) (wire.Body, wire.ErrorCode) {
 	if isShared(r.Path) {
 		return anyBody{}, wire.OK
 	}
@@ -122,12 +122,12 @@ func (s *State) create(r *wire.Create, zxid wire.Zxid, session wire.SessionID) (
 
 // created is the znode that a create makes, without an owner.
 func created(r *wire.Create, zxid wire.Zxid) clients.Node {
-	return clients.Node{Data: string(r.Data), Null: r.Data == nil, ACL: fmt.Sprint(r.ACL),
+	return clients.Node{Data: string(r.Data), DataIsNull: r.Data == nil, ACL: fmt.Sprint(r.ACL),
 		Stat: wire.Stat{Czxid: zxid, Mzxid: zxid, Pzxid: zxid, DataLength: int32(len(r.Data))}}
 }
 
 // touch updates a parent's stat when a child is created (1) or deleted (-1).
-func (s *State) touch(path string, children int32, zxid wire.Zxid) {
+func (s *Model) touch(path string, children int32, zxid wire.Zxid) {
 	parent := s.nodes[path]
 	parent.Stat.NumChildren += children
 	parent.Stat.Cversion++
@@ -135,7 +135,7 @@ func (s *State) touch(path string, children int32, zxid wire.Zxid) {
 	s.nodes[path] = parent
 }
 
-func (s *State) delete(r *wire.Delete, zxid wire.Zxid) wire.ErrorCode {
+func (s *Model) delete(r *wire.Delete, zxid wire.Zxid) wire.ErrorCode {
 	n, code := s.find(r.Path, r.Version)
 	if code != wire.OK {
 		return code
@@ -149,7 +149,7 @@ func (s *State) delete(r *wire.Delete, zxid wire.Zxid) wire.ErrorCode {
 	return wire.OK
 }
 
-func (s *State) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode) {
+func (s *Model) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode) {
 	if isShared(r.Path) {
 		return anyBody{}, wire.OK
 	}
@@ -157,7 +157,7 @@ func (s *State) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode)
 	if code != wire.OK {
 		return nil, code
 	}
-	n.Data, n.Null = string(r.Data), r.Data == nil
+	n.Data, n.DataIsNull = string(r.Data), r.Data == nil
 	n.Stat.DataLength = int32(len(r.Data))
 	n.Stat.Version++
 	n.Stat.Mzxid = zxid
@@ -166,7 +166,7 @@ func (s *State) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode)
 }
 
 // multi carries out all operations or none. Its reply has the results of all, or says which one has failed.
-func (s *State) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wire.MultiReply {
+func (s *Model) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wire.MultiReply {
 	trial := s.clone()
 	reply := &wire.MultiReply{}
 	for i, op := range r.Ops {
@@ -181,7 +181,7 @@ func (s *State) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wi
 }
 
 // inMulti is an operation's result in the reply to a multi.
-func (s *State) inMulti(op wire.OpCode, body wire.Body) wire.Result {
+func (s *Model) inMulti(op wire.OpCode, body wire.Body) wire.Result {
 	if made, ok := body.(*wire.PathStatReply); ok && s.plain {
 		return wire.Result{Op: wire.OpCreate, Body: &wire.PathReply{Path: made.Path}}
 	}
@@ -213,7 +213,7 @@ func succeeded(body wire.Body, code wire.ErrorCode) bool {
 	return code == wire.OK
 }
 
-func (s *State) closeSession(zxid wire.Zxid, session wire.SessionID) {
+func (s *Model) closeSession(zxid wire.Zxid, session wire.SessionID) {
 	for path, n := range s.nodes {
 		if n.Stat.EphemeralOwner == session {
 			delete(s.nodes, path)
@@ -224,7 +224,7 @@ func (s *State) closeSession(zxid wire.Zxid, session wire.SessionID) {
 	s.closed = session
 }
 
-func (s *State) children(path string) []string {
+func (s *Model) children(path string) []string {
 	var names []string
 	for p := range s.nodes {
 		if parent, name := wire.SplitPath(p); parent == path && name != "" {

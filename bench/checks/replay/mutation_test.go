@@ -22,8 +22,12 @@ var falsifications = map[string]falsification{
 		delete(w.round.After.Tree, path)
 		return n.Stat.NumChildren == 0
 	}),
-	"data are older":       changed(func(_ *simulation, _ string, n *clients.Node) bool { n.Data = "old"; return true }),
-	"null data are empty":  changed(func(_ *simulation, _ string, n *clients.Node) bool { was := n.Null; n.Null = false; return was }),
+	"data are older": changed(func(_ *simulation, _ string, n *clients.Node) bool { n.Data = "old"; return true }),
+	"null data are empty": changed(func(_ *simulation, _ string, n *clients.Node) bool {
+		was := n.DataIsNull
+		n.DataIsNull = false
+		return was
+	}),
 	"another ACL":          changed(func(_ *simulation, _ string, n *clients.Node) bool { n.ACL = "[]"; return true }),
 	"a version is lower":   changed(func(_ *simulation, _ string, n *clients.Node) bool { n.Stat.Version--; return true }),
 	"a version is higher":  changed(func(_ *simulation, _ string, n *clients.Node) bool { n.Stat.Version++; return true }),
@@ -60,9 +64,9 @@ var falsifications = map[string]falsification{
 	"a shared node from nowhere":  sharedNode(func(_ *simulation, _ string, n *clients.Node) { n.Data = "whose?" }),
 	"shared nodes swapped":        swappedShared,
 	"the shared count differs":    at(simulatedParent, func(n *clients.Node) { n.Stat.Cversion++ }),
-	"a contended set is lost":     at(Contended, func(n *clients.Node) { n.Stat.Version = 1 }),
-	"contended data are older":    at(Contended, func(n *clients.Node) { n.Data = "old" }),
-	"contended sets too many":     at(Contended, func(n *clients.Node) { n.Stat.Version += 1000 }),
+	"a contended set is lost":     at(ContendedPath, func(n *clients.Node) { n.Stat.Version = 1 }),
+	"contended data are older":    at(ContendedPath, func(n *clients.Node) { n.Data = "old" }),
+	"contended sets too many":     at(ContendedPath, func(n *clients.Node) { n.Stat.Version += 1000 }),
 	"a node that all leave alone": at("/zookeeper", func(n *clients.Node) { n.Stat.Version++ }),
 	"a node from nowhere": func(w *simulation, _ *rand.Rand) bool {
 		w.round.After.Tree["/nobody"] = clients.Node{}
@@ -136,7 +140,7 @@ func randomNode(w *simulation, rng *rand.Rand) string {
 // sharedNode changes a random one of the shared sequential nodes.
 func sharedNode(change func(w *simulation, path string, n *clients.Node)) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
-		paths := slices.Sorted(maps.Keys(w.round.After.Tree.Below(simulatedParent)))[1:] // the first is the parent
+		paths := slices.Sorted(maps.Keys(w.round.After.Tree.Subtree(simulatedParent)))[1:] // the first is the parent
 		if len(paths) == 0 {
 			return false
 		}
@@ -163,7 +167,7 @@ func swappedShared(w *simulation, _ *rand.Rand) bool {
 // resurrect brings back a node whose delete was acknowledged.
 func resurrect(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
-	for _, o := range h.Account {
+	for _, o := range h.RequestLog {
 		if d, ok := o.Request.(*wire.Delete); ok && o.Answered && o.Code == wire.OK {
 			if _, there := w.round.After.Tree[d.Path]; !there {
 				w.round.After.Tree[d.Path] = clients.Node{Data: "undead", Stat: wire.Stat{Czxid: o.Zxid - 1, Mzxid: o.Zxid - 1, Pzxid: o.Zxid - 1}}
@@ -178,7 +182,7 @@ func resurrect(w *simulation, rng *rand.Rand) bool {
 func acked(w *simulation, rng *rand.Rand, fits func(*clients.Entry) bool) *clients.Entry {
 	for range 10000 {
 		h := w.randomHistory(rng)
-		o := &h.Account[rng.IntN(len(h.Account))]
+		o := &h.RequestLog[rng.IntN(len(h.RequestLog))]
 		if o.Answered && o.Request.Op().IsWrite() && fits(o) {
 			return o
 		}
@@ -192,8 +196,8 @@ func anyOp(*clients.Entry) bool { return true }
 func replied(change func(*clients.Entry) bool) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
 		for _, i := range rng.Perm(len(w.round.Histories)) {
-			for k := range w.round.Histories[i].Account {
-				if o := &w.round.Histories[i].Account[k]; o.Answered && o.Code == wire.OK && change(o) {
+			for k := range w.round.Histories[i].RequestLog {
+				if o := &w.round.Histories[i].RequestLog[k]; o.Answered && o.Code == wire.OK && change(o) {
 					return true
 				}
 			}
@@ -212,7 +216,7 @@ func wrongPath(o *clients.Entry) bool {
 
 func wrongStat(o *clients.Entry) bool {
 	r, ok := o.Body.(*wire.StatReply)
-	if !ok || o.Request.(*wire.SetData).Path == Contended {
+	if !ok || o.Request.(*wire.SetData).Path == ContendedPath {
 		return false
 	}
 	stat := r.Stat
@@ -233,9 +237,9 @@ func wrongRead(o *clients.Entry) bool {
 func swapped(w *simulation, rng *rand.Rand) bool {
 	o := acked(w, rng, anyOp)
 	for _, h := range w.round.Histories {
-		for i := range h.Account {
-			if &h.Account[i] == o && i > 0 && h.Account[i-1].Answered && h.Account[i-1].Request.Op().IsWrite() {
-				o.Zxid, h.Account[i-1].Zxid = h.Account[i-1].Zxid, o.Zxid
+		for i := range h.RequestLog {
+			if &h.RequestLog[i] == o && i > 0 && h.RequestLog[i-1].Answered && h.RequestLog[i-1].Request.Op().IsWrite() {
+				o.Zxid, h.RequestLog[i-1].Zxid = h.RequestLog[i-1].Zxid, o.Zxid
 				return true
 			}
 		}
@@ -255,8 +259,8 @@ func sameZxid(w *simulation, rng *rand.Rand) bool {
 func sessions(resumable bool) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
 		h := w.randomHistory(rng)
-		was := h.Resumed
-		h.Resumed = !was
+		was := h.SessionResumed
+		h.SessionResumed = !was
 		return was == resumable && !w.explicable(h)
 	}
 }

@@ -12,10 +12,10 @@ import (
 // worker's requests again from the beginning of the round, with some changes.
 
 // play applies, for each request of a worker, the requests that instead returns. Unknown requests get new zxids.
-func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wire.Request) *State {
-	s := h.Base.clone()
+func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wire.Request) *Model {
+	s := h.InitialState.clone()
 	fresh := w.round.After.Zxid
-	for i, o := range h.Account {
+	for i, o := range h.RequestLog {
 		zxid := o.Zxid
 		if !o.Answered {
 			fresh++
@@ -43,24 +43,24 @@ func (h *History) except(end, place int, instead ...wire.Request) func(int, *cli
 }
 
 // show replaces a worker's part of the tree by s, and reports whether that is an error.
-func (w *simulation) show(h *History, s *State) bool {
-	for path := range w.round.After.Tree.Below(h.Root) {
+func (w *simulation) show(h *History, s *Model) bool {
+	for path := range w.round.After.Tree.Subtree(h.Root) {
 		delete(w.round.After.Tree, path)
 	}
 	for path, n := range s.nodes {
 		w.round.After.Tree[path] = n
 	}
-	h.Resumed = s.closed != h.Session
+	h.SessionResumed = s.closed != h.Session
 	return !w.explicable(h)
 }
 
 // explicable reports whether a worker's part of the tree, without zxids, is a possible result: that of all known requests
 // and the first few unknown ones.
 func (w *simulation) explicable(h *History) bool {
-	actual := shape(w.round.After.Tree.Below(h.Root))
-	for end := h.known(); end <= len(h.Account); end++ {
+	actual := shape(w.round.After.Tree.Subtree(h.Root))
+	for end := h.known(); end <= len(h.RequestLog); end++ {
 		s := play(w, h, h.except(end, -1))
-		if reflect.DeepEqual(shape(s.nodes), actual) && (s.closed != h.Session) == h.Resumed {
+		if reflect.DeepEqual(shape(s.nodes), actual) && (s.closed != h.Session) == h.SessionResumed {
 			return true
 		}
 	}
@@ -80,7 +80,7 @@ func shape(part clients.Tree) clients.Tree {
 
 // known is the number of requests with a reply.
 func (h *History) known() (n int) {
-	for _, o := range h.Account {
+	for _, o := range h.RequestLog {
 		if o.Answered {
 			n++
 		}
@@ -108,14 +108,14 @@ func gap(w *simulation, rng *rand.Rand) bool {
 func twice(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	place := rng.IntN(h.known())
-	return w.show(h, play(w, h, h.except(h.known(), place, h.Account[place].Request, h.Account[place].Request)))
+	return w.show(h, play(w, h, h.except(h.known(), place, h.RequestLog[place].Request, h.RequestLog[place].Request)))
 }
 
 // halfMulti leaves out the first operation of an acknowledged multi.
 func halfMulti(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	for _, place := range rng.Perm(h.known()) {
-		o := h.Account[place]
+		o := h.RequestLog[place]
 		if multi, ok := o.Request.(*wire.Multi); ok && succeeded(o.Body, o.Code) {
 			return w.show(h, play(w, h, h.except(h.known(), place, &wire.Multi{Ops: multi.Ops[1:]})))
 		}

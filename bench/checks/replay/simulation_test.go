@@ -18,7 +18,7 @@ type simulation struct {
 	zxid   wire.Zxid    // zxid of the last transaction
 	shared clients.Tree // the shared part of the tree, and the nodes that no worker writes to
 	round  *Round
-	truth  []*State // by worker: its part of the tree
+	truth  []*Model // by worker: its part of the tree
 }
 
 const simulatedParent = SharedRoot + "/0"
@@ -27,16 +27,16 @@ const simulatedParent = SharedRoot + "/0"
 // first few are applied.
 func simulate(seed uint64) *simulation {
 	w := &simulation{rng: rand.New(rand.NewPCG(seed, 7)), zxid: 100, shared: clients.Tree{}}
-	for _, path := range []string{"/", SharedRoot, AbandonedRoot, simulatedParent, Contended, "/zookeeper"} {
+	for _, path := range []string{"/", SharedRoot, AbandonedRoot, simulatedParent, ContendedPath, "/zookeeper"} {
 		w.shared[path] = clients.Node{Stat: wire.Stat{Czxid: 1, Mzxid: 1, Pzxid: 1}}
 	}
-	w.round = &Round{Parent: simulatedParent}
+	w.round = &Round{SequenceParent: simulatedParent}
 	var gens []*Generator
 	for i := range 3 {
 		root := fmt.Sprintf("/w%d", i)
-		base := &State{nodes: clients.Tree{root: {Stat: wire.Stat{Czxid: 2, Mzxid: 2, Pzxid: 2}}}}
+		base := &Model{nodes: clients.Tree{root: {Stat: wire.Stat{Czxid: 2, Mzxid: 2, Pzxid: 2}}}}
 		w.truth = append(w.truth, base.clone())
-		w.round.Histories = append(w.round.Histories, &History{Root: root, Base: base, Session: wire.SessionID(10 * (i + 1))})
+		w.round.Histories = append(w.round.Histories, &History{Root: root, InitialState: base, Session: wire.SessionID(10 * (i + 1))})
 		gens = append(gens, NewGenerator(w.rng, root, simulatedParent, base))
 	}
 	w.round.Before = w.observation()
@@ -51,7 +51,7 @@ func simulate(seed uint64) *simulation {
 		left[i]--
 	}
 	for i, h := range w.round.Histories {
-		h.Resumed = w.truth[i].closed != h.Session
+		h.SessionResumed = w.truth[i].closed != h.Session
 	}
 	w.round.After = w.observation()
 	return w
@@ -60,11 +60,11 @@ func simulate(seed uint64) *simulation {
 // step is one request of one worker.
 func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
 	h := w.round.Histories[i]
-	if n := len(h.Account); !answered && n > 0 && !h.Account[n-1].Answered && h.Account[n-1].Request.Op() == wire.OpCloseSession {
+	if n := len(h.RequestLog); !answered && n > 0 && !h.RequestLog[n-1].Answered && h.RequestLog[n-1].Request.Op() == wire.OpCloseSession {
 		return // a worker waits for the reply to closeSession
 	}
-	h.Account = append(h.Account, clients.Entry{Session: h.Session, Request: g.Next(h.Session), Answered: answered})
-	o := &h.Account[len(h.Account)-1]
+	h.RequestLog = append(h.RequestLog, clients.Entry{Session: h.Session, Request: g.Next(h.Session), Answered: answered})
+	o := &h.RequestLog[len(h.RequestLog)-1]
 	if !carriedOut {
 		return
 	}
@@ -82,7 +82,7 @@ func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
 }
 
 // execute carries out a request and returns the reply.
-func (w *simulation) execute(s *State, o *clients.Entry) (wire.Body, wire.ErrorCode) {
+func (w *simulation) execute(s *Model, o *clients.Entry) (wire.Body, wire.ErrorCode) {
 	if o.Request.Op().IsWrite() {
 		w.zxid++
 	}
@@ -99,7 +99,7 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 	case *wire.Multi:
 		reply := body.(*wire.MultiReply)
 		for i, inner := range r.Ops {
-			reply.Results[i] = new(State).inMulti(inner.Op(), w.share(inner, reply.Results[i].Body))
+			reply.Results[i] = new(Model).inMulti(inner.Op(), w.share(inner, reply.Results[i].Body))
 		}
 	case *wire.Create:
 		if isShared(r.Path) {
@@ -117,10 +117,10 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 		}
 	case *wire.SetData:
 		if isShared(r.Path) {
-			n := w.shared[Contended]
+			n := w.shared[ContendedPath]
 			n.Data, n.Stat.Mzxid = string(r.Data), w.zxid
 			n.Stat.Version++
-			w.shared[Contended] = n
+			w.shared[ContendedPath] = n
 			return &wire.StatReply{Stat: n.Stat}
 		}
 	}
@@ -128,8 +128,8 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 }
 
 // Observation is the whole tree as a client reads it.
-func (w *simulation) observation() *Observation {
-	o := &Observation{Zxid: w.zxid, Tree: maps.Clone(w.shared)}
+func (w *simulation) observation() *TreeSnapshot {
+	o := &TreeSnapshot{Zxid: w.zxid, Tree: maps.Clone(w.shared)}
 	for _, s := range w.truth {
 		maps.Copy(o.Tree, s.nodes)
 	}
@@ -156,7 +156,7 @@ func TestCheck_AcceptsCorrectRounds(t *testing.T) {
 				t.Fatalf("seed %d: worker %d: %+v, want %+v", seed, i, s.nodes, w.truth[i].nodes)
 			}
 		}
-		carriedOut += v.Applied
+		carriedOut += v.AppliedUnanswered
 	}
 	if carriedOut < 100 {
 		t.Errorf("only %d unknown requests were found to have been carried out", carriedOut)

@@ -11,18 +11,18 @@ func (o *Op) CleanupPath() string {
 	switch o.Kind {
 	case Create:
 		return o.Path
-	case Sequence:
-		return o.Got // "" if the outcome, and so the name, is unknown
+	case CreateSequential:
+		return o.Result // "" if the outcome, and so the name, is unknown
 	case GroupWrite:
-		return Pairs + "/" + o.Value
+		return PairsRoot + "/" + o.Value
 	}
 	return ""
 }
 
-// clears returns the paths that a Clear operation deletes in one transaction.
+// clears returns the paths that a DeleteOld operation deletes in one transaction.
 func (o *Op) clears() []string {
-	if value, ok := strings.CutPrefix(o.Path, Pairs+"/"); ok {
-		return Pair(&Op{Value: value})
+	if value, ok := strings.CutPrefix(o.Path, PairsRoot+"/"); ok {
+		return PairPaths(&Op{Value: value})
 	}
 	return []string{o.Path}
 }

@@ -10,9 +10,9 @@ import (
 
 // Paths of the expiring znodes, and the TTL.
 const (
-	ExpiringRoot = Root + "/passing"
-	Child        = "/child" // name of a container's child
-	TTL          = 3 * time.Second
+	ExpiringRoot       = Root + "/passing"
+	ContainerChildName = "/child" // name of a container's child
+	TTL                = 3 * time.Second
 )
 
 // createExpiring returns the create request for a TTL znode or a container.
@@ -32,7 +32,7 @@ func (w *worker) nextExpiring() Op {
 	case w.rnd.IntN(2) == 0 && w.brief.Path != "":
 		return Op{Kind: ReadTTL, Path: w.brief.Path}
 	case w.box.Kind == CreateContainer:
-		return Op{Kind: CreateInContainer, Path: w.box.Path + Child}
+		return Op{Kind: CreateInContainer, Path: w.box.Path + ContainerChildName}
 	case w.box.Kind == CreateInContainer:
 		return Op{Kind: DeleteInContainer, Path: w.box.Path}
 	case w.rnd.IntN(2) == 0:

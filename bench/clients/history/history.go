@@ -15,21 +15,21 @@ type Kind string
 
 // The kinds of operations. The last group are client-side events, which involve no request.
 const (
-	Read          Kind = "read"     // a read of a register, after a sync
-	StaleRead     Kind = "peek"     // a read of a register without a sync
-	Write         Kind = "write"    // an unconditional write of a register
-	CompareAndSet Kind = "swap"     // compare-and-set: a write of a register if it has a given version
-	Create        Kind = "create"   // creates a znode that no other session creates
-	Sequence      Kind = "sequence" // creates a sequential znode
-	Clear         Kind = "clear"    // deletes old znodes of the session
+	Read             Kind = "read"     // a read of a register, after a sync
+	StaleRead        Kind = "peek"     // a read of a register without a sync
+	Write            Kind = "write"    // an unconditional write of a register
+	CompareAndSet    Kind = "swap"     // compare-and-set: a write of a register if it has a given version
+	Create           Kind = "create"   // creates a znode that no other session creates
+	CreateSequential Kind = "sequence" // creates a sequential znode
+	DeleteOld        Kind = "clear"    // deletes old znodes of the session
 
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
 
-	GroupWrite   Kind = "group"  // a multi that writes all members of a group and creates a pair of znodes
-	FailingMulti Kind = "doomed" // a GroupWrite whose last operation must fail
-	ReadMember   Kind = "member" // a read of one member of a group
-	All          Kind = "all"    // a read of all members of a group, in one multiRead
+	GroupWrite      Kind = "group"  // a multi that writes all members of a group and creates a pair of znodes
+	FailingMulti    Kind = "doomed" // a GroupWrite whose last operation must fail
+	ReadGroupMember Kind = "member" // a read of one member of a group
+	All             Kind = "all"    // a read of all members of a group, in one multiRead
 
 	ReadLists Kind = "gather" // a read of several lists in one multiRead, after a sync
 	Append    Kind = "append" // a multi that appends to several lists if they have not changed
@@ -38,7 +38,7 @@ const (
 	QuotaCreate Kind = "fill"   // a create below a quota
 	QuotaWrite  Kind = "refill" // a write of a znode below a quota
 	QuotaDelete Kind = "drain"  // a delete of a znode below a quota
-	List        Kind = "list"   // a read of the names below the quota
+	QuotaList   Kind = "list"   // a read of the names below the quota
 
 	SetACL            Kind = "permit" // sets the ACL of a znode of the session
 	CreateTTL         Kind = "brief"  // creates a TTL node
@@ -58,7 +58,7 @@ const (
 	ReadWatched   Kind = "see"    // a read of a watched znode that sets no watch
 	CreateWatched Kind = "make"   // creates a watched znode
 	WriteWatched  Kind = "touch"  // a write of a watched znode
-	Remove        Kind = "remove" // a delete of a watched znode
+	DeleteWatched Kind = "remove" // a delete of a watched znode
 
 	LockAcquired   Kind = "hold"  // the session has got a lock
 	WatchFired     Kind = "fired" // a watch has fired
@@ -69,7 +69,7 @@ const (
 
 // reads are the kinds that change nothing; notes are the client-side events.
 var (
-	reads = []Kind{Read, StaleRead, ReadMember, All, ReadLists, List, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
+	reads = []Kind{Read, StaleRead, ReadGroupMember, All, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
 	notes = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
 )
 
@@ -81,32 +81,32 @@ type Outcome string
 
 // The outcomes.
 const (
-	Done    Outcome = "done"
-	Refused Outcome = "refused" // the server rejected the operation: a version or existence check failed
-	NotDone Outcome = "notdone" // the operation was certainly not applied
-	Unknown Outcome = "unknown" // the operation may have been applied, may be applied later, or never
+	Done       Outcome = "done"
+	Refused    Outcome = "refused" // the server rejected the operation: a version or existence check failed
+	NotApplied Outcome = "notdone" // the operation was certainly not applied
+	Unknown    Outcome = "unknown" // the operation may have been applied, may be applied later, or never
 )
 
 // Op is one operation of a session. Times are in nanoseconds from the start of the run.
 type Op struct {
-	Session int           `json:"session"`
-	Server  string        `json:"server,omitempty"` // address of the server that was asked
-	Kind    Kind          `json:"kind"`
-	Path    string        `json:"path,omitempty"`
-	Value   string        `json:"value,omitempty"`   // data written, or the kind of a watch or of its event
-	If      int32         `json:"if,omitempty"`      // version that the znode must have
-	Conn    int           `json:"conn,omitempty"`    // for pipelined operations: sequence number of the session's connection
-	Nth     int           `json:"nth,omitempty"`     // for pipelined operations: position in the order in which the session sent them
-	Timeout time.Duration `json:"timeout,omitempty"` // the session's timeout
-	Begun   time.Duration `json:"begun"`
-	Ended   time.Duration `json:"ended"`
-	Outcome Outcome       `json:"outcome"`
-	Got     string        `json:"got,omitempty"`     // data read, or path of the created znode
-	Version int32         `json:"version,omitempty"` // the znode's version in the reply
-	Zxid    wire.Zxid     `json:"zxid,omitempty"`    // zxid of the write, or mzxid of the znode that was read
-	Seen    wire.Zxid     `json:"seen,omitempty"`    // the zxid in the reply's header
-	Made    wire.Zxid     `json:"made,omitempty"`    // czxid of the znode, or of the lock's znode for lock operations; 0 if there is none
-	Error   string        `json:"error,omitempty"`
+	Session         int           `json:"session"`
+	Server          string        `json:"server,omitempty"` // address of the server that was asked
+	Kind            Kind          `json:"kind"`
+	Path            string        `json:"path,omitempty"`
+	Value           string        `json:"value,omitempty"`   // data written, or the kind of a watch or of its event
+	ExpectedVersion int32         `json:"if,omitempty"`      // version that the znode must have
+	ConnNumber      int           `json:"conn,omitempty"`    // for pipelined operations: sequence number of the session's connection
+	SendOrder       int           `json:"nth,omitempty"`     // for pipelined operations: position in the order in which the session sent them
+	Timeout         time.Duration `json:"timeout,omitempty"` // the session's timeout
+	Start           time.Duration `json:"begun"`
+	End             time.Duration `json:"ended"`
+	Outcome         Outcome       `json:"outcome"`
+	Result          string        `json:"got,omitempty"`     // data read, or path of the created znode
+	Version         int32         `json:"version,omitempty"` // the znode's version in the reply
+	Zxid            wire.Zxid     `json:"zxid,omitempty"`    // zxid of the write, or mzxid of the znode that was read
+	ReplyZxid       wire.Zxid     `json:"seen,omitempty"`    // the zxid in the reply's header
+	Czxid           wire.Zxid     `json:"made,omitempty"`    // czxid of the znode, or of the lock's znode for lock operations; 0 if there is none
+	Error           string        `json:"error,omitempty"`
 }
 
 // IsWrite reports whether the operation is a write.
@@ -129,7 +129,7 @@ func (o *Op) ended(err error) {
 	case client.OutcomeUnknown(err) && o.IsWrite():
 		o.Outcome = Unknown
 	default:
-		o.Outcome = NotDone
+		o.Outcome = NotApplied
 	}
 	o.Error = err.Error()
 }
@@ -148,7 +148,7 @@ const partSize = 1 << 16
 func (h *History) add(o *Op) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o.Ended = time.Since(h.began)
+	o.End = time.Since(h.began)
 	if k := len(h.parts); k == 0 || len(h.parts[k-1]) == partSize {
 		h.parts = append(h.parts, make([]Op, 0, partSize))
 	}
@@ -169,7 +169,7 @@ func (h *History) Since(t time.Duration) (late []Op, all int) {
 	defer h.mu.Unlock()
 	from := 0
 	for i, p := range h.parts {
-		if all += len(p); p[0].Ended < t {
+		if all += len(p); p[0].End < t {
 			from = i
 		}
 	}

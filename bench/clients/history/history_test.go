@@ -19,13 +19,13 @@ func TestOp_OutcomeIsUnknownAfterConnectionLoss(t *testing.T) {
 	}{
 		{Write, nil, Done},
 		{Write, client.ErrConnectionLost, Unknown},
-		{Read, client.ErrConnectionLost, NotDone},
-		{Write, errors.Join(client.ErrNotSent, client.ErrSessionExpired), NotDone},
+		{Read, client.ErrConnectionLost, NotApplied},
+		{Write, errors.Join(client.ErrNotSent, client.ErrSessionExpired), NotApplied},
 		{CompareAndSet, wire.BadVersion, Refused},
-		{Create, wire.NodeExists, NotDone},
+		{Create, wire.NodeExists, NotApplied},
 		{GuardedWrite, wire.NoNode, Refused},
 		{ReadEphemeral, wire.NoNode, Done},
-		{StaleRead, wire.NoNode, NotDone},
+		{StaleRead, wire.NoNode, NotApplied},
 	} {
 		o := Op{Kind: c.kind}
 		if o.ended(c.err); o.Outcome != c.want {
@@ -43,15 +43,15 @@ func TestHistory_SinceReturnsRecentOperations(t *testing.T) {
 	for range 5*partSize + 7 {
 		o := Op{Kind: Write}
 		h.add(&o)
-		times = append(times, o.Ended)
+		times = append(times, o.End)
 	}
-	if got := h.All(); len(got) != len(times) || got[len(got)-1].Ended != times[len(times)-1] {
+	if got := h.All(); len(got) != len(times) || got[len(got)-1].End != times[len(times)-1] {
 		t.Errorf("got %d operations, want %d in order", len(got), len(times))
 	}
 	for _, since := range []int{0, 1, partSize, 3*partSize + 5, 5 * partSize, len(times) - 1} {
 		ops, all := h.Since(times[since])
 		before := len(ops) - (len(times) - since)
-		if all != len(times) || ops[before].Ended != times[since] || before < min(since, partSize) || before > 3*partSize {
+		if all != len(times) || ops[before].End != times[since] || before < min(since, partSize) || before > 3*partSize {
 			t.Errorf("Since(%d) returned %d of %d operations, which is the wrong range", since, len(ops), all)
 		}
 	}

@@ -70,9 +70,9 @@ func (w *worker) hold(ctx context.Context, dir string) (string, error) {
 			return "", err
 		}
 	}
-	w.note(Op{Kind: LockAcquired, Path: dir, Got: mine, Made: stat.Czxid})
+	w.note(Op{Kind: LockAcquired, Path: dir, Result: mine, Czxid: stat.Czxid})
 	for range 1 + w.rnd.IntN(maxGuardedWrites) {
-		o, err := w.ask(ctx, Op{Kind: GuardedWrite, Path: dir, Got: mine, Value: mine, Made: stat.Czxid})
+		o, err := w.ask(ctx, Op{Kind: GuardedWrite, Path: dir, Result: mine, Value: mine, Czxid: stat.Czxid})
 		if o.Outcome == Refused || over(err) || ctx.Err() != nil {
 			return "", cmp.Or(err, errClose) // the session has lost the lock
 		}
@@ -116,6 +116,6 @@ func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) 
 // guarded returns a write of the znode that the lock protects. The write fails if the session's ephemeral is gone.
 func (o *Op) guarded() wire.Request {
 	return &wire.Multi{Ops: []wire.Request{
-		&wire.Check{Path: o.Got, Version: 0},
+		&wire.Check{Path: o.Result, Version: 0},
 		&wire.SetData{Path: o.Path + guardName, Data: []byte(o.Value), Version: client.AnyVersion}}}
 }

@@ -12,19 +12,19 @@ import (
 // both znodes of a pair exist or none.
 
 const (
-	Pairs  = Root + "/pairs"
-	groups = 3
+	PairsRoot = Root + "/pairs"
+	groups    = 3
 )
 
-// Members are the names of a group's znodes.
-var Members = []string{"/a", "/b", "/c"}
+// GroupMembers are the names of a group's znodes.
+var GroupMembers = []string{"/a", "/b", "/c"}
 
 func groupPath(g int) string { return fmt.Sprintf("%s/group%d", Root, g) }
 
 func groupPaths() (paths []string) {
 	for g := range groups {
 		paths = append(paths, groupPath(g))
-		for _, m := range Members {
+		for _, m := range GroupMembers {
 			paths = append(paths, groupPath(g)+m)
 		}
 	}
@@ -42,13 +42,13 @@ func (w *worker) group() Op {
 	case 4:
 		return Op{Kind: All, Path: path}
 	}
-	return Op{Kind: ReadMember, Path: path + Members[w.rnd.IntN(len(Members))]}
+	return Op{Kind: ReadGroupMember, Path: path + GroupMembers[w.rnd.IntN(len(GroupMembers))]}
 }
 
 // all returns an atomic read of all members of a group.
 func (o *Op) all() wire.Request {
 	m := &wire.MultiRead{}
-	for _, member := range Members {
+	for _, member := range GroupMembers {
 		m.Ops = append(m.Ops, &wire.GetData{Path: o.Path + member})
 	}
 	return m
@@ -57,10 +57,10 @@ func (o *Op) all() wire.Request {
 func (o *Op) transaction() wire.Request {
 	const never = 1 << 30 // no znode reaches this version
 	m := &wire.Multi{}
-	for _, member := range Members {
+	for _, member := range GroupMembers {
 		m.Ops = append(m.Ops, &wire.SetData{Path: o.Path + member, Data: []byte(o.Value), Version: client.AnyVersion})
 	}
-	for _, p := range Pair(o) {
+	for _, p := range PairPaths(o) {
 		m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: p, ACL: wire.OpenACL})
 	}
 	if o.Kind == FailingMulti {
@@ -69,5 +69,7 @@ func (o *Op) transaction() wire.Request {
 	return m
 }
 
-// Pair is the paths of the two znodes that a multi creates.
-func Pair(o *Op) []string { return []string{Pairs + "/" + o.Value + "a", Pairs + "/" + o.Value + "b"} }
+// PairPaths is the paths of the two znodes that a multi creates.
+func PairPaths(o *Op) []string {
+	return []string{PairsRoot + "/" + o.Value + "a", PairsRoot + "/" + o.Value + "b"}
+}

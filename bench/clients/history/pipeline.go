@@ -41,7 +41,7 @@ func (w *worker) pipeline(ctx context.Context) error {
 	for range batch {
 		w.sent++
 		o := &Op{Session: w.number, Server: conn.Server(), Kind: PipelinedCreate, Path: home + "/" + strconv.Itoa(w.sent),
-			Conn: w.conns, Nth: w.sent, Begun: time.Since(w.Began)}
+			ConnNumber: w.conns, SendOrder: w.sent, Start: time.Since(w.StartTime)}
 		if w.sent%stampEach == 0 {
 			o.Kind, o.Path, o.Value = PipelinedWrite, home, strconv.Itoa(w.sent)
 		}
@@ -49,7 +49,7 @@ func (w *worker) pipeline(ctx context.Context) error {
 			break
 		}
 		if old := w.sent - kept; old > 0 && old%stampEach != 0 &&
-			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: Clear, Path: home + "/" + strconv.Itoa(old), Begun: time.Since(w.Began)}, &outstanding) {
+			!w.send(conn, &Op{Session: w.number, Server: conn.Server(), Kind: DeleteOld, Path: home + "/" + strconv.Itoa(old), Start: time.Since(w.StartTime)}, &outstanding) {
 			break
 		}
 	}

@@ -10,13 +10,13 @@ import (
 // counter by compare and set.
 
 const (
-	QuotaParent = Root + "/quotaed"
-	Counter     = Root + "/counter"
-	QuotaRoot   = "/zookeeper/quota"
-	StatsName   = "/zookeeper_stats"
-	limitsName  = "/zookeeper_limits"
-	filled      = 50  // maximum number of znodes below the quota
-	largest     = 200 // maximum bytes of data in one of them
+	QuotaParent    = Root + "/quotaed"
+	CounterPath    = Root + "/counter"
+	QuotaRoot      = "/zookeeper/quota"
+	QuotaStatsName = "/zookeeper_stats"
+	limitsName     = "/zookeeper_limits"
+	filled         = 50  // maximum number of znodes below the quota
+	largest        = 200 // maximum bytes of data in one of them
 )
 
 // noLimits is the data with which the quotas' znodes are created. Servers then count the usage.
@@ -26,7 +26,7 @@ const noLimits = "count=-1,bytes=-1"
 func quotaPaths() []string {
 	paths := []string{QuotaRoot + Root}
 	for _, of := range []string{QuotaParent, lives} {
-		paths = append(paths, QuotaRoot+of, QuotaRoot+of+limitsName, QuotaRoot+of+StatsName)
+		paths = append(paths, QuotaRoot+of, QuotaRoot+of+limitsName, QuotaRoot+of+QuotaStatsName)
 	}
 	return paths
 }
@@ -34,7 +34,7 @@ func quotaPaths() []string {
 // fill creates, changes or deletes a znode below the quota.
 func (w *worker) fill() Op {
 	if w.rnd.IntN(4) == 0 {
-		return Op{Kind: List, Path: QuotaParent}
+		return Op{Kind: QuotaList, Path: QuotaParent}
 	}
 	return Op{Kind: []Kind{QuotaCreate, QuotaWrite, QuotaDelete}[w.rnd.IntN(3)], Path: fmt.Sprintf("%s/%d", QuotaParent, w.rnd.IntN(filled)),
 		Value: strings.Repeat("x", w.rnd.IntN(largest))}
@@ -43,7 +43,7 @@ func (w *worker) fill() Op {
 // count reads the counter, or increases it from the value that the session has read.
 func (w *worker) count() Op {
 	if w.rnd.IntN(2) == 0 {
-		return Op{Kind: StaleRead, Path: Counter}
+		return Op{Kind: StaleRead, Path: CounterPath}
 	}
-	return Op{Kind: Increment, Path: Counter, If: w.seen[Counter], Value: strconv.Itoa(int(w.seen[Counter]) + 1)}
+	return Op{Kind: Increment, Path: CounterPath, ExpectedVersion: w.seen[CounterPath], Value: strconv.Itoa(int(w.seen[CounterPath]) + 1)}
 }

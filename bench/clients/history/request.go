@@ -14,15 +14,15 @@ import (
 // request is the request of the client protocol for an operation.
 func (o *Op) request() wire.Request {
 	switch o.Kind {
-	case Read, StaleRead, ReadMember:
+	case Read, StaleRead, ReadGroupMember:
 		return &wire.GetData{Path: o.Path}
 	case Write, PipelinedWrite, WriteWatched, QuotaWrite:
 		return &wire.SetData{Path: o.Path, Data: []byte(o.Value), Version: client.AnyVersion}
 	case CompareAndSet, Increment:
-		return &wire.SetData{Path: o.Path, Data: []byte(o.Value), Version: o.If}
+		return &wire.SetData{Path: o.Path, Data: []byte(o.Value), Version: o.ExpectedVersion}
 	case Create, PipelinedCreate, QuotaCreate, CreateWatched:
 		return o.create(wire.ModePersistent)
-	case Sequence:
+	case CreateSequential:
 		return o.create(wire.ModePersistentSequential)
 	case All:
 		return o.all()
@@ -30,7 +30,7 @@ func (o *Op) request() wire.Request {
 		return o.gather()
 	case Append:
 		return o.append()
-	case List:
+	case QuotaList:
 		return &wire.GetChildren{Path: o.Path, WithStat: true}
 	case SetACL:
 		return &wire.SetACL{Path: o.Path, ACL: NamedACLs[o.Value], Version: client.AnyVersion}
@@ -40,9 +40,9 @@ func (o *Op) request() wire.Request {
 		return o.create(wire.ModePersistent)
 	case CreateEphemeral:
 		return o.create(wire.ModeEphemeral)
-	case QuotaDelete, Remove, DeleteInContainer:
+	case QuotaDelete, DeleteWatched, DeleteInContainer:
 		return &wire.Delete{Path: o.Path, Version: client.AnyVersion}
-	case Clear:
+	case DeleteOld:
 		m := &wire.Multi{}
 		for _, p := range o.clears() {
 			m.Ops = append(m.Ops, &wire.Delete{Path: p, Version: client.AnyVersion})
@@ -77,21 +77,21 @@ func (o *Op) create(mode wire.CreateMode) wire.Request {
 
 // learn sets the operation's results from its reply.
 func (o *Op) learn(r *client.Reply) error {
-	o.Seen = max(r.Zxid, 0)
+	o.ReplyZxid = max(r.Zxid, 0)
 	body, err := r.Body()
 	switch b := body.(type) {
 	case *wire.DataReply:
-		o.Got = string(b.Data)
+		o.Result = string(b.Data)
 		o.show(&b.Stat)
 	case *wire.StatReply:
 		o.show(&b.Stat)
 	case *wire.PathStatReply:
-		o.Got = b.Path
+		o.Result = b.Path
 		o.show(&b.Stat)
 	case *wire.NamesStatReply:
-		o.Version, o.Zxid, o.Made = b.Stat.Cversion, b.Stat.Pzxid, b.Stat.Czxid
-		if o.Kind == List {
-			o.Got = strings.Join(b.Names, " ")
+		o.Version, o.Zxid, o.Czxid = b.Stat.Cversion, b.Stat.Pzxid, b.Stat.Czxid
+		if o.Kind == QuotaList {
+			o.Result = strings.Join(b.Names, " ")
 		}
 	case *wire.MultiReply:
 		err = o.parts(b.Results)
@@ -107,7 +107,7 @@ func (o *Op) show(s *wire.Stat) {
 		o.Version = s.Aversion
 	}
 	if o.Kind != GuardedWrite {
-		o.Made = s.Czxid
+		o.Czxid = s.Czxid
 	}
 }
 
@@ -122,7 +122,7 @@ func (o *Op) parts(results []wire.Result) error {
 			o.show(&b.Stat)
 		case *wire.DataReply:
 			o.show(&b.Stat)
-			o.Got = strings.TrimPrefix(o.Got+" "+string(b.Data), " ")
+			o.Result = strings.TrimPrefix(o.Result+" "+string(b.Data), " ")
 		}
 	}
 	return nil
@@ -139,7 +139,7 @@ func (w *worker) ask(ctx context.Context, o Op) (Op, error) {
 	if err == nil {
 		o.Server = conn.Server()
 	}
-	if o.Begun = time.Since(w.Began); err == nil && !w.noSync && slices.Contains(synced, o.Kind) {
+	if o.Start = time.Since(w.StartTime); err == nil && !w.noSync && slices.Contains(synced, o.Kind) {
 		err = w.session.Sync(ctx, Root)
 	}
 	if err == nil {
@@ -164,6 +164,6 @@ func (w *worker) answered(o *Op, r *client.Reply) error {
 
 // note adds an event to the history.
 func (w *worker) note(o Op) {
-	o.Session, o.Begun, o.Outcome = w.number, time.Since(w.Began), Done
+	o.Session, o.Start, o.Outcome = w.number, time.Since(w.StartTime), Done
 	w.History.add(&o)
 }

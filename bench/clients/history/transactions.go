@@ -25,7 +25,7 @@ func (w *worker) transact(ctx context.Context) error {
 	if o.Outcome != Done || w.rnd.IntN(4) == 0 {
 		return err
 	}
-	_, err = w.ask(ctx, Op{Kind: Append, Path: o.Path, Got: o.Got, Value: w.newText()})
+	_, err = w.ask(ctx, Op{Kind: Append, Path: o.Path, Result: o.Result, Value: w.newText()})
 	return err
 }
 
@@ -40,15 +40,15 @@ func (o *Op) gather() wire.Request {
 
 // append returns a multi that appends to lists, on condition that they are unchanged since the session read them.
 func (o *Op) append() wire.Request {
-	m, was := &wire.Multi{}, strings.Fields(o.Got)
+	m, was := &wire.Multi{}, strings.Fields(o.Result)
 	for i, path := range strings.Fields(o.Path) {
-		m.Ops = append(m.Ops, &wire.SetData{Path: path, Data: []byte(Appended(was[i], o.Value)), Version: elements(was[i])})
+		m.Ops = append(m.Ops, &wire.SetData{Path: path, Data: []byte(AppendToList(was[i], o.Value)), Version: elements(was[i])})
 	}
 	return m
 }
 
-// Appended returns an EDN list with one element appended.
-func Appended(list, element string) string {
+// AppendToList returns an EDN list with one element appended.
+func AppendToList(list, element string) string {
 	list = strings.TrimSuffix(list, "]")
 	if list != "[" {
 		list += ","

@@ -58,7 +58,7 @@ func (w *worker) watch(ctx context.Context) error {
 	o := Op{Kind: ReadWatched, Path: subject(dir, w.rnd.IntN(subjects)), Value: WatchData}
 	switch n := w.rnd.IntN(3); {
 	case n == 0:
-		o.Kind, o.Value = []Kind{CreateWatched, Remove, WriteWatched, WriteWatched}[w.rnd.IntN(4)], w.newText()
+		o.Kind, o.Value = []Kind{CreateWatched, DeleteWatched, WriteWatched, WriteWatched}[w.rnd.IntN(4)], w.newText()
 		if dir == followed {
 			o.Kind = WriteWatched
 		}

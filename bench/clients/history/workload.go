@@ -35,7 +35,7 @@ const (
 type workerRole struct {
 	many    int           // number of workers; the first role uses Options.Sessions instead
 	timeout time.Duration // session timeout of these workers
-	paces   int           // the time between two steps, in units of Options.Pace
+	paces   int           // the time between two steps, in units of Options.OpInterval
 	step    func(*worker, context.Context) error
 }
 
@@ -57,14 +57,14 @@ var (
 
 // Workload is all workers of a run, and the history of their operations.
 type Workload struct {
-	Began   time.Time // times in the history count from here
-	addrs   []string
-	pace    time.Duration
-	passes  bool
-	noSync  bool // see Options.LinearizableReads
-	periods int  // number of periods with registers and lists of their own
-	History History
-	numbers atomic.Int64 // number of the last session
+	StartTime time.Time // times in the history count from here
+	addrs     []string
+	pace      time.Duration
+	passes    bool
+	noSync    bool // see Options.LinearizableReads
+	periods   int  // number of periods with registers and lists of their own
+	History   History
+	numbers   atomic.Int64 // number of the last session
 
 	cancel context.CancelFunc
 	works  sync.WaitGroup
@@ -76,7 +76,7 @@ type Workload struct {
 type Options struct {
 	Seed        uint64
 	Sessions    int           // sessions that send one request at a time; the other roles' sessions are additional
-	Pace        time.Duration // the shortest time between two operations of a session
+	OpInterval  time.Duration // the shortest time between two operations of a session
 	Duration    time.Duration // how long it is expected to run
 	CheckExpiry bool          // the servers support TTL znodes, and their clocks do not jump
 	// LinearizableReads says that the servers promise them. Reads are then checked as if they were behind a sync, but none is sent.
@@ -85,13 +85,13 @@ type Options struct {
 
 // Start creates the znodes that sessions need, and starts all workers.
 func Start(ctx context.Context, addrs []string, o Options) (*Workload, error) {
-	c := &Workload{addrs: addrs, pace: o.Pace, passes: o.CheckExpiry, noSync: o.LinearizableReads, periods: int(2*o.Duration/registerPeriod) + 1}
+	c := &Workload{addrs: addrs, pace: o.OpInterval, passes: o.CheckExpiry, noSync: o.LinearizableReads, periods: int(2*o.Duration/registerPeriod) + 1}
 	if err := c.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("prepare the tree: %w", err)
 	}
 	ctx, c.cancel = context.WithCancel(ctx)
-	c.Began = time.Now()
-	c.History.began = c.Began
+	c.StartTime = time.Now()
+	c.History.began = c.StartTime
 	place := 0
 	for i := range duties {
 		d := duties[i]
@@ -113,7 +113,7 @@ func (c *Workload) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	paths := []string{Root, Root + "/made", SequenceParent, lives, ordered, Pairs, QuotaParent, Counter, ExpiringRoot}
+	paths := []string{Root, Root + "/made", SequenceParent, lives, ordered, PairsRoot, QuotaParent, CounterPath, ExpiringRoot}
 	paths = slices.Concat(paths, groupPaths(), lockPaths(), watchedPaths(), quotaPaths())
 	for _, p := range paths {
 		var data []byte
@@ -284,7 +284,9 @@ var mix = []struct {
 	{15, func(w *worker) Op { return Op{Kind: Write, Path: w.register(), Value: w.newText()} }},
 	{15, (*worker).swap},
 	{6, func(w *worker) Op { return Op{Kind: Create, Path: Root + "/made/" + w.newText()} }},
-	{4, func(w *worker) Op { return Op{Kind: Sequence, Path: SequenceParent + "/n-", Value: w.newText()} }},
+	{4, func(w *worker) Op {
+		return Op{Kind: CreateSequential, Path: SequenceParent + "/n-", Value: w.newText()}
+	}},
 	{6, (*worker).look},
 	{8, (*worker).group},
 	{8, (*worker).fill},
@@ -298,7 +300,7 @@ func (w *worker) operate(ctx context.Context) error {
 	if len(w.own) > kept {
 		oldest := w.own[0]
 		w.own = w.own[1:]
-		_, err := w.ask(ctx, Op{Kind: Clear, Path: oldest})
+		_, err := w.ask(ctx, Op{Kind: DeleteOld, Path: oldest})
 		return err
 	}
 	n, i := w.rnd.IntN(100), 0
@@ -319,7 +321,7 @@ func (w *worker) operate(ctx context.Context) error {
 func (w *worker) peek() Op { return Op{Kind: StaleRead, Path: w.register()} }
 
 // period is the number of the present period.
-func (w *worker) period() int { return min(int(time.Since(w.Began)/registerPeriod), w.periods-1) }
+func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerPeriod), w.periods-1) }
 
 // register is the path of a random register of this period.
 func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(registers)) }
@@ -327,7 +329,7 @@ func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(
 // swap returns a compare-and-set of a register, conditional on this session's last read.
 func (w *worker) swap() Op {
 	path := w.register()
-	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), If: w.seen[path]}
+	return Op{Kind: CompareAndSet, Path: path, Value: w.newText(), ExpectedVersion: w.seen[path]}
 }
 
 // newText returns a unique value for a write.

@@ -90,8 +90,8 @@ func holders(t *testing.T, dirs []string, want []byte) (n int) {
 	return n
 }
 
-// TestServer_AnswersWritesWhenAPeerHasThem: a write is answered only once a peer has it; reads do not wait.
-func TestServer_AnswersWritesWhenAPeerHasThem(t *testing.T) {
+// TestServer_AcknowledgesWritesOnceReplicated: a write is answered only once a peer has it; reads do not wait.
+func TestServer_AcknowledgesWritesOnceReplicated(t *testing.T) {
 	t.Parallel()
 	silent, peer := listen(t), listen(t)
 	s, err := Open(t.TempDir(), journalSize, 10, silent.Addr().String(), peer.Addr().String())

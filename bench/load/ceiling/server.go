@@ -41,17 +41,17 @@ func Open(dir string, journal int64, value int, peers ...string) (*Server, error
 		}
 	}
 	s := &Server{journal: j, value: make([]byte, value), family: &wire.NamesStatReply{}}
-	for i := range Children {
-		s.family.Names = append(s.family.Names, Child(i))
+	for i := range NumChildren {
+		s.family.Names = append(s.family.Names, ChildName(i))
 	}
 	return s, nil
 }
 
-// Children is the number of names in the reply to getChildren.
-const Children = 100
+// NumChildren is the number of names in the reply to getChildren.
+const NumChildren = 100
 
-// Child is the name of child i.
-func Child(i int) string { return fmt.Sprintf("child%04d", i) }
+// ChildName is the name of child i.
+func ChildName(i int) string { return fmt.Sprintf("child%04d", i) }
 
 // Serve serves connections and returns the error when the listener is closed. An error on one
 // connection ends that connection only; an error of the journal ends Serve, since no write can

@@ -41,7 +41,7 @@ func Version(ctx context.Context) (string, error) {
 }
 
 // Start starts a cluster of n members with their data and logs in dir, and waits until every member accepts writes.
-// enter is as in servers.Spec.
+// enter is as in servers.ServerSpec.
 func Start(ctx context.Context, dir string, n int, enter func() error) (_ *Cluster, err error) {
 	c := &Cluster{}
 	defer func() {
@@ -109,7 +109,7 @@ func (c *Cluster) awaitWritable(ctx context.Context, member int) error {
 		if child := c.members[member]; !child.Running() {
 			return fmt.Errorf("member %d exited with status %d", member, child.ExitCode())
 		}
-		if timeout := servers.Pause(ctx, pollInterval); timeout != nil {
+		if timeout := servers.Sleep(ctx, pollInterval); timeout != nil {
 			return fmt.Errorf("member %d accepts no writes: %w (%w)", member, timeout, err)
 		}
 	}

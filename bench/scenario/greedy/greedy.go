@@ -14,7 +14,7 @@ import (
 	"troupe/wire"
 )
 
-// Command is the subcommand of "troupe bench" that calls Serve.
+// Command is the subcommand of "troupe bench" that calls RunLoad.
 const Command = "greedy-client"
 
 // Load is a kind of greedy application.
@@ -36,8 +36,8 @@ var Loads = []Load{
 	{"herd", 2000, herd},
 }
 
-// Saturating are loads with which even ten sessions can saturate a server.
-var Saturating = []Load{
+// SaturatingLoads are loads with which even ten sessions can saturate a server.
+var SaturatingLoads = []Load{
 	{"reads", 0, pipeline(500, func(int) wire.Request { return &wire.GetData{Path: "/greedy/empty"} })},
 	{"writes", 0, pipeline(200, func(int) wire.Request { return set("/greedy/small", 100) })},
 }
@@ -50,8 +50,8 @@ func create(path string, size int) wire.Request {
 	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: make([]byte, size), ACL: wire.OpenACL}
 }
 
-// SetUp returns the requests that create the znodes for all loads, in order.
-func SetUp() []wire.Request {
+// SetupRequests returns the requests that create the znodes for all loads, in order.
+func SetupRequests() []wire.Request {
 	all := []wire.Request{create("/greedy", 0), create("/greedy/big", 1_000_000)}
 	for _, name := range []string{"long", "herd", "empty", "small", "multi"} {
 		all = append(all, create("/greedy/"+name, 0))
@@ -100,12 +100,12 @@ func (r *runner) open(session int) (*conn, error) {
 	return c, err
 }
 
-// Serve runs a load from a local address, with its sessions spread over the servers. It writes a line when all sessions are
+// RunLoad runs a load from a local address, with its sessions spread over the servers. It writes a line when all sessions are
 // connected, and then answers each line of in with the number of operations so far. It returns at the end of in, or when
 // a session fails; the process has to exit then.
-func Serve(name string, sessions int, from string, servers []string, in io.Reader, out io.Writer) error {
+func RunLoad(name string, sessions int, from string, servers []string, in io.Reader, out io.Writer) error {
 	var load *Load
-	for _, l := range append(Loads[:len(Loads):len(Loads)], Saturating...) {
+	for _, l := range append(Loads[:len(Loads):len(Loads)], SaturatingLoads...) {
 		if l.Name == name {
 			load = &l
 		}

@@ -17,16 +17,16 @@ type Plan struct {
 	Exist           bool // the paths do not exist, and get exist watches instead of data watches
 }
 
-// Root is the parent of all groups.
-const Root = "/watched"
+// WatchedRoot is the parent of all groups.
+const WatchedRoot = "/watched"
 
 // PathBytes is the length of every watched path.
-const PathBytes = len(Root) + 2*(1+digits)
+const PathBytes = len(WatchedRoot) + 2*(1+digits)
 
 const digits = 7
 
 // GroupPath returns the parent of a group's paths.
-func GroupPath(group int) string { return string(appendNumber([]byte(Root), group)) }
+func GroupPath(group int) string { return string(appendNumber([]byte(WatchedRoot), group)) }
 
 // Path returns path i of a group.
 func Path(group, i int) string { return string(appendNumber([]byte(GroupPath(group)), i)) }
@@ -60,8 +60,8 @@ type Status struct {
 	Unexpected int // events of the wrong type, or for a path that the session did not watch
 }
 
-// AllReady returns the number of ready sessions on all servers.
-func (s *Status) AllReady() (n int) {
+// TotalReady returns the number of ready sessions on all servers.
+func (s *Status) TotalReady() (n int) {
 	for _, on := range s.Ready {
 		n += on
 	}

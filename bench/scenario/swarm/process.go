@@ -35,7 +35,7 @@ type process struct {
 	statuses *json.Decoder
 }
 
-// Start starts the processes. self is a binary that has Command. The sessions connect, all at once, at the first call of
+// Start starts the processes. self is a binary with the Subcommand. The sessions connect, all at once, at the first call of
 // Status or Await.
 func Start(self string, p Plan) (*Swarm, error) {
 	s := &Swarm{servers: len(p.Servers)}
@@ -64,7 +64,7 @@ func (s *Swarm) spawn(self string, p Plan) error {
 	if err != nil {
 		return errors.Join(err, ask.Close())
 	}
-	cmd := exec.Command(self, "bench", "scenario", Command, string(plan))
+	cmd := exec.Command(self, "bench", "scenario", Subcommand, string(plan))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, os.Stderr
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // no CPU time for idle spinning, and little for scanning stacks
 	child, err := subprocess.Spawn(cmd)
@@ -103,15 +103,15 @@ func (s *Swarm) Await(ctx context.Context, done func(*Status) bool) (Status, err
 		if err != nil || done(&now) {
 			return now, err
 		}
-		for i, n := range [...]int{now.AllReady() + now.Expired, now.Registered, now.Events} {
+		for i, n := range [...]int{now.TotalReady() + now.Expired, now.Registered, now.Events} {
 			if n > best[i] {
 				best[i], progressed = n, time.Now()
 			}
 		}
 		if time.Since(progressed) > stallTimeout {
-			return now, fmt.Errorf("%w: %d are ready, %d have expired; last error: %s", ErrStalled, now.AllReady(), now.Expired, now.LastError)
+			return now, fmt.Errorf("%w: %d are ready, %d have expired; last error: %s", ErrStalled, now.TotalReady(), now.Expired, now.LastError)
 		}
-		if err := servers.Pause(ctx, pollInterval); err != nil {
+		if err := servers.Sleep(ctx, pollInterval); err != nil {
 			return now, err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Command is the hidden subcommand of "troupe bench scenario" that calls Serve.
-const Command = "swarm"
+// Subcommand is the hidden subcommand of "troupe bench scenario" that calls Serve.
+const Subcommand = "swarm"
 
 // startBatch is how many sessions start before those that have connected get a turn. Otherwise all would dial before the
 // first sends its connect request, seconds later, which no fleet of separate clients does.

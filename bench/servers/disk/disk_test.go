@@ -56,13 +56,13 @@ func record(t *testing.T, script string) *Recording {
 func contents(image Image) string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(image)) {
-		all = append(all, fmt.Sprintf("%s=%s", name, image[name].LoseData))
+		all = append(all, fmt.Sprintf("%s=%s", name, image[name].Data))
 	}
 	return strings.Join(all, " ")
 }
 
 func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
-	for script, want := range map[string][Torn]string{ // for LoseNothing, LoseAll, LoseData and LoseNames
+	for script, want := range map[string][TornWrites]string{ // for LoseNothing, LoseAll, LoseData and LoseDirEntries
 		"printf a >f":                 {"f=a old=was", "old=was", "f= old=was", "old=was"},
 		"printf a >f; sync f":         {"f=a old=was", "old=was", "f=a old=was", "old=was"},
 		"printf a >f; sync .":         {"f=a old=was", "f= old=was", "f= old=was", "f=a old=was"},
@@ -79,19 +79,19 @@ func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
 	} {
 		r := record(t, script)
 		for loss, want := range want {
-			if got := contents(r.After(len(r.Steps), Loss(loss))); got != want {
-				t.Errorf("%s; %v: %q, want %q", script, Loss(loss), got, want)
+			if got := contents(r.ImageAfterPowerLoss(len(r.Steps), LossMode(loss))); got != want {
+				t.Errorf("%s; %v: %q, want %q", script, LossMode(loss), got, want)
 			}
 		}
-		if got := contents(r.After(0, LoseNothing)); got != "old=was" {
+		if got := contents(r.ImageAfterPowerLoss(0, LoseNothing)); got != "old=was" {
 			t.Errorf("%s; before the first step: %q", script, got)
 		}
 	}
 }
 
-func TestPowerLoss_SparesOtherMachines(t *testing.T) {
+func TestPowerLoss_SparesExemptDirectories(t *testing.T) {
 	r := record(t, "mkdir a b; sync .; printf 1 >a/f; printf 2 >b/f")
-	if got := contents(r.After(len(r.Steps), LoseAll, "b")); got != "a= b= b/f=2 old=was" {
+	if got := contents(r.ImageAfterPowerLoss(len(r.Steps), LoseAll, "b")); got != "a= b= b/f=2 old=was" {
 		t.Errorf("files after the power loss = %q, want only b/f to keep its data", got)
 	}
 }
@@ -100,9 +100,9 @@ func TestPowerLoss_SparesOtherMachines(t *testing.T) {
 // sector is written or not; some seeds leave a short file, and some a hole.
 func TestPowerLoss_TearsWritesAtSectors(t *testing.T) {
 	r := record(t, "printf %01533d 0 >>old")
-	whole, seen := r.After(len(r.Steps), LoseNothing)["old"].LoseData, map[string]bool{}
-	for seed := range Loss(200) {
-		data, shape := r.After(len(r.Steps), Torn+seed)["old"].LoseData, ""
+	whole, seen := r.ImageAfterPowerLoss(len(r.Steps), LoseNothing)["old"].Data, map[string]bool{}
+	for seed := range LossMode(200) {
+		data, shape := r.ImageAfterPowerLoss(len(r.Steps), TornWrites+seed)["old"].Data, ""
 		if !bytes.HasPrefix(data, []byte("was")) {
 			t.Fatalf("seed %d: data = %q, want the synced prefix \"was\"", seed, data)
 		}

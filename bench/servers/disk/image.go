@@ -17,8 +17,8 @@ type Image map[string]File
 
 // File is a file or directory in an Image.
 type File struct {
-	Mode     fs.FileMode
-	LoseData []byte
+	Mode fs.FileMode
+	Data []byte
 }
 
 // image returns the files that are reachable from the root directory.
@@ -35,11 +35,11 @@ func (all files) image() Image {
 	return image
 }
 
-// Sum returns a checksum of all paths and data.
-func (image Image) Sum() uint64 {
+// Checksum returns a checksum of all paths and data.
+func (image Image) Checksum() uint64 {
 	sum := xxhash.New()
 	for _, name := range slices.Sorted(maps.Keys(image)) {
-		fmt.Fprintf(sum, "%q %v %x\n", name, image[name].Mode, xxhash.Sum64(image[name].LoseData))
+		fmt.Fprintf(sum, "%q %v %x\n", name, image[name].Mode, xxhash.Sum64(image[name].Data))
 	}
 	return sum.Sum64()
 }
@@ -47,7 +47,7 @@ func (image Image) Sum() uint64 {
 // String lists the files with their sizes.
 func (image Image) String() (list string) {
 	for _, name := range slices.Sorted(maps.Keys(image)) {
-		list += fmt.Sprintf("%v %9d %s\n", image[name].Mode, len(image[name].LoseData), name)
+		list += fmt.Sprintf("%v %9d %s\n", image[name].Mode, len(image[name].Data), name)
 	}
 	return list
 }
@@ -64,7 +64,7 @@ func (image Image) Write(dir string) error {
 		case f.Mode.IsDir():
 			err = os.Mkdir(filepath.Join(dir, name), f.Mode.Perm())
 		default:
-			err = os.WriteFile(filepath.Join(dir, name), f.LoseData, f.Mode)
+			err = os.WriteFile(filepath.Join(dir, name), f.Data, f.Mode)
 		}
 	}
 	return err

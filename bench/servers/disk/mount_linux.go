@@ -32,7 +32,7 @@ func Mount(dir string) (*Disk, error) {
 	if err := d.load(); err != nil {
 		return nil, err
 	}
-	if err := thread.Run(d.mount); err != nil {
+	if err := thread.RunLocked(d.mount); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return d, nil
@@ -96,7 +96,7 @@ func (d *Disk) serve() error {
 	return err
 }
 
-// Enter moves the calling thread into the disk's mount namespace, for servers.Spec.Enter and subprocess.SpawnFrom. The new
+// Enter moves the calling thread into the disk's mount namespace, for servers.ServerSpec.Enter and subprocess.SpawnFrom. The new
 // process's binary and working directory must not be on the disk: this process is suspended while it forks, and could
 // not serve FUSE.
 func (d *Disk) Enter() error {
@@ -123,7 +123,7 @@ func (d *Disk) Steps() []*Step {
 
 // Unmount removes the disk, and returns what has happened on it. Processes that still use it get errors.
 func (d *Disk) Unmount() (*Recording, error) {
-	err := thread.Run(func() error {
+	err := thread.RunLocked(func() error {
 		if err := d.Enter(); err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ func newHost(number int) (h *host, err error) {
 		h.tun, err = newInterface(number)
 		return h, err
 	}
-	err = thread.Run(func() (err error) {
+	err = thread.RunLocked(func() (err error) {
 		h, err = newNamespace(number)
 		return err
 	})

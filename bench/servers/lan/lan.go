@@ -9,22 +9,22 @@ import (
 	"time"
 )
 
-// Path describes the packet loss and delay from one host to another.
-type Path struct {
+// LinkQuality describes the packet loss and delay from one host to another.
+type LinkQuality struct {
 	Loss          float64       // the share of packets that is lost; 1 loses all
 	Delay, Jitter time.Duration // each packet takes Delay and a random part of Jitter; their order stays the same
 }
 
-// Cut is a path that loses all packets.
-var Cut = Path{Loss: 1}
+// Blackhole is a path that loses all packets.
+var Blackhole = LinkQuality{Loss: 1}
 
 // LAN is a set of network namespaces and the user-space switch between them.
 type LAN struct {
 	hosts  []*host
-	mu     sync.Mutex    // guards paths and healed
-	paths  [][]Path      // indexed by source and destination host
-	healed chan struct{} // closed and replaced by Heal
-	queues [][]*queue    // indexed by source and destination host
+	mu     sync.Mutex      // guards paths and healed
+	paths  [][]LinkQuality // indexed by source and destination host
+	healed chan struct{}   // closed and replaced by Heal
+	queues [][]*queue      // indexed by source and destination host
 	work   sync.WaitGroup
 }
 
@@ -58,14 +58,14 @@ func New(n int, seed uint64) (*LAN, error) {
 	if n < 1 || n > 200 {
 		return nil, fmt.Errorf("a network of %d hosts", n)
 	}
-	l := &LAN{paths: make([][]Path, n+1), healed: make(chan struct{}), queues: make([][]*queue, n+1)}
+	l := &LAN{paths: make([][]LinkQuality, n+1), healed: make(chan struct{}), queues: make([][]*queue, n+1)}
 	for i := range n + 1 {
 		h, err := newHost(i)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("network for server.%d: %w", i, err), l.Close())
 		}
 		l.hosts = append(l.hosts, h)
-		l.paths[i], l.queues[i] = make([]Path, n+1), make([]*queue, n+1)
+		l.paths[i], l.queues[i] = make([]LinkQuality, n+1), make([]*queue, n+1)
 	}
 	for i := range n + 1 {
 		for to := range n + 1 {
@@ -82,8 +82,8 @@ func New(n int, seed uint64) (*LAN, error) {
 // IP is a host's address.
 func IP(host int) string { return fmt.Sprintf("10.77.0.%d", host+1) }
 
-// Set replaces the path from one host to another.
-func (l *LAN) Set(from, to int, p Path) {
+// SetQuality replaces the path from one host to another.
+func (l *LAN) SetQuality(from, to int, p LinkQuality) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.paths[from][to] = p
@@ -134,7 +134,7 @@ func (l *LAN) forward(from int, rnd *rand.Rand) {
 	}
 }
 
-// pass delivers, delays or drops a packet, according to its Path.
+// pass delivers, delays or drops a packet, according to its LinkQuality.
 func (l *LAN) pass(from, to int, packet []byte, rnd *rand.Rand) {
 	l.mu.Lock()
 	p, healed := l.paths[from][to], l.healed

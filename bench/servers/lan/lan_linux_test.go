@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	case !inside:
 		os.Exit(status)
 	}
-	servertest.Parallel(8) // these tests mostly wait, so many can run at once
+	servertest.SetParallelism(8) // these tests mostly wait, so many can run at once
 	os.Exit(m.Run())
 }
 
@@ -67,7 +67,7 @@ func newLAN(t *testing.T, hosts int) *LAN {
 // at calls do in the network namespace of a host.
 func at(t *testing.T, l *LAN, host int, do func() error) {
 	t.Helper()
-	err := thread.Run(func() error {
+	err := thread.RunLocked(func() error {
 		if err := l.Enter(host); err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func TestLAN_CutPathDropsPackets(t *testing.T) {
 		}
 	}
 	for _, cut := range [][2]int{{1, 2}, {2, 1}} {
-		l.Set(cut[0], cut[1], Cut)
+		l.SetQuality(cut[0], cut[1], Blackhole)
 		if err := servertest.Echo(other, "lost", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("echo with path %v cut: %v, want a timeout", cut, err)
 		}
@@ -147,7 +147,7 @@ func TestLAN_CutPathDropsPackets(t *testing.T) {
 			t.Fatalf("%v is cut: %v", cut, err)
 		}
 		l.Heal()
-		if err := servertest.Expect(other, "lost", long); err != nil {
+		if err := servertest.ExpectEcho(other, "lost", long); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -159,14 +159,14 @@ func TestLAN_DelayKeepsPacketOrder(t *testing.T) {
 	l := newLAN(t, 1)
 	c := dial(t, l, 0, echo(t, l, 1))
 	const delay = 100 * time.Millisecond
-	l.Set(1, 0, Path{Delay: delay, Jitter: delay / 2})
+	l.SetQuality(1, 0, LinkQuality{Delay: delay, Jitter: delay / 2})
 	begun := time.Now()
 	for i := range 10 {
 		if _, err := fmt.Fprintf(c, "%d ", i); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := servertest.Expect(c, "0 1 2 3 4 5 6 7 8 9 ", long); err != nil {
+	if err := servertest.ExpectEcho(c, "0 1 2 3 4 5 6 7 8 9 ", long); err != nil {
 		t.Fatal(err)
 	}
 	if took := time.Since(begun); took < delay/2 {
@@ -174,23 +174,23 @@ func TestLAN_DelayKeepsPacketOrder(t *testing.T) {
 	}
 }
 
-// TestLAN_HealDelivers: Heal also delivers the packets that are delayed at that moment.
-func TestLAN_HealDelivers(t *testing.T) {
+// TestLAN_HealDeliversDelayedPackets: Heal also delivers the packets that are delayed at that moment.
+func TestLAN_HealDeliversDelayedPackets(t *testing.T) {
 	t.Parallel()
 	l := newLAN(t, 1)
 	c := dial(t, l, 0, echo(t, l, 1))
-	l.Set(1, 0, Path{Delay: time.Hour})
+	l.SetQuality(1, 0, LinkQuality{Delay: time.Hour})
 	for i := range 10 {
 		if _, err := fmt.Fprintf(c, "%d ", i); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Millisecond) // so that there are several packets
 	}
-	if err := servertest.Expect(c, "0", soon); err == nil {
+	if err := servertest.ExpectEcho(c, "0", soon); err == nil {
 		t.Fatal("the data is not delayed")
 	}
 	l.Heal()
-	if err := servertest.Expect(c, "0 1 2 3 4 5 6 7 8 9 ", long); err != nil {
+	if err := servertest.ExpectEcho(c, "0 1 2 3 4 5 6 7 8 9 ", long); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -200,7 +200,7 @@ func TestLAN_CloseDoesNotWaitForDelayedPackets(t *testing.T) {
 	t.Parallel()
 	l := newLAN(t, 1)
 	c := dial(t, l, 0, echo(t, l, 1))
-	l.Set(1, 0, Path{Delay: time.Hour})
+	l.SetQuality(1, 0, LinkQuality{Delay: time.Hour})
 	if err := servertest.Echo(c, "delayed", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("the data is not delayed: %v", err)
 	}
@@ -210,7 +210,7 @@ func TestLAN_CloseDoesNotWaitForDelayedPackets(t *testing.T) {
 func TestLAN_DropsConfiguredShareOfPackets(t *testing.T) {
 	t.Parallel()
 	l := newLAN(t, 2)
-	l.Set(2, 1, Path{Loss: 0.3})
+	l.SetQuality(2, 1, LinkQuality{Loss: 0.3})
 	var in net.PacketConn
 	at(t, l, 1, func() (err error) {
 		in, err = net.ListenPacket("udp", IP(1)+":0")
@@ -248,8 +248,8 @@ func TestLAN_DropsConfiguredShareOfPackets(t *testing.T) {
 	}
 }
 
-// TestPrivate_HidesHostInterfaces: the process does not see the machine's network interfaces.
-func TestPrivate_HidesHostInterfaces(t *testing.T) {
+// TestPrivateNetwork_HidesHostInterfaces: the process does not see the machine's network interfaces.
+func TestPrivateNetwork_HidesHostInterfaces(t *testing.T) {
 	if unavailable != nil {
 		t.Skip(unavailable)
 	}

@@ -1,5 +1,5 @@
 // Package mesh lays out an ensemble of package servers: each server may have lines of zoo.cfg and a number of its own.
-// If Spec.Cuttable is set, the path from any server to any other can be cut, in one direction or both.
+// If Spec.Partitionable is set, the path from any server to any other can be cut, in one direction or both.
 //
 // Cuts do not need root's rights. In the zoo.cfg of each server, the addresses of the others are those of
 // proxies in this process, one for each ordered pair of servers. A gate holds back what goes in one direction

@@ -12,19 +12,19 @@ import (
 type Spec struct {
 	// EnsembleSpec has what all servers have in common.
 	servers.EnsembleSpec
-	// Each, if not nil, returns extra zoo.cfg lines for the server with that index. They replace lines with the same
+	// PerServerConfig, if not nil, returns extra zoo.cfg lines for the server with that index. They replace lines with the same
 	// key.
-	Each func(server int) []string
-	// Cuttable allows Cut, Isolate and Heal. The servers reach each other through proxies, or, if LAN is not
+	PerServerConfig func(server int) []string
+	// Partitionable allows Cut, Isolate and Heal. The servers reach each other through proxies, or, if LAN is not
 	// nil, on that network, where server.1 is host 1, and so on. Kill closes the LAN.
-	Cuttable bool
-	LAN      *lan.LAN
-	// Sidecar is the source address of the proxies' connections, as those of a service mesh have; 127.0.0.1 if
+	Partitionable bool
+	LAN           *lan.LAN
+	// ProxySourceAddr is the source address of the proxies' connections, as those of a service mesh have; 127.0.0.1 if
 	// empty.
-	Sidecar string
-	// Second, if not empty, is the host of every server's second address, which has no proxy. It requires
+	ProxySourceAddr string
+	// SecondHost, if not empty, is the host of every server's second address, which has no proxy. It requires
 	// multiAddress.enabled.
-	Second string
+	SecondHost string
 	// ServerIDs has the N of each server.N line; 1, 2 and so on if nil.
 	ServerIDs []int64
 }
@@ -45,9 +45,9 @@ func New(spec Spec) (_ *Ensemble, err error) {
 	if e.members, err = spec.members(); err != nil {
 		return nil, err
 	}
-	layout := servers.Layout{Members: e.members, Adapt: e.adapt}
-	if spec.Cuttable && spec.LAN == nil {
-		layout.Route, err = e.route, e.connect()
+	layout := servers.Layout{Members: e.members, AdjustSpec: e.adapt}
+	if spec.Partitionable && spec.LAN == nil {
+		layout.RouteVia, err = e.route, e.connect()
 	}
 	if err == nil {
 		e.Ensemble, err = servers.NewEnsemble(spec.EnsembleSpec, layout)
@@ -62,10 +62,10 @@ func New(spec Spec) (_ *Ensemble, err error) {
 func (spec *Spec) members() (all []servers.Member, err error) {
 	n := spec.Servers + spec.Observers
 	if spec.LAN == nil {
-		all, err = servers.OnLoopback(n)
+		all, err = servers.LoopbackMembers(n)
 	} else {
 		for i := range n { // each LAN host uses ZooKeeper's default ports
-			all = append(all, servers.Member{ID: int64(i) + 1, Host: lan.IP(i + 1), Client: 2181, Quorum: 2888, Election: 3888})
+			all = append(all, servers.Member{ID: int64(i) + 1, Host: lan.IP(i + 1), ClientPort: 2181, QuorumPort: 2888, ElectionPort: 3888})
 		}
 	}
 	for i := range all {
@@ -73,20 +73,20 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 		if spec.ServerIDs != nil {
 			m.ID = spec.ServerIDs[i]
 		}
-		if spec.Second != "" {
-			m.ExtraAddresses = fmt.Sprintf("|%s:%d:%d", spec.Second, m.Quorum, m.Election)
+		if spec.SecondHost != "" {
+			m.ExtraAddresses = fmt.Sprintf("|%s:%d:%d", spec.SecondHost, m.QuorumPort, m.ElectionPort)
 		}
 	}
 	return all, err
 }
 
 // adapt gives a server its own lines of zoo.cfg, and its host of the LAN.
-func (e *Ensemble) adapt(server int, spec *servers.Spec) {
-	if e.spec.Each != nil {
-		spec.Config = servers.MergeConfig(spec.Config, e.spec.Each(server))
+func (e *Ensemble) adapt(server int, spec *servers.ServerSpec) {
+	if e.spec.PerServerConfig != nil {
+		spec.Config = servers.MergeConfig(spec.Config, e.spec.PerServerConfig(server))
 	}
 	if e.spec.LAN != nil {
-		spec.Enter = func() error { return e.spec.LAN.Enter(server + 1) }
+		spec.EnterNamespace = func() error { return e.spec.LAN.Enter(server + 1) }
 	}
 }
 
@@ -94,7 +94,7 @@ func (e *Ensemble) adapt(server int, spec *servers.Spec) {
 // it.
 func (e *Ensemble) route(from, to int) servers.Member {
 	m := e.members[to]
-	m.Quorum, m.Election = e.links[from][to][0].port(), e.links[from][to][1].port()
+	m.QuorumPort, m.ElectionPort = e.links[from][to][0].port(), e.links[from][to][1].port()
 	return m
 }
 
@@ -128,7 +128,7 @@ func (e *Ensemble) close() error {
 		e.spec.LAN = nil
 	}
 	for _, m := range e.members {
-		servers.ReleasePorts(m.Client, m.Quorum, m.Election)
+		servers.ReleasePorts(m.ClientPort, m.QuorumPort, m.ElectionPort)
 	}
 	return errors.Join(errs...)
 }

@@ -43,8 +43,8 @@ func echo(t *testing.T) (address string) {
 // connections, in either direction, and loses nothing.
 func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
 	t.Parallel()
-	there, back := newGate(), newGate()
-	l, err := newLink(echo(t), "", there, back)
+	forward, back := newGate(), newGate()
+	l, err := newLink(echo(t), "", forward, back)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
 	if err := servertest.Echo(c, "one", long); err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range []*gate{there, back} {
+	for _, g := range []*gate{forward, back} {
 		g.set(false)
 		if err := servertest.Echo(c, "two", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("through a closed gate: %v", err)
@@ -71,22 +71,22 @@ func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
 			t.Fatalf("a new connection through a closed gate: %v", err)
 		}
 		g.set(true)
-		if err := errors.Join(servertest.Expect(c, "two", long), servertest.Expect(late, "new", long)); err != nil {
+		if err := errors.Join(servertest.ExpectEcho(c, "two", long), servertest.ExpectEcho(late, "new", long)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	there.set(false)
+	forward.set(false)
 	if err := c.CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	if err := servertest.Expect(c, "x", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := servertest.ExpectEcho(c, "x", soon); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("the end of a connection through a closed gate: %v", err)
 	}
-	there.set(true)
-	if err := servertest.Expect(c, "x", long); !errors.Is(err, io.EOF) {
+	forward.set(true)
+	if err := servertest.ExpectEcho(c, "x", long); !errors.Is(err, io.EOF) {
 		t.Fatalf("the end of a connection: %v", err)
 	}
-	there.set(false)
+	forward.set(false)
 	held := dial()
 	if _, err := held.Write([]byte("x")); err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	spec := Spec{EnsembleSpec: servers.EnsembleSpec{Kind: servers.Troupe, Dir: dir, Servers: 2, Observers: 1,
-		Config: []string{"syncLimit=3"}, ClassPath: "zookeeper.jar"}, Cuttable: true, Each: func(server int) []string {
+		Config: []string{"syncLimit=3"}, ClassPath: "zookeeper.jar"}, Partitionable: true, PerServerConfig: func(server int) []string {
 		return [][]string{{"tickTime=100"}, {"initLimit="}, nil}[server]
 	}}
 	e, err := New(spec)
@@ -112,14 +112,14 @@ func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 		if err := e.Kill(); err != nil {
 			t.Error(err)
 		}
-		if err := servers.ClaimPort(e.members[0].Client); err != nil {
+		if err := servers.ClaimPort(e.members[0].ClientPort); err != nil {
 			t.Errorf("the port is still claimed: %v", err)
 		}
-		servers.ReleasePorts(e.members[0].Client)
+		servers.ReleasePorts(e.members[0].ClientPort)
 	}()
 	first, second, third := e.SpecOf(0).Config, e.SpecOf(1).Config, e.SpecOf(2).Config
 	const line = "server.1=127.0.0.1:%d:%d:participant"
-	direct := fmt.Sprintf(line, e.members[0].Quorum, e.members[0].Election)
+	direct := fmt.Sprintf(line, e.members[0].QuorumPort, e.members[0].ElectionPort)
 	proxied := fmt.Sprintf(line, e.links[1][0][0].port(), e.links[1][0][1].port())
 	for i, c := range []struct {
 		lines []string

@@ -19,11 +19,11 @@ func (e *Ensemble) connect() error {
 	for from := range n {
 		e.links = append(e.links, make([][2]*link, n))
 		for to := range n {
-			for k, port := range []int{e.members[to].Quorum, e.members[to].Election} {
+			for k, port := range []int{e.members[to].QuorumPort, e.members[to].ElectionPort} {
 				if from == to {
 					continue
 				}
-				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.Sidecar, e.gates[from][to], e.gates[to][from])
+				l, err := newLink(fmt.Sprintf("127.0.0.1:%d", port), e.spec.ProxySourceAddr, e.gates[from][to], e.gates[to][from])
 				if err != nil {
 					return err
 				}
@@ -38,14 +38,14 @@ func (e *Ensemble) connect() error {
 // packets.
 func (e *Ensemble) Cut(from, to int) {
 	if e.spec.LAN != nil {
-		e.spec.LAN.Set(from+1, to+1, lan.Cut)
+		e.spec.LAN.SetQuality(from+1, to+1, lan.Blackhole)
 		return
 	}
 	e.gates[from][to].set(false)
 }
 
 // Degrade sets the packet loss and delay from one server to another. It needs a LAN.
-func (e *Ensemble) Degrade(from, to int, p lan.Path) { e.spec.LAN.Set(from+1, to+1, p) }
+func (e *Ensemble) Degrade(from, to int, p lan.LinkQuality) { e.spec.LAN.SetQuality(from+1, to+1, p) }
 
 // Isolate cuts all paths from and to a server.
 func (e *Ensemble) Isolate(server int) {

@@ -44,9 +44,9 @@ type Server struct {
 // Start starts a server that ends with the test. It is for long tests.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	program, err := installed()
-	servertest.Require(t, err)
+	servertest.RequireDependency(t, err)
 	listeners := []string{"s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"}
 	ports, err := servers.FreePorts(len(listeners))
 	if err != nil {

@@ -28,20 +28,20 @@ var zookeeper = []string{
 const curatorVersion = "5.9.0"
 
 // ClassPath returns the Java class path of ApacheVersion, for servers and clients. If it is unavailable, the test is
-// skipped or fails: see Require.
+// skipped or fails: see RequireDependency.
 func ClassPath(t testing.TB) string {
 	t.Helper()
 	found, err := apache()
-	Require(t, err)
+	RequireDependency(t, err)
 	return found
 }
 
-// Curator returns the Java class path of Apache Curator with the client of ApacheVersion. If it is unavailable, the
-// test is skipped or fails: see Require.
-func Curator(t testing.TB) string {
+// CuratorClassPath returns the Java class path of Apache Curator with the client of ApacheVersion. If it is unavailable, the
+// test is skipped or fails: see RequireDependency.
+func CuratorClassPath(t testing.TB) string {
 	t.Helper()
 	found, err := curator()
-	Require(t, err)
+	RequireDependency(t, err)
 	return found
 }
 

@@ -12,11 +12,11 @@ func Echo(c net.Conn, word string, within time.Duration) error {
 	if _, err := io.WriteString(c, word); err != nil {
 		return err
 	}
-	return Expect(c, word, within)
+	return ExpectEcho(c, word, within)
 }
 
-// Expect waits up to the timeout for a word to arrive on a connection.
-func Expect(c net.Conn, word string, within time.Duration) error {
+// ExpectEcho waits up to the timeout for a word to arrive on a connection.
+func ExpectEcho(c net.Conn, word string, within time.Duration) error {
 	if err := c.SetReadDeadline(time.Now().Add(within)); err != nil {
 		return err
 	}

@@ -10,16 +10,16 @@ import (
 	"testing"
 )
 
-// AllReleases reports whether compatibility tests cover every earlier release and variant.
-func AllReleases() bool { return os.Getenv("TROUPE_LONG") != "" }
+// TestsAllReleases reports whether compatibility tests cover every earlier release and variant.
+func TestsAllReleases() bool { return os.Getenv("TROUPE_LONG") != "" }
 
-// Source returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
+// ReleasedSource returns a directory with the source of an earlier release, by commit. If the git history lacks it, as in a
 // shallow clone, the test is skipped, or fails if TROUPE_LONG is set.
-func Source(t testing.TB, commit string) string {
+func ReleasedSource(t testing.TB, commit string) string {
 	t.Helper()
 	missing := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run()
 	switch {
-	case missing != nil && !AllReleases():
+	case missing != nil && !TestsAllReleases():
 		t.Skipf("commit %s is not in this clone's history: %v", commit, missing)
 	case missing != nil:
 		t.Fatalf("commit %s is not in this clone's history: %v", commit, missing)
@@ -39,10 +39,10 @@ func Source(t testing.TB, commit string) string {
 	})
 }
 
-// Released returns the path of an earlier release's binary, by commit. See Source for a missing commit.
-func Released(t testing.TB, commit string) string {
+// ReleasedBinary returns the path of an earlier release's binary, by commit. See ReleasedSource for a missing commit.
+func ReleasedBinary(t testing.TB, commit string) string {
 	t.Helper()
-	source := Source(t, commit)
+	source := ReleasedSource(t, commit)
 	return once(t, "release-"+commit, func(ctx context.Context, dir string) (string, error) {
 		return Compile(ctx, source, "./cmd/troupe", filepath.Join(dir, "troupe"))
 	})

@@ -33,19 +33,19 @@ func Run(m *testing.M, ends ...func(status int) error) (status int) {
 	return status
 }
 
-// Parallel sets how many of a package's tests run at once, regardless of the number of CPUs. Call it from TestMain.
-func Parallel(tests int) {
+// SetParallelism sets how many of a package's tests run at once, regardless of the number of CPUs. Call it from TestMain.
+func SetParallelism(tests int) {
 	flag.Parse()
 	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
 		panic(err)
 	}
 }
 
-// Dir returns a directory that all tests of a package share. It is removed after the last test.
-func Dir() string { return shared.dir }
+// SharedDir returns a directory that all tests of a package share. It is removed after the last test.
+func SharedDir() string { return shared.dir }
 
-// Program returns the path of the troupe binary, which it builds on first use.
-func Program(t testing.TB) string {
+// TroupeBinary returns the path of the troupe binary, which it builds on first use.
+func TroupeBinary(t testing.TB) string {
 	t.Helper()
 	return once(t, "program", func(ctx context.Context, dir string) (string, error) { return build(ctx, dir, "") })
 }
@@ -61,24 +61,24 @@ func build(ctx context.Context, dir, tags string) (string, error) {
 	return compile(ctx, "", "troupe/cmd/troupe", filepath.Join(dir, "troupe"), "-tags="+tags)
 }
 
-// Thorough reports whether TROUPE_LONG is set. Otherwise long tests are skipped, and others run only their most
+// LongEnabled reports whether TROUPE_LONG is set. Otherwise long tests are skipped, and others run only their most
 // effective variants.
-func Thorough() bool { return os.Getenv("TROUPE_LONG") != "" }
+func LongEnabled() bool { return os.Getenv("TROUPE_LONG") != "" }
 
-// Long skips a test unless TROUPE_LONG is set. It is for CPU-heavy tests whose subject is also covered by cheaper ones.
-func Long(t testing.TB) {
+// SkipUnlessLong skips a test unless TROUPE_LONG is set. It is for CPU-heavy tests whose subject is also covered by cheaper ones.
+func SkipUnlessLong(t testing.TB) {
 	t.Helper()
-	if !Thorough() {
+	if !LongEnabled() {
 		t.Skip("takes long: set TROUPE_LONG=1")
 	}
 }
 
-// Require skips a test because of a missing dependency, or fails it if TROUPE_LONG is set.
-func Require(t testing.TB, missing error) {
+// RequireDependency skips a test because of a missing dependency, or fails it if TROUPE_LONG is set.
+func RequireDependency(t testing.TB, missing error) {
 	t.Helper()
 	switch {
 	case missing == nil:
-	case Thorough():
+	case LongEnabled():
 		t.Fatal(missing)
 	default:
 		t.Skip(missing)

@@ -35,7 +35,7 @@ const keeperXML = `<clickhouse>
 // in a YAML file next to it and their ids in the environment.
 func TestConfig_EnsembleStartsFromKeeperFiles(t *testing.T) {
 	t.Parallel()
-	program := servertest.Program(t)
+	program := servertest.TroupeBinary(t)
 	ports, err := servers.FreePorts(12)
 	require.NoError(t, err)
 	list := "keeper_server:\n  raft_configuration:\n    server:\n"
@@ -68,8 +68,8 @@ func TestConfig_EnsembleStartsFromKeeperFiles(t *testing.T) {
 	addr := fmt.Sprint("127.0.0.1:", ports[0])
 	awaitFeatures(t, addr)
 	wait.Succeeds(t, "it tells what the files say", func() error {
-		flags, err := probe.Word(wait.Context(t), addr, "ftfl")
-		version, err2 := probe.Word(wait.Context(t), addr, "apiv")
+		flags, err := probe.FourLetterWord(wait.Context(t), addr, "ftfl")
+		version, err2 := probe.FourLetterWord(wait.Context(t), addr, "apiv")
 		if !strings.Contains(flags, "multi_read\t1\n") || !strings.Contains(flags, "try_remove\t0\n") || version != "3" {
 			return fmt.Errorf("ftfl %q, %v; apiv %q, %v", flags, err, version, err2)
 		}

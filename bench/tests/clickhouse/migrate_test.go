@@ -19,7 +19,7 @@ import (
 func modelKeeper(t *testing.T) string {
 	t.Helper()
 	_, err := exec.LookPath("python3")
-	servertest.Require(t, err)
+	servertest.RequireDependency(t, err)
 	ports, err := servers.FreePorts(1)
 	require.NoError(t, err)
 	run(t, exec.Command("python3", "testdata/keeper.py", fmt.Sprint(ports[0])))
@@ -32,7 +32,7 @@ func modelKeeper(t *testing.T) string {
 // expected one.
 func migrate(t *testing.T, from, to string, succeeds bool, want string, flags ...string) error {
 	t.Helper()
-	out, err := exec.CommandContext(wait.Context(t), servertest.Program(t), append([]string{"migrate", "--from", from, "--to", to}, flags...)...).CombinedOutput()
+	out, err := exec.CommandContext(wait.Context(t), servertest.TroupeBinary(t), append([]string{"migrate", "--from", from, "--to", to}, flags...)...).CombinedOutput()
 	if (err == nil) != succeeds || !strings.Contains(string(out), want) {
 		return fmt.Errorf("migrate %q: %v: %s\nwant %q, success %v", flags, err, out, want, succeeds)
 	}
@@ -91,7 +91,7 @@ func TestMigrate_KeepsTheTreeAndItsCounters(t *testing.T) {
 	require.NoError(t, migrate(t, from, to, false, "the target is not empty", auth))
 }
 
-func TestEngine_GoesOnAfterMigration(t *testing.T) {
+func TestClickHouse_KeepsWorkingAfterMigration(t *testing.T) {
 	needEngine(t)
 	from, to, dir := modelKeeper(t), startStandalone(t).Addr, t.TempDir()
 	before := startEngineIn(t, dir, from)

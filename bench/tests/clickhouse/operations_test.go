@@ -23,7 +23,7 @@ import (
 // troupe runs a command with the server's configuration file, and returns all of its output.
 func (k keeper) troupe(t *testing.T, args ...string) string {
 	t.Helper()
-	out, err := exec.Command(servertest.Program(t), append(args, k.file)...).CombinedOutput()
+	out, err := exec.Command(servertest.TroupeBinary(t), append(args, k.file)...).CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 		require.NoError(t, err)
 	}
@@ -42,7 +42,7 @@ func (k keeper) awaitOutput(t *testing.T, want string, args ...string) {
 	})
 }
 
-func TestReload_AppliesTheAllowListAndNamesKeepersKeys(t *testing.T) {
+func TestReload_AppliesAllowListAndUsesKeeperKeyNames(t *testing.T) {
 	t.Parallel()
 	const before = "<four_letter_word_allow_list>ruok,conf</four_letter_word_allow_list>"
 	k := startKeeper(t, 1, []int{9234}, before)
@@ -63,7 +63,7 @@ func TestReload_AppliesTheAllowListAndNamesKeepersKeys(t *testing.T) {
 	}
 }
 
-func TestCommands_NameKeepersKeys(t *testing.T) {
+func TestCommands_ReportSettingsByKeeperKeyNames(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(3)
 	require.NoError(t, err)
@@ -98,7 +98,7 @@ func TestMetrics_CountFailedSnapshots(t *testing.T) {
 	for number := range 20 { // directories take the names of LevelDB's next tables
 		require.NoError(t, os.Mkdir(filepath.Join(filepath.Dir(k.file), "snapshots", "troupe", "state", fmt.Sprintf("%06d.ldb", number)), 0o700))
 	}
-	_, _ = probe.Word(wait.Context(t), k.addr, "csnp") // the failure may close the connection
+	_, _ = probe.FourLetterWord(wait.Context(t), k.addr, "csnp") // the failure may close the connection
 	wait.Succeeds(t, "the failure is counted", func() error { return has(k.http, "/metrics", metric+"1") })
 }
 

@@ -103,9 +103,9 @@ func (c chooser) request() wire.Request {
 	return c.write(true)
 }
 
-// TestModel_RandomKeeperRequestsMatch: random Keeper requests, alone and in multis, get the same replies as from the
+// TestRandomKeeperRequests_MatchTheModel: random Keeper requests, alone and in multis, get the same replies as from the
 // model, under ACLs and a quota. Watch events and the audit log report exactly the model's changes.
-func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
+func TestRandomKeeperRequests_MatchTheModel(t *testing.T) {
 	t.Parallel()
 	logs := t.TempDir()
 	s := startStandalone(t, "forceSync=no", "enforceQuota=true", "audit.enable=true", "audit.complete=true", "log.dir="+logs)
@@ -118,7 +118,7 @@ func TestModel_RandomKeeperRequestsMatch(t *testing.T) {
 	_, _, err := c.Get(wait.Context(t), flagsPath, false) // ClickHouse reads the feature flags first
 	require.NoError(t, err)
 	requests, codes := 1000, map[string]int{}
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		requests = 5000
 	}
 	for i := range requests {

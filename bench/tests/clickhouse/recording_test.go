@@ -110,9 +110,9 @@ func (r *recorder) exchanges(t *testing.T) (all []exchange) {
 	return all
 }
 
-// TestEngine_WorksWithDefaultOptions: all test statements work with the default connection options. With -record, the
+// TestClickHouse_WorksWithDefaultOptions: all test statements work with the default connection options. With -record, the
 // session is saved as the recording.
-func TestEngine_WorksWithDefaultOptions(t *testing.T) {
+func TestClickHouse_WorksWithDefaultOptions(t *testing.T) {
 	needEngine(t)
 	s := startStandalone(t)
 	r := newRecorder(t, s.Addr)

@@ -52,7 +52,7 @@ func startEditedKeeper(t *testing.T, id int, raft []int, settings string, edit *
 	require.NoError(t, os.WriteFile(file, []byte(edit.Replace(fmt.Sprintf(`<clickhouse><troupe><peerTimeout>10000</peerTimeout></troupe><keeper_server>%s<tcp_port>%d</tcp_port><server_id>%d</server_id>
 		<storage_path>%s</storage_path><http_control><port>%d</port><readiness><endpoint>/up</endpoint></readiness></http_control>
 		<raft_configuration>%s</raft_configuration></keeper_server></clickhouse>`, settings, ports[0], id, dir, ports[1], list))), 0o644))
-	return keeper{fmt.Sprint("127.0.0.1:", ports[0]), ports[1], file, run(t, exec.Command(servertest.Program(t), "server", file))}
+	return keeper{fmt.Sprint("127.0.0.1:", ports[0]), ports[1], file, run(t, exec.Command(servertest.TroupeBinary(t), "server", file))}
 }
 
 // asClickHouse connects as ClickHouse and its keeper-client do.
@@ -124,7 +124,7 @@ func TestRunbook_SingleServerAnswersKeepersProbes(t *testing.T) {
 	}
 	if listener, err := net.Listen("tcp", "[::1]:0"); err == nil { // otherwise the machine has no IPv6, and the server has started all the same
 		require.NoError(t, listener.Close())
-		if answer, err := probe.Word(wait.Context(t), strings.Replace(k.addr, "127.0.0.1", "[::1]", 1), "ruok"); answer != "imok" {
+		if answer, err := probe.FourLetterWord(wait.Context(t), strings.Replace(k.addr, "127.0.0.1", "[::1]", 1), "ruok"); answer != "imok" {
 			t.Errorf("ruok at ::1 = %q, %v; want imok", answer, err)
 		}
 	}
@@ -183,7 +183,7 @@ func TestRunbook_GrowsAndShrinksByKeepersReconfig(t *testing.T) {
 	reconfig("", "3", lines[:2])
 }
 
-func TestEngine_ConnectsToLocalhostAndNamesErrors(t *testing.T) {
+func TestClickHouse_ConnectsToLocalhostAndNamesErrors(t *testing.T) {
 	needEngine(t)
 	k := startKeeper(t, 1, []int{9234}, "")
 	awaitFeatures(t, k.addr)

@@ -20,15 +20,15 @@ const waitTimeout = 2 * time.Minute
 const flagsPath = "/keeper/feature_flags"
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // clients wait more than they work
+	servertest.SetParallelism(4) // clients wait more than they work
 	os.Exit(servertest.Run(m))
 }
 
 // startStandalone starts a standalone server.
 func startStandalone(t *testing.T, config ...string) *servers.Server {
 	t.Helper()
-	program := servertest.Program(t)
-	s, err := servers.Start(wait.Context(t), servers.Spec{Kind: servers.Troupe, Binary: program, Dir: t.TempDir(), Config: append(config, "admin.enableServer=false")})
+	program := servertest.TroupeBinary(t)
+	s, err := servers.Start(wait.Context(t), servers.ServerSpec{Kind: servers.Troupe, Binary: program, Dir: t.TempDir(), Config: append(config, "admin.enableServer=false")})
 	require.NoError(t, err)
 	reap(t, s)
 	return s

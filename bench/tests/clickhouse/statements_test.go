@@ -80,8 +80,8 @@ func stored(t *testing.T, addr string) {
 	}
 }
 
-// TestEngine_ExtensionsReduceRequestCount: Keeper's additions save seven of eight requests. Pings, whose number depends on time, do not count.
-func TestEngine_ExtensionsReduceRequestCount(t *testing.T) {
+// TestClickHouse_KeeperExtensionsReduceRequestCount: Keeper's additions save seven of eight requests. Pings, whose number depends on time, do not count.
+func TestClickHouse_KeeperExtensionsReduceRequestCount(t *testing.T) {
 	needEngine(t)
 	r := newRecorder(t, startStandalone(t).Addr)
 	startEngine(t, r.addr).play(ten)
@@ -91,9 +91,9 @@ func TestEngine_ExtensionsReduceRequestCount(t *testing.T) {
 	}
 }
 
-// TestEngine_WorksWithEachConnectionOption: all test statements work with each connection option, and with all options
+// TestClickHouse_WorksWithEachConnectionOption: all test statements work with each connection option, and with all options
 // together.
-func TestEngine_WorksWithEachConnectionOption(t *testing.T) {
+func TestClickHouse_WorksWithEachConnectionOption(t *testing.T) {
 	needEngine(t)
 	const compression, xid64, tracing = "use_compression", "use_xid_64", "pass_opentelemetry_tracing_context"
 	for _, options := range [][]string{{compression}, {xid64}, {tracing}, {compression, xid64, tracing}} {
@@ -109,12 +109,12 @@ func TestEngine_WorksWithEachConnectionOption(t *testing.T) {
 	}
 }
 
-// TestEngine_LosesNoRowWhenLeaderIsKilled: the leader of three servers is killed while ClickHouse inserts rows and
+// TestClickHouse_LosesNoRowWhenLeaderIsKilled: the leader of three servers is killed while ClickHouse inserts rows and
 // ZooKeeper clients are connected. No acknowledged row is lost, transactions continue, and the ZooKeeper clients keep
 // their sessions and see no Keeper extensions.
-func TestEngine_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
+func TestClickHouse_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
 	needEngine(t)
-	all := startEnsemble(t, servertest.Program(t))
+	all := startEnsemble(t, servertest.TroupeBinary(t))
 	for _, s := range all.Servers {
 		awaitFeatures(t, s.Addr)
 	}
@@ -165,9 +165,9 @@ func TestEngine_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
 // neighbours starts kazoo and Apache's client for Java, and waits until both work.
 func neighbours(t *testing.T, addrs string) []*program {
 	t.Helper()
-	servertest.Require(t, servers.Available(servers.Apache))
+	servertest.RequireDependency(t, servers.CheckInstalled(servers.Apache))
 	classes, err := servertest.CompileJava("testdata/java", servers.ClassPath)
-	servertest.Require(t, err)
+	servertest.RequireDependency(t, err)
 	both := []*program{
 		run(t, exec.Command("/usr/bin/python3", "testdata/neighbour.py", addrs)), // Debian's Python, for which the kazoo package is installed
 		run(t, exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",

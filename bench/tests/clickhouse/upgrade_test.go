@@ -19,13 +19,13 @@ import (
 // TestUpgrade_FeaturesAppearAfterLastServer: a rolling upgrade from an earlier release runs while a client writes. The
 // features appear only after the last server, a watch reports that, and Keeper requests then work on the older data.
 func TestUpgrade_FeaturesAppearAfterLastServer(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, commit := range []string{"838eb4d", "2588b20"} {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
-			next := servertest.Program(t)
-			all := startEnsemble(t, servertest.Released(t, commit))
+			next := servertest.TroupeBinary(t)
+			all := startEnsemble(t, servertest.ReleasedBinary(t, commit))
 			events := make(chan wire.WatchEvent, 10)
 			watcher := open(t, all.Addrs(), func(e wire.WatchEvent) { events <- e })
 			wait.Succeeds(t, "the watch is set", func() error { return missing(watcher.Exists(wait.Context(t), flagsPath, true)) })
@@ -39,7 +39,7 @@ func TestUpgrade_FeaturesAppearAfterLastServer(t *testing.T) {
 					t.Fatalf("with %d new servers: %+v", i, <-events)
 				}
 				require.NoError(t, s.Kill())
-				s.Install(next)
+				s.SetBinary(next)
 				require.NoError(t, s.Restart(wait.Context(t)))
 			}
 			select {

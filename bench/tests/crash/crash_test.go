@@ -14,7 +14,7 @@ import (
 const plainKills = 6
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // most tests wait for servers
+	servertest.SetParallelism(4) // most tests wait for servers
 	os.Exit(servertest.Run(m))
 }
 
@@ -48,9 +48,9 @@ func TestKill_LosesNoWriteOrSession(t *testing.T) {
 	}
 }
 
-// TestKill_NoticesLostWrites truncates the log after a kill, as if the disk had lost synced data, and deletes the high
+// TestKill_CheckerDetectsLostWrites truncates the log after a kill, as if the disk had lost synced data, and deletes the high
 // watermark, so that the server cannot tell and starts. The checker must report the lost writes.
-func TestKill_NoticesLostWrites(t *testing.T) {
+func TestKill_CheckerDetectsLostWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
@@ -91,19 +91,19 @@ func cutLog(t *testing.T, dir string) {
 }
 
 // target is the specification of the server to be killed.
-func target(t *testing.T, config ...string) servers.Spec {
+func target(t *testing.T, config ...string) servers.ServerSpec {
 	t.Helper()
 	kind := servers.Kind(os.Getenv("TROUPE_CRASH_TARGET"))
 	if kind == "" {
 		kind = servers.Troupe
 	}
-	if err := servers.Available(kind); err != nil {
+	if err := servers.CheckInstalled(kind); err != nil {
 		t.Skip(err)
 	}
-	spec := servers.Spec{Kind: kind, Dir: t.TempDir(), Heap: "256m",
+	spec := servers.ServerSpec{Kind: kind, Dir: t.TempDir(), JVMHeap: "256m",
 		Config: append([]string{"tickTime=200", "minSessionTimeout=400", "maxSessionTimeout=60000"}, config...)}
 	if kind == servers.Troupe {
-		spec.Binary = servertest.Program(t)
+		spec.Binary = servertest.TroupeBinary(t)
 	}
 	return spec
 }

@@ -32,14 +32,14 @@ type harness struct {
 	workers   []*worker
 	answers   chan struct{} // receives a value for each reply to a worker; values are dropped when it is full
 	abandoned []*abandoned
-	before    *replay.Observation
+	before    *replay.TreeSnapshot
 	parent    string // parent of this round's shared sequential znodes
 
-	acknowledged, unknown, carriedOut, starts int // statistics for the test's log
-	slowestStart                              time.Duration
+	acknowledged, unknown, applied, starts int // statistics for the test's log
+	slowestStart                           time.Duration
 }
 
-func newHarness(t *testing.T, spec servers.Spec) *harness {
+func newHarness(t *testing.T, spec servers.ServerSpec) *harness {
 	seed := rand.Uint64()
 	server, err := servers.Start(t.Context(), spec)
 	if err != nil {
@@ -52,7 +52,7 @@ func newHarness(t *testing.T, spec servers.Spec) *harness {
 	})
 	s := &harness{T: t, server: server, rng: rand.New(rand.NewPCG(seed, 0)), answers: make(chan struct{}, window)}
 	s.with(func(ctx context.Context, conn *client.Conn) error {
-		paths := []string{replay.SharedRoot, replay.Contended, replay.AbandonedRoot}
+		paths := []string{replay.SharedRoot, replay.ContendedPath, replay.AbandonedRoot}
 		for i := range workers {
 			w := &worker{addr: server.Addr, root: fmt.Sprintf("/w%d", i), rng: rand.New(rand.NewPCG(seed+uint64(i), 1)), answers: s.answers}
 			s.workers = append(s.workers, w)
@@ -67,7 +67,7 @@ func newHarness(t *testing.T, spec servers.Spec) *harness {
 		return err
 	})
 	for _, w := range s.workers {
-		w.base = replay.NewState(s.before.Tree.Below(w.root), spec.Kind == servers.Apache)
+		w.base = replay.NewModel(s.before.Tree.Subtree(w.root), spec.Kind == servers.Apache)
 	}
 	return s
 }
@@ -96,14 +96,14 @@ func (s *harness) run(kills int) {
 		s.loadAndKill(func() { time.Sleep(time.Duration(s.rng.Int64N(int64(maxLoadTime)))) }) // kill at a random moment
 		s.killStarts()
 		s.restart()
-		s.account(round)
+		s.checkRound(round)
 		if s.Failed() {
 			return
 		}
 	}
 	s.awaitExpiry()
 	s.Logf("%d kills, %d starts (the slowest to its end took %v), %d requests acknowledged, %d unknown of which %d were carried out",
-		round, s.starts, s.slowestStart.Round(time.Millisecond), s.acknowledged, s.unknown, s.carriedOut)
+		round, s.starts, s.slowestStart.Round(time.Millisecond), s.acknowledged, s.unknown, s.applied)
 	if s.acknowledged < kills*workers {
 		s.Errorf("only %d requests were acknowledged: there was no load", s.acknowledged)
 	}
@@ -147,7 +147,7 @@ func (s *harness) prepare(round int) {
 // remove deletes a shared parent and its children, in one transaction.
 func (s *harness) remove(ctx context.Context, conn *client.Conn, parent string) error {
 	var ops []wire.Request
-	for path := range s.before.Tree.Below(parent) {
+	for path := range s.before.Tree.Subtree(parent) {
 		if path != parent {
 			ops = append(ops, &wire.Delete{Path: path, Version: 0})
 		}
@@ -213,13 +213,13 @@ func (s *harness) restart() {
 
 // examine resumes the workers' sessions and reads the tree.
 func (s *harness) examine() (*replay.Round, error) {
-	r := &replay.Round{Before: s.before, Parent: s.parent}
+	r := &replay.Round{Before: s.before, SequenceParent: s.parent}
 	ctx, cancel := context.WithTimeout(s.Context(), stepTimeout)
 	defer cancel()
 	for _, w := range s.workers {
-		h := &replay.History{Root: w.root, Base: w.base, Account: w.client.RequestLog(), Session: w.id}
+		h := &replay.History{Root: w.root, InitialState: w.base, RequestLog: w.client.RequestLog(), Session: w.id}
 		var err error
-		if h.Resumed, err = w.resume(ctx); err != nil {
+		if h.SessionResumed, err = w.resume(ctx); err != nil {
 			return nil, fmt.Errorf("resume session %v: %w", h.Session, err)
 		}
 		r.Histories = append(r.Histories, h)
@@ -232,8 +232,8 @@ func (s *harness) examine() (*replay.Round, error) {
 	return r, errors.Join(err, conn.Close(ctx))
 }
 
-// account checks the round's request logs against the tree, and prepares the workers for the next round.
-func (s *harness) account(number int) {
+// checkRound checks the round's request logs against the tree, and prepares the workers for the next round.
+func (s *harness) checkRound(number int) {
 	r, err := s.examine()
 	if err != nil {
 		s.Fatalf("after kill %d: %v", number+1, err)
@@ -247,9 +247,9 @@ func (s *harness) account(number int) {
 	}
 	for i, w := range s.workers {
 		w.base = v.States[i]
-		s.count(r.Histories[i].Account)
+		s.count(r.Histories[i].RequestLog)
 	}
-	s.carriedOut += v.Applied
+	s.applied += v.AppliedUnanswered
 	s.before = r.After
 	s.checkAbandoned(number)
 }
@@ -307,7 +307,7 @@ func (s *harness) awaitExpiry() {
 }
 
 // observe reads the whole tree. No worker may write meanwhile; abandoned sessions may expire.
-func observe(ctx context.Context, conn *client.Conn) (*replay.Observation, error) {
+func observe(ctx context.Context, conn *client.Conn) (*replay.TreeSnapshot, error) {
 	tree, err := clients.ReadTree(ctx, conn, "/", replay.AbandonedRoot)
-	return &replay.Observation{Zxid: conn.LastZxid(), Tree: tree}, err
+	return &replay.TreeSnapshot{Zxid: conn.LastZxid(), Tree: tree}, err
 }

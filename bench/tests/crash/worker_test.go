@@ -23,7 +23,7 @@ type worker struct {
 	root     string
 	rng      *rand.Rand
 	gen      *replay.Generator // generates this round's requests
-	base     *replay.State
+	base     *replay.Model
 	client   *clients.Client // records this round's requests and replies
 	conn     *client.Conn
 	id       wire.SessionID // id of the current session; 0 if there is none

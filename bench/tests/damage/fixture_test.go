@@ -48,7 +48,7 @@ func newFixture(t *testing.T, h history) *fixture {
 	c.write(c.servers[0], 50)
 	f.rememberVersions(h)
 
-	if i := servers.InMode(c.ctx, c.servers, "leader"); len(i) > 0 {
+	if i := servers.ServersInMode(c.ctx, c.servers, "leader"); len(i) > 0 {
 		c.servers[0], c.servers[i[0]] = c.servers[i[0]], c.servers[0]
 	}
 	running := c.servers

@@ -22,7 +22,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // most tests wait for servers
+	servertest.SetParallelism(4) // most tests wait for servers
 	os.Exit(servertest.Run(m))
 }
 
@@ -38,11 +38,11 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, size int, config ...string) *cluster {
-	binary := servertest.Program(t)
+	binary := servertest.TroupeBinary(t)
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	t.Cleanup(cancel)
 	config = servers.MergeConfig([]string{"admin.enableServer=false", "snapCount=40"}, config)
-	e, err := servers.StartSome(ctx, servers.Spec{Kind: servers.Troupe, Binary: binary, Dir: t.TempDir(), Config: config, ListenOnly: true}, size)
+	e, err := servers.StartServers(ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: binary, Dir: t.TempDir(), Config: config, ListenOnly: true}, size)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func (c *cluster) adopt(s *servers.Server) {
 func (c *cluster) until(what string, done func() bool) {
 	c.Helper()
 	for pause := 20 * time.Millisecond; !done(); pause = min(2*pause, 500*time.Millisecond) {
-		if servers.Pause(c.ctx, pause) != nil {
+		if servers.Sleep(c.ctx, pause) != nil {
 			c.Fatalf("timed out waiting until %s", what)
 		}
 	}
@@ -80,7 +80,7 @@ func (c *cluster) until(what string, done func() bool) {
 func (c *cluster) start(all ...*servers.Server) {
 	c.Helper()
 	for _, s := range all {
-		require.NoError(c.T, s.Spawn())
+		require.NoError(c.T, s.StartWithoutWaiting())
 	}
 }
 
@@ -120,7 +120,7 @@ func (c *cluster) with(s *servers.Server, do func(*client.Conn) error) {
 		if err == nil {
 			return
 		}
-		_ = servers.Pause(c.ctx, 20*time.Millisecond) // the loop ends with the context
+		_ = servers.Sleep(c.ctx, 20*time.Millisecond) // the loop ends with the context
 	}
 	c.Fatalf("%s: %v", s.Dir, err)
 }

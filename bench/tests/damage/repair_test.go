@@ -35,7 +35,7 @@ func (c *cluster) repairByHand(s *servers.Server) {
 	}
 }
 
-func TestRepair_StopsAfterThreeAndKeepsOneQuarantine(t *testing.T) {
+func TestRepair_StopsAfterThreeAttemptsAndKeepsOneQuarantine(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
 	s := c.servers[0]
@@ -75,7 +75,7 @@ func TestRepair_DisabledLeavesTheFiles(t *testing.T) {
 }
 
 func TestRepair_WaitsWhilePeersAreAnotherCluster(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3, "tickTime=200", "initLimit=10")
 	s := c.servers[0]
@@ -99,7 +99,7 @@ func TestScrub_LeaderKeepsServingUntilAQuorumCanDoWithoutIt(t *testing.T) {
 	c := newCluster(t, 3, "scrub.interval=50")
 	c.write(c.servers[0], 20)
 	var leader []int
-	c.until("there is a leader", func() bool { leader = servers.InMode(c.ctx, c.servers, "leader"); return len(leader) == 1 })
+	c.until("there is a leader", func() bool { leader = servers.ServersInMode(c.ctx, c.servers, "leader"); return len(leader) == 1 })
 	s, away := c.servers[leader[0]], c.servers[(leader[0]+1)%3]
 	c.stop(false, away)
 	path, _ := c.newest(s, files[0])

@@ -16,7 +16,7 @@ import (
 
 // newSelfManaged starts three servers that find each other by ensemble.servers.
 func newSelfManaged(t *testing.T) *cluster {
-	c := &cluster{T: t, binary: servertest.Program(t)}
+	c := &cluster{T: t, binary: servertest.TroupeBinary(t)}
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(t.Context(), timeout)
 	t.Cleanup(cancel)
@@ -27,7 +27,7 @@ func newSelfManaged(t *testing.T) *cluster {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
 	}
 	for _, own := range addresses {
-		s, err := servers.Start(c.ctx, servers.Spec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), ListenOnly: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
+		s, err := servers.Start(c.ctx, servers.ServerSpec{Kind: servers.Troupe, Binary: c.binary, Dir: t.TempDir(), ListenOnly: true, Config: []string{"tickTime=200", "maxSessionTimeout=60000",
 			"admin.enableServer=false", "ensemble.size=3", "ensemble.address=" + own, "ensemble.servers=" + strings.Join(addresses, ","), "quorumSecret=" + strings.Repeat("s", 20)}})
 		require.NoError(c.T, err)
 		c.adopt(s)
@@ -37,7 +37,7 @@ func newSelfManaged(t *testing.T) *cluster {
 }
 
 func TestRepair_SelfManagedMemberRejoins(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	membership := file{pattern: "membership"}
 	for name, damage := range map[string]struct {
 		file  file

@@ -24,7 +24,7 @@ func TestLeak_OnlyTheLeakingConnectionIsRefused(t *testing.T) {
 		},
 	} {
 		t.Run(resource, func(t *testing.T) {
-			e, err := servers.StartSome(t.Context(), servers.Spec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: limited(t, limit)}, 1)
+			e, err := servers.StartServers(t.Context(), servers.ServerSpec{Kind: servers.Troupe, Dir: t.TempDir() + "/server.1", Binary: limited(t, limit)}, 1)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -21,21 +21,21 @@ import (
 
 // attacker describes one kind of misbehaving client, and how the server is expected to react.
 type attacker struct {
-	name    string
-	prepare func(*testing.T, *client.Conn) // creates the znodes that the attack needs
-	conns   int                            // number of concurrent connections
-	every   time.Duration                  // reconnect interval; 0 keeps connections open
-	send    func(w io.Writer, i int) error // writes the payload of connection i
-	mute    bool                           // the client never reads replies
-	from    string                         // source address of half of the connections; "" uses the default
-	lasts   time.Duration                  // duration of the attack; 0 uses the default
+	name       string
+	prepare    func(*testing.T, *client.Conn) // creates the znodes that the attack needs
+	conns      int                            // number of concurrent connections
+	every      time.Duration                  // reconnect interval; 0 keeps connections open
+	send       func(w io.Writer, i int) error // writes the payload of connection i
+	neverReads bool                           // the client never reads replies
+	from       string                         // source address of half of the connections; "" uses the default
+	duration   time.Duration                  // duration of the attack; 0 uses the default
 
 	// Expected outcome.
-	closed bool             // the server closes every connection in time
-	told   []wire.ErrorCode // error codes of the replies; each must occur at least once
-	large  int              // minimum size of the largest reply, in bytes
-	memory int64            // maximum resident memory of the server, in MiB
-	slower float64          // allowed slowdown factor of the well-behaved client's p99; 0 means 2
+	closed      bool             // the server closes every connection in time
+	wantCodes   []wire.ErrorCode // error codes of the replies; each must occur at least once
+	large       int              // minimum size of the largest reply, in bytes
+	memory      int64            // maximum resident memory of the server, in MiB
+	maxSlowdown float64          // allowed slowdown factor of the well-behaved client's p99; 0 means 2
 }
 
 // lasts returns the default duration of an attack.
@@ -43,7 +43,7 @@ func lasts() time.Duration {
 	switch {
 	case long:
 		return 2 * time.Second
-	case servertest.Thorough():
+	case servertest.LongEnabled():
 		return 400 * time.Millisecond
 	}
 	return 200 * time.Millisecond
@@ -75,14 +75,14 @@ func (a *attacker) run(ctx context.Context, addr string, lasts, waitTimeout time
 		var wg sync.WaitGroup
 		for i := range a.conns {
 			wg.Go(func() {
-				if servers.Pause(round, every/2*time.Duration(i)/time.Duration(a.conns)) == nil { // stagger the connections
+				if servers.Sleep(round, every/2*time.Duration(i)/time.Duration(a.conns)) == nil { // stagger the connections
 					a.connect(round, addr, i, o)
 				}
 			})
 		}
 		<-pace.C // an early close must not raise the reconnect rate
 		for waitTimeout > 0 && round.Err() == nil && o.missing(a) != "" {
-			_ = servers.Pause(round, 5*time.Millisecond)
+			_ = servers.Sleep(round, 5*time.Millisecond)
 		}
 		if !a.closed || waitTimeout == 0 {
 			cancel()
@@ -97,7 +97,7 @@ func (a *attacker) run(ctx context.Context, addr string, lasts, waitTimeout time
 func (o *outcome) missing(a *attacker) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for _, code := range a.told {
+	for _, code := range a.wantCodes {
 		if o.told[code] == 0 {
 			return fmt.Sprintf("nobody was told %v: %v", code, o.told)
 		}
@@ -126,7 +126,7 @@ func (a *attacker) connect(ctx context.Context, addr string, i int, o *outcome) 
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer func() { stop(); _ = conn.Close() }() // the connection may be closed already
-	if a.mute {
+	if a.neverReads {
 		_ = conn.(*net.TCPConn).SetReadBuffer(4096) // best effort: a small buffer fills sooner
 		_ = a.send(conn, i)                         // the server may block or close the connection
 		<-ctx.Done()
@@ -184,7 +184,7 @@ func (o *outcome) check(t *testing.T, a *attacker) {
 	if o.refused != nil {
 		t.Errorf("a connection was not taken: %v", o.refused)
 	}
-	if a.mute {
+	if a.neverReads {
 		return
 	}
 	o.checkEnd(t, a)

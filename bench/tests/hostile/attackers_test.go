@@ -11,8 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// noise returns the attackers that send malformed data.
-func noise() []attacker {
+// malformedDataAttackers returns the attackers that send malformed data.
+func malformedDataAttackers() []attacker {
 	return []attacker{
 		{name: "garbage", conns: 50, every: 200 * time.Millisecond, send: bytesOf(garbage(8000)), closed: true, memory: 120},
 		{name: "garbage behind a hello", conns: 50, every: 200 * time.Millisecond, send: bytesOf(session(&wire.Exists{Path: "/"}), garbage(8000)),
@@ -26,27 +26,27 @@ func noise() []attacker {
 		{name: "no hello", conns: 1000, send: bytesOf(), closed: true, memory: 120},
 		{name: "half frames, of a megabyte", conns: 500, send: bytesOf(hello(), length(1<<20-1), megabyte), memory: 200},
 		{name: "frames of a megabyte, a byte at a time", conns: 200, send: endless(append(hello(), length(1<<20-1)...), []byte{0}, 1e9, 5*time.Millisecond), memory: 120},
-		{name: "many connections", conns: 2000, send: bytesOf(session(&wire.Exists{Path: "/"})), told: []wire.ErrorCode{wire.OK}, memory: 200},
+		{name: "many connections", conns: 2000, send: bytesOf(session(&wire.Exists{Path: "/"})), wantCodes: []wire.ErrorCode{wire.OK}, memory: 200},
 	}
 }
 
-// streams returns the attackers that send requests without pause.
-func streams() []attacker {
+// floodAttackers returns the attackers that send requests without pause.
+func floodAttackers() []attacker {
 	huge := create("/none/child", megabyte)
 	return []attacker{
-		{name: "endless pings", conns: 4, send: endless(hello(), repeat(100, &wire.Ping{}), 1e9, 5*time.Millisecond), told: []wire.ErrorCode{wire.OK}, memory: 120},
+		{name: "endless pings", conns: 4, send: endless(hello(), repeat(100, &wire.Ping{}), 1e9, 5*time.Millisecond), wantCodes: []wire.ErrorCode{wire.OK}, memory: 120},
 		{name: "endless refused writes", conns: 4, send: endless(hello(), repeat(20, create("/none/child", nil)), 1e9, 20*time.Millisecond),
-			told: []wire.ErrorCode{wire.NoNode}, memory: 120},
-		{name: "refused writes of a megabyte", conns: 100, send: bytesOf(hello(), repeat(3, huge)), told: []wire.ErrorCode{wire.NoNode}, lasts: time.Second, memory: 220, slower: 3},
-		{name: "large writes, and away", conns: 20, every: 50 * time.Millisecond, lasts: time.Second, send: bytesOf(hello(), repeat(2, huge)), memory: 220, slower: 3},
+			wantCodes: []wire.ErrorCode{wire.NoNode}, memory: 120},
+		{name: "refused writes of a megabyte", conns: 100, send: bytesOf(hello(), repeat(3, huge)), wantCodes: []wire.ErrorCode{wire.NoNode}, duration: time.Second, memory: 220, maxSlowdown: 3},
+		{name: "large writes, and away", conns: 20, every: 50 * time.Millisecond, duration: time.Second, send: bytesOf(hello(), repeat(2, huge)), memory: 220, maxSlowdown: 3},
 		{name: "a word, and endless bytes", conns: 20, every: 200 * time.Millisecond, send: endless([]byte("ruok"), megabyte, 2, 0), closed: true, memory: 120},
 		{name: "identities of a megabyte", conns: 4, send: endless(hello(), append(request(1, &wire.Auth{Scheme: "digest", Auth: append(megabyte, ":x"...)}),
-			request(2, create("/none/child", nil))...), 20, 0), closed: true, told: []wire.ErrorCode{wire.AuthFailed}, memory: 200},
+			request(2, create("/none/child", nil))...), 20, 0), closed: true, wantCodes: []wire.ErrorCode{wire.AuthFailed}, memory: 200},
 	}
 }
 
-// greed returns the attackers that request more data than they read.
-func greed() []attacker {
+// nonReadingAttackers returns the attackers that request more data than they read.
+func nonReadingAttackers() []attacker {
 	read := func(n int) []wire.Request {
 		ops := make([]wire.Request, n)
 		for i := range ops {
@@ -56,29 +56,29 @@ func greed() []attacker {
 	}
 	names := children() * (4 + longName)
 	return []attacker{
-		{name: "never reads a megabyte", prepare: large(1), mute: true, conns: 60, send: bytesOf(hello(), repeat(500, &wire.GetData{Path: "/large0"})), memory: 150},
-		{name: "never reads what it has written", prepare: large(1), mute: true, conns: 20,
-			send: bytesOf(hello(), repeat(60, &wire.SetData{Path: "/large0", Data: megabyte, Version: -1}, &wire.GetData{Path: "/large0"})), lasts: time.Second, memory: 300},
-		{name: "multiRead of gigabytes", prepare: large(1), conns: 2, send: bytesOf(session(&wire.MultiRead{Ops: read(5000)})), told: []wire.ErrorCode{wire.OK}, memory: 150},
+		{name: "never reads a megabyte", prepare: large(1), neverReads: true, conns: 60, send: bytesOf(hello(), repeat(500, &wire.GetData{Path: "/large0"})), memory: 150},
+		{name: "never reads what it has written", prepare: large(1), neverReads: true, conns: 20,
+			send: bytesOf(hello(), repeat(60, &wire.SetData{Path: "/large0", Data: megabyte, Version: -1}, &wire.GetData{Path: "/large0"})), duration: time.Second, memory: 300},
+		{name: "multiRead of gigabytes", prepare: large(1), conns: 2, send: bytesOf(session(&wire.MultiRead{Ops: read(5000)})), wantCodes: []wire.ErrorCode{wire.OK}, memory: 150},
 		{name: "children over the frame limit", prepare: createWideDir(children()), conns: 4, send: bytesOf(session(&wire.GetChildren{Path: "/crowd"})),
-			told: []wire.ErrorCode{wire.OK}, large: names, memory: 200, slower: 3},
-		{name: "never reads children", prepare: createWideDir(children()), mute: true, conns: 60, send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250, slower: 3},
+			wantCodes: []wire.ErrorCode{wire.OK}, large: names, memory: 200, maxSlowdown: 3},
+		{name: "never reads children", prepare: createWideDir(children()), neverReads: true, conns: 60, send: bytesOf(hello(), repeat(300, &wire.GetChildren{Path: "/crowd"})), memory: 250, maxSlowdown: 3},
 	}
 }
 
-// places returns the attackers that use very many, very deep or unusual paths.
-func places() []attacker {
+// pathAttackers returns the attackers that use very many, very deep or unusual paths.
+func pathAttackers() []attacker {
 	return []attacker{
 		{name: "long paths", conns: 4, every: 500 * time.Millisecond, send: bytesOf(session(&wire.Exists{Path: "/" + strings.Repeat("x", 1_000_000), Watch: true},
 			&wire.Exists{Path: deep(500_000), Watch: true}, create("/"+strings.Repeat("x", 1_000_000), nil), create(deep(500_000), nil))),
-			told: []wire.ErrorCode{wire.NoNode, wire.OK}, memory: 400},
+			wantCodes: []wire.ErrorCode{wire.NoNode, wire.OK}, memory: 400},
 		{name: "deep paths", conns: 1, send: func(w io.Writer, _ int) error {
 			_, err := w.Write(hello())
 			for i := 1; err == nil && i <= 1000; i++ {
 				_, err = w.Write(request(i, create(deep(i), nil)))
 			}
 			return err
-		}, told: []wire.ErrorCode{wire.OK}, memory: 200},
+		}, wantCodes: []wire.ErrorCode{wire.OK}, memory: 200},
 		{name: "10,000 watches each", conns: 20, send: func(w io.Writer, i int) error {
 			q := &wire.SetWatches{Kind: wire.OpSetWatches2, Relative: 1 << 62}
 			for k := range 10_000 {
@@ -86,7 +86,7 @@ func places() []attacker {
 			}
 			_, err := w.Write(session(q))
 			return err
-		}, told: []wire.ErrorCode{wire.OK}, memory: 300},
+		}, wantCodes: []wire.ErrorCode{wire.OK}, memory: 300},
 		{name: "many znodes under one parent", conns: 1, prepare: func(t *testing.T, c *client.Conn) {
 			do(t, c, 1, func(int) wire.Request { return create("/crowd", nil) })
 		}, send: func(w io.Writer, _ int) error {
@@ -99,6 +99,6 @@ func places() []attacker {
 				_, err = w.Write(request(i+1, m))
 			}
 			return err
-		}, told: []wire.ErrorCode{wire.OK}, memory: 300, slower: 3},
+		}, wantCodes: []wire.ErrorCode{wire.OK}, memory: 300, maxSlowdown: 3},
 	}
 }

@@ -35,7 +35,7 @@ const (
 // long reports whether attacks run at full size and latencies are measured.
 var long = os.Getenv("TROUPE_HOSTILE") == "long"
 
-// measureApache makes TestLatency measure Apache ZooKeeper instead, for comparison.
+// measureApache makes TestLatency_OfABystanderStaysBoundedUnderAttack measure Apache ZooKeeper instead, for comparison.
 var measureApache = os.Getenv("TROUPE_HOSTILE_TARGET") == "apache"
 
 func TestMain(m *testing.M) {
@@ -56,10 +56,10 @@ func program(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
-	if err := servers.Available(servers.Troupe); err != nil {
+	if err := servers.CheckInstalled(servers.Troupe); err != nil {
 		t.Skip(err)
 	}
-	return servertest.Program(t)
+	return servertest.TroupeBinary(t)
 }
 
 // config removes the limit on connections per address.
@@ -71,7 +71,7 @@ const shortHandshakeTimeout = "nio.sessionlessCnxnTimeout=500"
 
 func startServer(t *testing.T, lines ...string) *servers.Server {
 	t.Helper()
-	spec := servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Config: slices.Concat(config, lines), Heap: "2g"}
+	spec := servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), Config: slices.Concat(config, lines), JVMHeap: "2g"}
 	if !measureApache {
 		spec.Kind, spec.Binary = servers.Troupe, program(t)
 	}
@@ -91,7 +91,7 @@ func startServer(t *testing.T, lines ...string) *servers.Server {
 func dial(ctx context.Context, addr string) (*client.Conn, error) {
 	for {
 		c, err := client.Dial(ctx, client.Options{Servers: []string{addr}, SessionTimeout: waitTimeout})
-		if err == nil || servers.Pause(ctx, 10*time.Millisecond) != nil {
+		if err == nil || servers.Sleep(ctx, 10*time.Millisecond) != nil {
 			return c, err
 		}
 	}
@@ -144,7 +144,7 @@ func sockets(t *testing.T, pid int) (n int64) {
 // startDiscarder starts a server that discards all input, and returns its address.
 func startDiscarder(t *testing.T) string {
 	t.Helper()
-	_, out := again(t, discarderEnv+"=1")
+	_, out := startHelperProcess(t, discarderEnv+"=1")
 	addr, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		t.Fatal(err)
@@ -152,8 +152,8 @@ func startDiscarder(t *testing.T) string {
 	return strings.TrimSpace(addr)
 }
 
-// again runs the test binary as a helper process until the test ends.
-func again(t *testing.T, env string) (in io.Writer, out io.Reader) {
+// startHelperProcess runs the test binary as a helper process until the test ends.
+func startHelperProcess(t *testing.T, env string) (in io.Writer, out io.Reader) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {

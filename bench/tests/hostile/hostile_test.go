@@ -19,7 +19,7 @@ import (
 func TestClientPort_SurvivesEveryAttacker(t *testing.T) {
 	t.Parallel()
 	for _, a := range clientAttackers() {
-		if !servertest.Thorough() && !slices.Contains(strongest, a.name) {
+		if !servertest.LongEnabled() && !slices.Contains(strongest, a.name) {
 			continue
 		}
 		t.Run(a.name, func(t *testing.T) { runAttack(t, &a) })
@@ -30,7 +30,9 @@ func TestClientPort_SurvivesEveryAttacker(t *testing.T) {
 var strongest = []string{"garbage behind a hello", "half frames, of a megabyte", "many connections", "refused writes of a megabyte",
 	"never reads a megabyte", "multiRead of gigabytes", "10,000 watches each"}
 
-func clientAttackers() []attacker { return slices.Concat(noise(), streams(), greed(), places()) }
+func clientAttackers() []attacker {
+	return slices.Concat(malformedDataAttackers(), floodAttackers(), nonReadingAttackers(), pathAttackers())
+}
 
 // TestReplayedSessions_FailWithoutThePassword checks that a session id without its password is refused, and that the session's real client is
 // not disturbed.
@@ -70,7 +72,7 @@ func runAttack(t *testing.T, a *attacker) {
 // victim starts the server to be attacked.
 func (a *attacker) victim(t *testing.T) *servers.Server {
 	t.Helper()
-	if a.closed && a.told == nil {
+	if a.closed && a.wantCodes == nil {
 		return startServer(t, shortHandshakeTimeout)
 	}
 	return startServer(t)
@@ -93,7 +95,7 @@ func beside(t *testing.T, a *attacker, s *servers.Server, n *neighbour) *outcome
 	before := usage(t, s)
 	forgetPeak(t, s.Pid())
 	n.order(t, forget)
-	o := a.run(t.Context(), s.Addr, cmp.Or(a.lasts, lasts()), waitTimeout)
+	o := a.run(t.Context(), s.Addr, cmp.Or(a.duration, lasts()), waitTimeout)
 	n.check(t)
 	p99 := n.order(t, tell).P99
 	most := peak(t, s.Pid())
@@ -101,9 +103,9 @@ func beside(t *testing.T, a *attacker, s *servers.Server, n *neighbour) *outcome
 	if most > a.memory {
 		t.Errorf("the server took %d MiB, and may take %d", most, a.memory)
 	}
-	nothingIsLeft(t, s, before)
+	awaitNoLeaks(t, s, before)
 	n.check(t)
-	t.Logf("%s: %v; at most %d MiB, from %d; p99 %v", a.name, o, most, before.Memory>>20, p99.Round(10*time.Microsecond))
+	t.Logf("%s: %v; at most %d MiB, from %d; p99 %v", a.name, o, most, before.MemoryBytes>>20, p99.Round(10*time.Microsecond))
 	return o
 }
 
@@ -115,8 +117,8 @@ const (
 
 var connectionsLine = regexp.MustCompile(`(?m)^zk_num_alive_connections\t(\d+)$`)
 
-// nothingIsLeft waits until only two connections remain: the well-behaved client's and the monitoring one.
-func nothingIsLeft(t *testing.T, s *servers.Server, before servers.Usage) {
+// awaitNoLeaks waits until only two connections remain: the well-behaved client's and the monitoring one.
+func awaitNoLeaks(t *testing.T, s *servers.Server, before servers.Usage) {
 	t.Helper()
 	wait.NoError(t, func() error {
 		answer, err := s.FourLetterWord(wait.Context(t), "mntr")
@@ -137,7 +139,7 @@ func usage(t *testing.T, s *servers.Server) (u servers.Usage) {
 		u, err = s.Usage(wait.Context(t))
 		return err
 	})
-	u.Files = sockets(t, s.Pid())
+	u.OpenFiles = sockets(t, s.Pid())
 	return u
 }
 
@@ -145,8 +147,8 @@ func usage(t *testing.T, s *servers.Server) (u servers.Usage) {
 func more(t *testing.T, s *servers.Server, before servers.Usage) error {
 	t.Helper()
 	now, err := s.Usage(wait.Context(t))
-	if now.Files = sockets(t, s.Pid()); err == nil && (now.Files > before.Files || now.Tasks > before.Tasks+slack+idleWorkers) {
-		err = fmt.Errorf("%d sockets and %d goroutines are left, and there were %d and %d", now.Files, now.Tasks, before.Files, before.Tasks)
+	if now.OpenFiles = sockets(t, s.Pid()); err == nil && (now.OpenFiles > before.OpenFiles || now.Threads > before.Threads+slack+idleWorkers) {
+		err = fmt.Errorf("%d sockets and %d goroutines are left, and there were %d and %d", now.OpenFiles, now.Threads, before.OpenFiles, before.Threads)
 	}
 	return err
 }

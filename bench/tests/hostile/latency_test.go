@@ -11,10 +11,10 @@ import (
 
 const turns = 3 // number of pairs of measurements
 
-// TestLatency measures a well-behaved client's p99 latency for every attacker: alternately while a discarding server is
+// TestLatency_OfABystanderStaysBoundedUnderAttack measures a well-behaved client's p99 latency for every attacker: alternately while a discarding server is
 // attacked (the baseline) and while the client's own server is. It prints the medians, and requires a slowdown below 2,
 // or below the attacker's own limit.
-func TestLatency(t *testing.T) {
+func TestLatency_OfABystanderStaysBoundedUnderAttack(t *testing.T) {
 	if !long {
 		t.Skip("takes minutes; TROUPE_HOSTILE=long")
 	}
@@ -41,7 +41,7 @@ func measure(t *testing.T, a *attacker, discarder string, table *strings.Builder
 		last = a.run(t.Context(), addr, lasts(), waitTimeout)
 		d := n.order(t, tell).P99
 		n.check(t)
-		nothingIsLeft(t, s, before) // leftover work would disturb the next measurement
+		awaitNoLeaks(t, s, before) // leftover work would disturb the next measurement
 		return d
 	}
 	var base, attacked []time.Duration
@@ -53,7 +53,7 @@ func measure(t *testing.T, a *attacker, discarder string, table *strings.Builder
 	slices.Sort(attacked)
 	b, x := base[turns/2], attacked[turns/2]
 	fmt.Fprintf(table, "| %s | %v | %d MiB | %.2f ms | %.2f ms |\n", a.name, last, peak(t, s.Pid()), ms(b), ms(x))
-	if ms(x) >= cmp.Or(a.slower, 2)*ms(b) {
+	if ms(x) >= cmp.Or(a.maxSlowdown, 2)*ms(b) {
 		t.Errorf("the neighbour's p99 is %v under attack, and %v beside it", x, b)
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestHandshakes_AbandonedOnesDoNotAffectOtherClients checks that unfinished TLS handshakes do not slow down established clients on the same port.
-func TestHandshakes_AbandonedOnesDoNotAffectOtherClients(t *testing.T) {
+// TestAbandonedTLSHandshakes_DoNotAffectOtherClients checks that unfinished TLS handshakes do not slow down established clients on the same port.
+func TestAbandonedTLSHandshakes_DoNotAffectOtherClients(t *testing.T) {
 	if measureApache {
 		t.Skip("Apache ZooKeeper has no bound for them")
 	}
 	t.Parallel()
 	dir, ca := t.TempDir(), certtest.NewCA(t, "ca")
-	certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
+	certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	hello := clientHello(t)
 	for _, a := range []attacker{
 		{name: "half a record", conns: 400, send: bytesOf(hello[:20]), closed: true, memory: 120},

@@ -16,7 +16,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // the tests mostly wait out the delay after a wrong password
+	servertest.SetParallelism(4) // the tests mostly wait out the delay after a wrong password
 	os.Exit(servertest.Run(m))
 }
 
@@ -52,12 +52,12 @@ func start(t *testing.T, kind servers.Kind, properties ...string) *servers.Serve
 // startWith starts a server with further lines in its zoo.cfg.
 func startWith(t *testing.T, kind servers.Kind, lines []string, properties ...string) *servers.Server {
 	t.Helper()
-	spec := servers.Spec{Kind: kind, Dir: t.TempDir(), Config: lines}
+	spec := servers.ServerSpec{Kind: kind, Dir: t.TempDir(), Config: lines}
 	if kind == servers.Apache {
 		spec.ClassPath = servertest.ClassPath(t)
 		spec.Args = append([]string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}, properties...)
 	} else {
-		spec.Binary = servertest.Program(t)
+		spec.Binary = servertest.TroupeBinary(t)
 		spec.Env = []string{"SERVER_JVMFLAGS=" + strings.Join(properties, " ")}
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -137,7 +137,7 @@ func options(t *testing.T, s *servers.Server, file, section string, more ...stri
 
 // kinds are the server implementations under test. Apache ZooKeeper is included only in long runs.
 func kinds() []servers.Kind {
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		return []servers.Kind{servers.Apache, servers.Troupe}
 	}
 	return []servers.Kind{servers.Troupe}

@@ -30,7 +30,7 @@ func startKDC(t *testing.T, realm string, principals ...string) *center {
 	t.Helper()
 	for _, program := range []string{"krb5kdc", "kdb5_util", "kadmin.local"} {
 		if _, err := exec.LookPath(program); err != nil {
-			servertest.Require(t, fmt.Errorf("Debian's packages krb5-kdc and krb5-admin-server are needed: %w", err))
+			servertest.RequireDependency(t, fmt.Errorf("Debian's packages krb5-kdc and krb5-admin-server are needed: %w", err))
 		}
 	}
 	k := &center{realm: realm, dir: t.TempDir()}
@@ -153,12 +153,12 @@ func TestKerberos_ClientsGetSameIdentityAsOnZooKeeper(t *testing.T) {
 
 // Both servers refuse a client from another realm, and one whose clock is skewed.
 func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	principals := []string{"zookeeper/localhost", "alice", "kafka/k1.site"}
 	k, other := startKDC(t, "EXAMPLE.COM", principals...), startKDC(t, "EXAMPLE.ORG", principals...)
 	clock := filepath.Join(t.TempDir(), "clock.so")
 	if out, err := exec.Command("cc", "-shared", "-fPIC", "-o", clock, "testdata/clock.c").CombinedOutput(); err != nil {
-		servertest.Require(t, fmt.Errorf("a C compiler is needed: %w\n%s", err, out))
+		servertest.RequireDependency(t, fmt.Errorf("a C compiler is needed: %w\n%s", err, out))
 	}
 	properties := func(k *center) []string {
 		return append([]string{"-Djava.security.auth.login.config=" + k.jaas(t), "-Djava.security.krb5.conf=" + k.conf}, provider...)

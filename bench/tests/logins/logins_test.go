@@ -94,8 +94,8 @@ func TestNoDigest_RejectsDigestACLs(t *testing.T) {
 	}
 }
 
-// TestSettings_AdmitSameClientsAsZooKeeper: each setting admits the same clients as in Apache ZooKeeper 3.9.6.
-func TestSettings_AdmitSameClientsAsZooKeeper(t *testing.T) {
+// TestAuthSettings_AdmitSameClientsAsZooKeeper: each setting admits the same clients as in Apache ZooKeeper 3.9.6.
+func TestAuthSettings_AdmitSameClientsAsZooKeeper(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
@@ -131,8 +131,8 @@ func TestSettings_AdmitSameClientsAsZooKeeper(t *testing.T) {
 	}
 }
 
-// TestFailures_DoNotDelayOtherClients: while many clients guess passwords, another one does not wait.
-func TestFailures_DoNotDelayOtherClients(t *testing.T) {
+// TestAuthFailures_DoNotDelayOtherClients: while many clients guess passwords, another one does not wait.
+func TestAuthFailures_DoNotDelayOtherClients(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
@@ -188,7 +188,7 @@ func TestDigest_KazooAuthenticates(t *testing.T) {
 	}
 	t.Parallel()
 	if out, err := exec.Command("/usr/bin/python3", "-c", "import kazoo, puresasl").CombinedOutput(); err != nil {
-		servertest.Require(t, fmt.Errorf("Debian's packages python3-kazoo and python3-pure-sasl are needed: %w\n%s", err, out))
+		servertest.RequireDependency(t, fmt.Errorf("Debian's packages python3-kazoo and python3-pure-sasl are needed: %w\n%s", err, out))
 	}
 	s := start(t, servers.Troupe, "-Djava.security.auth.login.config="+write(t, "jaas.conf", jaas))
 	out, err := exec.Command("/usr/bin/python3", "testdata/login.py", s.Addr, "bob:bobsecret", "super:adminsecret", "bob:wrong").Output()

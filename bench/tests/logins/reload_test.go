@@ -66,8 +66,8 @@ func TestReload_ReplacesCertificatesWithoutDisconnecting(t *testing.T) {
 	}
 	t.Parallel()
 	dir, old, next := t.TempDir(), certtest.NewCA(t, "old"), certtest.NewCA(t, "new")
-	first, second := old.Issue(t, certtest.Named("server", "127.0.0.1")), old.Issue(t, certtest.Named("server", "127.0.0.1"))
-	oldClient, newClient := old.Issue(t, certtest.Named("one")), next.Issue(t, certtest.Named("two"))
+	first, second := old.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")), old.Issue(t, certtest.NamedTemplate("server", "127.0.0.1"))
+	oldClient, newClient := old.Issue(t, certtest.NamedTemplate("one")), next.Issue(t, certtest.NamedTemplate("two"))
 	certtest.Write(t, dir, map[string][]byte{"key.pem": first.PEM(t), "trust.pem": old.CertificatePEM()})
 	s := &secured{start(t, servers.Troupe, "-Dzookeeper.client.portUnification=true", "-Dzookeeper.client.certReload=true",
 		"-Dzookeeper.ssl.keyStore.location="+filepath.Join(dir, "key.pem"), "-Dzookeeper.ssl.trustStore.location="+filepath.Join(dir, "trust.pem")), dir}

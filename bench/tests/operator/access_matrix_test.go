@@ -215,9 +215,9 @@ func logins(t *testing.T) *securitySetup {
 
 func certificates(t *testing.T) *securitySetup {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
-	certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.Named("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
+	certtest.Write(t, dir, map[string][]byte{"key.pem": ca.Issue(t, certtest.NamedTemplate("server", "127.0.0.1")).PEM(t), "ca.pem": ca.CertificatePEM()})
 	of := func(name string) *tls.Certificate {
-		i := ca.Issue(t, certtest.Named(name))
+		i := ca.Issue(t, certtest.NamedTemplate(name))
 		return &tls.Certificate{Certificate: [][]byte{i.Certificate.Raw}, PrivateKey: i.Key}
 	}
 	ports, err := servers.FreePorts(1)
@@ -435,10 +435,10 @@ func (p *securitySetup) tryConsole(t *testing.T, rows *table, column int) {
 
 // tryLocal tries the local admin socket, which only the server's own user and root may use.
 func (p *securitySetup) tryLocal(t *testing.T, rows *table, column int) {
-	if err := p.admin.ListenLocally(); err != nil {
+	if err := p.admin.ListenUnixSocket(); err != nil {
 		t.Fatal(err)
 	}
-	transport, err := local.Connect(t.Context(), p.facts.Config.DataDir, time.Minute)
+	transport, err := local.NewTransport(t.Context(), p.facts.Config.DataDir, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}

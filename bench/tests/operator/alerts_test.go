@@ -19,7 +19,7 @@ import (
 
 // A real Prometheus scrapes the servers while the test triggers each alert that ZooKeeper's manual recommends, and a
 // loss of quorum. It takes half a minute, and runs if TROUPE_PROMETHEUS names the binary.
-func TestAlerts(t *testing.T) {
+func TestAlerts_FireOnARealEnsemble(t *testing.T) {
 	program := os.Getenv("TROUPE_PROMETHEUS")
 	if program == "" {
 		t.Skip("TROUPE_PROMETHEUS names no prometheus")

@@ -36,7 +36,7 @@ func browse(t *testing.T, language string) *browser {
 	t.Helper()
 	program, err := exec.LookPath("chromium")
 	if err != nil {
-		servertest.Require(t, fmt.Errorf("Debian's package chromium is needed: %w", err))
+		servertest.RequireDependency(t, fmt.Errorf("Debian's package chromium is needed: %w", err))
 	}
 	theirIn, in, err := os.Pipe()
 	if err != nil {

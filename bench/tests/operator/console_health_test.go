@@ -68,9 +68,9 @@ func TestConsole_ShowsHealthAndLinksToOtherMembers(t *testing.T) {
 	}
 }
 
-// TestConsole_ShowsLearnerThatIsNoMember: every server's console shows a learner that follows the leader but is not in
+// TestConsole_ShowsLearnerOutsideTheMembership: every server's console shows a learner that follows the leader but is not in
 // the membership.
-func TestConsole_ShowsLearnerThatIsNoMember(t *testing.T) {
+func TestConsole_ShowsLearnerOutsideTheMembership(t *testing.T) {
 	change := func(c *config.Config) { c.Reconfig, c.QuorumSecret = true, config.Secret("a secret of all servers") }
 	all := start(t, 3, change)
 	ports, err := servers.FreePorts(2)
@@ -90,8 +90,8 @@ func TestConsole_ShowsLearnerThatIsNoMember(t *testing.T) {
 	}
 }
 
-// TestServers_LagIsKnownOnEachServer: the leader reports each server's replication lag to all other servers.
-func TestServers_LagIsKnownOnEachServer(t *testing.T) {
+// TestMembers_EveryServerReportsFollowerLag: the leader reports each server's replication lag to all other servers.
+func TestMembers_EveryServerReportsFollowerLag(t *testing.T) {
 	all := start(t, 3, nil)
 	c := connect(t, all[0])
 	if err := c.Sync(t.Context(), "/"); err != nil {

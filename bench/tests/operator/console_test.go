@@ -14,7 +14,7 @@ import (
 )
 
 // The console shows the server's state, applies edits for a logged-in user, and never renders stored data as markup.
-func TestConsole(t *testing.T) {
+func TestConsole_WorksInABrowser(t *testing.T) {
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
 	if err := c.AddAuth(t.Context(), "digest", []byte("alice:pw")); err != nil {
@@ -151,9 +151,9 @@ func fitsAPhone(t *testing.T, b *browser) {
 	}
 }
 
-// TestConsole_Picture takes the README's screenshot of an ensemble under load. It runs only if TROUPE_PICTURES names a
+// TestConsole_PictureForTheManual takes the README's screenshot of an ensemble under load. It runs only if TROUPE_PICTURES names a
 // directory, and takes some minutes.
-func TestConsole_Picture(t *testing.T) {
+func TestConsole_PictureForTheManual(t *testing.T) {
 	if os.Getenv("TROUPE_PICTURES") == "" {
 		t.Skip("TROUPE_PICTURES names no folder")
 	}

@@ -21,7 +21,7 @@ import (
 // require client certificates.
 func TestHTTPS_HonoursUnificationAndClientAuth(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
-	own, operator := ca.Issue(t, certtest.Named("zk1", "127.0.0.1")), ca.Issue(t, certtest.Named("operator"))
+	own, operator := ca.Issue(t, certtest.NamedTemplate("zk1", "127.0.0.1")), ca.Issue(t, certtest.NamedTemplate("operator"))
 	key, trust := filepath.Join(dir, "key.p12"), filepath.Join(dir, "trust.p12")
 	for path, store := range map[string][]byte{key: own.PKCS12(t), trust: ca.TrustPKCS12(t)} {
 		if err := os.WriteFile(path, store, 0o600); err != nil {

@@ -26,7 +26,7 @@ func (s *server) say(t *testing.T, word string) string {
 }
 
 // Keeper's four-letter words over HTTP take a snapshot, and transfer leadership to and from each server.
-func TestKeeper_WordsSnapshotAndTransferLeadership(t *testing.T) {
+func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 	all := start(t, 3, nil)
 	c := connect(t, all[0])
 	for range 10 {

@@ -121,7 +121,7 @@ func begin(t *testing.T, cfg *config.Config) *server {
 	var err error
 	s.Server, err = actors.Start(cfg, actors.Options{Log: zerolog.Nop(), Words: func(c *config.Config, r *metrics.Registry) session.FourLetterWords {
 		s.facts = monitor.New(c, r)
-		return fourletter.FromInfo(s.facts)
+		return fourletter.NewFromServerInfo(s.facts)
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -133,8 +133,8 @@ func begin(t *testing.T, cfg *config.Config) *server {
 	}
 	mailboxes := s.Mailboxes
 	s.facts.Metrics.Mailboxes.Store(&mailboxes)
-	s.facts.Started(s.Server)
-	a := httpapi.New(httpapi.Options{Info: s.facts, Describe: describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, File: "clientPort=1\n", Audit: func(d audit.AdminEvent) { s.adminEvents <- d }, Log: zerolog.Nop()})
+	s.facts.SetServer(s.Server)
+	a := httpapi.New(httpapi.Options{Info: s.facts, TreeStats: describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, RedactedConfig: "clientPort=1\n", Audit: func(d audit.AdminEvent) { s.adminEvents <- d }, Log: zerolog.Nop()})
 	s.admin = a
 	t.Cleanup(a.Close)
 	at, err := a.Listen()

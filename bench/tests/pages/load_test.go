@@ -105,7 +105,7 @@ func serveLoad(addrs []string) error {
 // javaClient returns the settings in CLIENT_JVMFLAGS. It reads their files for each connection, as a client does that
 // is given new credentials.
 func javaClient() (o client.Options) {
-	flags := config.ClientFlags("")
+	flags := config.ClientSystemProperties("")
 	if flags["zookeeper.client.secure"] == "true" {
 		o.TLS = func(host string) *tls.Config {
 			settings, err := config.ClientTLS(flags)
@@ -159,7 +159,7 @@ func (w *pinnedWriter) check(ctx context.Context, restarted []string) error {
 	first := log[w.checked]
 	for i := w.checked; i < len(log); i++ {
 		e := &log[i]
-		if lost := e.Conn != first.Conn || !e.Ended.IsZero() && !e.Answered; lost && !slices.Contains(restarted, host) {
+		if lost := e.ConnNumber != first.ConnNumber || !e.EndedAt.IsZero() && !e.Answered; lost && !slices.Contains(restarted, host) {
 			return fmt.Errorf("the client of %s lost its connection at %v, want that only on %q", host, e, restarted)
 		}
 		if e.Acknowledged() {

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == loadCommand {
 		os.Exit(runLoad(os.Args[2:]))
 	}
-	servertest.Parallel(4) // the tests mostly wait for servers
+	servertest.SetParallelism(4) // the tests mostly wait for servers
 	os.Exit(servertest.Run(m))
 }
 
@@ -53,7 +53,7 @@ func carryOut(t *testing.T, commands string, programs map[string]string) string 
 			t.Fatal(err)
 		}
 	}
-	if err := os.Link(servertest.Program(t), filepath.Join(dir, "bin", "troupe")); err != nil {
+	if err := os.Link(servertest.TroupeBinary(t), filepath.Join(dir, "bin", "troupe")); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range programs {
@@ -68,7 +68,7 @@ func carryOut(t *testing.T, commands string, programs map[string]string) string 
 		namespaces = append(namespaces, "--map-root-user")
 	}
 	if out, err := exec.Command("unshare", append(namespaces, "ip", "link")...).CombinedOutput(); err != nil {
-		servertest.Require(t, fmt.Errorf("namespaces, and the program ip: %w: %s", err, out))
+		servertest.RequireDependency(t, fmt.Errorf("namespaces, and the program ip: %w: %s", err, out))
 	}
 	cmd := exec.CommandContext(t.Context(), "unshare", append(namespaces, "sh", filepath.Join(dir, "setup"), dir)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

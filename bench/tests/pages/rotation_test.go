@@ -132,7 +132,7 @@ func TestRotation_KeytabRunsAsPrintedUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"krb5kdc", "kadmin.local", "kinit"} {
 		if _, err := exec.LookPath(program); err != nil {
-			servertest.Require(t, fmt.Errorf("Debian's packages krb5-kdc and krb5-admin-server are needed: %w", err))
+			servertest.RequireDependency(t, fmt.Errorf("Debian's packages krb5-kdc and krb5-admin-server are needed: %w", err))
 		}
 	}
 	const port, module = ".example.com:2181", "com.sun.security.auth.module.Krb5LoginModule required"

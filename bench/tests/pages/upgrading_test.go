@@ -10,8 +10,8 @@ import (
 // previousRelease returns the program troupe-previous.
 func previousRelease(t *testing.T) map[string]string {
 	t.Helper()
-	servertest.Long(t)
-	return map[string]string{"troupe-previous": wrapper(servertest.Released(t, "a337e7b8"))}
+	servertest.SkipUnlessLong(t)
+	return map[string]string{"troupe-previous": wrapper(servertest.ReleasedBinary(t, "a337e7b8"))}
 }
 
 // rolling returns a script that runs commands that restart a server on each machine in turn.

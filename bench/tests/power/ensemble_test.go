@@ -111,7 +111,7 @@ func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 	s.happens(0, "rename .* to 2/servers")
 	r := s.unmount()
 	for steps := 1; steps <= len(r.Steps); steps++ {
-		if image := r.After(steps, disk.LoseNothing); logsList(image, "1/") && logsList(image, "2/") {
+		if image := r.ImageAfterPowerLoss(steps, disk.LoseNothing); logsList(image, "1/") && logsList(image, "2/") {
 			require.NoError(s.T, s.after(image, cutAfter(r, steps, disk.LoseNothing), func(c cut) error {
 				s.list([]int{0, 1}, 0, 1)
 				if err := s.start(0, 1); err != nil {
@@ -128,7 +128,7 @@ func TestReconfig_RecoversWithDynamicFileAheadOfLog(t *testing.T) {
 // logsList reports whether the log in a directory contains a membership.
 func logsList(image disk.Image, folder string) bool {
 	for name, f := range image {
-		if strings.HasPrefix(name, folder+"data/troupe/log") && bytes.Contains(f.LoseData, []byte("server.2=")) {
+		if strings.HasPrefix(name, folder+"data/troupe/log") && bytes.Contains(f.Data, []byte("server.2=")) {
 			return true
 		}
 	}

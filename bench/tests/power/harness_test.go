@@ -49,7 +49,7 @@ func newSite(t *testing.T, size int, config ...string) *site {
 		t.Skip("starts real servers")
 	}
 	t.Parallel()
-	s := &site{T: t, dir: t.TempDir(), program: servertest.Program(t), running: make([]*servers.Server, size)}
+	s := &site{T: t, dir: t.TempDir(), program: servertest.TroupeBinary(t), running: make([]*servers.Server, size)}
 	ports, err := servers.FreePorts(4 * size)
 	require.NoError(s.T, err)
 	s.ports = slices.Collect(slices.Chunk(ports, 4))
@@ -80,7 +80,7 @@ func newSite(t *testing.T, size int, config ...string) *site {
 func (s *site) until(try func(context.Context) error) error {
 	for ctx := wait.WithTimeout(s.T, waitTimeout); ; {
 		err := try(ctx)
-		if err == nil || servers.Pause(ctx, interval) != nil {
+		if err == nil || servers.Sleep(ctx, interval) != nil {
 			return err
 		}
 	}
@@ -147,8 +147,8 @@ func (s *site) enter() error {
 // launch starts servers, and waits until each accepts connections.
 func (s *site) launch(which ...int) error {
 	for _, i := range which {
-		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
-			ListenOnly: true, Enter: s.enter})
+		server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: s.program, Dir: s.home(i), Config: s.config[i],
+			ListenOnly: true, EnterNamespace: s.enter})
 		if err != nil {
 			return fmt.Errorf("server.%d: %w", i+1, err)
 		}
@@ -189,7 +189,7 @@ func (s *site) halt() {
 // leader waits until a server leads.
 func (s *site) leader() (leader int, err error) {
 	err = s.until(func(ctx context.Context) error {
-		leading := servers.InMode(ctx, s.running, "leader")
+		leading := servers.ServersInMode(ctx, s.running, "leader")
 		if len(leading) != 1 {
 			return fmt.Errorf("%d servers lead", len(leading))
 		}
@@ -217,7 +217,7 @@ func (s *site) troupe(args ...string) (string, error) {
 // write starts the load at some servers. Most writes are longer than a sector.
 func (s *site) write(which ...int) {
 	s.Helper()
-	o := clients.Options{Writers: 2, Window: 4, Padding: 600}
+	o := clients.Options{Writers: 2, MaxInFlight: 4, PaddingBytes: 600}
 	for _, i := range which {
 		o.Servers = append(o.Servers, s.addr(i))
 	}
@@ -235,14 +235,14 @@ func (s *site) writeAs(o clients.Options) {
 // more waits until some more writes are acknowledged to each client.
 func (s *site) more(n int64) {
 	s.Helper()
-	require.NoError(s.T, s.load.AwaitWritesEach(wait.WithTimeout(s.T, waitTimeout), n))
+	require.NoError(s.T, s.load.AwaitWritesPerWriter(wait.WithTimeout(s.T, waitTimeout), n))
 }
 
 // told returns the clients' histories as of a point in time.
 func (s *site) told(at time.Time) map[string]clients.RequestLog {
 	accounts := s.load.RequestLogs()
 	for root, a := range accounts {
-		accounts[root] = a.At(at)
+		accounts[root] = a.AsOf(at)
 	}
 	return accounts
 }

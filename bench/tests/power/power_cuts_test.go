@@ -33,7 +33,7 @@ func long(t *testing.T) {
 // cut is a power loss at one point of the recording.
 type cut struct {
 	steps int // number of steps completed before it
-	loss  disk.Loss
+	loss  disk.LossMode
 	at    time.Time // the last moment before the next step
 }
 
@@ -58,13 +58,13 @@ func (s *site) budget(few int) int {
 		n, err := strconv.Atoi(value)
 		require.NoError(s.T, err)
 		return n
-	case servertest.Thorough():
+	case servertest.LongEnabled():
 		return 3 * few
 	}
 	return few
 }
 
-func cutAfter(r *disk.Recording, steps int, loss disk.Loss) cut {
+func cutAfter(r *disk.Recording, steps int, loss disk.LossMode) cut {
 	if steps == len(r.Steps) {
 		return cut{steps, loss, time.Now()}
 	}
@@ -80,7 +80,7 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 	var all []cut
 	kinds, turn := map[string]int{}, map[cut]int{}
 	for steps := t.from + 1; steps <= len(r.Steps); steps++ {
-		for _, loss := range []disk.Loss{disk.LoseNothing, disk.LoseAll, disk.LoseData, disk.LoseNames, disk.Torn, disk.Torn + 1, disk.Torn + 2} {
+		for _, loss := range []disk.LossMode{disk.LoseNothing, disk.LoseAll, disk.LoseData, disk.LoseDirEntries, disk.TornWrites, disk.TornWrites + 1, disk.TornWrites + 2} {
 			all = append(all, cutAfter(r, steps, loss))
 		}
 	}
@@ -96,7 +96,7 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 		if len(last) >= budget {
 			break
 		}
-		if sum := r.After(c.steps, c.loss, t.spared...).Sum(); c.steps > last[sum].steps {
+		if sum := r.ImageAfterPowerLoss(c.steps, c.loss, t.spared...).Checksum(); c.steps > last[sum].steps {
 			last[sum] = c
 		}
 	}
@@ -120,7 +120,7 @@ func (s *site) try(t trial) {
 	r := s.unmount()
 	cuts, failed := t.cuts(r, s.budget(t.few)), 0
 	for _, c := range cuts {
-		image := r.After(c.steps, c.loss, t.spared...)
+		image := r.ImageAfterPowerLoss(c.steps, c.loss, t.spared...)
 		err := s.after(image, c, t.judge)
 		if err == nil {
 			continue

@@ -58,7 +58,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 	var least []wire.Zxid // the minimum zxid of each backup
 	for i, more := range [][]string{nil, nil, {"--whole"}} {
 		s.more(3)
-		least = append(least, s.load.Writers[0].RequestLog().Last())
+		least = append(least, s.load.Writers[0].RequestLog().LastAckedZxid())
 		if s.backUp(to, more...); i == 0 {
 			from = s.steps()
 		}
@@ -79,7 +79,7 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return s.have(s.load.Restored(zxid), 0)
+		return s.have(s.load.LogsAsOfRestore(zxid), 0)
 	}})
 }
 
@@ -104,13 +104,13 @@ func testRestore(t *testing.T, logDir string) {
 	require.NoError(s.T, err)
 	ended := time.Now()
 	require.NoError(s.T, s.start(0))
-	require.NoError(s.T, s.have(s.load.Restored(zxid), 0))
+	require.NoError(s.T, s.have(s.load.LogsAsOfRestore(zxid), 0))
 	s.try(trial{few: 1, always: "^rename troupe ", judge: func(c cut) error {
 		err := s.start(0)
 		if err != nil || c.at.Before(ended) && s.have(s.load.RequestLogs(), 0) == nil {
 			return err
 		}
-		if err := s.have(s.load.Restored(zxid), 0); err != nil {
+		if err := s.have(s.load.LogsAsOfRestore(zxid), 0); err != nil {
 			return err
 		}
 		return s.goesBack()
@@ -130,7 +130,7 @@ func (s *site) goesBack() error {
 	if err := s.start(0); err != nil {
 		return err
 	}
-	return s.have(s.load.Restored(math.MaxInt64), 0)
+	return s.have(s.load.LogsAsOfRestore(math.MaxInt64), 0)
 }
 
 // TestExport_SurvivesPowerLoss: once 'troupe export' has returned, the ZooKeeper files that it wrote are durable.
@@ -142,12 +142,12 @@ func TestExport_SurvivesPowerLoss(t *testing.T) {
 	_, err := s.troupe("export", s.zooCfg(0), "--to", filepath.Join(s.root(), "old/data"))
 	require.NoError(s.T, err)
 	r := s.unmount()
-	written, left := r.After(len(r.Steps), disk.LoseNothing), r.After(len(r.Steps), disk.LoseAll)
+	written, left := r.ImageAfterPowerLoss(len(r.Steps), disk.LoseNothing), r.ImageAfterPowerLoss(len(r.Steps), disk.LoseAll)
 	if _, there := written["old/data/version-2/currentEpoch"]; !there {
 		t.Fatalf("the command has written\n%v", written)
 	}
 	for name, f := range written {
-		if other, there := left[name]; strings.HasPrefix(name, "old") && (!there || !bytes.Equal(f.LoseData, other.LoseData)) {
+		if other, there := left[name]; strings.HasPrefix(name, "old") && (!there || !bytes.Equal(f.Data, other.Data)) {
 			t.Errorf("%s is not durable", name)
 		}
 	}

@@ -55,7 +55,7 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.mount()
 	require.NoError(s.T, s.start(0))
-	s.writeAs(clients.Options{Servers: []string{s.addr(0)}, Writers: 1, Padding: 200 << 10})
+	s.writeAs(clients.Options{Servers: []string{s.addr(0)}, Writers: 1, PaddingBytes: 200 << 10})
 	from := s.steps()
 	s.happens(from, `^write \d+ bytes at [1-9]\d* of .*/segment.1/\d+.log`)
 	s.more(15)
@@ -65,9 +65,9 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	s.try(trial{from: from, judge: s.recovers})
 }
 
-// TestFindsMissingSync: a server with forceSync=no acknowledges writes that it has not synced. It has them after a
+// TestPowerLoss_CheckerFindsMissingSync: a server with forceSync=no acknowledges writes that it has not synced. It has them after a
 // kill, and the judge misses them after a power loss.
-func TestFindsMissingSync(t *testing.T) {
+func TestPowerLoss_CheckerFindsMissingSync(t *testing.T) {
 	s := newSite(t, 1)
 	require.NoError(s.T, s.start(0)) // start once, so that the files exist and only the writes can be lost
 	require.NoError(s.T, s.running[0].Stop(wait.WithTimeout(s.T, waitTimeout)))
@@ -78,8 +78,8 @@ func TestFindsMissingSync(t *testing.T) {
 	s.more(5)
 	require.NoError(s.T, s.load.Stop())
 	r := s.unmount()
-	judged := func(loss disk.Loss) error {
-		return s.after(r.After(len(r.Steps), loss), cutAfter(r, len(r.Steps), loss), s.recovers)
+	judged := func(loss disk.LossMode) error {
+		return s.after(r.ImageAfterPowerLoss(len(r.Steps), loss), cutAfter(r, len(r.Steps), loss), s.recovers)
 	}
 	if err := judged(disk.LoseNothing); err != nil {
 		t.Errorf("after a kill: %v", err)

@@ -27,8 +27,8 @@ var frugal = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 // inherit has a standalone Apache ZooKeeper write the first server's data under load, and kills it.
 func (s *site) inherit() {
 	s.Helper()
-	servertest.Require(s.T, servers.Available(servers.Apache))
-	old, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.Spec{Kind: servers.Apache, Dir: s.home(0), Heap: "128m", Args: frugal,
+	servertest.RequireDependency(s.T, servers.CheckInstalled(servers.Apache))
+	old, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), servers.ServerSpec{Kind: servers.Apache, Dir: s.home(0), JVMHeap: "128m", Args: frugal,
 		Config: []string{"dataDir=" + s.path(0, "data"), fmt.Sprint("clientPort=", s.ports[0][0]), "maxSessionTimeout=120000"}})
 	require.NoError(s.T, err)
 	s.running[0] = old
@@ -50,7 +50,7 @@ func TestTakeover_FromFilesSurvivesPowerLoss(t *testing.T) {
 // TestTakeover_FromOneServersFilesSurvivesPowerLoss: one of three servers starts on Apache ZooKeeper's files, and the
 // others receive its state.
 func TestTakeover_FromOneServersFilesSurvivesPowerLoss(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	s := newSite(t, 3)
 	s.inherit()
 	s.mount()
@@ -103,7 +103,7 @@ func TestTakeover_OfRunningEnsembleSurvivesPowerLoss(t *testing.T) {
 	s.mount()
 	apache := o.run()
 	require.NoError(s.T, s.start(0, 1, 2))
-	s.writeAs(clients.Options{Servers: []string{s.addr(0), s.addr(1)}, Writers: 2, Padding: 600, ThinkTime: 50 * time.Millisecond})
+	s.writeAs(clients.Options{Servers: []string{s.addr(0), s.addr(1)}, Writers: 2, PaddingBytes: 600, ThinkTime: 50 * time.Millisecond})
 	s.more(2)
 	from := s.steps()
 	_, err := s.troupe("takeover", s.zooCfg(0), "--reconfigure")
@@ -167,7 +167,7 @@ func (o *old) interrupted() error {
 	if result == nil || !strings.Contains(result.Error(), "nothing has changed") {
 		return result
 	}
-	if len(servers.InMode(wait.WithTimeout(o.T, waitTimeout), o.running, "leader")) > 0 {
+	if len(servers.ServersInMode(wait.WithTimeout(o.T, waitTimeout), o.running, "leader")) > 0 {
 		return errors.Join(errors.New("a new server leads"), result)
 	}
 	return o.until(func(context.Context) error {

@@ -49,7 +49,7 @@ func (e *ensemble) inAnyOrder(which ...int) {
 func TestBootstrap_WipedMajorityServesNoEmptyTree(t *testing.T) {
 	t.Parallel()
 	trusting := map[int]bool{}
-	e := start(t, mesh.Spec{Each: func(i int) []string { return []string{"trustEmptyServers=" + strconv.FormatBool(trusting[i])} }})
+	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{"trustEmptyServers=" + strconv.FormatBool(trusting[i])} }})
 	e.put(0, mark)
 	e.agree()
 	for range rounds(t, 2) {
@@ -99,7 +99,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	}
 	var e *ensemble
 	trusting, limit := false, asking
-	e = plan(t, mesh.Spec{Each: func(i int) []string {
+	e = plan(t, mesh.Spec{PerServerConfig: func(i int) []string {
 		lines := []string{tick, limit, "trustEmptyServers=" + strconv.FormatBool(trusting && i > 0)}
 		for j, port := range ports {
 			_, client, _ := strings.Cut(e.Addr(j), ":")
@@ -108,7 +108,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 		return lines
 	}})
 	_, port, _ := strings.Cut(e.Addr(0), ":")
-	alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.put(0, mark)
 	e.begin(1, 2)
@@ -139,7 +139,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 	// One server loses its disk, and the stored membership with it.
 	e.stop(0)
 	e.wipe(0)
-	alone, err = servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
+	alone, err = servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	for _, i := range e.others(0) {
 		e.says(i, "server 1 runs standalone")
@@ -155,7 +155,7 @@ const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quoru
 func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
 	t.Parallel()
 	trusting, limit := false, waiting
-	e := start(t, mesh.Spec{Each: func(i int) []string {
+	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string {
 		return []string{tick, limit, "trustEmptyServers=" + strconv.FormatBool(trusting && i < 2)}
 	}})
 	e.put(0, mark)
@@ -211,13 +211,13 @@ func TestBootstrap_NewMajorityFormsNoSecondEnsemble(t *testing.T) {
 				}
 				return append(lines, tick, asking)
 			}
-			old := start(t, mesh.Spec{Each: func(int) []string { return lines(3) }})
+			old := start(t, mesh.Spec{PerServerConfig: func(int) []string { return lines(3) }})
 			old.put(0, mark)
 			old.agree()
 			for _, i := range c.wiped {
 				old.stop(i)
 			}
-			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, Each: func(int) []string { return lines(c.size) }})
+			e := plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: c.size}, PerServerConfig: func(int) []string { return lines(c.size) }})
 			e.begin(c.grow...)
 			e.never("a second ensemble serves", beyond, func() bool { return slices.ContainsFunc(c.grow, e.serves) })
 			e.says(c.grow[len(c.grow)-1], "may have data, but runs standalone or with a different membership")

@@ -13,7 +13,7 @@ var zxidLine = regexp.MustCompile(`(?m)^Zxid: (0x[0-9a-f]+)$`)
 
 // zxid returns the last applied zxid that srvr reports.
 func (e *ensemble) zxid(server int) string {
-	answer, err := probe.Word(e.ctx, e.Addr(server), "srvr")
+	answer, err := probe.FourLetterWord(e.ctx, e.Addr(server), "srvr")
 	if m := zxidLine.FindStringSubmatch(answer); err == nil && m != nil {
 		return m[1]
 	}

@@ -42,7 +42,7 @@ func manage(t *testing.T, n int) *managed {
 	for i := range n {
 		m.at = append(m.at, fmt.Sprintf("127.0.0.%d", i+2))
 	}
-	m.ensemble = plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: n}, Each: m.config})
+	m.ensemble = plan(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: n}, PerServerConfig: m.config})
 	m.show(m.at...)
 	return m
 }
@@ -68,7 +68,7 @@ func (m *managed) config(i int) []string {
 
 func thoroughOnly(t *testing.T) {
 	t.Helper()
-	if !servertest.Thorough() {
+	if !servertest.LongEnabled() {
 		t.Skip("takes long: set TROUPE_LONG=1")
 	}
 }
@@ -105,7 +105,7 @@ func (m *managed) speaksAsSelfManaged() {
 	}
 }
 
-func TestAddresses_ChangedAndSwappedKeepIDs(t *testing.T) {
+func TestAddresses_ServersKeepIDsWhenAddressesChange(t *testing.T) {
 	t.Parallel()
 	m := manage(t, 3)
 	m.up()
@@ -182,7 +182,7 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 func TestUpgrade_SelfManagedFromRelease(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
-	m, released := manage(t, 3), servertest.Released(t, "a337e7b8")
+	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")
 	roll := func(l *load, program string, lines ...string) {
 		m.lines = func(int) []string { return lines }
 		for i := range 3 {

@@ -63,7 +63,7 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 // TestWipe_TwoOfFiveDoNotVote: two wiped servers and a stale one form no quorum. Nor do two wiped ones and two with data, since
 // the wiped ones may have been needed for an acknowledged write.
 func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	e.put(0, "/first")
@@ -83,9 +83,9 @@ func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
 	}
 }
 
-// TestWipe_TwoOfFiveWhileOthersServe: both wiped servers rejoin.
-func TestWipe_TwoOfFiveWhileOthersServe(t *testing.T) {
-	servertest.Long(t)
+// TestWipe_TwoOfFiveRejoinWhileOthersServe: both wiped servers rejoin.
+func TestWipe_TwoOfFiveRejoinWhileOthersServe(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
 	l := e.load(5, 10)
@@ -102,7 +102,7 @@ func TestWipe_TwoOfFiveWhileOthersServe(t *testing.T) {
 
 // TestFirstStart_MajorityBootstraps: two empty servers bootstrap the ensemble, and the third joins later.
 func TestFirstStart_MajorityBootstraps(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := plan(t, hurried(mesh.Spec{}))
 	e.up(0, 1)
@@ -113,8 +113,8 @@ func TestFirstStart_MajorityBootstraps(t *testing.T) {
 	}
 }
 
-// TestFirstStart_MinorityIsUnavailable: a single server of three is unavailable, and logs why.
-func TestFirstStart_MinorityIsUnavailable(t *testing.T) {
+// TestBootstrap_MinorityIsUnavailable: a single server of three is unavailable, and logs why.
+func TestBootstrap_MinorityIsUnavailable(t *testing.T) {
 	t.Parallel()
 	e := plan(t, mesh.Spec{})
 	e.begin(0)
@@ -126,7 +126,7 @@ func TestFirstStart_MinorityIsUnavailable(t *testing.T) {
 
 // TestClusterID_OtherEnsemblesServerIsRejected: a server with the data of another ensemble is refused, and both sides say so; the others serve.
 func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e, other := start(t, mesh.Spec{}), start(t, mesh.Spec{})
 	e.put(0, mark)
@@ -159,7 +159,7 @@ func TestLaggingFollower_GetsSnapshot(t *testing.T) {
 	took := time.Since(began)
 	e.says(victim, "the leader's snapshot is on disk")
 	t.Logf("it was back after %v and %d transfers, while others wrote: %d writes of 100 KiB by now", took.Round(time.Millisecond),
-		strings.Count(e.log(victim), "the leader's snapshot is on disk"), l.Acknowledged())
+		strings.Count(e.log(victim), "the leader's snapshot is on disk"), l.AckedWrites())
 	l.more(100)
 	l.end()
 	l.account(e.agree())

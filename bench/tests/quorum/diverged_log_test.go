@@ -55,14 +55,14 @@ func (e *ensemble) hasKept(server int, path string, changes int) {
 	require.NoError(e.T, err)
 }
 
-// TestHistory_MergedStandaloneKeepsCopy: two standalone servers are put into one ensemble. The zxids of the one with fewer writes look
+// TestMergedStandaloneServer_KeepsCopyOfItsData: two standalone servers are put into one ensemble. The zxids of the one with fewer writes look
 // like a prefix of the other's. It keeps a copy of its data when it receives the ensemble's.
-func TestHistory_MergedStandaloneKeepsCopy(t *testing.T) {
+func TestMergedStandaloneServer_KeepsCopyOfItsData(t *testing.T) {
 	t.Parallel()
-	e := plan(t, mesh.Spec{Each: func(int) []string { return []string{"trustEmptyServers=true"} }})
+	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return []string{"trustEmptyServers=true"} }})
 	for i, path := range []string{"/first", "/second"} {
 		_, port, _ := strings.Cut(e.Addr(i), ":")
-		alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
+		alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(i), Config: []string{"clientPort=" + port}})
 		require.NoError(e.T, err)
 		t.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 		e.puts(i, path, 50-48*i)
@@ -77,9 +77,9 @@ func TestHistory_MergedStandaloneKeepsCopy(t *testing.T) {
 	e.hasKept(1, "/second", 3)
 }
 
-// TestHistory_DivergedServerKeepsCopy: server 3 comes back with an old disk snapshot, and forms a quorum with server 2, which was down.
+// TestDivergedServer_KeepsCopyOfItsData: server 3 comes back with an old disk snapshot, and forms a quorum with server 2, which was down.
 // Only server 1 has the later writes. It reports the divergence, and keeps a copy when it rejoins.
-func TestHistory_DivergedServerKeepsCopy(t *testing.T) {
+func TestDivergedServer_KeepsCopyOfItsData(t *testing.T) {
 	t.Parallel()
 	for name, returns := range map[string]func(e *ensemble){
 		"after later writes":  func(e *ensemble) { e.puts(1, "/later", 5); e.up(0) },

@@ -31,7 +31,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // these tests wait about half of the time
+	servertest.SetParallelism(4) // these tests wait about half of the time
 	os.Exit(servertest.Run(m))
 }
 
@@ -40,7 +40,7 @@ func binary(t *testing.T) string {
 	if given := os.Getenv("TROUPE_QUORUM_BINARY"); given != "" {
 		return given
 	}
-	return servertest.Program(t)
+	return servertest.TroupeBinary(t)
 }
 
 // minutes returns the requested duration of a soak test, or 0 for the short form.
@@ -404,7 +404,7 @@ func inParallel(n int, do func(i int) error) error {
 // begin starts servers without waiting for them to serve.
 func (e *ensemble) begin(which ...int) {
 	e.Helper()
-	require.NoError(e.T, e.Launch(e.within(waitTimeout), which...))
+	require.NoError(e.T, e.StartWithoutWaitingForQuorum(e.within(waitTimeout), which...))
 }
 
 // exchange replaces a server's data by that in another server's directory.

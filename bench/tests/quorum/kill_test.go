@@ -14,7 +14,7 @@ import (
 // TestKill_MinorityUnderLoadLosesNoWrite kills and restarts leaders and followers, as many at once as the ensemble tolerates.
 func TestKill_MinorityUnderLoadLosesNoWrite(t *testing.T) {
 	for _, size := range []int{3, 5} {
-		if size > 3 && !servertest.Thorough() {
+		if size > 3 && !servertest.LongEnabled() {
 			break
 		}
 		t.Run(fmt.Sprint(size, " servers"), func(t *testing.T) {
@@ -50,7 +50,7 @@ func (e *ensemble) victims(round, n int) []int {
 
 // TestKill_AllServersLosesNoWrite kills all servers at once: what was acknowledged is there when they come back.
 func TestKill_AllServersLosesNoWrite(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	l := e.load(6, 10)
@@ -66,7 +66,7 @@ func TestKill_AllServersLosesNoWrite(t *testing.T) {
 
 // TestRollingRestart_LosesNoWrite restarts one server at a time with SIGTERM, the leader last.
 func TestRollingRestart_LosesNoWrite(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	l := e.load(6, 10)

@@ -18,7 +18,7 @@ type load struct {
 // load starts writers on all servers. Most of their writes have at least the given size.
 func (e *ensemble) load(writers, bytes int) *load {
 	e.Helper()
-	o := clients.Options{Servers: e.Addrs(0), Writers: writers, Window: 8, Padding: bytes, FailFast: true}
+	o := clients.Options{Servers: e.Addrs(0), Writers: writers, MaxInFlight: 8, PaddingBytes: bytes, FailFast: true}
 	if minutes(e.T) == 0 {
 		o.ThinkTime = 10 * time.Millisecond // leaves CPU time to other tests
 	}
@@ -58,7 +58,7 @@ func (l *load) account(tree clients.Tree) {
 	for _, c := range checks.CheckWrites(l.RequestLogs(), tree) {
 		l.e.Error(c)
 	}
-	if l.e.Log(l.Load); l.Acknowledged() == 0 {
+	if l.e.Log(l.Load); l.AckedWrites() == 0 {
 		l.e.Error("there was no load")
 	}
 }

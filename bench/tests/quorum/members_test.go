@@ -26,7 +26,7 @@ func (e *ensemble) survivesItsLeaders() {
 
 // TestServerIDs_AnyValuesWork: any server ids work, including 0 and ids with the same low byte.
 func TestServerIDs_AnyValuesWork(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 2}, ServerIDs: []int64{0, 256, 1001, -256, 3232235776}})
 	e.survivesItsLeaders()
@@ -45,9 +45,9 @@ func TestServerIDs_AnyValuesWork(t *testing.T) {
 // TestSidecar_PeersLinkThroughProxy: all peer connections come from an unlisted address, as in a service mesh or behind NAT. The servers
 // link, also after a kill.
 func TestSidecar_PeersLinkThroughProxy(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}, Cuttable: true, Sidecar: "127.0.0.6"})
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}, Partitionable: true, ProxySourceAddr: "127.0.0.6"})
 	e.survivesItsLeaders()
 	for i := range e.Servers {
 		e.says(i, `link up.*127\.0\.0\.6:|127\.0\.0\.6:.*link up`)

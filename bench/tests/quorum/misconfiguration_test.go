@@ -44,12 +44,12 @@ func TestMyID_InvalidFileFailsStartup(t *testing.T) {
 // TestDuplicateID_SecondServerIsRejected: a server with the id of a running one is rejected without disturbing the
 // ensemble. The first server may be restarted at any time.
 func TestDuplicateID_SecondServerIsRejected(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	follower := e.others(e.leader())[0]
 	lines := e.quorumLines(follower)
-	double := plan(t, mesh.Spec{Each: func(int) []string { return lines }})
+	double := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return lines }})
 	double.exchangeID(0, follower)
 	e.until("its log tells of its first term", waitTimeout, func() bool { return e.elections(follower) > 0 })
 	was := e.elections(follower)
@@ -91,10 +91,10 @@ func (e *ensemble) exchangeID(server, id int) {
 
 // TestMembership_OneExtraVoterWarns: a server whose list has one voter more than the others' warns and works.
 func TestMembership_OneExtraVoterWarns(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	more := []string{"server.4=" + unused(t)}
-	e := start(t, mesh.Spec{Each: func(server int) []string {
+	e := start(t, mesh.Spec{PerServerConfig: func(server int) []string {
 		if server == 2 {
 			return more
 		}
@@ -113,7 +113,7 @@ func TestMembership_OneExtraVoterWarns(t *testing.T) {
 func TestMembership_TwoExtraVotersAreRejected(t *testing.T) {
 	t.Parallel()
 	more := []string{"server.4=" + unused(t), "server.5=" + unused(t)}
-	e := plan(t, hurried(mesh.Spec{Each: func(server int) []string {
+	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
 		if server == 2 {
 			return more
 		}
@@ -146,10 +146,10 @@ func (e *ensemble) keepsOut(third int, who string, mend func()) {
 // TestSecret_MismatchIsRejected: servers with the same quorum secret serve. A server with another secret is rejected,
 // and joins once its secret is corrected.
 func TestSecret_MismatchIsRejected(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	wrong := true
-	e := plan(t, hurried(mesh.Spec{Each: func(server int) []string {
+	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
 		if wrong && server == 2 {
 			return []string{"quorumSecret=not the one of the others"}
 		}
@@ -166,9 +166,9 @@ func TestSecret_MismatchIsRejected(t *testing.T) {
 
 // TestSecret_MissingSecretIsRejected: a server without a quorum secret is rejected by servers that have one.
 func TestSecret_MissingSecretIsRejected(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := plan(t, hurried(mesh.Spec{Each: func(server int) []string {
+	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
 		if server == 2 {
 			return nil
 		}
@@ -187,7 +187,7 @@ func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	foreign := true
-	e := plan(t, hurried(mesh.Spec{Each: func(server int) []string {
+	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
 		signer := ours
 		if foreign && server == 2 {
 			signer = theirs
@@ -204,19 +204,19 @@ func TestTLS_UntrustedCertificateIsRejected(t *testing.T) {
 // TestTLS_AcceptsKeytoolSelfSignedCertificates: self-signed, expired certificates without subject alternative names work if every server trusts
 // all of them, as in ZooKeeper's guide.
 func TestTLS_AcceptsKeytoolSelfSignedCertificates(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	files, all := map[string][]byte{}, []byte(nil)
 	for i := range 3 {
-		w := certtest.Named([]string{"127.0.0.1", "localhost"}[i%2]) // the server.N lines use the IP address
+		w := certtest.NamedTemplate([]string{"127.0.0.1", "localhost"}[i%2]) // the server.N lines use the IP address
 		w.NotBefore, w.Expiry = time.Unix(1e9, 0), time.Unix(1e9+90*24*3600, 0)
 		own := certtest.SelfSigned(t, w)
 		files[fmt.Sprintf("key%d.pem", i)], all = own.PEM(t), append(all, own.CertificatePEM()...)
 	}
 	files["trust.pem"] = all
 	certtest.Write(t, dir, files)
-	e := start(t, mesh.Spec{Each: func(server int) []string {
+	e := start(t, mesh.Spec{PerServerConfig: func(server int) []string {
 		return []string{"sslQuorum=true", "ssl.quorum.keyStore.location=" + filepath.Join(dir, fmt.Sprintf("key%d.pem", server)),
 			"ssl.quorum.trustStore.location=" + filepath.Join(dir, "trust.pem")}
 	}})

@@ -16,11 +16,11 @@ import (
 // TestMultiAddress_FailsOverToSecondAddress: all links use the first addresses, and fail over to the second ones when
 // the first stop responding. A client can reconfigure such an ensemble.
 func TestMultiAddress_FailsOverToSecondAddress(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{EnsembleSpec: servers.EnsembleSpec{
 		Config: []string{"multiAddress.enabled=true", "reconfigEnabled=true", "skipACL=yes", "admin.enableServer=false"}},
-		Cuttable: true, Second: "127.0.0.2"}))
+		Partitionable: true, SecondHost: "127.0.0.2"}))
 	l := e.load(2, 10)
 	l.more(20)
 	for i := range e.Servers {

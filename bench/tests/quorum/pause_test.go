@@ -23,7 +23,7 @@ func TestPause_LeaderIsReplacedAndRejoins(t *testing.T) {
 	e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
 	l := e.load(6, 10)
 	rounds := 1
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		rounds = 2
 	}
 	for begun, round := time.Now(), 0; round < rounds || time.Since(begun) < minutes(t); round++ {
@@ -81,7 +81,7 @@ func (e *ensemble) peakRSS(server int, d time.Duration, what string, done func()
 // TestPause_FollowerDoesNotGrowLeaderMemory: while one follower is paused under full load, the others keep serving, and
 // the leader does not buffer the follower's backlog in memory.
 func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Config: []string{"peerTimeout=4000"}}}) // the quorum depends on the other follower, so the peer timeout is long
 	const bytes, most = 10 << 10, 100 << 20
 	var pause, warm time.Duration
@@ -115,7 +115,7 @@ func TestPause_FollowerDoesNotGrowLeaderMemory(t *testing.T) {
 // others elect a new leader, the old one stops serving, and it rejoins afterwards.
 func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{Cuttable: true}))
+	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	l := e.load(6, 10)
 	cuts := []func(leader int){
 		func(leader int) { // the leader can send, but not receive
@@ -130,7 +130,7 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 			}
 		},
 	}
-	if !servertest.Thorough() {
+	if !servertest.LongEnabled() {
 		cuts = cuts[:1]
 	}
 	for _, cut := range cuts {
@@ -153,9 +153,9 @@ func TestPartition_IsolatedLeaderStepsDown(t *testing.T) {
 
 // TestPartition_OneBrokenLinkIsTolerated: the ensemble serves although two of its three servers cannot reach each other.
 func TestPartition_OneBrokenLinkIsTolerated(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{Cuttable: true}))
+	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	l := e.load(3, 10)
 	l.more(100)
 	leader := e.leader()

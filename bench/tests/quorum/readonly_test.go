@@ -15,7 +15,7 @@ import (
 // other servers moves to a read-write one by itself.
 func TestReadOnly_PartitionedServerServesReads(t *testing.T) {
 	t.Parallel()
-	spec := mesh.Spec{Cuttable: true}
+	spec := mesh.Spec{Partitionable: true}
 	spec.Config = []string{"readonlymode.enabled=true"}
 	e := start(t, withDefaultPeerTimeout(spec))
 	cut := e.others(e.leader())[0]

@@ -21,9 +21,9 @@ import (
 // These tests cover what happens to ensembles in containers: arbitrary start and stop orders, stale DNS, and volumes
 // that vanish or return.
 
-// TestSelfManaged_NewServersWaitForFirstOne: one server is scaled to three, and dies before the new ones have reached it. They do not
+// TestSelfManaged_NewServersWaitForTheOriginalServer: one server is scaled to three, and dies before the new ones have reached it. They do not
 // bootstrap without it, despite ensemble.size=1.
-func TestSelfManaged_NewServersWaitForFirstOne(t *testing.T) {
+func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 1)
 	g.up(0)
@@ -214,7 +214,7 @@ func TestSelfManaged_UnreachableVoterIsReplaced(t *testing.T) {
 // TestSelfManaged_ReinstallKeepsData: all servers stop, and restart together with two new ones. The data are kept, and all five
 // vote.
 func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 5, 3)
 	g.up(0, 1, 2)
@@ -229,10 +229,10 @@ func TestSelfManaged_ReinstallKeepsData(t *testing.T) {
 	}
 }
 
-// TestSelfManaged_LeaveWhilePausedEndsAsMember: a server asks to leave while the autopilot is paused, and is restarted. It ends up a member, whether
+// TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused: a server asks to leave while the autopilot is paused, and is restarted. It ends up a member, whether
 // or not the leader still applies the request.
-func TestSelfManaged_LeaveWhilePausedEndsAsMember(t *testing.T) {
-	servertest.Long(t)
+func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testing.T) {
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.up()

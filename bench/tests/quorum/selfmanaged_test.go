@@ -13,8 +13,8 @@ import (
 	"troupe/actors/actortest/require"
 )
 
-// TestSelfManaged_BootstrapsOnceAllAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.
-func TestSelfManaged_BootstrapsOnceAllAnswer(t *testing.T) {
+// TestSelfManaged_BootstrapsOnceAllServersAnswer: self-managed servers bootstrap once all of them answer. A restart needs no DNS.
+func TestSelfManaged_BootstrapsOnceAllServersAnswer(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.fail(dns.RcodeServerFailure)

@@ -92,10 +92,10 @@ func TestSession_ResumesOnAnotherServer(t *testing.T) {
 // they resume elsewhere.
 func TestSession_PartitionedServerDisconnectsClients(t *testing.T) {
 	t.Parallel()
-	e := start(t, withDefaultPeerTimeout(mesh.Spec{Cuttable: true}))
+	e := start(t, withDefaultPeerTimeout(mesh.Spec{Partitionable: true}))
 	leader := e.leader()
 	cut := []int{leader}
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		cut = []int{e.others(leader)[0], leader}
 	}
 	for _, server := range cut {
@@ -181,7 +181,7 @@ func TestSession_SurvivesServerPauses(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.name == "all" {
-				servertest.Long(t)
+				servertest.SkipUnlessLong(t)
 			}
 			t.Parallel()
 			e := start(t, withDefaultPeerTimeout(mesh.Spec{}))
@@ -245,7 +245,7 @@ func TestSync_ReadSeesEarlierWrites(t *testing.T) {
 // TestReads_AreMonotonicAcrossServers: a server never serves a client older data than the client has already seen.
 func TestReads_AreMonotonicAcrossServers(t *testing.T) {
 	t.Parallel()
-	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{}, Cuttable: true})
+	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{}, Partitionable: true})
 	leader := e.leader()
 	behind := e.others(leader)[0]
 	e.put(leader, mark)

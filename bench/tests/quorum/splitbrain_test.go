@@ -43,7 +43,7 @@ var rollBacks = map[string]func(g *selfManaged, snapshot string){
 func (e *ensemble) runStandalone(server int, use func()) {
 	e.Helper()
 	_, port, _ := strings.Cut(e.Addr(server), ":")
-	alone, err := servers.Start(e.within(waitTimeout), servers.Spec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
+	alone, err := servers.Start(e.within(waitTimeout), servers.ServerSpec{Kind: servers.Troupe, Binary: binary(e.T), Dir: e.Dir(server), Config: []string{"clientPort=" + port}})
 	require.NoError(e.T, err)
 	e.Cleanup(func() { _ = alone.Kill() }) // the server may have been stopped already
 	use()
@@ -182,7 +182,7 @@ func TestBootstrap_StandaloneDataWaitForAllServers(t *testing.T) {
 func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	t.Parallel()
 	var more []string
-	e := plan(t, mesh.Spec{Each: func(int) []string { return more }})
+	e := plan(t, mesh.Spec{PerServerConfig: func(int) []string { return more }})
 	for i := range e.Servers {
 		e.runStandalone(i, func() { e.put(i, fmt.Sprint("/of", i)) })
 	}
@@ -203,7 +203,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 
 func TestBootstrap_StartAsFollowerOnlyJoins(t *testing.T) {
 	t.Parallel()
-	e := plan(t, mesh.Spec{Each: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
+	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.begin(1, 2)
 	for _, i := range []int{1, 2} {
 		if e.says(i, `"code":"join_only"`); e.serves(i) { // this event is logged long after initLimit

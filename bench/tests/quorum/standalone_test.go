@@ -13,15 +13,15 @@ import (
 	"troupe/wire/client"
 )
 
-// TestStandalone_MemberDataNeedAnExport: a member whose zoo.cfg has lost the other servers' lines refuses to run standalone. With exported data it
+// TestStandalone_RefusesMemberDataUnlessExported: a member whose zoo.cfg has lost the other servers' lines refuses to run standalone. With exported data it
 // may, in an epoch that the others do not reach.
-func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
+func TestStandalone_RefusesMemberDataUnlessExported(t *testing.T) {
 	t.Parallel()
 	e := start(t, mesh.Spec{})
 	e.put(0, mark)
 	e.stop(0)
 	e.writable(1)
-	spec := servers.Spec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0)}
+	spec := servers.ServerSpec{Kind: servers.Troupe, Binary: binary(t), Dir: e.Dir(0)}
 	for _, lines := range [][]string{nil, {"server.1=127.0.0.1:2888:3888"}} {
 		spec.Config = lines
 		if s, err := servers.Start(e.within(waitTimeout), spec); err == nil {
@@ -40,7 +40,7 @@ func TestStandalone_MemberDataNeedAnExport(t *testing.T) {
 	if out, err := exec.Command(spec.Binary, "check", growing).CombinedOutput(); err != nil || !strings.Contains(string(out), "would be unavailable") {
 		t.Errorf("troupe check with standaloneEnabled=false: %v, %s", err, out)
 	}
-	own := servers.Spec{Kind: servers.Troupe, Binary: spec.Binary, Dir: t.TempDir()}
+	own := servers.ServerSpec{Kind: servers.Troupe, Binary: spec.Binary, Dir: t.TempDir()}
 	if out, err := exec.Command(spec.Binary, "export", filepath.Join(e.Dir(0), "zoo.cfg"), "--to", filepath.Join(own.Dir, "data")).CombinedOutput(); err != nil {
 		t.Fatalf("%v: got %s, want no error", err, out)
 	}

@@ -13,7 +13,7 @@ import (
 func TestUpgrade_ServersRestartAtNewAddresses(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
-	m, released := manage(t, 3), servertest.Released(t, "a337e7b8")
+	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")
 	require.NoError(m.T, inParallel(3, func(i int) error { return m.startWith(i, released) }))
 	m.put(0, mark)
 	for i := 2; i >= 0; i-- {

@@ -9,7 +9,7 @@
 // The server is built once from this module. With TROUPE_STOCK_TARGET=apache it is Apache ZooKeeper, which validates
 // the tests themselves. A client that is not installed skips its tests, or fails them if TROUPE_LONG=1 is set.
 //
-// Interactive clients follow the scripts in testdata/*.txt (see console_test.go). Python, Java and JavaScript have their
+// Interactive clients follow the scripts in testdata/*.txt (see interactive_client_test.go). Python, Java and JavaScript have their
 // own suites in testdata, whose cases become subtests (see suite_test.go). restart_test.go kills all servers at once
 // under every client; failover_test.go kills the leader and a follower.
 package stock

@@ -19,7 +19,7 @@ func TestExamples_RunAgainstServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	if err := os.Symlink(servertest.Program(t), filepath.Join(home, "troupe")); err != nil {
+	if err := os.Symlink(servertest.TroupeBinary(t), filepath.Join(home, "troupe")); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -27,16 +27,16 @@ func TestExamples_RunAgainstServer(t *testing.T) {
 		command        func(t *testing.T) []string // the command line, preceded by its environment variables
 	}{
 		{"python", "example.py", func(t *testing.T) []string {
-			servertest.Require(t, kazooMissing())
+			servertest.RequireDependency(t, kazooMissing())
 			return []string{python}
 		}},
 		{"java", "Example.java", func(t *testing.T) []string {
-			servertest.Require(t, javaMissing())
+			servertest.RequireDependency(t, javaMissing())
 			return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", servers.ClassPath}
 		}},
 		{"js", "example.js", func(t *testing.T) []string {
 			modules, err := nodeModules(t.Context())
-			servertest.Require(t, err)
+			servertest.RequireDependency(t, err)
 			return []string{"env", "NODE_PATH=" + modules, "node"}
 		}},
 	} {

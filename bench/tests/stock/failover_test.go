@@ -14,12 +14,12 @@ import (
 // slowly, take part only with TROUPE_LONG.
 func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
 	client(t)
-	servertest.Require(t, servers.Available(kind()))
+	servertest.RequireDependency(t, servers.CheckInstalled(kind()))
 	s := start(t, ensemble, survivorConfig...)
 	address := s.here + "," + s.there
 	z := connect(t, address)
 	var without []string
-	if !servertest.Thorough() {
+	if !servertest.LongEnabled() {
 		without = []string{"java", "zkcli"}
 	}
 	alive := startSurvivors(t, z, address, without...)
@@ -64,7 +64,7 @@ func TestFailover_ClientsSurviveLossOfLeaderAndFollower(t *testing.T) {
 		client.console.at = client.name + ": "
 		// Persistent watches do not report changes made before the client has re-registered them.
 		wait.Until(t, client.name+"'s watches are back", func() bool { return s.watched(t, "/restart/"+client.name) })
-		client.console.expectWatchEvents(client.provoke(z)...)
+		client.console.expectWatchEvents(client.triggerWatches(z)...)
 	}
 	expire(t, z, alive)
 }

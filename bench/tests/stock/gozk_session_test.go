@@ -13,11 +13,11 @@ import (
 
 // A client that loses its connection resumes its session, with its ephemerals, watches and credentials, and gets the
 // watch events that it missed.
-func TestGoZk_ResumesSession(t *testing.T) { everywhere(t, goZkResume) }
+func TestGoZk_ResumesSession(t *testing.T) { onEachDeployment(t, goZkResume) }
 
-func goZkResume(t *testing.T, f form) {
+func goZkResume(t *testing.T, f deployment) {
 	at := shared(t, f)
-	p := interpose(t, at.here, at.there)
+	p := startProxy(t, at.here, at.there)
 	z, other := connect(t, p.addr()), connect(t, at.there)
 	if err := z.AddAuth("digest", []byte("joe:pass")); err != nil {
 		t.Fatal(err)
@@ -64,11 +64,11 @@ func goZkResume(t *testing.T, f form) {
 }
 
 // A session that was closed from another connection looks expired to its client, which opens a new session.
-func TestGoZk_LearnsOfSessionExpiry(t *testing.T) { everywhere(t, goZkExpired) }
+func TestGoZk_LearnsOfSessionExpiry(t *testing.T) { onEachDeployment(t, goZkExpired) }
 
-func goZkExpired(t *testing.T, f form) {
+func goZkExpired(t *testing.T, f deployment) {
 	at := shared(t, f)
-	p := interpose(t, at.here, at.there)
+	p := startProxy(t, at.here, at.there)
 	z, other := connect(t, p.addr()), connect(t, at.there)
 	z.mustCreateWith("/gozk-expired", "", zk.FlagEphemeral, worldACL)
 	other.catchUp()
@@ -86,11 +86,11 @@ func goZkExpired(t *testing.T, f form) {
 }
 
 // A client that falls silent loses its session after the timeout, not before.
-func TestGoZk_SilentClientExpiresAfterTimeout(t *testing.T) { everywhere(t, goZkSilent) }
+func TestGoZk_SilentClientExpiresAfterTimeout(t *testing.T) { onEachDeployment(t, goZkSilent) }
 
-func goZkSilent(t *testing.T, f form) {
+func goZkSilent(t *testing.T, f deployment) {
 	at := shared(t, f)
-	p := interpose(t, at.here, at.there)
+	p := startProxy(t, at.here, at.there)
 	const timeout = 6 * time.Second
 	z, other := dial(t, p.addr(), timeout), connect(t, at.there)
 	z.awaitState(zk.StateHasSession, 1)
@@ -113,9 +113,9 @@ func goZkSilent(t *testing.T, f form) {
 }
 
 // Requests of one client are answered in order though many are in flight, and none is lost.
-func TestGoZk_PipelinedRequestsSucceed(t *testing.T) { everywhere(t, goZkPipelined) }
+func TestGoZk_PipelinedRequestsSucceed(t *testing.T) { onEachDeployment(t, goZkPipelined) }
 
-func goZkPipelined(t *testing.T, f form) {
+func goZkPipelined(t *testing.T, f deployment) {
 	z := connect(t, shared(t, f).here)
 	z.mustCreate("/gozk-pipe", "")
 	const writers, each = 20, 20

@@ -20,9 +20,9 @@ func wantErr(t *testing.T, what string, got, want error) {
 	}
 }
 
-func TestGoZk_ReadsAndWritesData(t *testing.T) { everywhere(t, goZkData) }
+func TestGoZk_ReadsAndWritesData(t *testing.T) { onEachDeployment(t, goZkData) }
 
-func goZkData(t *testing.T, f form) {
+func goZkData(t *testing.T, f deployment) {
 	z := connect(t, shared(t, f).here)
 	before := time.Now().UnixMilli()
 	z.mustCreate("/gozk-data", "one")
@@ -74,9 +74,9 @@ func goZkData(t *testing.T, f form) {
 	wantErr(t, "reconfig", err, zk.ErrReconfigDisabled)
 }
 
-func TestGoZk_CreatesEveryKindOfZnode(t *testing.T) { everywhere(t, goZkKinds) }
+func TestGoZk_CreatesEveryKindOfZnode(t *testing.T) { onEachDeployment(t, goZkKinds) }
 
-func goZkKinds(t *testing.T, f form) {
+func goZkKinds(t *testing.T, f deployment) {
 	at := shared(t, f)
 	z, other := connect(t, at.here), connect(t, at.there)
 	z.mustCreate("/gozk-kinds", "")
@@ -131,9 +131,9 @@ func goZkKinds(t *testing.T, f form) {
 
 // A session has the watch events of its own write when that write returns. Events caused by other sessions arrive in
 // write order.
-func TestGoZk_WatchesFire(t *testing.T) { everywhere(t, goZkWatches) }
+func TestGoZk_WatchesFire(t *testing.T) { onEachDeployment(t, goZkWatches) }
 
-func goZkWatches(t *testing.T, f form) {
+func goZkWatches(t *testing.T, f deployment) {
 	at := shared(t, f)
 	z, other := connect(t, at.here), connect(t, at.there)
 	z.mustCreate("/gozk-watch", "")
@@ -181,9 +181,9 @@ func goZkWatches(t *testing.T, f form) {
 // third returns only the error of a read that sets a watch.
 func third[A, B, C any](_ A, _ B, _ C, err error) error { return err }
 
-func TestGoZk_MultiIsAtomic(t *testing.T) { everywhere(t, goZkMulti) }
+func TestGoZk_MultiIsAtomic(t *testing.T) { onEachDeployment(t, goZkMulti) }
 
-func goZkMulti(t *testing.T, f form) {
+func goZkMulti(t *testing.T, f deployment) {
 	z := connect(t, shared(t, f).here)
 	z.mustCreate("/gozk-multi", "")
 	got, err := z.Multi(
@@ -223,9 +223,9 @@ func goZkMulti(t *testing.T, f form) {
 	}
 }
 
-func TestGoZk_ACLsAreEnforced(t *testing.T) { everywhere(t, goZkACL) }
+func TestGoZk_ACLsAreEnforced(t *testing.T) { onEachDeployment(t, goZkACL) }
 
-func goZkACL(t *testing.T, f form) {
+func goZkACL(t *testing.T, f deployment) {
 	at := shared(t, f)
 	z, other := connect(t, at.here), connect(t, at.there)
 	z.mustCreate("/gozk-acl", "")
@@ -280,10 +280,10 @@ func goZkACL(t *testing.T, f form) {
 	z.mustDelete("/gozk-acl/mine") // a delete is checked against the parent's ACL
 }
 
-// go-zookeeper's lock recipe must be mutually exclusive, and fair by the order of its sequential znodes.
-func TestGoZk_LockIsExclusive(t *testing.T) { everywhere(t, goZkLock) }
+// The go-zookeeper library's lock recipe must be mutually exclusive, and fair by the order of its sequential znodes.
+func TestGoZk_LockIsExclusive(t *testing.T) { onEachDeployment(t, goZkLock) }
 
-func goZkLock(t *testing.T, f form) {
+func goZkLock(t *testing.T, f deployment) {
 	at := shared(t, f)
 	const contenders, rounds = 4, 5
 	var wg sync.WaitGroup

@@ -29,7 +29,7 @@ var sharedConfig = []string{
 }
 
 // common are the servers that most suites share.
-var common = map[form]*sharedServers{standalone: {}, ensemble: {}}
+var common = map[deployment]*sharedServers{standalone: {}, ensemble: {}}
 
 // sharedServers are servers that start on first use.
 type sharedServers struct {
@@ -39,7 +39,7 @@ type sharedServers struct {
 }
 
 func TestMain(m *testing.M) {
-	servertest.Parallel(4) // these tests mostly wait, so several can run at once
+	servertest.SetParallelism(4) // these tests mostly wait, so several can run at once
 	os.Exit(servertest.Run(m, endShared))
 }
 

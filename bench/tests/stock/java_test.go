@@ -22,7 +22,7 @@ var recipeJars = []string{
 
 // javaMissing returns the missing dependency, if any, of the Java client's suite.
 func javaMissing() error {
-	missing := []error{servers.Available(servers.Apache), program("javac", "default-jdk-headless")}
+	missing := []error{servers.CheckInstalled(servers.Apache), program("javac", "default-jdk-headless")}
 	for _, jar := range recipeJars {
 		if _, err := os.Stat(jar); err != nil {
 			missing = append(missing, fmt.Errorf("Debian's package libzookeeper-java is needed: %w", err))
@@ -51,9 +51,9 @@ func javaCommand(t *testing.T, class string, args ...string) *exec.Cmd {
 	return exec.Command("java", append(options, args...)...)
 }
 
-func TestJava_ClientSuitePasses(t *testing.T) { everywhere(t, javaSuite) }
+func TestJava_ClientSuitePasses(t *testing.T) { onEachDeployment(t, javaSuite) }
 
-func javaSuite(t *testing.T, f form) {
-	servertest.Require(t, javaMissing())
+func javaSuite(t *testing.T, f deployment) {
+	servertest.RequireDependency(t, javaMissing())
 	runSuite(t, f, javaCommand(t, "Suite", shared(t, f).here))
 }

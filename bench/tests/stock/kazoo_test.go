@@ -26,10 +26,10 @@ func pythonCommand(t *testing.T, script string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-func TestKazoo_ClientSuitePasses(t *testing.T) { everywhere(t, kazooSuite) }
+func TestKazoo_ClientSuitePasses(t *testing.T) { onEachDeployment(t, kazooSuite) }
 
-func kazooSuite(t *testing.T, f form) {
-	servertest.Require(t, kazooMissing())
+func kazooSuite(t *testing.T, f deployment) {
+	servertest.RequireDependency(t, kazooMissing())
 	at := shared(t, f)
 	cmd := pythonCommand(t, "kazoo/suite.py", at.here)
 	cmd.Env = append(cmd.Env, "TROUPE_STOCK_SPREAD="+spread(t, at))

@@ -29,8 +29,8 @@ type session struct {
 	password [16]byte
 }
 
-// interpose starts a proxy to the servers at these addresses.
-func interpose(t *testing.T, addrs ...string) *proxy {
+// startProxy starts a proxy to the servers at these addresses.
+func startProxy(t *testing.T, addrs ...string) *proxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -171,5 +171,5 @@ func spread(t *testing.T, s *group) string {
 	if s.here == s.there {
 		return s.here
 	}
-	return interpose(t, s.here, s.there).addr()
+	return startProxy(t, s.here, s.there).addr()
 }

@@ -81,16 +81,16 @@ func startCliMtSurvivor(t *testing.T, addr string) *console {
 // TestRestart_ClientsSurviveKillOfAllServers kills all servers while all clients are connected, and restarts them:
 // sessions, ephemerals and watches must survive. With TROUPE_LONG it then kills the clients, whose sessions must
 // expire; otherwise only TestFailover_ClientsSurviveLossOfLeaderAndFollower checks that.
-func TestRestart_ClientsSurviveKillOfAllServers(t *testing.T) { everywhere(t, restart) }
+func TestRestart_ClientsSurviveKillOfAllServers(t *testing.T) { onEachDeployment(t, restart) }
 
-func restart(t *testing.T, f form) {
-	servertest.Require(t, servers.Available(kind()))
+func restart(t *testing.T, f deployment) {
+	servertest.RequireDependency(t, servers.CheckInstalled(kind()))
 	server := start(t, f, survivorConfig...)
 	// Clients try to connect while the server starts. Apache ZooKeeper may never answer such a connection, and some
 	// clients then wait longer than their session timeout. With Apache, a proxy therefore refuses them until it serves.
 	address, keepOut := server.here, func(bool) {}
 	if kind() == servers.Apache {
-		p := interpose(t, server.here)
+		p := startProxy(t, server.here)
 		address, keepOut = p.addr(), p.refuse
 	}
 	z := connect(t, address)
@@ -112,9 +112,9 @@ func restart(t *testing.T, f form) {
 	}
 	back(2)
 	for _, s := range alive {
-		s.goesOn(t, z)
+		s.checkResumed(t, z)
 	}
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		expire(t, z, alive)
 	}
 
@@ -134,7 +134,7 @@ func startSurvivors(t *testing.T, z *conn, address string, without ...string) (a
 		if slices.Contains(without, s.name) {
 			continue
 		}
-		t.Run(s.name, func(t *testing.T) { servertest.Require(t, s.missing) })
+		t.Run(s.name, func(t *testing.T) { servertest.RequireDependency(t, s.missing) })
 		if s.missing == nil {
 			alive = append(alive, s)
 			z.mustCreate("/restart/"+s.name, "")
@@ -147,14 +147,14 @@ func startSurvivors(t *testing.T, z *conn, address string, without ...string) (a
 	return alive
 }
 
-// goesOn checks that a client has resumed its session, and that its watches fire.
-func (s *survivor) goesOn(t *testing.T, z *conn) {
+// checkResumed checks that a client has resumed its session, and that its watches fire.
+func (s *survivor) checkResumed(t *testing.T, z *conn) {
 	t.Helper()
 	s.console.at = s.name + ": "
 	s.console.expectEvent(s.disconnected)
 	s.console.expectEvent(s.connected)
 	s.owns(t, z)
-	s.console.expectEvents(s.provoke(z)...)
+	s.console.expectEvents(s.triggerWatches(z)...)
 }
 
 // owns checks that the client's ephemeral still exists and belongs to its session.
@@ -165,9 +165,9 @@ func (s *survivor) owns(t *testing.T, z *conn) {
 	}
 }
 
-// provoke changes every znode that the client watches, and returns the expected events. Changes made before the client
+// triggerWatches changes every znode that the client watches, and returns the expected events. Changes made before the client
 // has re-registered its watches are reported in the order of its setWatches request.
-func (s *survivor) provoke(z *conn) []string {
+func (s *survivor) triggerWatches(z *conn) []string {
 	base := "/restart/" + s.name
 	z.mustSet(base, "x")
 	z.mustCreate(base+"/kid", "")

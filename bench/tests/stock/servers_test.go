@@ -10,21 +10,21 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// form is the deployment under test: standalone or ensemble.
-type form string
+// deployment is the deployment under test: standalone or ensemble.
+type deployment string
 
 const (
-	standalone form = "standalone"
-	ensemble   form = "ensemble"
+	standalone deployment = "standalone"
+	ensemble   deployment = "ensemble"
 )
 
-// everywhere runs a client's test against the followers of an ensemble and, with TROUPE_LONG, against a standalone
+// onEachDeployment runs a client's test against the followers of an ensemble and, with TROUPE_LONG, against a standalone
 // server. It skips the test in short mode.
-func everywhere(t *testing.T, test func(t *testing.T, f form)) {
+func onEachDeployment(t *testing.T, test func(t *testing.T, f deployment)) {
 	t.Helper()
 	client(t)
-	forms := []form{ensemble}
-	if servertest.Thorough() {
+	forms := []deployment{ensemble}
+	if servertest.LongEnabled() {
 		forms = append(forms, standalone)
 	}
 	for _, f := range forms {
@@ -42,33 +42,33 @@ type group struct {
 	here, there string
 }
 
-// specify returns the Spec for the kind of server under test.
-func specify(t *testing.T, dir string, config ...string) servers.EnsembleSpec {
+// serverSpec returns the Spec for the kind of server under test.
+func serverSpec(t *testing.T, dir string, config ...string) servers.EnsembleSpec {
 	t.Helper()
 	// A server that is starved of CPU must not be considered dead: few clients retry a request after an election.
 	config = servers.MergeConfig([]string{"syncLimit=20", "peerTimeout=10000", "maxSessionTimeout=30000", "admin.enableServer=false"}, config)
 	spec := servers.EnsembleSpec{Kind: kind(), Dir: dir, Servers: 3, Config: config}
 	switch spec.Kind {
 	case servers.Apache:
-		spec.ClassPath, spec.Heap = servertest.ClassPath(t), "192m"
+		spec.ClassPath, spec.JVMHeap = servertest.ClassPath(t), "192m"
 		// Apache takes this key from the JVM's properties only. One compiler tier and one collector
 		// thread leave the cores to the clients.
 		spec.Args = []string{"-Dznode.container.checkIntervalMs=200", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
 	case servers.Troupe:
-		spec.Binary = servertest.Program(t)
+		spec.Binary = servertest.TroupeBinary(t)
 	}
 	return spec
 }
 
 // launch starts a standalone server or an ensemble.
-func launch(ctx context.Context, f form, spec servers.EnsembleSpec) (*group, error) {
+func launch(ctx context.Context, f deployment, spec servers.EnsembleSpec) (*group, error) {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if f == ensemble {
 		return launchEnsemble(ctx, spec)
 	}
-	one, err := servers.Start(ctx, servers.Spec{Kind: spec.Kind, Dir: filepath.Join(spec.Dir, "server"), Config: spec.Config,
-		Binary: spec.Binary, Args: spec.Args, ClassPath: spec.ClassPath, Heap: spec.Heap})
+	one, err := servers.Start(ctx, servers.ServerSpec{Kind: spec.Kind, Dir: filepath.Join(spec.Dir, "server"), Config: spec.Config,
+		Binary: spec.Binary, Args: spec.Args, ClassPath: spec.ClassPath, JVMHeap: spec.JVMHeap})
 	if err != nil {
 		return nil, err
 	}
@@ -99,10 +99,10 @@ func (s *group) logs() (text string) {
 }
 
 // start starts servers for the calling test only.
-func start(t *testing.T, f form, config ...string) *group {
+func start(t *testing.T, f deployment, config ...string) *group {
 	t.Helper()
-	servertest.Require(t, servers.Available(kind()))
-	s, err := launch(t.Context(), f, specify(t, t.TempDir(), config...))
+	servertest.RequireDependency(t, servers.CheckInstalled(kind()))
+	s, err := launch(t.Context(), f, serverSpec(t, t.TempDir(), config...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,11 +118,11 @@ func start(t *testing.T, f form, config ...string) *group {
 }
 
 // shared returns the servers that most suites share. Each suite uses a subtree of its own.
-func shared(t *testing.T, f form) *group {
+func shared(t *testing.T, f deployment) *group {
 	t.Helper()
-	servertest.Require(t, servers.Available(kind()))
+	servertest.RequireDependency(t, servers.CheckInstalled(kind()))
 	it := common[f]
-	spec := specify(t, filepath.Join(servertest.Dir(), string(f)), sharedConfig...)
+	spec := serverSpec(t, filepath.Join(servertest.SharedDir(), string(f)), sharedConfig...)
 	it.start.Do(func() {
 		// Not the test's context: the servers outlive the test that happens to ask first.
 		it.servers, it.failed = launch(context.Background(), f, spec)

@@ -19,9 +19,9 @@ const suiteTime = 5 * time.Minute
 // runSuite runs a test suite written in a client's own language, and reports its cases as subtests. The suite prints
 // one line per case, "ok NAME" or "not ok NAME: WHY" with newlines escaped as \n, and finally "cases N". Its other
 // output is shown on a failure. TROUPE_STOCK_MODE passes it the mode that its servers report.
-func runSuite(t *testing.T, f form, cmd *exec.Cmd) {
+func runSuite(t *testing.T, f deployment, cmd *exec.Cmd) {
 	t.Helper()
-	mode := map[form]string{standalone: "standalone", ensemble: "follower"}[f]
+	mode := map[deployment]string{standalone: "standalone", ensemble: "follower"}[f]
 	cmd.Env = append(cmd.Environ(), "TROUPE_STOCK_MODE="+mode)
 	var out, log bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &log

@@ -28,12 +28,12 @@ type tlsRig struct {
 func startTLS(t *testing.T) *tlsRig {
 	t.Helper()
 	dir, ca, other := t.TempDir(), certtest.NewCA(t, "ca"), certtest.NewCA(t, "other")
-	one := ca.Issue(t, certtest.Named("one"))
-	expired := ca.Issue(t, certtest.Template{Subject: certtest.Named("old").Subject, NotBefore: time.Unix(0, 0), Expiry: time.Unix(1e9, 0)})
+	one := ca.Issue(t, certtest.NamedTemplate("one"))
+	expired := ca.Issue(t, certtest.Template{Subject: certtest.NamedTemplate("old").Subject, NotBefore: time.Unix(0, 0), Expiry: time.Unix(1e9, 0)})
 	certtest.Write(t, dir, map[string][]byte{
-		"server.jks": ca.Issue(t, certtest.Named("server", "zk1.example")).JKS(t), "trust.jks": ca.TrustJKS(t), "trust.pem": ca.CertificatePEM(),
+		"server.jks": ca.Issue(t, certtest.NamedTemplate("server", "zk1.example")).JKS(t), "trust.jks": ca.TrustJKS(t), "trust.pem": ca.CertificatePEM(),
 		"one.p12": one.PKCS12(t), "one.pem": one.PEM(t), "expired.pem": expired.PEM(t),
-		"stranger.jks": other.Issue(t, certtest.Named("one")).JKS(t), "stranger.pem": other.Issue(t, certtest.Named("one")).PEM(t),
+		"stranger.jks": other.Issue(t, certtest.NamedTemplate("one")).JKS(t), "stranger.pem": other.Issue(t, certtest.NamedTemplate("one")).PEM(t),
 	})
 	s := start(t, standalone, "client.portUnification=true", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
 		"authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
@@ -88,11 +88,11 @@ func says(t *testing.T, cancel context.CancelFunc, cmd *exec.Cmd, want ...string
 	}
 }
 
-// TestTLS_StockClientsConnect: the Java client and kazoo connect with valid certificates, and get a TLS alert that
+// TestTLS_ThirdPartyClientsConnect: the Java client and kazoo connect with valid certificates, and get a TLS alert that
 // explains an invalid one.
-func TestTLS_StockClientsConnect(t *testing.T) {
+func TestTLS_ThirdPartyClientsConnect(t *testing.T) {
 	client(t)
-	servertest.Require(t, kazooMissing())
+	servertest.RequireDependency(t, kazooMissing())
 	r := startTLS(t)
 	none, unknown, expired := "alert: certificate_required", "alert unknown ca", "alert certificate expired"
 	if kind() == servers.Apache { // Apache sends the same alert for both invalid certificates, and a JVM-dependent one for a missing certificate
@@ -119,7 +119,7 @@ func TestTLS_StockClientsConnect(t *testing.T) {
 		{"kazoo, another authority's", kazoo("stranger.pem"), []string{unknown}, false},
 		{"kazoo, expired", kazoo("expired.pem"), []string{expired}, true},
 	} {
-		if c.long && !servertest.Thorough() {
+		if c.long && !servertest.LongEnabled() {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {

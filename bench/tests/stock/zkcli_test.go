@@ -42,17 +42,17 @@ func openZkCli(t *testing.T, addr string, args ...string) *console {
 	return c
 }
 
-func TestZkCli_ScriptOutputMatches(t *testing.T) { everywhere(t, zkCliShell) }
+func TestZkCli_PrintsExpectedOutput(t *testing.T) { onEachDeployment(t, zkCliShell) }
 
-func zkCliShell(t *testing.T, f form) {
-	servertest.Require(t, program(zkCli, "zookeeper"))
+func zkCliShell(t *testing.T, f deployment) {
+	servertest.RequireDependency(t, program(zkCli, "zookeeper"))
 	at := start(t, f, "tickTime=500", "extendedTypesEnabled=true")
 	addr := at.here
 	if f == ensemble {
 		addr += "," + at.there
 	}
 	c := openZkCli(t, addr)
-	c.form = f
+	c.deployment = f
 	c.follow(testdata(t, "zkcli.txt"))
 	c.say("quit")
 	c.end() // whether it still prints its last event, Closed, is a race in zkCli

@@ -85,9 +85,9 @@ func (h *newServers) unfollow(instead ...string) {
 	}
 }
 
-// TestFollow_CopyWithoutTakeoverDoesNotServe: servers that have copied data but not taken over refuse to serve once the
+// TestLiveMigration_CopyWithoutCutoverDoesNotServe: servers that have copied data but not taken over refuse to serve once the
 // key follow is removed.
-func TestFollow_CopyWithoutTakeoverDoesNotServe(t *testing.T) {
+func TestLiveMigration_CopyWithoutCutoverDoesNotServe(t *testing.T) {
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
@@ -99,7 +99,7 @@ func TestFollow_CopyWithoutTakeoverDoesNotServe(t *testing.T) {
 	h.kill(0, 1, 2)
 	h.unfollow()
 	h.begin(servers.Troupe, 0, 1, 2)
-	if out, err := exec.Command(servertest.Program(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
+	if out, err := exec.Command(servertest.TroupeBinary(t), "check", filepath.Join(h.sites[0].dir, "zoo.cfg")).CombinedOutput(); err != nil || !strings.Contains(string(out), "trustCopiedData") {
 		t.Errorf("troupe check = %s, %v; want a mention of trustCopiedData", out, err)
 	}
 	for _, s := range h.sites {

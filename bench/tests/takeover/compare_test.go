@@ -14,7 +14,7 @@ import (
 // TestCompare_ImportedTreeEqualsSource: 'troupe compare' finds no difference between ZooKeeper's data and the imported
 // tree, until a client writes.
 func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s := newSite(t, settings...)
 	s.apache(debian, saslProvider)
@@ -25,7 +25,7 @@ func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 	require.NoError(s.T, os.CopyFS(oldEnsemble, os.DirFS(filepath.Join(s.dir, "data"))))
 	s.troupe()
 	compare := func(args ...string) (string, bool) {
-		out, err := exec.Command(servertest.Program(t), append([]string{"compare", oldEnsemble, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
+		out, err := exec.Command(servertest.TroupeBinary(t), append([]string{"compare", oldEnsemble, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
 		return string(out), err == nil
 	}
 	if out, equal := compare(); !equal || !strings.HasPrefix(out, "Equal: ") {

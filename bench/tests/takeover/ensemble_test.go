@@ -53,11 +53,11 @@ func newCluster(t *testing.T, n int) *cluster {
 func (c *cluster) begin(kind servers.Kind, which ...int) {
 	c.Helper()
 	for _, i := range which {
-		spec := servers.Spec{Kind: kind, ListenOnly: true, Heap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
+		spec := servers.ServerSpec{Kind: kind, ListenOnly: true, JVMHeap: "192m", Args: []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}}
 		if kind == servers.Troupe {
-			spec.Binary, spec.Args = servertest.Program(c.T), nil
+			spec.Binary, spec.Args = servertest.TroupeBinary(c.T), nil
 		} else {
-			servertest.Require(c.T, servers.Available(kind))
+			servertest.RequireDependency(c.T, servers.CheckInstalled(kind))
 		}
 		c.sites[i].start(spec)
 	}
@@ -163,7 +163,7 @@ func (c *cluster) as(t *testing.T) {
 // TestEnsemble_ImportServesNewestData: ZooKeeper's servers were killed one at a time, so that each has more data than the previous one.
 // Troupe's servers start in any order and serve all of it. An empty server forms no quorum with a stale one.
 func TestEnsemble_ImportServesNewestData(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
 	c.begin(servers.Apache, 0, 1, 2)
@@ -252,7 +252,7 @@ func (c *cluster) leading() int {
 // TestEnsemble_ImportConvergesOnUncommittedWrite: only the old leader has logged a write, which was never acknowledged. The others continue
 // without it, and the old leader converges on their data.
 func TestEnsemble_ImportConvergesOnUncommittedWrite(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
 	c.begin(servers.Apache, 0, 1, 2)
@@ -315,7 +315,7 @@ func (s *site) logged(path string) bool {
 
 // TestEnsemble_OneImportSeedsEmptyServers: one server with ZooKeeper's data and two empty ones serve that data, in any start order.
 func TestEnsemble_OneImportSeedsEmptyServers(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)
 	s := c.sites[0]

@@ -23,7 +23,7 @@ const lost = "sessions will expire"
 func (s *site) export(to *site) string {
 	s.Helper()
 	data := filepath.Join(to.dir, "data")
-	out, err := exec.Command(servertest.Program(s.T), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", data).CombinedOutput()
+	out, err := exec.Command(servertest.TroupeBinary(s.T), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", data).CombinedOutput()
 	if err != nil {
 		s.Fatalf("got %v\n%s, want no error", err, out)
 	}
@@ -58,7 +58,7 @@ func (f *fixture) rollsBack(version string, id wire.SessionID) {
 	if _, err := again.Set(wait.WithTimeout(back.T, waitTimeout), "/begun", []byte("mine"), -1); err != nil || again.SessionID() != begun.SessionID() {
 		f.Errorf("write after the export: error %v, session %v; want session %v", err, again.SessionID(), begun.SessionID())
 	}
-	if !servertest.Thorough() {
+	if !servertest.LongEnabled() {
 		return
 	}
 	require.NoError(back.T, back.Kill())
@@ -77,7 +77,7 @@ func TestExport_ReportsSessionsThatCannotResume(t *testing.T) {
 	c := s.dial(client.Options{SessionTimeout: 30 * time.Second})
 	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/e", nil, wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(s.T, err)
-	if out, err := exec.Command(servertest.Program(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
+	if out, err := exec.Command(servertest.TroupeBinary(t), "export", filepath.Join(s.dir, "zoo.cfg"), "--to", back.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
 		t.Errorf("a server that runs is exported: %v, %s", err, out)
 	}
 	require.NoError(s.T, s.Kill())

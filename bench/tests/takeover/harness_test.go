@@ -46,7 +46,7 @@ var fetching sync.Mutex
 // jars returns the class path of a ZooKeeper version: its own jars, followed by its dependencies from Debian.
 func jars(t *testing.T, version string) string {
 	t.Helper()
-	servertest.Require(t, servers.Available(servers.Apache))
+	servertest.RequireDependency(t, servers.CheckInstalled(servers.Apache))
 	if version == debian {
 		return servers.ClassPath
 	}
@@ -66,10 +66,10 @@ func jars(t *testing.T, version string) string {
 		if _, err := os.Stat(jar); err != nil {
 			out, failed := exec.Command("mvn", "-q", "-B", "dependency:get", "-Dtransitive=false", "-Dartifact=org.apache.zookeeper:"+name+":"+version).CombinedOutput()
 			if failed != nil {
-				servertest.Require(t, fmt.Errorf("ZooKeeper %s comes by Maven: %w\n%s", version, failed, out))
+				servertest.RequireDependency(t, fmt.Errorf("ZooKeeper %s comes by Maven: %w\n%s", version, failed, out))
 			}
 			if _, err := os.Stat(jar); err != nil {
-				servertest.Require(t, err)
+				servertest.RequireDependency(t, err)
 			}
 		}
 		path = append(path, jar)
@@ -109,16 +109,16 @@ func newSite(t *testing.T, config ...string) *site {
 func (s *site) apache(version string, properties ...string) {
 	s.Helper()
 	args := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.extendedTypesEnabled=true"}
-	s.start(servers.Spec{Kind: servers.Apache, ClassPath: jars(s.T, version), Args: append(args, properties...), Heap: "256m"})
+	s.start(servers.ServerSpec{Kind: servers.Apache, ClassPath: jars(s.T, version), Args: append(args, properties...), JVMHeap: "256m"})
 }
 
 // troupe starts Troupe.
 func (s *site) troupe() {
 	s.Helper()
-	s.start(servers.Spec{Kind: servers.Troupe, Binary: servertest.Program(s.T)})
+	s.start(servers.ServerSpec{Kind: servers.Troupe, Binary: servertest.TroupeBinary(s.T)})
 }
 
-func (s *site) start(spec servers.Spec) {
+func (s *site) start(spec servers.ServerSpec) {
 	s.Helper()
 	spec.Dir, spec.Config = s.dir, s.config
 	server, err := servers.Start(wait.WithTimeout(s.T, waitTimeout), spec)

@@ -28,7 +28,7 @@ func TestStart_ImportsAndRollsBackWithSessions(t *testing.T) {
 		{"3.4.14", false, false, true, false}, {"3.5.3-beta", true, true, false, false}, {"3.5.10", true, true, false, false},
 		{"3.6.4", true, true, false, false}, {debian, true, true, true, false}, {"3.9.6", true, true, true, true},
 	} {
-		if !v.often && !servertest.Thorough() {
+		if !v.often && !servertest.LongEnabled() {
 			continue
 		}
 		t.Run(v.version, func(t *testing.T) {
@@ -87,7 +87,7 @@ func (f *fixture) checkImported(was map[string]node, id wire.SessionID) {
 // TestStart_ImportedSessionsExpire: an imported session whose client does not return expires after its full timeout, with its
 // ephemerals.
 func TestStart_ImportedSessionsExpire(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	s := newSite(t, append(settings, "datadir.autocreate=false")...)
 	require.NoError(s.T, os.MkdirAll(filepath.Join(s.dir, "data", "version-2"), 0o755))
@@ -98,7 +98,7 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 	_, err := c.Create(wait.WithTimeout(s.T, waitTimeout), "/ephemeral", nil, wire.OpenACL, wire.ModeEphemeral)
 	require.NoError(s.T, err)
 	require.NoError(s.T, s.Kill())
-	servertest.Program(t) // build first, so that the build time does not count towards the session timeout
+	servertest.TroupeBinary(t) // build first, so that the build time does not count towards the session timeout
 	began := time.Now()
 	s.troupe()
 	watcher := s.dial(client.Options{})
@@ -114,7 +114,7 @@ func TestStart_ImportedSessionsExpire(t *testing.T) {
 // TestStart_ImportsFuzzySnapshotWithoutLoss: ZooKeeper is killed while it takes fuzzy snapshots under load. Every acknowledged write is
 // imported.
 func TestStart_ImportsFuzzySnapshotWithoutLoss(t *testing.T) {
-	servertest.Long(t)
+	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, kind := range []string{"", "gz", "snappy"} {
 		t.Run("snapshots "+kind, func(t *testing.T) {

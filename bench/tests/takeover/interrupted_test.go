@@ -22,7 +22,7 @@ import (
 func TestTakeover_InterruptReportsTrueOutcome(t *testing.T) {
 	t.Parallel()
 	moments := []time.Duration{30}
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		moments = []time.Duration{0, 50, 100, 200, 400}
 	}
 	for _, after := range moments {
@@ -36,7 +36,7 @@ func interrupt(t *testing.T, after time.Duration) {
 	h := startNewServers(o, 3)
 	h.begin(servers.Troupe, 0, 1, 2)
 	h.serve(0, 1, 2)
-	cmd := exec.CommandContext(t.Context(), servertest.Program(t), "takeover", filepath.Join(h.sites[0].dir, "zoo.cfg"), "--reconfigure")
+	cmd := exec.CommandContext(t.Context(), servertest.TroupeBinary(t), "takeover", filepath.Join(h.sites[0].dir, "zoo.cfg"), "--reconfigure")
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	stdout, err := cmd.StdoutPipe()

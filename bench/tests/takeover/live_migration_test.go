@@ -194,7 +194,7 @@ func (h *newServers) takeOver(i int, args ...string) (string, error) {
 	h.Helper()
 	args = append([]string{"takeover", filepath.Join(h.sites[i].dir, "zoo.cfg")}, args...)
 	for ctx := wait.WithTimeout(h.sites[i].T, waitTimeout); ; {
-		out, err := exec.CommandContext(ctx, servertest.Program(h.T), args...).CombinedOutput()
+		out, err := exec.CommandContext(ctx, servertest.TroupeBinary(h.T), args...).CombinedOutput()
 		h.Logf("%s", out)
 		if !strings.Contains(string(out), "try again when there is less load") || slices.Contains(args, "--result") {
 			return string(out), err
@@ -257,7 +257,7 @@ func TestTakeover_ByClosedClientPorts(t *testing.T) {
 func TestTakeover_ByReconfiguration(t *testing.T) {
 	t.Parallel()
 	size := 1
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		size = 3
 	}
 	o := newOldEnsemble(t, "3.9.6", size)
@@ -268,7 +268,7 @@ func TestTakeover_ByReconfiguration(t *testing.T) {
 	all := append(o.addresses(2), h.addresses()...)
 	atOld, here := newLoad(t, "old", 4, all), newLoad(t, "new", 4, h.addresses())
 	var others []thirdPartyClient
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		others = startThirdPartyClients(t, o, all)
 	}
 	atOld.writes()
@@ -296,7 +296,7 @@ func TestTakeover_ByReconfiguration(t *testing.T) {
 // TestTakeover_SurvivesSnapshotDuringRejoin: while a new server rejoins the old leader as a follower, so much is
 // written that it needs another snapshot. The takeover still completes.
 func TestTakeover_SurvivesSnapshotDuringRejoin(t *testing.T) {
-	if !servertest.Thorough() {
+	if !servertest.LongEnabled() {
 		t.Skip("TROUPE_LONG=1 writes more than the old leader keeps for those who come back")
 	}
 	o := newOldEnsemble(t, "3.9.6", 1)

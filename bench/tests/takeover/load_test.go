@@ -47,7 +47,7 @@ func newLoad(t *testing.T, name string, n int, addrs []string) *load {
 	for _, w := range l.writers.Writers {
 		id := w.RequestLog()[0].Session
 		l.locking.Go(func() {
-			for servers.Pause(ctx, 16*writePause) == nil {
+			for servers.Sleep(ctx, 16*writePause) == nil {
 				l.lock(ctx, w.Session, id)
 			}
 		})
@@ -121,7 +121,7 @@ func (l *load) verify(addr string) {
 		return nil
 	})
 	l.Logf("%v, %d times the lock", l.writers, l.rounds.Load())
-	if l.writers.Acknowledged() == 0 || l.rounds.Load() == 0 {
+	if l.writers.AckedWrites() == 0 || l.rounds.Load() == 0 {
 		l.Error("nothing was done")
 	}
 }
@@ -140,6 +140,6 @@ func (l *load) pauses() (longest time.Duration) {
 func (l *load) writes() {
 	l.Helper()
 	rounds := l.rounds.Load()
-	l.await(func(ctx context.Context) error { return l.writers.AwaitWritesEach(ctx, 1) })
+	l.await(func(ctx context.Context) error { return l.writers.AwaitWritesPerWriter(ctx, 1) })
 	wait.Until(l.T, "somebody gets the lock", func() bool { return l.rounds.Load() > rounds })
 }

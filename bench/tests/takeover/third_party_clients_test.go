@@ -111,7 +111,7 @@ func (quiet) Printf(string, ...any) {}
 func startThirdPartyClients(t *testing.T, o *oldEnsemble, servers []string) (all []thirdPartyClient) {
 	t.Helper()
 	if out, err := exec.Command("/usr/bin/python3", "-c", "import kazoo").CombinedOutput(); err != nil {
-		servertest.Require(t, fmt.Errorf("Debian's package python3-kazoo is needed: %w: %s", err, out))
+		servertest.RequireDependency(t, fmt.Errorf("Debian's package python3-kazoo is needed: %w: %s", err, out))
 	}
 	c := dialAny(t, servers)
 	for _, path := range []string{"/foreign", "/bell"} {

@@ -32,8 +32,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// SwitchInProgress reports whether a restore has committed and not yet finished its renames.
-func SwitchInProgress(cfg *config.Config) bool { return exists(switchPath(cfg)) }
+// ActivationInProgress reports whether a restore has committed and not yet finished its renames.
+func ActivationInProgress(cfg *config.Config) bool { return exists(switchPath(cfg)) }
 
 // switchToStaged activates the staged data, and returns the directories, ending in suffix, to which it moved the
 // previous data. If the first rename fails, nothing has changed.
@@ -42,17 +42,17 @@ func switchToStaged(cfg *config.Config, suffix string) (aside []string, err erro
 	if err := durable.WriteFile(switchPath(cfg), []byte(suffix), 0o600); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(switchPath(cfg)))
 	}
-	aside, err = FinishSwitch(cfg)
+	aside, err = FinishActivation(cfg)
 	if err != nil && len(aside) == 0 && exists(filepath.Join(dirs[0], staging, "troupe")) {
 		return nil, errors.Join(errors.Unwrap(err), endSwitch(cfg))
 	}
 	return aside, err
 }
 
-// FinishSwitch completes an interrupted switch to restored data, if there is one, and returns the directories with the
+// FinishActivation completes an interrupted switch to restored data, if there is one, and returns the directories with the
 // previous data. After an error no server may start. The caller holds the lock on the data directories.
-func FinishSwitch(cfg *config.Config) (aside []string, err error) {
-	if !SwitchInProgress(cfg) {
+func FinishActivation(cfg *config.Config) (aside []string, err error) {
+	if !ActivationInProgress(cfg) {
 		return nil, nil
 	}
 	suffix, err := os.ReadFile(switchPath(cfg))
@@ -103,7 +103,7 @@ func endSwitch(cfg *config.Config) error {
 // RemoveStaging removes the files of a restore that was killed before its commit point. The caller holds the lock on
 // the data directories.
 func RemoveStaging(cfg *config.Config) error {
-	if SwitchInProgress(cfg) {
+	if ActivationInProgress(cfg) {
 		return nil
 	}
 	return errors.Join(os.RemoveAll(filepath.Join(cfg.DataDir, staging)), os.RemoveAll(filepath.Join(cfg.DataLogDir, staging)))

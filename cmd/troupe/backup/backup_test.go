@@ -34,13 +34,13 @@ func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []string
-			for path, z := range r.Restorer.At(r.At).All() {
+			for path, z := range r.Restorer.TreeAt(r.Zxid).All() {
 				if isClientZnode(path, z) {
 					got = append(got, path)
 				}
 			}
-			if strings.Join(got, " ") != want || r.At != wire.Zxid(z) || r.Newest != wire.Zxid(m.Zxid) {
-				t.Errorf("%s at %v: %q at %v of %v", dir, z, got, r.At, r.Newest)
+			if strings.Join(got, " ") != want || r.Zxid != wire.Zxid(z) || r.NewestSeenZxid != wire.Zxid(m.Zxid) {
+				t.Errorf("%s at %v: %q at %v of %v", dir, z, got, r.Zxid, r.NewestSeenZxid)
 			}
 		}
 	}
@@ -110,12 +110,12 @@ func TestRead_RefusesTruncatedManifest(t *testing.T) {
 func gapped() *Manifest {
 	at := func(minute int) time.Time { return time.Date(2026, 3, 1, 12, minute, 0, 0, time.UTC) }
 	return &Manifest{Time: at(50), Zxid: 0x60,
-		Snapshots: []Snapshot{{Zxid: 0x10, Time: at(10), LastTxnMillis: at(9).UnixMilli()}, {Zxid: 0x40, Time: at(40)}, {Zxid: 0x50, Time: at(45)}},
-		Logs:      []Log{{After: 0x10, Last: 0x20, MaxTxnMillis: at(15).UnixMilli(), Time: at(20)}, {After: 0x40, Last: 0x60, MaxTxnMillis: at(49).UnixMilli(), Time: at(50)}}}
+		Snapshots: []SnapshotFile{{Zxid: 0x10, Time: at(10), LastTxnMillis: at(9).UnixMilli()}, {Zxid: 0x40, Time: at(40)}, {Zxid: 0x50, Time: at(45)}},
+		Logs:      []LogFile{{AfterZxid: 0x10, LastZxid: 0x20, MaxTxnMillis: at(15).UnixMilli(), Time: at(20)}, {AfterZxid: 0x40, LastZxid: 0x60, MaxTxnMillis: at(49).UnixMilli(), Time: at(50)}}}
 }
 
-// TestBase_PicksNearestSnapshotAndRefusesGaps: a restore begins at the nearest snapshot before a zxid. A zxid in a gap of the log is refused.
-func TestBase_PicksNearestSnapshotAndRefusesGaps(t *testing.T) {
+// TestBaseSnapshot_IsNearestOneWithoutAGap: a restore begins at the nearest snapshot before a zxid. A zxid in a gap of the log is refused.
+func TestBaseSnapshot_IsNearestOneWithoutAGap(t *testing.T) {
 	for z, want := range map[Zxid]string{0xf: "begins at 0x10", 0x10: "0x10", 0x20: "0x10", 0x21: "between 0x20 and 0x40", 0x40: "0x40", 0x4f: "0x40", 0x50: "0x50", 0x60: "0x50", 0x61: "ends at 0x60"} {
 		s, err := gapped().base(z)
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && s.Zxid.String() != want {
@@ -161,7 +161,7 @@ func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
 		if out.Err != wire.OK {
 			return errors.New("a transaction that succeeded on the server fails")
 		}
-		tree.Perform(r, &txn, nil)
+		tree.ApplyTxn(r, &txn, nil)
 		seen = append(seen, r.Zxid)
 		return nil
 	})
@@ -237,7 +237,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 // The TxnID comes from the newest snapshot up to the given zxid, even if there is a later one.
 func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
 	dir, m := sampleBackup(t)
-	m.Snapshots = append(m.Snapshots, Snapshot{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
+	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
 	if mark, err := m.findTxnID(directory(dir), 9); err != nil || mark.Zxid == 0 || mark.Zxid > 9 {
 		t.Errorf("got %+v, %v, want a zxid from 1 to 9", mark, err)
 	}
@@ -245,13 +245,13 @@ func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
 
 // TestPrune_KeepsFilesWithinRetention: files are kept that are needed for the last 20 minutes, and another snapshot is due after half of that time.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
-	k := &run{Options: Options{Keep: 20 * time.Minute}, m: gapped()}
+	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped()}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
 	if !k.snapshotDue(now) || k.snapshotDue(now.Add(-10*time.Minute)) {
 		t.Error("another snapshot is not due after half of the time")
 	}
 	k.prune(now)
-	if k.m.Snapshots[0].Zxid != 0x40 || len(k.m.Logs) != 1 || k.done.Pruned != 2 {
+	if k.m.Snapshots[0].Zxid != 0x40 || len(k.m.Logs) != 1 || k.done.PrunedFiles != 2 {
 		t.Errorf("manifest = %+v, want it to begin at 0x40, with one log", k.m)
 	}
 	k.prune(now.Add(time.Hour))
@@ -272,8 +272,8 @@ func TestSource_ReportsUnavailableServer(t *testing.T) {
 	}
 }
 
-// TestSameEnsemble_RefusesSnapshotWithoutCommonZnode: a snapshot without a znode in common with the earlier one is refused.
-func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
+// TestBackup_RefusesSnapshotOfAnotherEnsemble: a snapshot without a znode in common with the earlier one is refused.
+func TestBackup_RefusesSnapshotOfAnotherEnsemble(t *testing.T) {
 	for later, same := range map[wire.Zxid]bool{0: true, 1: false} {
 		dir, m := sampleBackup(t)
 		var old *schema.Znode
@@ -286,7 +286,7 @@ func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
 		}
 		next := *old
 		next.Czxid += later
-		s := Snapshot{Zxid: 0x20}
+		s := SnapshotFile{Zxid: 0x20}
 		f, err := os.Create(filepath.Join(dir, snapshotName(s.Zxid)))
 		if err != nil {
 			t.Fatal(err)
@@ -294,7 +294,7 @@ func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
 		all := func(yield func(string, *schema.Znode) bool) {
 			_ = yield("/", &schema.Znode{ACL: &wire.OpenACL}) && yield("/old", &next)
 		}
-		if err := errors.Join(zookeeper.WriteSnapshot(f, &zookeeper.Content{Zxid: wire.Zxid(s.Zxid), Nodes: all}), f.Close()); err != nil {
+		if err := errors.Join(zookeeper.WriteSnapshot(f, &zookeeper.SnapshotContent{Zxid: wire.Zxid(s.Zxid), Nodes: all}), f.Close()); err != nil {
 			t.Fatal(err)
 		}
 		whole, err := os.Open(f.Name())
@@ -306,7 +306,7 @@ func TestSameEnsemble_RefusesSnapshotWithoutCommonZnode(t *testing.T) {
 		}
 		s.File = snapshotName(s.Zxid)
 		m.Snapshots = append(m.Snapshots, s)
-		err = (&run{Options: Options{To: dir}, dir: directory(dir), m: m}).sameEnsemble()
+		err = (&run{Options: Options{Destination: dir}, dir: directory(dir), m: m}).sameEnsemble()
 		if same != (err == nil) || err != nil && !strings.Contains(err.Error(), "belongs to another ensemble") {
 			t.Errorf("znode created at %v: got %v, want the same ensemble: %t", next.Czxid, err, same)
 		}

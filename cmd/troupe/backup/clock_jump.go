@@ -42,16 +42,16 @@ type timeSearch struct {
 
 // ClockJump is a run of transactions whose timestamps are wrong because the leader's clock jumped.
 type ClockJump struct {
-	First, Last wire.Zxid
-	Time        time.Time // timestamp of the last transaction
-	Ahead       bool      // the clock was ahead; otherwise it was behind
-	by          int64     // milliseconds
+	First, Last   wire.Zxid
+	Time          time.Time // timestamp of the last transaction
+	ClockWasAhead bool      // the clock was ahead; otherwise it was behind
+	by            int64     // milliseconds
 }
 
 // String describes the jump, and what it means for the restored state.
 func (j *ClockJump) String() string {
 	than, are := "earlier than those before them", "not in the restored state"
-	if j.Ahead {
+	if j.ClockWasAhead {
 		than, are = "later than those after them", "in the restored state"
 	}
 	return fmt.Sprintf("the leader's clock had jumped: the transactions from %v to %v have times such as %s, %s. They are %s; --zxid restores the state after any other transaction",
@@ -125,7 +125,7 @@ func (c *timeSearch) finish(next int64) (later bool) {
 	return true
 }
 
-// maxBackupInterval is the longest gap between two backups that counts toward a snapshot's age, unless Options.Keep is
+// maxBackupInterval is the longest gap between two backups that counts toward a snapshot's age, unless Options.Retention is
 // longer. A longer gap may be a clock jump.
 const maxBackupInterval = 7 * 24 * time.Hour
 
@@ -144,7 +144,7 @@ func (m *Manifest) ages(now time.Time, keep time.Duration) []time.Duration {
 		}
 	}
 	for i := len(m.Snapshots) - 1; i >= 0; i-- {
-		for ; log >= 0 && m.Logs[log].Last >= m.Snapshots[i].Zxid; log-- {
+		for ; log >= 0 && m.Logs[log].LastZxid >= m.Snapshots[i].Zxid; log-- {
 			back(m.Logs[log].Time)
 		}
 		back(m.Snapshots[i].Time)

@@ -50,7 +50,7 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 		}
 		later, jump := f.finish(c.next*60_000), ""
 		if f.jump.by > 0 {
-			jump = fmt.Sprintf("%v-%v %s", f.jump.First, f.jump.Last, map[bool]string{true: "ahead", false: "behind"}[f.jump.Ahead])
+			jump = fmt.Sprintf("%v-%v %s", f.jump.First, f.jump.Last, map[bool]string{true: "ahead", false: "behind"}[f.jump.ClockWasAhead])
 		}
 		if f.kept.zxid != c.want || later != c.later || jump != c.jump {
 			t.Errorf("%s: up to %v, later %t, %q", name, f.kept.zxid, later, jump)
@@ -58,8 +58,8 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 	}
 }
 
-// TestAges_ClockJumpNeverAgesASnapshot: a clock that has jumped makes no snapshot older than it is.
-func TestAges_ClockJumpNeverAgesASnapshot(t *testing.T) {
+// TestRetention_ClockJumpDoesNotExpireSnapshots: a clock that has jumped makes no snapshot older than it is.
+func TestRetention_ClockJumpDoesNotExpireSnapshots(t *testing.T) {
 	const day = 24 * time.Hour
 	now := time.Date(2026, 3, 30, 0, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
@@ -74,7 +74,7 @@ func TestAges_ClockJumpNeverAgesASnapshot(t *testing.T) {
 	} {
 		m := new(Manifest)
 		for i, days := range c.taken {
-			m.Snapshots = append(m.Snapshots, Snapshot{Zxid: Zxid(10 * i), Time: now.Add(-time.Duration(days) * day)})
+			m.Snapshots = append(m.Snapshots, SnapshotFile{Zxid: Zxid(10 * i), Time: now.Add(-time.Duration(days) * day)})
 		}
 		for i, age := range m.ages(now, 30*day) {
 			if want := time.Duration(c.want[i]) * day; age != want {

@@ -27,7 +27,7 @@ func (m *Manifest) mergeable() (first, end int) {
 			}
 		}
 		// A run that is followed by a lower level is still growing.
-		if closed := end-first == mergeFiles || end < len(m.Logs) && m.Logs[end].Level >= m.Logs[first].Level; closed && end-first > 1 {
+		if closed := end-first == mergeFiles || end < len(m.Logs) && m.Logs[end].MergeLevel >= m.Logs[first].MergeLevel; closed && end-first > 1 {
 			return first, end
 		}
 		first = end
@@ -38,14 +38,14 @@ func (m *Manifest) mergeable() (first, end int) {
 // continues reports whether a log may be merged with the one before it.
 func (m *Manifest) continues(i int) bool {
 	before, l := &m.Logs[i-1], &m.Logs[i]
-	return l.After == before.Last && l.Level == before.Level && !before.Damaged && !l.Damaged &&
-		!slices.ContainsFunc(m.Snapshots, func(s Snapshot) bool { return before.After < s.Zxid && s.Zxid <= before.Last })
+	return l.AfterZxid == before.LastZxid && l.MergeLevel == before.MergeLevel && !before.Damaged && !l.Damaged &&
+		!slices.ContainsFunc(m.Snapshots, func(s SnapshotFile) bool { return before.AfterZxid < s.Zxid && s.Zxid <= before.LastZxid })
 }
 
 // mergedLog describes the concatenation of logs, without its name and checksum.
-func mergedLog(logs []Log) Log {
+func mergedLog(logs []LogFile) LogFile {
 	merged := logs[len(logs)-1]
-	merged.FileEntry, merged.After, merged.Level = FileEntry{}, logs[0].After, merged.Level+1
+	merged.FileEntry, merged.AfterZxid, merged.MergeLevel = FileEntry{}, logs[0].AfterZxid, merged.MergeLevel+1
 	for _, l := range logs {
 		merged.Bytes, merged.MaxTxnMillis = merged.Bytes+l.Bytes, max(merged.MaxTxnMillis, l.MaxTxnMillis)
 	}
@@ -60,10 +60,10 @@ func (m *Manifest) compact(dir storage) (int, error) {
 	}
 	logs := m.Logs[first:end]
 	merged := mergedLog(logs)
-	meter(dir).Start("Merging logs", 0, progress.Bytes)
+	meter(dir).Start("Merging logs", 0, progress.UnitBytes)
 	from, to := io.Pipe()
 	stopped := make(chan struct{})
-	var failed *Log
+	var failed *LogFile
 	go func() {
 		defer close(stopped)
 		for i := range logs {
@@ -76,7 +76,7 @@ func (m *Manifest) compact(dir storage) (int, error) {
 		to.Close()
 	}()
 	var err error
-	merged.FileEntry, err = putFile(dir, m.uniqueName(logName(merged.After)), from)
+	merged.FileEntry, err = putFile(dir, m.uniqueName(logName(merged.AfterZxid)), from)
 	from.Close()
 	<-stopped
 	if errors.Is(err, errDamaged) { // publishing fails if another writer has only replaced the file

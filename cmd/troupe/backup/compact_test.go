@@ -17,14 +17,14 @@ import (
 func TestCompaction_ThirtyDaysLeaveFewFiles(t *testing.T) {
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	k := &run{Options: Options{Keep: keep, Continuous: true}, m: &Manifest{Zxid: 1, Snapshots: []Snapshot{{Zxid: 1, Time: now}}}}
+	k := &run{Options: Options{Retention: keep, Scheduler: true}, m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
 	m, limit, written, rewritten := k.m, 0, int64(0), int64(0)
 	for range 40 * 24 * time.Hour / every {
 		now, written = now.Add(every), written+logBytes
 		if k.snapshotDue(now) {
-			m.Snapshots = append(m.Snapshots, Snapshot{Zxid: m.Zxid + 1, Time: now})
+			m.Snapshots = append(m.Snapshots, SnapshotFile{Zxid: m.Zxid + 1, Time: now})
 		}
-		m.Logs, m.Zxid = append(m.Logs, Log{FileEntry: FileEntry{Bytes: logBytes}, After: m.Zxid, Last: m.Zxid + 2, Time: now}), m.Zxid+2
+		m.Logs, m.Zxid = append(m.Logs, LogFile{FileEntry: FileEntry{Bytes: logBytes}, AfterZxid: m.Zxid, LastZxid: m.Zxid + 2, Time: now}), m.Zxid+2
 		k.prune(now)
 		if first, end := m.mergeable(); first < end {
 			merged := mergedLog(m.Logs[first:end])
@@ -46,10 +46,10 @@ func manyLogs(t *testing.T) (directory, *Manifest) {
 	path, m := sampleBackup(t)
 	for range mergeFiles {
 		r := &schema.Record{Zxid: wire.Zxid(m.last() + 1), ClusterVersion: schema.ClusterVersionFirst, Op: wire.OpNewEpoch}
-		l := Log{After: m.last(), Last: Zxid(r.Zxid), Time: m.Time}
+		l := LogFile{AfterZxid: m.last(), LastZxid: Zxid(r.Zxid), Time: m.Time}
 		var err error
-		content := wal.AppendBackupRecord(nil, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().Record(nil, r)})
-		if l.FileEntry, err = putFile(directory(path), logName(l.After), bytes.NewReader(content)); err != nil {
+		content := wal.AppendBackupRecord(nil, schema.Entry{Zxid: r.Zxid, Data: schema.NewPacker().PackRecord(nil, r)})
+		if l.FileEntry, err = putFile(directory(path), logName(l.AfterZxid), bytes.NewReader(content)); err != nil {
 			t.Fatal(err)
 		}
 		m.Logs = append(m.Logs, l)
@@ -74,7 +74,7 @@ func TestCompaction_DoesNotDisturbAReader(t *testing.T) {
 	}
 	for _, manifest := range []*Manifest{reader, m} {
 		for _, z := range []Zxid{11, 20, m.Zxid} {
-			if r, _, err := manifest.rebuild(dir, z); err != nil || Zxid(r.At) != z {
+			if r, _, err := manifest.rebuild(dir, z); err != nil || Zxid(r.Zxid) != z {
 				t.Errorf("generation %d, zxid %v: %v", manifest.Generation, z, err)
 			}
 		}
@@ -91,7 +91,7 @@ func TestCompaction_DamageIsReportedAndLeadsToASnapshot(t *testing.T) {
 		t.Errorf("merge: got %v, want damage in %s", err, name)
 	}
 	r, err := (&Store{storage: dir}).List()
-	if err != nil || len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].Why, name) || m.checkSizes(dir, m.Zxid) == nil {
+	if err != nil || len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, name) || m.checkSizes(dir, m.Zxid) == nil {
 		t.Errorf("list = %+v, %v, want a gap by %s", r, err, name)
 	}
 }
@@ -111,9 +111,9 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 		switch {
 		case err != nil:
 			t.Errorf("%q: %v", want, err)
-		case want == "" && (len(r.Damage)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.Unrecorded != 2 || r.Ranges[0].To.Zxid != 12):
+		case want == "" && (len(r.Damage)+len(r.Gaps) > 0 || r.Replay.Transactions != 3 || r.Replay.FilesWithoutDigest != 2 || r.Ranges[0].To.Zxid != 12):
 			t.Errorf("intact: got %+v, %+v", r, r.Replay)
-		case want != "" && (len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].Why, want) || r.Ranges[0].To.Zxid != 9):
+		case want != "" && (len(r.Damage) != 1 || len(r.Gaps) != 1 || !strings.Contains(r.Gaps[0].GapReason, want) || r.Ranges[0].To.Zxid != 9):
 			t.Errorf("got %+v, want a gap after 0x9 by %q", r, want)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Continuous takes a backup at every interval, and never gives up.
-type Continuous struct {
+// Scheduler takes a backup at every interval, and never gives up.
+type Scheduler struct {
 	every time.Duration
 	log   zerolog.Logger
 
@@ -21,9 +21,9 @@ type Continuous struct {
 	failures, gaps prometheus.Counter
 }
 
-// NewContinuous returns a Continuous that does not run yet.
-func NewContinuous(every time.Duration, log zerolog.Logger) *Continuous {
-	c := &Continuous{every: every, log: log, registry: prometheus.NewRegistry(),
+// NewScheduler returns a Scheduler that does not run yet.
+func NewScheduler(every time.Duration, log zerolog.Logger) *Scheduler {
+	c := &Scheduler{every: every, log: log, registry: prometheus.NewRegistry(),
 		lastSuccess: prometheus.NewGauge(prometheus.GaugeOpts{Name: "troupe_backup_last_success_timestamp_seconds",
 			Help: "The backup has all writes that were acknowledged before this time; 0 if no backup is known."}),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: "troupe_backup_failures_total", Help: "Backups that have failed."}),
@@ -36,7 +36,7 @@ func NewContinuous(every time.Duration, log zerolog.Logger) *Continuous {
 }
 
 // Handler serves /metrics, and /healthz for a liveness probe.
-func (c *Continuous) Handler() http.Handler {
+func (c *Scheduler) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(c.registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ok\n")) })
@@ -44,7 +44,7 @@ func (c *Continuous) Handler() http.Handler {
 }
 
 // Run calls take until ctx ends. After a failure it retries sooner, with a backoff up to the interval.
-func (c *Continuous) Run(ctx context.Context, store *Store, take func(context.Context) (*Result, error)) {
+func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Context) (*Result, error)) {
 	c.log.Info().Str("code", "backup_started").Stringer("to", store).Dur("every_ms", c.every).Msg("continuous backup started")
 	if m, err := read(store); err == nil { // so that a restart does not reset the age; take reports any error
 		c.lastSuccess.Set(float64(m.Time.Unix()))
@@ -76,7 +76,7 @@ func (c *Continuous) Run(ctx context.Context, store *Store, take func(context.Co
 	c.log.Info().Str("code", "backup_stopped").Msg("continuous backup stopped")
 }
 
-func (c *Continuous) report(r *Result, took time.Duration) {
+func (c *Scheduler) report(r *Result, took time.Duration) {
 	if r.GapReason != "" {
 		c.gaps.Inc()
 		c.log.Warn().Str("code", "backup_gap").Str("reason", r.GapReason).Msg("the log could not be continued, so a new snapshot was copied")
@@ -91,9 +91,9 @@ func (c *Continuous) report(r *Result, took time.Duration) {
 		c.log.Warn().Str("code", "backup_clock_skew").Dur("ahead_ms", r.ClockAhead).Msg("this machine's clock is ahead of the server's")
 	}
 	e := c.log.Info().Str("code", "backup_published").Stringer("zxid", r.Zxid).Int("transactions", r.Records).Int64("bytes", r.Bytes).Bool("snapshot", r.CopiedSnapshot).
-		Int("merged", r.Merged).Int("removed", r.Pruned).Dur("took_ms", took)
+		Int("merged", r.MergedLogs).Int("removed", r.PrunedFiles).Dur("took_ms", took)
 	if r.FailedSources != "" {
-		e.Str("from", r.From).Str("skipped", r.FailedSources)
+		e.Str("from", r.Source).Str("skipped", r.FailedSources)
 	}
 	e.Msg("backup published")
 }

@@ -31,7 +31,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := zookeeper.WriteSnapshot(&snapshot, &zookeeper.Content{Zxid: r.At, Nodes: r.Restorer.At(r.At).All()}); err != nil {
+	if err := zookeeper.WriteSnapshot(&snapshot, &zookeeper.SnapshotContent{Zxid: r.Zxid, Nodes: r.Restorer.TreeAt(r.Zxid).All()}); err != nil {
 		t.Fatal(err)
 	}
 	f, err := os.Open(filepath.Join(dir, m.Logs[0].File))
@@ -40,7 +40,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 	}
 	defer f.Close()
 	var last []byte
-	for z := wire.Zxid(0); z < r.At; {
+	for z := wire.Zxid(0); z < r.Zxid; {
 		e, err := wal.ReadBackupRecord(f, z)
 		if err != nil {
 			t.Fatal(err)
@@ -48,7 +48,7 @@ func fakeServer(t *testing.T, logged bool) *config.Config {
 		last, z = wal.AppendBackupRecord(nil, e), e.Zxid
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-		w.Header().Set("last_zxid", r.At.String())
+		w.Header().Set("last_zxid", r.Zxid.String())
 		answer := []byte(`{"client_port":2181,"current_config":{},"error":null}`)
 		switch filepath.Base(q.URL.Path) {
 		case "snapshot":
@@ -82,18 +82,18 @@ func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
 			if err := tear(filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
 			}
-			done, err := Take(t.Context(), cfg, Options{To: dir})
+			done, err := TakeBackup(t.Context(), cfg, Options{Destination: dir})
 			if err != nil || !done.CopiedSnapshot || !strings.HasPrefix(done.GapReason, name+" "+what) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
-			if done, err = Take(t.Context(), cfg, Options{To: dir}); err != nil || done.CopiedSnapshot || done.GapReason != "" {
+			if done, err = TakeBackup(t.Context(), cfg, Options{Destination: dir}); err != nil || done.CopiedSnapshot || done.GapReason != "" {
 				t.Errorf("the next one: %+v, %v", done, err)
 			}
 			m, err := read(directory(dir))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.At != 12 {
+			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.Zxid != 12 {
 				t.Errorf("%s %s: got %v, want the state at zxid 12", name, what, err)
 			}
 		}
@@ -111,14 +111,14 @@ func TestTake_RecoversFromDamagedSnapshotWithoutLog(t *testing.T) {
 			if err := errors.Join(m.store(directory(dir)), harm(filepath.Join(dir, name))); err != nil {
 				t.Fatal(err)
 			}
-			done, err := Take(t.Context(), cfg, Options{To: dir})
+			done, err := TakeBackup(t.Context(), cfg, Options{Destination: dir})
 			if err != nil || !done.CopiedSnapshot || !strings.Contains(done.GapReason, name) {
 				t.Fatalf("%s %s: got %+v, %v, want a new snapshot and that reason", name, what, done, err)
 			}
 			if m, err = read(directory(dir)); err != nil {
 				t.Fatal(err)
 			}
-			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.At != 12 {
+			if r, _, err := m.rebuild(directory(dir), m.Zxid); err != nil || r.Zxid != 12 {
 				t.Errorf("%s %s: got %v, want the state at zxid 12", name, what, err)
 			}
 		}
@@ -144,7 +144,7 @@ func TestRestore_WarnsAboutUnneededDamagedFile(t *testing.T) {
 // TestRestore_FallsBackToEarlierSnapshot: if the newest snapshot is damaged, an earlier one and the log give the same data.
 func TestRestore_FallsBackToEarlierSnapshot(t *testing.T) {
 	dir, _ := sampleBackup(t)
-	if _, err := Take(t.Context(), fakeServer(t, true), Options{To: dir, ForceSnapshot: true}); err != nil {
+	if _, err := TakeBackup(t.Context(), fakeServer(t, true), Options{Destination: dir, ForceSnapshot: true}); err != nil {
 		t.Fatal(err)
 	}
 	for _, harm := range []func(path string) error{corruptFile, os.Remove} {
@@ -174,7 +174,7 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 	} {
 		dir, _ := sampleBackup(t)
 		if c.whole {
-			if _, err := Take(t.Context(), fakeServer(t, true), Options{To: dir, ForceSnapshot: true}); err != nil {
+			if _, err := TakeBackup(t.Context(), fakeServer(t, true), Options{Destination: dir, ForceSnapshot: true}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -183,12 +183,12 @@ func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 		}
 		gaps, err := (&Store{storage: directory(dir)}).Replay(func(tree *znode.Tree, r *schema.Record) error {
 			txn, _ := znode.Evaluate(tree, r)
-			tree.Perform(r, &txn, nil)
+			tree.ApplyTxn(r, &txn, nil)
 			return nil
 		})
 		got := ""
 		for _, g := range gaps {
-			if got += g.After + "-" + g.Before; !strings.Contains(g.Why, c.harm) {
+			if got += g.After + "-" + g.Before; !strings.Contains(g.Reason, c.harm) {
 				t.Errorf("%+v: gap = %+v, want it to name the damaged file", c, g)
 			}
 		}

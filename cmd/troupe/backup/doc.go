@@ -1,4 +1,4 @@
-// Package backup copies the data of a running ensemble to a directory or an S3 bucket (Take, Continuous), and reads such a backup:
+// Package backup copies the data of a running ensemble to a directory or an S3 bucket (TakeBackup, Scheduler), and reads such a backup:
 // to make a server's data directory (Restore), to restore a subtree (Extract), or to check it (List, Verify).
 //
 // A backup has these files:
@@ -7,18 +7,18 @@
 //	version-2/snapshot.<zxid>   all data, as a snapshot of Apache ZooKeeper
 //	transactions/after.<zxid>   the log after that zxid, up to the zxid in the next file's name
 //
-// The first Take copies a snapshot, and each later one adds the log since the last. If the servers no longer have that log,
+// The first TakeBackup copies a snapshot, and each later one adds the log since the last. If the servers no longer have that log,
 // it copies another snapshot. A transaction can be restored if there is a snapshot before it, and the log between the
 // two has no gap.
 //
-// A file belongs to the backup once the manifest lists it, and the manifest is replaced last, atomically. So a Take that is
+// A file belongs to the backup once the manifest lists it, and the manifest is replaced last, atomically. So a TakeBackup that is
 // killed leaves the backup as it was, and a later one removes its files. Restore, too, renames the new data directory only when
 // all of it is on disk.
 //
 // Writers to a directory exclude each other with flock. Writers to a bucket compete: each uploads under names of its own
 // (Manifest.uniqueName), and replaces the manifest only if it is still the one that the writer has read. Readers take no lock.
 //
-// Before Take adds a log, it checks that this log contains the last transaction of the backup, with the same time (TxnID). The
+// Before TakeBackup adds a log, it checks that this log contains the last transaction of the backup, with the same time (TxnID). The
 // log of another ensemble does not, nor does that of an ensemble that was restored to an earlier state.
 //
 // # Formats

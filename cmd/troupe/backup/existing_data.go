@@ -35,7 +35,7 @@ type existingData struct {
 	announced wire.Zxid
 
 	identity metadata.Membership
-	unserved metadata.Restore // the restore that made these data, if they have not been served since
+	unserved metadata.RestoreRecord // the restore that made these data, if they have not been served since
 }
 
 // readExisting reads the data in a server's directories, and changes nothing.
@@ -59,11 +59,11 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 			p.unread = err
 			break
 		}
-		p.at = s.Tree.Applied()
+		p.at = s.Tree.AppliedZxid()
 		p.servers, p.version = s.Tree.Membership()
 		node, _ := s.Tree.Lookup(znode.ConfigPath)
 		p.announced = znode.MembershipVersion(string(node.Data))
-		p.ensembles, p.unserved = s.Ensembles, s.UnusedRestore
+		p.ensembles, p.unserved = s.ClusterIDs, s.UnusedRestore
 		p.epoch = max(s.AcceptedEpoch, s.CurrentEpoch, p.at.Epoch())
 		for path, z := range s.Tree.All() {
 			p.znodes.add(path, z)

@@ -22,9 +22,9 @@ const gapMargin = 1_000_000
 
 // SubtreeSelection names a subtree of a backup.
 type SubtreeSelection struct {
-	At   RecoveryTarget
-	Path string
-	As   string // where it is to be restored; Path to restore it in place
+	Target      RecoveryTarget
+	Path        string
+	RestorePath string // where it is to be restored; Path to restore it in place
 	// ChangedSince, unless 0, makes Extract fill in Extracted.Changed.
 	ChangedSince wire.Zxid
 }
@@ -39,8 +39,8 @@ type ExtractedSubtree struct {
 	ClockJump        *ClockJump
 	// Gaps describes the parts of the log since the moment that were not available.
 	Gaps []string
-	// Changed has the paths that were created or deleted, or whose ACL was set, after Selection.ChangedSince.
-	Changed map[string]bool
+	// ChangedPaths has the paths that were created or deleted, or whose ACL was set, after Selection.ChangedSince.
+	ChangedPaths map[string]bool
 }
 
 // extraction follows the history of the ensemble from a snapshot to the present. At the selected moment it copies the subtree,
@@ -61,14 +61,14 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 	if err != nil {
 		return nil, err
 	}
-	moment, err := m.resolve(s, q.At)
+	moment, err := m.resolve(s, q.Target)
 	if err != nil {
 		return nil, err
 	}
-	x := &extraction{SubtreeSelection: q, ExtractedSubtree: ExtractedSubtree{ClockJump: moment.jump, Changed: make(map[string]bool)}}
+	x := &extraction{SubtreeSelection: q, ExtractedSubtree: ExtractedSubtree{ClockJump: moment.jump, ChangedPaths: make(map[string]bool)}}
 	x.reached = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid }
 	if moment.late {
-		x.reached = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid && r.Time > q.At.Time.UnixMilli() }
+		x.reached = func(r *schema.Record) bool { return Zxid(r.Zxid) > moment.zxid && r.Time > q.Target.Time.UnixMilli() }
 	}
 	if err := x.replay(s, m, min(moment.zxid, m.Zxid)); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 		s.Progress.Start("Reading the servers' log", 0, "")
 		unread = tail(ctx, s, m, cfg, o, x.step)
 	}
-	if x.index == nil && Zxid(x.tree.Applied()) < moment.zxid {
+	if x.index == nil && Zxid(x.tree.AppliedZxid()) < moment.zxid {
 		return nil, errors.Join(fmt.Errorf("%v is not in the backup, which ends at %v, nor in the servers' log", moment.zxid, m.Zxid), unread)
 	}
 	if x.index == nil {
@@ -90,7 +90,7 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 			wire.NoNode, subtree.Printable(q.Path), x.Zxid, form(x.Time))
 	}
 	if unread != nil {
-		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.Applied(), unread))
+		x.gap(nil, fmt.Sprintf("the servers' log after %v could not be read: %v", x.tree.AppliedZxid(), unread))
 	}
 	return &x.ExtractedSubtree, ctx.Err()
 }
@@ -98,16 +98,16 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 // replay passes all transactions to step, from the snapshot before a zxid to the end of the backup.
 func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 	if base, err := m.base(from); err == nil {
-		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.Bytes)
+		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.UnitBytes)
 	}
 	base, restorer, err := m.loadBase(s, from)
 	if err != nil {
 		return err
 	}
-	x.tree, x.Time = restorer.At(wire.Zxid(base.Zxid)), base.newest()
+	x.tree, x.Time = restorer.TreeAt(wire.Zxid(base.Zxid)), base.newest()
 	for {
 		_, harm, err := m.replayFrom(s, base, x.tree, func(_ *znode.Tree, r *schema.Record) error { return x.step(r) })
-		at := Zxid(x.tree.Applied())
+		at := Zxid(x.tree.AppliedZxid())
 		if err != nil || harm != nil && at < from {
 			return errors.Join(err, harm)
 		}
@@ -126,13 +126,13 @@ func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 		if restorer, err = base.load(s); err != nil {
 			return err
 		}
-		x.tree = restorer.At(wire.Zxid(base.Zxid))
+		x.tree = restorer.TreeAt(wire.Zxid(base.Zxid))
 		x.gap(x.tree, fmt.Sprintf("the backup has no log between %v and %v", at, base.Zxid))
 	}
 }
 
 func (x *extraction) step(r *schema.Record) error {
-	if r.Zxid <= x.tree.Applied() {
+	if r.Zxid <= x.tree.AppliedZxid() {
 		return nil // another server sends its log from the start
 	}
 	if x.index == nil && x.reached(r) {
@@ -150,28 +150,28 @@ func (x *extraction) step(r *schema.Record) error {
 		raise(&x.Nodes[i], c.Node)
 		if x.ChangedSince != 0 && r.Zxid > x.ChangedSince {
 			if was, _ := x.tree.Lookup(c.Path); c.Kind == znode.Remove || was == nil || was.Aversion != c.Node.Aversion {
-				x.Changed[c.Path] = true
+				x.ChangedPaths[c.Path] = true
 			}
 		}
 	}
-	x.tree.Perform(r, &txn, nil)
+	x.tree.ApplyTxn(r, &txn, nil)
 	return nil
 }
 
 // raise makes a node's counters exceed those of a znode.
 func raise(n *subtree.Node, z *schema.Znode) {
-	n.Version, n.Aversion, n.Sequence = znode.LaterCounter(n.Version, z.Version+1), znode.LaterCounter(n.Aversion, z.Aversion+1), znode.LaterCounter(n.Sequence, z.Creates)
+	n.Version, n.Aversion, n.NextSequence = znode.MaxCounter(n.Version, z.Version+1), znode.MaxCounter(n.Aversion, z.Aversion+1), znode.MaxCounter(n.NextSequence, z.ChildrenCreated)
 }
 
 // capture copies the subtree from the tree. In place it includes the ancestors, which may have been deleted with it.
 func (x *extraction) capture() {
-	x.Zxid, x.index = x.tree.Applied(), make(map[string]int)
+	x.Zxid, x.index = x.tree.AppliedZxid(), make(map[string]int)
 	if z, _ := x.tree.Lookup(x.Path); z == nil {
 		return
 	}
 	add := func(path, to string, ancestor bool) {
 		z, _ := x.tree.Lookup(path)
-		n := subtree.Node{Path: to, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, Ancestor: ancestor}
+		n := subtree.Node{Path: to, Data: z.Data, ACL: *z.ACL, Kind: z.Kind, IsAncestor: ancestor}
 		if z.Kind == wire.TTL {
 			n.TTL = z.Owner
 		}
@@ -183,16 +183,16 @@ func (x *extraction) capture() {
 		}
 		x.index[to], x.Nodes = len(x.Nodes), append(x.Nodes, n)
 	}
-	for up, _ := wire.SplitPath(x.Path); x.As == x.Path && len(up) > 1; up, _ = wire.SplitPath(up) {
+	for up, _ := wire.SplitPath(x.Path); x.RestorePath == x.Path && len(up) > 1; up, _ = wire.SplitPath(up) {
 		add(up, up, true)
 	}
 	for stack := []string{x.Path}; len(stack) > 0; {
 		path := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		add(path, subtree.Move(path, x.Path, x.As), false)
+		add(path, subtree.Rebase(path, x.Path, x.RestorePath), false)
 		names, _ := x.tree.Children(path)
 		for _, name := range names {
-			if child := subtree.Child(path, name); !subtree.Reserved(child) {
+			if child := subtree.ChildPath(path, name); !subtree.IsReserved(child) {
 				stack = append(stack, child)
 			}
 		}
@@ -209,7 +209,7 @@ func (x *extraction) gap(after *znode.Tree, what string) {
 			z, _ = after.Lookup(n.Path)
 		}
 		if n.Path != "/" && (z == nil || z.Czxid != n.Czxid) {
-			for _, counter := range []*int32{&n.Version, &n.Aversion, &n.Sequence} {
+			for _, counter := range []*int32{&n.Version, &n.Aversion, &n.NextSequence} {
 				*counter = min(*counter, math.MaxInt32-gapMargin) + gapMargin
 			}
 		}
@@ -238,7 +238,7 @@ func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o O
 			return err
 		}
 		defer log.Close()
-		c := &logReader{in: bufio.NewReaderSize(log, 1<<20), mark: *mark, log: Log{Last: m.Zxid}}
+		c := &logReader{in: bufio.NewReaderSize(log, 1<<20), mark: *mark, log: LogFile{LastZxid: m.Zxid}}
 		for err = c.skipKnown(); err == nil && Zxid(c.at) < log.upto; {
 			var r *schema.Record
 			if r, _, err = readRecord(c.in, c.at); err == nil {

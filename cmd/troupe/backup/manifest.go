@@ -35,8 +35,8 @@ type Manifest struct {
 	Format int       `json:"format"`
 	Time   time.Time `json:"time"` // the backup has every write acknowledged before this time
 	Zxid   Zxid      `json:"zxid"` // zxid of the newest transaction
-	// Ensemble maps the voters' server ids to their addresses. It is empty for a standalone server.
-	Ensemble map[string]string `json:"ensemble"`
+	// Voters maps the voters' server ids to their addresses. It is empty for a standalone server.
+	Voters map[string]string `json:"ensemble"`
 	// Membership is the data of /zookeeper/config if a reconfig has changed it. Releases up to 2588b20 ignore this
 	// field.
 	Membership    string `json:"servers,omitempty"`
@@ -47,8 +47,8 @@ type Manifest struct {
 	// Generation counts the manifests that were published.
 	Generation uint64 `json:"generation,omitempty"`
 
-	Snapshots []Snapshot `json:"snapshots,omitempty"`
-	Logs      []Log      `json:"logs,omitempty"`
+	Snapshots []SnapshotFile `json:"snapshots,omitempty"`
+	Logs      []LogFile      `json:"logs,omitempty"`
 	// LastTxn is the transaction that the next log must start with; nil if its timestamp is unknown.
 	LastTxn *TxnID `json:"mark,omitempty"`
 
@@ -63,26 +63,26 @@ type FileEntry struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Snapshot is a backup file with the whole tree at one zxid.
-type Snapshot struct {
+// SnapshotFile is a backup file with the whole tree at one zxid.
+type SnapshotFile struct {
 	FileEntry
 	Zxid Zxid      `json:"zxid"`
-	Time time.Time `json:"time"` // when Take asked for it
+	Time time.Time `json:"time"` // when TakeBackup asked for it
 	// LastTxnMillis is the timestamp of its last transaction, in Unix milliseconds; 0 if unknown.
 	LastTxnMillis int64 `json:"newest,omitempty"`
 	// Digest is the server's znode.Tree.DataDigest at Zxid, in hex; "" if the server did not report it.
 	Digest string `json:"digest,omitempty"`
 }
 
-// Log is a backup file with the transactions in (After, Last].
-type Log struct {
+// LogFile is a backup file with the transactions in (AfterZxid, LastZxid].
+type LogFile struct {
 	FileEntry
-	After        Zxid      `json:"after"` // the zxid before its first transaction
-	Last         Zxid      `json:"last"`
+	AfterZxid    Zxid      `json:"after"` // the zxid before its first transaction
+	LastZxid     Zxid      `json:"last"`
 	MaxTxnMillis int64     `json:"newest"`            // the latest time of a transaction in it
-	Time         time.Time `json:"time"`              // no transaction after Last was committed before this time
-	Digest       string    `json:"digest,omitempty"`  // data digest at Last; see Snapshot.Digest
-	Level        int       `json:"level,omitempty"`   // how often its transactions were merged
+	Time         time.Time `json:"time"`              // no transaction after LastZxid was committed before this time
+	Digest       string    `json:"digest,omitempty"`  // data digest at LastZxid; see SnapshotFile.Digest
+	MergeLevel   int       `json:"level,omitempty"`   // how often its transactions were merged
 	Damaged      bool      `json:"damaged,omitempty"` // a merge has found that it does not match its checksum
 }
 
@@ -171,7 +171,7 @@ func read(dir storage) (*Manifest, error) {
 		return nil, fmt.Errorf("backup %s was written by a newer version: restore it with that release or a later one", dir)
 	}
 	if m.Format == firstFormat && m.FileEntry != nil {
-		m.Snapshots = []Snapshot{{FileEntry: *m.FileEntry, Zxid: m.Zxid, Time: m.Time, LastTxnMillis: m.LastTxnMillis, Digest: m.Digest}}
+		m.Snapshots = []SnapshotFile{{FileEntry: *m.FileEntry, Zxid: m.Zxid, Time: m.Time, LastTxnMillis: m.LastTxnMillis, Digest: m.Digest}}
 	}
 	if m.Format < firstFormat || m.Time.IsZero() || !m.valid() {
 		return nil, damaged(dir, "%s was changed after it was written", manifestFile)
@@ -211,7 +211,7 @@ func (m *Manifest) valid() bool {
 		}
 	}
 	for i, l := range m.Logs {
-		if plainName(l.File) != logName(l.After) || l.Last <= l.After || i > 0 && l.After < m.Logs[i-1].Last {
+		if plainName(l.File) != logName(l.AfterZxid) || l.LastZxid <= l.AfterZxid || i > 0 && l.AfterZxid < m.Logs[i-1].LastZxid {
 			return false
 		}
 	}
@@ -222,7 +222,7 @@ func (m *Manifest) valid() bool {
 func (m *Manifest) last() Zxid {
 	z := m.Snapshots[len(m.Snapshots)-1].Zxid
 	if len(m.Logs) > 0 {
-		z = max(z, m.Logs[len(m.Logs)-1].Last)
+		z = max(z, m.Logs[len(m.Logs)-1].LastZxid)
 	}
 	return z
 }
@@ -246,7 +246,7 @@ func (m *Manifest) bytes(from, to Zxid) (n int64) {
 		}
 	}
 	for _, l := range m.Logs {
-		if l.Last > from && l.After < to {
+		if l.LastZxid > from && l.AfterZxid < to {
 			n += l.Bytes
 		}
 	}
@@ -275,7 +275,7 @@ func (m *Manifest) store(dir storage) error {
 	return err
 }
 
-// clear removes the files that the manifest does not list: those of a Take that was killed, and those that were pruned or merged.
+// clear removes the files that the manifest does not list: those of a TakeBackup that was killed, and those that were pruned or merged.
 // Without a lock it spares uploads for later generations, and m must be as it was published.
 func (m *Manifest) clear(dir storage) (err error) {
 	known := make(map[string]bool)

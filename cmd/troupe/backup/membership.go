@@ -11,28 +11,28 @@ import (
 
 // MembershipDiff is the difference between a restored ensemble's membership and the server lines of the zoo.cfg.
 type MembershipDiff struct {
-	Kept    bool                // the ensemble's membership applies; otherwise the file's
-	Missing []serverlist.Server // servers of the ensemble that the file lacks, or has at another address
-	Others  []serverlist.Server // servers of the file that the ensemble lacks, or has at another address
+	UsesStoredMembership bool                // the ensemble's membership applies; otherwise the file's
+	MissingInConfig      []serverlist.Server // servers of the ensemble that the file lacks, or has at another address
+	OnlyInConfig         []serverlist.Server // servers of the file that the ensemble lacks, or has at another address
 }
 
 // chooseMembership picks the membership with which a restored member starts: the newest reconfig in the existing data
 // or the backup. A server without data may be a new machine, so its zoo.cfg wins if that lists servers which the
 // ensemble did not have.
-func (p *existingData) chooseMembership(t *takeover.Restored) (s MembershipDiff, err error) {
-	if p.version > t.Version || p.version != 0 && disjoint(p.servers, t.Servers) {
-		t.Servers, t.Version = p.servers, p.version
+func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipDiff, err error) {
+	if p.version > t.MembershipVersion || p.version != 0 && disjoint(p.servers, t.Membership) {
+		t.Membership, t.MembershipVersion = p.servers, p.version
 	}
-	if t.Servers == "" || !p.cfg.Ensemble() {
+	if t.Membership == "" || !p.cfg.Ensemble() {
 		return s, nil
 	}
-	last, err := serverlist.Parse(t.Servers)
+	last, err := serverlist.Parse(t.Membership)
 	if err != nil {
 		return s, fmt.Errorf("the ensemble's membership: %w", err)
 	}
-	s.Missing, s.Others = last.Without(p.cfg.List()), p.cfg.List().Without(last)
-	if s.Kept = p.version != 0 || len(s.Others) == 0; !s.Kept {
-		t.Servers = ""
+	s.MissingInConfig, s.OnlyInConfig = last.ServersNotIn(p.cfg.List()), p.cfg.List().ServersNotIn(last)
+	if s.UsesStoredMembership = p.version != 0 || len(s.OnlyInConfig) == 0; !s.UsesStoredMembership {
+		t.Membership = ""
 	}
 	return s, nil
 }

@@ -72,7 +72,7 @@ func LinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err error
 
 // movedData is a server's data that a restore has moved aside.
 type movedData struct {
-	*takeover.Restored
+	*takeover.RestoredTree
 	made     time.Time // time of the last write
 	point    peermsg.RestorePoint
 	identity metadata.Membership
@@ -99,10 +99,10 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 	var made time.Time
-	r := znode.NewRestorer(zookeeper.Password)
-	old.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { r.Open(id, s.Timeout) })
+	r := znode.NewRestorer(zookeeper.SessionPassword)
+	old.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { r.OpenSession(id, s.Timeout) })
 	for path, z := range old.Tree.All() {
-		r.Insert(path, z)
+		r.ChangeInsert(path, z)
 		if at := time.UnixMilli(z.Mtime); isClientZnode(path, z) && at.After(made) {
 			made = at
 		}
@@ -110,15 +110,15 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	if at, err := os.Stat(dir); made.IsZero() && err == nil {
 		made = at.ModTime()
 	}
-	t := &takeover.Restored{Restorer: r, At: old.Tree.Applied(), Newest: old.Tree.Applied(), Accepted: max(old.AcceptedEpoch, old.CurrentEpoch)}
-	t.Servers, t.Version = old.Tree.Membership()
-	m := &movedData{Restored: t, made: made, point: old.UnusedRestore.RestorePoint, identity: identity}
+	t := &takeover.RestoredTree{Restorer: r, Zxid: old.Tree.AppliedZxid(), NewestSeenZxid: old.Tree.AppliedZxid(), AcceptedEpoch: max(old.AcceptedEpoch, old.CurrentEpoch)}
+	t.Membership, t.MembershipVersion = old.Tree.Membership()
+	m := &movedData{RestoredTree: t, made: made, point: old.UnusedRestore.RestorePoint, identity: identity}
 	if m.point.ID == "" {
 		// Members stop at different zxids of one history, so they share one restore point, and an election picks the
 		// longest log.
 		m.point = peermsg.RestorePoint{ID: "undo", Time: made.UnixMilli()}
-		if n := len(old.Ensembles); n > 0 {
-			m.point.ID += "-" + old.Ensembles[n-1]
+		if n := len(old.ClusterIDs); n > 0 {
+			m.point.ID += "-" + old.ClusterIDs[n-1]
 		}
 	}
 	return m, nil

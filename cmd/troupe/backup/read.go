@@ -15,17 +15,17 @@ import (
 )
 
 // load reads a snapshot of the backup in dir.
-func (s *Snapshot) load(dir storage) (*znode.Restorer, error) {
-	r := znode.NewRestorer(zookeeper.Password)
+func (s *SnapshotFile) load(dir storage) (*znode.Restorer, error) {
+	r := znode.NewRestorer(zookeeper.SessionPassword)
 	return r, s.into(dir, r)
 }
 
 // scan calls do for each znode of a snapshot, in the order of the file.
-func (s *Snapshot) scan(dir storage, do func(path string, z *schema.Znode)) error {
+func (s *SnapshotFile) scan(dir storage, do func(path string, z *schema.Znode)) error {
 	return s.into(dir, &scan{do: do})
 }
 
-func (s *Snapshot) into(dir storage, t zookeeper.Tree) error {
+func (s *SnapshotFile) into(dir storage, t zookeeper.Tree) error {
 	return s.read(dir, func(in io.Reader) error {
 		found, err := zookeeper.ReadSnapshot(in, t)
 		if err == nil && !found.Exact {
@@ -44,17 +44,17 @@ type scan struct {
 	do func(path string, z *schema.Znode)
 }
 
-// Insert implements zookeeper.Tree.
-func (s *scan) Insert(path string, z *schema.Znode) bool {
+// ChangeInsert implements zookeeper.Tree.
+func (s *scan) ChangeInsert(path string, z *schema.Znode) bool {
 	s.do(path, z)
 	return true
 }
 
-// Open implements zookeeper.Tree.
-func (s *scan) Open(wire.SessionID, int32) {}
+// OpenSession implements zookeeper.Tree.
+func (s *scan) OpenSession(wire.SessionID, int32) {}
 
 // each calls do for each record of a log after a zxid, until do returns errEnough.
-func (l *Log) each(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
+func (l *LogFile) each(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
 	err := l.read(dir, func(in io.Reader) error { return l.parse(dir, in, after, do) })
 	if _, gone := errors.AsType[*missing](err); !gone {
 		return err
@@ -64,9 +64,9 @@ func (l *Log) each(dir storage, after wire.Zxid, do func(*schema.Record) error) 
 		return err
 	}
 	for _, merged := range now.Logs {
-		if merged.Level > l.Level && merged.After <= l.After && merged.Last >= l.Last {
-			return merged.each(dir, max(after, wire.Zxid(l.After)), func(r *schema.Record) error {
-				if Zxid(r.Zxid) > l.Last {
+		if merged.MergeLevel > l.MergeLevel && merged.AfterZxid <= l.AfterZxid && merged.LastZxid >= l.LastZxid {
+			return merged.each(dir, max(after, wire.Zxid(l.AfterZxid)), func(r *schema.Record) error {
+				if Zxid(r.Zxid) > l.LastZxid {
 					return errEnough
 				}
 				return do(r)
@@ -76,12 +76,12 @@ func (l *Log) each(dir storage, after wire.Zxid, do func(*schema.Record) error) 
 	return err
 }
 
-func (l *Log) parse(dir storage, from io.Reader, after wire.Zxid, do func(*schema.Record) error) error {
-	in, last := bufio.NewReaderSize(from, 64<<10), wire.Zxid(l.After)
+func (l *LogFile) parse(dir storage, from io.Reader, after wire.Zxid, do func(*schema.Record) error) error {
+	in, last := bufio.NewReaderSize(from, 64<<10), wire.Zxid(l.AfterZxid)
 	for {
 		r, _, err := readRecord(in, last)
 		switch {
-		case errors.Is(err, io.EOF) && last == wire.Zxid(l.Last):
+		case errors.Is(err, io.EOF) && last == wire.Zxid(l.LastZxid):
 			return nil
 		case errors.Is(err, io.EOF):
 			return damaged(dir, "%s ends at %v", l.File, last)
@@ -109,6 +109,6 @@ func readRecord(in io.Reader, last wire.Zxid) (r *schema.Record, raw []byte, err
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err = replica.Decode(e)
+	r, err = replica.DecodeRecord(e)
 	return r, e.Data, err
 }

@@ -15,7 +15,7 @@ type RecoveryTarget struct {
 }
 
 // newest returns the time of a snapshot's last transaction or, if that is not known, of the snapshot.
-func (s *Snapshot) newest() time.Time {
+func (s *SnapshotFile) newest() time.Time {
 	if s.LastTxnMillis > 0 {
 		return time.UnixMilli(s.LastTxnMillis)
 	}
@@ -24,18 +24,18 @@ func (s *Snapshot) newest() time.Time {
 
 // contiguousEnd returns the last zxid that the logs reach from a snapshot without a gap. No later transaction was
 // committed before until.
-func (m *Manifest) contiguousEnd(s *Snapshot) (end Zxid, until time.Time) {
+func (m *Manifest) contiguousEnd(s *SnapshotFile) (end Zxid, until time.Time) {
 	end, until = s.Zxid, s.Time
 	for _, l := range m.Logs {
-		if l.After <= end && l.Last >= end {
-			end, until = l.Last, l.Time
+		if l.AfterZxid <= end && l.LastZxid >= end {
+			end, until = l.LastZxid, l.Time
 		}
 	}
 	return end, until
 }
 
 // base returns the latest snapshot from which contiguous logs reach a zxid.
-func (m *Manifest) base(z Zxid) (*Snapshot, error) {
+func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 	for i := len(m.Snapshots) - 1; i >= 0; i-- {
 		s := &m.Snapshots[i]
 		if s.Zxid > z {
@@ -56,7 +56,7 @@ func (m *Manifest) base(z Zxid) (*Snapshot, error) {
 // restorableRange is a snapshot and the logs that continue it without a gap. Every state from the snapshot to end can
 // be restored. No transaction after end was committed before until.
 type restorableRange struct {
-	*Snapshot
+	*SnapshotFile
 	end   Zxid
 	until time.Time
 }
@@ -128,7 +128,7 @@ func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later 
 	since := s.Time // all transactions not yet fed to c were committed after this time
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if l.Last <= s.Zxid || l.After >= s.end {
+		if l.LastZxid <= s.Zxid || l.AfterZxid >= s.end {
 			continue // outside this range
 		}
 		if since.UnixMilli() > c.until+maxClockSkew.Milliseconds() {
@@ -136,7 +136,7 @@ func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later 
 		}
 		since = l.Time
 		if l.MaxTxnMillis <= c.until && c.end.zxid == 0 {
-			c.kept = point{l.Last, l.MaxTxnMillis}
+			c.kept = point{l.LastZxid, l.MaxTxnMillis}
 			continue
 		}
 		err := l.each(dir, wire.Zxid(s.Zxid), func(r *schema.Record) error {

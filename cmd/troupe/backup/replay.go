@@ -13,7 +13,7 @@ import (
 type Gap struct {
 	After  string `json:"after"`
 	Before string `json:"before"`
-	Why    string `json:"why,omitempty"` // the damage; "" if the log was never copied
+	Reason string `json:"why,omitempty"` // the damage; "" if the log was never copied
 }
 
 // Replay calls do for every transaction of the backup in order, with the tree before it. do must apply the transaction
@@ -23,14 +23,14 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 	if err != nil {
 		return nil, err
 	}
-	s.Progress.Start("Reading the backup", m.bytes(0, m.Zxid), progress.Bytes)
+	s.Progress.Start("Reading the backup", m.bytes(0, m.Zxid), progress.UnitBytes)
 	defer s.Progress.Stop()
 	var harm error            // the latest damage
 	at := m.Snapshots[0].Zxid // transactions up to here are done
 	gap := func(before Zxid) {
 		g := Gap{After: at.String(), Before: before.String()}
 		if harm != nil {
-			g.Why, harm = harm.Error(), nil
+			g.Reason, harm = harm.Error(), nil
 		}
 		gaps = append(gaps, g)
 	}
@@ -51,7 +51,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 		if begun = true; snapshot.Zxid > at {
 			gap(snapshot.Zxid)
 		}
-		if at, harm, err = m.replayFrom(s, snapshot, r.At(wire.Zxid(snapshot.Zxid)), do); err != nil {
+		if at, harm, err = m.replayFrom(s, snapshot, r.TreeAt(wire.Zxid(snapshot.Zxid)), do); err != nil {
 			return nil, err
 		}
 	}
@@ -66,16 +66,16 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 
 // replayFrom calls do for the transactions after a snapshot, up to a gap or a damaged file. It returns the last zxid
 // reached, and any damage.
-func (m *Manifest) replayFrom(dir storage, s *Snapshot, tree *znode.Tree, do func(*znode.Tree, *schema.Record) error) (at Zxid, harm, err error) {
+func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do func(*znode.Tree, *schema.Record) error) (at Zxid, harm, err error) {
 	end, _ := m.contiguousEnd(s)
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if Zxid(tree.Applied()) >= l.Last || l.After >= end {
+		if Zxid(tree.AppliedZxid()) >= l.LastZxid || l.AfterZxid >= end {
 			continue
 		}
-		err := l.each(dir, tree.Applied(), func(r *schema.Record) error { return do(tree, r) })
+		err := l.each(dir, tree.AppliedZxid(), func(r *schema.Record) error { return do(tree, r) })
 		if errors.Is(err, errDamaged) {
-			return Zxid(tree.Applied()), err, nil
+			return Zxid(tree.AppliedZxid()), err, nil
 		}
 		if err != nil {
 			return 0, nil, err

@@ -30,10 +30,10 @@ type RestoreResult struct {
 	MovedAside []string
 	// Damage names a damaged backup file that this state did not need; nil if there is none.
 	Damage error
-	// Verified means that the tree has the digest that a server reported for this zxid. Only the states at the end of a file have one.
-	Verified bool
-	// Mismatch is set if the tree has another digest. It is restored all the same: there may be nothing better.
-	Mismatch error
+	// DigestVerified means that the tree has the digest that a server reported for this zxid. Only the states at the end of a file have one.
+	DigestVerified bool
+	// DigestMismatch is set if the tree has another digest. It is restored all the same: there may be nothing better.
+	DigestMismatch error
 	// ClockJump is a jump of the leader's clock around the requested time; nil if there is none.
 	ClockJump *ClockJump
 	// UndoDir is the directory from which another Restore brings the previous data back; "" if there is none.
@@ -75,7 +75,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	}
 	r := &restore{cfg: cfg, staged: *cfg, from: from, dir: dir, log: log}
 	r.staged.DataDir, r.staged.DataLogDir = filepath.Join(cfg.DataDir, staging), filepath.Join(cfg.DataLogDir, staging)
-	if _, err := FinishSwitch(cfg); err != nil {
+	if _, err := FinishActivation(cfg); err != nil {
 		return nil, err
 	}
 	from.Progress.Start("Reading the server's data", 0, "")
@@ -91,7 +91,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 		return nil, err
 	}
 	rebuilt.Time = r.done.Time
-	if err := r.existingData.checkReplaceable(rebuilt.At, r.done.Time, r.treeToCompare(rebuilt), replace); err != nil {
+	if err := r.existingData.checkReplaceable(rebuilt.Zxid, r.done.Time, r.treeToCompare(rebuilt), replace); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(durable.MkdirAll(r.staged.DataDir, 0o700), durable.MkdirAll(r.staged.DataLogDir, 0o700)); err != nil {
@@ -107,7 +107,7 @@ func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, l
 	if err != nil {
 		return nil, err
 	}
-	r.done.Zxid = rebuilt.At
+	r.done.Zxid = rebuilt.Zxid
 	r.done.MovedAside, err = switchToStaged(cfg, suffix)
 	for _, dir := range r.done.MovedAside {
 		if r.existingData.unread == nil && filepath.Dir(dir) == filepath.Clean(cfg.DataDir) && strings.HasPrefix(filepath.Base(dir), "troupe.") {
@@ -131,12 +131,12 @@ func DryRun(cfg *config.Config, from *Store, at RecoveryTarget, log zerolog.Logg
 	if err != nil {
 		return nil, err
 	}
-	r.done.Zxid, r.done.Nodes = rebuilt.At, rebuilt.Restorer.At(rebuilt.At).Counts().Nodes
-	return &r.done, errors.Join(r.done.Mismatch, r.existingData.checkReplaceable(rebuilt.At, r.done.Time, r.treeToCompare(rebuilt), true))
+	r.done.Zxid, r.done.Nodes = rebuilt.Zxid, rebuilt.Restorer.TreeAt(rebuilt.Zxid).Counts().Nodes
+	return &r.done, errors.Join(r.done.DigestMismatch, r.existingData.checkReplaceable(rebuilt.Zxid, r.done.Time, r.treeToCompare(rebuilt), true))
 }
 
 // read rebuilds the state to restore, from a backup or from data that an earlier restore has moved aside.
-func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.Restored, err error) {
+func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err error) {
 	if !IsBackupDir(r.dir) && HasServerFiles(r.dir) {
 		if at != (RecoveryTarget{}) {
 			return nil, fmt.Errorf("%s is not a backup: it has a single state, so --zxid and --time do not apply", r.dir)
@@ -144,9 +144,9 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.Restored, err error
 		if r.movedData, err = readMoved(r.cfg, r.dir, r.log); err != nil {
 			return nil, err
 		}
-		rebuilt, r.done.Time = r.movedData.Restored, r.movedData.made
+		rebuilt, r.done.Time = r.movedData.RestoredTree, r.movedData.made
 		// Not the last zxid, which differs from server to server: servers with equal data have to get equal trees.
-		rebuilt.Accepted, rebuilt.Newest = max(rebuilt.Accepted, r.existingData.epoch), max(rebuilt.Newest, r.existingData.announced)
+		rebuilt.AcceptedEpoch, rebuilt.NewestSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.NewestSeenZxid, r.existingData.announced)
 		return rebuilt, nil
 	}
 	from := r.from
@@ -163,7 +163,7 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.Restored, err error
 	}
 	r.done.EndsBeforeTarget, r.done.ClockJump = wanted.late, wanted.jump
 	if base, err := m.base(wanted.zxid); err == nil {
-		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.Bytes)
+		from.Progress.Start("Reading the backup", m.bytes(base.Zxid, wanted.zxid), progress.UnitBytes)
 	}
 	if rebuilt, r.done.Time, err = m.rebuild(from, wanted.zxid); err != nil {
 		return nil, err
@@ -171,17 +171,17 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.Restored, err error
 	if r.done.Damage == nil {
 		r.done.Damage = m.unread
 	}
-	r.done.Verified, r.done.Mismatch = m.checkDigest(from, rebuilt.Restorer.At(rebuilt.At))
-	rebuilt.Accepted = r.epoch(m)
+	r.done.DigestVerified, r.done.DigestMismatch = m.checkDigest(from, rebuilt.Restorer.TreeAt(rebuilt.Zxid))
+	rebuilt.AcceptedEpoch = r.epoch(m)
 	return rebuilt, nil
 }
 
 // treeToCompare returns the restored tree, or nil if it is known to come from this server and needs no comparison.
-func (r *restore) treeToCompare(rebuilt *takeover.Restored) *znode.Tree {
+func (r *restore) treeToCompare(rebuilt *takeover.RestoredTree) *znode.Tree {
 	if r.fromOwnData() {
 		return nil
 	}
-	return rebuilt.Restorer.At(rebuilt.At)
+	return rebuilt.Restorer.TreeAt(rebuilt.Zxid)
 }
 
 // fromOwnData reports whether the source is data that were moved aside in this server's dataDir.
@@ -191,19 +191,19 @@ func (r *restore) fromOwnData() bool {
 }
 
 // rebuild builds the tree as it was after a zxid, and returns the time of its last transaction.
-func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.Restored, made time.Time, err error) {
+func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.RestoredTree, made time.Time, err error) {
 	s, restorer, err := m.loadBase(dir, z)
 	if err != nil {
 		return nil, made, err
 	}
-	tree := restorer.At(wire.Zxid(s.Zxid))
+	tree := restorer.TreeAt(wire.Zxid(s.Zxid))
 	made = s.newest()
 	for i := range m.Logs {
 		l := &m.Logs[i]
-		if l.Last <= Zxid(tree.Applied()) || l.After >= z {
+		if l.LastZxid <= Zxid(tree.AppliedZxid()) || l.AfterZxid >= z {
 			continue
 		}
-		err := l.each(dir, tree.Applied(), func(r *schema.Record) error {
+		err := l.each(dir, tree.AppliedZxid(), func(r *schema.Record) error {
 			if Zxid(r.Zxid) > z {
 				return errEnough
 			}
@@ -217,17 +217,17 @@ func (m *Manifest) rebuild(dir storage, z Zxid) (done *takeover.Restored, made t
 			return nil, made, err
 		}
 	}
-	done = &takeover.Restored{Restorer: restorer, At: tree.Applied(), Newest: wire.Zxid(m.Zxid), Version: znode.MembershipVersion(m.Membership)}
-	done.Servers, _, _ = strings.Cut(m.Membership, "version=")
-	if list, version := tree.Membership(); list != "" && version > done.Version { // older backups have the membership only in their log
-		done.Servers, done.Version = list, version
+	done = &takeover.RestoredTree{Restorer: restorer, Zxid: tree.AppliedZxid(), NewestSeenZxid: wire.Zxid(m.Zxid), MembershipVersion: znode.MembershipVersion(m.Membership)}
+	done.Membership, _, _ = strings.Cut(m.Membership, "version=")
+	if list, version := tree.Membership(); list != "" && version > done.MembershipVersion { // older backups have the membership only in their log
+		done.Membership, done.MembershipVersion = list, version
 	}
 	return done, made, nil
 }
 
 // loadBase loads the latest snapshot from which the logs reach a zxid. If that snapshot is damaged, it falls back to an
 // earlier one.
-func (m *Manifest) loadBase(dir storage, z Zxid) (s *Snapshot, r *znode.Restorer, err error) {
+func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Restorer, err error) {
 	s, err = m.base(z)
 	if err != nil {
 		return nil, nil, err

@@ -24,12 +24,12 @@ import (
 // configuration names, so a drill on other machines never learns production's addresses.
 
 // stage writes the restored tree and the server's identity to the staging directories. aside is the name that the existing data get.
-func (r *restore) stage(rebuilt *takeover.Restored, aside string) (err error) {
+func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
 	var o persistence.Options
 	var identity metadata.Membership
 	if r.cfg.Gather.Enabled() {
 		// The membership stays out of the tree, which has to be equal on servers that kept their disks and on those that did not.
-		identity, rebuilt.Servers = r.identity(), ""
+		identity, rebuilt.Membership = r.identity(), ""
 	} else if r.done.Membership, err = r.existingData.chooseMembership(rebuilt); err != nil {
 		return err
 	}
@@ -37,13 +37,13 @@ func (r *restore) stage(rebuilt *takeover.Restored, aside string) (err error) {
 	if err != nil {
 		return err
 	}
-	r.done.Nodes, r.done.ID = tree.Counts().Nodes, identity.Number
-	record := metadata.Restore{RestorePoint: r.point(tree, rebuilt.At), Replaced: r.existingData.unserved.Replaced}
+	r.done.Nodes, r.done.ID = tree.Counts().Nodes, identity.ServerID
+	record := metadata.RestoreRecord{RestorePoint: r.point(tree, rebuilt.Zxid), ReplacedDataDir: r.existingData.unserved.ReplacedDataDir}
 	if r.existingData.begun && r.existingData.unserved.ID == "" {
-		record.Replaced = aside
+		record.ReplacedDataDir = aside
 	}
 	err = errors.Join(metadata.SetRetiredClusterIDs(r.staged.DataDir, o.Files, r.existingData.ensembles), metadata.SetRestore(r.staged.DataDir, o.Files, record))
-	if err == nil && identity.Number != 0 {
+	if err == nil && identity.ServerID != 0 {
 		err = metadata.SetMembership(r.staged.DataDir, o.Files, identity)
 	}
 	return err
@@ -61,11 +61,11 @@ func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
 // identity returns the identity that a self-managed server keeps. An undo brings back the one from before the restore.
 func (r *restore) identity() metadata.Membership {
 	m, logged := r.existingData.identity, r.existingData.servers
-	if r.fromOwnData() && r.movedData.identity.Number != 0 {
-		m, logged = r.movedData.identity, r.movedData.Servers
+	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
+		m, logged = r.movedData.identity, r.movedData.Membership
 	}
-	if hasMember(logged, m.Number) { // the membership file is written after the log, and may lag behind it
-		m.Servers = logged
+	if hasMember(logged, m.ServerID) { // the membership file is written after the log, and may lag behind it
+		m.Config = logged
 	}
 	return m
 }
@@ -76,7 +76,7 @@ func identityOf(cfg *config.Config) (metadata.Membership, error) {
 		return metadata.Membership{}, nil
 	}
 	m, err := metadata.MembershipOf(cfg.DataDir, nil)
-	if err != nil || m.Number == 0 || m.HasLeft {
+	if err != nil || m.ServerID == 0 || m.HasLeft {
 		return metadata.Membership{}, err
 	}
 	m.Leaving = false // the leader that had the leave request is gone

@@ -13,7 +13,7 @@ import (
 )
 
 // A second restore within the same second does not reuse the suffix of moved data.
-func TestFreeSuffix_UniqueWithinOneSecond(t *testing.T) {
+func TestAsideDirSuffix_IsUniqueWithinOneSecond(t *testing.T) {
 	log, data, now := t.TempDir(), t.TempDir(), time.Unix(0, 0)
 	for _, want := range []string{".before-19700101T000000Z", ".before-19700101T000000Z-2", ".before-19700101T000000Z-3"} {
 		got := persistence.UnusedAsideSuffix(now, log, data)
@@ -30,9 +30,9 @@ func TestFreeSuffix_UniqueWithinOneSecond(t *testing.T) {
 	}
 }
 
-// If the second disk fails during the switch, the staged data are kept, and FinishSwitch completes once the cause is
+// If the second disk fails during the switch, the staged data are kept, and FinishActivation completes once the cause is
 // removed.
-func TestFinishSwitch_ResumesAfterDiskFailure(t *testing.T) {
+func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 	cfg := &config.Config{DataDir: t.TempDir(), DataLogDir: t.TempDir()}
 	for _, dir := range dataDirs(cfg) {
 		if err := errors.Join(os.MkdirAll(filepath.Join(dir, staging, "troupe", "new"), 0o700), os.MkdirAll(filepath.Join(dir, "troupe", "old"), 0o700)); err != nil {
@@ -43,13 +43,13 @@ func TestFinishSwitch_ResumesAfterDiskFailure(t *testing.T) {
 	if err := errors.Join(os.WriteFile(switchPath(cfg), []byte(".before-1"), 0o600), os.WriteFile(obstacle, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := FinishSwitch(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
+	if _, err := FinishActivation(cfg); err == nil || !strings.Contains(err.Error(), "restore is incomplete") {
 		t.Fatalf("with an obstacle: %v", err)
 	}
 	if err := errors.Join(RemoveStaging(cfg), os.Remove(obstacle)); err != nil {
 		t.Fatal(err)
 	}
-	if aside, err := FinishSwitch(cfg); err != nil || len(aside) != 2 || SwitchInProgress(cfg) {
+	if aside, err := FinishActivation(cfg); err != nil || len(aside) != 2 || ActivationInProgress(cfg) {
 		t.Fatalf("FinishSwitch without the obstacle = %v, %v; want 2 directories moved aside", aside, err)
 	}
 	for _, dir := range dataDirs(cfg) {

@@ -31,7 +31,7 @@ func (m *Manifest) checkSizes(dir storage, since Zxid) error {
 		}
 	}
 	for i := range m.Logs {
-		if l := &m.Logs[i]; l.Last > m.Snapshots[first].Zxid {
+		if l := &m.Logs[i]; l.LastZxid > m.Snapshots[first].Zxid {
 			if err := l.checkSize(dir); err != nil {
 				return err
 			}

@@ -31,7 +31,7 @@ type source struct {
 	// remote means that the server runs on another machine, where its dataDir may have another path.
 	remote bool
 
-	ticket   func(of *config.Config, server string) (string, error) // Options.Ticket; may be nil
+	ticket   func(of *config.Config, server string) (string, error) // Options.KerberosHeader; may be nil
 	ticketed bool                                                   // requests carry a Kerberos ticket
 
 	certificate func(of *config.Config, host string) (*tls.Config, error) // Options.TLS; may be nil
@@ -69,8 +69,8 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 		return nil, errors.New("a backup needs the admin server: set admin.enableServer=true, admin.snapshot.enabled=true and admin.serverPort in zoo.cfg")
 	}
 	scheme, credential, _ := strings.Cut(cmp.Or(o.Auth, "ip"), ":")
-	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), ticket: o.Ticket, certificate: o.TLS}
-	if o.Continuous {
+	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), ticket: o.KerberosHeader, certificate: o.TLS}
+	if o.Scheduler {
 		s.checkTimeout = dialTimeout
 	}
 	if ip := net.ParseIP(s.host); s.host == "" || ip != nil && ip.IsUnspecified() {
@@ -123,7 +123,7 @@ func (s *source) verifyServer(ctx context.Context) error {
 	if s.safe = strings.HasPrefix(s.url, "https:"); s.remote || s.certified || s.cfg.DataDir == "" {
 		return nil
 	}
-	transport, err := local.Connect(ctx, s.cfg.DataDir, responseTimeout)
+	transport, err := local.NewTransport(ctx, s.cfg.DataDir, responseTimeout)
 	if err != nil {
 		if s.exposesPassword() {
 			return fmt.Errorf("the password is not sent, because any process could be listening at %s. The server can authenticate itself with admin.forceHttps=true or, "+
@@ -213,11 +213,11 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 		return nil, fmt.Errorf("the admin server does not answer: %w", err)
 	}
 	refused := r.StatusCode == http.StatusUnauthorized || r.StatusCode == http.StatusForbidden
-	if nonce := r.Header.Get(challenge.Header); nonce != "" {
+	if nonce := r.Header.Get(challenge.NonceHeader); nonce != "" {
 		s.nonce, s.nonceTime = nonce, time.Now()
 	}
 	if refused && s.auth == "ip" {
-		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.Header) != "" // the request only fetched a new challenge
+		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != "" // the request only fetched a new challenge
 		if !again {
 			again, err = s.nextAuthMethod()
 		}

@@ -24,7 +24,7 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 	has := func(id wire.ServerID) bool {
 		return slices.ContainsFunc(all, func(s *source) bool { return s.cfg.MyID == id })
 	}
-	for _, c := range append([]*config.Config{cfg}, o.Others...) {
+	for _, c := range append([]*config.Config{cfg}, o.OtherServers...) {
 		listed := slices.ContainsFunc(cfg.Servers, func(s serverlist.Server) bool { return s.ID == c.MyID && s.QuorumPort == c.Self().QuorumPort })
 		if c != cfg && knowsOwnID(c) && (!c.Ensemble() || !listed || has(c.MyID)) {
 			return nil, fmt.Errorf("the zoo.cfg with clientPort=%d does not belong to another server of the same ensemble", c.ClientPort)
@@ -57,8 +57,8 @@ func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 	return all, nil
 }
 
-// Members returns a configuration for each member of the ensemble, derived from cfg, with cfg first.
-func Members(cfg *config.Config) []*config.Config {
+// MemberConfigs returns a configuration for each member of the ensemble, derived from cfg, with cfg first.
+func MemberConfigs(cfg *config.Config) []*config.Config {
 	all := []*config.Config{cfg}
 	for _, one := range cfg.Servers {
 		if cfg.Ensemble() && one.ID != cfg.MyID {
@@ -220,7 +220,7 @@ func (t *run) noteSource(tried failures) {
 		t.m.Membership = t.source.list
 	}
 	if t.done.SyncErr = t.source.stale; len(tried) > 0 {
-		t.done.From, t.done.FailedSources = t.source.name(), tried.Error()
+		t.done.Source, t.done.FailedSources = t.source.name(), tried.Error()
 	}
 }
 
@@ -235,7 +235,7 @@ func isPermanent(err error) bool {
 // authError means that a server has refused the credentials.
 type authError struct{ error }
 
-// IsAuthError reports whether an error of Take is a server's refusal of the credentials.
+// IsAuthError reports whether an error of TakeBackup is a server's refusal of the credentials.
 func IsAuthError(err error) bool {
 	_, is := errors.AsType[*authError](err)
 	return is

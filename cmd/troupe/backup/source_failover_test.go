@@ -66,28 +66,28 @@ func TestFailover_TriesLaggingServerLast(t *testing.T) {
 	}
 }
 
-// TestBegin_RemovesPartialSnapshot: if one server fails in the middle of a snapshot and another sends its own, the backup has only the latter.
-func TestBegin_RemovesPartialSnapshot(t *testing.T) {
+// TestNewBackup_RemovesPartialSnapshot: if one server fails in the middle of a snapshot and another sends its own, the backup has only the latter.
+func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 	answers := map[string]string{"configuration": `{"client_port":2181,"error":null}`, "voting_view": `{"current_config":{},"error":null}`, "snapshot": "0x7 has a part and more"}
 	broken := fakeSource(t, answers)
 	answers = map[string]string{"configuration": answers["configuration"], "voting_view": answers["voting_view"], "snapshot": "0x8 has all"}
-	k := &run{Options: Options{To: filepath.Join(t.TempDir(), "backup")}, servers: []*source{broken, fakeSource(t, answers)}, m: new(Manifest)}
+	k := &run{Options: Options{Destination: filepath.Join(t.TempDir(), "backup")}, servers: []*source{broken, fakeSource(t, answers)}, m: new(Manifest)}
 	if err := k.begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(k.To, snapshotDir, "*"))
+	files, err := filepath.Glob(filepath.Join(k.Destination, snapshotDir, "*"))
 	if err != nil || len(files) != 1 || filepath.Base(files[0]) != "snapshot.8" {
 		t.Errorf("snapshots = %v, %v, want only snapshot.8", files, err)
 	}
 }
 
-// TestBegin_KeepsConcurrentlyCompletedBackup: a first backup that finds a completed one after it has locked the directory leaves that one as it is,
+// TestNewBackup_KeepsConcurrentlyCompletedBackup: a first backup that finds a completed one after it has locked the directory leaves that one as it is,
 // and no directory of its own.
-func TestBegin_KeepsConcurrentlyCompletedBackup(t *testing.T) {
+func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
 	unfinished := filepath.Join(t.TempDir(), "unfinished")
 	for _, dir := range []string{to, unfinished} {
-		k := &run{Options: Options{To: to}, dir: directory(dir), servers: []*source{fakeSource(t, nil)}, m: new(Manifest)}
+		k := &run{Options: Options{Destination: to}, dir: directory(dir), servers: []*source{fakeSource(t, nil)}, m: new(Manifest)}
 		if err := k.begin(t.Context()); err == nil || !strings.Contains(err.Error(), "has just ended") {
 			t.Error(err)
 		}
@@ -132,7 +132,7 @@ func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 	at := func(port int) *config.Config {
 		return &config.Config{Servers: []serverlist.Server{{ID: 1, Host: "localhost"}, {ID: 2, Host: "localhost"}}, Admin: config.Admin{Enabled: true, Snapshot: true, Port: port}}
 	}
-	if all, err := newSources(at(8081), &Options{Others: []*config.Config{at(8082)}}); err != nil || len(all) != 2 {
+	if all, err := newSources(at(8081), &Options{OtherServers: []*config.Config{at(8082)}}); err != nil || len(all) != 2 {
 		t.Errorf("got %d sources, error %v; want 2", len(all), err)
 	}
 }
@@ -170,7 +170,7 @@ func TestNewSources_DetectsRemoteServers(t *testing.T) {
 	at := func(id int, address string) *config.Config {
 		return &config.Config{MyID: servers[id-1].ID, Servers: servers, Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080 + id, Address: address}}
 	}
-	all, err := newSources(at(1, "203.0.113.1"), &Options{Auth: "digest:super:secret", Others: []*config.Config{at(2, "203.0.113.2"), at(3, "127.0.0.1")}})
+	all, err := newSources(at(1, "203.0.113.1"), &Options{Auth: "digest:super:secret", OtherServers: []*config.Config{at(2, "203.0.113.2"), at(3, "127.0.0.1")}})
 	if err != nil || len(all) != 3 {
 		t.Fatalf("got %v, %v, want three sources", all, err)
 	}

@@ -15,22 +15,22 @@ import (
 	"troupe/persistence/durable"
 )
 
-// Options are the options of Take.
+// Options are the options of TakeBackup.
 type Options struct {
-	Auth string // scheme:credential; "" to authenticate by IP address alone
-	To   string // the directory
-	// Store, if not nil, is used instead of To.
+	Auth        string // scheme:credential; "" to authenticate by IP address alone
+	Destination string // the directory
+	// Store, if not nil, is used instead of Destination.
 	Store *Store
-	// Continuous means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
+	// Scheduler means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
 	// and a long log triggers a new snapshot.
-	Continuous    bool
+	Scheduler     bool
 	ForceSnapshot bool          // copy a snapshot even if the log since the last backup would do
-	Keep          time.Duration // retention period; 0 keeps everything
-	// Others are the configurations of other servers of the ensemble.
-	Others []*config.Config
-	// Ticket returns the Kerberos Authorization header for a configuration's admin server at host:port, or "" without
+	Retention     time.Duration // retention period; 0 keeps everything
+	// OtherServers are the configurations of other servers of the ensemble.
+	OtherServers []*config.Config
+	// KerberosHeader returns the Kerberos Authorization header for a configuration's admin server at host:port, or "" without
 	// Kerberos.
-	Ticket func(of *config.Config, server string) (string, error)
+	KerberosHeader func(of *config.Config, server string) (string, error)
 	// TLS returns the settings that present the user's certificate to a configuration's server at a host, or nil
 	// without one.
 	TLS func(of *config.Config, host string) (*tls.Config, error)
@@ -39,23 +39,23 @@ type Options struct {
 	CatchUp func(context.Context, *config.Config) (list string, end func(), err error)
 }
 
-// Result is the result of Take.
+// Result is the result of TakeBackup.
 type Result struct {
 	Zxid           Zxid // zxid of the last transaction in the backup
 	Bytes          int64
 	Records        int    // transactions that were added
 	CopiedSnapshot bool   // a snapshot was copied
 	GapReason      string // why the log could not be continued; "" if it could
-	Pruned         int    // files that were removed because of Options.Keep
-	Merged         int    // logs that were merged into one
+	PrunedFiles    int    // files that were removed because of Options.Retention
+	MergedLogs     int    // logs that were merged into one
 	CleanupErr     error  // why files could not be merged or removed; the backup itself is complete
 
-	From, FailedSources string        // the server that was used, and the errors of those tried before it; "" if the first one succeeded
-	SyncErr             error         // why that server may lack the latest writes
-	ClockAhead          time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
+	Source, FailedSources string        // the server that was used, and the errors of those tried before it; "" if the first one succeeded
+	SyncErr               error         // why that server may lack the latest writes
+	ClockAhead            time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
 }
 
-// run is the state of a Take.
+// run is the state of a TakeBackup.
 type run struct {
 	Options
 	servers []*source
@@ -70,13 +70,13 @@ type run struct {
 	publishing bool     // the manifest may list them
 }
 
-// Take backs up the ensemble of cfg. The first backup to a location copies a snapshot, and later ones add the
+// TakeBackup backs up the ensemble of cfg. The first backup to a location copies a snapshot, and later ones add the
 // transactions since. A failure leaves the existing backup as it was.
-func Take(ctx context.Context, cfg *config.Config, o Options) (_ *Result, err error) {
+func TakeBackup(ctx context.Context, cfg *config.Config, o Options) (_ *Result, err error) {
 	if o.Store == nil {
-		o.Store = &Store{storage: directory(o.To)}
+		o.Store = &Store{storage: directory(o.Destination)}
 	}
-	o.To = o.Store.String()
+	o.Destination = o.Store.String()
 	t := &run{Options: o, dir: o.Store, m: new(Manifest)}
 	if t.servers, err = newSources(cfg, &o); err != nil {
 		return nil, err
@@ -101,14 +101,14 @@ func (t *run) close() {
 }
 
 func (t *run) toDirectory(ctx context.Context) (err error) {
-	if t.To, err = filepath.Abs(t.To); err != nil {
+	if t.Destination, err = filepath.Abs(t.Destination); err != nil {
 		return err
 	}
-	t.dir = &Store{directory(t.To), meter(t.dir)}
-	if IsBackupDir(t.To) {
+	t.dir = &Store{directory(t.Destination), meter(t.dir)}
+	if IsBackupDir(t.Destination) {
 		return t.add(ctx)
 	}
-	if err := checkFree(t.To); err != nil {
+	if err := checkFree(t.Destination); err != nil {
 		return err
 	}
 	return t.begin(ctx)
@@ -138,9 +138,9 @@ func checkFree(dir string) error {
 // begin takes the first backup to a directory. A new directory is renamed into place when it is complete. An existing
 // one is written directly, because it may be a mount point.
 func (t *run) begin(ctx context.Context) (err error) {
-	dir := t.To
-	if _, err := os.Stat(t.To); err != nil {
-		parent, name := filepath.Split(t.To)
+	dir := t.Destination
+	if _, err := os.Stat(t.Destination); err != nil {
+		parent, name := filepath.Split(t.Destination)
 		if err := durable.MkdirAll(parent, 0o755); err != nil {
 			return err
 		}
@@ -155,9 +155,9 @@ func (t *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	defer release()
-	if IsBackupDir(t.To) { // another backup has finished since Take checked
-		err := fmt.Errorf("another backup to %s has just ended: try again", t.To)
-		if dir != t.To {
+	if IsBackupDir(t.Destination) { // another backup has finished since TakeBackup checked
+		err := fmt.Errorf("another backup to %s has just ended: try again", t.Destination)
+		if dir != t.Destination {
 			err = errors.Join(err, t.abandon(dir))
 		}
 		return err
@@ -172,18 +172,18 @@ func (t *run) begin(ctx context.Context) (err error) {
 	if err == nil {
 		err = os.Remove(mark)
 	}
-	if err == nil && dir != t.To {
-		err = os.Rename(dir, t.To)
+	if err == nil && dir != t.Destination {
+		err = os.Rename(dir, t.Destination)
 	}
 	if err != nil {
 		return errors.Join(err, t.abandon(dir))
 	}
-	return errors.Join(durable.SyncDir(t.To), durable.SyncDir(filepath.Dir(t.To)))
+	return errors.Join(durable.SyncDir(t.Destination), durable.SyncDir(filepath.Dir(t.Destination)))
 }
 
 // abandon removes what a first backup has written to dir.
 func (t *run) abandon(dir string) error {
-	if dir != t.To {
+	if dir != t.Destination {
 		return os.RemoveAll(dir)
 	}
 	var err error
@@ -204,7 +204,7 @@ func unfinishedName(name string) string {
 
 // add continues the backup in a directory.
 func (t *run) add(ctx context.Context) error {
-	release, err := lockDir(t.To)
+	release, err := lockDir(t.Destination)
 	if err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func (t *run) add(ctx context.Context) error {
 	if t.m, err = read(t.dir); err != nil {
 		return err
 	}
-	if err := errors.Join(t.m.clear(t.dir), os.RemoveAll(filepath.Join(t.To, inProgressFile))); err != nil {
+	if err := errors.Join(t.m.clear(t.dir), os.RemoveAll(filepath.Join(t.Destination, inProgressFile))); err != nil {
 		return err
 	}
 	if err := t.advance(ctx); err != nil {
@@ -263,8 +263,8 @@ func (t *run) publish() error {
 // not merged, so that earlier releases can read them.
 func (t *run) compactAndClean() {
 	var err error
-	if t.Continuous || !t.dir.exclusive() {
-		t.done.Merged, err = t.m.compact(t.dir)
+	if t.Scheduler || !t.dir.exclusive() {
+		t.done.MergedLogs, err = t.m.compact(t.dir)
 	}
 	if err == nil { // otherwise t.m may differ from what is published
 		err = t.m.clear(t.dir)
@@ -280,27 +280,27 @@ const minReplayBytes = 512 << 20
 // snapshotDue reports whether it is time for another snapshot, so that old files can be removed, or that a restore stays fast.
 func (t *run) snapshotDue(now time.Time) bool {
 	newest := len(t.m.Snapshots) - 1
-	if s := &t.m.Snapshots[newest]; t.Continuous {
+	if s := &t.m.Snapshots[newest]; t.Scheduler {
 		if logged := t.m.bytes(s.Zxid, t.m.Zxid) - s.Bytes; logged == 0 || logged > max(minReplayBytes, 2*s.Bytes) {
 			return logged > 0
 		}
 	}
-	return t.Keep > 0 && t.m.ages(now, t.Keep)[newest] >= t.Keep/2
+	return t.Retention > 0 && t.m.ages(now, t.Retention)[newest] >= t.Retention/2
 }
 
-// prune removes files from the manifest that are only needed for states older than Options.Keep.
+// prune removes files from the manifest that are only needed for states older than Options.Retention.
 func (t *run) prune(now time.Time) {
-	if t.Keep <= 0 {
+	if t.Retention <= 0 {
 		return
 	}
 	m, first := t.m, 0
-	for i, age := range m.ages(now, t.Keep) {
-		if age >= t.Keep {
+	for i, age := range m.ages(now, t.Retention) {
+		if age >= t.Retention {
 			first = i
 		}
 	}
 	before := len(m.Snapshots) + len(m.Logs)
 	m.Snapshots = m.Snapshots[first:]
-	m.Logs = slices.DeleteFunc(m.Logs, func(l Log) bool { return l.Last <= m.Snapshots[0].Zxid })
-	t.done.Pruned = before - len(m.Snapshots) - len(m.Logs)
+	m.Logs = slices.DeleteFunc(m.Logs, func(l LogFile) bool { return l.LastZxid <= m.Snapshots[0].Zxid })
+	t.done.PrunedFiles = before - len(m.Snapshots) - len(m.Logs)
 }

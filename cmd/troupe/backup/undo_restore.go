@@ -18,16 +18,16 @@ import (
 
 // undoesUnserved reports whether the source is what a restore has replaced whose data this member of an ensemble has never served.
 func (r *restore) undoesUnserved() bool {
-	name := r.existingData.unserved.Replaced
+	name := r.existingData.unserved.ReplacedDataDir
 	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
 		!slices.ContainsFunc(dataDirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
 }
 
 // stageCopy copies the previous files to the staging directories. It must not move them: these are removed after a crash.
-func (r *restore) stageCopy(previous *takeover.Restored) error {
-	r.done.Nodes, r.done.ID = previous.Restorer.At(previous.At).Counts().Nodes, r.movedData.identity.Number
+func (r *restore) stageCopy(previous *takeover.RestoredTree) error {
+	r.done.Nodes, r.done.ID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	for _, dir := range dataDirs(r.cfg) {
-		if err := copyTree(filepath.Join(dir, r.existingData.unserved.Replaced), filepath.Join(dir, staging, "troupe")); err != nil {
+		if err := copyTree(filepath.Join(dir, r.existingData.unserved.ReplacedDataDir), filepath.Join(dir, staging, "troupe")); err != nil {
 			return err
 		}
 	}

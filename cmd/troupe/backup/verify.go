@@ -13,17 +13,17 @@ import (
 	"troupe/wire/schema"
 )
 
-// Point is a state in a backup.
-type Point struct {
+// RestorePoint is a state in a backup.
+type RestorePoint struct {
 	Zxid Zxid      `json:"zxid"`
 	Time time.Time `json:"time"`
 }
 
 // Range is a span of time. Every state in it can be restored, or none between its ends if it is a gap.
 type Range struct {
-	From Point  `json:"from"`
-	To   Point  `json:"to"`
-	Why  string `json:"why,omitempty"` // for a gap: why it cannot be restored
+	From      RestorePoint `json:"from"`
+	To        RestorePoint `json:"to"`
+	GapReason string       `json:"why,omitempty"` // for a gap: why it cannot be restored
 }
 
 // Report says what can be restored from a backup.
@@ -43,10 +43,10 @@ type Report struct {
 // ReplayStats is what a verification has done.
 type ReplayStats struct {
 	Transactions int `json:"transactions"`
-	// Matched is the number of digests that the servers have recorded and the replay has reproduced.
-	Matched int `json:"digests_matched"`
-	// Unrecorded is the number of files without a digest, because an earlier release has written or served them.
-	Unrecorded int `json:"files_without_digest"`
+	// MatchedDigests is the number of digests that the servers have recorded and the replay has reproduced.
+	MatchedDigests int `json:"digests_matched"`
+	// FilesWithoutDigest is the number of files without a digest, because an earlier release has written or served them.
+	FilesWithoutDigest int `json:"files_without_digest"`
 	// Zxid, Znodes and Digest are those of the newest state that was rebuilt.
 	Zxid   Zxid   `json:"zxid"`
 	Znodes int    `json:"znodes"`
@@ -101,24 +101,24 @@ func (m *Manifest) report(dir storage, bad damage) *Report {
 			r.Damage = append(r.Damage, why)
 		}
 	}
-	usable := &Manifest{Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s Snapshot) bool { return bad[s.File] != "" }),
-		Logs: slices.DeleteFunc(slices.Clone(m.Logs), func(l Log) bool { return bad[l.File] != "" })}
-	at := Point{m.Snapshots[0].Zxid, m.Snapshots[0].newest().UTC()}
-	gap := func(to Point) {
+	usable := &Manifest{Snapshots: slices.DeleteFunc(slices.Clone(m.Snapshots), func(s SnapshotFile) bool { return bad[s.File] != "" }),
+		Logs: slices.DeleteFunc(slices.Clone(m.Logs), func(l LogFile) bool { return bad[l.File] != "" })}
+	at := RestorePoint{m.Snapshots[0].Zxid, m.Snapshots[0].newest().UTC()}
+	gap := func(to RestorePoint) {
 		if to.Zxid > at.Zxid {
 			r.Gaps = append(r.Gaps, Range{at, to, m.whyGap(at.Zxid, to.Zxid, bad)})
 		}
 	}
 	for _, s := range usable.restorableRanges() {
-		from := Point{s.Zxid, s.newest().UTC()}
+		from := RestorePoint{s.Zxid, s.newest().UTC()}
 		gap(from)
-		at = Point{s.end, slices.MaxFunc([]time.Time{s.until, from.Time}, time.Time.Compare).UTC()}
+		at = RestorePoint{s.end, slices.MaxFunc([]time.Time{s.until, from.Time}, time.Time.Compare).UTC()}
 		if s.end == m.Zxid && m.Time.After(at.Time) {
 			at.Time = m.Time
 		}
 		r.Ranges = append(r.Ranges, Range{From: from, To: at})
 	}
-	gap(Point{m.Zxid, m.Time})
+	gap(RestorePoint{m.Zxid, m.Time})
 	return r
 }
 
@@ -129,7 +129,7 @@ func (m *Manifest) whyGap(after, before Zxid, bad damage) string {
 		}
 	}
 	for _, l := range m.Logs {
-		if bad[l.File] != "" && l.Last > after && l.After < before {
+		if bad[l.File] != "" && l.LastZxid > after && l.AfterZxid < before {
 			return bad[l.File]
 		}
 	}
@@ -143,7 +143,7 @@ func (s *Store) Verify() (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Progress.Start("Verifying", m.bytes(0, m.Zxid), progress.Bytes)
+	s.Progress.Start("Verifying", m.bytes(0, m.Zxid), progress.UnitBytes)
 	defer s.Progress.Stop()
 	v := &verifier{dir: s, bad: bad}
 	for i := range m.Snapshots {
@@ -155,7 +155,7 @@ func (s *Store) Verify() (*Report, error) {
 			return nil, err
 		}
 		for j := range m.Logs {
-			if l := &m.Logs[j]; l.Last > m.Snapshots[i].Zxid && l.After < upto {
+			if l := &m.Logs[j]; l.LastZxid > m.Snapshots[i].Zxid && l.AfterZxid < upto {
 				if err := v.log(l, upto); err != nil {
 					return nil, err
 				}
@@ -175,13 +175,13 @@ type verifier struct {
 }
 
 // snapshot continues with the tree of a snapshot, or if that is damaged, with the tree that the logs have led to.
-func (v *verifier) snapshot(s *Snapshot) error {
-	if v.tree != nil && Zxid(v.tree.Applied()) != s.Zxid {
+func (v *verifier) snapshot(s *SnapshotFile) error {
+	if v.tree != nil && Zxid(v.tree.AppliedZxid()) != s.Zxid {
 		v.tree = nil
 	}
 	r, err := s.load(v.dir)
 	if err == nil {
-		tree := r.At(wire.Zxid(s.Zxid))
+		tree := r.TreeAt(wire.Zxid(s.Zxid))
 		if err = v.compare(tree, s.File, s.Digest); err == nil {
 			v.tree = tree
 		}
@@ -189,11 +189,11 @@ func (v *verifier) snapshot(s *Snapshot) error {
 	return v.note(s.File, err)
 }
 
-func (v *verifier) log(l *Log, upto Zxid) error {
-	if v.tree == nil || Zxid(v.tree.Applied()) < l.After {
+func (v *verifier) log(l *LogFile, upto Zxid) error {
+	if v.tree == nil || Zxid(v.tree.AppliedZxid()) < l.AfterZxid {
 		return v.note(l.File, l.each(v.dir, 0, func(*schema.Record) error { return nil }))
 	}
-	err := l.each(v.dir, v.tree.Applied(), func(r *schema.Record) error {
+	err := l.each(v.dir, v.tree.AppliedZxid(), func(r *schema.Record) error {
 		if Zxid(r.Zxid) > upto {
 			return errEnough
 		}
@@ -201,7 +201,7 @@ func (v *verifier) log(l *Log, upto Zxid) error {
 		v.Transactions++
 		return nil
 	})
-	if err == nil && l.Last <= upto {
+	if err == nil && l.LastZxid <= upto {
 		err = v.compare(v.tree, l.File, l.Digest)
 	}
 	if err != nil {
@@ -214,13 +214,13 @@ func (v *verifier) compare(tree *znode.Tree, file, recorded string) error {
 	got := digestOf(tree)
 	switch recorded {
 	case "":
-		v.Unrecorded++
+		v.FilesWithoutDigest++
 	case got:
-		v.Matched++
+		v.MatchedDigests++
 	default:
 		return errDigest(v.dir, tree, file, recorded)
 	}
-	v.Zxid, v.Znodes, v.Digest = Zxid(tree.Applied()), tree.Counts().Nodes, got
+	v.Zxid, v.Znodes, v.Digest = Zxid(tree.AppliedZxid()), tree.Counts().Nodes, got
 	return nil
 }
 
@@ -237,19 +237,19 @@ func (v *verifier) note(file string, err error) error {
 func digestOf(tree *znode.Tree) string { return strconv.FormatUint(tree.DataDigest(), 16) }
 
 func errDigest(dir storage, tree *znode.Tree, file, recorded string) error {
-	return damaged(dir, "%s gives the digest %s at zxid %v, and the server had %s", file, digestOf(tree), tree.Applied(), recorded)
+	return damaged(dir, "%s gives the digest %s at zxid %v, and the server had %s", file, digestOf(tree), tree.AppliedZxid(), recorded)
 }
 
 // checkDigest compares a tree with the digest that was recorded for its zxid, and reports whether there is one.
 func (m *Manifest) checkDigest(dir storage, tree *znode.Tree) (verified bool, err error) {
 	file, recorded := "", ""
 	for _, s := range m.Snapshots {
-		if s.Zxid == Zxid(tree.Applied()) {
+		if s.Zxid == Zxid(tree.AppliedZxid()) {
 			file, recorded = s.File, s.Digest
 		}
 	}
 	for _, l := range m.Logs {
-		if l.Last == Zxid(tree.Applied()) && l.Digest != "" {
+		if l.LastZxid == Zxid(tree.AppliedZxid()) && l.Digest != "" {
 			file, recorded = l.File, l.Digest
 		}
 	}
@@ -261,5 +261,5 @@ func (m *Manifest) checkDigest(dir storage, tree *znode.Tree) (verified bool, er
 
 func perform(tree *znode.Tree, r *schema.Record) {
 	txn, _ := znode.Evaluate(tree, r)
-	tree.Perform(r, &txn, nil)
+	tree.ApplyTxn(r, &txn, nil)
 }

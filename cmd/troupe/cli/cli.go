@@ -137,9 +137,9 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// Flags returns a command line in which the flags of "cli" have two dashes. They may be given with one
+// NormalizeFlags returns a command line in which the flags of "cli" have two dashes. They may be given with one
 // dash, as for zkCli.
-func Flags(args []string) []string {
+func NormalizeFlags(args []string) []string {
 	if len(args) == 0 || args[0] != "cli" {
 		return args
 	}
@@ -156,7 +156,7 @@ func Flags(args []string) []string {
 				i++ // skip the flag's value
 			}
 		default:
-			if !is && slices.Contains(remote.WithValue, strings.TrimPrefix(name, "--")) {
+			if !is && slices.Contains(remote.FlagsWithValue, strings.TrimPrefix(name, "--")) {
 				i++
 			}
 		}

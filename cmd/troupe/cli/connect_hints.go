@@ -18,18 +18,18 @@ const probeTimeout = time.Second
 
 const servesNoClients = "runs, but serves no clients"
 
-// silentPort returns WhyClosed for the shell's servers.
+// silentPort returns ExplainDisconnect for the shell's servers.
 func (s *shell) silentPort(err error) string {
 	servers, _, parsed := client.ParseServers(s.server)
 	if parsed != nil {
 		return ""
 	}
-	return WhyClosed(err, client.Options{Servers: servers, TLS: s.client.tls})
+	return ExplainDisconnect(err, client.Options{Servers: servers, TLS: s.client.tls})
 }
 
-// WhyClosed returns a hint to append to a connection error, or "". A TLS port and a server without a leader both close
+// ExplainDisconnect returns a hint to append to a connection error, or "". A TLS port and a server without a leader both close
 // a plaintext connection silently, but only the latter answers a four-letter word.
-func WhyClosed(err error, o client.Options) string {
+func ExplainDisconnect(err error, o client.Options) string {
 	if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, client.ErrProtocol) {
 		return ""
 	}

@@ -14,7 +14,7 @@ func TestFlags_AcceptZkCliSpelling(t *testing.T) {
 		"cli create -server x":                                "cli create -server x",
 		"status -server":                                      "status -server",
 	} {
-		if got := strings.Join(Flags(strings.Fields(given)), " "); got != want {
+		if got := strings.Join(NormalizeFlags(strings.Fields(given)), " "); got != want {
 			t.Errorf("%q: %q, not %q", given, got, want)
 		}
 	}

@@ -130,13 +130,13 @@ func TestShell_MatchesZkCli(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts several JVMs")
 	}
-	if !*update && !servertest.Thorough() {
+	if !*update && !servertest.LongEnabled() {
 		t.Skip("starts several JVMs; TestShell_Recorded uses their recorded output")
 	}
 	classPath := servertest.ClassPath(t)
 	var pair [2]*servers.Server
 	for i := range pair {
-		s, err := servers.Start(t.Context(), servers.Spec{Kind: servers.Apache, Dir: t.TempDir(), Heap: "128m", ClassPath: classPath,
+		s, err := servers.Start(t.Context(), servers.ServerSpec{Kind: servers.Apache, Dir: t.TempDir(), JVMHeap: "128m", ClassPath: classPath,
 			Args: []string{"-Dzookeeper.extendedTypesEnabled=true"}})
 		if err != nil {
 			t.Fatal(err)

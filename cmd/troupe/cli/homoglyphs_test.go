@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestDisambiguate_EscapesOnlyLookalikes checks that other names are unchanged.
-func TestDisambiguate_EscapesOnlyLookalikes(t *testing.T) {
+// TestHomoglyphs_OnlyAmbiguousNamesAreEscaped checks that other names are unchanged.
+func TestHomoglyphs_OnlyAmbiguousNamesAreEscaped(t *testing.T) {
 	for _, c := range []struct{ names, want []string }{
 		{[]string{"a", "b"}, []string{"a", "b"}},
 		{[]string{"сосна", "é", "한국어", "👩‍👩‍👧"}, []string{"сосна", "é", "한국어", "👩‍👩‍👧"}},

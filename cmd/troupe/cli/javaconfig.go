@@ -43,7 +43,7 @@ var ignoredDefaults = map[string]string{"zookeeper.disableAutoWatchReset": "fals
 // readJavaConfig reads the settings from a file. A warning names those that have no effect here.
 func readJavaConfig(path string) (c javaConfig, err error) {
 	c.properties = map[string]string{}
-	all, err := config.Properties(path)
+	all, err := config.ReadProperties(path)
 	if err != nil {
 		return c, err
 	}
@@ -74,13 +74,13 @@ func readJavaConfig(path string) (c javaConfig, err error) {
 
 // prepare configures TLS and authentication from the flags, the file, and the JVM flags that zkCli.sh would use.
 func (c *javaConfig) prepare(flags *remote.Flags, errs io.Writer) error {
-	flags.Java = c.properties
+	flags.JavaProperties = c.properties
 	id, err := flags.Resolve(errs)
 	if err != nil {
 		return err
 	}
 	var o client.Options
-	o, c.addAuth = id.Client()
+	o, c.addAuth = id.ClientOptions()
 	c.login, c.tls = o.Login, o.TLS
 	return nil
 }

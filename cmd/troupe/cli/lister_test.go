@@ -37,7 +37,7 @@ func serveTrees(t *testing.T, features string) string {
 	create("/leaf/1/5/readonly", wire.PermRead) // a delete asks only the parent's ACL, but a recursive removal this one, too
 	create("/keeper", wire.PermAll)
 	create("/keeper/mine", wire.PermAll)
-	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.List(all)); err != nil {
+	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {
 		t.Fatal(err)
 	}
 	return addr

@@ -75,7 +75,7 @@ func (c *call) reconfigRequest() (*wire.Reconfig, error) {
 
 // readMembers returns a file's lines for servers, groups and weights.
 func readMembers(path string) (string, error) {
-	all, err := config.Properties(path)
+	all, err := config.ReadProperties(path)
 	if err != nil {
 		return "", err
 	}

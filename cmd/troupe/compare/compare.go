@@ -13,17 +13,17 @@ import (
 
 // Node is a znode as clients see it.
 type Node struct {
-	Data [sha256.Size]byte // the hash of its data
-	ACL  string
-	Stat wire.Stat
+	DataHash [sha256.Size]byte // the hash of its data
+	ACL      string
+	Stat     wire.Stat
 }
 
 // Tree holds all znodes of a server, by path.
 type Tree struct {
 	Name  string
 	Nodes map[string]Node
-	// Inconsistent means that clients wrote while the tree was read, so it mixes several states.
-	Inconsistent bool
+	// ChangedDuringRead means that clients wrote while the tree was read, so it mixes several states.
+	ChangedDuringRead bool
 }
 
 // ignored are znodes that differ from server to server.
@@ -59,8 +59,8 @@ type Difference struct {
 	B     string `json:"b"`
 }
 
-// Trees lists the differences between two trees in path order, up to limit; 0 means no limit.
-func Trees(a, b *Tree, limit int) (found []Difference) {
+// DiffTrees lists the differences between two trees in path order, up to limit; 0 means no limit.
+func DiffTrees(a, b *Tree, limit int) (found []Difference) {
 	paths := make(map[string]struct{}, len(a.Nodes))
 	for _, t := range []*Tree{a, b} {
 		for path := range t.Nodes {
@@ -98,7 +98,7 @@ func fields(path string, a, b *Node) (found []Difference) {
 		}
 	}
 	s, o := &a.Stat, &b.Stat
-	note("data", fmt.Sprintf("%d bytes, SHA-256 %x", s.DataLength, a.Data[:8]), fmt.Sprintf("%d bytes, SHA-256 %x", o.DataLength, b.Data[:8]))
+	note("data", fmt.Sprintf("%d bytes, SHA-256 %x", s.DataLength, a.DataHash[:8]), fmt.Sprintf("%d bytes, SHA-256 %x", o.DataLength, b.DataHash[:8]))
 	note("acl", a.ACL, b.ACL)
 	note("czxid", s.Czxid, o.Czxid)
 	note("mzxid", s.Mzxid, o.Mzxid)

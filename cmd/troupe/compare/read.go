@@ -62,7 +62,7 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 		if s, err = replica.ReadOffline(cfg, persistence.Options{}, o.Log); err == nil {
 			tree = s.Tree
 		}
-	} else if tree, err = takeover.Check(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
+	} else if tree, err = takeover.CheckImport(cfg, persistence.Options{}, o.Log); err == nil && tree == nil {
 		err = errors.New("the directory has no server data")
 	}
 	if err != nil {
@@ -87,7 +87,7 @@ func (t *Tree) live(ctx context.Context, o Options) error {
 	o.Client.Servers = servers
 	conn, err := client.Dial(ctx, o.Client)
 	if err != nil {
-		return fmt.Errorf("%w%s", err, cli.WhyClosed(err, o.Client))
+		return fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o.Client))
 	}
 	defer func() { _ = conn.Close(ctx) }() // an error does not matter after the tree was read
 	for _, auth := range o.Auth {
@@ -109,7 +109,7 @@ func (t *Tree) live(ctx context.Context, o Options) error {
 		if err := t.readAll(ctx, conn, features); err != nil {
 			return err
 		}
-		if t.Inconsistent = conn.LastZxid() != before; !t.Inconsistent {
+		if t.ChangedDuringRead = conn.LastZxid() != before; !t.ChangedDuringRead {
 			return nil
 		}
 	}

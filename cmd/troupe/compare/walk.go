@@ -124,7 +124,7 @@ func (v *visit) applyReply(r client.Reply) {
 	}
 	switch b := body.(type) {
 	case *wire.DataReply:
-		v.node.Data, v.node.Stat = sha256.Sum256(b.Data), b.Stat
+		v.node.DataHash, v.node.Stat = sha256.Sum256(b.Data), b.Stat
 	case *wire.ACLReply:
 		v.node.ACL = fmt.Sprint(b.ACL)
 	case *wire.NamesReply:
@@ -149,6 +149,6 @@ func (v *visit) applyListWithData(r client.Reply) {
 	}
 	v.noteNames(b.Names)
 	for i := range v.kids {
-		v.kids[i].node, v.kids[i].hasData = Node{Data: sha256.Sum256(b.Data[i]), Stat: b.Stats[i]}, true
+		v.kids[i].node, v.kids[i].hasData = Node{DataHash: sha256.Sum256(b.Data[i]), Stat: b.Stats[i]}, true
 	}
 }

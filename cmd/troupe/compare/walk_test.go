@@ -30,16 +30,16 @@ func (c countingConn) Write(b []byte) (int, error) {
 
 // Keeper's list-with-data gives the same tree as single reads with half the requests, also where such a list fails.
 // Neither shows virtual paths.
-func TestRead_ListWithDataGivesSameTree(t *testing.T) {
+func TestRead_KeeperListWithDataGivesSameTree(t *testing.T) {
 	addr := zktest.Start(t).Addr()
-	all := []wire.Request{loadgen.Create("/keeper", nil), loadgen.Create("/keeper/mine", []byte{}), loadgen.Create("/long", nil)}
+	all := []wire.Request{loadgen.CreateRequest("/keeper", nil), loadgen.CreateRequest("/keeper/mine", []byte{}), loadgen.CreateRequest("/long", nil)}
 	for i := range 1000 {
 		if i < 10 {
-			all = append(all, loadgen.Create(fmt.Sprint("/", i), nil), loadgen.Create(fmt.Sprint("/long/", i), make([]byte, 5000+i)))
+			all = append(all, loadgen.CreateRequest(fmt.Sprint("/", i), nil), loadgen.CreateRequest(fmt.Sprint("/long/", i), make([]byte, 5000+i)))
 		}
-		all = append(all, loadgen.Create(fmt.Sprintf("/%d/%d", i%10, i), fmt.Append(nil, i)))
+		all = append(all, loadgen.CreateRequest(fmt.Sprintf("/%d/%d", i%10, i), fmt.Append(nil, i)))
 	}
-	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.List(all)); err != nil {
+	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := client.Dial(t.Context(), client.Options{Servers: []string{addr}, SessionTimeout: loadgen.SessionTimeout})
@@ -61,7 +61,7 @@ func TestRead_ListWithDataGivesSameTree(t *testing.T) {
 		t.Fatal(err)
 	}
 	znodes := len(all) + 2 // the root, and /zookeeper/quota
-	if found := Trees(plain, got, 5); len(found) > 0 || len(plain.Nodes) != znodes {
+	if found := DiffTrees(plain, got, 5); len(found) > 0 || len(plain.Nodes) != znodes {
 		t.Errorf("%d znodes, want %d; differences: %v", len(plain.Nodes), znodes, found)
 	}
 	if n := int(requests.Load()); n < znodes || n > znodes+40 {

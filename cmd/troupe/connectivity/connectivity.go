@@ -120,7 +120,7 @@ func checkCLITLS(ctx context.Context, path string, cfg *config.Config) []string 
 	if path == "" || !cfg.Secure.TLSEnabled() {
 		return nil
 	}
-	client, err := config.ClientTLS(config.ClientFlags(filepath.Dir(path)))
+	client, err := config.ClientTLS(config.ClientSystemProperties(filepath.Dir(path)))
 	if err == nil && client != nil {
 		host := append(hostsOf(cfg.Self()), "localhost")[0]
 		err = tlsserver.CheckClient(ctx, cfg.Secure.Settings, client(host))

@@ -13,7 +13,7 @@ const loginModule = "    org.apache.zookeeper.server.auth.DigestLoginModule requ
 
 // file adds a file with a secret, and returns its path.
 func (s *Setup) file(name, content string) string {
-	s.Files[name] = content
+	s.CredentialFiles[name] = content
 	return filepath.Join(s.ConfDir, name)
 }
 
@@ -49,8 +49,8 @@ func (s *Setup) clientAuth(v *variables) {
 	jaas += "Client {\n" + loginModule + fmt.Sprintf("    username=%s\n    password=%s;\n};\n", quote(user), quote(password))
 	s.line("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
 	path := s.file("zoo_jaas.conf", jaas)
-	s.Files["java.env"] = fmt.Sprintf("export JVMFLAGS=\"$JVMFLAGS -Djava.security.auth.login.config=%s\"\n", path)
-	s.Owners = names
+	s.CredentialFiles["java.env"] = fmt.Sprintf("export JVMFLAGS=\"$JVMFLAGS -Djava.security.auth.login.config=%s\"\n", path)
+	s.RootACLUsers = names
 }
 
 // quorumAuth derives the quorum secret from the quorum users and passwords, which all servers share. Bitnami's image

@@ -48,7 +48,7 @@ func (s *Setup) write() error {
 	if errors.Is(err, syscall.EROFS) {
 		err = fmt.Errorf("%w: mount a writable directory, or one that contains a zoo.cfg", err)
 	}
-	for name, content := range s.Files {
+	for name, content := range s.CredentialFiles {
 		path := filepath.Join(s.ConfDir, name)
 		if err == nil && (written || exists(path)) { // the secrets may have changed since the last start
 			err = os.WriteFile(path, []byte(content), 0o600)
@@ -57,8 +57,8 @@ func (s *Setup) write() error {
 	if err != nil {
 		return err
 	}
-	if !exists(filepath.Join(s.DataDir, "troupe")) && !exists(filepath.Join(s.DataDir, "version-2")) && len(s.Owners) > 0 {
-		err = durable.WriteFile(filepath.Join(s.DataDir, ownersFile), []byte(strings.Join(s.Owners, "\n")+"\n"), 0o644)
+	if !exists(filepath.Join(s.DataDir, "troupe")) && !exists(filepath.Join(s.DataDir, "version-2")) && len(s.RootACLUsers) > 0 {
+		err = durable.WriteFile(filepath.Join(s.DataDir, ownersFile), []byte(strings.Join(s.RootACLUsers, "\n")+"\n"), 0o644)
 	}
 	if s.MyID != "" && err == nil {
 		_, err = writeIfMissing(filepath.Join(s.DataDir, "myid"), s.MyID+"\n")
@@ -72,7 +72,7 @@ const generatedMark = "# Generated from the environment at every start.\n"
 // writeZooCfg writes the zoo.cfg, unless the user has provided one.
 func (s *Setup) writeZooCfg() (written bool, err error) {
 	path := filepath.Join(s.ConfDir, "zoo.cfg")
-	if !s.Regenerate {
+	if !s.RegenerateConfig {
 		return writeIfMissing(path, s.ZooCfg())
 	}
 	if text, err := os.ReadFile(path); err == nil && strings.HasSuffix(string(text), generatedMark) {
@@ -114,7 +114,7 @@ func (s *Setup) becomeImageUser() error {
 			return err
 		}
 	}
-	for name := range s.Files {
+	for name := range s.CredentialFiles {
 		if err := os.Lchown(filepath.Join(s.ConfDir, name), uid, gid); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 func TestWriteZooCfg_RegeneratesOnlyItsOwnFile(t *testing.T) {
 	write := func(dir, size string) string {
 		s := read(t, map[string]string{"ZOO_CONF_DIR": dir, "TROUPE_ENSEMBLE_SERVERS": "zk", "TROUPE_ENSEMBLE_SIZE": size})
-		s.Regenerate = true
+		s.RegenerateConfig = true
 		if _, err := s.writeZooCfg(); err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestWriteZooCfg_RegeneratesOnlyItsOwnFile(t *testing.T) {
 func TestLogins_ToolsAuthenticateAsTheFirstListedUser(t *testing.T) {
 	for client, want := range map[string]string{"": "username=\"bob\"\n    password=\"1\"", "alice": "username=\"alice\"\n    password=\"2\""} {
 		s := read(t, map[string]string{"ZOO_ENABLE_AUTH": "yes", "ZOO_SERVER_USERS": "bob,alice", "ZOO_SERVER_PASSWORDS": "1,2", "ZOO_CLIENT_USER": client})
-		if got := s.Files["zoo_jaas.conf"]; !strings.Contains(got, want) {
+		if got := s.CredentialFiles["zoo_jaas.conf"]; !strings.Contains(got, want) {
 			t.Errorf("ZOO_CLIENT_USER=%q: JAAS file = %s, want %s", client, got, want)
 		}
 	}

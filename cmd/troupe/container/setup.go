@@ -14,18 +14,18 @@ type Setup struct {
 	DataDir string
 	Dirs    []string // all of the server's directories, which its user must own
 	MyID    string   // "" if the server gets its id automatically
-	// Files holds the contents of credential files, by name in ConfDir.
-	Files map[string]string
-	// Owners are SASL users who get all permissions on the root of the tree at the first start; everybody else gets none.
-	Owners []string
+	// CredentialFiles holds the contents of credential files, by name in ConfDir.
+	CredentialFiles map[string]string
+	// RootACLUsers are SASL users who get all permissions on the root of the tree at the first start; everybody else gets none.
+	RootACLUsers []string
 	// Port is the plaintext client port.
 	Port string
 	// LogLevel is the server's log level, or "" for the default.
 	LogLevel string
-	// Notes are warnings about variables that have no effect.
-	Notes []string
-	// Regenerate makes Prepare replace a zoo.cfg that it wrote at an earlier start of the container.
-	Regenerate bool
+	// Warnings are warnings about variables that have no effect.
+	Warnings []string
+	// RegenerateConfig makes Prepare replace a zoo.cfg that it wrote at an earlier start of the container.
+	RegenerateConfig bool
 
 	lines []string
 	at    map[string]int // the index of each key in lines
@@ -53,7 +53,7 @@ func Read(e Environment) (*Setup, error) {
 		all[name] = value
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
-	s := &Setup{Files: map[string]string{}, at: map[string]int{}}
+	s := &Setup{CredentialFiles: map[string]string{}, at: map[string]int{}}
 	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // its image starts only with one of these
 	s.directories(v, e.Exists)
 	s.set(v, leadingSettings)
@@ -136,6 +136,6 @@ func (s *Setup) log(v *variables) {
 		s.LogLevel = "debug"
 	}
 	if heap := v.value("ZOO_HEAP_SIZE"); heap != "" && heap != "1024" {
-		s.Notes = append(s.Notes, fmt.Sprintf("ZOO_HEAP_SIZE=%s has no effect: the server uses the container's memory limit", heap))
+		s.Warnings = append(s.Warnings, fmt.Sprintf("ZOO_HEAP_SIZE=%s has no effect: the server uses the container's memory limit", heap))
 	}
 }

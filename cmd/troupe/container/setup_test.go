@@ -71,8 +71,8 @@ metricsProvider.httpPort=7070
 `, "2"},
 	} {
 		got := read(t, c.env)
-		if got.ZooCfg() != c.zooCfg || got.MyID != c.myID || len(got.Notes) > 0 {
-			t.Errorf("%s: myid %s, notes %q\n%s", name, got.MyID, got.Notes, got.ZooCfg())
+		if got.ZooCfg() != c.zooCfg || got.MyID != c.myID || len(got.Warnings) > 0 {
+			t.Errorf("%s: myid %s, notes %q\n%s", name, got.MyID, got.Warnings, got.ZooCfg())
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestRead_HonorsBitnamiVariables(t *testing.T) {
 				t.Errorf("%q: no line %s in\n%s", c.env, want, got.ZooCfg())
 			}
 		}
-		if name := got.Files["client-keystore"]; name != "" && name != "hidden" {
+		if name := got.CredentialFiles["client-keystore"]; name != "" && name != "hidden" {
 			t.Errorf("the password is %q", name)
 		}
 	}
@@ -213,7 +213,7 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 // TestRead_WarnsAboutUnknownVariables exempts the variables that Kubernetes sets.
 func TestRead_WarnsAboutUnknownVariables(t *testing.T) {
 	s := read(t, map[string]string{"ZOO_SEVERS": "a", "ZOO_KEEPER_SERVICE_HOST": "10.0.0.1", "ZOO_PORT_2181_TCP_ADDR": "10.0.0.1", "ZOO_PORT": "tcp://10.0.0.1:2181", "ZOO_HEAP_SIZE": "2048"})
-	if all := strings.Join(s.Notes, "\n"); len(s.Notes) != 2 || !strings.Contains(all, "ZOO_SEVERS") || !strings.Contains(all, "ZOO_HEAP_SIZE") {
+	if all := strings.Join(s.Warnings, "\n"); len(s.Warnings) != 2 || !strings.Contains(all, "ZOO_SEVERS") || !strings.Contains(all, "ZOO_HEAP_SIZE") {
 		t.Errorf("notes = %q, want one each for ZOO_SEVERS and ZOO_HEAP_SIZE", all)
 	}
 }

@@ -39,7 +39,7 @@ func (s *Setup) warnUnknown(environment []string) {
 			continue
 		}
 		if !slices.Contains(known, strings.TrimSuffix(name, "_FILE")) {
-			s.Notes = append(s.Notes, name+" has no effect: neither ZooKeeper's official image nor Bitnami's defines this variable")
+			s.Warnings = append(s.Warnings, name+" has no effect: neither ZooKeeper's official image nor Bitnami's defines this variable")
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 // writes crash reports there.
 func OutFilePath(logPath string) string { return strings.TrimSuffix(logPath, ".log") + ".out" }
 
-// Crashed reports whether the last server with this log file crashed, which is when its .out file is not empty.
-func Crashed(logPath string) bool {
+// HasCrashOutput reports whether the last server with this log file crashed, which is when its .out file is not empty.
+func HasCrashOutput(logPath string) bool {
 	info, err := os.Stat(OutFilePath(logPath))
 	return err == nil && info.Size() > 0
 }

@@ -211,8 +211,8 @@ func TestDrainOutput_ReturnsOutputOnce(t *testing.T) {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if Crashed(log) != (step.want != "") {
-			t.Errorf("after output %q: Crashed = %t, want the opposite", step.printed, Crashed(log))
+		if HasCrashOutput(log) != (step.want != "") {
+			t.Errorf("after output %q: Crashed = %t, want the opposite", step.printed, HasCrashOutput(log))
 		}
 		if got, err := DrainOutput(log); got != step.want || err != nil {
 			t.Errorf("after %q: %q, %v; want %q", step.printed, got, err, step.want)
@@ -224,7 +224,7 @@ func TestDrainOutput_ReturnsOutputOnce(t *testing.T) {
 }
 
 // The test covers every sequence of notices that a server may send to Launch.
-func TestAwait_HandlesEveryNoticeSequence(t *testing.T) {
+func TestLaunch_HandlesEveryStartupNotification(t *testing.T) {
 	const short, long = time.Millisecond, timeout
 	for name, c := range map[string]struct {
 		told  string
@@ -357,7 +357,7 @@ func TestNotifier_SendsStateToSystemd(t *testing.T) {
 			t.Errorf("%q, %v; want %q", b[:size], err, state)
 		}
 	}
-	n.Locked()
+	n.DataDirLocked()
 	n.Ready()
 	want("READY=1")
 	n.Status("a\nb")
@@ -398,7 +398,7 @@ func fakeServer(how string) {
 		panic(err)
 	}
 	if how != "crash early" {
-		n.Locked()
+		n.DataDirLocked()
 	}
 	switch how {
 	case "refuse":

@@ -18,8 +18,8 @@ const (
 	quoted    = 4 << 10 // bytes of a crashed server's output that an error quotes
 )
 
-// Started describes a server process that Launch has started.
-type Started struct {
+// LaunchResult describes a server process that Launch has started.
+type LaunchResult struct {
 	Pid   int
 	Ready bool // it serves clients or, as an ensemble member, has recovered its data
 	// Warning names a feature that failed to start, such as the admin server; "" if there is none.
@@ -27,7 +27,7 @@ type Started struct {
 }
 
 // Warn prints the warning, if there is one.
-func (s Started) Warn(to io.Writer) {
+func (s LaunchResult) Warn(to io.Writer) {
 	if s.Warning != "" {
 		fmt.Fprintln(to, "warning:", s.Warning)
 	}
@@ -35,23 +35,23 @@ func (s Started) Warn(to io.Writer) {
 
 // Launch starts a background server that logs to a file. It returns when the server is ready or, after wait, once the
 // server has locked the data directory. If the server exits earlier, the error gives the reason.
-func Launch(logPath string, wait time.Duration, args ...string) (Started, error) {
+func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, error) {
 	program, err := os.Executable()
 	if err != nil {
-		return Started{}, fmt.Errorf("find the troupe binary: %w", err)
+		return LaunchResult{}, fmt.Errorf("find the troupe binary: %w", err)
 	}
 	out, err := os.OpenFile(OutFilePath(logPath), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o640)
 	if err != nil {
-		return Started{}, fmt.Errorf("output of the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("output of the server: %w", err)
 	}
 	defer out.Close()
 	printed, err := out.Seek(0, io.SeekEnd)
 	if err != nil {
-		return Started{}, fmt.Errorf("output of the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("output of the server: %w", err)
 	}
 	r, w, err := os.Pipe()
 	if err != nil {
-		return Started{}, fmt.Errorf("pipe to the server: %w", err)
+		return LaunchResult{}, fmt.Errorf("pipe to the server: %w", err)
 	}
 	defer r.Close()
 	const descriptor = 3 // the first of ExtraFiles
@@ -62,9 +62,9 @@ func Launch(logPath string, wait time.Duration, args ...string) (Started, error)
 	err = cmd.Start()
 	_ = w.Close() // the child holds its own copy
 	if err != nil {
-		return Started{}, err
+		return LaunchResult{}, err
 	}
-	s := Started{Pid: cmd.Process.Pid}
+	s := LaunchResult{Pid: cmd.Process.Pid}
 	holds := false
 	holds, s.Ready, err = await(readNotices(r), wait, &s.Warning)
 	if !errors.Is(err, errSilent) {

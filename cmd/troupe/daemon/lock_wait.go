@@ -43,8 +43,8 @@ func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*Pid
 	}
 }
 
-// LiveHolder is LockHolder, but first waits for a killed process to exit.
-func LiveHolder(dataDir string) (pid int, running bool, err error) {
+// LiveLockHolder is LockHolder, but first waits for a killed process to exit.
+func LiveLockHolder(dataDir string) (pid int, running bool, err error) {
 	for begun := time.Now(); ; time.Sleep(pollEvery) {
 		pid, running, err = LockHolder(dataDir)
 		if !running || !isExiting(pid) || time.Since(begun) > killedTimeout {

@@ -15,7 +15,7 @@ import (
 
 // notice is a JSON line from a server to 'troupe start'. Ready or Failed is the last one.
 type notice struct {
-	Holds   bool          `json:"holds,omitempty"`   // the server has locked the data directory
+	Locked  bool          `json:"holds,omitempty"`   // the server has locked the data directory
 	Warning string        `json:"warning,omitempty"` // a feature that failed to start
 	Ready   bool          `json:"ready,omitempty"`   // the server is ready
 	Failed  string        `json:"failed,omitempty"`  // why the server exits
@@ -46,14 +46,14 @@ func (n *Notifier) send(what notice) {
 		return
 	}
 	_ = json.NewEncoder(n.starter).Encode(what) // fails if 'troupe start' has exited, which is harmless
-	if !what.Holds && what.Warning == "" {
+	if !what.Locked && what.Warning == "" {
 		_ = n.starter.Close()
 		n.starter = nil
 	}
 }
 
-// Locked reports that this process has locked the data directory, so that 'troupe stop' can find it.
-func (n *Notifier) Locked() { n.send(notice{Holds: true}) }
+// DataDirLocked reports that this process has locked the data directory, so that 'troupe stop' can find it.
+func (n *Notifier) DataDirLocked() { n.send(notice{Locked: true}) }
 
 // Warn reports a feature that failed to start while the server continues.
 func (n *Notifier) Warn(why error) { n.send(notice{Warning: why.Error()}) }

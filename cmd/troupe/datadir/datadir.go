@@ -18,13 +18,13 @@ func Create(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		for _, dir := range []string{cfg.StateDir(), cfg.LogDir()} {
 			_, err := os.Stat(dir)
-			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), "version-2")); err != nil && old != nil && !backup.SwitchInProgress(cfg) {
+			if _, old := os.Stat(filepath.Join(filepath.Dir(dir), "version-2")); err != nil && old != nil && !backup.ActivationInProgress(cfg) {
 				return fmt.Errorf("datadir.autocreate=false, and %w: mount its disk or, for a new server, create it", err)
 			}
 		}
 		return nil
 	}
-	return Each(cfg, func(key, dir string) error {
+	return ForEachDir(cfg, func(key, dir string) error {
 		if err := durable.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("%s=%s: %w", key, dir, err)
 		}
@@ -32,8 +32,8 @@ func Create(cfg *config.Config) error {
 	})
 }
 
-// Each calls do for each data directory, with the key that sets it.
-func Each(cfg *config.Config, do func(key, dir string) error) error {
+// ForEachDir calls do for each data directory, with the key that sets it.
+func ForEachDir(cfg *config.Config, do func(key, dir string) error) error {
 	err := do("dataDir", cfg.DataDir)
 	if cfg.DataLogDir != cfg.DataDir {
 		err = errors.Join(err, do("dataLogDir", cfg.DataLogDir))

@@ -134,7 +134,7 @@ func run(t *testing.T, plan Plan) *running {
 	r.out, r.errs = &syncWriter{w: r.o}, &syncWriter{w: r.e}
 	command := func(zooCfg string) *exec.Cmd { return exec.Command(os.Args[0], "server", zooCfg) }
 	go func() {
-		r.done <- Run(ctx, Options{Plan: plan, Command: command, Out: r.out, Errs: r.errs, Plain: true})
+		r.done <- Run(ctx, Options{Plan: plan, Command: command, Stdout: r.out, Stderr: r.errs, NoColor: true})
 		close(r.done)
 	}()
 	t.Cleanup(func() { cancel(); <-r.done })
@@ -326,7 +326,7 @@ func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
 		fmt.Sprintf("are taken: %d; with", first):                  {Dir: dir, Servers: 1, BasePort: first},
 		fmt.Sprintf("are taken: %d; with --base", second+portStep): {Dir: dir, Servers: 1, BasePort: second},
 	} {
-		if err := Run(t.Context(), Options{Plan: plan, Out: io.Discard, Errs: io.Discard}); err == nil || !strings.Contains(err.Error(), want) {
+		if err := Run(t.Context(), Options{Plan: plan, Stdout: io.Discard, Stderr: io.Discard}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", plan, err, want)
 		}
 	}

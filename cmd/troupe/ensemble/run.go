@@ -28,9 +28,9 @@ const (
 type Options struct {
 	Plan
 	// Command returns the command that runs the server of a zoo.cfg in the foreground.
-	Command   func(zooCfg string) *exec.Cmd
-	Out, Errs io.Writer
-	Plain     bool // without colours
+	Command        func(zooCfg string) *exec.Cmd
+	Stdout, Stderr io.Writer
+	NoColor        bool // without colours
 }
 
 // child is a server that was started.
@@ -69,7 +69,7 @@ func Run(ctx context.Context, o Options) error {
 	if err := prepare(all); err != nil {
 		return err
 	}
-	o.Errs = &syncWriter{w: o.Errs}
+	o.Stderr = &syncWriter{w: o.Stderr}
 	e := &ensemble{o: o}
 	for _, m := range all {
 		c, err := e.start(m)
@@ -81,7 +81,7 @@ func Run(ctx context.Context, o Options) error {
 	if err := e.watch(ctx); err != nil {
 		return errors.Join(err, e.stop())
 	}
-	fmt.Fprintln(o.Out, "Stopping")
+	fmt.Fprintln(o.Stdout, "Stopping")
 	return e.stop()
 }
 
@@ -92,13 +92,13 @@ func (e *ensemble) start(m member) (*child, error) {
 	}
 	cmd := e.o.Command(m.config())
 	cmd.Dir = m.dir
-	cmd.Stderr = newOutput(m.name(), log, e.o.Errs, e.o.Plain, &e.stopping)
+	cmd.Stderr = newOutput(m.name(), log, e.o.Stderr, e.o.NoColor, &e.stopping)
 	cmd.Stdout = cmd.Stderr
 	p, err := subprocess.Spawn(cmd)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s: %w", m.name(), err), log.Close())
 	}
-	fmt.Fprintf(e.o.Out, "%s  process %d: clients %s, servers port %d, log %s\n", m.name(), p.Pid(), m.addr(), m.quorum, m.logFile())
+	fmt.Fprintf(e.o.Stdout, "%s  process %d: clients %s, servers port %d, log %s\n", m.name(), p.Pid(), m.addr(), m.quorum, m.logFile())
 	return &child{member: m, process: p, log: log}, nil
 }
 
@@ -133,7 +133,7 @@ func (e *ensemble) pause() error {
 	}
 	if !e.paused {
 		e.paused, e.complete = true, false
-		fmt.Fprintln(e.o.Out, "All servers are stopped. They rejoin this ensemble when you start them with 'troupe start'; press Ctrl-C to exit")
+		fmt.Fprintln(e.o.Stdout, "All servers are stopped. They rejoin this ensemble when you start them with 'troupe start'; press Ctrl-C to exit")
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (e *ensemble) report(roles []string) (left int) {
 		left++
 		if roles[i] != c.role {
 			c.role = roles[i]
-			fmt.Fprintf(e.o.Out, "%s  %s  %s\n", c.name(), c.addr(), describe(c.role))
+			fmt.Fprintf(e.o.Stdout, "%s  %s  %s\n", c.name(), c.addr(), describe(c.role))
 		}
 		if c.role != "" {
 			serving++
@@ -178,7 +178,7 @@ func (e *ensemble) report(roles []string) (left int) {
 	}
 	if serving == len(e.children) && !e.complete {
 		e.complete = true
-		fmt.Fprintf(e.o.Out, "All serve: troupe cli --server %s\n", e.addrs())
+		fmt.Fprintf(e.o.Stdout, "All serve: troupe cli --server %s\n", e.addrs())
 	}
 	return left
 }
@@ -186,10 +186,10 @@ func (e *ensemble) report(roles []string) (left int) {
 // reportExit reports that a server has exited, and how to restart it.
 func (e *ensemble) reportExit(c *child) {
 	if c.process.ExitCode() == 0 {
-		fmt.Fprintf(e.o.Errs, "%s was stopped. To start it again: troupe start %s\n", c.name(), c.config())
+		fmt.Fprintf(e.o.Stderr, "%s was stopped. To start it again: troupe start %s\n", c.name(), c.config())
 		return
 	}
-	fmt.Fprintf(e.o.Errs, "%s exited unexpectedly with status %d. Its log %s ends with\n%s\nTo start it again: troupe start %s\n",
+	fmt.Fprintf(e.o.Stderr, "%s exited unexpectedly with status %d. Its log %s ends with\n%s\nTo start it again: troupe start %s\n",
 		c.name(), c.process.ExitCode(), c.logFile(), tail(c.logFile()), c.config())
 }
 

@@ -3,7 +3,7 @@
 //
 // The WAL holds requests, not their results. Read recomputes the results by replaying the requests on the last
 // checkpoint. For requests from before that checkpoint, results can only be inferred from the checkpoint's znodes
-// (infer.go), unless the WAL reaches back to the first request and is replayed on an empty tree.
+// (infer_results.go), unless the WAL reaches back to the first request and is replayed on an empty tree.
 //
 // The server may be running: package persistence/unlocked reads its files without a lock.
 package history

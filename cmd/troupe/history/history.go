@@ -17,7 +17,7 @@ type Change struct {
 	Path      string    `json:"path"`
 	Result    string    `json:"result"`    // "ok", Unknown, RolledBack, or ZooKeeper's name of the error
 	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
-	// Old and New are the znode before and after a successful transaction, if Query.Values is set. They are nil if the znode did not
+	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil if the znode did not
 	// exist, and for requests from before a server's last checkpoint.
 	Old *Value `json:"old,omitempty"`
 	New *Value `json:"new,omitempty"`
@@ -34,10 +34,10 @@ const RolledBack = "rolled back"
 // History lists the changes of a path that a WAL or a backup contains.
 type History struct {
 	Path string `json:"path"`
-	// From and To are the zxids of the first and the last request in the log, for any path; "" if the log is empty.
-	From  string    `json:"from"`
-	To    string    `json:"to"`
-	Since time.Time `json:"since"` // the time of the first request in the log
+	// FirstZxid and LastZxid are the zxids of the first and the last request in the log, for any path; "" if the log is empty.
+	FirstZxid string    `json:"from"`
+	LastZxid  string    `json:"to"`
+	Since     time.Time `json:"since"` // the time of the first request in the log
 	// Complete means that the log reaches back to the ensemble's first request.
 	Complete bool     `json:"whole"`
 	Changes  []Change `json:"changes"`
@@ -51,9 +51,9 @@ type History struct {
 
 // Query selects the changes to read.
 type Query struct {
-	Path   string
-	Below  bool // also changes of znodes below Path
-	Values bool // with the data and ACLs before and after each change
+	Path          string
+	Recursive     bool // also changes of znodes below Path
+	IncludeValues bool // with the data and ACLs before and after each change
 	// Since and Until limit the time; zero for no limit.
 	Since, Until time.Time
 }
@@ -66,7 +66,7 @@ func (q Query) hasPath(path string) bool {
 	if path == q.Path {
 		return true
 	}
-	return q.Below && (q.Path == "/" || len(path) > len(q.Path) && path[len(q.Path)] == '/' && path[:len(q.Path)] == q.Path)
+	return q.Recursive && (q.Path == "/" || len(path) > len(q.Path) && path[len(q.Path)] == '/' && path[:len(q.Path)] == q.Path)
 }
 
 // change makes a Change from a record.

@@ -25,15 +25,15 @@ func (h *History) Print(out io.Writer) error {
 		return err
 	}
 	switch {
-	case h.From == "":
+	case h.FirstZxid == "":
 		fmt.Fprintln(out, "The log is empty: earlier changes are only in the snapshot, which keeps no history.")
 	case !h.Complete:
-		fmt.Fprintf(out, "The log begins at %s, of %s. Earlier requests have been purged.\n", h.From, h.Since.Local().Format(timeForm))
+		fmt.Fprintf(out, "The log begins at %s, of %s. Earlier requests have been purged.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
 	}
 	for _, gap := range h.Gaps {
 		fmt.Fprintf(out, "The backup has a gap between %s and %s.\n", gap.After, gap.Before)
-		if gap.Why != "" {
-			fmt.Fprintf(out, "The reason: %s.\n", gap.Why)
+		if gap.Reason != "" {
+			fmt.Fprintf(out, "The reason: %s.\n", gap.Reason)
 		}
 	}
 	if h.Undo != nil {

@@ -10,7 +10,7 @@ import (
 
 // TestPrint_AlignsWideCharacters: the columns are aligned, although a Korean letter takes two columns of a terminal.
 func TestPrint_AlignsWideCharacters(t *testing.T) {
-	h := History{Path: "/", Complete: true, From: "0x1"}
+	h := History{Path: "/", Complete: true, FirstZxid: "0x1"}
 	for _, path := range []string{"/a", "/앱", "/앱/두 단어"} {
 		h.Changes = append(h.Changes, Change{Path: path, Identity: []string{"digest:bob"}, Committed: true})
 	}
@@ -42,7 +42,7 @@ func TestPrint_EmptyResultNamesTimeRange(t *testing.T) {
 
 // TestPrint_LongPathDoesNotWidenOtherRows: a very long path does not widen all other lines.
 func TestPrint_LongPathDoesNotWidenOtherRows(t *testing.T) {
-	h := History{Path: "/", Complete: true, From: "0x1", Changes: []Change{{Path: "/" + strings.Repeat("a", 100_000), Committed: true}}}
+	h := History{Path: "/", Complete: true, FirstZxid: "0x1", Changes: []Change{{Path: "/" + strings.Repeat("a", 100_000), Committed: true}}}
 	for range 1000 {
 		h.Changes = append(h.Changes, Change{Path: "/a", Committed: true})
 	}

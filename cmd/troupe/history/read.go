@@ -27,7 +27,7 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 	s := newScan(q)
 	s.committed = math.MaxInt64
 	s.h.Gaps, err = store.Replay(func(t *znode.Tree, r *schema.Record) error {
-		s.tree, s.previous = t, t.Applied()
+		s.tree, s.previous = t, t.AppliedZxid()
 		s.record(r)
 		return nil
 	})
@@ -67,9 +67,9 @@ func read(dataDir, dataLogDir string, q Query) (h *History, err error) {
 	}
 	defer func() { err = errors.Join(err, log.Close(), state.Close()) }()
 	s := newScan(q)
-	s.h.Complete, s.committed = log.TrimmedZxid() == 0, log.Committed()
-	if log.EnsembleID() == "" {
-		s.committed = log.Last() // in the log of a standalone server, everything is committed
+	s.h.Complete, s.committed = log.TrimmedZxid() == 0, log.CommittedZxid()
+	if log.ClusterID() == "" {
+		s.committed = log.LastZxid() // in the log of a standalone server, everything is committed
 	}
 	if err := log.CheckSnapshotZxid(applied(state)); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ type scan struct {
 }
 
 func newScan(q Query) *scan {
-	s := &scan{Query: q, h: &History{Path: q.Path, Changes: []Change{}, bounded: !q.Since.IsZero() || !q.Until.IsZero(), values: q.Values}}
+	s := &scan{Query: q, h: &History{Path: q.Path, Changes: []Change{}, bounded: !q.Since.IsZero() || !q.Until.IsZero(), values: q.IncludeValues}}
 	s.deletions.open = make(map[string]*deletion)
 	s.inferrer = inferrer{Query: s.subtree(), node: s.node, owned: make(map[wire.SessionID][]string)}
 	return s
@@ -135,7 +135,7 @@ func newScan(q Query) *scan {
 // subtree returns the query widened to all descendants of its path, whose deletes may belong to a recursive deletion.
 func (s *scan) subtree() Query {
 	q := s.Query
-	q.Below = true
+	q.Recursive = true
 	return q
 }
 
@@ -145,7 +145,7 @@ func (s *scan) node(path string) *schema.Znode {
 }
 
 func (s *scan) entry(e schema.Entry) error {
-	r, err := replica.Decode(e)
+	r, err := replica.DecodeRecord(e)
 	if err != nil {
 		return err
 	}
@@ -155,16 +155,16 @@ func (s *scan) entry(e schema.Entry) error {
 
 // record adds the changes of a record. It performs the record, unless the tree has it already.
 func (s *scan) record(r *schema.Record) {
-	r.Request, r.Malformed = wire.DecodeRequest(r.Op, r.Body)
-	if s.h.From == "" {
-		s.h.From = r.Zxid.String()
+	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
+	if s.h.FirstZxid == "" {
+		s.h.FirstZxid = r.Zxid.String()
 	}
 	if s.h.Since.IsZero() && r.Time > 0 { // a new leader's first record has no timestamp
 		s.h.Since = time.UnixMilli(r.Time).UTC()
 	}
-	s.h.To = r.Zxid.String()
+	s.h.LastZxid = r.Zxid.String()
 	var found []Change
-	if r.Zxid <= s.tree.Applied() {
+	if r.Zxid <= s.tree.AppliedZxid() {
 		found = s.inferrer.infer(r)
 	} else {
 		txn, out := znode.Evaluate(s.tree, r)
@@ -175,7 +175,7 @@ func (s *scan) record(r *schema.Record) {
 				found[i].Old = valueOf(z)
 			}
 		}
-		s.events = s.tree.Perform(r, &txn, s.events[:0])
+		s.events = s.tree.ApplyTxn(r, &txn, s.events[:0])
 		for i := range found {
 			if s.showsValues(&found[i]) {
 				found[i].New = valueOf(s.node(found[i].Path))
@@ -184,7 +184,7 @@ func (s *scan) record(r *schema.Record) {
 	}
 	for _, c := range found {
 		s.deletions.add(s.Query, &c, s.previous)
-		above := !subtree.Within(c.Path, s.Path) // a recursive removal
+		above := !subtree.IsWithin(c.Path, s.Path) // a recursive removal
 		if c.Committed = r.Zxid <= s.committed; s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
 			s.h.Changes = append(s.h.Changes, c)
 		}
@@ -194,4 +194,6 @@ func (s *scan) record(r *schema.Record) {
 	}
 }
 
-func (s *scan) showsValues(c *Change) bool { return s.Values && c.Result == "ok" && s.hasPath(c.Path) }
+func (s *scan) showsValues(c *Change) bool {
+	return s.IncludeValues && c.Result == "ok" && s.hasPath(c.Path)
+}

@@ -11,7 +11,7 @@ import (
 
 // identity returns a client's identity without the hash of its password.
 func identity(id wire.ID) string {
-	name := authn.User(id)
+	name := authn.UserName(id)
 	if name == "" {
 		return id.Scheme
 	}
@@ -47,7 +47,7 @@ func (q Query) removed(r *schema.Record, txn *znode.Txn) (list []Change) {
 
 // operation returns the name of a record's operation. If the client did not close a session itself, it is "expireSession".
 func operation(r *schema.Record) string {
-	if r.Op == wire.OpCloseSession && r.Generation == 0 {
+	if r.Op == wire.OpCloseSession && r.SessionGeneration == 0 {
 		return "expireSession"
 	}
 	return r.Op.String()

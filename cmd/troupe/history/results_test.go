@@ -30,10 +30,10 @@ func TestResults_AttributeEachChangeToItsOperation(t *testing.T) {
 	} {
 		tree, got := znode.New(), []string(nil)
 		for _, q := range []wire.Request{create("/a"), create("/a/x"), c.request} {
-			r := &schema.Record{Zxid: tree.Applied() + 1, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q}
+			r := &schema.Record{Zxid: tree.AppliedZxid() + 1, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q}
 			txn, out := znode.Evaluate(tree, r)
-			got = lines(Query{Path: "/", Below: true}.results(r, &txn, &out))
-			tree.Perform(r, &txn, nil)
+			got = lines(Query{Path: "/", Recursive: true}.results(r, &txn, &out))
+			tree.ApplyTxn(r, &txn, nil)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%q, want %q", got, c.want)

@@ -48,14 +48,14 @@ func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 		one = &deletion{Undo: Undo{Path: c.Path, Zxid: before.String()}}
 		d.open[c.Session] = one
 	}
-	for one.last = c.Time; !subtree.Within(c.Path, one.Path); {
+	for one.last = c.Time; !subtree.IsWithin(c.Path, one.Path); {
 		one.Path, _ = wire.SplitPath(one.Path)
 	}
-	if whole := subtree.Within(q.Path, c.Path); q.hasTime(c.Time) && (whole || q.Below && !d.whole) {
+	if whole := subtree.IsWithin(q.Path, c.Path); q.hasTime(c.Time) && (whole || q.Recursive && !d.whole) {
 		undo := one.Undo
 		d.latest, d.whole = &undo, whole
 	}
-	if subtree.Within(q.Path, c.Path) {
+	if subtree.IsWithin(q.Path, c.Path) {
 		delete(d.open, c.Session) // a later deletion concerns a new znode
 	}
 }

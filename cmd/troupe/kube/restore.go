@@ -20,31 +20,31 @@ import (
 // It is outside the pods, so a restore can be cancelled while no container runs.
 const RestoreAnnotation = "troupe/restore"
 
-// Plan is a restore that has been validated.
-type Plan struct {
+// RestorePlan is a restore that has been validated.
+type RestorePlan struct {
 	// ID names the source and the zxid. Pods with equal ids restore the same state.
 	ID string `json:"id"`
 	// Args are the flags for 'troupe restore'.
 	Args []string `json:"args"`
 }
 
-// Staging is the directory with a pod's staged restore. Invariant: the plan exists only if its source is complete and validated.
-type Staging string
+// StagingDir is the directory with a pod's staged restore. Invariant: the plan exists only if its source is complete and validated.
+type StagingDir string
 
-func (s Staging) planPath() string { return filepath.Join(string(s), "plan.json") }
+func (s StagingDir) planPath() string { return filepath.Join(string(s), "plan.json") }
 
 // BackupDir returns the directory with the unpacked backup.
-func (s Staging) BackupDir() string { return filepath.Join(string(s), "backup") }
+func (s StagingDir) BackupDir() string { return filepath.Join(string(s), "backup") }
 
-// Plan returns the staged restore, or nil.
-func (s Staging) Plan() (*Plan, error) {
+// RestorePlan returns the staged restore, or nil.
+func (s StagingDir) RestorePlan() (*RestorePlan, error) {
 	text, err := os.ReadFile(s.planPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	p := &Plan{}
+	p := &RestorePlan{}
 	if err := json.Unmarshal(text, p); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.planPath(), err)
 	}
@@ -52,7 +52,7 @@ func (s Staging) Plan() (*Plan, error) {
 }
 
 // Save stages a plan.
-func (s Staging) Save(p Plan) error {
+func (s StagingDir) Save(p RestorePlan) error {
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (s Staging) Save(p Plan) error {
 }
 
 // Clear removes the staged restore. The plan goes first, and durably: a crash must not repeat a restore.
-func (s Staging) Clear() error {
+func (s StagingDir) Clear() error {
 	if err := os.Remove(s.planPath()); errors.Is(err, fs.ErrNotExist) {
 		return os.RemoveAll(string(s))
 	} else if err != nil {
@@ -78,7 +78,7 @@ func (s Staging) Clear() error {
 }
 
 // Unpack extracts an archive of ExportBackup into BackupDir, and returns a hash of its files.
-func (s Staging) Unpack(archive io.Reader) (hash []byte, err error) {
+func (s StagingDir) Unpack(archive io.Reader) (hash []byte, err error) {
 	if err := os.MkdirAll(s.BackupDir(), 0o700); err != nil {
 		return nil, err
 	}

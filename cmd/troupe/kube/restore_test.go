@@ -11,7 +11,7 @@ import (
 
 func TestStaging_EqualArchivesHaveEqualHashes(t *testing.T) {
 	hashOf := func(content string) string {
-		source, staging := t.TempDir(), Staging(t.TempDir())
+		source, staging := t.TempDir(), StagingDir(t.TempDir())
 		var archive bytes.Buffer
 		if err := os.WriteFile(filepath.Join(source, "manifest"), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -44,18 +44,18 @@ func TestStaging_RefusesWhatIsNotABackupArchive(t *testing.T) {
 		"dot-dot":   archiveOf(tar.Header{Name: "../outside"}),
 		"symlink":   archiveOf(tar.Header{Name: "link", Typeflag: tar.TypeSymlink, Linkname: ".."}),
 	} {
-		if _, err := Staging(t.TempDir()).Unpack(strings.NewReader(archive)); err == nil {
+		if _, err := StagingDir(t.TempDir()).Unpack(strings.NewReader(archive)); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}
 }
 
 func TestStaging_ClearRemovesThePlan(t *testing.T) {
-	staging := Staging(filepath.Join(t.TempDir(), "staged"))
-	if err := staging.Save(Plan{ID: "0x1-ab"}); err != nil {
+	staging := StagingDir(filepath.Join(t.TempDir(), "staged"))
+	if err := staging.Save(RestorePlan{ID: "0x1-ab"}); err != nil {
 		t.Fatal(err)
 	}
-	if plan, err := staging.Plan(); err != nil || plan == nil || plan.ID != "0x1-ab" {
+	if plan, err := staging.RestorePlan(); err != nil || plan == nil || plan.ID != "0x1-ab" {
 		t.Fatalf("plan = %v, %v; want 0x1-ab", plan, err)
 	}
 	for range 2 {
@@ -63,7 +63,7 @@ func TestStaging_ClearRemovesThePlan(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if plan, err := staging.Plan(); plan != nil || err != nil {
+	if plan, err := staging.RestorePlan(); plan != nil || err != nil {
 		t.Errorf("plan = %v, %v; want none", plan, err)
 	}
 }

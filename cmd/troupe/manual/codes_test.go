@@ -19,8 +19,8 @@ import (
 // The test also fails for a log event at level info or above that has no code.
 func TestCodes_ListEveryReasonAndLogEvent(t *testing.T) {
 	var reasons []string
-	for _, r := range reason.All() {
-		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, Cell(strings.ReplaceAll(r.Text, "{}", "…"))))
+	for _, r := range reason.AllTemplates() {
+		reasons = append(reasons, fmt.Sprintf("| `%s` | %s |\n", r.Code, EscapeCell(strings.ReplaceAll(r.Text, "{}", "…"))))
 	}
 	page := pageNamed(t, "codes")
 	text := withTable(t, page.Text(), "reasons", "| code | cause and remedy |\n|---|---|\n", reasons)
@@ -58,7 +58,7 @@ func logEvents(t *testing.T) (rows []string) {
 			}
 			for _, e := range eventsIn(file) {
 				if e.code != "" {
-					rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |\n", e.code, e.level, Cell(e.message)))
+					rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |\n", e.code, e.level, EscapeCell(e.message)))
 				} else if !e.computedCode {
 					t.Errorf(`%s: the log event has no code; want .Str("code", "snake_case")`, positions.Position(e.pos))
 				}

@@ -27,8 +27,8 @@ const (
 	Contributing Group = "Contributing"
 )
 
-// Contents is the name of the page that links to all pages for operators.
-const Contents = "contents"
+// ContentsPage is the name of the page that links to all pages for operators.
+const ContentsPage = "contents"
 
 // Page is a page of the manual.
 type Page struct {
@@ -40,7 +40,7 @@ type Page struct {
 
 // Pages lists all pages in reading order.
 var Pages = []Page{
-	{GettingStarted, Contents, "the table of contents of the manual", []string{"tasks"}},
+	{GettingStarted, ContentsPage, "the table of contents of the manual", []string{"tasks"}},
 	{GettingStarted, "quickstart", "run a server and an ensemble on your own machine", nil},
 	{GettingStarted, "overview", "how Troupe works, and the equivalents of etcd's commands", nil},
 	{GettingStarted, "install", "source, Debian package, archive, container image", nil},
@@ -118,5 +118,5 @@ func Format(text string, width int) string {
 	return p.out.String()
 }
 
-// Cell escapes a text for a table cell.
-func Cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
+// EscapeCell escapes a text for a table cell.
+func EscapeCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }

@@ -86,7 +86,7 @@ func TestPages_HaveNoBrokenLinks(t *testing.T) {
 }
 
 func TestContents_LinksToOperatorPagesOnly(t *testing.T) {
-	text := pageNamed(t, Contents).Text()
+	text := pageNamed(t, ContentsPage).Text()
 	for _, p := range Pages[1:] {
 		if linked, want := strings.Contains(text, "("+p.File()), p.Group != Contributing; linked != want {
 			t.Errorf("the contents link to %s: %v, want %v", p.File(), linked, want)
@@ -132,8 +132,8 @@ func keysTable() string {
 	var b strings.Builder
 	b.WriteString("\n| key | default | what it does |\n|---|---|---|\n")
 	for _, k := range config.Keys() {
-		if k.Effect == config.Works {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Default, Cell(k.Description))
+		if k.KeySupport == config.Supported {
+			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Default, EscapeCell(k.Description))
 		}
 	}
 	together(&b, config.Refused, "## Refused settings\n\nIgnoring these settings would weaken security or safety. They prevent the start, unless their value matches what Troupe does anyway.", "the setting")
@@ -141,12 +141,12 @@ func keysTable() string {
 	return b.String()
 }
 
-func together(b *strings.Builder, e config.Effect, intro, column string) {
+func together(b *strings.Builder, e config.KeySupport, intro, column string) {
 	fmt.Fprintf(b, "\n%s\n\n| keys | %s |\n|---|---|\n", intro, column)
 	var reasons []string
 	names := map[string][]string{}
 	for _, k := range config.Keys() {
-		if k.Effect == e {
+		if k.KeySupport == e {
 			if names[k.Description] == nil {
 				reasons = append(reasons, k.Description)
 			}
@@ -154,7 +154,7 @@ func together(b *strings.Builder, e config.Effect, intro, column string) {
 		}
 	}
 	for _, r := range reasons {
-		fmt.Fprintf(b, "| %s | %s |\n", strings.Join(names[r], ", "), Cell(r))
+		fmt.Fprintf(b, "| %s | %s |\n", strings.Join(names[r], ", "), EscapeCell(r))
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// Hit is a section of the manual that matches a query.
-type Hit struct {
+// SearchHit is a section of the manual that matches a query.
+type SearchHit struct {
 	Page    Page
 	Heading string
 	Excerpt string // the sentence or table row that matches best, in Markdown
@@ -32,7 +32,7 @@ const (
 
 // Search ranks the sections of the operator's manual for a query, best first. unknown lists the words of the query that occur
 // nowhere in the manual; the hits then match only the other words.
-func Search(query string) (hits []Hit, unknown []string) {
+func Search(query string) (hits []SearchHit, unknown []string) {
 	all := sections()
 	var (
 		terms []string
@@ -58,10 +58,10 @@ func Search(query string) (hits []Hit, unknown []string) {
 	}
 	for _, s := range all {
 		if score := s.score(terms, idf, float64(total)/float64(len(all))); score > 0 {
-			hits = append(hits, Hit{Page: s.page, Heading: s.title, Excerpt: s.excerpt(terms), score: score})
+			hits = append(hits, SearchHit{Page: s.page, Heading: s.title, Excerpt: s.excerpt(terms), score: score})
 		}
 	}
-	slices.SortStableFunc(hits, func(a, b Hit) int { return cmp.Compare(b.score, a.score) })
+	slices.SortStableFunc(hits, func(a, b SearchHit) int { return cmp.Compare(b.score, a.score) })
 	return hits, unknown
 }
 
@@ -128,7 +128,7 @@ func split(p Page) (all []*section) {
 			continue
 		}
 		// The contents and the table of keys would match nearly every query. The help command lists keys separately.
-		if p.Name == Contents || p.Name == "keys" && len(all) > 1 {
+		if p.Name == ContentsPage || p.Name == "keys" && len(all) > 1 {
 			continue
 		}
 		s.body = append(s.body, index(link.ReplaceAllString(line, "$1"))...)

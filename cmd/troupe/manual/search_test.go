@@ -55,7 +55,7 @@ func TestSearch_ExcerptHasTheQuery(t *testing.T) {
 
 func TestSearch_OmitsContributorPages(t *testing.T) {
 	hits, _ := Search("simulator")
-	if len(hits) == 0 || slices.ContainsFunc(hits, func(h Hit) bool { return h.Page.Group == Contributing }) {
+	if len(hits) == 0 || slices.ContainsFunc(hits, func(h SearchHit) bool { return h.Page.Group == Contributing }) {
 		t.Errorf("hits = %+v, want some, and none of a contributor page", hits)
 	}
 }

@@ -30,7 +30,7 @@ const sessionTimeout = 4 * time.Second
 // closeSessions, sessions are closed instead of left to expire, which would show in the servers' metrics at every
 // backup.
 func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity, closeSessions bool) {
-	own := func(of *config.Config) bool { return of == cfg || slices.Contains(o.Others, of) }
+	own := func(of *config.Config) bool { return of == cfg || slices.Contains(o.OtherServers, of) }
 	o.CatchUp = func(ctx context.Context, of *config.Config) (string, func(), error) {
 		list, conn, err := CatchUp(ctx, of, own(of), o.Auth, id)
 		switch {
@@ -45,7 +45,7 @@ func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity,
 			_ = conn.Close(ctx) // otherwise it expires
 		}, err
 	}
-	o.Ticket = func(of *config.Config, server string) (string, error) { return ticketHeader(of, own(of), server) }
+	o.KerberosHeader = func(of *config.Config, server string) (string, error) { return ticketHeader(of, own(of), server) }
 	o.TLS = func(of *config.Config, host string) (*tls.Config, error) { return UserTLS(id, of, own(of), host), nil }
 }
 

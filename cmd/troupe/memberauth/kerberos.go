@@ -14,7 +14,7 @@ import (
 // kerberosLogin returns the Kerberos client for a server: the user's own, as 'troupe cli' configures it, or else one
 // with the server's keytab. It returns nil if there is neither. own reports whether cfg is that server's own zoo.cfg.
 func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, error) {
-	k, java := cfg.Secure.Login.Kerberos, config.ClientFlags(os.Getenv("ZOOCFGDIR"))
+	k, java := cfg.Secure.Login.Kerberos, config.ClientSystemProperties(os.Getenv("ZOOCFGDIR"))
 	if k != nil && own && java["zookeeper.server.principal"] == "" {
 		java["zookeeper.server.principal"] = k.Principal
 	}
@@ -22,7 +22,7 @@ func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, erro
 	if login != nil || err != nil || k == nil {
 		return login, err
 	}
-	tickets, err := kerberos.Credentials{Conf: k.Conf, KeyTab: k.KeyTab, Principal: k.Principal}.Open()
+	tickets, err := kerberos.Credentials{Krb5ConfPath: k.Conf, KeyTabPath: k.KeyTab, Principal: k.Principal}.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, erro
 			}
 			to = service + "/" + host
 		}
-		return tickets.Login(to)
+		return tickets.NewSASLClient(to)
 	}, nil
 }
 

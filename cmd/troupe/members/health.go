@@ -21,9 +21,9 @@ import (
 // ErrNoHealth means that a server answers, but not with the ensemble's health.
 var ErrNoHealth = errors.New("it runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
 
-// AskHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
+// FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.
-func AskHealth(ctx context.Context, settings func(host string) *tls.Config, addrs []string) (health.Report, error) {
+func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, addrs []string) (health.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	reports, errs := make([]health.Report, len(addrs)), make([]error, len(addrs))
@@ -59,7 +59,7 @@ func rank(r health.Report) int {
 }
 
 func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr string) (r health.Report, err error) {
-	answer, err := probe.WordOverTLS(ctx, settings, addr, "hlth")
+	answer, err := probe.FourLetterWordTLS(ctx, settings, addr, "hlth")
 	if err != nil {
 		return r, err
 	}
@@ -69,8 +69,8 @@ func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr
 	return r, nil
 }
 
-// Listed returns an ensemble without a session, whose members are known from a configuration. Only States and Health work.
-func Listed(list serverlist.List, o client.Options) *Ensemble {
+// FromMembership returns an ensemble without a session, whose members are known from a configuration. Only States and Health work.
+func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
 	return &Ensemble{list: list, options: o}
 }
 
@@ -83,7 +83,7 @@ func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 			addrs = append(addrs, clientAddresses(s.Server)...)
 		}
 	}
-	r, err := AskHealth(ctx, e.options.TLS, addrs)
+	r, err := FetchHealth(ctx, e.options.TLS, addrs)
 	if err != nil || r.LeaderID == wire.Nobody {
 		if derived := e.derive(ctx, states); err != nil || derived.LeaderID != wire.Nobody {
 			r = derived
@@ -102,7 +102,7 @@ func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 var clusterVersionLine = regexp.MustCompile(`(?m)^zk_evaluation_version\t(\d+)$`)
 
 func (e *Ensemble) derive(ctx context.Context, states []State) health.Report {
-	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, Why: "none of the reachable servers is the leader", Quorum: e.list.Quorum().Quorum(), Reported: true}
+	v := health.View{Self: wire.Nobody, Leader: wire.Nobody, LeaderlessReason: "none of the reachable servers is the leader", Quorum: e.list.Quorum().Quorum(), HasProgressReport: true}
 	for _, s := range states {
 		m := health.Member{ID: s.ID, Host: s.Host, Voter: s.Role == serverlist.Participant}
 		if s.ClientPort != 0 {

@@ -27,7 +27,7 @@ type Ensemble struct {
 	conn    *client.Conn
 	options client.Options
 	auth    []string
-	list    serverlist.List
+	list    serverlist.Membership
 	version int64
 	found   map[wire.ServerID]string // addresses for clients, from findPorts
 }
@@ -51,7 +51,7 @@ func Open(ctx context.Context, o client.Options, auth []string) (*Ensemble, erro
 	e := &Ensemble{auth: auth, options: o}
 	var err error
 	if e.conn, err = dial(ctx, o); err != nil {
-		err = fmt.Errorf("%w%s", err, cli.WhyClosed(err, o))
+		err = fmt.Errorf("%w%s", err, cli.ExplainDisconnect(err, o))
 		if !errors.Is(err, client.ErrLogin) {
 			err = remote.WithCode(remote.Unreachable, err)
 		}
@@ -122,11 +122,11 @@ func (e *Ensemble) read(ctx context.Context) error {
 	return nil
 }
 
-// Version returns the version of the membership.
-func (e *Ensemble) Version() int64 { return e.version }
+// ConfigVersion returns the version of the membership.
+func (e *Ensemble) ConfigVersion() int64 { return e.version }
 
-// List returns the membership.
-func (e *Ensemble) List() serverlist.List { return e.list }
+// Membership returns the membership.
+func (e *Ensemble) Membership() serverlist.Membership { return e.list }
 
 // States asks all members for their states.
 func (e *Ensemble) States(ctx context.Context) []State { return e.ask(ctx, e.list.Servers) }
@@ -187,7 +187,7 @@ func (e *Ensemble) askFirst(ctx context.Context, addrs []string, word string) (a
 	replies := make(chan reply, len(addrs))
 	for _, addr := range addrs {
 		go func() {
-			answer, err := probe.WordOverTLS(ctx, e.options.TLS, addr, word)
+			answer, err := probe.FourLetterWordTLS(ctx, e.options.TLS, addr, word)
 			replies <- reply{answer, err}
 		}()
 	}
@@ -218,7 +218,7 @@ func clientAddresses(s serverlist.Server) []string {
 
 // checkQuorum returns an error unless the running voters of a membership form a quorum, not counting the server
 // without. Servers that cannot be queried count as running: if they are not, the leader rejects the change.
-func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.List, without wire.ServerID) error {
+func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, without wire.ServerID) error {
 	voters, serving, missing := 0, make(map[wire.ServerID]bool), []string(nil)
 	for _, s := range e.ask(ctx, l.Servers) {
 		if s.Role != serverlist.Participant {
@@ -234,9 +234,9 @@ func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.List, without w
 	switch {
 	case voters == 0:
 		return errors.New("the ensemble would have no voter left")
-	case l.Quorum().Quorum().Won(serving):
+	case l.Quorum().Quorum().IsQuorum(serving):
 		return nil
-	case l.Groups.Any():
+	case l.Groups.IsHierarchical():
 		return fmt.Errorf("after this change there would be %d voters, of which %d are running: by their groups and weights, that is not a quorum. Start or replace these first: %s",
 			voters, len(serving), strings.Join(missing, ", "))
 	}

@@ -13,8 +13,8 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// TestAskOne_FallsBackToSecondAddress: a server whose first address is silent answers at the second one.
-func TestAskOne_FallsBackToSecondAddress(t *testing.T) {
+// TestMemberState_QueryFallsBackToSecondAddress: a server whose first address is silent answers at the second one.
+func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
 	if err := new(Ensemble).checkReplacement(ctx, s); err != nil {
 		t.Error(err)
 	}
-	if err := new(Ensemble).checkQuorum(ctx, serverlist.List{Servers: []serverlist.Server{s}}, 1); err == nil {
+	if err := new(Ensemble).checkQuorum(ctx, serverlist.Membership{Servers: []serverlist.Server{s}}, 1); err == nil {
 		t.Error("it counts as a running voter")
 	}
 }

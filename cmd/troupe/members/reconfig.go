@@ -23,17 +23,17 @@ func (e *Ensemble) Add(ctx context.Context, line string) (serverlist.Server, err
 	if slices.ContainsFunc(e.list.Servers, func(o serverlist.Server) bool { return o.ID == s.ID }) {
 		return s, fmt.Errorf("server %d is already a member: to change its address or disk, use 'troupe ensemble replace'", s.ID)
 	}
-	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.Any() && !listed && s.Role == serverlist.Participant {
+	if _, listed := e.list.Groups.Of[s.ID]; e.list.Groups.IsHierarchical() && !listed && s.Role == serverlist.Participant {
 		return s, fmt.Errorf("the ensemble has groups, and server %d is in none: set the complete membership with 'reconfig -members' in 'troupe cli'", s.ID)
 	}
 	if err := e.awaitFollower(ctx, s); err != nil {
 		return s, err
 	}
-	next := serverlist.List{Servers: append(slices.Clone(e.list.Servers), s), Groups: e.list.Groups}
+	next := serverlist.Membership{Servers: append(slices.Clone(e.list.Servers), s), Groups: e.list.Groups}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return s, err
 	}
-	return s, e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.Text([]serverlist.Server{s}))})
+	return s, e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))})
 }
 
 // Remove removes servers.
@@ -46,7 +46,7 @@ func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
 		}
 		leaving += fmt.Sprintf("%d,", id)
 	}
-	next := serverlist.List{Servers: rest, Groups: e.list.Groups.Without(ids)}
+	next := serverlist.Membership{Servers: rest, Groups: e.list.Groups.Without(ids)}
 	if err := e.checkQuorum(ctx, next, wire.Nobody); err != nil {
 		return err
 	}
@@ -77,9 +77,9 @@ func (e *Ensemble) Replace(ctx context.Context, line string) error {
 		if err := e.checkReplacement(ctx, s); err != nil {
 			return err
 		}
-		next := serverlist.List{Servers: slices.Clone(e.list.Servers), Groups: e.list.Groups}
+		next := serverlist.Membership{Servers: slices.Clone(e.list.Servers), Groups: e.list.Groups}
 		next.Servers[i] = s
-		if err := e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.Text([]serverlist.Server{s}))}); err != nil {
+		if err := e.reconfig(ctx, next, &wire.Reconfig{Joining: strings.TrimSpace(serverlist.FormatServers([]serverlist.Server{s}))}); err != nil {
 			return err
 		}
 	}
@@ -161,8 +161,8 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 
 // reconfig requests a change of the membership that read has loaded. With groups it sends the complete new membership,
 // because the leader rejects incremental changes then.
-func (e *Ensemble) reconfig(ctx context.Context, next serverlist.List, q *wire.Reconfig) error {
-	if next.Groups.Any() {
+func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *wire.Reconfig) error {
+	if next.Groups.IsHierarchical() {
 		q = &wire.Reconfig{NewMembers: strings.TrimSpace(next.String())}
 	}
 	q.ConfigID = e.version

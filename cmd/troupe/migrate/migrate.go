@@ -45,7 +45,7 @@ type tree struct {
 	ephemeral []string
 }
 
-// Run migrates. An error with the code remote.Refused means that nothing was written.
+// Run migrates. An error with the code remote.PreconditionFailed means that nothing was written.
 func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result, err error) {
 	defer o.Progress.Stop()
 	source, err := read(ctx, keeper, "Reading Keeper", o.Progress)
@@ -57,7 +57,7 @@ func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result
 		r.Bytes += int64(len(n.Data))
 	}
 	if r.Ephemeral > 0 && !o.SkipEphemeral {
-		return r, remote.Errorf(remote.Refused, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop every ClickHouse server, and wait until its session "+
+		return r, remote.Errorf(remote.PreconditionFailed, "Keeper still has clients: %d ephemeral znodes exist, such as %s. Stop every ClickHouse server, and wait until its session "+
 			"has expired; --skip-ephemeral goes on without these znodes", r.Ephemeral, subtree.Printable(source.ephemeral[0]))
 	}
 	if err := source.setCounters(o.Counters); err != nil {
@@ -109,7 +109,7 @@ func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progre
 		return nil
 	})
 	if err == nil && invalid != "" {
-		err = remote.Errorf(remote.Refused, "Troupe cannot store the path %q: it has a control character, a component . or .., or bytes that are not UTF-8", invalid)
+		err = remote.Errorf(remote.PreconditionFailed, "Troupe cannot store the path %q: it has a control character, a component . or .., or bytes that are not UTF-8", invalid)
 	}
 	return t, err
 }
@@ -123,14 +123,14 @@ func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
 		if !exists {
-			return remote.Errorf(remote.Refused, "--counter: Keeper has no znode %s", subtree.Printable(path))
+			return remote.Errorf(remote.PreconditionFailed, "--counter: Keeper has no znode %s", subtree.Printable(path))
 		}
-		t.nodes[i].Sequence = counter
+		t.nodes[i].NextSequence = counter
 	}
 	for _, n := range t.nodes {
-		if _, isGiven := given[n.Path]; !isGiven && (n.Sequence < 0 || n.Sequence > maxCounter) {
-			return remote.Errorf(remote.Refused, "the cversion of %s is %d, which is too near an overflow, or past one, to serve as its sequence counter. "+
-				"Create and delete a sequential child there, and pass a number above that child's by --counter PATH=NUMBER", subtree.Printable(n.Path), n.Sequence)
+		if _, isGiven := given[n.Path]; !isGiven && (n.NextSequence < 0 || n.NextSequence > maxCounter) {
+			return remote.Errorf(remote.PreconditionFailed, "the cversion of %s is %d, which is too near an overflow, or past one, to serve as its sequence counter. "+
+				"Create and delete a sequential child there, and pass a number above that child's by --counter PATH=NUMBER", subtree.Printable(n.Path), n.NextSequence)
 		}
 	}
 	return nil
@@ -139,10 +139,10 @@ func (t *tree) setCounters(given map[string]int32) error {
 // plan checks that Troupe is empty, or holds a part of this copy, and plans the rest.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
-		return remote.Errorf(remote.Refused, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.Printable(path))
+		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.Printable(path))
 	}
-	if !troupe.ShowsKinds() { // which only Troupe does; this also catches swapped arguments
-		return nil, remote.Errorf(remote.Refused, "the target is not a Troupe ensemble of this version, or hides Keeper's features (keeper.features)")
+	if !troupe.SupportsGetKind() { // which only Troupe does; this also catches swapped arguments
+		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or hides Keeper's features (keeper.features)")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {
 		if i, known := t.index[n.Path]; !known || n.Path != "/" && (n.Version != t.nodes[i].Version || !bytes.Equal(n.Data, t.nodes[i].Data)) {
@@ -153,12 +153,12 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 	if err != nil {
 		return nil, err
 	}
-	plan, err := subtree.NewPlan(ctx, troupe, slices.Clone(t.nodes), subtree.Options{Overwrite: true, Offline: true, Progress: meter})
+	plan, err := subtree.NewPlan(ctx, troupe, slices.Clone(t.nodes), subtree.Options{Overwrite: true, ExactSequenceCounters: true, Progress: meter})
 	if err != nil {
 		return nil, err
 	}
 	if !plan.CanRaiseCounters {
-		return nil, remote.Errorf(remote.Refused, "the target cannot raise sequence counters: that needs cluster version %d. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
+		return nil, remote.Errorf(remote.PreconditionFailed, "the target cannot raise sequence counters: that needs cluster version %d. See 'troupe help upgrading'", schema.ClusterVersionKeeperPaths)
 	}
 	return plan, nil
 }
@@ -197,8 +197,8 @@ func difference(got, want *subtree.Node) string {
 		return "the ACL differs"
 	case got.Version != want.Version && got.Path != "/": // the root exists already, and is overwritten
 		return fmt.Sprintf("version is %d, want %d", got.Version, want.Version)
-	case got.Sequence < want.Sequence:
-		return fmt.Sprintf("the sequence counter is %d, want at least %d", got.Sequence, want.Sequence)
+	case got.NextSequence < want.NextSequence:
+		return fmt.Sprintf("the sequence counter is %d, want at least %d", got.NextSequence, want.NextSequence)
 	}
 	return ""
 }

@@ -26,7 +26,7 @@ func ExplainInUse(err error, cfg *config.Config, path string) error {
 		return err
 	}
 	by := ""
-	if who := Owner(addr.Port); who != "" {
+	if who := DescribeListener(addr.Port); who != "" {
 		by = " by " + who
 	}
 	switch {
@@ -51,9 +51,9 @@ func nextFreePort(after *net.TCPAddr) int {
 	return port
 }
 
-// Owner describes the process that listens on a port, as in "process 12 (java, Apache ZooKeeper)". It returns "" if
+// DescribeListener describes the process that listens on a port, as in "process 12 (java, Apache ZooKeeper)". It returns "" if
 // that is unknown: only Linux tells, and only to root and the process's own user.
-func Owner(port int) string {
+func DescribeListener(port int) string {
 	sockets := map[string]bool{}
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		text, _ := os.ReadFile(table) // an unreadable table matches nothing

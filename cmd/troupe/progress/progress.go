@@ -14,8 +14,8 @@ import (
 // interval is the time between two updates, and before the first: a short command shows nothing.
 const interval = 250 * time.Millisecond
 
-// Bytes is the unit that is shown in MiB.
-const Bytes = "bytes"
+// UnitBytes is the unit that is shown in MiB.
+const UnitBytes = "bytes"
 
 // Meter counts the work of one stage at a time. A nil Meter shows nothing. Its methods may be called from any goroutine.
 type Meter struct {
@@ -91,7 +91,7 @@ func (m *Meter) draw() {
 	}
 	line := m.stage
 	switch {
-	case m.unit == Bytes:
+	case m.unit == UnitBytes:
 		line += fmt.Sprintf(": %.1f MiB", float64(m.done)/(1<<20))
 	case m.unit != "":
 		line += fmt.Sprintf(": %d %s", m.done, m.unit)

@@ -8,7 +8,7 @@ import (
 func TestMeter_DrawsOneLineAndErasesIt(t *testing.T) {
 	var out strings.Builder
 	m := &Meter{out: &out}
-	m.Start("Copying", 4<<20, Bytes)
+	m.Start("Copying", 4<<20, UnitBytes)
 	m.Add(1 << 20)
 	m.draw()
 	m.Stop()

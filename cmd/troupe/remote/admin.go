@@ -29,7 +29,7 @@ type Admin struct {
 
 // LocalAdmin connects to the server of a configuration through its local socket. The server's user and root need no credentials.
 func (id *Identity) LocalAdmin(ctx context.Context, cfg *config.Config) (*Admin, error) {
-	transport, err := local.Connect(ctx, cfg.DataDir, 0)
+	transport, err := local.NewTransport(ctx, cfg.DataDir, 0)
 	if err != nil {
 		return nil, Errorf(NotRunning, "no server answers on the local socket of %s: %w", cfg.DataDir, err)
 	}
@@ -61,8 +61,8 @@ func (id *Identity) AdminAt(address string) (*Admin, error) {
 // Close closes idle connections.
 func (a *Admin) Close() { a.client.CloseIdleConnections() }
 
-// Public requests a path that needs no authentication, such as /health, and returns the body whatever the status is.
-func (a *Admin) Public(ctx context.Context, path string) (status int, body []byte, err error) {
+// GetPublic requests a path that needs no authentication, such as /health, and returns the body whatever the status is.
+func (a *Admin) GetPublic(ctx context.Context, path string) (status int, body []byte, err error) {
 	r, err := a.send(ctx, http.MethodGet, path, "")
 	if err != nil {
 		return 0, nil, err
@@ -99,7 +99,7 @@ func (a *Admin) Fetch(ctx context.Context, method, path string) ([]byte, error) 
 	case http.StatusForbidden:
 		return nil, Errorf(NoAuth, "%s; run the command as the server's user with its zoo.cfg, or pass --auth for an identity with all permissions on /", why)
 	case http.StatusConflict:
-		return nil, Errorf(Refused, "%s", why)
+		return nil, Errorf(PreconditionFailed, "%s", why)
 	case http.StatusServiceUnavailable:
 		return nil, Errorf(Unavailable, "%s", why)
 	}
@@ -117,7 +117,7 @@ func (a *Admin) Command(ctx context.Context, method, command string, answer any)
 	}
 	switch why := errorIn(body); { // as in ZooKeeper, these errors have status 200
 	case strings.HasPrefix(why, "Unknown command"):
-		return Errorf(Refused, "%s: the server runs an earlier release", why)
+		return Errorf(PreconditionFailed, "%s: the server runs an earlier release", why)
 	case strings.Contains(why, "not currently serving"):
 		return Errorf(Unavailable, "the server is unavailable: run 'troupe status' on its machine for the reason")
 	case why != "":

@@ -22,19 +22,19 @@ const AuthVariable = "TROUPE_AUTH"
 // AuthFlags are the credentials of a command, each as scheme:credential. Other users of the machine can see a password
 // on the command line, so there are other ways to give it.
 type AuthFlags struct {
-	Given []string
-	file  string
+	Values []string
+	file   string
 }
 
 // Bind adds the flags to a command. about says what the credentials are for.
 func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
-	cmd.Flags().StringArrayVar(&a.Given, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
+	cmd.Flags().StringArrayVar(&a.Values, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
 	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with such credentials, one per line; or set $"+AuthVariable)
 }
 
 // Read returns the credentials. It prompts at the terminal for missing passwords.
 func (a *AuthFlags) Read(errs io.Writer) (all []string, err error) {
-	all = slices.Clone(a.Given)
+	all = slices.Clone(a.Values)
 	if slices.ContainsFunc(all, func(one string) bool { return !strings.Contains(one, ":") && one != "ip" && one != "x509" }) {
 		return nil, Errorf(Usage, "--auth: %w", errNoScheme)
 	}

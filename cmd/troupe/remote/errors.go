@@ -18,18 +18,18 @@ type Code string
 
 // The codes that are not ZooKeeper's, and those of its codes that commands produce themselves.
 const (
-	Usage         Code = "Usage"         // the command line is wrong
-	InvalidConfig Code = "InvalidConfig" // a configuration, certificate or credentials file is wrong or unreadable
-	NotRunning    Code = "NotRunning"    // no server runs on the data directory
-	Unreachable   Code = "Unreachable"   // no connection could be established
-	Unavailable   Code = "Unavailable"   // the server answers, but does not serve clients
-	Degraded      Code = "Degraded"      // a quorum serves clients, but not all members do
-	AuthFailed    Code = "AuthFailed"    // the credentials were refused
-	NoAuth        Code = "NoAuth"        // the identity lacks a permission
-	Refused       Code = "Refused"       // a precondition does not hold, and nothing was changed
-	Timeout       Code = "Timeout"       // the outcome is unknown
-	Interrupted   Code = "Interrupted"   // a signal ended the command
-	Failed        Code = "Failed"        // any other cause
+	Usage              Code = "Usage"         // the command line is wrong
+	InvalidConfig      Code = "InvalidConfig" // a configuration, certificate or credentials file is wrong or unreadable
+	NotRunning         Code = "NotRunning"    // no server runs on the data directory
+	Unreachable        Code = "Unreachable"   // no connection could be established
+	Unavailable        Code = "Unavailable"   // the server answers, but does not serve clients
+	Degraded           Code = "Degraded"      // a quorum serves clients, but not all members do
+	AuthFailed         Code = "AuthFailed"    // the credentials were refused
+	NoAuth             Code = "NoAuth"        // the identity lacks a permission
+	PreconditionFailed Code = "Refused"       // a precondition does not hold, and nothing was changed
+	Timeout            Code = "Timeout"       // the outcome is unknown
+	Interrupted        Code = "Interrupted"   // a signal ended the command
+	Failed             Code = "Failed"        // any other cause
 )
 
 type coded struct {

@@ -26,15 +26,15 @@ import (
 // Flags are the flags for TLS and authentication. Each has an environment variable.
 type Flags struct {
 	AuthFlags
-	// Java has settings of the Java client that take precedence over those in CLIENT_JVMFLAGS.
-	Java map[string]string
+	// JavaProperties has settings of the Java client that take precedence over those in CLIENT_JVMFLAGS.
+	JavaProperties map[string]string
 
 	tls                         bool
 	ca, cert, key, passwordFile string
 }
 
-// WithValue are the names of the flags that take a value.
-var WithValue = []string{"auth", "auth-file", "tls-ca", "tls-cert", "tls-key", "tls-password-file"}
+// FlagsWithValue are the names of the flags that take a value.
+var FlagsWithValue = []string{"auth", "auth-file", "tls-ca", "tls-cert", "tls-key", "tls-password-file"}
 
 // Bind adds the flags to a command.
 func (f *Flags) Bind(cmd *cobra.Command) {
@@ -62,8 +62,8 @@ type Identity struct {
 // Resolve reads the files that the flags name, and prompts for missing passwords. Warnings go to errs. Without
 // flags, the -D settings that zkCli.sh takes from CLIENT_JVMFLAGS apply.
 func (f *Flags) Resolve(errs io.Writer) (*Identity, error) {
-	java := config.ClientFlags(os.Getenv("ZOOCFGDIR"))
-	maps.Copy(java, f.Java)
+	java := config.ClientSystemProperties(os.Getenv("ZOOCFGDIR"))
+	maps.Copy(java, f.JavaProperties)
 	id := &Identity{errs: errs}
 	var err error
 	if id.TLS, err = f.openTLS(java); err != nil {
@@ -126,9 +126,9 @@ func withSystemCAs(base *tls.Config, host string) *tls.Config {
 	return c
 }
 
-// Client returns the options for a session, without servers, and the credentials that the session has to add with
+// ClientOptions returns the options for a session, without servers, and the credentials that the session has to add with
 // addAuth. A SASL user of --auth takes precedence over the JAAS file. SASL does not send the password.
-func (id *Identity) Client() (o client.Options, addAuth []string) {
+func (id *Identity) ClientOptions() (o client.Options, addAuth []string) {
 	o.TLS = id.TLS
 	login := id.jaas
 	for _, one := range id.Auth {
@@ -154,7 +154,7 @@ func (f *Flags) ClientOptions(errs io.Writer) (client.Options, error) {
 	if err != nil {
 		return client.Options{}, err
 	}
-	o, addAuth := id.Client()
+	o, addAuth := id.ClientOptions()
 	for _, one := range addAuth {
 		scheme, credential, _ := strings.Cut(one, ":")
 		o.Auth = append(o.Auth, wire.Auth{Scheme: scheme, Auth: []byte(credential)})

@@ -27,23 +27,23 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 	var slowSync atomic.Int64
 	slowSync.Store(int64(f.Config.Admin.Slow.Sync))
 	synced := logSlowSyncs(&slowSync, f.Metrics, log)
-	f.Metrics.Disk.Synced.Store(&synced)
+	f.Metrics.Disk.OnSync.Store(&synced)
 	mailboxes := s.Mailboxes
 	f.Metrics.Mailboxes.Store(&mailboxes)
-	f.Started(s)
-	o := httpapi.Options{Info: f, Describe: s.Describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, Audit: note, Log: log,
-		Finalize: s.Finalize, TransferLeadership: s.TransferLeadership, Logs: j.Control}
+	f.SetServer(s)
+	o := httpapi.Options{Info: f, TreeStats: s.Describe, IsLive: s.Lives, InspectZnode: s.Look, IsKnownUser: s.Known, CanReadAll: s.Reads, MeasureSizes: s.Measure, DialInProcess: s.Enter, ShedConnections: s.Shed, StepDown: s.Yield, RequestMembership: s.Want, Snapshot: s.Snapshot, RecentLog: s.Recent, Restore: s.Restore, Audit: note, Log: log,
+		FinalizeUpgrade: s.Finalize, TransferLeadership: s.TransferLeadership, LogControl: j.Control}
 	stopReading := func() {}
 	if path != "" {
 		r := &reloader{path: path, facts: f, server: s, slowSync: &slowSync, log: log}
-		o.Reload, stopReading = func() ([]string, []string, error) { return r.reload("reload") }, r.start(loaded)
+		o.ReloadConfig, stopReading = func() ([]string, []string, error) { return r.reload("reload") }, r.start(loaded)
 		var err error
-		if o.File, err = config.RedactedText(path); err != nil {
+		if o.RedactedConfig, err = config.RedactedText(path); err != nil {
 			log.Warn().Str("code", "config_not_shown").Err(err).Msg("cannot read the configuration file for the admin server and the console")
 		}
 	}
 	a := httpapi.New(o)
-	if err := a.ListenLocally(); err != nil { // also without the admin server: 'troupe stop' and 'troupe ensemble finalize' use it
+	if err := a.ListenUnixSocket(); err != nil { // also without the admin server: 'troupe stop' and 'troupe ensemble finalize' use it
 		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: commands on this machine must use the admin port, and 'troupe backup' sends a password only over HTTPS")
 	}
 	if f.Config.Admin.Enabled {
@@ -59,7 +59,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 			go func() {
 				select {
 				case <-s.Serving():
-					a.WarnIfOpen(addr)
+					a.WarnIfUnprotected(addr)
 				case <-s.Done():
 				}
 			}()

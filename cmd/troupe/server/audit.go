@@ -37,7 +37,7 @@ func openAudit(cfg *config.Config, logPath string, log zerolog.Logger) (tell res
 	if k := cfg.Secure.Login.Kerberos; k != nil {
 		self = k.Principal
 	}
-	l := audit.New(audit.Options{File: file, Self: self, Complete: cfg.Secure.Audit.Complete, Log: log})
+	l := audit.New(audit.Options{File: file, ServerUser: self, BlockWhenFull: cfg.Secure.Audit.Complete, Log: log})
 	return l.Add, l.AddAdminEvent, func() error {
 		l.Close()
 		return file.Close()

@@ -38,7 +38,7 @@ import (
 //	delay KIND MS    for a second, each message to actors of a kind takes MS milliseconds longer
 //	drop KIND N      the next N messages to actors of a kind are lost
 //
-// KIND is one of the actors in the supervision tree (package actors), or inject.Frame.
+// KIND is one of the actors in the supervision tree (package actors), or inject.KindPeerFrame.
 const faultsVariable = "TROUPE_FAULTS"
 
 // faults injects faults into this server on command, if faultsVariable is set.
@@ -123,23 +123,23 @@ func (f *faults) execute(words []string, then *func()) error {
 			return nil
 		}
 		by, err := time.ParseDuration(at(1)) // 0 if there is an error
-		inject.Jump(by)
+		inject.JumpClock(by)
 		return err
 	case "panic":
 		*then = func() { f.server.Crash(at(1), "a fault was injected") } // does nothing for an unknown kind
-		return inject.Known(at(1))
+		return inject.CheckKind(at(1))
 	case "delay":
 		by, err := milliseconds(at(2))
 		if err != nil {
 			return err
 		}
-		return inject.Delay(at(1), by)
+		return inject.DelayMessages(at(1), by)
 	case "drop":
 		n, err := strconv.ParseUint(at(2), 10, 31)
 		if err != nil {
 			return err
 		}
-		return inject.Drop(at(1), int(n))
+		return inject.DropMessages(at(1), int(n))
 	}
 	return fmt.Errorf("command %q: want disk, clock, panic, delay or drop", at(0))
 }
@@ -160,15 +160,15 @@ func (f *faults) injectDiskFault(how, much string) error {
 		f.device.SlowSync(by)
 		return err
 	case "full":
-		f.device.Quota(f.device.Used())
+		f.device.SetQuota(f.device.UsedBytes())
 		return nil
 	case "error":
-		f.device.Break(faultfs.Sync, syscall.EIO)
+		f.device.FailAlways(faultfs.Sync, syscall.EIO)
 		return nil
 	case "ok":
 		f.device.SlowSync(0)
-		f.device.Quota(-1)
-		f.device.Break(faultfs.Sync, nil)
+		f.device.SetQuota(-1)
+		f.device.FailAlways(faultfs.Sync, nil)
 		return nil
 	}
 	return fmt.Errorf("disk %q: want slow, full, error, lose or ok", how)

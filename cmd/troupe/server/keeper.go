@@ -29,7 +29,7 @@ const (
 // to a healthy voter with another priority. It still takes part in elections, because it may be the only server with
 // the latest writes.
 func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Server, log zerolog.Logger) {
-	never := f.Config.Keeper.NeverLeaders
+	never := f.Config.Keeper.PriorityZeroServers
 	if !slices.Contains(never, f.Config.MyID) {
 		return
 	}
@@ -44,7 +44,7 @@ func avoidLeadership(ctx context.Context, f *monitor.ServerInfo, s *actors.Serve
 		}
 		r := f.Health(nil)
 		for _, m := range r.Members {
-			if _, err := r.Successor(m.ID); err == nil && !slices.Contains(never, m.ID) {
+			if _, err := r.TransferTarget(m.ID); err == nil && !slices.Contains(never, m.ID) {
 				log.Info().Str("code", "leadership_transfer_by_priority").Int64("to", int64(m.ID)).Msg("transferring leadership, because this server has priority 0")
 				s.TransferLeadership(m.ID)
 				wait = transferBackoff

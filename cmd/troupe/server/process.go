@@ -40,7 +40,7 @@ type Process struct {
 	LoadConfig func() (*config.Config, []config.Warning, error)
 	LogPath    string // "" for the standard error
 	LogLevel   zerolog.Level
-	Starter    int // the file descriptor of the pipe to 'troupe start'; 0 in the foreground
+	NotifyFD   int // the file descriptor of the pipe to 'troupe start'; 0 in the foreground
 
 	notices *daemon.Notifier
 	log     serverlog.Log
@@ -49,7 +49,7 @@ type Process struct {
 // Run runs the server until it is signalled or fails. A background server reports errors to 'troupe start', because
 // nobody reads its output.
 func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
-	if p.notices, err = daemon.NewNotifier(p.Starter); err != nil {
+	if p.notices, err = daemon.NewNotifier(p.NotifyFD); err != nil {
 		return remote.WithCode(remote.Usage, err)
 	}
 	ctx, restore := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
@@ -62,7 +62,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 	if err == nil {
 		return nil
 	}
-	err = p.log.Reword(config.ExplainPermission(err))
+	err = p.log.WithKeyNames(config.ExplainPermission(err))
 	switch { // log first: a user who sees the error may check the log at once
 	case p.LogPath == "":
 	case errors.Is(err, daemon.ErrRunning): // the log file may belong to the running server
@@ -71,7 +71,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 		p.log.Error().Str("code", "server_failed").Err(err).Msg("the server has exited with an error")
 	}
 	p.notices.Failed(err)
-	if p.Starter != 0 {
+	if p.NotifyFD != 0 {
 		return cli.ErrFailed
 	}
 	return err
@@ -80,7 +80,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 // load reads the configuration, and runs the server.
 func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) error {
 	cfg, warnings, err := p.LoadConfig()
-	if p.Starter == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
+	if p.NotifyFD == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
 		serverlog.PrintWarnings(errs, warnings) // otherwise the user sees them in the log
 	}
 	if err != nil {
@@ -101,12 +101,12 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	if err != nil {
 		return err
 	}
-	p.notices.Locked()
-	p.log.ImportOutput(p.LogPath)
-	defer p.log.ImportOutput(p.LogPath) // afterwards the .out file is empty unless this server crashes
+	p.notices.DataDirLocked()
+	p.log.LogCrashOutput(p.LogPath)
+	defer p.log.LogCrashOutput(p.LogPath) // afterwards the .out file is empty unless this server crashes
 	logStartup(p.log.Logger, p.ConfigPath, cfg, warnings)
-	if backup.SwitchInProgress(cfg) {
-		aside, err := backup.FinishSwitch(cfg)
+	if backup.ActivationInProgress(cfg) {
+		aside, err := backup.FinishActivation(cfg)
 		if err == nil {
 			cfg, _, err = p.LoadConfig() // a self-managed server's id is part of the restored data
 		}
@@ -118,7 +118,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	if err := backup.RemoveStaging(cfg); err != nil {
 		p.log.Warn().Str("code", "restore_cleanup_failed").Err(err).Msg("cannot remove the staging files of an interrupted restore")
 	}
-	if err := takeover.CheckExported(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // the server finds damage itself
+	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // the server finds damage itself
 		return errors.Join(err, pid.Release())
 	}
 	for {
@@ -139,7 +139,7 @@ func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func())
 	defer end()
 	started, log := time.Now(), p.log.Logger
 	limit := memory.ApplyLimit()
-	log.Info().Str("code", "memory_limit_set").Int64("bytes", limit.Bytes).Str("from", limit.From).Msg("Go memory limit set")
+	log.Info().Str("code", "memory_limit_set").Int64("bytes", limit.Bytes).Str("from", limit.Source).Msg("Go memory limit set")
 	var serves atomic.Bool
 	go goruntime.TuneGC(ctx, &serves)
 	go goruntime.KeepSpareProcs(ctx)

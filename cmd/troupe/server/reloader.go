@@ -116,10 +116,10 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 		next.Servers, next.Groups, next.MyID = r.active.Servers, r.active.Groups, r.active.MyID
 	}
 	next.Version, next.File = r.active.Version, r.active.File // neither is a setting
-	f.Allow(next.FourLetterWords)
-	f.SetKeeperAllowList(next.KeeperDenies)
-	f.Metrics.SlowRequests.After.Store(int64(next.Admin.Slow.Request))
-	f.Metrics.SlowRequests.PerMinute.Store(int64(next.Admin.Slow.PerMinute))
+	f.SetWhitelist(next.FourLetterWords)
+	f.SetKeeperAllowList(next.KeeperDeniesCommand)
+	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
+	f.Metrics.SlowRequests.MaxLogsPerMinute.Store(int64(next.Admin.Slow.PerMinute))
 	r.slowSync.Store(int64(next.Admin.Slow.Sync))
 	r.server.ReloadLimits(&next)
 	r.active.FourLetterWords, r.active.Admin.Slow = next.FourLetterWords, next.Admin.Slow
@@ -129,7 +129,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	} else {
 		r.log.Info().Str("code", "config_reloaded").Msg(cause + ": configuration reloaded")
 	}
-	return changed, waiting, f.Credentials.Load().Refused // a certificate store may have been refused
+	return changed, waiting, f.CredentialStatus.Load().ReloadErr // a certificate store may have been refused
 }
 
 // watchFiles reloads credentials once their files have changed, and then stayed the same for one check: a file that
@@ -162,12 +162,12 @@ func (r *reloader) fileStates() string {
 
 // checkCertificates publishes the state of the credentials, and logs certificates that expire.
 func (r *reloader) checkCertificates(now time.Time) {
-	all, refused := r.facts.Config.Certificates().Check()
+	all, refused := r.facts.Config.Certificates().LoadedCertificates()
 	state := monitor.CheckExpiry(all, now)
-	state.Refused = errors.Join(r.refused, refused)
-	r.facts.Credentials.Store(&state)
+	state.ReloadErr = errors.Join(r.refused, refused)
+	r.facts.CredentialStatus.Store(&state)
 	reported := make(map[string]time.Time)
-	for _, e := range state.Expiring {
+	for _, e := range state.ExpiringCertificate {
 		text := e.String()
 		if reported[text] = r.reported[text]; now.Sub(reported[text]) < repeatExpiry {
 			continue
@@ -198,7 +198,7 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 	all := maps.Clone(before)
 	maps.Copy(all, after)
 	for _, k := range config.Keys() {
-		if k.Effect == config.Ignored {
+		if k.KeySupport == config.Ignored {
 			delete(all, k.Name)
 		}
 	}

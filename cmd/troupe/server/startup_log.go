@@ -16,7 +16,7 @@ func logStartup(log zerolog.Logger, path string, cfg *config.Config, warnings []
 	if path == "" {
 		path = "defaults"
 	}
-	e := log.Info().Str("code", "starting").Str("version", version.Number).Str("zookeeper", version.ZooKeeper)
+	e := log.Info().Str("code", "starting").Str("version", version.Number).Str("zookeeper", version.ZooKeeperVersion)
 	if cfg.Ensemble() {
 		e.Str("mode", "ensemble").Int64("id", int64(cfg.MyID)).Bool("observer", cfg.Observer()).
 			Str("voters", fmt.Sprint(cfg.Voters())).Str("observers", fmt.Sprint(cfg.Observers()))

@@ -30,7 +30,7 @@ func exportTraces(f *monitor.ServerInfo, log zerolog.Logger) (end func()) {
 		log.Warn().Str("code", "trace_exporter_failed").Err(err).Msg("cannot start the trace exporter: no traces are exported")
 		return func() {}
 	}
-	f.Metrics.Traces.Start(c.Traces.OneOf, e.Export)
+	f.Metrics.TraceSampler.Start(c.Traces.OneOf, e.Export)
 	return func() {
 		if err := e.Close(); err != nil {
 			log.Warn().Str("code", "trace_flush_failed").Err(err).Msg("cannot flush the remaining traces at shutdown")

@@ -41,7 +41,7 @@ func (k *keeperNames) Write(line []byte) (int, error) {
 	out := line
 	if at := bytes.LastIndex(line, []byte(field)); at >= 0 {
 		at += len(field)
-		out = slices.Concat(line[:at], []byte(cfg.Reword(string(line[at:]))))
+		out = slices.Concat(line[:at], []byte(cfg.WithFileKeyNames(string(line[at:]))))
 	}
 	if _, err := k.w.Write(out); err != nil {
 		return 0, err
@@ -66,5 +66,5 @@ func WithConfigKeyNames(cfg *config.Config, err error) error {
 	if _, done := errors.AsType[rewordedError](err); done {
 		return err
 	}
-	return rewordedError{err, cfg.Reword(err.Error())}
+	return rewordedError{err, cfg.WithFileKeyNames(err.Error())}
 }

@@ -75,5 +75,5 @@ func (j *Log) HidesWarnings() bool { return j.terminal != nil && !j.Control.Samp
 // UseKeyNamesOf makes later messages name settings as cfg's file does, which matters for a Keeper configuration.
 func (j *Log) UseKeyNamesOf(cfg *config.Config) { j.keeperNames.use(cfg) }
 
-// Reword is WithConfigKeyNames for the configuration that was passed to UseKeyNamesOf.
-func (j *Log) Reword(err error) error { return WithConfigKeyNames(j.keeperNames.config(), err) }
+// WithKeyNames is WithConfigKeyNames for the configuration that was passed to UseKeyNamesOf.
+func (j *Log) WithKeyNames(err error) error { return WithConfigKeyNames(j.keeperNames.config(), err) }

@@ -76,8 +76,8 @@ func (j *Log) logParagraphs(text, message string) {
 	}
 }
 
-// ImportOutput moves a previous server's stdout and stderr into the log: a crash report, or GODEBUG output.
-func (j *Log) ImportOutput(logPath string) {
+// LogCrashOutput moves a previous server's stdout and stderr into the log: a crash report, or GODEBUG output.
+func (j *Log) LogCrashOutput(logPath string) {
 	if logPath == "" {
 		return
 	}

@@ -237,7 +237,7 @@ func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, repl
 			a.result.Conflicts = append(a.result.Conflicts, s.Path)
 			if live.code == wire.NoNode {
 				a.gone[s.Path] = true
-			} else if s.kind == createNode && s.children > 0 && s.Sequence > 0 && a.CanRaiseCounters {
+			} else if s.kind == createNode && s.children > 0 && s.NextSequence > 0 && a.CanRaiseCounters {
 				// A client has created the parent. Its new sequential children must not collide with the restored ones.
 				rest = append(rest, &step{Node: s.Node, kind: raiseSequence, children: s.children})
 			}

@@ -55,10 +55,10 @@ var private = []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID:
 
 // sample has more znodes than fit one multi, in the order of Walk.
 func sample() []Node {
-	nodes := []Node{{Path: "/app", Data: []byte("top"), ACL: private, Version: 4, Aversion: 1, Sequence: 900}}
+	nodes := []Node{{Path: "/app", Data: []byte("top"), ACL: private, Version: 4, Aversion: 1, NextSequence: 900}}
 	for i := range 300 {
 		dir := fmt.Sprintf("/app/d%03d", i)
-		nodes = append(nodes, Node{Path: dir, ACL: wire.OpenACL, Kind: wire.Container, Sequence: 7}, open(dir+"/x", dir))
+		nodes = append(nodes, Node{Path: dir, ACL: wire.OpenACL, Kind: wire.Container, NextSequence: 7}, open(dir+"/x", dir))
 	}
 	return append(nodes, Node{Path: "/app/ttl", Data: []byte{}, ACL: wire.ReadACL, Kind: wire.TTL, TTL: 3600000})
 }
@@ -74,14 +74,14 @@ func withoutAversions(nodes []Node) []Node {
 func TestApply_CopiesDataACLsKindsAndCounters(t *testing.T) {
 	for _, auth := range [][]string{nil, {"digest:operator:secret"}} {
 		o := server(t)
-		if got := apply(t, connect(t, o, auth...), sample(), Options{Offline: true}); got.Created != len(sample()) || len(got.Conflicts) > 0 {
+		if got := apply(t, connect(t, o, auth...), sample(), Options{ExactSequenceCounters: true}); got.Created != len(sample()) || len(got.Conflicts) > 0 {
 			t.Errorf("as %v: result = %+v, want %d created", auth, got, len(sample()))
 		}
 		super := connect(t, o, "digest:super:test")
 		if got, want := withoutAversions(walk(t, super, "/app")), withoutAversions(sample()); !reflect.DeepEqual(got, want) {
 			t.Errorf("as %v: got %d znodes from %+v, want %d from %+v", auth, len(got), got[:3], len(want), want[:3])
 		}
-		if p := must(NewPlan(t.Context(), super, sample(), Options{Overwrite: true})); !p.Empty() || p.Identical != len(sample()) {
+		if p := must(NewPlan(t.Context(), super, sample(), Options{Overwrite: true})); !p.Empty() || p.UnchangedCount != len(sample()) {
 			t.Errorf("second plan = %v, want an empty one", p.Changes)
 		}
 		if err := connect(t, o).Walk(t.Context(), "/", nil, func(Node, wire.Stat) error { return nil }); !errors.Is(err, wire.NoAuth) {
@@ -149,14 +149,14 @@ func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
 				}
 			}
 		}), "digest:operator:secret")
-		p := must(NewPlan(ctx, c, sample(), Options{Offline: true}))
+		p := must(NewPlan(ctx, c, sample(), Options{ExactSequenceCounters: true}))
 		armed.Store(true)
 		got, err := p.Apply(ctx)
 		if (err != nil) != abort || len(got.Conflicts) > 0 || !abort && got.Created != len(sample()) {
 			t.Fatalf("abort = %t: got %+v, %v", abort, got, err)
 		}
 		if abort {
-			apply(t, connect(t, o, "digest:operator:secret"), sample(), Options{Offline: true})
+			apply(t, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true})
 		}
 		if got := withoutAversions(walk(t, connect(t, o, "digest:super:test"), "/app")); !reflect.DeepEqual(got, withoutAversions(sample())) {
 			t.Errorf("abort = %t: got %d znodes from %+v, want the sample", abort, len(got), got[0])
@@ -195,13 +195,13 @@ func TestApply_WritesTheLargestDataThatAServerAccepts(t *testing.T) {
 			const path = "/box/large"
 			n := open(path, strings.Repeat(fill, defaultMaxRequest-setDataOverhead-len(chroot+path)+excess))
 			n.Version = version
-			return []Node{{Path: "/box", ACL: wire.OpenACL, Kind: wire.Container, Sequence: 5}, n, open("/box/small", "x")}
+			return []Node{{Path: "/box", ACL: wire.OpenACL, Kind: wire.Container, NextSequence: 5}, n, open("/box/small", "x")}
 		}
 		if _, err := NewPlan(t.Context(), c, largest("a", 0, 1), Options{}); err == nil || !strings.Contains(err.Error(), "jute.maxbuffer") {
 			t.Errorf("chroot %q: plan with one byte too many: got %v, want a refusal", chroot, err)
 		}
 		for _, want := range [][]Node{largest("a", 3, 0), largest("b", 9, 0)} {
-			result := apply(t, c, want, Options{Offline: true, Overwrite: true})
+			result := apply(t, c, want, Options{ExactSequenceCounters: true, Overwrite: true})
 			if got := walk(t, c, "/box"); !reflect.DeepEqual(got, want) || len(result.Conflicts) > 0 {
 				t.Errorf("chroot %q: result = %+v, with %d bytes at version %d; want %d bytes at version %d",
 					chroot, result, len(got[1].Data), got[1].Version, len(want[1].Data), want[1].Version)

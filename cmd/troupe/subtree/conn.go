@@ -126,8 +126,8 @@ func (c *Conn) Close() {
 // Zxid returns the latest zxid that the connection has seen.
 func (c *Conn) Zxid() wire.Zxid { return c.conn.LastZxid() }
 
-// ShowsKinds reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
-func (c *Conn) ShowsKinds() bool { return c.kinds }
+// SupportsGetKind reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
+func (c *Conn) SupportsGetKind() bool { return c.kinds }
 
 // CanRaiseCounters reports whether the ensemble accepts wire.RaiseCounters. It asks with a multi that changes nothing.
 func (c *Conn) CanRaiseCounters(ctx context.Context) (bool, error) {
@@ -271,7 +271,7 @@ func (c *Conn) sequence(s wire.Stat) int32 {
 // reserved reports whether a path belongs to this server.
 func (c *Conn) reserved(path string) bool {
 	if c.opts.Chroot != "" {
-		path = Move(path, "/", c.opts.Chroot)
+		path = Rebase(path, "/", c.opts.Chroot)
 	}
-	return Reserved(path) || c.keeper && Within(path, "/keeper")
+	return IsReserved(path) || c.keeper && IsWithin(path, "/keeper")
 }

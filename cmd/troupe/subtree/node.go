@@ -23,37 +23,37 @@ type Node struct {
 	ACL  []wire.ACL
 	Kind wire.NodeKind
 	TTL  int64 // in milliseconds
-	// Version and Aversion are the lowest versions that the copy may have, and Sequence the lowest number of its next
+	// Version and Aversion are the lowest versions that the copy may have, and NextSequence the lowest number of its next
 	// sequential child.
-	Version, Aversion, Sequence int32
+	Version, Aversion, NextSequence int32
 	// Czxid, unless 0, identifies the znode that this is an earlier state of. If that still exists, its counters are left alone.
 	Czxid wire.Zxid
-	// Ancestor marks a znode above the subtree. It is created if it is missing, and never overwritten.
-	Ancestor bool
-	Line     int // in the file that Read has read, for errors; otherwise 0
+	// IsAncestor marks a znode above the subtree. It is created if it is missing, and never overwritten.
+	IsAncestor bool
+	Line       int // in the file that Read has read, for errors; otherwise 0
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }
 
-// Within reports whether a path is root or below it.
-func Within(path, root string) bool {
+// IsWithin reports whether a path is root or below it.
+func IsWithin(path, root string) bool {
 	rest, ok := strings.CutPrefix(path, root)
 	return ok && (rest == "" || rest[0] == '/' || root == "/")
 }
 
-// Move returns the path that a znode below from has when from is moved to to.
-func Move(path, from, to string) string {
+// Rebase returns the path that a znode below from has when from is moved to to.
+func Rebase(path, from, to string) string {
 	if path == from {
 		return to
 	}
 	return strings.TrimSuffix(to, "/") + path[len(strings.TrimSuffix(from, "/")):]
 }
 
-// Reserved reports whether a path belongs to the server, and is never copied.
-func Reserved(path string) bool { return Within(path, "/zookeeper") || znode.IsVirtual(path) }
+// IsReserved reports whether a path belongs to the server, and is never copied.
+func IsReserved(path string) bool { return IsWithin(path, "/zookeeper") || znode.IsVirtual(path) }
 
-// Child returns the path of a znode's child.
-func Child(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
+// ChildPath returns the path of a znode's child.
+func ChildPath(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
 
 func parentOf(path string) string {
 	parent, _ := wire.SplitPath(path)

@@ -21,9 +21,9 @@ type Options struct {
 	UnchangedSince wire.Zxid
 	// Protected, which may be nil, reports further znodes that must be neither created nor overwritten.
 	Protected func(path string) bool
-	// Offline makes a sequence counter end at exactly Node.Sequence, by raising it only as far as the creates of the children leave
-	// room. Otherwise it is raised to Node.Sequence first, so that clients may add sequential children meanwhile.
-	Offline bool
+	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence, by raising it only as far as the creates of the children leave
+	// room. Otherwise it is raised to Node.NextSequence first, so that clients may add sequential children meanwhile.
+	ExactSequenceCounters bool
 	// Verbose makes Print list every znode.
 	Verbose  bool
 	Progress *progress.Meter
@@ -51,9 +51,9 @@ type Change struct {
 // Plan is the difference between some nodes and a server's znodes, with the writes that remove it.
 type Plan struct {
 	// Zxid is a transaction up to which the plan has seen all writes.
-	Zxid      wire.Zxid
-	Changes   []Change
-	Identical int
+	Zxid           wire.Zxid
+	Changes        []Change
+	UnchangedCount int
 	// CanRaiseCounters reports whether the ensemble can raise counters. If not, versions and sequence numbers start at 0.
 	CanRaiseCounters bool
 
@@ -119,8 +119,8 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 			return nil, fmt.Errorf("%s is listed twice", Printable(n.Path))
 		}
 		first := len(all)
-		for up := parentOf(n.Path); up != "" && up != "/" && !Within(last, up); up = parentOf(up) {
-			all = slices.Insert(all, first, &Node{Path: up, ACL: n.ACL, Ancestor: true})
+		for up := parentOf(n.Path); up != "" && up != "/" && !IsWithin(last, up); up = parentOf(up) {
+			all = slices.Insert(all, first, &Node{Path: up, ACL: n.ACL, IsAncestor: true})
 		}
 		all, last = append(all, n), n.Path
 	}
@@ -146,7 +146,7 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	case live.stat.EphemeralOwner != 0:
 		note(Skip, "an ephemeral znode has this path now")
 	case live.code == wire.NoAuth:
-		if !n.Ancestor {
+		if !n.IsAncestor {
 			note(Skip, "it exists, and its ACL forbids reading it")
 		}
 		return nil
@@ -176,7 +176,7 @@ func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
 func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *parent) {
 	before := len(p.Changes)
 	staged := isStaging(live.acl, n.ACL)
-	data, acl := !n.Ancestor && !bytes.Equal(live.data, n.Data), !n.Ancestor && !staged && !sameACL(live.acl, n.ACL)
+	data, acl := !n.IsAncestor && !bytes.Equal(live.data, n.Data), !n.IsAncestor && !staged && !sameACL(live.acl, n.ACL)
 	var what []string
 	if data {
 		what = append(what, fmt.Sprintf("data (%d bytes now, %d wanted)", len(live.data), len(n.Data)))
@@ -202,13 +202,13 @@ func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *p
 		note(Adjust, "finish the ACL of an interrupted run")
 		p.aclLast = append(p.aclLast, &step{Node: n, kind: finishACL, seen: live.stat})
 	}
-	if now := p.conn.sequence(live.stat); p.CanRaiseCounters && !n.isEarlierStateOf(live.stat) && n.Sequence > 0 && znode.LaterCounter(now, n.Sequence) != now {
-		note(Adjust, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.Sequence))
+	if now := p.conn.sequence(live.stat); p.CanRaiseCounters && !n.isEarlierStateOf(live.stat) && n.NextSequence > 0 && znode.MaxCounter(now, n.NextSequence) != now {
+		note(Adjust, fmt.Sprintf("raise the sequence counter from %d to %d", now, n.NextSequence))
 		self = &parent{step: &step{Node: n, kind: raiseSequence}}
 		p.writes = append(p.writes, self.step)
 	}
-	if len(p.Changes) == before && !n.Ancestor {
-		p.Identical++
+	if len(p.Changes) == before && !n.IsAncestor {
+		p.UnchangedCount++
 	}
 	return self
 }
@@ -246,5 +246,5 @@ func (p *Plan) Print(w io.Writer) {
 		}
 	}
 	fmt.Fprintf(w, "Plan: %d to create, %d to overwrite, %d to adjust, %d differing and kept, %d skipped, %d identical. Nothing is deleted.\n",
-		p.Count(Create), p.Count(Overwrite), p.Count(Adjust), p.Count(Differs), p.Count(Skip), p.Identical)
+		p.Count(Create), p.Count(Overwrite), p.Count(Adjust), p.Count(Differs), p.Count(Skip), p.UnchangedCount)
 }

@@ -144,7 +144,7 @@ func (r *reader) znode(key, fields *yaml.Node) error {
 	switch first := r.lines[n.Path]; {
 	case key.Kind != yaml.ScalarNode || !wire.ValidKeeperPath(n.Path):
 		return r.errorf(key, "%q is not a valid path: want an absolute one without a slash at the end, and its fields indented below it", n.Path)
-	case Reserved(n.Path):
+	case IsReserved(n.Path):
 		return r.errorf(key, "%s is reserved for the server and cannot be imported", Printable(n.Path))
 	case first != 0:
 		return r.errorf(key, "%s is already defined in line %d", Printable(n.Path), first)
@@ -179,7 +179,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 	var counter *int32
 	switch name {
 	case "sequence":
-		counter = &n.Sequence
+		counter = &n.NextSequence
 	case "version":
 		counter = &n.Version
 	case "aversion":
@@ -248,7 +248,7 @@ func (r *reader) acl(n *Node, value *yaml.Node) error {
 			return r.errorf(entry, "unknown permission %q: want some of cdrwa", unknown[0])
 		}
 		switch scheme := a.ID.Scheme; {
-		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.Lookup(scheme).Valid(a.ID.ID):
+		case scheme != strings.ToLower(scheme), scheme == "auth", scheme == "world" && a.ID.ID != "anyone", (scheme == "ip" || scheme == "digest") && !authn.LookupScheme(scheme).IsValidID(a.ID.ID):
 			return r.errorf(entry, "invalid ACL id for the scheme %q: want world:anyone, ip:ADDRESS, digest:USER:HASH, sasl:USER or x509:SUBJECT, and one entry per list item", scheme)
 		case masked(a):
 			return r.errorf(entry, "the password hash of this ACL entry is masked: export as a user with the ADMIN permission")

@@ -49,8 +49,8 @@ func (s *step) size() int {
 // requests returns the operations of a step for a multi and, if it is oversized, the write that has to follow the multi.
 func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	raise := wire.RaiseCounters{Path: s.Path}
-	sequence := s.Sequence
-	if a.opts.Offline && sequence > 0 {
+	sequence := s.NextSequence
+	if a.opts.ExactSequenceCounters && sequence > 0 {
 		sequence -= s.children
 	}
 	switch s.kind {
@@ -79,7 +79,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 	if s.oversized {
 		after = &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version}
 		if raise.Version = max(raise.Version-1, 0); a.CanRaiseCounters && raise.Version > 0 { // the write adds 1
-			after.Version = znode.LaterCounter(after.Version, raise.Version)
+			after.Version = znode.MaxCounter(after.Version, raise.Version)
 		}
 	}
 	if a.CanRaiseCounters && (len(ops) == 0 || raise != wire.RaiseCounters{Path: s.Path}) {

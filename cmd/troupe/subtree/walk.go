@@ -89,7 +89,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 			return fmt.Errorf("%s: %w: copying a znode needs the READ permission, and ADMIN if its ACL has passwords. Authenticate with --auth, for example as the super user", Printable(e.Path), wire.NoAuth)
 		}
 		e.Data, e.ACL, e.stat = s.data, s.acl, s.stat
-		e.Version, e.Aversion, e.Sequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
+		e.Version, e.Aversion, e.NextSequence = s.stat.Version, s.stat.Aversion, c.sequence(s.stat)
 		if s.stat.EphemeralOwner != 0 {
 			e.Kind = wire.Ephemeral
 		} else if c.kinds {
@@ -110,7 +110,7 @@ func (c *Conn) fetch(ctx context.Context, batch []*entry, skip func(string) bool
 		case *wire.NamesReply:
 			slices.Sort(body.Names)
 			for _, name := range body.Names {
-				if path := Child(e.Path, name); !c.reserved(path) && (skip == nil || !skip(path)) {
+				if path := ChildPath(e.Path, name); !c.reserved(path) && (skip == nil || !skip(path)) {
 					e.children = append(e.children, &entry{Node: Node{Path: path}})
 				}
 			}

@@ -25,8 +25,8 @@ var kindNames = map[wire.NodeKind]string{wire.Persistent: "persistent", wire.Eph
 // Writer writes znodes as text that Read reads. Equal trees give equal text: it has no times or zxids.
 type Writer struct {
 	out *bufio.Writer
-	// Versions also writes the versions of data and ACLs, which an import then preserves.
-	Versions bool
+	// IncludeVersions also writes the versions of data and ACLs, which an import then preserves.
+	IncludeVersions bool
 }
 
 // NewWriter begins an export.
@@ -58,13 +58,13 @@ func (w *Writer) Write(n Node, children int32) error {
 			fmt.Fprintf(w.out, "    - %s\n", scalar(formatACL(a)))
 		}
 	}
-	if n.Sequence > children { // otherwise creating the children sets it
-		fmt.Fprintf(w.out, "  sequence: %d\n", n.Sequence)
+	if n.NextSequence > children { // otherwise creating the children sets it
+		fmt.Fprintf(w.out, "  sequence: %d\n", n.NextSequence)
 	}
-	if w.Versions && n.Version > 0 {
+	if w.IncludeVersions && n.Version > 0 {
 		fmt.Fprintf(w.out, "  version: %d\n", n.Version)
 	}
-	if w.Versions && n.Aversion > 0 {
+	if w.IncludeVersions && n.Aversion > 0 {
 		fmt.Fprintf(w.out, "  aversion: %d\n", n.Aversion)
 	}
 	_, err := w.out.WriteString(formatData(n.Data)) // the first error sticks

@@ -54,23 +54,23 @@ type DamageError struct {
 	Cause error
 }
 
-// Finding returns the error's text without the remedy.
-func (e *DamageError) Finding() string {
+// Description returns the error's text without the remedy.
+func (e *DamageError) Description() string {
 	return fmt.Sprintf("data directory %s is damaged: %v", e.Dir, e.Cause)
 }
 
 func (e *DamageError) Error() string {
-	return e.Finding() + "; run 'troupe repair' with this server's zoo.cfg. " + CopyAdvice
+	return e.Description() + "; run 'troupe repair' with this server's zoo.cfg. " + RestoreAdvice
 }
 
 func (e *DamageError) Unwrap() []error { return []error{e.Cause, ErrDamaged} }
 
-// CopyAdvice is appended to damage errors: copying a running server's files is the most common cause other than a
+// RestoreAdvice is appended to damage errors: copying a running server's files is the most common cause other than a
 // faulty disk.
-const CopyAdvice = "If these files were copied from a running server, use 'troupe backup' instead"
+const RestoreAdvice = "If these files were copied from a running server, use 'troupe backup' instead"
 
-// Damaged returns an ErrDamaged for dir.
-func Damaged(dir string, cause error) error { return &DamageError{dir, cause} }
+// NewDamageError returns an ErrDamaged for dir.
+func NewDamageError(dir string, cause error) error { return &DamageError{dir, cause} }
 
 // NewerFormat returns an ErrNewerFormat for dir; found describes the format.
 func NewerFormat(dir, found string) error {
@@ -85,7 +85,7 @@ func WriteFailed(dir string, cause error) error {
 			"nothing acknowledged is lost: %v", dir, cause), []error{ErrWriteFailed, ErrFull}, cause}
 	}
 	if IsCorrupted(cause) { // LevelDB stops when it meets damage while it compacts
-		return &operatorError{Damaged(dir, cause).Error(), []error{ErrWriteFailed}, Damaged(dir, cause)}
+		return &operatorError{NewDamageError(dir, cause).Error(), []error{ErrWriteFailed}, NewDamageError(dir, cause)}
 	}
 	return &operatorError{fmt.Sprintf("writing to %s failed, so all writes are stopped until it is reopened; "+
 		"check the disk: %v", dir, cause), []error{ErrWriteFailed}, cause}
@@ -101,7 +101,7 @@ func WrapOpen(dir string, err error) error {
 	case IsFull(err):
 		return WriteFailed(dir, err)
 	case IsCorrupted(err):
-		return Damaged(dir, err)
+		return NewDamageError(dir, err)
 	}
 	return fmt.Errorf("open data directory %s: %w", dir, err)
 }
@@ -110,7 +110,7 @@ func WrapOpen(dir string, err error) error {
 // under an open database counts as damage.
 func WrapRead(dir string, err error) error {
 	if IsCorrupted(err) || errors.Is(err, os.ErrNotExist) {
-		return Damaged(dir, err)
+		return NewDamageError(dir, err)
 	}
 	return fmt.Errorf("read data directory %s: %w", dir, err)
 }

@@ -17,8 +17,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Unsynced returns options for real files without syncs, for tests that open many files and simulate no crash.
-func Unsynced() ldb.Options {
+// NoSyncOptions returns options for real files without syncs, for tests that open many files and simulate no crash.
+func NoSyncOptions() ldb.Options {
 	disk := faultfs.New(1, ldb.OpenFiles)
 	disk.IgnoreSync()
 	disk.IgnoreSyncDir()
@@ -62,8 +62,8 @@ func LastFile(t *testing.T, dir, pattern string) string {
 	return slices.Max(names)
 }
 
-// Edit replaces the content of a file by what f returns.
-func Edit(t *testing.T, file string, f func(b []byte) []byte) {
+// EditFile replaces the content of a file by what f returns.
+func EditFile(t *testing.T, file string, f func(b []byte) []byte) {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err == nil {
@@ -74,13 +74,13 @@ func Edit(t *testing.T, file string, f func(b []byte) []byte) {
 	}
 }
 
-// Flip returns an edit that flips one bit; at maps the size to the offset.
-func Flip(at func(n int) int) func([]byte) []byte {
+// FlipBit returns an edit that flips one bit; at maps the size to the offset.
+func FlipBit(at func(n int) int) func([]byte) []byte {
 	return func(b []byte) []byte { b[at(len(b))] ^= 0x10; return b }
 }
 
-// Cut returns an edit that removes the last n bytes.
-func Cut(n int) func([]byte) []byte {
+// TruncateBy returns an edit that removes the last n bytes.
+func TruncateBy(n int) func([]byte) []byte {
 	return func(b []byte) []byte { return b[:len(b)-n] }
 }
 
@@ -98,8 +98,8 @@ func OnEachDisk(t *testing.T, f func(t *testing.T, dir string, o ldb.Options)) {
 	t.Run("segments in files", func(t *testing.T) { f(t, t.TempDir()+"/data/log", ldb.Options{SegmentBytes: 4 << 10}) })
 }
 
-// Entries makes n entries with zxids from, from+1, ... and random data.
-func Entries(rnd *rand.Rand, from wire.Zxid, n, size int) []schema.Entry {
+// RandomEntries makes n entries with zxids from, from+1, ... and random data.
+func RandomEntries(rnd *rand.Rand, from wire.Zxid, n, size int) []schema.Entry {
 	es := make([]schema.Entry, n)
 	for i := range es {
 		es[i] = schema.Entry{Zxid: from + wire.Zxid(i), Data: make([]byte, size)}

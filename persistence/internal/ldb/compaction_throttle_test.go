@@ -31,7 +31,7 @@ func TestDisk_ThrottlesCompactions(t *testing.T) {
 		{"a checkpoint", true, storage.TypeTable, true, false},
 		{"a compaction", true, storage.TypeTable, false, true},
 	} {
-		d.Pausing.Store(c.pausing)
+		d.ThrottleCompactions.Store(c.pausing)
 		w, err := d.CreateFile(storage.FileDesc{Type: c.kind, Num: int64(i + 1)})
 		if err != nil {
 			t.Fatal(err)

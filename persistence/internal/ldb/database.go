@@ -25,8 +25,8 @@ type Options struct {
 	Files durable.FileSystem
 	// NoSync disables fsync.
 	NoSync bool
-	// Failed is the first write failure, shared by all databases of a log. It may be nil.
-	Failed *Failure
+	// SharedFailure is the first write failure, shared by all databases of a log. It may be nil.
+	SharedFailure *WriteFailure
 	// OnLock is called once the directory is locked, and before LevelDB changes its files. It may be nil.
 	OnLock func(storage.Storage) error
 
@@ -50,9 +50,9 @@ const (
 	MaxReusedBatchBytes = 1 << 20
 )
 
-// Common returns LevelDB's settings that the log and the snapshot share. A large batch
+// LevelDBOptions returns LevelDB's settings that the log and the snapshot share. A large batch
 // goes through the journal like any other, unless its writer begins a transaction.
-func (o Options) Common(buffer int) *opt.Options {
+func (o Options) LevelDBOptions(buffer int) *opt.Options {
 	if o.WriteBuffer > 0 {
 		buffer = o.WriteBuffer
 	}
@@ -82,14 +82,14 @@ var KeyFormat = MetaKey("format")
 // DB wraps an open LevelDB with what the log and the snapshot share: verification when opening, fail-stop after
 // the first write error, and a close that waits for operations in progress.
 type DB struct {
-	Dir     string
-	LevelDB *leveldb.DB
-	options *opt.Options
-	Disk    *Disk
-	Write   *opt.WriteOptions
-	End     JournalTail // how the last journal ended
-	Created bool        // there was no database before
-	Suspect bool        // acknowledged records may be missing: see SuspectMarker
+	Dir                string
+	LevelDB            *leveldb.DB
+	options            *opt.Options
+	Disk               *Disk
+	Write              *opt.WriteOptions
+	JournalTail        JournalTail // how the last journal ended
+	Created            bool        // there was no database before
+	MayHaveLostRecords bool        // acknowledged records may be missing: see SuspectMarker
 
 	mu        sync.Mutex
 	idle      sync.Cond // signals that users has become 0
@@ -112,7 +112,7 @@ func Open(dir string, kind byte, o Options, lo *opt.Options) (*DB, error) {
 		err = o.OnLock(s)
 	}
 	if err == nil {
-		err = d.start(s, kind, o.Failed, lo)
+		err = d.start(s, kind, o.SharedFailure, lo)
 	}
 	if err != nil {
 		return nil, errors.Join(diskerr.WrapOpen(dir, err), s.Close())
@@ -131,20 +131,20 @@ func OpenStorage(dir string, o Options) (storage.Storage, error) {
 	return OpenFiles(dir)
 }
 
-func (d *DB) start(s storage.Storage, kind byte, failed *Failure, lo *opt.Options) (err error) {
+func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.Options) (err error) {
 	if d.Disk, err = NewDisk(s, failed, lo.WriteBuffer); err != nil {
 		return err
 	}
 	d.Disk.NoSync = !d.Write.Sync
 	if lo.ReadOnly {
-		if err := d.Disk.Complete(); err != nil {
+		if err := d.Disk.CheckNoFileMissing(); err != nil {
 			return err
 		}
 	}
-	if d.End, err = Inspect(d.Disk); err != nil {
+	if d.JournalTail, err = Inspect(d.Disk); err != nil {
 		return err
 	}
-	if lo.ReadOnly && d.End.Tail != TailClean {
+	if lo.ReadOnly && d.JournalTail.Tail != TailClean {
 		return diskerr.BadBytes("its journal is truncated or corrupt at the end")
 	}
 	if kind == KindLog && !lo.ReadOnly {
@@ -153,23 +153,23 @@ func (d *DB) start(s storage.Storage, kind byte, failed *Failure, lo *opt.Option
 		}
 	}
 	lo.Strict = opt.DefaultStrict
-	if d.End.Tail == TailClean {
+	if d.JournalTail.Tail == TailClean {
 		lo.Strict |= opt.StrictJournal
 	}
 	if len(d.Disk.journalSizes) > 1 {
 		lo.ReadOnly = false // LevelDB replays two journals only if it may make a table of them
 	}
 	d.options = lo
-	if d.LevelDB, err = leveldb.Open(d.Disk, lo); err != nil && d.Disk.Failure() != nil {
-		return d.Failure() // LevelDB's own error may no longer wrap the cause
+	if d.LevelDB, err = leveldb.Open(d.Disk, lo); err != nil && d.Disk.WriteFailure() != nil {
+		return d.WriteFailure() // LevelDB's own error may no longer wrap the cause
 	}
 	return err
 }
 
-// Renew reopens the database, which replaces the manifest; otherwise the manifest grows by a record with each table. It
+// RewriteManifest reopens the database, which replaces the manifest; otherwise the manifest grows by a record with each table. It
 // does nothing while LevelDB snapshots are open, because they would become invalid. Only the writer may call it, and
 // not during a compaction.
-func (d *DB) Renew() error {
+func (d *DB) RewriteManifest() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for d.users > 0 {
@@ -183,12 +183,12 @@ func (d *DB) Renew() error {
 	}
 	if err := d.LevelDB.Close(); err != nil {
 		d.Disk.Fail(err)
-		return d.Failure()
+		return d.WriteFailure()
 	}
 	ldb, err := leveldb.Open(d.Disk, d.options)
 	if err != nil {
 		d.Disk.Fail(err)
-		return d.Failure()
+		return d.WriteFailure()
 	}
 	d.LevelDB = ldb
 	return nil
@@ -204,7 +204,7 @@ func (d *DB) checkFormat(kind byte, writable bool) error {
 		return d.stampFormat(kind)
 	}
 	if len(v) != 5 || v[0] != kind {
-		return diskerr.Damaged(d.Dir, diskerr.BadBytes("format marker %x is not that of a database of kind %q", v, kind))
+		return diskerr.NewDamageError(d.Dir, diskerr.BadBytes("format marker %x is not that of a database of kind %q", v, kind))
 	}
 	if version := binary.BigEndian.Uint32(v[1:]); version > Format {
 		return diskerr.NewerFormat(d.Dir, fmt.Sprintf("format %d, this version reads %d", version, Format))
@@ -220,7 +220,7 @@ func (d *DB) stampFormat(kind byte) error {
 		return diskerr.WrapRead(d.Dir, err)
 	}
 	if full {
-		return diskerr.Damaged(d.Dir, diskerr.BadBytes("the format version is missing"))
+		return diskerr.NewDamageError(d.Dir, diskerr.BadBytes("the format version is missing"))
 	}
 	d.Created = true
 	b := new(leveldb.Batch)
@@ -236,23 +236,23 @@ func EncodeFormat(kind byte, version uint32) []byte {
 // Commit writes a batch atomically. After one failure it refuses all batches, and the
 // disk refuses LevelDB's own writes.
 func (d *DB) Commit(b *leveldb.Batch) error {
-	if err := d.Enter(); err != nil {
+	if err := d.BeginOp(); err != nil {
 		return err
 	}
-	defer d.Leave()
-	if err := d.Failure(); err != nil {
+	defer d.EndOp()
+	if err := d.WriteFailure(); err != nil {
 		return err
 	}
 	if err := d.LevelDB.Write(b, d.Write); err != nil {
 		d.Disk.Fail(err)
-		return d.Failure()
+		return d.WriteFailure()
 	}
 	return nil
 }
 
-// Failure returns the write error that stopped the database, worded for operators, or nil.
-func (d *DB) Failure() error {
-	if err := d.Disk.Failure(); err != nil {
+// WriteFailure returns the write error that stopped the database, worded for operators, or nil.
+func (d *DB) WriteFailure() error {
+	if err := d.Disk.WriteFailure(); err != nil {
 		return diskerr.WriteFailed(d.Dir, err)
 	}
 	return nil
@@ -275,7 +275,7 @@ func (d *DB) Iterate(r *util.Range) iterator.Iterator {
 	return d.LevelDB.NewIterator(r, &opt.ReadOptions{DontFillCache: true})
 }
 
-// Snapshot returns a LevelDB snapshot. Call it between Enter and Leave. release may be called more than once.
+// Snapshot returns a LevelDB snapshot. Call it between BeginOp and EndOp. release may be called more than once.
 func (d *DB) Snapshot() (snap *leveldb.Snapshot, release func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -296,15 +296,15 @@ func (d *DB) Snapshot() (snap *leveldb.Snapshot, release func(), err error) {
 // names it.
 var AllKeys = util.Range{Start: []byte{0}, Limit: []byte{0xff}}
 
-// Reclaim compacts a key range to free the space of deleted and overwritten values. A failure stops all writes, like
+// CompactRange compacts a key range to free the space of deleted and overwritten values. A failure stops all writes, like
 // any write error.
-func (d *DB) Reclaim(r util.Range) error {
+func (d *DB) CompactRange(r util.Range) error {
 	err := d.LevelDB.CompactRange(r)
 	if err == nil || errors.Is(err, leveldb.ErrClosed) && d.IsClosed() {
 		return nil // Close interrupted it; a later compaction frees the rest
 	}
 	d.Disk.Fail(err)
-	return d.Failure()
+	return d.WriteFailure()
 }
 
 // TableBytes is the size of the tables in use, without journals and without tables that are about
@@ -317,8 +317,8 @@ func (d *DB) TableBytes() int64 {
 	return sizes.Sum()
 }
 
-// Enter registers an operation that Close must wait for; Leave unregisters it.
-func (d *DB) Enter() error {
+// BeginOp registers an operation that Close must wait for; EndOp unregisters it.
+func (d *DB) BeginOp() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -328,8 +328,8 @@ func (d *DB) Enter() error {
 	return nil
 }
 
-// Leave ends an operation that Enter has registered.
-func (d *DB) Leave() {
+// EndOp ends an operation that BeginOp has registered.
+func (d *DB) EndOp() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.users--; d.users == 0 {
@@ -337,7 +337,7 @@ func (d *DB) Leave() {
 	}
 }
 
-// IsClosed reports whether Close or Shut has been called.
+// IsClosed reports whether Close or Drain has been called.
 func (d *DB) IsClosed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -346,14 +346,14 @@ func (d *DB) IsClosed() bool {
 
 // Close closes the database. Long reads poll IsClosed, and stop.
 func (d *DB) Close() error {
-	if err := d.Shut(); err != nil {
+	if err := d.Drain(); err != nil {
 		return err
 	}
 	return d.Release()
 }
 
-// Shut refuses new operations and waits for those in progress.
-func (d *DB) Shut() error {
+// Drain refuses new operations and waits for those in progress.
+func (d *DB) Drain() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -366,7 +366,7 @@ func (d *DB) Shut() error {
 	return nil
 }
 
-// Release closes LevelDB and unlocks the directory, after Shut.
+// Release closes LevelDB and unlocks the directory, after Drain.
 func (d *DB) Release() error {
 	var err error
 	d.mu.Lock()
@@ -376,7 +376,7 @@ func (d *DB) Release() error {
 		defer d.Disk.WithoutPauses()() // LevelDB waits for the compaction in progress
 		err = d.LevelDB.Close()
 	}
-	if d.Disk.Failure() != nil {
+	if d.Disk.WriteFailure() != nil {
 		err = nil // the write that failed has already returned this error
 	}
 	return errors.Join(err, d.Disk.Close())

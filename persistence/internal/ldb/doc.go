@@ -1,5 +1,5 @@
 // Package ldb wraps LevelDB for the log and the snapshot. It verifies a database before LevelDB may change it
-// (inspect.go), stops all writes after the first failure (storage.go), and reads LevelDB's journals, manifests and
+// (inspect_journals.go), stops all writes after the first failure (storage.go), and reads LevelDB's journals, manifests and
 // tables directly. Start reading at database.go.
 //
 // # Crash rules
@@ -15,7 +15,7 @@
 // opened again. The batch that failed may be there then, whole, or not. Opening
 // writes the content of LevelDB's journals again: after a failed sync, data can be read that are not on the disk.
 //
-// Opening looks at the files before LevelDB may change them (inspect.go):
+// Opening looks at the files before LevelDB may change them (inspect_journals.go):
 //
 //   - The zeros after the last record were written when the
 //     journal was preallocated (preallocate.go). They are hidden from LevelDB.

@@ -17,7 +17,7 @@ import (
 func walkAll(b []byte) (records [][]byte, e JournalTail, err error) {
 	var open []byte
 	e, err = WalkJournal(bytes.NewReader(b), func(c Fragment) error {
-		if open = append(open, c.Payload...); c.Ends() {
+		if open = append(open, c.Payload...); c.IsLast() {
 			records = append(records, open)
 			open = nil
 		}
@@ -38,7 +38,7 @@ func FuzzJournal(f *testing.F) {
 			t.Fatal(err)
 		}
 		whole := e.Tail == TailClean
-		if err == nil && (e.Dropped > e.Size || (e.Dropped > 0) == whole || e.Size > int64(len(b)) ||
+		if err == nil && (e.DroppedBytes > e.Size || (e.DroppedBytes > 0) == whole || e.Size > int64(len(b)) ||
 			!allZero(b[e.Size:]) || e.Size < int64(len(b)) && !whole) {
 			t.Fatalf("%d bytes: %+v", len(b), e)
 		}
@@ -104,14 +104,14 @@ func FuzzJournalTail(f *testing.F) {
 	})
 }
 
-func TestJournal_TellsTruncationFromCorruption(t *testing.T) {
+func TestJournal_DistinguishesTruncationFromCorruption(t *testing.T) {
 	t.Parallel()
 	rnd := rand.New(rand.NewSource(1))
 	n := 2000
 	switch {
 	case raceDetector:
 		n = 200
-	case !servertest.Thorough():
+	case !servertest.LongEnabled():
 		n = 500
 	}
 	for range n {

@@ -44,9 +44,9 @@ func (t Tail) String() string {
 
 // JournalTail describes the end of a journal file.
 type JournalTail struct {
-	Tail    Tail
-	Size    int64 // file size without preallocated zeros
-	Dropped int64 // bytes after the last complete record
+	Tail         Tail
+	Size         int64 // file size without preallocated zeros
+	DroppedBytes int64 // bytes after the last complete record
 }
 
 // Fragment is one verified fragment of a record.
@@ -55,8 +55,8 @@ type Fragment struct {
 	Payload []byte // valid until the next fragment is read
 }
 
-func (c Fragment) Begins() bool { return c.kind == fragmentFull || c.kind == fragmentFirst }
-func (c Fragment) Ends() bool   { return c.kind == fragmentFull || c.kind == fragmentLast }
+func (c Fragment) IsFirst() bool { return c.kind == fragmentFull || c.kind == fragmentFirst }
+func (c Fragment) IsLast() bool  { return c.kind == fragmentFull || c.kind == fragmentLast }
 
 // JournalReader reads a journal's fragments up to the first bad one.
 type JournalReader struct {
@@ -136,13 +136,13 @@ func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bo
 	for {
 		c, err := j.Next()
 		switch {
-		case err == nil && c.Begins() == open:
+		case err == nil && c.IsFirst() == open:
 			return JournalTail{}, diskerr.BadBytes("record fragments out of order at offset %d", j.Offset())
 		case err == nil:
 			if err := visit(c); err != nil {
 				return JournalTail{}, err
 			}
-			if open = !c.Ends(); !open {
+			if open = !c.IsLast(); !open {
 				good = j.Start + int64(j.pos)
 			}
 		case errors.Is(err, io.EOF):
@@ -158,7 +158,7 @@ func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bo
 // cleanEnd describes a journal whose fragments are all valid. Its last record may still be incomplete.
 func cleanEnd(size, good int64, open bool) JournalTail {
 	if open {
-		return JournalTail{Tail: TailTorn, Size: size, Dropped: size - good}
+		return JournalTail{Tail: TailTorn, Size: size, DroppedBytes: size - good}
 	}
 	return JournalTail{Size: size}
 }
@@ -187,9 +187,9 @@ func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) 
 	case z.end == 0 && !open: // nothing but zeros
 		return JournalTail{Size: good}, nil
 	case z.end == 0, z.inside, due > end:
-		return JournalTail{Tail: TailTorn, Size: size, Dropped: end - good}, nil
+		return JournalTail{Tail: TailTorn, Size: size, DroppedBytes: end - good}, nil
 	}
-	return JournalTail{Tail: TailCorrupt, Size: size, Dropped: end - good}, nil
+	return JournalTail{Tail: TailCorrupt, Size: size, DroppedBytes: end - good}, nil
 }
 
 // recordIn reports whether a record begins in b, the rest of a block that starts with a valid or invalid fragment.
@@ -205,7 +205,7 @@ func recordIn(b []byte, begins func([]byte) bool) bool {
 		switch {
 		case !ok:
 			at++
-		case c.Begins() && begins(c.Payload) && (at == 0 || int64(at) >= own || endsWell(b[at:])):
+		case c.IsFirst() && begins(c.Payload) && (at == 0 || int64(at) >= own || endsWell(b[at:])):
 			return true
 		default:
 			at += FragmentHeader + len(c.Payload)

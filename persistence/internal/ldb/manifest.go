@@ -20,7 +20,7 @@ func readManifest(s storage.Storage, fd storage.FileDesc) (*manifest, error) {
 	m := &manifest{tables: make(map[uint64]int64)}
 	var record []byte
 	visit := func(c Fragment) error {
-		if record = append(record, c.Payload...); !c.Ends() {
+		if record = append(record, c.Payload...); !c.IsLast() {
 			return nil
 		}
 		err := m.apply(record)

@@ -34,8 +34,8 @@ type Reopener interface {
 	Reopen(fd storage.FileDesc) (storage.Writer, error)
 }
 
-// Preallocated writes a journal whose file is extended with zeros ahead of the data.
-type Preallocated struct {
+// PreallocatedWriter writes a journal whose file is extended with zeros ahead of the data.
+type PreallocatedWriter struct {
 	fillable
 	by     int64 // bytes of zeros to keep ahead of the writes
 	end    int64 // offset after the last write
@@ -43,7 +43,7 @@ type Preallocated struct {
 }
 
 // Write implements storage.Writer.
-func (a *Preallocated) Write(p []byte) (int, error) {
+func (a *PreallocatedWriter) Write(p []byte) (int, error) {
 	n, err := a.WriteAt(p, a.end)
 	a.end += int64(n)
 	if a.end <= a.filled {
@@ -62,7 +62,7 @@ func (a *Preallocated) Write(p []byte) (int, error) {
 
 // fill writes zeros up to a size and syncs them. If the disk has no room for all of them, fill
 // removes them: the room may be needed for data.
-func (a *Preallocated) fill(size int64) (err error) {
+func (a *PreallocatedWriter) fill(size int64) (err error) {
 	for a.filled < size && err == nil {
 		var n int
 		n, err = a.WriteAt(zeroBytes[:min(size-a.filled, int64(len(zeroBytes)))], a.filled)
@@ -79,7 +79,7 @@ func (a *Preallocated) fill(size int64) (err error) {
 }
 
 // Close implements storage.Writer. It cuts the zeros off.
-func (a *Preallocated) Close() error {
+func (a *PreallocatedWriter) Close() error {
 	var err error
 	if a.filled > a.end {
 		err = a.Truncate(a.end)

@@ -33,12 +33,12 @@ type Disk struct {
 	storage.Storage
 	dir dirSyncer // nil: entries need no sync
 
-	failed       *Failure
-	ahead        int64                      // bytes of zeros to preallocate ahead of journal writes
-	NoSync       bool                       // Options.NoSync
-	Pausing      atomic.Bool                // throttle compactions after each sync, unless urgent > 0
-	TableWaiters atomic.Int32               // number of operations that wait for a table to be written
-	journalSizes map[storage.FileDesc]int64 // data size of each journal found at opening, without the preallocated zeros
+	failed              *WriteFailure
+	ahead               int64                      // bytes of zeros to preallocate ahead of journal writes
+	NoSync              bool                       // Options.NoSync
+	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless urgent > 0
+	TableWaiters        atomic.Int32               // number of operations that wait for a table to be written
+	journalSizes        map[storage.FileDesc]int64 // data size of each journal found at opening, without the preallocated zeros
 
 	mu               sync.Mutex
 	sizes            map[storage.FileDesc]int64
@@ -53,16 +53,16 @@ type journalEnd struct {
 	size int64
 }
 
-// Failure holds the first write error. Invariant: once it is set, nothing more is written to any database that shares
+// WriteFailure holds the first write error. Invariant: once it is set, nothing more is written to any database that shares
 // it.
-type Failure struct {
+type WriteFailure struct {
 	mu     sync.Mutex
 	err    error
 	failed chan struct{} // closed when err is set; nil until somebody waits for it
 }
 
 // happened returns a channel that is closed at the first write error.
-func (f *Failure) happened() <-chan struct{} {
+func (f *WriteFailure) happened() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.failed == nil {
@@ -75,7 +75,7 @@ func (f *Failure) happened() <-chan struct{} {
 }
 
 // Record records err, unless an earlier error is recorded.
-func (f *Failure) Record(err error) {
+func (f *WriteFailure) Record(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.err == nil {
@@ -87,9 +87,9 @@ func (f *Failure) Record(err error) {
 }
 
 // NewDisk wraps a storage whose journals will have about journal bytes.
-func NewDisk(s storage.Storage, failed *Failure, journal int) (*Disk, error) {
+func NewDisk(s storage.Storage, failed *WriteFailure, journal int) (*Disk, error) {
 	if failed == nil {
-		failed = new(Failure)
+		failed = new(WriteFailure)
 	}
 	d := &Disk{Storage: s, failed: failed, ahead: min(PreallocateBytes, int64(journal)/journalPart),
 		sizes: make(map[storage.FileDesc]int64), journalSizes: make(map[storage.FileDesc]int64)}
@@ -130,7 +130,7 @@ func (d *Disk) Create(fd storage.FileDesc) (storage.Writer, error) {
 
 // CreateFile is Create with a concrete result type.
 func (d *Disk) CreateFile(fd storage.FileDesc) (*DiskWriter, error) {
-	if err := d.Failure(); err != nil {
+	if err := d.WriteFailure(); err != nil {
 		return nil, err
 	}
 	w, err := d.Storage.Create(fd)
@@ -143,7 +143,7 @@ func (d *Disk) CreateFile(fd storage.FileDesc) (*DiskWriter, error) {
 	}
 	if f, ok := w.(fillable); ok && fd.Type == storage.TypeJournal {
 		d.wroteJournal(fd, 0, 0)
-		return &DiskWriter{Writer: &Preallocated{fillable: f, by: d.ahead}, disk: d, fd: fd}, nil
+		return &DiskWriter{Writer: &PreallocatedWriter{fillable: f, by: d.ahead}, disk: d, fd: fd}, nil
 	}
 	return &DiskWriter{Writer: w, disk: d, fd: fd}, nil
 }
@@ -154,7 +154,7 @@ func (d *Disk) Reopen(fd storage.FileDesc, end int64) (*DiskWriter, error) {
 	if err != nil {
 		return nil, d.Fail(err)
 	}
-	a := &Preallocated{fillable: w.(fillable), by: d.ahead, end: end, filled: d.sizes[fd]}
+	a := &PreallocatedWriter{fillable: w.(fillable), by: d.ahead, end: end, filled: d.sizes[fd]}
 	d.wroteJournal(fd, end, 0)
 	return &DiskWriter{Writer: a, disk: d, fd: fd}, nil
 }
@@ -178,7 +178,7 @@ type cutReader struct {
 func (f *cutReader) Read(p []byte) (int, error) { return f.data.Read(p) }
 
 func (d *Disk) SetMeta(fd storage.FileDesc) error {
-	if err := d.Failure(); err != nil {
+	if err := d.WriteFailure(); err != nil {
 		return err
 	}
 	err := d.Storage.SetMeta(fd)
@@ -192,7 +192,7 @@ func (d *Disk) SetMeta(fd storage.FileDesc) error {
 // files that it does not refer to any more. The exception is a failure to sync a manifest: LevelDB
 // then removes the files that this manifest names, and the next start may need them.
 func (d *Disk) Remove(fd storage.FileDesc) error {
-	if err := d.Failure(); err != nil && d.manifestUnsynced() {
+	if err := d.WriteFailure(); err != nil && d.manifestUnsynced() {
 		return err
 	}
 	err := d.Storage.Remove(fd)
@@ -203,7 +203,7 @@ func (d *Disk) Remove(fd storage.FileDesc) error {
 }
 
 func (d *Disk) Rename(from, to storage.FileDesc) error {
-	if err := d.Failure(); err != nil {
+	if err := d.WriteFailure(); err != nil {
 		return err
 	}
 	if err := d.Storage.Rename(from, to); err != nil {
@@ -226,8 +226,8 @@ func (d *Disk) SyncDir() error {
 	return d.Fail(d.dir.SyncDir())
 }
 
-// Failure returns the first write error, or nil.
-func (d *Disk) Failure() error {
+// WriteFailure returns the first write error, or nil.
+func (d *Disk) WriteFailure() error {
 	d.failed.mu.Lock()
 	defer d.failed.mu.Unlock()
 	return d.failed.err
@@ -322,7 +322,7 @@ type DiskWriter struct {
 
 // pause throttles the writing of a table, unless an operation waits for it.
 func (w *DiskWriter) pause() {
-	if w.disk.Pausing.Load() && w.fd.Type == storage.TypeTable && w.disk.TableWaiters.Load() == 0 {
+	if w.disk.ThrottleCompactions.Load() && w.fd.Type == storage.TypeTable && w.disk.TableWaiters.Load() == 0 {
 		time.Sleep(min(pauseFactor*time.Since(w.since), maxPause))
 		w.since = time.Now()
 	}
@@ -335,7 +335,7 @@ func (d *Disk) WithoutPauses() (done func()) {
 }
 
 func (w *DiskWriter) Write(p []byte) (int, error) {
-	if err := w.disk.Failure(); err != nil {
+	if err := w.disk.WriteFailure(); err != nil {
 		return 0, err
 	}
 	n, err := w.put(p)
@@ -351,10 +351,10 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 	return n, w.disk.Fail(err)
 }
 
-// Fill preallocates the journal up to size, in steps of syncEvery. It stops early when wanted is closed, because a
+// Preallocate preallocates the journal up to size, in steps of syncEvery. It stops early when wanted is closed, because a
 // writer then waits for the file.
-func (w *DiskWriter) Fill(size int64, wanted <-chan struct{}) error {
-	a, ok := w.Writer.(*Preallocated)
+func (w *DiskWriter) Preallocate(size int64, wanted <-chan struct{}) error {
+	a, ok := w.Writer.(*PreallocatedWriter)
 	if !ok || w.disk.NoSync {
 		return nil
 	}
@@ -375,7 +375,7 @@ func (w *DiskWriter) Fill(size int64, wanted <-chan struct{}) error {
 
 // put writes p, and accounts for the growth of the file.
 func (w *DiskWriter) put(p []byte) (int, error) {
-	a, ok := w.Writer.(*Preallocated)
+	a, ok := w.Writer.(*PreallocatedWriter)
 	if !ok {
 		n, err := w.Writer.Write(p)
 		w.disk.grow(w.fd, int64(n))
@@ -389,14 +389,14 @@ func (w *DiskWriter) put(p []byte) (int, error) {
 
 func (w *DiskWriter) Close() error {
 	err := w.Writer.Close()
-	if a, ok := w.Writer.(*Preallocated); ok && err == nil {
+	if a, ok := w.Writer.(*PreallocatedWriter); ok && err == nil {
 		w.disk.grow(w.fd, a.end-a.filled)
 	}
 	return err
 }
 
 func (w *DiskWriter) Sync() error {
-	if err := w.disk.Failure(); err != nil {
+	if err := w.disk.WriteFailure(); err != nil {
 		return err
 	}
 	if w.synced { // Write has already synced the end of a large write
@@ -410,8 +410,8 @@ func (w *DiskWriter) Sync() error {
 	return w.disk.Fail(err)
 }
 
-// Complete checks that no file of a segment is missing.
-func (d *Disk) Complete() error {
+// CheckNoFileMissing checks that no file of a segment is missing.
+func (d *Disk) CheckNoFileMissing() error {
 	fd, err := d.GetMeta()
 	if errors.Is(err, fs.ErrNotExist) {
 		return diskerr.BadBytes("the segment is missing")

@@ -12,19 +12,19 @@ type transaction struct {
 
 // Begin opens a transaction. It fails after any earlier write error.
 func (d *DB) Begin() (*transaction, error) {
-	if err := d.Enter(); err != nil {
+	if err := d.BeginOp(); err != nil {
 		return nil, err
 	}
-	err := d.Failure()
+	err := d.WriteFailure()
 	if err == nil {
 		var tr *leveldb.Transaction
 		if tr, err = d.LevelDB.OpenTransaction(); err == nil {
 			return &transaction{d: d, tr: tr}, nil
 		}
 		d.abandon(err)
-		err = d.Failure()
+		err = d.WriteFailure()
 	}
-	d.Leave()
+	d.EndOp()
 	return nil, err
 }
 
@@ -43,7 +43,7 @@ func (d *DB) abandon(err error) {
 func (t *transaction) Write(b *leveldb.Batch) error {
 	if err := t.tr.Write(b, nil); err != nil {
 		t.d.Disk.Fail(err)
-		return t.d.Failure()
+		return t.d.WriteFailure()
 	}
 	return nil
 }
@@ -57,13 +57,13 @@ func (t *transaction) Commit() error {
 	select {
 	case err = <-done:
 	case <-t.d.Disk.failed.happened():
-		err = t.d.Disk.Failure()
+		err = t.d.Disk.WriteFailure()
 	}
 	if t.over = true; err != nil {
 		t.d.abandon(err)
-		err = t.d.Failure()
+		err = t.d.WriteFailure()
 	}
-	t.d.Leave()
+	t.d.EndOp()
 	return err
 }
 
@@ -72,6 +72,6 @@ func (t *transaction) Discard() {
 	if !t.over {
 		t.over = true
 		t.tr.Discard()
-		t.d.Leave()
+		t.d.EndOp()
 	}
 }

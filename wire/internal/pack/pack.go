@@ -33,15 +33,15 @@ type appender struct{ b []byte }
 func (a *appender) Write(p []byte) (int, error) { a.b = append(a.b, p...); return len(p), nil }
 func (a *appender) WriteByte(c byte) error      { a.b = append(a.b, c); return nil }
 
-// Begin appends the header of an array with n elements to dst. Writing to an appender cannot fail, so
+// BeginArray appends the header of an array with n elements to dst. Writing to an appender cannot fail, so
 // the encoder's errors need no check.
-func (p *Writer) Begin(dst []byte, n int) {
+func (p *Writer) BeginArray(dst []byte, n int) {
 	p.out.b = dst
 	_ = p.enc.EncodeArrayLen(n)
 }
 
-// Start makes the Writer append to dst.
-func (p *Writer) Start(dst []byte) { p.out.b = dst }
+// Reset makes the Writer append to dst.
+func (p *Writer) Reset(dst []byte) { p.out.b = dst }
 
 // End returns the buffer, and drops the reference to it.
 func (p *Writer) End() []byte {
@@ -79,8 +79,8 @@ type Reader struct {
 
 // Cache caches the last decoded value of a field that rarely changes from one record to the next.
 type Cache[T any] struct {
-	Value  T
-	Packed []byte
+	Value   T
+	Encoded []byte
 }
 
 // maxCachedSize is the maximum size of an encoded value that Cache caches.
@@ -89,13 +89,13 @@ const maxCachedSize = 256
 // ReadCached returns the cached value if the input continues with its encoding, and otherwise calls read.
 func ReadCached[T any](u *Reader, last *Cache[T], read func() T) T {
 	at := len(u.all) - u.in.Len()
-	if len(last.Packed) > 0 && u.err == nil && bytes.HasPrefix(u.all[at:], last.Packed) {
-		u.take(len(last.Packed))
+	if len(last.Encoded) > 0 && u.err == nil && bytes.HasPrefix(u.all[at:], last.Encoded) {
+		u.take(len(last.Encoded))
 		return last.Value
 	}
 	v := read()
 	if end := len(u.all) - u.in.Len(); u.err == nil && end-at < maxCachedSize {
-		last.Value, last.Packed = v, append(last.Packed[:0], u.all[at:end]...)
+		last.Value, last.Encoded = v, append(last.Encoded[:0], u.all[at:end]...)
 	}
 	return v
 }
@@ -110,13 +110,13 @@ var readerPool = sync.Pool{New: func() any {
 
 // NewReader returns a Reader of b from the pool. End or Release returns it.
 func NewReader(b []byte) *Reader {
-	u := Get()
+	u := GetReader()
 	u.Reset(b)
 	return u
 }
 
-// Get returns a Reader from the pool. Only its caches may be used before Reset.
-func Get() *Reader { return readerPool.Get().(*Reader) }
+// GetReader returns a Reader from the pool. Only its caches may be used before Reset.
+func GetReader() *Reader { return readerPool.Get().(*Reader) }
 
 // Reset makes the Reader decode b from its start.
 func (u *Reader) Reset(b []byte) {
@@ -139,15 +139,15 @@ const maxFixint, codeUint8 = 0x7f, 0xcc
 // number reads a non-negative integer, and returns false for any other value. It bypasses the msgpack decoder, because
 // most values are such integers.
 func (u *Reader) number() (v uint64, ok bool) {
-	v, size := Unsigned(u.all[len(u.all)-u.in.Len():])
+	v, size := DecodeUint(u.all[len(u.all)-u.in.Len():])
 	if size > 0 {
 		u.take(size)
 	}
 	return v, size > 0
 }
 
-// Unsigned decodes a non-negative integer and returns its encoded size, or size 0 for any other value.
-func Unsigned(b []byte) (v uint64, size int) {
+// DecodeUint decodes a non-negative integer and returns its encoded size, or size 0 for any other value.
+func DecodeUint(b []byte) (v uint64, size int) {
 	if len(b) == 0 {
 		return 0, 0
 	}
@@ -282,8 +282,8 @@ func (u *Reader) Array(min int) int {
 	return max(0, u.length(n, err, min))
 }
 
-// Begin reads the array header and the format version that start every value of a Writer.
-func (u *Reader) Begin(want int, version uint64) {
+// ReadHeader reads the array header and the format version that start every value of a Writer.
+func (u *Reader) ReadHeader(want int, version uint64) {
 	if n := u.Array(1); u.err == nil && n < 1 {
 		u.Fail(fmt.Errorf("%w: empty array", wire.ErrShort))
 	} else if v := u.Uint64(); u.err == nil && v > version {
@@ -313,5 +313,5 @@ func (u *Reader) Release() {
 // Err returns the first error.
 func (u *Reader) Err() error { return u.err }
 
-// Left returns the number of unread bytes.
-func (u *Reader) Left() int { return u.in.Len() }
+// Remaining returns the number of unread bytes.
+func (u *Reader) Remaining() int { return u.in.Len() }

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// Header carries the nonce.
-	Header = "Troupe-Challenge"
-	// Scheme begins the Authorization header of a response.
-	Scheme = "Troupe-Response"
+	// NonceHeader carries the nonce.
+	NonceHeader = "Troupe-Challenge"
+	// AuthScheme begins the Authorization header of a response.
+	AuthScheme = "Troupe-Response"
 	// lifetime limits for how long a response can be replayed.
 	lifetime = 30 * time.Second
 )
@@ -34,8 +34,8 @@ func sign(key []byte, text string) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// Nonce returns a new challenge.
-func Nonce() string { return nonceAt(time.Since(started)) }
+// NewNonce returns a new challenge.
+func NewNonce() string { return nonceAt(time.Since(started)) }
 
 func nonceAt(uptime time.Duration) string {
 	at := strconv.FormatInt(int64(uptime), 10)
@@ -55,10 +55,10 @@ func Respond(nonce string, server int64, user string, key []byte) Response {
 
 // String returns the Authorization header.
 func (r Response) String() string {
-	return Scheme + " " + r.nonce + " " + r.proof + " " + hex.EncodeToString([]byte(r.User))
+	return AuthScheme + " " + r.nonce + " " + r.proof + " " + hex.EncodeToString([]byte(r.User))
 }
 
-// Parse parses the credential that follows Scheme in an Authorization header. It reports whether the credential answers
+// Parse parses the credential that follows AuthScheme in an Authorization header. It reports whether the credential answers
 // a recent challenge of this process.
 func Parse(credential string) (r Response, ok bool) {
 	r.nonce, credential, _ = strings.Cut(credential, " ")
@@ -71,7 +71,7 @@ func Parse(credential string) (r Response, ok bool) {
 	return r, err == nil && bad == nil && fresh && hmac.Equal([]byte(r.nonce), []byte(nonceAt(time.Duration(issued))))
 }
 
-// Proves reports whether the response was made for this server with this key. An empty key proves nothing.
-func (r Response) Proves(server int64, key []byte) bool {
+// Verify reports whether the response was made for this server with this key. An empty key proves nothing.
+func (r Response) Verify(server int64, key []byte) bool {
 	return len(key) > 0 && hmac.Equal([]byte(r.proof), []byte(Respond(r.nonce, server, r.User, key).proof))
 }

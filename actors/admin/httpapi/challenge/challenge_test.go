@@ -13,15 +13,15 @@ func TestResponse_IsBoundToKeyAndServer(t *testing.T) {
 		key      []byte
 		want     bool
 	}{
-		"right":         {Respond(Nonce(), 2, "a user", key), key, true},
-		"other key":     {Respond(Nonce(), 2, "", []byte("guess")), key, false},
-		"other server":  {Respond(Nonce(), 3, "", key), key, false},
-		"no key":        {Respond(Nonce(), 2, "", nil), nil, false},
+		"right":         {Respond(NewNonce(), 2, "a user", key), key, true},
+		"other key":     {Respond(NewNonce(), 2, "", []byte("guess")), key, false},
+		"other server":  {Respond(NewNonce(), 3, "", key), key, false},
+		"no key":        {Respond(NewNonce(), 2, "", nil), nil, false},
 		"expired nonce": {Respond(nonceAt(time.Since(started)-2*lifetime), 2, "", key), key, false},
 		"made-up nonce": {Respond("1-00", 2, "", key), key, false},
 	} {
-		r, ok := Parse(strings.TrimPrefix(c.response.String(), Scheme+" "))
-		if got := ok && r.Proves(2, c.key); got != c.want {
+		r, ok := Parse(strings.TrimPrefix(c.response.String(), AuthScheme+" "))
+		if got := ok && r.Verify(2, c.key); got != c.want {
 			t.Errorf("%s: accepted = %t, want %t", name, got, c.want)
 		}
 	}

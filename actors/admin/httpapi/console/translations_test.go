@@ -43,7 +43,7 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	_, said, _ := strings.Cut(string(words), "said: {")
 	said = strings.ReplaceAll(said, `\'`, "’")
 	servers := source(t, "..", "../overload", "../../monitor")
-	for _, r := range reason.All() {
+	for _, r := range reason.AllTemplates() {
 		servers += "\n" + r.Text
 	}
 	servers = strings.ReplaceAll(servers, "'", "’")
@@ -59,7 +59,7 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 			}
 		}
 	}
-	for _, r := range reason.All() {
+	for _, r := range reason.AllTemplates() {
 		if !strings.Contains(said, "'"+strings.ReplaceAll(r.Text, "'", "’")+"'") {
 			t.Errorf("not translated: %q", r.Text)
 		}

@@ -2,5 +2,5 @@
 // side the other's user. A TCP port cannot do that: any user could listen on it and collect passwords.
 //
 //	server:  Listen(dataDir)  -> connections whose LocalAddr is a *Peer
-//	command: Connect(dataDir) -> requests that prove that the command can read the server's files
+//	command: NewTransport(dataDir) -> requests that prove that the command can read the server's files
 package local

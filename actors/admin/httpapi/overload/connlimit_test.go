@@ -21,7 +21,7 @@ func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 	s, by := New(zerolog.Nop(), time.Minute, noLimit), NewPool(atOnce)
 	long := []byte(strings.Repeat("x", 8<<20)) // larger than the socket buffers
 	at, err := s.Listen(config.Binding{Address: "127.0.0.1"}, nil, func(w http.ResponseWriter, r *http.Request) {
-		s.Serve(w, r, 1<<10, by, "", func(w http.ResponseWriter, r *http.Request) {
+		s.ServeInPool(w, r, 1<<10, by, "", func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/long" {
 				_, _ = w.Write(long)
 			}

@@ -101,9 +101,9 @@ func (s *Server) Close() {
 	}
 }
 
-// Serve reads up to maxBody bytes of a request, runs h in the pool, and sends the buffered response, so that slow
+// ServeInPool reads up to maxBody bytes of a request, runs h in the pool, and sends the buffered response, so that slow
 // clients block no worker. Requests with the same key may share a response.
-func (s *Server) Serve(w http.ResponseWriter, r *http.Request, maxBody int64, by *Pool, key string, h http.HandlerFunc) {
+func (s *Server) ServeInPool(w http.ResponseWriter, r *http.Request, maxBody int64, by *Pool, key string, h http.HandlerFunc) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody))
 	if err != nil {
 		http.Error(w, "the request is incomplete: "+err.Error(), http.StatusBadRequest)
@@ -120,5 +120,5 @@ func (s *Server) Serve(w http.ResponseWriter, r *http.Request, maxBody int64, by
 // RunUnevictable runs a long handler, and protects its connection from eviction meanwhile.
 func (s *Server) RunUnevictable(r *http.Request, run func()) { s.conns.work(r, run) }
 
-// Send runs a handler that only writes a ready response. Its connection may be evicted if the client reads slowly.
-func (s *Server) Send(r *http.Request, run func()) { s.conns.send(r, 0, run) }
+// RunEvictable runs a handler that only writes a ready response. Its connection may be evicted if the client reads slowly.
+func (s *Server) RunEvictable(r *http.Request, run func()) { s.conns.send(r, 0, run) }

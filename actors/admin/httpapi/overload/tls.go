@@ -12,8 +12,8 @@ import (
 
 // TLS has the settings of a port for HTTPS.
 type TLS struct {
-	Config *tls.Config
-	Only   bool // the port does not accept HTTP without TLS
+	Config          *tls.Config
+	RejectPlaintext bool // the port does not accept HTTP without TLS
 }
 
 // over wraps a listener for these TLS settings. A nil TLS means plain HTTP.
@@ -21,7 +21,7 @@ func (t *TLS) over(ln net.Listener) net.Listener {
 	switch {
 	case t == nil:
 		return ln
-	case t.Only:
+	case t.RejectPlaintext:
 		return tls.NewListener(ln, t.Config)
 	}
 	return unify(ln, t.Config)
@@ -66,7 +66,7 @@ func (u *unified) await(conn net.Conn) {
 	var encrypted bool
 	err := conn.SetReadDeadline(time.Now().Add(headTime))
 	if err == nil {
-		encrypted, err = tlsserver.SpeaksTLS(conn)
+		encrypted, err = tlsserver.SniffTLS(conn)
 	}
 	if err == nil {
 		err = conn.SetReadDeadline(time.Time{})

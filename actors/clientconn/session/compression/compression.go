@@ -23,8 +23,8 @@ const (
 // MaxBlockSize is the largest accepted block, compressed or not. ClickHouse sends blocks of 1 MiB.
 const MaxBlockSize = 1<<20 + 1<<16
 
-// Append appends data as one block.
-func Append(to, data []byte) []byte {
+// AppendBlock appends data as one block.
+func AppendBlock(to, data []byte) []byte {
 	from := len(to)
 	room := sumSize + headSize + lz4.CompressBlockBound(len(data))
 	to = append(to, make([]byte, room)...)

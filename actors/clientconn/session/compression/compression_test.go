@@ -16,7 +16,7 @@ func TestStream_RoundTripsCompressedBlocks(t *testing.T) {
 	var stream, want []byte
 	for _, data := range [][]byte{[]byte("a"), bytes.Repeat([]byte("/path"), 10_000), random[:100], random, make([]byte, 1<<20), {}, []byte("end")} {
 		before := len(stream)
-		stream, want = Append(stream, data), append(want, data...)
+		stream, want = AppendBlock(stream, data), append(want, data...)
 		if n := len(stream) - before; len(data) == 1<<20 && data[0] == 0 && n > 10_000 {
 			t.Errorf("a megabyte of zeros takes %d bytes", n)
 		}

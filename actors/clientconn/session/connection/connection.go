@@ -15,18 +15,18 @@ type State int
 
 // The states, in the order in which a connection goes through them.
 const (
-	Connecting       State = iota // the connect request has not come
-	Verifying                     // the tree checks whether the client may attach to its session
-	Rechecking                    // the tree has rejected the session, and checks again after a sync
-	Admitting                     // the leader has been asked for the session
-	RecheckingExpiry              // the leader reports the session expired, and the tree checks again
-	AdmittingAgain                // the leader has been asked for the session a second time
-	Reclaiming                    // checking whether a local session was being upgraded when the leader was lost
+	Connecting             State = iota // the connect request has not come
+	VerifyingSession                    // the tree checks whether the client may attach to its session
+	ReverifyingAfterSync                // the tree has rejected the session, and checks again after a sync
+	OpeningSession                      // the leader has been asked for the session
+	RecheckingExpiry                    // the leader reports the session expired, and the tree checks again
+	RetryingOpenSession                 // the leader has been asked for the session a second time
+	ReclaimingLocalSession              // checking whether a local session was being upgraded when the leader was lost
 	Serving
 	LeaderLost     // waiting for the tree to count the requests that the lost leader answered
 	Resuming       // like LeaderLost, but a new leader is already known
 	AwaitingLeader // the count is known, and there is no new leader yet
-	HungUp         // the client has closed the connection; its queued requests are still carried out
+	ClientClosed   // the client has closed the connection; its queued requests are still carried out
 	Ending         // the last request has been sent; waiting for the tree to confirm the session's end
 	Ended
 )
@@ -34,21 +34,21 @@ const (
 // attached reports whether the client has its session and may send requests.
 func (s State) attached() bool { return s >= Serving && s <= AwaitingLeader }
 
-// Service says which requests a server can serve at the moment.
-type Service int
+// ServiceLevel says which requests a server can serve at the moment.
+type ServiceLevel int
 
 // The service levels of a server.
 const (
-	ServeAll      Service = iota
-	ServeReadOnly         // read-only mode: there is no leader, and only clients that accept that are served
+	ServeAll      ServiceLevel = iota
+	ServeReadOnly              // read-only mode: there is no leader, and only clients that accept that are served
 	ServeNothing
 )
 
 // Limits are the settings for all connections of a server.
 type Limits struct {
 	MinTimeout, MaxTimeout time.Duration // bounds of the session timeout
-	MaxWait                time.Duration // how long every client may wait for a leader
-	MaxStagger             time.Duration // the extra wait of the last client to give up; see leaderWait
+	MaxLeaderWait          time.Duration // how long every client may wait for a leader
+	MaxDisconnectStagger   time.Duration // the extra wait of the last client to give up; see leaderWait
 	// RequiredSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
 	// authentication is optional.
 	RequiredSchemes []string
@@ -61,7 +61,7 @@ type Limits struct {
 
 // Conn is the state machine of one client connection.
 type Conn struct {
-	id         watch.Conn
+	id         watch.ConnID
 	state      State
 	limits     *Limits
 	identifier Authenticator
@@ -69,22 +69,22 @@ type Conn struct {
 	request    *wire.ConnectRequest // the connect request; nil once it has been answered
 	timeout    time.Duration
 	session    wire.SessionID
-	generation schema.Generation
-	touched    time.Time   // when the leader was last told that the client is alive
-	forwarded  uint64      // number of requests sent to the leader
-	pending    []any       // syncs, or one dry run, that are at the leader and block later requests
-	queue      []Frame     // requests that wait for pending ones, for the session, or for a leader
-	authResult *AuthResult // the result of the authentication at the head of the queue, while its reply is delayed
-	losses     int         // number of times that a leader was lost
-	reads      bool        // read-only mode; the session is local
-	local      bool        // no other server knows the session
-	forKeeper  bool        // the client has asked for the features of ClickHouse Keeper, and may use its operations
-	keeperFlag bool        // all servers could decode schema.FlagKeeper in a forwarded write when the client connected
-	end        *End        // why the connection ends, in the state Ending
+	generation schema.SessionGeneration
+	touched    time.Time    // when the leader was last told that the client is alive
+	forwarded  uint64       // number of requests sent to the leader
+	pending    []any        // syncs, or one dry run, that are at the leader and block later requests
+	queue      []Frame      // requests that wait for pending ones, for the session, or for a leader
+	authResult *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
+	losses     int          // number of times that a leader was lost
+	reads      bool         // read-only mode; the session is local
+	local      bool         // no other server knows the session
+	forKeeper  bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
+	keeperFlag bool         // all servers could decode schema.FlagKeeper in a forwarded write when the client connected
+	end        *CloseReason // why the connection ends, in the state Ending
 }
 
 // New returns a connection with its initial identities: its address and any client certificate.
-func New(id watch.Conn, l *Limits, by Authenticator, identities ...wire.ID) Conn {
+func New(id watch.ConnID, l *Limits, by Authenticator, identities ...wire.ID) Conn {
 	return Conn{id: id, limits: l, identifier: by, identities: identities}
 }
 
@@ -97,8 +97,8 @@ func (c *Conn) Attached() bool { return c.state.attached() }
 // Session returns the client's session, 0 before the client is attached.
 func (c *Conn) Session() wire.SessionID { return c.session }
 
-// ForKeeper reports whether the client uses the protocol of ClickHouse Keeper.
-func (c *Conn) ForKeeper() bool { return c.forKeeper }
+// UsesKeeperProtocol reports whether the client uses the protocol of ClickHouse Keeper.
+func (c *Conn) UsesKeeperProtocol() bool { return c.forKeeper }
 
 // Timeout returns the session's timeout.
 func (c *Conn) Timeout() time.Duration { return c.timeout }
@@ -107,12 +107,12 @@ func (c *Conn) Timeout() time.Duration { return c.timeout }
 // request.
 func (c *Conn) LastTouch() time.Time { return c.touched }
 
-// HasForwarded reports whether any request has been sent to the leader.
-func (c *Conn) HasForwarded() bool { return c.forwarded > 0 }
+// HasForwardedRequests reports whether any request has been sent to the leader.
+func (c *Conn) HasForwardedRequests() bool { return c.forwarded > 0 }
 
 // Connect handles the connect request. It negotiates the session's timeout, and asks the tree whether the client
 // may attach to the session.
-func (c *Conn) Connect(q *wire.ConnectRequest, has Service, now time.Time, do []Effect) []Effect {
+func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, do []Effect) []Effect {
 	switch {
 	case has != ServeAll && q.Dialect != (wire.Dialect{}): // ClickHouse then tries another server at once
 		do = append(do, &wire.ConnectResponse{Protocol: wire.ProtocolRefused, Password: make([]byte, wire.PasswordSize)})
@@ -123,7 +123,7 @@ func (c *Conn) Connect(q *wire.ConnectRequest, has Service, now time.Time, do []
 		return c.stop(because(ReadOnlyNotAccepted), do)
 	}
 	c.reads = has == ServeReadOnly
-	c.request, c.state, c.touched = q, Verifying, now
+	c.request, c.state, c.touched = q, VerifyingSession, now
 	asked := time.Duration(q.Timeout) * time.Millisecond
 	c.timeout = min(max(asked, c.limits.MinTimeout), c.limits.MaxTimeout)
 	ask := c.ask()
@@ -135,28 +135,28 @@ func (c *Conn) ask() responder.Connect {
 	return responder.Connect{Conn: c.id, Session: c.request.Session, Password: c.request.Password, LastZxidSeen: c.request.LastZxidSeen}
 }
 
-// Verified handles the tree's verdict on the connect request. This server may lag behind the client's previous one, so
+// OnSessionVerified handles the tree's verdict on the connect request. This server may lag behind the client's previous one, so
 // a rejection is final only after a second check that follows a sync.
 //
 // Both the tree and the leader validate the session. Only the tree has its password, which must be checked before the
 // session moves here. Only the leader knows whether the session is being expired.
-func (c *Conn) Verified(v *responder.Verified, do []Effect) []Effect {
+func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
-	case c.state != Verifying && c.state != Rechecking && c.state != RecheckingExpiry:
+	case c.state != VerifyingSession && c.state != ReverifyingAfterSync && c.state != RecheckingExpiry:
 		return do
 	case c.reads:
 		return c.verifiedForReads(v, do)
-	case v.Verdict == responder.Accepted:
+	case v.ConnectVerdict == responder.Accepted:
 		return c.admit(false, do)
-	case c.state == Verifying && v.Verdict == responder.NoSession && c.limits.LocalSessions:
+	case c.state == VerifyingSession && v.ConnectVerdict == responder.NoSession && c.limits.LocalSessions:
 		return c.admit(true, do)
-	case c.state == Verifying:
-		return c.recheck(Rechecking, do)
-	case c.state == RecheckingExpiry && v.Verdict == responder.NoSession && c.limits.LocalSessions:
+	case c.state == VerifyingSession:
+		return c.recheck(ReverifyingAfterSync, do)
+	case c.state == RecheckingExpiry && v.ConnectVerdict == responder.NoSession && c.limits.LocalSessions:
 		return c.reclaim(do)
-	case v.Verdict == responder.ClientAhead:
-		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.Applied.String()), do)
-	case v.Verdict == responder.WrongPassword:
+	case v.ConnectVerdict == responder.ClientAhead:
+		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+	case v.ConnectVerdict == responder.WrongPassword:
 		return c.refuse(WrongPassword, do)
 	}
 	return c.refuse(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
@@ -172,14 +172,14 @@ func (c *Conn) recheck(as State, do []Effect) []Effect {
 // can know the session. The tree has not checked the password of such a session.
 func (c *Conn) admit(local bool, do []Effect) []Effect {
 	if c.state == RecheckingExpiry {
-		c.state = AdmittingAgain
+		c.state = RetryingOpenSession
 	} else {
-		c.state = Admitting
+		c.state = OpeningSession
 	}
 	q := &sessions.Admit{Conn: uint64(c.id), Session: c.request.Session,
-		Timeout: int32(c.timeout / time.Millisecond), Auth: c.identities}
+		TimeoutMillis: int32(c.timeout / time.Millisecond), Auth: c.identities}
 	if local {
-		q.Password, q.Unchecked = c.request.Password, c.request.Session != 0
+		q.Password, q.PasswordUnverified = c.request.Password, c.request.Session != 0
 	}
 	return append(do, q)
 }
@@ -188,19 +188,19 @@ func (c *Conn) admit(local bool, do []Effect) []Effect {
 // even after a sync.
 func (c *Conn) reclaim(do []Effect) []Effect {
 	do = c.admit(true, do)
-	do[len(do)-1].(*sessions.Admit).Lost = true
-	c.state = Reclaiming
+	do[len(do)-1].(*sessions.Admit).MissingAfterSync = true
+	c.state = ReclaimingLocalSession
 	return do
 }
 
-// Refused handles the leader's answer that the session has ended. The tree may not know this yet.
-func (c *Conn) Refused(do []Effect) []Effect {
+// OnSessionRefused handles the leader's answer that the session has ended. The tree may not know this yet.
+func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
-	case c.reads && c.state == Admitting, c.state == Reclaiming:
+	case c.reads && c.state == OpeningSession, c.state == ReclaimingLocalSession:
 		return c.refuse(SessionExpired, do)
-	case c.state == Admitting:
+	case c.state == OpeningSession:
 		return c.recheck(RecheckingExpiry, do)
-	case c.state == AdmittingAgain: // the session is being expired, and a retry will not help under this leader
+	case c.state == RetryingOpenSession: // the session is being expired, and a retry will not help under this leader
 		return c.stop(because(SessionExpired, "session", c.request.Session.String()), do)
 	}
 	return do
@@ -214,11 +214,11 @@ func (c *Conn) refuse(why Reason, do []Effect) []Effect {
 
 // AttachSession attaches the client to its session.
 func (c *Conn) AttachSession(m *responder.Attached, do []Effect) []Effect {
-	if c.state != Admitting && c.state != AdmittingAgain && c.state != Reclaiming {
+	if c.state != OpeningSession && c.state != RetryingOpenSession && c.state != ReclaimingLocalSession {
 		return do
 	}
-	c.state, c.session, c.generation, c.local = Serving, m.Session, m.Generation, m.Local
-	c.keeperFlag = m.Eval >= schema.ClusterVersionKeeper
+	c.state, c.session, c.generation, c.local = Serving, m.Session, m.Generation, m.IsLocalSession
+	c.keeperFlag = m.ClusterVersion >= schema.ClusterVersionKeeper
 	do = append(do, &wire.ConnectResponse{Protocol: c.protocol(), Timeout: int32(c.timeout / time.Millisecond), Session: m.Session,
 		Password: m.Password, ReadOnly: c.reads, HasReadOnly: c.request.HasReadOnly})
 	c.request = nil // release the connect request, to save memory on idle connections
@@ -233,8 +233,8 @@ func (c *Conn) protocol() int32 {
 	return c.request.Protocol
 }
 
-// Closed handles the tree's message that the session has ended, or has moved to another connection.
-func (c *Conn) Closed(m *responder.Ended, do []Effect) []Effect {
+// OnSessionEnded handles the tree's message that the session has ended, or has moved to another connection.
+func (c *Conn) OnSessionEnded(m *responder.Ended, do []Effect) []Effect {
 	switch {
 	case c.state == Ended:
 		return do
@@ -243,36 +243,36 @@ func (c *Conn) Closed(m *responder.Ended, do []Effect) []Effect {
 	case m.Expired:
 		return c.refuse(SessionExpired, do)
 	}
-	return c.finish(because(Reason("connection closed: "+m.Why), "timeout", c.timeout.String()), do)
+	return c.finish(because(Reason("connection closed: "+m.Reason), "timeout", c.timeout.String()), do)
 }
 
 // KeepAlive records that the client is alive, and touches its session at the leader when that is due.
 func (c *Conn) KeepAlive(now time.Time, do []Effect) []Effect {
-	if c.state != Serving || now.Sub(c.touched) < sessions.TouchEvery(c.timeout) {
+	if c.state != Serving || now.Sub(c.touched) < sessions.TouchInterval(c.timeout) {
 		return do
 	}
 	c.touched = now
 	return append(do, &sessions.Touch{Session: c.session})
 }
 
-// HangUp handles the end of the client's side of the connection. Requests that wait here are still carried out:
+// OnClientClosed handles the end of the client's side of the connection. Requests that wait here are still carried out:
 // the client may have closed its session without waiting for an answer.
-func (c *Conn) HangUp(do []Effect) []Effect {
+func (c *Conn) OnClientClosed(do []Effect) []Effect {
 	if c.state == Serving && (len(c.queue) > 0 || c.inDryRun()) {
-		c.state = HungUp
+		c.state = ClientClosed
 		return do
 	}
 	return c.stop(c.end, do) // c.end is nil unless a request had ended the connection already
 }
 
 // finish closes the connection once all output has been sent.
-func (c *Conn) finish(why *End, do []Effect) []Effect {
+func (c *Conn) finish(why *CloseReason, do []Effect) []Effect {
 	c.state, c.queue = Ended, nil
-	return append(do, Finish{why})
+	return append(do, FlushAndClose{why})
 }
 
 // stop ends the connection at once.
-func (c *Conn) stop(why *End, do []Effect) []Effect {
+func (c *Conn) stop(why *CloseReason, do []Effect) []Effect {
 	c.state, c.queue = Ended, nil
-	return append(do, Stop{why})
+	return append(do, CloseNow{why})
 }

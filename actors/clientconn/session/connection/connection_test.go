@@ -24,24 +24,24 @@ type harness struct {
 // password is an Authenticator. Each password yields its own identity, except for a few that fail.
 type password struct{}
 
-func (password) Identify(q wire.Request) AuthResult {
+func (password) Authenticate(q wire.Request) AuthResult {
 	switch auth := string(q.(*wire.Auth).Auth); auth {
 	case "wrong":
-		return AuthResult{Answer: &responder.PresetReply{Err: wire.AuthFailed}, End: because("closed: wrong password")}
+		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: wrong password")}
 	case "slow":
-		return AuthResult{Answer: &responder.PresetReply{Err: wire.AuthFailed}, End: because("closed: slow"), Delay: time.Second}
+		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), DelayAuthReply: time.Second}
 	case "slow, and may stay":
-		return AuthResult{Answer: &responder.PresetReply{}, Delay: time.Second}
+		return AuthResult{Reply: &responder.PresetReply{}, DelayAuthReply: time.Second}
 	case "stranger":
-		return AuthResult{End: because("closed: stranger")}
+		return AuthResult{CloseReason: because("closed: stranger")}
 	default:
-		return AuthResult{IDs: []wire.ID{{Scheme: "digest", ID: auth}}, Answer: &responder.PresetReply{}}
+		return AuthResult{IDs: []wire.ID{{Scheme: "digest", ID: auth}}, Reply: &responder.PresetReply{}}
 	}
 }
 
 func newRig(t testing.TB) *harness {
 	r := &harness{TB: t, now: time.Unix(1, 0)}
-	r.Conn = New(1, &Limits{MinTimeout: 2 * time.Second, MaxTimeout: 20 * time.Second, MaxWait: 5 * time.Second}, password{}, wire.ID{Scheme: "ip", ID: "::1"})
+	r.Conn = New(1, &Limits{MinTimeout: 2 * time.Second, MaxTimeout: 20 * time.Second, MaxLeaderWait: 5 * time.Second}, password{}, wire.ID{Scheme: "ip", ID: "::1"})
 	return r
 }
 
@@ -49,7 +49,7 @@ func newRig(t testing.TB) *harness {
 func serving(t testing.TB) *harness {
 	r := newRig(t)
 	r.do = r.Connect(&wire.ConnectRequest{Timeout: 4000}, ServeAll, r.now, r.do)
-	r.do = r.Verified(&responder.Verified{}, r.do)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{}, r.do)
 	r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 3}, r.do)
 	r.expect("verify 0", "admit 0", "session 7 for 4000 ms")
 	return r
@@ -82,7 +82,7 @@ func show(f Effect) string {
 	case *responder.Requests:
 		s := "tree"
 		for _, it := range f.Items {
-			if s += fmt.Sprintf(" %d after %d", it.Xid, it.After); it.Preset != nil {
+			if s += fmt.Sprintf(" %d after %d", it.Xid, it.PrecedingWrites); it.Preset != nil {
 				s += fmt.Sprintf(" (%v)", it.Preset.Err)
 			}
 		}
@@ -97,15 +97,15 @@ func show(f Effect) string {
 		return fmt.Sprintf("sync %d", f.Xid)
 	case *responder.DryRun:
 		return fmt.Sprintf("try %d", f.Record.Cxid)
-	case Finish:
-		return "finish: " + reason(f.End)
-	case Stop:
-		return "stop: " + reason(f.End)
+	case FlushAndClose:
+		return "finish: " + reason(f.CloseReason)
+	case CloseNow:
+		return "stop: " + reason(f.CloseReason)
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T %v", f, f), "connection.")
 }
 
-func reason(e *End) string {
+func reason(e *CloseReason) string {
 	if e == nil {
 		return "by the client"
 	}
@@ -120,13 +120,13 @@ func (r *harness) ask(xid wire.Xid, all ...Frame) {
 			all[i].Op = all[i].Request.Op()
 		}
 	}
-	r.do = r.Requests(all, r.now, r.do)
+	r.do = r.HandleRequests(all, r.now, r.do)
 }
 
 var (
 	read       = Frame{Request: &wire.GetData{Path: "/"}}
 	write      = Frame{Request: &wire.SetData{Path: "/"}}
-	large      = Frame{Request: &wire.SetData{Path: "/"}, Large: true}
+	large      = Frame{Request: &wire.SetData{Path: "/"}, IsLarge: true}
 	sync       = Frame{Request: &wire.Sync{Path: "/"}}
 	closeLocal = Frame{Request: &wire.CloseSession{}}
 	ping       = Frame{Request: &wire.Ping{}}
@@ -137,28 +137,28 @@ func auth(with string) Frame {
 	return Frame{Request: &wire.Auth{Scheme: "digest", Auth: []byte(with)}}
 }
 
-// TestConn_ConnectFollowsTreeAndLeaderVerdicts covers reconnecting to a session, for each verdict of the tree and each answer of the leader.
-func TestConn_ConnectFollowsTreeAndLeaderVerdicts(t *testing.T) {
-	const gone = responder.Verdict(-1) // an answer of the leader: the session has ended
+// TestConn_ResumeIsValidatedByTreeAndLeader covers reconnecting to a session, for each verdict of the tree and each answer of the leader.
+func TestConn_ResumeIsValidatedByTreeAndLeader(t *testing.T) {
+	const gone = responder.ConnectVerdict(-1) // an answer of the leader: the session has ended
 	const none = "session 0 for 0 ms"
 	for _, c := range []struct {
 		name     string
-		verdicts []responder.Verdict
+		verdicts []responder.ConnectVerdict
 		want     []string
 	}{
-		{"a session that exists", []responder.Verdict{responder.Accepted}, []string{"admit 7"}},
-		{"this server is a little behind", []responder.Verdict{responder.NoSession, responder.Accepted}, []string{"recheck 7", "admit 7"}},
-		{"a wrong password", []responder.Verdict{responder.WrongPassword, responder.WrongPassword},
+		{"a session that exists", []responder.ConnectVerdict{responder.Accepted}, []string{"admit 7"}},
+		{"this server is a little behind", []responder.ConnectVerdict{responder.NoSession, responder.Accepted}, []string{"recheck 7", "admit 7"}},
+		{"a wrong password", []responder.ConnectVerdict{responder.WrongPassword, responder.WrongPassword},
 			[]string{"recheck 7", none, "finish: wrong password for the session"}},
-		{"a session that has expired", []responder.Verdict{responder.NoSession, responder.NoSession},
+		{"a session that has expired", []responder.ConnectVerdict{responder.NoSession, responder.NoSession},
 			[]string{"recheck 7", none, "finish: the session has expired"}},
-		{"an ensemble that has lost later writes, but knows the session", []responder.Verdict{responder.ClientAhead, responder.ClientAhead},
+		{"an ensemble that has lost later writes, but knows the session", []responder.ConnectVerdict{responder.ClientAhead, responder.ClientAhead},
 			[]string{"recheck 7", "stop: the client has seen a later zxid than this server"}},
-		{"an ensemble that has lost all data", []responder.Verdict{responder.ClientAheadNoSession, responder.ClientAheadNoSession},
+		{"an ensemble that has lost all data", []responder.ConnectVerdict{responder.ClientAheadNoSession, responder.ClientAheadNoSession},
 			[]string{"recheck 7", none, "finish: the session has expired"}},
-		{"a session whose end the tree does not know yet", []responder.Verdict{responder.Accepted, gone, responder.NoSession},
+		{"a session whose end the tree does not know yet", []responder.ConnectVerdict{responder.Accepted, gone, responder.NoSession},
 			[]string{"admit 7", "recheck 7", none, "finish: the session has expired"}},
-		{"a session that is ended only under the next leader", []responder.Verdict{responder.Accepted, gone, responder.Accepted, gone},
+		{"a session that is ended only under the next leader", []responder.ConnectVerdict{responder.Accepted, gone, responder.Accepted, gone},
 			[]string{"admit 7", "recheck 7", "admit 7", "stop: the session has expired"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -166,9 +166,9 @@ func TestConn_ConnectFollowsTreeAndLeaderVerdicts(t *testing.T) {
 			r.do = r.Connect(&wire.ConnectRequest{Session: 7}, ServeAll, r.now, r.do)
 			for _, v := range c.verdicts {
 				if v == gone {
-					r.do = r.Refused(r.do)
+					r.do = r.OnSessionRefused(r.do)
 				} else {
-					r.do = r.Verified(&responder.Verified{Verdict: v}, r.do)
+					r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: v}, r.do)
 				}
 			}
 			r.expect(append([]string{"verify 7"}, c.want...)...)
@@ -203,12 +203,12 @@ func TestConn_RoutesRequestsAndWaitsForSyncs(t *testing.T) {
 	r.ask(6, write, sync, sync, read, write)
 	r.expect("order 6", "sync 7", "sync 8")
 	r.ask(11, read)
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect()
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 9 after 5 11 after 6 as 1", "order 10")
 	r.ask(12, malformed, auth("a"), read, auth("a"))
-	r.expect("tree 12 after 6 (MarshallingError) as 1", "Identities [{ip ::1} {digest a}]", "tree 13 after 6 (Ok) 14 after 6 15 after 6 (Ok) as 2")
+	r.expect("tree 12 after 6 (MarshallingError) as 1", "SetIdentities [{ip ::1} {digest a}]", "tree 13 after 6 (Ok) 14 after 6 15 after 6 (Ok) as 2")
 }
 
 // TestConn_LargeWritesAreProposedAfterTheirDryRun: a large write is proposed only after its dry run has passed.
@@ -219,10 +219,10 @@ func TestConn_LargeWritesAreProposedAfterTheirDryRun(t *testing.T) {
 	r.expect("try 1")
 	r.do = r.DryRunPassed(r.do)
 	r.expect("order 1", "sync 2")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.ask(4, large)
 	r.expect("tree 3 after 3 as 1", "try 4")
-	r.do = r.SyncsAnswered(1, r.do) // the dry run failed, and the tree has already replied
+	r.do = r.OnSyncsAnswered(1, r.do) // the dry run failed, and the tree has already replied
 	r.ask(5, write)
 	r.expect("order 5")
 }
@@ -234,25 +234,25 @@ func TestConn_DropsRequestsBehindAFatalOne(t *testing.T) {
 		closed bool // the tree reports the end after its last reply
 		want   []string
 	}{
-		{closeLocal, true, []string{"order 1 2", "Dropped 2", "finish: by the client"}},
-		{Frame{Op: wire.OpCreateSession}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "Dropped 2", "finish: unknown operation"}},
-		{Frame{Op: wire.OpCheck}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "Dropped 2", "finish: unknown operation"}},
-		{Frame{Op: 999, Err: wire.UnknownOp(999)}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "Dropped 2", "finish: unknown operation"}},
-		{Frame{Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{}}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "Dropped 2", "finish: unknown operation"}},
+		{closeLocal, true, []string{"order 1 2", "DroppedRequests 2", "finish: by the client"}},
+		{Frame{Op: wire.OpCreateSession}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
+		{Frame{Op: wire.OpCheck}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
+		{Frame{Op: 999, Err: wire.UnknownOp(999)}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
+		{Frame{Op: wire.OpRemoveRecursive, Request: &wire.RemoveRecursive{}}, true, []string{"tree 2 after 1 (Unimplemented) as 1", "order 1", "DroppedRequests 2", "finish: unknown operation"}},
 		{Frame{Op: wire.OpDeleteContainer}, false, []string{"order 1", "stop: unknown operation"}},
-		{auth("wrong"), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "Dropped 2", "finish: wrong password"}},
+		{auth("wrong"), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "DroppedRequests 2", "finish: wrong password"}},
 		{auth("stranger"), false, []string{"order 1", "stop: stranger"}},
-		{auth(strings.Repeat("a", maxIdentities)), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "Dropped 2", "finish: the client's authenticated identities exceed the size limit"}},
+		{auth(strings.Repeat("a", maxIdentities)), true, []string{"tree 2 after 1 (AuthFailed) as 1", "order 1", "DroppedRequests 2", "finish: the client's authenticated identities exceed the size limit"}},
 		{Frame{Op: wire.OpAuth, Err: wire.ErrNullACL}, false, []string{"order 1", "stop: malformed request"}},
 	} {
 		r := serving(t)
 		r.ask(1, write, c.last, read, write)
 		if c.closed {
-			r.do = r.Closed(&responder.Ended{Why: "its last request"}, r.do)
+			r.do = r.OnSessionEnded(&responder.Ended{Reason: "its last request"}, r.do)
 		}
 		r.expect(c.want...)
 		r.ask(5, write)
-		r.expect("Dropped 1")
+		r.expect("DroppedRequests 1")
 	}
 }
 
@@ -266,11 +266,11 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderLost(r.do)
 	r.ask(5, write)
 	r.expect(lost...)
-	r.do = r.SyncsAnswered(1, r.do) // sent by the tree before it learned of the leader loss
-	r.do = r.AnswersCounted(2, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do) // sent by the tree before it learned of the leader loss
+	r.do = r.OnAnsweredCount(2, r.do)
 	r.do = r.LeaderFound(r.do)
 	r.expect("sync 3")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 4 after 3 as 1", "order 5")
 
 	r = serving(t)
@@ -278,13 +278,13 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderLost(r.do)
 	r.do = r.DryRunPassed(r.do) // sent by the tree before it learned of the leader loss
 	r.do = r.LeaderFound(r.do)
-	r.do = r.AnswersCounted(1, r.do)
+	r.do = r.OnAnsweredCount(1, r.do)
 	r.expect("try 1", lost[0], lost[1], "try 1")
 
 	r = serving(t)
 	r.ask(1, write, sync)
 	r.do = r.LeaderLost(r.do)
-	r.do = r.AnswersCounted(0, r.do)
+	r.do = r.OnAnsweredCount(0, r.do)
 	r.expect("order 1", "sync 2", lost[0], lost[1], "stop: the leader was lost during a write, whose outcome is unknown")
 
 	r = serving(t)
@@ -298,7 +298,7 @@ func TestConn_SurvivesLeaderLossUnlessAWriteIsPending(t *testing.T) {
 	r.do = r.LeaderLost(r.do)
 	r.do = r.LeaderFound(r.do)
 	r.do = r.LeaderWaitElapsed(1, r.do) // a new leader appears before the tree has counted its answers
-	r.do = r.AnswersCounted(0, r.do)
+	r.do = r.OnAnsweredCount(0, r.do)
 	r.expect(lost...)
 	r.ask(1, write)
 	r.expect("order 1")
@@ -316,9 +316,9 @@ func TestConn_DisconnectsAreStaggeredDuringLongElections(t *testing.T) {
 	for _, timeout := range []time.Duration{4 * time.Second, 10 * time.Second, 40 * time.Second} {
 		seconds := make(map[int]int)
 		for id := range clients {
-			c := New(watch.Conn(id+1), &Limits{MaxWait: maxWait, MaxStagger: 3 * maxWait}, password{})
+			c := New(watch.ConnID(id+1), &Limits{MaxLeaderWait: maxWait, MaxDisconnectStagger: 3 * maxWait}, password{})
 			c.state, c.timeout = Serving, timeout
-			wait := c.LeaderLost(nil)[1].(WaitForLeader).For
+			wait := c.LeaderLost(nil)[1].(WaitForLeader).Timeout
 			const unnoticed = maxWait / 2 // how long the leader may have been lost
 			if silent := timeout / 3; wait < maxWait || silent+unnoticed+wait >= timeout+sessions.TimeoutSlack(timeout) {
 				t.Errorf("with a timeout of %v, a client waits %v", timeout, wait)
@@ -337,16 +337,16 @@ func TestConn_DisconnectsAreStaggeredDuringLongElections(t *testing.T) {
 func TestConn_HangUpStillExecutesQueuedRequests(t *testing.T) {
 	r := serving(t)
 	r.ask(1, sync, write, large, closeLocal)
-	r.do = r.HangUp(r.do)
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnClientClosed(r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("sync 1", "order 2", "try 3")
 	r.do = r.DryRunPassed(r.do)
-	r.do = r.Closed(&responder.Ended{}, r.do)
+	r.do = r.OnSessionEnded(&responder.Ended{}, r.do)
 	r.expect("order 3", "order 4", "finish: by the client")
 
 	r = serving(t)
 	r.ask(1, sync) // a reply without side effects is not waited for
-	r.do = r.HangUp(r.do)
+	r.do = r.OnClientClosed(r.do)
 	r.expect("sync 1", "stop: by the client")
 }
 
@@ -355,23 +355,23 @@ func TestConn_FailedAuthDelaysLaterRequests(t *testing.T) {
 	r := serving(t)
 	r.ask(1, read, write, auth("slow"), read)
 	r.ask(5, ping)
-	r.expect("tree 1 after 0 as 1", "order 2", "Delay {1s}")
+	r.expect("tree 1 after 0 as 1", "order 2", "DelayAuthReply {1s}")
 	r.do = r.AuthDelayElapsed(r.do)
-	r.expect("tree 3 after 1 (AuthFailed) as 1", "Dropped 2")
+	r.expect("tree 3 after 1 (AuthFailed) as 1", "DroppedRequests 2")
 
 	r = serving(t)
 	r.ask(1, auth("slow, and may stay"), auth("a"), read)
 	r.do = r.LeaderLost(r.do)
 	r.do = r.AuthDelayElapsed(r.do)
-	r.do = r.AnswersCounted(0, r.do)
-	r.expect("Delay {1s}", "CountAnswered {}", "WaitForLeader {1 4s}")
+	r.do = r.OnAnsweredCount(0, r.do)
+	r.expect("DelayAuthReply {1s}", "CountAnswered {}", "WaitForLeader {1 4s}")
 	r.do = r.LeaderFound(r.do)
-	r.expect("tree 1 after 0 (Ok) as 1", "Identities [{ip ::1} {digest a}]", "tree 2 after 0 (Ok) 3 after 0 as 2")
+	r.expect("tree 1 after 0 (Ok) as 1", "SetIdentities [{ip ::1} {digest a}]", "tree 2 after 0 (Ok) 3 after 0 as 2")
 
 	r = serving(t)
 	r.ask(1, auth("slow"))
-	r.do = r.HangUp(r.do)
-	r.expect("Delay {1s}") // during the delay, the connection still counts towards the limits
+	r.do = r.OnClientClosed(r.do)
+	r.expect("DelayAuthReply {1s}") // during the delay, the connection still counts towards the limits
 	r.do = r.AuthDelayElapsed(r.do)
 	r.expect("tree 1 after 0 (AuthFailed) as 1")
 }
@@ -382,10 +382,10 @@ func TestConn_RequiredAuthDisconnectsAnonymousClients(t *testing.T) {
 		first Frame
 		want  []string
 	}{
-		{auth("a"), []string{"Identities [{ip ::1} {digest a}]", "tree 1 after 0 (Ok) 2 after 0 as 2"}},
-		{read, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "Dropped 1"}},
-		{ping, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "Dropped 1"}},
-		{closeLocal, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "Dropped 1"}},
+		{auth("a"), []string{"SetIdentities [{ip ::1} {digest a}]", "tree 1 after 0 (Ok) 2 after 0 as 2"}},
+		{read, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "DroppedRequests 1"}},
+		{ping, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "DroppedRequests 1"}},
+		{closeLocal, []string{"tree 1 after 0 (Session closed: SASL authentication required) as 1", "DroppedRequests 1"}},
 	} {
 		r := serving(t)
 		r.limits.RequiredSchemes = []string{"sasl", "digest"}

@@ -2,12 +2,12 @@
 // goes and which requests must wait, what a client may not send, and when the connection ends. It has no actors, I/O or
 // clock. The session actor drives it, and so does the simulator.
 //
-//	Connecting -> Verifying <-> Admitting -> Serving -> Ending -> Ended
+//	Connecting -> VerifyingSession <-> OpeningSession -> Serving -> Ending -> Ended
 //
 //	Serving        --leader lost-------> LeaderLost --answers counted--> AwaitingLeader
 //	LeaderLost     --new leader--------> Resuming   --answers counted--> Serving
 //	AwaitingLeader --new leader--------> Serving
-//	Serving        --client hangs up with requests queued--> HungUp --> Ended
+//	Serving        --client hangs up with requests queued--> ClientClosed --> Ended
 //
 // Reads go to this server's tree, writes and syncs to the leader. A read carries the number of requests that went to
 // the leader before it, and the tree answers it after those. Requests that follow a sync wait here until the sync has

@@ -10,46 +10,46 @@ import (
 // Effect is an action that the caller must perform for the connection, in order. It reports the result by calling the
 // method in parentheses:
 //
-//	*responder.Connect               ask the tree whether the client may attach (Verified)
-//	*responder.Requests              send requests to the tree (SyncsAnswered)
-//	Identities                       tell the tree the client's identities
-//	CountAnswered                    ask the tree how many requests the lost leader has answered (AnswersCounted)
-//	*sessions.Admit                  ask the leader for a session (AttachSession, Refused, Redirected or Closed),
+//	*responder.Connect               ask the tree whether the client may attach (OnSessionVerified)
+//	*responder.Requests              send requests to the tree (OnSyncsAnswered)
+//	SetIdentities                       tell the tree the client's identities
+//	CountAnswered                    ask the tree how many requests the lost leader has answered (OnAnsweredCount)
+//	*sessions.Admit                  ask the leader for a session (AttachSession, Refused, OnRedirect or OnSessionEnded),
 //	                                 with a password for a new one
 //	*sessions.Submit                 send writes to the leader
-//	*responder.Sync, DryRun          send them to the leader; then the tree answers (SyncsAnswered or DryRunPassed)
-//	*responder.Revalidate            send it to the leader; then the tree answers (Verified)
+//	*responder.Sync, DryRun          send them to the leader; then the tree answers (OnSyncsAnswered or DryRunPassed)
+//	*responder.Revalidate            send it to the leader; then the tree answers (OnSessionVerified)
 //	*sessions.Touch                  tell the leader that the client is alive
 //	*wire.ConnectResponse            send it to the client
 //	WaitForLeader                    start a timer (LeaderWaitElapsed)
-//	Delay                            start a timer (AuthDelayElapsed)
-//	Dropped                          forget the last requests, which get no answer
-//	Finish                           end the connection when everything that was written has been sent
-//	Stop                             end the connection at once
+//	DelayAuthReply                            start a timer (AuthDelayElapsed)
+//	DroppedRequests                          forget the last requests, which get no answer
+//	FlushAndClose                           end the connection when everything that was written has been sent
+//	CloseNow                             end the connection at once
 type Effect any
 
 type (
-	// Identities is the complete list of the client's identities.
-	Identities []wire.ID
+	// SetIdentities is the complete list of the client's identities.
+	SetIdentities []wire.ID
 	// CountAnswered asks the tree to discard the connection's pending syncs, and to count its answered requests.
 	CountAnswered struct{}
 	// WaitForLeader starts the timer that bounds how long the client waits for a new leader.
 	WaitForLeader struct {
-		Number int
-		For    time.Duration
+		TimerID int
+		Timeout time.Duration
 	}
-	// Delay postpones the reply to a failed authentication.
-	Delay struct{ Duration time.Duration }
-	// Dropped is the number of requests that get no reply because an earlier one closes the connection.
-	Dropped int
-	// Finish ends the connection once everything that was written has been sent.
-	Finish struct{ *End }
-	// Stop ends the connection at once.
-	Stop struct{ *End }
+	// DelayAuthReply postpones the reply to a failed authentication.
+	DelayAuthReply struct{ Duration time.Duration }
+	// DroppedRequests is the number of requests that get no reply because an earlier one closes the connection.
+	DroppedRequests int
+	// FlushAndClose ends the connection once everything that was written has been sent.
+	FlushAndClose struct{ *CloseReason }
+	// CloseNow ends the connection at once.
+	CloseNow struct{ *CloseReason }
 )
 
-// End says why the server ends a connection. It is nil if the client has closed the connection or its session.
-type End struct {
+// CloseReason says why the server ends a connection. It is nil if the client has closed the connection or its session.
+type CloseReason struct {
 	Reason Reason
 	Fields []any // alternating keys and values for the log
 }
@@ -75,18 +75,18 @@ const (
 	NoLeader              Reason = "connection closed: no leader was elected in time"
 )
 
-func because(r Reason, fields ...any) *End { return &End{r, fields} }
+func because(r Reason, fields ...any) *CloseReason { return &CloseReason{r, fields} }
 
 // Authenticator authenticates clients.
 type Authenticator interface {
-	// Identify handles a request to authenticate, a *wire.Auth or a *wire.Sasl.
-	Identify(q wire.Request) AuthResult
+	// Authenticate handles a request to authenticate, a *wire.Auth or a *wire.Sasl.
+	Authenticate(q wire.Request) AuthResult
 }
 
 // AuthResult is the result of an authentication attempt.
 type AuthResult struct {
-	IDs    []wire.ID              // the authenticated identities
-	Answer *responder.PresetReply // nil: the connection ends without an answer
-	End    *End                   // why the connection is closed; nil if it stays open
-	Delay  time.Duration          // time before the answer; other requests wait meanwhile
+	IDs            []wire.ID              // the authenticated identities
+	Reply          *responder.PresetReply // nil: the connection ends without an answer
+	CloseReason    *CloseReason           // why the connection is closed; nil if it stays open
+	DelayAuthReply time.Duration          // time before the answer; other requests wait meanwhile
 }

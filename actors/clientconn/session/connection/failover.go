@@ -16,16 +16,16 @@ func (c *Conn) LeaderLost(do []Effect) []Effect {
 	switch c.state {
 	case Connecting, Ended:
 		return do
-	case Verifying, Rechecking, Admitting, RecheckingExpiry, AdmittingAgain, Reclaiming:
+	case VerifyingSession, ReverifyingAfterSync, OpeningSession, RecheckingExpiry, RetryingOpenSession, ReclaimingLocalSession:
 		return c.stop(because(LostLeader), do)
-	case HungUp:
+	case ClientClosed:
 		return c.stop(nil, do)
 	case Ending:
 		return c.finish(because(LostLeader), do)
 	}
 	c.state = LeaderLost
 	c.losses++
-	return append(do, CountAnswered{}, WaitForLeader{Number: c.losses, For: c.leaderWait()})
+	return append(do, CountAnswered{}, WaitForLeader{TimerID: c.losses, Timeout: c.leaderWait()})
 }
 
 // leaderWait returns how long this client waits for a new leader before it is disconnected. Waits are staggered, so
@@ -33,15 +33,15 @@ func (c *Conn) LeaderLost(do []Effect) []Effect {
 // timeout to reach another server, in case only this one is partitioned: a third of the timeout may have passed since
 // the client's last ping, and detecting the leader's loss takes time, too.
 func (c *Conn) leaderWait() time.Duration {
-	first := min(c.timeout, c.limits.MaxWait)
-	last := max(first, min(c.timeout/2, c.limits.MaxWait+c.limits.MaxStagger))
+	first := min(c.timeout, c.limits.MaxLeaderWait)
+	last := max(first, min(c.timeout/2, c.limits.MaxLeaderWait+c.limits.MaxDisconnectStagger))
 	const golden = 0x9e3779b9 // spreads successive numbers evenly over 32 bits
 	share := float64(uint32(c.id)*golden) / (1 << 32)
 	return first + time.Duration(share*float64(last-first))
 }
 
-// AnswersCounted handles the number of requests that were answered under the lost leader.
-func (c *Conn) AnswersCounted(answered uint64, do []Effect) []Effect {
+// OnAnsweredCount handles the number of requests that were answered under the lost leader.
+func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
 	switch {
 	case c.state != LeaderLost && c.state != Resuming:
 		return do
@@ -85,8 +85,8 @@ func (c *Conn) LeaderWaitElapsed(number int, do []Effect) []Effect {
 	return do
 }
 
-// SyncsAnswered records answered syncs and dry runs, and routes the requests that waited for them.
-func (c *Conn) SyncsAnswered(syncs int, do []Effect) []Effect {
+// OnSyncsAnswered records answered syncs and dry runs, and routes the requests that waited for them.
+func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 	if syncs == 0 {
 		return do
 	}
@@ -99,7 +99,7 @@ func (c *Conn) SyncsAnswered(syncs int, do []Effect) []Effect {
 // DryRunPassed proposes a large write whose dry run has shown that it changes the tree.
 func (c *Conn) DryRunPassed(do []Effect) []Effect {
 	switch c.state {
-	case Serving, HungUp:
+	case Serving, ClientClosed:
 		var b batch
 		c.propose(c.pending[0].(*responder.DryRun).Record, &b)
 		c.pending = nil

@@ -12,7 +12,7 @@ func TestLinearizable_PipelinedReadsShareOneBarrier(t *testing.T) {
 	r := linearizable(t)
 	r.ask(1, ping, read, write, read)
 	r.expect("tree -2 after 0 as 1", "sync 0")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 2 after 1 4 after 2 as 1", "order 3")
 }
 
@@ -21,9 +21,9 @@ func TestLinearizable_ReadThatArrivesDuringABarrierGetsItsOwn(t *testing.T) {
 	r.ask(1, read)
 	r.ask(2, read)
 	r.expect("sync 0")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 1 after 1 as 1", "sync 0")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 2 after 2 as 1")
 }
 
@@ -31,10 +31,10 @@ func TestLinearizable_ReadWaitsForTheNextLeader(t *testing.T) {
 	r := linearizable(t)
 	r.ask(1, read)
 	r.LeaderLost(nil)
-	r.do = r.AnswersCounted(0, nil)
+	r.do = r.OnAnsweredCount(0, nil)
 	r.expect()
 	r.do = r.LeaderFound(r.do)
 	r.expect("sync 0")
-	r.do = r.SyncsAnswered(1, r.do)
+	r.do = r.OnSyncsAnswered(1, r.do)
 	r.expect("tree 1 after 1 as 1")
 }

@@ -15,8 +15,8 @@ func local(t *testing.T, upgrade bool) *harness {
 	r := newRig(t)
 	r.limits.LocalSessions, r.limits.UpgradeSessions = true, upgrade
 	r.do = r.Connect(&wire.ConnectRequest{Timeout: 4000}, ServeAll, r.now, r.do)
-	r.do = r.Verified(&responder.Verified{}, r.do)
-	r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, Local: true}, nil)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{}, r.do)
+	r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, IsLocalSession: true}, nil)
 	r.do = nil
 	return r
 }
@@ -39,7 +39,7 @@ func (r *harness) flags() (all []schema.RecordFlags) {
 // TestConn_LocalSessionIsUpgradedByItsFirstEphemeral: if upgrades are enabled, a local session becomes global with its first ephemeral.
 func TestConn_LocalSessionIsUpgradedByItsFirstEphemeral(t *testing.T) {
 	ephemeral := Frame{Request: &wire.Create{Kind: wire.OpCreate, Path: "/e", Mode: wire.ModeEphemeral}}
-	largest := Frame{Request: ephemeral.Request, Large: true}
+	largest := Frame{Request: ephemeral.Request, IsLarge: true}
 	multi := Frame{Request: &wire.Multi{Ops: []wire.Request{&wire.Delete{Path: "/a"}, ephemeral.Request}}}
 	for _, c := range []struct {
 		name    string
@@ -68,16 +68,16 @@ func TestConn_LocalSessionIsUpgradedByItsFirstEphemeral(t *testing.T) {
 	})
 }
 
-// TestConn_ReconnectToALocalSession: if the tree does not know the session, this server may have it as a local one.
-func TestConn_ReconnectToALocalSession(t *testing.T) {
+// TestConn_ResumesLocalSession: if the tree does not know the session, this server may have it as a local one.
+func TestConn_ResumesLocalSession(t *testing.T) {
 	r := newRig(t)
 	r.limits.LocalSessions = true
 	r.do = r.Connect(&wire.ConnectRequest{Session: 7, Password: []byte("a"), Timeout: 4000}, ServeAll, r.now, r.do)
-	r.do = r.Verified(&responder.Verified{Verdict: responder.NoSession}, r.do)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
 	r.expect("verify 7", "admit 7")
-	r.do = r.Refused(r.do)
-	r.do = r.Verified(&responder.Verified{Verdict: responder.NoSession}, r.do)
+	r.do = r.OnSessionRefused(r.do)
+	r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
 	r.expect("recheck 7", "admit 7") // the upgrade may have been sent to a leader that was then lost
-	r.do = r.Refused(r.do)
+	r.do = r.OnSessionRefused(r.do)
 	r.expect("session 0 for 0 ms", "finish: the session has expired")
 }

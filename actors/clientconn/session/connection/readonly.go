@@ -4,19 +4,19 @@ import "troupe/actors/data/tree/responder"
 
 // verifiedForReads handles the tree's verdict in read-only mode, where it is final. A global session is refused: the
 // quorum may have expired it, and its client would wrongly believe that it still holds its locks.
-func (c *Conn) verifiedForReads(v *responder.Verified, do []Effect) []Effect {
+func (c *Conn) verifiedForReads(v *responder.ConnectResult, do []Effect) []Effect {
 	switch {
-	case v.Verdict == responder.ClientAhead || v.Verdict == responder.ClientAheadNoSession:
-		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.Applied.String()), do)
-	case c.request.Session != 0 && v.Verdict != responder.NoSession:
+	case v.ConnectVerdict == responder.ClientAhead || v.ConnectVerdict == responder.ClientAheadNoSession:
+		return c.stop(because(LaterZxidSeen, "zxid", c.request.LastZxidSeen.String(), "last_zxid", v.AppliedZxid.String()), do)
+	case c.request.Session != 0 && v.ConnectVerdict != responder.NoSession:
 		return c.stop(because(GlobalSessionReadOnly, "session", c.request.Session.String()), do)
 	}
 	return c.admit(true, do)
 }
 
-// Redirected disconnects a client of a read-only server whose session may have become global.
-func (c *Conn) Redirected(do []Effect) []Effect {
-	if c.state != Admitting {
+// OnRedirect disconnects a client of a read-only server whose session may have become global.
+func (c *Conn) OnRedirect(do []Effect) []Effect {
+	if c.state != OpeningSession {
 		return do
 	}
 	return c.stop(because(GlobalSessionReadOnly, "session", c.request.Session.String()), do)

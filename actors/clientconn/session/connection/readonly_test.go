@@ -20,7 +20,7 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		session wire.SessionID
-		verdict responder.Verdict
+		verdict responder.ConnectVerdict
 		want    []string
 	}{
 		{"a new client", 0, responder.Accepted, []string{"admit 0"}},
@@ -32,7 +32,7 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := reading(t, c.session)
-			r.do = r.Verified(&responder.Verified{Verdict: c.verdict}, r.do)
+			r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: c.verdict}, r.do)
 			r.expect(c.want...)
 		})
 	}
@@ -45,8 +45,8 @@ func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 	welcomed := func(t *testing.T) *harness {
 		r := reading(t, 0)
-		r.do = r.Verified(&responder.Verified{}, r.do)
-		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, Local: true}, r.do)
+		r.do = r.OnSessionVerified(&responder.ConnectResult{}, r.do)
+		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, IsLocalSession: true}, r.do)
 		if hello := r.do[1].(*wire.ConnectResponse); !hello.ReadOnly {
 			t.Errorf("the client is not told that the server is read-only: %+v", hello)
 		}
@@ -58,21 +58,21 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 		r.ask(1, read, write, large, sync, malformed, read, ping)
 		r.expect("tree 1 after 0 2 after 0 (NotReadOnly) 3 after 0 (NotReadOnly) 4 after 0 (NotReadOnly) 5 after 0 (NotReadOnly) 6 after 0 -2 after 0 as 1")
 		r.ask(7, read, closeLocal, read)
-		r.expect("tree 7 after 0 8 after 0 (Ok) as 1", "order 8", "Dropped 1")
-		r.do = r.Closed(&responder.Ended{}, r.do)
+		r.expect("tree 7 after 0 8 after 0 (Ok) as 1", "order 8", "DroppedRequests 1")
+		r.do = r.OnSessionEnded(&responder.Ended{}, r.do)
 		r.expect("finish: by the client")
 	})
 	t.Run("a session that has ended", func(t *testing.T) {
 		r := reading(t, 7)
-		r.do = r.Verified(&responder.Verified{Verdict: responder.NoSession}, r.do)
-		r.do = r.Refused(r.do)
+		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
+		r.do = r.OnSessionRefused(r.do)
 		r.expect("admit 7", "session 0 for 0 ms", "finish: the session has expired")
 	})
 	t.Run("a session that may be the ensemble's", func(t *testing.T) {
 		r := reading(t, 7)
-		r.do = r.Verified(&responder.Verified{Verdict: responder.NoSession}, r.do)
-		r.do = r.Redirected(r.do)
-		r.do = r.Redirected(r.do) // the connection has ended
+		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
+		r.do = r.OnRedirect(r.do)
+		r.do = r.OnRedirect(r.do) // the connection has ended
 		r.expect("admit 7", "stop: this server has no leader and is read-only, so it cannot resume a global session")
 	})
 	t.Run("a leader is found", func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 	t.Run("a leader is found before the client has its session", func(t *testing.T) {
 		r := reading(t, 0)
 		r.do = r.LeaderFound(r.do)
-		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, Local: true}, r.do)
+		r.do = r.AttachSession(&responder.Attached{Session: 7, Generation: 1, IsLocalSession: true}, r.do)
 		r.expect("finish: this server has left read-only mode")
 	})
 }

@@ -15,15 +15,15 @@ import (
 
 // Frame is one request. If it is malformed, only its header is decoded.
 type Frame struct {
-	Xid     wire.Xid
-	Op      wire.OpCode
-	Large   bool // a large write gets a dry run before it is proposed
-	Refused bool // the client holds too much memory, and the request would add to that
-	Body    []byte
-	Request wire.Request      // nil if the request is malformed
-	Err     error             // why it is malformed
-	Trace   *wire.TraceParent // the client's trace context; nil if it sent none
-	synced  bool              // a read barrier was sent after the request arrived
+	Xid             wire.Xid
+	Op              wire.OpCode
+	IsLarge         bool // a large write gets a dry run before it is proposed
+	OverMemoryLimit bool // the client holds too much memory, and the request would add to that
+	Body            []byte
+	Request         wire.Request      // nil if the request is malformed
+	Err             error             // why it is malformed
+	Trace           *wire.TraceParent // the client's trace context; nil if it sent none
+	synced          bool              // a read barrier was sent after the request arrived
 }
 
 // reservedItems bounds the room that is made in advance for a batch's reads: a long queue may be routed in small steps.
@@ -32,9 +32,9 @@ const reservedItems = 64
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
 // number of writes that precede it.
 type batch struct {
-	items  []responder.Item // requests for the tree
-	writes []schema.Record  // writes for the leader
-	syncs  []any            // syncs or a dry run for the leader
+	items  []responder.QueuedRequest // requests for the tree
+	writes []schema.Record           // writes for the leader
+	syncs  []any                     // syncs or a dry run for the leader
 }
 
 // send appends the batch's effects to do, and resets the batch.
@@ -52,12 +52,12 @@ func (b *batch) send(c *Conn, do []Effect) []Effect {
 	return do
 }
 
-// Requests handles requests from the client.
-func (c *Conn) Requests(all []Frame, now time.Time, do []Effect) []Effect {
+// HandleRequests handles requests from the client.
+func (c *Conn) HandleRequests(all []Frame, now time.Time, do []Effect) []Effect {
 	do = c.KeepAlive(now, do)
 	switch {
 	case c.state >= Ending:
-		return append(do, Dropped(len(all)))
+		return append(do, DroppedRequests(len(all)))
 	case c.state != Serving || len(c.queue) > 0:
 		c.queue = append(c.queue, all...)
 		return do
@@ -67,14 +67,14 @@ func (c *Conn) Requests(all []Frame, now time.Time, do []Effect) []Effect {
 
 // routeQueued routes the requests that were waiting in the queue.
 func (c *Conn) routeQueued(do []Effect) []Effect {
-	if c.state != Serving && c.state != HungUp {
+	if c.state != Serving && c.state != ClientClosed {
 		return do
 	}
 	if all := c.queue; len(all) > 0 {
 		c.queue = nil
 		do = c.advance(all, do)
 	}
-	if c.state == HungUp && len(c.pending) == 0 {
+	if c.state == ClientClosed && len(c.pending) == 0 {
 		return c.stop(nil, do)
 	}
 	return do
@@ -84,7 +84,7 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	var b batch
 	if len(all) > 1 && !all[0].Op.IsWrite() { // requests that arrive together are mostly of one kind
-		b.items = make([]responder.Item, 0, min(len(all), reservedItems))
+		b.items = make([]responder.QueuedRequest, 0, min(len(all), reservedItems))
 	}
 	for i := range all {
 		if c.mustWait(&all[i]) {
@@ -97,11 +97,11 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 		}
 		if wait := c.authenticate(&all[i]); wait > 0 {
 			c.queue = all[i:]
-			return append(b.send(c, do), Delay{wait})
+			return append(b.send(c, do), DelayAuthReply{wait})
 		}
 		if do = c.route(&all[i], &b, do); c.state >= Ending {
 			if do = b.send(c, do); c.state == Ending && i+1 < len(all) {
-				do = append(do, Dropped(len(all)-i-1))
+				do = append(do, DroppedRequests(len(all)-i-1))
 			}
 			return do
 		}
@@ -112,7 +112,7 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 // mustWait reports whether a request has to wait for an earlier sync, dry run or delayed authentication. Syncs do not
 // wait for each other.
 func (c *Conn) mustWait(f *Frame) bool {
-	if c.authResult != nil && c.authResult.Delay > 0 {
+	if c.authResult != nil && c.authResult.DelayAuthReply > 0 {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())
@@ -147,19 +147,19 @@ func (c *Conn) route(f *Frame, b *batch, do []Effect) []Effect {
 		c.state = Ending
 	case f.Err != nil && !spendsZxid(f):
 		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.MarshallingError})
-	case f.Refused:
+	case f.OverMemoryLimit:
 		c.ready(f, b, &responder.PresetReply{Zxid: responder.ZxidApplied, Err: wire.SystemError})
 	case f.Op.IsWrite():
 		c.write(f, b)
 	case f.Op == wire.OpSync:
 		c.await(&responder.Sync{Conn: c.id, Xid: f.Xid, Path: f.Request.(*wire.Sync).Path}, b)
 	case f.Op == wire.OpPing:
-		b.items = append(b.items, responder.Item{Xid: wire.XidPing, After: c.forwarded, Request: f.Request})
+		b.items = append(b.items, responder.QueuedRequest{Xid: wire.XidPing, PrecedingWrites: c.forwarded, Request: f.Request})
 	default:
 		if q, ok := f.Request.(*wire.GetData); ok && q.Path == znode.FeaturesPath {
 			c.forKeeper = true
 		}
-		b.items = append(b.items, responder.Item{Xid: f.Xid, After: c.forwarded, Request: f.Request})
+		b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Request: f.Request})
 	}
 	return do
 }
@@ -171,11 +171,11 @@ func spendsZxid(f *Frame) bool {
 
 // ready answers a request with a preset reply. It still passes through the tree, to keep its place in the reply order.
 func (c *Conn) ready(f *Frame, b *batch, r *responder.PresetReply) {
-	b.items = append(b.items, responder.Item{Xid: f.Xid, After: c.forwarded, Preset: r})
+	b.items = append(b.items, responder.QueuedRequest{Xid: f.Xid, PrecedingWrites: c.forwarded, Preset: r})
 }
 
 // last answers a request, and then closes the connection.
-func (c *Conn) last(f *Frame, b *batch, r *responder.PresetReply, why *End) {
+func (c *Conn) last(f *Frame, b *batch, r *responder.PresetReply, why *CloseReason) {
 	r.Close = true
 	c.ready(f, b, r)
 	c.state, c.end = Ending, why
@@ -190,8 +190,8 @@ func (c *Conn) newRecord(f *Frame) schema.Record {
 	if c.forKeeper && c.keeperFlag {
 		flags |= schema.FlagKeeper
 	}
-	return schema.Record{Op: f.Op, Session: c.session, Generation: c.generation, Cxid: f.Xid, Flags: flags,
-		Auth: c.identities, Body: f.Body, Request: f.Request, Malformed: f.Err}
+	return schema.Record{Op: f.Op, Session: c.session, SessionGeneration: c.generation, Cxid: f.Xid, Flags: flags,
+		Auth: c.identities, Body: f.Body, Request: f.Request, DecodeErr: f.Err}
 }
 
 // write proposes a write, or starts its dry run if it is large. A write that creates an ephemeral in a local session
@@ -201,7 +201,7 @@ func (c *Conn) write(f *Frame, b *batch) {
 	case c.local && c.limits.UpgradeSessions && wire.CreatesEphemeral(f.Request):
 		c.local = false
 		c.propose(c.newRecord(f), b)
-	case f.Large:
+	case f.IsLarge:
 		c.await(&responder.DryRun{Conn: c.id, Record: c.newRecord(f)}, b)
 	default:
 		c.propose(c.newRecord(f), b)
@@ -230,15 +230,15 @@ func (c *Conn) authenticate(f *Frame) time.Duration {
 	if f.Op != wire.OpAuth && f.Op != wire.OpSasl || f.Err != nil || c.authResult != nil {
 		return 0
 	}
-	p := c.identifier.Identify(f.Request)
+	p := c.identifier.Authenticate(f.Request)
 	c.authResult = &p
-	return p.Delay
+	return p.DelayAuthReply
 }
 
-// AuthDelayElapsed handles the end of a Delay.
+// AuthDelayElapsed handles the end of a DelayAuthReply.
 func (c *Conn) AuthDelayElapsed(do []Effect) []Effect {
 	if c.authResult != nil {
-		c.authResult.Delay = 0
+		c.authResult.DelayAuthReply = 0
 	}
 	return c.routeQueued(do)
 }
@@ -256,23 +256,23 @@ func (c *Conn) identify(f *Frame, b *batch, do []Effect) []Effect {
 	}
 	p := *c.authResult
 	c.authResult = nil
-	if p.Answer == nil {
-		return c.stop(p.End, b.send(c, do))
+	if p.Reply == nil {
+		return c.stop(p.CloseReason, b.send(c, do))
 	}
 	all := c.withMore(p.IDs)
 	if n := size(all); n > maxIdentities {
-		p = AuthResult{Answer: &responder.PresetReply{Err: wire.AuthFailed}, End: because(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
+		p = AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because(TooManyIdentities, "bytes", n, "limit", maxIdentities)}
 	}
-	if p.End != nil {
-		c.last(f, b, p.Answer, p.End)
+	if p.CloseReason != nil {
+		c.last(f, b, p.Reply, p.CloseReason)
 		return do
 	}
 	if len(all) > len(c.identities) {
 		do = b.send(c, do)
 		c.identities = all
-		do = append(do, Identities(all))
+		do = append(do, SetIdentities(all))
 	}
-	c.ready(f, b, p.Answer)
+	c.ready(f, b, p.Reply)
 	return do
 }
 

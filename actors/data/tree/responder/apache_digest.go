@@ -8,20 +8,20 @@ import (
 	"troupe/wire/schema"
 )
 
-// ApacheDigest is the tree digest as Apache ZooKeeper computes it: the sum of Of over all znodes.
+// ApacheDigest is the tree digest as Apache ZooKeeper computes it: the sum of NodeDigest over all znodes.
 type ApacheDigest struct {
-	Of func(path string, z *schema.Znode) uint64
+	NodeDigest func(path string, z *schema.Znode) uint64
 	// OnDigest is called with the digest after each record.
 	OnDigest func(at wire.Zxid, total uint64)
 	total    uint64
 	paths    []string // znodes that the present record changes
 }
 
-// Begin computes the digest of a whole tree.
-func (s *ApacheDigest) Begin(t *znode.Tree) {
+// Init computes the digest of a whole tree.
+func (s *ApacheDigest) Init(t *znode.Tree) {
 	s.total = 0
 	for path, z := range t.All() {
-		s.total += s.Of(path, z)
+		s.total += s.NodeDigest(path, z)
 	}
 }
 
@@ -45,14 +45,14 @@ func (s *ApacheDigest) enter(t *znode.Tree) {
 		return
 	}
 	s.total += s.parts(t)
-	s.OnDigest(t.Applied(), s.total)
+	s.OnDigest(t.AppliedZxid(), s.total)
 }
 
-// parts returns the sum of Of for the znodes that the present record changes.
+// parts returns the sum of NodeDigest for the znodes that the present record changes.
 func (s *ApacheDigest) parts(t *znode.Tree) (sum uint64) {
 	for _, path := range s.paths {
 		if z, _ := t.Lookup(path); z != nil {
-			sum += s.Of(path, z)
+			sum += s.NodeDigest(path, z)
 		}
 	}
 	return sum

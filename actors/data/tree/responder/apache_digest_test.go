@@ -14,10 +14,10 @@ func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 	of := func(path string, z *schema.Znode) uint64 {
 		return uint64(len(path))*1_000_003 + uint64(z.Pzxid)<<8 + uint64(z.Version)
 	}
-	r.TrackApacheDigest(&ApacheDigest{Of: of, OnDigest: func(at wire.Zxid, total uint64) {
+	r.TrackApacheDigest(&ApacheDigest{NodeDigest: of, OnDigest: func(at wire.Zxid, total uint64) {
 		told++
-		whole := &ApacheDigest{Of: of}
-		if whole.Begin(r.Tree()); at != r.Tree().Applied() || total != whole.total {
+		whole := &ApacheDigest{NodeDigest: of}
+		if whole.Init(r.Tree()); at != r.Tree().AppliedZxid() || total != whole.total {
 			t.Errorf("%v: got %d, not %d; want the incremental checksum to equal a full recomputation", at, total, whole.total)
 		}
 	}})

@@ -16,7 +16,7 @@ func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 	txn, out := znode.Evaluate(c.tree, r)
 	c.view.adoptFlags(r)
 	c.sum.leave(c.tree, &txn)
-	c.events = c.tree.Perform(r, &txn, c.events[:0])
+	c.events = c.tree.ApplyTxn(r, &txn, c.events[:0])
 	c.sum.enter(c.tree)
 	for i := range c.events {
 		e := &c.events[i]
@@ -47,7 +47,7 @@ const keptEvents = 1 << 10
 
 // answerWrite sends the outcome of a record to the connection of its session.
 func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
-	mine := cn.generation == r.Generation
+	mine := cn.generation == r.SessionGeneration
 	switch {
 	case r.Op == wire.OpCreateSession && cn.local && mine: // the local session has been upgraded to a global one
 		cn.local = false
@@ -67,7 +67,7 @@ func (c *Responder) answerWrite(cn *conn, r *schema.Record, out znode.Outcome) {
 	case c.table.attach[r.Session] != cn:
 	case r.Op == wire.OpCloseSession:
 		c.table.end(cn, closed(mine))
-	case r.Generation > cn.generation:
+	case r.SessionGeneration > cn.generation:
 		c.table.end(cn, "session moved to another server")
 	}
 }
@@ -80,7 +80,7 @@ func closed(byClient bool) string {
 }
 
 // AnswerWhenApplied answers a Sync, Revalidate or DryRun as soon as its zxid has been applied.
-func (c *Responder) AnswerWhenApplied(m *Reached) {
+func (c *Responder) AnswerWhenApplied(m *AwaitZxid) {
 	c.waiting = append(c.waiting, *m)
 	c.answerReached()
 }
@@ -88,8 +88,8 @@ func (c *Responder) AnswerWhenApplied(m *Reached) {
 // answerReached answers the waiting requests whose zxid has been applied.
 func (c *Responder) answerReached() {
 	n := 0
-	for ; n < len(c.waiting) && c.waiting[n].Zxid <= c.tree.Applied(); n++ {
-		switch w := c.waiting[n].Waiting.(type) {
+	for ; n < len(c.waiting) && c.waiting[n].Zxid <= c.tree.AppliedZxid(); n++ {
+		switch w := c.waiting[n].Request.(type) {
 		case *Revalidate:
 			v := c.Connect(&w.Connect)
 			c.table.tell(w.Conn, &v)
@@ -117,7 +117,7 @@ func (c *Responder) answerReached() {
 
 func (c *Responder) answerSync(cn *conn, xid wire.Xid, out znode.Outcome) {
 	cn.syncs++
-	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid, Zxid: c.tree.Applied(), Err: out.Err}, Body: out.Body})
+	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: xid, Zxid: c.tree.AppliedZxid(), Err: out.Err}, Body: out.Body})
 	c.returned(cn)
 }
 
@@ -125,7 +125,7 @@ func (c *Responder) answerSync(cn *conn, xid wire.Xid, out znode.Outcome) {
 // otherwise the connection has to propose it. A failing write is proposed as well unless the cluster version is the
 // latest, since the leader may apply newer rules. The memory-full flag is ignored, because only the leader knows its
 // current value.
-func (c *Responder) dryRun(w *DryRun, pause znode.Yield) {
+func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	cn := c.table.conns[w.Conn]
 	if cn == nil {
 		return
@@ -146,9 +146,9 @@ func (c *Responder) dryRun(w *DryRun, pause znode.Yield) {
 
 // CountAnswered returns how many of a connection's requests the lost leader has answered. It discards the unanswered
 // syncs and dry runs, which the connection sends again to the next leader.
-func (c *Responder) CountAnswered(id watch.Conn) (done uint64) {
-	c.waiting = slices.DeleteFunc(c.waiting, func(r Reached) bool {
-		switch w := r.Waiting.(type) {
+func (c *Responder) CountAnswered(id watch.ConnID) (done uint64) {
+	c.waiting = slices.DeleteFunc(c.waiting, func(r AwaitZxid) bool {
+		switch w := r.Request.(type) {
 		case *Sync:
 			return w.Conn == id
 		case *DryRun:

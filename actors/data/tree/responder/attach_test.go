@@ -16,7 +16,7 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.expect(1, "1@3 /a", `2@3 "x" v0`)
 	r.connect(3, 0x10)
 	r.expect(1, "ended: session moved to another connection")
-	old := &schema.Record{Zxid: r.zxid + 1, Op: wire.OpSetData, Session: 0x10, Generation: 1, Cxid: 9, Request: set("/a", "late")}
+	old := &schema.Record{Zxid: r.zxid + 1, Op: wire.OpSetData, Session: 0x10, SessionGeneration: 1, Cxid: 9, Request: set("/a", "late")}
 	r.zxid++
 	r.Apply(old) // sent on the old connection
 	r.expect(1)
@@ -50,14 +50,14 @@ func TestAttach_ToALocalSessionNeedsNoRecord(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 7)
 	r.commit(1, 1, create("/a", "x"))
-	r.Attach(&Attach{Conn: 2, Session: 8, Generation: 1, Timeout: 4000, Fresh: true, Password: []byte("p")})
+	r.Attach(&Attach{Conn: 2, Session: 8, Generation: 1, TimeoutMillis: 4000, IsNew: true, Password: []byte("p")})
 	r.ask(2, read(1, 0, watched("/a")))
 	r.commit(1, 2, set("/a", "y"))
-	if p := r.Sessions(); len(p.Attached) != 1 || p.Attached[0].Session != 7 || len(p.Sessions) != 1 {
+	if p := r.Sessions(); len(p.AttachedSessions) != 1 || p.AttachedSessions[0].Session != 7 || len(p.Sessions) != 1 {
 		t.Errorf("the leader is told %+v", p)
 	}
-	r.Expire(&Expire{Session: 7}) // without effect: this one is not local
-	r.Expire(&Expire{Session: 8})
+	r.ExpireLocalSession(&ExpireLocalSession{Session: 7}) // without effect: this one is not local
+	r.ExpireLocalSession(&ExpireLocalSession{Session: 8})
 	r.collect()
 	r.expect(2, "welcome to 0x8, 4000 ms", `1@2 "x" v0`, "event 3 /a", "ended: session expired")
 	r.ask(1, read(3, 2, get("/a")))
@@ -69,7 +69,7 @@ func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
 	r.connect(1, 0x10)
 	for _, c := range []struct {
 		ask  Connect
-		want Verdict
+		want ConnectVerdict
 	}{
 		{Connect{}, Accepted}, {Connect{LastZxidSeen: 1}, Accepted}, {Connect{LastZxidSeen: 2}, ClientAhead},
 		{Connect{LastZxidSeen: ^wire.Zxid(0)}, Accepted}, // the zxid is -1
@@ -80,7 +80,7 @@ func TestConnect_ChecksZxidSessionAndPassword(t *testing.T) {
 		{Connect{Session: 0x10, Password: []byte("wrong"), LastZxidSeen: 2}, ClientAhead},
 		{Connect{Session: 0x11, LastZxidSeen: 2}, ClientAheadNoSession},
 	} {
-		if got := r.Connect(&c.ask); got != (Verified{c.want, 1}) {
+		if got := r.Connect(&c.ask); got != (ConnectResult{c.want, 1}) {
 			t.Errorf("%+v: %+v; want the verdict of the test case", c.ask, got)
 		}
 	}

@@ -17,15 +17,15 @@ type Audit func(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool)
 // auditor remembers which sessions have clients on this server, also after these have disconnected, so that their last
 // requests are audited, too.
 type auditor struct {
-	tell    Audit                                // nil if only quota refusals are counted
-	here    map[wire.SessionID]schema.Generation // the last attachment of each session to this server
-	refused volumes                              // writes of this server's clients that a quota has refused
+	tell    Audit                                       // nil if only quota refusals are counted
+	here    map[wire.SessionID]schema.SessionGeneration // the last attachment of each session to this server
+	refused volumes                                     // writes of this server's clients that a quota has refused
 }
 
 // SetAudit sets the audit callback, which may be nil, and starts counting quota refusals. Call it before any other
 // method.
 func (c *Responder) SetAudit(a Audit) {
-	c.audit = &auditor{tell: a, here: make(map[wire.SessionID]schema.Generation)}
+	c.audit = &auditor{tell: a, here: make(map[wire.SessionID]schema.SessionGeneration)}
 	c.inspector.audit = c.audit
 }
 
@@ -38,7 +38,7 @@ func (a *auditor) refusals(namespace string) int64 {
 }
 
 // attached notes that a session has a connection to this server.
-func (a *auditor) attached(id wire.SessionID, g schema.Generation) {
+func (a *auditor) attached(id wire.SessionID, g schema.SessionGeneration) {
 	if a != nil {
 		a.here[id] = g
 	}
@@ -54,7 +54,7 @@ func (a *auditor) left(id wire.SessionID) {
 // prune forgets the sessions that do not exist any more.
 func (a *auditor) prune(exists func(wire.SessionID) bool) {
 	if a != nil {
-		maps.DeleteFunc(a.here, func(id wire.SessionID, _ schema.Generation) bool { return !exists(id) })
+		maps.DeleteFunc(a.here, func(id wire.SessionID, _ schema.SessionGeneration) bool { return !exists(id) })
 	}
 }
 
@@ -73,7 +73,7 @@ func (c *Responder) audited(r *schema.Record) *schema.Record {
 	for i, id := range marked.Auth {
 		super := i > 0 && r.Auth[i-1].Scheme == "super" // the super identity directly precedes the super user's name
 		if id.Scheme == "digest" && !super && !c.tree.ACLMentions(id, znode.ConfigPath) {
-			marked.Auth[i].ID = authn.User(id) + UnverifiedSuffix
+			marked.Auth[i].ID = authn.UserName(id) + UnverifiedSuffix
 		}
 	}
 	return &marked
@@ -90,11 +90,11 @@ func (a *auditor) note(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 		t, o := *txn, *out // copies, so that txn and out are not allocated when there is no audit
 		a.tell(r, &t, &o, a.ofClientHere(r))
 	}
-	if txn.Close {
+	if txn.ClosesSession {
 		delete(a.here, r.Session)
 	}
 }
 
 func (a *auditor) ofClientHere(r *schema.Record) bool {
-	return r.Generation != 0 && a.here[r.Session] == r.Generation
+	return r.SessionGeneration != 0 && a.here[r.Session] == r.SessionGeneration
 }

@@ -58,7 +58,7 @@ func waitsForRecord(q wire.Request) bool {
 // method.
 func (ch *chunker) SetChunkSize(work int) { ch.slice = work }
 
-// TakeDryRuns returns the incremental dry runs that are due. For each, call BeginDryRun, and then Continue until it is
+// TakeDryRuns returns the incremental dry runs that are due. For each, call BeginDryRun, and then RunNextChunk until it is
 // done.
 func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
 	due, ch.trials = ch.trials, nil
@@ -66,7 +66,7 @@ func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
 }
 
 // LongReads returns the long reads that are due. Each must run before the next record: call BeginRead, and then
-// Continue until it is done.
+// RunNextChunk until it is done.
 func (ch *chunker) LongReads() (due []LongRead) {
 	if ch.incremental != nil {
 		return nil
@@ -80,7 +80,7 @@ func (ch *chunker) HasDueLongReads() bool { return len(ch.long) > 0 && ch.increm
 
 // HasLongRead reports whether any of these requests would be done in chunks.
 func (ch *chunker) HasLongRead(m *Requests) bool {
-	return slices.ContainsFunc(m.Items, func(it Item) bool { return ch.effort(it.Request) > ch.slice })
+	return slices.ContainsFunc(m.Items, func(it QueuedRequest) bool { return ch.effort(it.Request) > ch.slice })
 }
 
 // effort estimates how many znodes a read visits. It stops counting just above the chunk size.
@@ -122,7 +122,7 @@ func (ch *chunker) EstimateChanges(r *schema.Record) int {
 // removed counts the znodes that a record removes recursively. It stops counting just above the chunk size.
 func (ch *chunker) removed(r *schema.Record) (znodes int) {
 	q := r.Request
-	if r.Op == wire.OpMulti && !bytes.Contains(r.Body, recursive) || r.Malformed != nil {
+	if r.Op == wire.OpMulti && !bytes.Contains(r.Body, recursive) || r.DecodeErr != nil {
 		return 0
 	}
 	if q == nil {
@@ -140,7 +140,7 @@ func (ch *chunker) removed(r *schema.Record) (znodes int) {
 	return znodes
 }
 
-func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.Yield) znode.Outcome) {
+func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.YieldFunc) znode.Outcome) {
 	s := &incremental{record: r, digest: ch.tree.Digest()}
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
@@ -161,8 +161,8 @@ func (ch *chunker) begin(r *schema.Record, slice int, do func(znode.Yield) znode
 	ch.incremental = s
 }
 
-// Continue runs the next chunk. When the record is complete, it returns the outcome and true.
-func (ch *chunker) Continue() (out znode.Outcome, done bool) {
+// RunNextChunk runs the next chunk. When the record is complete, it returns the outcome and true.
+func (ch *chunker) RunNextChunk() (out znode.Outcome, done bool) {
 	s := ch.incremental
 	if _, more := s.next(); more {
 		return out, false
@@ -170,8 +170,8 @@ func (ch *chunker) Continue() (out znode.Outcome, done bool) {
 	return s.out, true
 }
 
-// Applying reports whether a record is being applied in chunks.
-func (ch *chunker) Applying() bool { return ch.incremental != nil }
+// InProgress reports whether a record is being applied in chunks.
+func (ch *chunker) InProgress() bool { return ch.incremental != nil }
 
 // Abandon aborts a record that is being applied in chunks. The Responder and its tree are unusable afterwards.
 func (ch *chunker) Abandon() {
@@ -181,8 +181,8 @@ func (ch *chunker) Abandon() {
 }
 
 // mustWait reports whether a request has to wait.
-func (ch *chunker) mustWait(cn *conn, it *Item) bool {
-	if it.After > cn.done || cn.listing {
+func (ch *chunker) mustWait(cn *conn, it *QueuedRequest) bool {
+	if it.PrecedingWrites > cn.done || cn.listing {
 		return true
 	}
 	if ch.incremental == nil || !waitsForRecord(it.Request) {

@@ -24,7 +24,7 @@ func clients(t *testing.T) *harness {
 	return r
 }
 
-func TestClickHouse_FullMemoryIsOutOfMemory(t *testing.T) {
+func TestClickHouse_MemoryPressureReturnsOutOfMemory(t *testing.T) {
 	r := clients(t)
 	r.flags = schema.FlagMemoryFull
 	r.commit(1, 5, create("/a", ""))
@@ -36,7 +36,7 @@ func TestClickHouse_FullMemoryIsOutOfMemory(t *testing.T) {
 	r.expect(3, "8@7 SystemError")
 }
 
-func TestClickHouse_QuotaErrorHasACodeThatItKnows(t *testing.T) {
+func TestClickHouse_QuotaErrorUsesAKeeperErrorCode(t *testing.T) {
 	r := clients(t)
 	r.flags = schema.FlagEnforceQuota
 	for _, q := range []wire.Request{create("/q", ""), create("/zookeeper/quota/q", ""), create("/zookeeper/quota/q/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=1"),
@@ -105,12 +105,12 @@ func TestClickHouse_LongListIsSharedAndStreamed(t *testing.T) {
 	}
 }
 
-func TestBarrier_IsCountedButNotAnswered(t *testing.T) {
+func TestReadBarrier_SendsNoReplyToTheClient(t *testing.T) {
 	r := clients(t)
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 2, Barrier: true}, r.zxid})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Barrier: true}, r.zxid})
 	var got []any
-	r.Flush(func(_ watch.Conn, m any) { got = append(got, m) })
-	if d, ok := got[0].(*Deliver); len(got) != 1 || !ok || d.Syncs != 1 || len(d.Replies) != 0 {
+	r.Flush(func(_ watch.ConnID, m any) { got = append(got, m) })
+	if d, ok := got[0].(*Deliver); len(got) != 1 || !ok || d.AnsweredSyncs != 1 || len(d.Replies) != 0 {
 		t.Errorf("got %+v, want one Deliver with a sync and no reply", got)
 	}
 }

@@ -13,7 +13,7 @@ import (
 type connTable struct {
 	tree     *znode.Tree
 	watches  *watch.Table
-	conns    map[watch.Conn]*conn
+	conns    map[watch.ConnID]*conn
 	attach   map[wire.SessionID]*conn // the connection that each session is attached to
 	touched  []*conn                  // connections that have output for the next flush
 	messages []message                // for connections that may have no session
@@ -30,9 +30,9 @@ const (
 
 // conn is a connection that has a session, or is about to get one.
 type conn struct {
-	id         watch.Conn
+	id         watch.ConnID
 	session    wire.SessionID
-	generation schema.Generation
+	generation schema.SessionGeneration
 	timeout    int32
 	auth       []wire.ID
 	local      bool // only this server knows the session
@@ -48,18 +48,18 @@ type conn struct {
 
 // outgoing is what the next Flush sends to a connection, in this order.
 type outgoing struct {
-	touched bool // the connection is in connTable.touched
-	welcome *Attached
-	out     []wire.Reply
-	replies int // number of replies in out, as opposed to events
-	syncs   int // number of replies in out that answer a Sync or a DryRun
-	tried   bool
-	ended   *Ended
+	touched      bool // the connection is in connTable.touched
+	sendAttached *Attached
+	out          []wire.Reply
+	replies      int // number of replies in out, as opposed to events
+	syncs        int // number of replies in out that answer a Sync or a DryRun
+	tried        bool
+	ended        *Ended
 }
 
 // pending is a read that waits for earlier writes or syncs of its connection.
 type pending struct {
-	Item
+	QueuedRequest
 	auth []wire.ID
 }
 
@@ -68,16 +68,16 @@ const minFanOut = 64
 
 // message is a message for a connection, which may have no session.
 type message struct {
-	conn watch.Conn
+	conn watch.ConnID
 	m    any
 }
 
 // flush implements Responder.Flush.
-func (ct *connTable) flush(send func(watch.Conn, any)) {
+func (ct *connTable) flush(send func(watch.ConnID, any)) {
 	for i, cn := range ct.touched {
-		if cn.welcome != nil {
-			send(cn.id, cn.welcome)
-			cn.welcome = nil
+		if cn.sendAttached != nil {
+			send(cn.id, cn.sendAttached)
+			cn.sendAttached = nil
 		}
 		if len(cn.out) > 0 || cn.syncs > 0 {
 			send(cn.id, &Deliver{cn.out, cn.syncs, ct.holdings(cn), len(ct.touched) >= minFanOut && cn.replies == 0})
@@ -102,7 +102,7 @@ func (ct *connTable) flush(send func(watch.Conn, any)) {
 }
 
 func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
-	h.Watches, h.WatchBytes = ct.watches.HeldBy(cn.id)
+	h.Watches, h.WatchBytes = ct.watches.CountFor(cn.id)
 	h.Ephemerals = ct.tree.EphemeralCount(cn.session)
 	return h
 }
@@ -110,7 +110,7 @@ func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
 // greet marks a connection as attached, and tells it so.
 func (ct *connTable) greet(cn *conn, s schema.Session) {
 	cn.state = attached
-	cn.welcome = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password, Local: cn.local, Eval: ct.tree.ClusterVersion()}
+	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password, IsLocalSession: cn.local, ClusterVersion: ct.tree.ClusterVersion()}
 	ct.touch(cn)
 }
 
@@ -125,13 +125,13 @@ func (ct *connTable) touch(cn *conn) {
 // end closes a connection after everything for it so far has been sent.
 func (ct *connTable) end(cn *conn, why string) {
 	ct.touch(cn)
-	cn.ended = &Ended{Why: why}
+	cn.ended = &Ended{Reason: why}
 	ct.drop(cn)
 }
 
 // drop forgets a connection.
 func (ct *connTable) drop(cn *conn) {
-	ct.watches.Drop(cn.id)
+	ct.watches.RemoveConn(cn.id)
 	delete(ct.conns, cn.id)
 	if ct.attach[cn.session] == cn {
 		delete(ct.attach, cn.session)
@@ -153,4 +153,4 @@ func (ct *connTable) sendEvent(cn *conn, event wire.Reply) {
 }
 
 // tell queues a message for a connection, to be sent last in the next Flush.
-func (ct *connTable) tell(to watch.Conn, m any) { ct.messages = append(ct.messages, message{to, m}) }
+func (ct *connTable) tell(to watch.ConnID, m any) { ct.messages = append(ct.messages, message{to, m}) }

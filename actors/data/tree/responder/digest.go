@@ -22,7 +22,7 @@ func (d *digests) at(z wire.Zxid) (Digest, bool) {
 // Digest returns the tree's digest after the record with a zxid; 0 stands for the last record. ok is false if the
 // record has not been applied, or the digest is not kept any more.
 func (c *Responder) Digest(z wire.Zxid) (Digest, bool) {
-	if applied := c.tree.Applied(); z == 0 || z == applied {
+	if applied := c.tree.AppliedZxid(); z == 0 || z == applied {
 		return Digest{applied, c.tree.Digest()}, true
 	}
 	return c.digests.at(z)

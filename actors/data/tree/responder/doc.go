@@ -6,7 +6,7 @@
 //
 //   - Records are applied in zxid order.
 //   - A connection's requests are answered in the order in which it sent them. Writes and
-//     syncs go to the leader, and come back as records and as Reached. Each read says how
+//     syncs go to the leader, and come back as records and as AwaitZxid. Each read says how
 //     many of them it follows. It is answered right after the last of these, before the next
 //     record. A connection sends a read here before it sends any later write to the leader,
 //     so a read never arrives after a write that follows it.

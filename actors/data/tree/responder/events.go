@@ -17,7 +17,7 @@ type notifier struct {
 	table     *connTable
 	chunker   *chunker
 	tally     *tally
-	fired     []watch.Conn     // reused for the watchers of each event
+	fired     []watch.ConnID   // reused for the watchers of each event
 	last      *wire.WatchEvent // the body of the last event
 	announced wire.Features    // the feature flags that ClickHouse clients have last been shown
 }
@@ -158,7 +158,7 @@ func (nt *notifier) announce(r *schema.Record) {
 }
 
 func (nt *notifier) tellOf(event wire.EventType, path string) {
-	nt.tellWatchers(&znode.Event{Type: event, Path: path, ACL: &wire.ReadACL}, func(cn *conn) { nt.notify(cn, event, path, nt.tree.Applied()) })
+	nt.tellWatchers(&znode.Event{Type: event, Path: path, ACL: &wire.ReadACL}, func(cn *conn) { nt.notify(cn, event, path, nt.tree.AppliedZxid()) })
 }
 
 func (nt *notifier) watch(cn *conn, wanted bool, path string, k watch.Kind) {

@@ -18,18 +18,18 @@ type harness struct {
 	testing.TB
 	*Responder
 	zxid       wire.Zxid
-	generation schema.Generation
-	sent       map[watch.Conn][]string
+	generation schema.SessionGeneration
+	sent       map[watch.ConnID][]string
 	flags      schema.RecordFlags // flags of the next records
 }
 
 func newRig(t testing.TB) *harness {
-	return &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.Conn][]string{}}
+	return &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.ConnID][]string{}}
 }
 
 // collect records the messages for the connections, as text.
 func (r *harness) collect() {
-	r.Flush(func(id watch.Conn, m any) {
+	r.Flush(func(id watch.ConnID, m any) {
 		switch m := m.(type) {
 		case *Attached:
 			r.sent[id] = append(r.sent[id], fmt.Sprintf("welcome to %v, %d ms", m.Session, m.Timeout))
@@ -44,7 +44,7 @@ func (r *harness) collect() {
 			if m.Expired {
 				how = "expired: "
 			}
-			r.sent[id] = append(r.sent[id], how+m.Why)
+			r.sent[id] = append(r.sent[id], how+m.Reason)
 		}
 	})
 }
@@ -111,7 +111,7 @@ func showResults(all []wire.Result) (s string) {
 }
 
 // expect compares the messages that a connection got since the last call.
-func (r *harness) expect(id watch.Conn, want ...string) {
+func (r *harness) expect(id watch.ConnID, want ...string) {
 	r.Helper()
 	r.collect()
 	got := r.sent[id]
@@ -122,13 +122,13 @@ func (r *harness) expect(id watch.Conn, want ...string) {
 }
 
 // commit applies a request of a connection, as a record that the leader has committed.
-func (r *harness) commit(id watch.Conn, xid wire.Xid, q wire.Request) {
+func (r *harness) commit(id watch.ConnID, xid wire.Xid, q wire.Request) {
 	r.Helper()
 	r.zxid++
 	rec := &schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Time: int64(r.zxid), Cxid: xid, Request: q,
 		Flags: r.flags | schema.FlagExtendedTypes}
 	if cn := r.table.conns[id]; cn != nil {
-		rec.Session, rec.Generation, rec.Auth = cn.session, cn.generation, cn.auth
+		rec.Session, rec.SessionGeneration, rec.Auth = cn.session, cn.generation, cn.auth
 	}
 	r.Apply(rec)
 }
@@ -136,11 +136,11 @@ func (r *harness) commit(id watch.Conn, xid wire.Xid, q wire.Request) {
 var local = []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}}
 
 // connect attaches a connection to a session, which is created if it does not exist.
-func (r *harness) connect(id watch.Conn, session wire.SessionID, auth ...wire.ID) {
+func (r *harness) connect(id watch.ConnID, session wire.SessionID, auth ...wire.ID) {
 	r.Helper()
 	_, known := r.tree.Session(session)
 	r.generation++
-	r.Attach(&Attach{Conn: id, Session: session, Generation: r.generation, Auth: append(slices.Clone(local), auth...), Fresh: !known})
+	r.Attach(&Attach{Conn: id, Session: session, Generation: r.generation, Auth: append(slices.Clone(local), auth...), IsNew: !known})
 	if !known {
 		r.expect(id)
 		r.commit(id, 0, &wire.CreateSession{Timeout: 4000, Password: []byte("secret")})
@@ -149,7 +149,7 @@ func (r *harness) connect(id watch.Conn, session wire.SessionID, auth ...wire.ID
 }
 
 // ask sends reads of a connection.
-func (r *harness) ask(id watch.Conn, items ...Item) {
+func (r *harness) ask(id watch.ConnID, items ...QueuedRequest) {
 	cn := r.table.conns[id]
 	var auth []wire.ID
 	if cn != nil {
@@ -159,8 +159,8 @@ func (r *harness) ask(id watch.Conn, items ...Item) {
 }
 
 // read returns a read that follows the given number of requests to the leader.
-func read(xid wire.Xid, after uint64, q wire.Request) Item {
-	return Item{Xid: xid, After: after, Request: q}
+func read(xid wire.Xid, after uint64, q wire.Request) QueuedRequest {
+	return QueuedRequest{Xid: xid, PrecedingWrites: after, Request: q}
 }
 
 func get(path string) *wire.GetData     { return &wire.GetData{Path: path} }

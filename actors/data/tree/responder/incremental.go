@@ -10,15 +10,15 @@ import (
 // needs each record's znodes before and after.
 func (c *Responder) CanApplyInChunks() bool { return c.sum == nil }
 
-// Begin starts applying a committed record in chunks of about slice znode changes. Call Continue until it returns true.
+// BeginChunkedApply starts applying a committed record in chunks of about slice znode changes. Call RunNextChunk until it returns true.
 // Meanwhile only HandleRequests, Connect, Detach, Authenticate and Flush may be called, and a checkpoint may go on.
-func (c *Responder) Begin(r *schema.Record, slice int) {
-	c.begin(r, slice, func(pause znode.Yield) znode.Outcome { return c.applyInChunks(r, pause) })
+func (c *Responder) BeginChunkedApply(r *schema.Record, slice int) {
+	c.begin(r, slice, func(pause znode.YieldFunc) znode.Outcome { return c.applyInChunks(r, pause) })
 }
 
 // BeginDryRun is like Begin, for a dry run.
 func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
-	c.begin(&t.Record, slice, func(pause znode.Yield) (out znode.Outcome) {
+	c.begin(&t.Record, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		c.dryRun(t.DryRun, pause)
 		c.endSlices()
 		return out
@@ -27,7 +27,7 @@ func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
 
 // BeginRead is like Begin for a long read.
 func (c *Responder) BeginRead(l LongRead, slice int) {
-	c.begin(&schema.Record{}, slice, func(pause znode.Yield) (out znode.Outcome) {
+	c.begin(&schema.Record{}, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		cn := l.cn
 		if cn.state == over {
 			c.endSlices()
@@ -36,7 +36,7 @@ func (c *Responder) BeginRead(l LongRead, slice int) {
 		body, code := c.reader.answer(cn, l.Request, l.auth, pause)
 		c.endSlices()
 		if cn.listing = false; cn.state != over {
-			c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: l.Xid, Zxid: c.tree.Applied(), Err: code}, Body: body})
+			c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: l.Xid, Zxid: c.tree.AppliedZxid(), Err: code}, Body: body})
 			c.serveWaiting(cn)
 		}
 		return out
@@ -44,10 +44,10 @@ func (c *Responder) BeginRead(l LongRead, slice int) {
 }
 
 // applyInChunks is Apply with pauses. All of its effects become visible at once, after the last pause.
-func (c *Responder) applyInChunks(r *schema.Record, pause znode.Yield) znode.Outcome {
+func (c *Responder) applyInChunks(r *schema.Record, pause znode.YieldFunc) znode.Outcome {
 	txn, out := c.tree.EvaluateIncrementally(r, pause)
 	n := int32(0)
-	c.tree.PerformIncrementally(r, &txn, pause, func(e *znode.Event) {
+	c.tree.ApplyTxnIncrementally(r, &txn, pause, func(e *znode.Event) {
 		n++
 		c.notifier.fire(e, func(cn *conn) { c.notifier.keep(cn, n, c.notifier.event(e.Type, e.Path, r.Zxid)) })
 	})

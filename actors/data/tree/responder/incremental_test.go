@@ -15,8 +15,8 @@ import (
 
 // ask is a read by a connection.
 type ask struct {
-	conn watch.Conn
-	item Item
+	conn watch.ConnID
+	item QueuedRequest
 }
 
 // TestChunkedApply_IsEquivalentToAtomicApply applies random transactions in chunks, with reads in between. Clients must get the same
@@ -27,7 +27,7 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 		rnd := rand.New(rand.NewSource(int64(seed)))
 		whole, sliced := newRig(t), newRig(t)
 		const conns = 4
-		for id := watch.Conn(1); id <= conns; id++ {
+		for id := watch.ConnID(1); id <= conns; id++ {
 			whole.connect(id, wire.SessionID(id))
 			sliced.connect(id, wire.SessionID(id))
 		}
@@ -52,12 +52,12 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 			}
 			whole.collect()
 			sliced.collect()
-			for id := watch.Conn(1); id <= conns; id++ {
+			for id := watch.ConnID(1); id <= conns; id++ {
 				if a, b := whole.sent[id], sliced.sent[id]; !slices.Equal(a, b) {
 					t.Fatalf("seed %d, %v: connection %d got\n%q, not\n%q", seed, rec.Request, id, b, a)
 				}
 			}
-			if a, b := whole.tree, sliced.tree; a.Digest() != b.Digest() || a.Counts() != b.Counts() || a.Applied() != b.Applied() {
+			if a, b := whole.tree, sliced.tree; a.Digest() != b.Digest() || a.Counts() != b.Counts() || a.AppliedZxid() != b.AppliedZxid() {
 				t.Fatalf("seed %d, %v: %x %+v, want %x %+v", seed, rec.Request, b.Digest(), b.Counts(), a.Digest(), a.Counts())
 			}
 		}
@@ -71,14 +71,14 @@ func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 // before the transaction, and the others.
 func (r *harness) inSlices(rnd *rand.Rand, rec *schema.Record, xid wire.Xid) (first, later []ask) {
 	r.zxid++
-	r.Begin(rec, 1+rnd.Intn(3))
-	held := map[watch.Conn]bool{}
+	r.BeginChunkedApply(rec, 1+rnd.Intn(3))
+	held := map[watch.ConnID]bool{}
 	for {
-		if _, done := r.Continue(); done {
+		if _, done := r.RunNextChunk(); done {
 			return first, later
 		}
 		for range rnd.Intn(3) {
-			a := ask{watch.Conn(1 + rnd.Intn(4)), read(1000*xid+wire.Xid(len(first)+len(later)), 0, randomRead(rnd))}
+			a := ask{watch.ConnID(1 + rnd.Intn(4)), read(1000*xid+wire.Xid(len(first)+len(later)), 0, randomRead(rnd))}
 			r.ask(a.conn, a.item)
 			if held[a.conn] = held[a.conn] || waitsForRecord(a.item.Request); held[a.conn] {
 				later = append(later, a)
@@ -95,12 +95,12 @@ func TestChunkedApply_ReportsTheDigestBeforeTheRecord(t *testing.T) {
 	r := newRig(t)
 	r.commit(0, 0, create("/a", ""))
 	started := New(r.tree, 0, "")
-	want := started.Describe(false)
+	want := started.Stats(false)
 	m := &wire.Multi{Ops: []wire.Request{set("/a", "1"), set("/a", "2"), create("/b", "")}}
-	started.Begin(&schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Request: m}, 1)
-	for done := false; !done; _, done = started.Continue() {
-		if d := started.Describe(false); d.Applied != want.Applied || d.Digest != want.Digest {
-			t.Errorf("%x at %v, not %x at %v", d.Digest, d.Applied, want.Digest, want.Applied)
+	started.BeginChunkedApply(&schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Op: m.Op(), Request: m}, 1)
+	for done := false; !done; _, done = started.RunNextChunk() {
+		if d := started.Stats(false); d.AppliedZxid != want.AppliedZxid || d.Digest != want.Digest {
+			t.Errorf("%x at %v, not %x at %v", d.Digest, d.AppliedZxid, want.Digest, want.AppliedZxid)
 		}
 	}
 }
@@ -145,8 +145,8 @@ func randomRecord(rnd *rand.Rand, r *harness, xid wire.Xid) *schema.Record {
 	silent := wire.SessionID(100 + rnd.Intn(2))
 	switch rnd.Intn(5) {
 	case 4:
-		id := watch.Conn(1 + rnd.Intn(4))
-		rec.Session, rec.Generation = r.table.conns[id].session, r.table.conns[id].generation
+		id := watch.ConnID(1 + rnd.Intn(4))
+		rec.Session, rec.SessionGeneration = r.table.conns[id].session, r.table.conns[id].generation
 		rec.Request = &wire.RemoveRecursive{Path: randomPath(rnd), Limit: uint32(rnd.Intn(10))}
 	case 0:
 		rec.Session = silent
@@ -159,9 +159,9 @@ func randomRecord(rnd *rand.Rand, r *harness, xid wire.Xid) *schema.Record {
 		}
 		fallthrough
 	default:
-		id := watch.Conn(1 + rnd.Intn(4))
+		id := watch.ConnID(1 + rnd.Intn(4))
 		if rec.Session == 0 {
-			rec.Session, rec.Generation = r.table.conns[id].session, r.table.conns[id].generation
+			rec.Session, rec.SessionGeneration = r.table.conns[id].session, r.table.conns[id].generation
 		}
 		m := &wire.Multi{}
 		touched := map[string]bool{}

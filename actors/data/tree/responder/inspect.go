@@ -27,20 +27,20 @@ type (
 	Inspect struct {
 		Path string
 		Auth []wire.ID // identities of the user
-		// Known asks, in addition, whether any ACL has an entry for one of Auth.
-		Known bool
-		// All asks, in addition, whether Auth may read all znodes.
-		All bool
+		// CheckKnownUser asks, in addition, whether any ACL has an entry for one of Auth.
+		CheckKnownUser bool
+		// CheckReadAll asks, in addition, whether Auth may read all znodes.
+		CheckReadAll bool
 	}
-	// Inspected answers Inspect. It contains the znode if Code is OK.
-	Inspected struct {
-		Code     wire.ErrorCode
-		Known    bool
-		All      bool
-		Data     []byte
-		Stat     wire.Stat
-		Children []string // names of the children, unsorted
-		ACL      []wire.ACL
+	// InspectResult answers Inspect. It contains the znode if Code is OK.
+	InspectResult struct {
+		Code        wire.ErrorCode
+		IsKnownUser bool
+		CanReadAll  bool
+		Data        []byte
+		Stat        wire.Stat
+		Children    []string // names of the children, unsorted
+		ACL         []wire.ACL
 		// Permissions are those of Inspect.Auth. PermDelete refers to the znode itself, not to its children as in an
 		// ACL.
 		Permissions wire.Perm
@@ -49,13 +49,13 @@ type (
 
 // Inspect reads a znode with the permissions of m.Auth, without counting it as a read. It shows what is stored, even at
 // the paths of virtual znodes.
-func (ins *inspector) Inspect(m *Inspect) *Inspected {
-	f := &Inspected{}
-	if m.All {
-		f.All = ins.tree.CanReadAll(m.Auth)
+func (ins *inspector) Inspect(m *Inspect) *InspectResult {
+	f := &InspectResult{}
+	if m.CheckReadAll {
+		f.CanReadAll = ins.tree.CanReadAll(m.Auth)
 	}
-	if m.Known {
-		f.Known = slices.ContainsFunc(m.Auth, func(id wire.ID) bool { return id.Scheme == "super" || ins.tree.ACLMentions(id, m.Path) })
+	if m.CheckKnownUser {
+		f.IsKnownUser = slices.ContainsFunc(m.Auth, func(id wire.ID) bool { return id.Scheme == "super" || ins.tree.ACLMentions(id, m.Path) })
 	}
 	var z schema.Znode
 	var children int
@@ -80,7 +80,7 @@ func (ins *inspector) may(path string, auth []wire.ID) (all wire.Perm) {
 		}
 	}
 	parent, _ := wire.SplitPath(path)
-	if _, code := ins.view.stored(parent, wire.PermDelete, auth, &z); code == wire.OK && !znode.BuiltIn(path) {
+	if _, code := ins.view.stored(parent, wire.PermDelete, auth, &z); code == wire.OK && !znode.IsBuiltIn(path) {
 		all |= wire.PermDelete
 	}
 	return all

@@ -16,8 +16,8 @@ type KeeperInfo struct {
 	Features       wire.Features // the feature flags that may be announced
 	MaxRequestSize int           // size of the largest request in bytes
 	Zone           string        // the availability zone; "" if it is not known
-	// Standalone is this server's line for /keeper/config, as in a zoo.cfg, if it has no ensemble; otherwise "".
-	Standalone string
+	// StandaloneServerLine is this server's line for /keeper/config, as in a zoo.cfg, if it has no ensemble; otherwise "".
+	StandaloneServerLine string
 }
 
 // SetKeeper sets what this server tells ClickHouse. Call it before any other method.
@@ -59,8 +59,8 @@ func (vw *view) answered(path string) (data string, there bool) {
 
 // members returns the servers in the form of Keeper: a line for each, with its address for other servers, its role and its priority.
 func (vw *view) members() string {
-	list := cmp.Or(vw.config, vw.keeper.Standalone)
-	if z, _ := vw.tree.Lookup(znode.ConfigPath); z != nil && vw.keeper.Standalone == "" && !vw.lists(znode.ConfigPath, z) {
+	list := cmp.Or(vw.config, vw.keeper.StandaloneServerLine)
+	if z, _ := vw.tree.Lookup(znode.ConfigPath); z != nil && vw.keeper.StandaloneServerLine == "" && !vw.lists(znode.ConfigPath, z) {
 		list = string(z.Data)
 	}
 	var lines []string

@@ -42,11 +42,11 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 		r.Apply(&schema.Record{Zxid: r.zxid, ClusterVersion: schema.ClusterVersionKeeper - 1, Op: q.Op(), Request: q, Flags: schema.FlagExtendedTypes})
 	}
 	r.connect(1, 1)
-	r = &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.Conn][]string{}}
+	r = &harness{TB: t, Responder: New(znode.New(), 0, ""), sent: map[watch.ConnID][]string{}}
 	r.SetKeeper(KeeperInfo{Features: wire.AllFeatures, MaxRequestSize: 1000})
 	r.Attach(&Attach{Conn: 1, Session: 1, Generation: 1, Auth: local, Password: []byte("local")})
 	r.collect()
-	r.sent = map[watch.Conn][]string{}
+	r.sent = map[watch.ConnID][]string{}
 	old(create("/keeper", ""))
 	old(create(znode.FeaturesPath, "\xff\xff"))
 	old(create(znode.MembersPath, "other"))
@@ -77,13 +77,13 @@ func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
 		&wire.Exists{Path: "/none"}, &wire.Exists{Path: "/a"}, &wire.GetChildren{Path: "/", WithStat: true}, listed("/a"), &wire.ListChildren{Path: "/"}}}
 	r.ask(1, read(2, 0, plain), read(3, 0, wide), read(4, 0, get(znode.FeaturesPath)))
 	r.expect(1, "1@2 /a", "2@2 [getData Ok] [getData NoNode]", "3@2 MarshallingError", `4@2 "\xff\xfe" v0`)
-	if r.table.watches.Total() != 0 {
+	if r.table.watches.TotalWatches() != 0 {
 		t.Error("a multiRead of ZooKeeper has set a watch")
 	}
 	reply := r.reader.read(r.table.conns[1], read(5, 0, wide), local)
 	m, ok := reply.Body.(*wire.MultiReadReply)
-	if !ok || !m.ForKeeper || r.table.watches.Total() != 1 {
-		t.Fatalf("got %+v, %d watches; want a multi response in Keeper's format and one watch", reply, r.table.watches.Total())
+	if !ok || !m.ForKeeper || r.table.watches.TotalWatches() != 1 {
+		t.Fatalf("got %+v, %d watches; want a multi response in Keeper's format and one watch", reply, r.table.watches.TotalWatches())
 	}
 	if got := showResults(m.Results); got != " [getData Ok] [getData NoNode] [exists NoNode] [exists Ok] [getChildren2 Ok] [listWithStatsAndData Ok] [filteredList Ok]" {
 		t.Errorf("got %v; want Ok for existing nodes and NoNode for missing ones", got)
@@ -103,7 +103,7 @@ func TestKeeper_FilteredListNeedsReadPermissionOnChildren(t *testing.T) {
 	r.commit(1, 2, create("/p/a", "1"))
 	r.commit(1, 3, ephemeral("/p/e"))
 	r.collect()
-	r.sent = map[watch.Conn][]string{}
+	r.sent = map[watch.ConnID][]string{}
 	all := &wire.ListChildren{Path: "/p", More: true, Stats: true, Data: true}
 	r.ask(1, read(4, 0, &wire.ListChildren{Path: "/p", Kind: wire.EphemeralChildren, Watch: true}), read(5, 0, &wire.ListChildren{Path: "/p", Kind: wire.PersistentChildren}),
 		read(6, 0, all), read(7, 0, listed("/p")), read(8, 0, listed("/none")), read(9, 0, &wire.ListRecursive{Path: "/", Limit: 1000}), read(10, 0, &wire.ListRecursive{Path: "/none"}))
@@ -138,7 +138,7 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 		r.BeginRead(l, 1)
 		rounds := 0
 		for done := false; !done; rounds++ {
-			_, done = r.Continue()
+			_, done = r.RunNextChunk()
 			r.ask(2, read(wire.Xid(rounds), 0, get("/p")))
 			if r.collect(); len(r.sent[2]) != rounds+1 || !done && len(r.sent[1]) > 0 {
 				t.Fatalf("round %d: %q, %q; want connection 2 served in every round while connection 1 waits", rounds, r.sent[1], r.sent[2])
@@ -151,17 +151,17 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 	if got := r.sent[1]; len(got) != 2 || len(got[0]) < 30*len("/p/00 ") || got[1] != `3@33 "" v0` {
 		t.Errorf("got %q; want the full listing, then the next reply", got)
 	}
-	r.sent = map[watch.Conn][]string{}
+	r.sent = map[watch.ConnID][]string{}
 	r.ask(1, read(4, 1, listed("/p")), read(5, 1, &wire.ListChildren{Path: "/p", Kind: wire.EphemeralChildren}), read(6, 1, get("/p")))
 	r.Detach(1)
 	for _, l := range r.LongReads() {
 		for r.BeginRead(l, 100); ; {
-			if _, done := r.Continue(); done {
+			if _, done := r.RunNextChunk(); done {
 				break
 			}
 		}
 	}
-	if r.Applying() {
+	if r.InProgress() {
 		t.Error("a list for a client that has gone is not over")
 	}
 }

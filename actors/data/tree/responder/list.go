@@ -37,7 +37,7 @@ func (rd *reader) dropSharedList(applied *znode.Txn) {
 
 // listChildren lists the children of one kind, and their Stats and data if the client wants them. For anything but their names, the
 // client must be allowed to read each of them.
-func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, pause znode.Yield) (wire.Body, wire.ErrorCode) {
+func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	count, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
 	if code != wire.OK {
@@ -60,7 +60,7 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 }
 
 // describeOnce is like describeChildren, but returns the shared list if that answers the request.
-func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.Yield) (*wire.ChildrenReply, wire.ErrorCode) {
+func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) (*wire.ChildrenReply, wire.ErrorCode) {
 	q.Watch = false
 	if s := rd.shared; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
 		return s.reply, wire.OK
@@ -74,7 +74,7 @@ func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth 
 
 // describeChildren leaves out the names of children of other kinds, and adds Stats and data. A long list does not copy the data, which
 // never changes in the tree's pages. It takes about 100 bytes per child, whatever the size of the data, and is encoded as the client reads.
-func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.Yield) wire.ErrorCode {
+func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) wire.ErrorCode {
 	all, below := r.Names, strings.TrimSuffix(q.Path, "/")+"/"
 	r.Names, r.Bytes = make([]string, 0, len(all)), 0
 	if q.Stats && q.Kind == wire.AllChildren {
@@ -119,7 +119,7 @@ const quick = 4
 
 // listRecursive lists the paths below a znode, level by level, up to a number. It leaves out what the client may not read, and all below
 // that.
-func (rd *reader) listRecursive(q *wire.ListRecursive, auth []wire.ID, pause znode.Yield) (wire.Body, wire.ErrorCode) {
+func (rd *reader) listRecursive(q *wire.ListRecursive, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, &z); code != wire.OK {
 		return nil, code

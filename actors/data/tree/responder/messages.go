@@ -12,9 +12,9 @@ import (
 type (
 	// Connect asks whether a client may attach: this server must have applied the last zxid that the
 	// client has seen, and a session to be resumed (Session is not 0) must exist and have this
-	// password. Answered by Verified.
+	// password. Answered by ConnectResult.
 	Connect struct {
-		Conn         watch.Conn
+		Conn         watch.ConnID
 		Session      wire.SessionID
 		Password     []byte
 		LastZxidSeen wire.Zxid
@@ -23,40 +23,40 @@ type (
 	// reply is Attached: at once for a resumed session, and on creation for a new one. The session's previous
 	// connection gets Ended, and so does this one if the session does not exist.
 	Attach struct {
-		Conn       watch.Conn
-		Session    wire.SessionID
-		Generation schema.Generation
-		Timeout    int32 // session timeout, in milliseconds
-		Auth       []wire.ID
-		Fresh      bool // the session is new
+		Conn          watch.ConnID
+		Session       wire.SessionID
+		Generation    schema.SessionGeneration
+		TimeoutMillis int32 // session timeout, in milliseconds
+		Auth          []wire.ID
+		IsNew         bool // the session is new
 		// Password is that of a session which only this server knows; nil if the tree has the session.
 		Password []byte
 	}
 	// Requests contains requests that this server answers without the leader, in order; answered by
 	// Deliver.
 	Requests struct {
-		Conn  watch.Conn
+		Conn  watch.ConnID
 		Auth  []wire.ID
-		Items []Item
+		Items []QueuedRequest
 	}
-	// Reached releases Waiting, a *Sync, *Revalidate or *DryRun, once Zxid has been applied.
-	Reached struct {
-		Waiting any
+	// AwaitZxid releases Request, a *Sync, *Revalidate or *DryRun, once Zxid has been applied.
+	AwaitZxid struct {
+		Request any
 		Zxid    wire.Zxid
 	}
 	// SessionMoved closes a session's connection because the session has a newer one, with a higher generation.
 	SessionMoved struct {
 		Session    wire.SessionID
-		Generation schema.Generation
+		Generation schema.SessionGeneration
 	}
-	// Expire closes the connection of a local session that has expired.
-	Expire struct{ Session wire.SessionID }
-	// Sweep asks for the containers and TTL nodes that have to be deleted; answered by Reapable.
-	Sweep struct {
-		Now       int64 // wall clock, milliseconds
-		Max       int   // largest number of nodes in the answer
-		NeverUsed int64 // milliseconds after which a container that never had a child is deleted; 0 for never
-		Since     int64 // the earliest time from which such a container's age counts; set by the Responder
+	// ExpireLocalSession closes the connection of a local session that has expired.
+	ExpireLocalSession struct{ Session wire.SessionID }
+	// FindExpiredNodes asks for the containers and TTL nodes that have to be deleted; answered by ExpiredNodes.
+	FindExpiredNodes struct {
+		NowMillis        int64 // wall clock, milliseconds
+		Max              int   // largest number of nodes in the answer
+		NeverUsedMillis  int64 // milliseconds after which a container that never had a child is deleted; 0 for never
+		ContainerAgeBase int64 // the earliest time from which such a container's age counts; set by the Responder
 	}
 )
 
@@ -64,21 +64,21 @@ type (
 type (
 	// Sync is a client's sync, which gets a reply.
 	Sync struct {
-		Conn watch.Conn
+		Conn watch.ConnID
 		Xid  wire.Xid
 		Path string
-		// Barrier marks a sync that the server has inserted before linearizable reads. It counts in Deliver.Syncs, but has no reply.
+		// Barrier marks a sync that the server has inserted before linearizable reads. It counts in Deliver.AnsweredSyncs, but has no reply.
 		Barrier bool
 		// CanOvertakeWrites says that the connection has no write in flight, so that the leader may let this overtake queued writes.
 		CanOvertakeWrites bool
 	}
 	// Revalidate repeats a Connect after a sync, since this server may lag behind the client's previous one. Answered
-	// by Verified.
+	// by ConnectResult.
 	Revalidate struct{ Connect }
 	// DryRun evaluates a large write without proposing it. If it would change nothing, the client gets its reply at
 	// once; otherwise the answer is NeedsProposal.
 	DryRun struct {
-		Conn              watch.Conn
+		Conn              watch.ConnID
 		Record            schema.Record
 		CanOvertakeWrites bool // the request follows none of its connection's writes, as in Sync
 	}
@@ -95,12 +95,12 @@ func CanOvertakeWrites(m any) bool {
 	return false
 }
 
-// Item is one of the requests in a Requests.
-type Item struct {
-	Xid     wire.Xid
-	After   uint64 // number of requests that the connection had sent to the leader before this one
-	Request wire.Request
-	Preset  *PresetReply // set instead of Request if the reply is already known
+// QueuedRequest is one of the requests in a Requests.
+type QueuedRequest struct {
+	Xid             wire.Xid
+	PrecedingWrites uint64 // number of requests that the connection had sent to the leader before this one
+	Request         wire.Request
+	Preset          *PresetReply // set instead of Request if the reply is already known
 }
 
 // PresetReply is a reply that is already known, and only has to be sent in order.
@@ -116,25 +116,25 @@ const ZxidApplied = ^wire.Zxid(0) - 1
 
 // Messages to a connection.
 type (
-	// Verified answers Connect and Revalidate.
-	Verified struct {
-		Verdict Verdict
-		Applied wire.Zxid // the last zxid that this server has applied
+	// ConnectResult answers Connect and Revalidate.
+	ConnectResult struct {
+		ConnectVerdict ConnectVerdict
+		AppliedZxid    wire.Zxid // the last zxid that this server has applied
 	}
 	// Attached reports that the connection is attached to its session.
 	Attached struct {
-		Session    wire.SessionID
-		Generation schema.Generation
-		Timeout    int32
-		Password   []byte
-		Local      bool  // no other server knows the session
-		Eval       uint8 // the active cluster version
+		Session        wire.SessionID
+		Generation     schema.SessionGeneration
+		Timeout        int32
+		Password       []byte
+		IsLocalSession bool  // no other server knows the session
+		ClusterVersion uint8 // the active cluster version
 	}
-	// Deliver contains replies and watch events for the client, in order. Syncs is the number of
+	// Deliver contains replies and watch events for the client, in order. AnsweredSyncs is the number of
 	// replies among them that answer a Sync or a DryRun.
 	Deliver struct {
 		Replies       []wire.Reply
-		Syncs         int
+		AnsweredSyncs int
 		ResourceUsage ResourceUsage // what the connection holds after these
 		FanOut        bool          // Replies has only events, and many connections get some at this moment, as when a widely watched znode changes
 	}
@@ -142,62 +142,62 @@ type (
 	NeedsProposal struct{}
 	// Ended tells the connection to close after sending its pending output.
 	Ended struct {
-		Why     string
+		Reason  string
 		Expired bool // the session expired before it was attached, and the client must be told so
 	}
 )
 
-// Verdict says whether a client may attach.
-type Verdict int
+// ConnectVerdict says whether a client may attach.
+type ConnectVerdict int
 
 // The outcomes of a connect request's validation.
 const (
-	Accepted             Verdict = iota // the client may attach
-	NoSession                           // the session does not exist
-	ClientAhead                         // the client has seen a later zxid than this server has applied
-	ClientAheadNoSession                // the client is ahead, and its session does not exist
-	WrongPassword                       // its session has another password
+	Accepted             ConnectVerdict = iota // the client may attach
+	NoSession                                  // the session does not exist
+	ClientAhead                                // the client has seen a later zxid than this server has applied
+	ClientAheadNoSession                       // the client is ahead, and its session does not exist
+	WrongPassword                              // its session has another password
 )
 
 // Answers to a leader or follower, and to four-letter words.
 type (
 	// SessionList holds the ensemble's sessions and this server's connections.
 	SessionList struct {
-		Sessions map[wire.SessionID]int32 // timeouts in milliseconds
-		Attached []peermsg.Attachment     // connections of this server
+		Sessions         map[wire.SessionID]int32  // timeouts in milliseconds
+		AttachedSessions []peermsg.AttachedSession // connections of this server
 	}
 	// Digest is the tree's digest after the record with this zxid.
 	Digest struct {
 		Zxid  wire.Zxid
 		Value uint64
 	}
-	// Reapable answers Sweep.
-	Reapable struct{ Nodes []wire.DeleteContainer }
+	// ExpiredNodes answers FindExpiredNodes.
+	ExpiredNodes struct{ Nodes []wire.DeleteContainer }
 	// TreeStats holds the tree's statistics for monitoring, and optionally lists of sessions, ephemerals and watches.
 	TreeStats struct {
 		Nodes, Ephemerals, Sessions     int
 		DataSize                        int64
 		Watchers, WatchedPaths, Watches int // excluding child watches, as in ZooKeeper
 		AllWatches                      int
-		Applied                         wire.Zxid
-		Eval                            uint8         // the active cluster version
+		AppliedZxid                     wire.Zxid
+		ClusterVersion                  uint8         // the active cluster version
 		Features                        wire.Features // the Keeper features that are announced to ClickHouse
 		Digest                          uint64
 		RootACL                         []wire.ACL                   // must not be written to
 		SkipACL                         bool                         // ACLs are not checked
 		Quotas                          map[string]znode.Quota       // quota limits and usage, by namespace
 		Reads, Writes                   map[string]SizeStats         // sizes of clients' reads and writes, by namespace
-		Fired                           map[wire.EventType]SizeStats // watches that have fired, by event
+		FiredWatches                    map[wire.EventType]SizeStats // watches that have fired, by event
 		WatchBytes                      int64                        // length of all watch events sent
 		SessionEphemerals               map[wire.SessionID][]string
 		SessionTimeouts                 map[wire.SessionID]int32 // session timeouts, in milliseconds
-		SessionEnds                     map[wire.SessionID]int64 // when each session expires, in milliseconds since 1970; only the leader has them
-		LocalEnds                       map[wire.SessionID]int64 // expiry times of local sessions; nil if there are none
+		SessionExpiry                   map[wire.SessionID]int64 // when each session expires, in milliseconds since 1970; only the leader has them
+		LocalSessionExpiry              map[wire.SessionID]int64 // expiry times of local sessions; nil if there are none
 		WatchesBySession                map[wire.SessionID][]string
 		WatchesByPath                   map[string][]wire.SessionID
-		// Hides is set if some znode is not world-readable. Hiding maps each path in the lists to the restrictive ACLs
+		// HasPrivateZnodes is set if some znode is not world-readable. RestrictiveACLs maps each path in the lists to the restrictive ACLs
 		// on it and its ancestors. The ACLs must not be modified.
-		Hides  bool
-		Hiding map[string][][]wire.ACL
+		HasPrivateZnodes bool
+		RestrictiveACLs  map[string][][]wire.ACL
 	}
 )

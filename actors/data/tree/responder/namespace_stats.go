@@ -8,7 +8,7 @@ import (
 )
 
 // SizeStats holds the count of operations, and the sum, minimum and maximum of their sizes (path plus data).
-type SizeStats struct{ Count, ApacheDigest, Min, Max int64 }
+type SizeStats struct{ Count, Sum, Min, Max int64 }
 
 func (v *SizeStats) add(bytes int) {
 	n := int64(bytes)
@@ -16,7 +16,7 @@ func (v *SizeStats) add(bytes int) {
 		v.Min = n
 	}
 	v.Count++
-	v.ApacheDigest += n
+	v.Sum += n
 	v.Max = max(v.Max, n)
 }
 

@@ -57,20 +57,20 @@ func TestQuotaRefusals_AreCountedOnceByTheClientsServer(t *testing.T) {
 	both(create("/app/b", ""))
 	both(&wire.Multi{Ops: []wire.Request{set("/free", "x"), set("/app/a", "too long")}})
 	large := set("/app", "much too long")
-	here.AnswerWhenApplied(&Reached{&DryRun{Conn: 1, Record: schema.Record{Op: large.Op(), Session: 0x10, Generation: here.table.conns[1].generation, Cxid: 3, Request: large}}, here.tree.Applied()})
+	here.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: large.Op(), Session: 0x10, SessionGeneration: here.table.conns[1].generation, Cxid: 3, Request: large}}, here.tree.AppliedZxid()})
 	for r, want := range map[*harness]int64{here: 3, elsewhere: 0} {
-		if got := r.Describe(false).Quotas["app"]; got.Refused != want {
-			t.Errorf("%d, want %d: %+v", got.Refused, want, got)
+		if got := r.Stats(false).Quotas["app"]; got.RefusedWrites != want {
+			t.Errorf("%d, want %d: %+v", got.RefusedWrites, want, got)
 		}
 	}
 }
 
 // enforced is like commit in an ensemble that enforces quotas.
-func (r *harness) enforced(id watch.Conn, q wire.Request) {
+func (r *harness) enforced(id watch.ConnID, q wire.Request) {
 	r.zxid++
 	rec := &schema.Record{Zxid: r.zxid, ClusterVersion: schema.MaxClusterVersion, Op: q.Op(), Request: q, Flags: schema.FlagExtendedTypes | schema.FlagEnforceQuota}
 	if cn := r.table.conns[id]; cn != nil {
-		rec.Session, rec.Generation, rec.Auth = cn.session, cn.generation, cn.auth
+		rec.Session, rec.SessionGeneration, rec.Auth = cn.session, cn.generation, cn.auth
 	}
 	r.Apply(rec)
 }

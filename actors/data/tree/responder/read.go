@@ -19,12 +19,12 @@ type reader struct {
 }
 
 // read answers a read-only request. A requested watch is set in the same step, so that the client misses no change.
-func (rd *reader) read(cn *conn, it Item, auth []wire.ID) wire.Reply {
+func (rd *reader) read(cn *conn, it QueuedRequest, auth []wire.ID) wire.Reply {
 	body, code := rd.answer(cn, it.Request, auth, nil)
-	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: rd.tree.Applied(), Err: code}, Body: body}
+	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: rd.tree.AppliedZxid(), Err: code}, Body: body}
 }
 
-func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode.Yield) (wire.Body, wire.ErrorCode) {
+func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	switch q := req.(type) {
 	case *wire.Ping:
 		return nil, wire.OK
@@ -124,14 +124,14 @@ func (rd *reader) getACL(q *wire.GetACL, auth []wire.ID) (wire.Body, wire.ErrorC
 	return &wire.ACLReply{ACL: acl, Stat: rd.view.stat(q.Path, &z, children)}, wire.OK
 }
 
-func (rd *reader) getAllChildrenNumber(q *wire.GetAllChildrenNumber, auth []wire.ID, pause znode.Yield) (wire.Body, wire.ErrorCode) {
+func (rd *reader) getAllChildrenNumber(q *wire.GetAllChildrenNumber, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, new(schema.Znode)); code != wire.OK {
 		return nil, code
 	}
 	if znode.IsVirtual(q.Path) {
 		return &wire.CountReply{}, wire.OK
 	}
-	n := rd.tree.Count(q.Path, pause)
+	n := rd.tree.CountDescendants(q.Path, pause)
 	covered, _ := rd.tree.CountShadowed(q.Path)
 	if n -= covered; q.Path == "" {
 		n++ // as in ZooKeeper, the root counts itself if the path is ""
@@ -176,7 +176,7 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 }
 
 // multiReadForKeeper is a multiRead as ClickHouse sends it. It may also ask for Stats and for children of one kind, and sets watches.
-func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID, pause znode.Yield) (wire.Body, wire.ErrorCode) {
+func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	// A single part may have any size. These limits, on the wire and in memory, bound the sum of many parts.
 	const maxBytes, maxWeight = 32 * maxMultiRead, 4 * maxMultiRead
 	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}, ForKeeper: true}

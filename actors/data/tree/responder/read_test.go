@@ -11,7 +11,7 @@ import (
 	"troupe/wire/schema"
 )
 
-func TestWatch_EventBeforeTheReplyThatShowsIt(t *testing.T) {
+func TestWatch_EventPrecedesReplyThatShowsTheChange(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
@@ -85,7 +85,7 @@ func TestWatch_NeedsPermissionToRead(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20, jo)
-	for id := watch.Conn(1); id <= 2; id++ {
+	for id := watch.ConnID(1); id <= 2; id++ {
 		r.ask(id, read(1, 0, &wire.AddWatch{Path: "/p", Mode: wire.WatchPersistent}),
 			read(2, 0, &wire.AddWatch{Path: "/p", Mode: wire.WatchPersistentRecursive}),
 			read(3, 0, &wire.AddWatch{Path: "/p", Mode: wire.WatchPersistent}), read(4, 0, &wire.AddWatch{Path: "/p/open", Mode: 0}))
@@ -234,7 +234,7 @@ func TestRead_EnforcesACLs(t *testing.T) {
 	q.ACL = []wire.ACL{{Perms: wire.PermAll, ID: jo}, {Perms: wire.PermRead, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	r.commit(2, 2, q)
 	r.expect(2, "1@3 /a", "2@4 /b")
-	reads := []Item{read(1, 0, get("/a")), read(2, 0, &wire.GetChildren{Path: "/a"}), read(3, 0, &wire.GetAllChildrenNumber{Path: "/a"}),
+	reads := []QueuedRequest{read(1, 0, get("/a")), read(2, 0, &wire.GetChildren{Path: "/a"}), read(3, 0, &wire.GetAllChildrenNumber{Path: "/a"}),
 		read(4, 0, &wire.GetACL{Path: "/a"}), read(5, 0, &wire.Exists{Path: "/a"}), read(6, 0, &wire.GetACL{Path: "/b"}),
 		read(7, 0, watched("/a")), read(8, 0, &wire.Exists{Path: "/a", Watch: true})}
 	all := "[{31 {digest jo:1}} {2 {world anyone}}]"
@@ -257,9 +257,9 @@ func TestRead_IgnoresIdentitiesAddedLater(t *testing.T) {
 	r.connect(1, 0x10)
 	q := create("/a", "x")
 	q.ACL = []wire.ACL{{Perms: wire.PermAll, ID: jo}}
-	r.HandleRequests(&Requests{Conn: 1, Auth: local, Items: []Item{read(2, 1, get("/a"))}})
+	r.HandleRequests(&Requests{Conn: 1, Auth: local, Items: []QueuedRequest{read(2, 1, get("/a"))}})
 	r.table.conns[1].auth = append([]wire.ID{jo}, local...)
-	r.HandleRequests(&Requests{Conn: 1, Auth: r.table.conns[1].auth, Items: []Item{read(3, 1, get("/a"))}})
+	r.HandleRequests(&Requests{Conn: 1, Auth: r.table.conns[1].auth, Items: []QueuedRequest{read(3, 1, get("/a"))}})
 	r.commit(1, 1, q)
 	r.expect(1, "1@2 /a", "2@2 NoAuth", `3@2 "x" v0`)
 }
@@ -313,22 +313,22 @@ func TestMultiRead_PartsFailIndependently(t *testing.T) {
 	}
 }
 
-func TestDue_SelectsExpiredContainersAndTTLNodes(t *testing.T) {
+func TestReaper_SelectsExpiredContainersAndTTLNodes(t *testing.T) {
 	for name, c := range map[string]struct {
 		z        schema.Znode
 		children int
-		m        Sweep
+		m        FindExpiredNodes
 		want     bool
 	}{
-		"a container without children any more": {schema.Znode{Kind: wire.Container, Creates: 1}, 0, Sweep{Now: 1}, true},
-		"a container with a child":              {schema.Znode{Kind: wire.Container, Creates: 2}, 1, Sweep{Now: 1}, false},
-		"a container that never had a child":    {schema.Znode{Kind: wire.Container}, 0, Sweep{Now: 1 << 40}, false},
-		"the same, for longer than it may":      {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, Sweep{Now: 201, NeverUsed: 100}, true},
-		"the same, for as long as it may":       {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, Sweep{Now: 200, NeverUsed: 100}, false},
-		"an expired TTL node":                   {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50}, 0, Sweep{Now: 151}, true},
-		"a TTL node just before it expires":     {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50}, 0, Sweep{Now: 150}, false},
-		"a TTL node that was written again":     {schema.Znode{Kind: wire.TTL, Ctime: 1, Mtime: 140, Owner: 50}, 0, Sweep{Now: 151}, false},
-		"an expired TTL node with a child":      {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50, Creates: 1}, 1, Sweep{Now: 999}, false},
+		"a container without children any more": {schema.Znode{Kind: wire.Container, ChildrenCreated: 1}, 0, FindExpiredNodes{NowMillis: 1}, true},
+		"a container with a child":              {schema.Znode{Kind: wire.Container, ChildrenCreated: 2}, 1, FindExpiredNodes{NowMillis: 1}, false},
+		"a container that never had a child":    {schema.Znode{Kind: wire.Container}, 0, FindExpiredNodes{NowMillis: 1 << 40}, false},
+		"the same, for longer than it may":      {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, FindExpiredNodes{NowMillis: 201, NeverUsedMillis: 100}, true},
+		"the same, for as long as it may":       {schema.Znode{Kind: wire.Container, Ctime: 1, Mtime: 100}, 0, FindExpiredNodes{NowMillis: 200, NeverUsedMillis: 100}, false},
+		"an expired TTL node":                   {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50}, 0, FindExpiredNodes{NowMillis: 151}, true},
+		"a TTL node just before it expires":     {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50}, 0, FindExpiredNodes{NowMillis: 150}, false},
+		"a TTL node that was written again":     {schema.Znode{Kind: wire.TTL, Ctime: 1, Mtime: 140, Owner: 50}, 0, FindExpiredNodes{NowMillis: 151}, false},
+		"an expired TTL node with a child":      {schema.Znode{Kind: wire.TTL, Mtime: 100, Owner: 50, ChildrenCreated: 1}, 1, FindExpiredNodes{NowMillis: 999}, false},
 	} {
 		if got := due(&c.z, c.children, &c.m); got != c.want {
 			t.Errorf("%s: got %v; want the opposite", name, got)
@@ -336,21 +336,21 @@ func TestDue_SelectsExpiredContainersAndTTLNodes(t *testing.T) {
 	}
 }
 
-func TestSweep_ListsUpToMax(t *testing.T) {
+func TestReaper_ListsAtMostMaxNodes(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	for _, path := range []string{"/a", "/b", "/c", "/d"} {
 		r.commit(1, 0, &wire.Create{Kind: wire.OpCreateTTL, Path: path, ACL: wire.OpenACL, Mode: wire.ModeTTL, TTL: 1})
 	}
-	if got := r.Sweep(&Sweep{Now: 100, Max: 3}); len(got.Nodes) != 3 {
+	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 3}); len(got.Nodes) != 3 {
 		t.Errorf("got %+v; want 3 nodes", got)
 	}
-	got := r.Sweep(&Sweep{Now: 100, Max: 100})
+	got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 100, Max: 100})
 	z, _ := r.tree.Lookup(got.Nodes[0].Path)
 	if len(got.Nodes) != 4 || got.Nodes[0].Czxid != z.Czxid || got.Nodes[0].Mtime != z.Mtime {
 		t.Errorf("got %+v; want 4 nodes with their czxid and mtime", got)
 	}
-	if got := r.Sweep(&Sweep{Now: 0, Max: 100}); len(got.Nodes) != 0 {
+	if got := r.FindExpiredNodes(&FindExpiredNodes{NowMillis: 0, Max: 100}); len(got.Nodes) != 0 {
 		t.Errorf("got %+v; want no nodes", got)
 	}
 }
@@ -362,14 +362,14 @@ func TestDescribe_CountsZnodesSessionsAndWatches(t *testing.T) {
 	r.commit(1, 1, ephemeral("/e"))
 	r.ask(1, read(2, 0, watched("/e")), read(3, 0, &wire.GetChildren{Path: "/", Watch: true}))
 	r.ask(2, read(2, 0, watched("/e")), read(3, 0, &wire.Exists{Path: "/none", Watch: true}))
-	d := r.Describe(true)
+	d := r.Stats(true)
 	if d.Nodes != 5 || d.Ephemerals != 1 || d.Sessions != 2 || d.Watchers != 2 || d.WatchedPaths != 2 || d.Watches != 3 ||
-		d.Applied != 3 || d.Digest != r.tree.Digest() || d.SessionTimeouts[0x20] != 4000 ||
+		d.AppliedZxid != 3 || d.Digest != r.tree.Digest() || d.SessionTimeouts[0x20] != 4000 ||
 		len(d.SessionEphemerals) != 1 || d.SessionEphemerals[0x10][0] != "/e" ||
 		len(d.WatchesByPath["/e"]) != 2 || len(d.WatchesBySession[0x20]) != 2 {
 		t.Errorf("got %+v; want the watches listed by path and by session", d)
 	}
-	if d := r.Describe(false); d.WatchesByPath != nil || d.SessionTimeouts != nil || d.Nodes != 5 {
+	if d := r.Stats(false); d.WatchesByPath != nil || d.SessionTimeouts != nil || d.Nodes != 5 {
 		t.Errorf("got %+v; want 5 nodes and no per-session details", d)
 	}
 }

@@ -13,8 +13,8 @@ type (
 	SampleWatches struct{ Paths []string }
 	// WatchSample answers SampleWatches.
 	WatchSample struct {
-		Watches map[string]int          // number of watches by path; an estimate if there are more than maxSampled
-		Hiding  map[string][][]wire.ACL // the restrictive ACLs on each path and its ancestors
+		Watches         map[string]int          // number of watches by path; an estimate if there are more than maxSampled
+		RestrictiveACLs map[string][][]wire.ACL // the restrictive ACLs on each path and its ancestors
 	}
 )
 
@@ -23,16 +23,16 @@ const maxSampled = 2048
 
 // SampleWatches samples the watches.
 func (ins *inspector) SampleWatches(m *SampleWatches) *WatchSample {
-	s := &WatchSample{Watches: make(map[string]int), Hiding: make(map[string][][]wire.ACL)}
+	s := &WatchSample{Watches: make(map[string]int), RestrictiveACLs: make(map[string][][]wire.ACL)}
 	ins.watches.Sample(maxSampled, func(path string, n int) { s.Watches[path] += n })
 	if !ins.tree.HasPrivateNodes() {
 		return s
 	}
 	for path := range s.Watches {
-		s.Hiding[path] = ins.tree.RestrictingACLs(path)
+		s.RestrictiveACLs[path] = ins.tree.RestrictingACLs(path)
 	}
 	for _, path := range m.Paths {
-		s.Hiding[path] = ins.tree.RestrictingACLs(path)
+		s.RestrictiveACLs[path] = ins.tree.RestrictingACLs(path)
 	}
 	return s
 }

@@ -23,7 +23,7 @@ type Responder struct {
 	notifier *notifier
 	reader   *reader
 
-	waiting []Reached     // requests whose zxid has not been applied, in order
+	waiting []AwaitZxid   // requests whose zxid has not been applied, in order
 	events  []znode.Event // reused for the events of each record
 	digests digests
 	audit   *auditor      // nil if records are not audited
@@ -37,7 +37,7 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 	watches, counts := watch.NewTable(), new(tally)
 	c := &Responder{tree: t, chunker: &chunker{tree: t}}
 	c.view = &view{tree: t, flags: flags, configSkipsACL: skipACL, skipACL: skipACL, config: config}
-	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.Conn]*conn), attach: make(map[wire.SessionID]*conn)}
+	c.table = &connTable{tree: t, watches: watches, conns: make(map[watch.ConnID]*conn), attach: make(map[wire.SessionID]*conn)}
 	c.notifier = &notifier{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, tally: counts}
 	c.reader = &reader{tree: t, view: c.view, notifier: c.notifier, tally: counts}
 	c.inspector = &inspector{tree: t, watches: watches, view: c.view, table: c.table, chunker: c.chunker, tally: counts}
@@ -47,7 +47,7 @@ func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 // TrackApacheDigest computes the Apache-compatible digest, and updates it with each record. s may be nil.
 func (c *Responder) TrackApacheDigest(s *ApacheDigest) {
 	if c.sum = s; s != nil {
-		s.Begin(c.tree)
+		s.Init(c.tree)
 	}
 }
 
@@ -59,11 +59,13 @@ func (c *Responder) SetServingSince(at int64) { c.view.began = at }
 func (c *Responder) Tree() *znode.Tree { return c.tree }
 
 // Connect returns whether a client may attach.
-func (c *Responder) Connect(m *Connect) Verified { return Verified{c.verdict(m), c.tree.Applied()} }
+func (c *Responder) Connect(m *Connect) ConnectResult {
+	return ConnectResult{c.verdict(m), c.tree.AppliedZxid()}
+}
 
-func (c *Responder) verdict(m *Connect) Verdict {
+func (c *Responder) verdict(m *Connect) ConnectVerdict {
 	s, known := c.tree.Session(m.Session)
-	switch ahead := after(m.LastZxidSeen, c.tree.Applied()); {
+	switch ahead := after(m.LastZxidSeen, c.tree.AppliedZxid()); {
 	case ahead && m.Session != 0 && !known:
 		return ClientAheadNoSession
 	case ahead:
@@ -81,9 +83,9 @@ func (c *Responder) verdict(m *Connect) Verdict {
 // Attach binds a connection to a session. The session's former connection ends.
 func (c *Responder) Attach(m *Attach) {
 	s, ok := c.tree.Session(m.Session)
-	cn := &conn{id: m.Conn, session: m.Session, generation: m.Generation, timeout: m.Timeout, auth: m.Auth, local: m.Password != nil}
+	cn := &conn{id: m.Conn, session: m.Session, generation: m.Generation, timeout: m.TimeoutMillis, auth: m.Auth, local: m.Password != nil}
 	if cn.local {
-		s, ok = schema.Session{Timeout: m.Timeout, Password: m.Password}, true
+		s, ok = schema.Session{Timeout: m.TimeoutMillis, Password: m.Password}, true
 	}
 	if old := c.table.attach[m.Session]; old != nil {
 		if old.generation > m.Generation {
@@ -93,27 +95,27 @@ func (c *Responder) Attach(m *Attach) {
 		c.table.end(old, "session moved to another connection")
 	}
 	c.table.conns[m.Conn], c.table.attach[m.Session] = cn, cn
-	if ok || m.Fresh {
+	if ok || m.IsNew {
 		c.audit.attached(m.Session, m.Generation)
 	}
 	switch {
 	case ok:
 		c.table.greet(cn, s)
-	case !m.Fresh:
+	case !m.IsNew:
 		c.table.end(cn, "session expired while it was being resumed")
 		cn.ended.Expired = true
 	}
 }
 
 // Detach forgets a connection that has been closed.
-func (c *Responder) Detach(id watch.Conn) {
+func (c *Responder) Detach(id watch.ConnID) {
 	if cn := c.table.conns[id]; cn != nil {
 		c.table.drop(cn)
 	}
 }
 
 // Authenticate sets the identities of a connection. It gets only events of nodes that these may read.
-func (c *Responder) Authenticate(id watch.Conn, auth []wire.ID) {
+func (c *Responder) Authenticate(id watch.ConnID, auth []wire.ID) {
 	if cn := c.table.conns[id]; cn != nil {
 		cn.auth = auth
 	}
@@ -126,7 +128,7 @@ func (c *Responder) HandleRequests(m *Requests) {
 	if cn == nil {
 		return
 	}
-	if len(m.Items) > 1 && len(cn.waiting) == 0 && m.Items[0].After <= cn.done {
+	if len(m.Items) > 1 && len(cn.waiting) == 0 && m.Items[0].PrecedingWrites <= cn.done {
 		cn.out = slices.Grow(cn.out, len(m.Items))
 	}
 	for _, it := range m.Items {
@@ -142,7 +144,7 @@ func (c *Responder) HandleRequests(m *Requests) {
 }
 
 // serve answers a request.
-func (c *Responder) serve(cn *conn, it Item, auth []wire.ID) {
+func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
 	if it.Preset == nil {
 		if c.slice > 0 && c.effort(it.Request) > c.slice {
 			cn.listing = true
@@ -154,7 +156,7 @@ func (c *Responder) serve(cn *conn, it Item, auth []wire.ID) {
 	}
 	zxid := it.Preset.Zxid
 	if zxid == ZxidApplied {
-		zxid = c.tree.Applied()
+		zxid = c.tree.AppliedZxid()
 	}
 	c.table.reply(cn, wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: it.Xid, Zxid: zxid, Err: it.Preset.Err}, Body: it.Preset.Body})
 	if it.Preset.Close {
@@ -173,10 +175,10 @@ func (c *Responder) returned(cn *conn) {
 // serveWaiting answers the waiting reads that are no longer blocked.
 func (c *Responder) serveWaiting(cn *conn) {
 	n := 0
-	for n < len(cn.waiting) && cn.waiting[n].After <= cn.done && !cn.listing {
+	for n < len(cn.waiting) && cn.waiting[n].PrecedingWrites <= cn.done && !cn.listing {
 		w := cn.waiting[n]
 		n++
-		c.serve(cn, w.Item, w.auth)
+		c.serve(cn, w.QueuedRequest, w.auth)
 		if cn.state == over {
 			return // that request has ended the connection
 		}
@@ -193,8 +195,8 @@ func (c *Responder) SessionMoved(m *SessionMoved) {
 	}
 }
 
-// Expire ends the connection of a local session that has expired.
-func (c *Responder) Expire(m *Expire) {
+// ExpireLocalSession ends the connection of a local session that has expired.
+func (c *Responder) ExpireLocalSession(m *ExpireLocalSession) {
 	if cn := c.table.attach[m.Session]; cn != nil && cn.local {
 		c.table.end(cn, closed(false))
 	}
@@ -206,16 +208,16 @@ func (c *Responder) Expire(m *Expire) {
 func (c *Responder) Sessions() *SessionList {
 	c.waiting = nil
 	c.audit.prune(func(id wire.SessionID) bool { return c.table.attach[id] != nil || c.tree.HasSession(id) })
-	p := &SessionList{Sessions: make(map[wire.SessionID]int32), Attached: make([]peermsg.Attachment, 0, len(c.table.attach))}
+	p := &SessionList{Sessions: make(map[wire.SessionID]int32), AttachedSessions: make([]peermsg.AttachedSession, 0, len(c.table.attach))}
 	c.tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { p.Sessions[id] = s.Timeout })
 	for id, cn := range c.table.attach {
 		if cn.local {
 			continue
 		}
-		p.Attached = append(p.Attached, peermsg.Attachment{Session: id, Generation: cn.generation, Timeout: cn.timeout})
+		p.AttachedSessions = append(p.AttachedSessions, peermsg.AttachedSession{Session: id, Generation: cn.generation, Timeout: cn.timeout})
 	}
 	return p
 }
 
 // Flush passes the messages for connections that were queued since the last Flush to send.
-func (c *Responder) Flush(send func(watch.Conn, any)) { c.table.flush(send) }
+func (c *Responder) Flush(send func(watch.ConnID, any)) { c.table.flush(send) }

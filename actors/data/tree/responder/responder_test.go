@@ -28,9 +28,9 @@ func TestReads_WaitForTheConnectionsOwnWrites(t *testing.T) {
 	r.expect(1, "3@6 v3", `4@6 "3" v3`, "5@6 NoNode")
 }
 
-// TestReads_ServedBeforeTheNextRecord: two writes are committed in one batch, but the read
+// TestReads_WaitingOnAWriteAreServedBeforeTheNextWrite: two writes are committed in one batch, but the read
 // between them shows only the first.
-func TestReads_ServedBeforeTheNextRecord(t *testing.T) {
+func TestReads_WaitingOnAWriteAreServedBeforeTheNextWrite(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.ask(1, read(2, 1, get("/a")), read(3, 1, &wire.Ping{}), read(5, 2, get("/a")))
@@ -50,7 +50,7 @@ func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 		r.table.conns[1].done = 0
 		r.expect(1, "0@2 /a")
 		var want []string
-		var items []Item
+		var items []QueuedRequest
 		var flight []func()
 		forwarded, writes, zxid := uint64(0), 0, wire.Zxid(2)
 		pump := func(n int) { // commits up to n of the requests in flight
@@ -76,7 +76,7 @@ func TestPipeline_AnyInterleavingKeepsReplyOrder(t *testing.T) {
 				r.ask(1, items...)
 				items = nil
 				at := zxid
-				flight = append(flight, func() { r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: xid, Path: "/a"}, at}) })
+				flight = append(flight, func() { r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: xid, Path: "/a"}, at}) })
 				want = append(want, fmt.Sprintf("%d@%d /a", xid, zxid))
 			default:
 				items = append(items, read(xid, forwarded, get("/a")))
@@ -103,11 +103,11 @@ func TestSync_WaitsForItsZxid(t *testing.T) {
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.connect(3, 0x30)
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 1, Path: "/s"}, 3}) // this zxid has been applied already
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 1, Path: "/s"}, 3}) // this zxid has been applied already
 	r.expect(1, "1@3 /s")
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 2, Path: ""}, 5})
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 3, Xid: 1, Path: "/c"}, 5})
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 2, Xid: 1, Path: "/b"}, 6})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 2, Path: ""}, 5})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 3, Xid: 1, Path: "/c"}, 5})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 1, Path: "/b"}, 6})
 	r.ask(1, read(3, 2, get("/a")))
 	r.Detach(3)
 	r.commit(2, 9, create("/a", "x"))
@@ -129,7 +129,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	try := func(xid wire.Xid, req wire.Request, at wire.Zxid) {
-		r.AnswerWhenApplied(&Reached{&DryRun{Conn: 1, Record: schema.Record{Op: req.Op(), Session: 0x10, Cxid: xid, Request: req}}, at})
+		r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: req.Op(), Session: 0x10, Cxid: xid, Request: req}}, at})
 	}
 	try(1, create("/a/b", "x"), 1)
 	r.expect(1, "1@1 "+wire.NoNode.Error())
@@ -146,22 +146,22 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	if done := r.CountAnswered(1); done != 5 {
 		t.Errorf("%d requests are answered, not 5", done)
 	}
-	if r.tree.Applied() != 2 {
-		t.Errorf("a trial has changed the tree, which is at %v", r.tree.Applied())
+	if r.tree.AppliedZxid() != 2 {
+		t.Errorf("a trial has changed the tree, which is at %v", r.tree.AppliedZxid())
 	}
 }
 
-// TestDryRun_ProposesWritesThatNewerRulesMayAllow: a write that is refused under the flags of the last transaction still goes to the leader,
+// TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow: a write that is refused under the flags of the last transaction still goes to the leader,
 // whose flags may be newer.
-func TestDryRun_ProposesWritesThatNewerRulesMayAllow(t *testing.T) {
+func TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow(t *testing.T) {
 	r := newRig(t)
 	first := wire.CreateSession{Timeout: 4000}
-	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1, Fresh: true})
-	r.Apply(&schema.Record{Zxid: 1, ClusterVersion: schema.ClusterVersionFirst, Op: first.Op(), Session: 0x10, Generation: 1, Request: &first})
+	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1, IsNew: true})
+	r.Apply(&schema.Record{Zxid: 1, ClusterVersion: schema.ClusterVersionFirst, Op: first.Op(), Session: 0x10, SessionGeneration: 1, Request: &first})
 	r.expect(1, "welcome to 0x10, 4000 ms")
 	ipv6 := &wire.Create{Kind: wire.OpCreate, Path: "/a", ACL: []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}}
 	try := func() {
-		r.AnswerWhenApplied(&Reached{&DryRun{Conn: 1, Record: schema.Record{Op: ipv6.Op(), Session: 0x10, Cxid: 2, Request: ipv6}}, r.tree.Applied()})
+		r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: ipv6.Op(), Session: 0x10, Cxid: 2, Request: ipv6}}, r.tree.AppliedZxid()})
 	}
 	try()
 	r.expect(1, "tried")
@@ -181,32 +181,32 @@ func TestDryRun_IgnoresAStaleMemoryFullFlag(t *testing.T) {
 	r.commit(1, 1, create("/a", ""))
 	r.expect(1, "1@2 "+wire.SystemError.Error())
 	large := create("/a", "x")
-	r.AnswerWhenApplied(&Reached{&DryRun{Conn: 1, Record: schema.Record{Op: large.Op(), Session: 0x10, Cxid: 2, Request: large}}, r.tree.Applied()})
+	r.AnswerWhenApplied(&AwaitZxid{&DryRun{Conn: 1, Record: schema.Record{Op: large.Op(), Session: 0x10, Cxid: 2, Request: large}}, r.tree.AppliedZxid()})
 	r.expect(1, "tried")
 }
 
-// TestCountAnswered_DropsUnansweredSyncs: syncs that the lost leader has not answered are forgotten, since the
+// TestLeaderLoss_DropsUnansweredSyncs: syncs that the lost leader has not answered are forgotten, since the
 // session sends them again.
-func TestCountAnswered_DropsUnansweredSyncs(t *testing.T) {
+func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.connect(2, 0x20)
 	r.commit(1, 7, create("/a", "x"))
 	r.expect(1, "7@3 /a")
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 4})
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 2, Xid: 1, Path: "/a"}, 4})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 4})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 1, Path: "/a"}, 4})
 	if done := r.CountAnswered(1); done != 1 {
 		t.Errorf("%d requests are answered, not 1", done)
 	}
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5}) // from the next epoch
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5}) // from the next epoch
 	r.commit(2, 2, set("/a", "y"))
 	r.expect(1)
 	r.expect(2, "2@4 v1", "1@4 /a")
 	r.commit(2, 3, set("/a", "z"))
 	r.expect(1, "8@5 /a")
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 1, Xid: 9, Path: "/a"}, 9}) // the next epoch begins before this zxid
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 9, Path: "/a"}, 9}) // the next epoch begins before this zxid
 	r.Sessions()
-	r.AnswerWhenApplied(&Reached{&Sync{Conn: 2, Xid: 4, Path: "/a"}, 5})
+	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 4, Path: "/a"}, 5})
 	r.expect(2, "3@5 v2", "4@5 /a")
 	if done := r.CountAnswered(3); done != 0 {
 		t.Errorf("%d requests of an unknown connection are answered", done)
@@ -216,9 +216,9 @@ func TestCountAnswered_DropsUnansweredSyncs(t *testing.T) {
 func TestPresetReply_IsSentInOrder(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
-	r.ask(1, Item{Xid: 2, After: 1, Preset: &PresetReply{Zxid: ZxidApplied, Err: wire.MarshallingError}},
-		Item{Xid: 3, After: 1, Preset: &PresetReply{}},
-		Item{Xid: 4, After: 1, Preset: &PresetReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented, Close: true}},
+	r.ask(1, QueuedRequest{Xid: 2, PrecedingWrites: 1, Preset: &PresetReply{Zxid: ZxidApplied, Err: wire.MarshallingError}},
+		QueuedRequest{Xid: 3, PrecedingWrites: 1, Preset: &PresetReply{}},
+		QueuedRequest{Xid: 4, PrecedingWrites: 1, Preset: &PresetReply{Zxid: ^wire.Zxid(0), Err: wire.Unimplemented, Close: true}},
 		read(5, 1, watched("/a")))
 	r.expect(1)
 	r.commit(1, 1, create("/a", ""))
@@ -227,7 +227,7 @@ func TestPresetReply_IsSentInOrder(t *testing.T) {
 		t.Errorf("%d watches and %d connections are left", n, len(r.table.conns))
 	}
 	r.connect(2, 0x10)
-	r.ask(2, Item{Xid: 1, Preset: &PresetReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))
+	r.ask(2, QueuedRequest{Xid: 1, Preset: &PresetReply{Err: wire.AuthFailed, Close: true}}, read(2, 0, watched("/a")))
 	r.expect(2, "1@0 AuthFailed", "ended: AuthFailed")
 	r.commit(0, 0, set("/a", "x")) // fires no watch: the read that would have set it came after the end of the connection
 	r.expect(2)
@@ -243,7 +243,7 @@ func TestDetach_ForgetsTheConnection(t *testing.T) {
 	r.Detach(1)
 	r.Detach(1)
 	r.zxid++
-	r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpSetData, Session: 0x10, Generation: gone.generation, Cxid: 4, Request: set("/a", "x")})
+	r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpSetData, Session: 0x10, SessionGeneration: gone.generation, Cxid: 4, Request: set("/a", "x")})
 	r.ask(1, read(5, 0, get("/a")))
 	r.expect(1)
 	if _, _, n := r.table.watches.Counts(); n != 0 || len(r.table.conns) != 0 || len(r.table.attach) != 0 {
@@ -260,9 +260,9 @@ func TestApply_EvaluationPanicYieldsSystemError(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
 	r.zxid++
-	out := r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpGetData, Session: 0x10, Generation: 1, Cxid: 1, Request: get("/")})
+	out := r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpGetData, Session: 0x10, SessionGeneration: 1, Cxid: 1, Request: get("/")})
 	r.expect(1, "1@2 SystemError")
-	if out.Panic == nil || r.tree.Applied() != 2 {
+	if out.Panic == nil || r.tree.AppliedZxid() != 2 {
 		t.Errorf("got %+v; want a recovered panic and zxid 2 applied", out)
 	}
 }

@@ -6,25 +6,25 @@ import (
 	"troupe/wire/schema"
 )
 
-// Describe returns the tree's statistics, with the lists of sessions, ephemerals and watches if lists is set.
-func (ins *inspector) Describe(lists bool) *TreeStats {
+// Stats returns the tree's statistics, with the lists of sessions, ephemerals and watches if lists is set.
+func (ins *inspector) Stats(lists bool) *TreeStats {
 	n := ins.tree.Counts()
 	d := &TreeStats{Nodes: n.Nodes, Ephemerals: n.Ephemerals, Sessions: n.Sessions, DataSize: n.Bytes,
-		Applied: ins.tree.Applied(), Eval: max(ins.tree.ClusterVersion(), schema.ClusterVersionFirst), Digest: ins.tree.Digest(), Features: ins.view.features()}
+		AppliedZxid: ins.tree.AppliedZxid(), ClusterVersion: max(ins.tree.ClusterVersion(), schema.ClusterVersionFirst), Digest: ins.tree.Digest(), Features: ins.view.features()}
 	if ins.chunker.incremental != nil { // the tree's own digest covers a partly applied record
 		d.Digest = ins.chunker.incremental.digest
 	}
 	d.Watchers, d.WatchedPaths, d.Watches = ins.watches.Counts()
-	d.AllWatches = ins.watches.Total()
+	d.AllWatches = ins.watches.TotalWatches()
 	root, _ := ins.tree.Lookup("/")
 	d.Reads, d.Writes = ins.tally.reads.copied(), ins.tally.writes.copied()
-	d.WatchBytes, d.Fired = ins.tally.watchBytes, make(map[wire.EventType]SizeStats)
+	d.WatchBytes, d.FiredWatches = ins.tally.watchBytes, make(map[wire.EventType]SizeStats)
 	for event, v := range ins.tally.fired {
-		d.Fired[event] = *v
+		d.FiredWatches[event] = *v
 	}
-	d.RootACL, d.SkipACL, d.Quotas, d.Hides = *root.ACL, ins.view.skipACL, ins.tree.Quotas(), ins.tree.HasPrivateNodes()
+	d.RootACL, d.SkipACL, d.Quotas, d.HasPrivateZnodes = *root.ACL, ins.view.skipACL, ins.tree.Quotas(), ins.tree.HasPrivateNodes()
 	for namespace, q := range d.Quotas {
-		q.Refused = ins.audit.refusals(namespace)
+		q.RefusedWrites = ins.audit.refusals(namespace)
 		d.Quotas[namespace] = q
 	}
 	if !lists {
@@ -40,14 +40,14 @@ func (ins *inspector) Describe(lists bool) *TreeStats {
 	})
 	d.WatchesBySession = make(map[wire.SessionID][]string)
 	d.WatchesByPath = make(map[string][]wire.SessionID)
-	ins.watches.Each(func(w watch.Conn, path string) {
+	ins.watches.Each(func(w watch.ConnID, path string) {
 		if cn := ins.table.conns[w]; cn != nil {
 			d.WatchesBySession[cn.session] = append(d.WatchesBySession[cn.session], path)
 			d.WatchesByPath[path] = append(d.WatchesByPath[path], cn.session)
 		}
 	})
-	if d.Hides {
-		d.Hiding = ins.hiding(d)
+	if d.HasPrivateZnodes {
+		d.RestrictiveACLs = ins.hiding(d)
 	}
 	return d
 }

@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// ACLNames reports whether any interned ACL has an entry for an identity.
-func (s *Store) ACLNames(id wire.ID) bool {
+// AnyACLNames reports whether any interned ACL has an entry for an identity.
+func (s *Store) AnyACLNames(id wire.ID) bool {
 	return slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && names(*l.list, id) })
 }
 

@@ -29,9 +29,9 @@ type gone struct {
 	name string
 }
 
-// Names returns the names of a node's children, in no order, and their total length. Callers must not
+// ChildNames returns the names of a node's children, in no order, and their total length. Callers must not
 // change the list.
-func (s *Store) Names(n Node) (names []string, bytes int) {
+func (s *Store) ChildNames(n NodeID) (names []string, bytes int) {
 	dir := s.entry(n).dir
 	if dir == 0 {
 		return []string{}, 0
@@ -50,8 +50,8 @@ func (s *Store) Names(n Node) (names []string, bytes int) {
 
 // list reads the names of a node's children into one exactly sized string. That keeps the memory small: even on a full
 // server, an operator has to list znodes to delete them.
-func (s *Store) list(n Node) *listing {
-	count := s.Children(n)
+func (s *Store) list(n NodeID) *listing {
+	count := s.NumChildren(n)
 	made := &listing{names: make([]string, 0, count), hashes: make([]uint32, 0, count)}
 	for c := range s.ChildNodes(n) {
 		made.bytes += len(s.nameOf(c))

@@ -2,7 +2,7 @@
 // large the tree is, it contains few pointers. Package znode has the rules for paths, records and
 // sessions.
 //
-//	nodes    | entry | entry | entry | ...              32 bytes each, by Node
+//	nodes    | entry | entry | entry | ...              32 bytes each, by NodeID
 //	             | page, offset     '- dir
 //	             v                      v
 //	pages    | record record ... |   dirs | directory | ...   of those that had a child

@@ -7,7 +7,7 @@ import "math/bits"
 // rebuild a large table. A chain runs through the entries of its nodes. There is one chain more than
 // there are nodes.
 type index struct {
-	heads List[Node]
+	heads PagedList[NodeID]
 }
 
 // chainOf returns the chain that a hash belongs to while there are n chains.
@@ -19,10 +19,10 @@ func chainOf(hash, n uint32) uint32 {
 	return hash & (mask >> 1)
 }
 
-func (s *Store) head(hash uint32) *Node { return s.index.heads.At(chainOf(hash, s.index.heads.n)) }
+func (s *Store) head(hash uint32) *NodeID { return s.index.heads.At(chainOf(hash, s.index.heads.n)) }
 
 // chain rehashes node n and the rest of its chain.
-func (s *Store) chain(n Node) {
+func (s *Store) chain(n NodeID) {
 	for n != 0 {
 		e := s.entry(n)
 		next, head := e.chain, s.head(e.hash)
@@ -33,7 +33,7 @@ func (s *Store) chain(n Node) {
 
 // linkTo returns the link that refers to a node: the head of its chain, or the chain field of the entry
 // before it.
-func (s *Store) linkTo(n Node, hash uint32) *Node {
+func (s *Store) linkTo(n NodeID, hash uint32) *NodeID {
 	at := s.head(hash)
 	for *at != n {
 		at = &s.entry(*at).chain
@@ -42,7 +42,7 @@ func (s *Store) linkTo(n Node, hash uint32) *Node {
 }
 
 // enter adds a node to the index, and splits a chain.
-func (s *Store) enter(n Node) {
+func (s *Store) enter(n NodeID) {
 	s.chain(n)
 	all := s.index.heads.n
 	split := s.index.heads.At(chainOf(all, all))
@@ -52,9 +52,9 @@ func (s *Store) enter(n Node) {
 	s.chain(moved)
 }
 
-// Index rebuilds the hash index for all nodes.
-func (s *Store) Index() {
-	s.index.heads = List[Node]{}
+// RebuildIndex rebuilds the hash index for all nodes.
+func (s *Store) RebuildIndex() {
+	s.index.heads = PagedList[NodeID]{}
 	for range s.nodes.n - 1 {
 		s.index.heads.Add(0)
 	}
@@ -66,7 +66,7 @@ func (s *Store) Index() {
 }
 
 // leave removes a node from the index, and joins two chains.
-func (s *Store) leave(n Node) {
+func (s *Store) leave(n NodeID) {
 	e := s.entry(n)
 	*s.linkTo(n, e.hash) = e.chain
 	s.chain(s.index.heads.Pop())

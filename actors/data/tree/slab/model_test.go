@@ -24,7 +24,7 @@ type model struct {
 	marks map[string]uint8
 	kids  map[string]int
 	held  [][2][]byte   // data that Value has returned, and copies
-	lists [][2][]string // lists that Names has returned, and copies
+	lists [][2][]string // lists that ChildNames has returned, and copies
 }
 
 func newModel(rnd *rand.Rand) *model {
@@ -64,7 +64,7 @@ func (m *model) stamp(z *schema.Znode) {
 		return
 	}
 	for _, change := range []func(){func() { z.Mzxid++ }, func() { z.Mtime-- }, func() { z.Version-- }, func() { z.Aversion++ },
-		func() { z.Pzxid += 3 }, func() { z.Creates++ }} {
+		func() { z.Pzxid += 3 }, func() { z.ChildrenCreated++ }} {
 		if m.rnd.IntN(2) == 0 {
 			change()
 		}
@@ -72,7 +72,7 @@ func (m *model) stamp(z *schema.Znode) {
 }
 
 // some returns the path of a random node.
-func (m *model) some() string { return m.Path(Node(1 + m.rnd.IntN(m.Len()))) }
+func (m *model) some() string { return m.Path(NodeID(1 + m.rnd.IntN(m.Len()))) }
 
 func join(parent, name string) string { return strings.TrimSuffix(parent, "/") + "/" + name }
 
@@ -96,7 +96,7 @@ func (m *model) create() {
 	m.kids[parent]++
 }
 
-func (m *model) find(path string) Node {
+func (m *model) find(path string) NodeID {
 	n := Root
 	for name := range strings.SplitSeq(path[1:], "/") {
 		if name != "" {
@@ -145,7 +145,7 @@ func (m *model) step() {
 	case 6:
 		m.remove()
 	case 7:
-		names, _ := m.Names(m.find(m.some()))
+		names, _ := m.ChildNames(m.find(m.some()))
 		m.lists = append(m.lists, [2][]string{names, slices.Clone(names)})
 	}
 }
@@ -166,8 +166,8 @@ func (m *model) compare(t testing.TB) {
 		if !m.HasPath(n, path) || m.HasPath(n+1, path) || m.HasPath(n, path+"/x") || m.HasPath(n, "x"+path) {
 			t.Fatalf("Is confuses %s with another path or node", path)
 		}
-		if m.Path(n) != path || m.Mark(n) != m.marks[path] || m.Children(n) != m.kids[path] {
-			t.Fatalf("%s is %s with mark %d and %d children", path, m.Path(n), m.Mark(n), m.Children(n))
+		if m.Path(n) != path || m.Mark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
+			t.Fatalf("%s is %s with mark %d and %d children", path, m.Path(n), m.Mark(n), m.NumChildren(n))
 		}
 		if slash := strings.LastIndexByte(path, '/'); path != "/" {
 			parent := path[:max(1, slash)]
@@ -175,7 +175,7 @@ func (m *model) compare(t testing.TB) {
 		}
 	}
 	for path := range m.nodes {
-		names, size := m.Names(m.find(path))
+		names, size := m.ChildNames(m.find(path))
 		got, want := slices.Sorted(slices.Values(names)), slices.Sorted(slices.Values(below[path]))
 		if !slices.Equal(got, want) || size != len(strings.Join(want, "")) {
 			t.Fatalf("the children of %s are %q with %d bytes, not %q", path, got, size, want)

@@ -82,7 +82,7 @@ func uvarintSize(v int) (n int) {
 	return n
 }
 
-func (r record) setNode(n Node)     { order.PutUint32(r[atNumber:], uint32(n)) }
+func (r record) setNode(n NodeID)   { order.PutUint32(r[atNumber:], uint32(n)) }
 func (r record) digest() uint64     { return order.Uint64(r[atDigest:]) }
 func (r record) setDigest(d uint64) { order.PutUint64(r[atDigest:], d) }
 func (r record) size() int          { return int(order.Uint32(r[atSize:])) }
@@ -191,10 +191,10 @@ func (r record) fill(s shape, acl uint16, name []byte, z *schema.Znode) {
 }
 
 // links returns the neighbours of this node in its owner's list.
-func (r record) links() (before, behind Node) {
+func (r record) links() (before, behind NodeID) {
 	at := r.rareAt() + 12
-	return Node(order.Uint32(r[at:])), Node(order.Uint32(r[at+4:]))
+	return NodeID(order.Uint32(r[at:])), NodeID(order.Uint32(r[at+4:]))
 }
 
-func (r record) setBefore(n Node) { order.PutUint32(r[r.rareAt()+12:], uint32(n)) }
-func (r record) setBehind(n Node) { order.PutUint32(r[r.rareAt()+16:], uint32(n)) }
+func (r record) setBefore(n NodeID) { order.PutUint32(r[r.rareAt()+12:], uint32(n)) }
+func (r record) setBehind(n NodeID) { order.PutUint32(r[r.rareAt()+16:], uint32(n)) }

@@ -1,9 +1,9 @@
 package slab
 
-// Sizes calls f for up to most nodes, starting at from, with each node's directory and the size of its name and data.
+// VisitSizes calls f for up to most nodes, starting at from, with each node's directory and the size of its name and data.
 // It returns the cursor for the next call, or 0 at the end. If the tree changes between calls, nodes may be skipped or
 // repeated.
-func (s *Store) Sizes(from Node, most int, f func(dir uint32, bytes int)) (next Node) {
+func (s *Store) VisitSizes(from NodeID, most int, f func(dir uint32, bytes int)) (next NodeID) {
 	n := max(from, Root)
 	for ; uint32(n) < s.nodes.n && most > 0; n, most = n+1, most-1 {
 		f(s.entry(n).parent, len(s.nameOf(n))+len(s.Data(n)))
@@ -14,8 +14,8 @@ func (s *Store) Sizes(from Node, most int, f func(dir uint32, bytes int)) (next 
 	return n
 }
 
-// Directory returns the path of the node that a directory belongs to.
-func (s *Store) Directory(dir uint32) string {
+// DirPath returns the path of the node that a directory belongs to.
+func (s *Store) DirPath(dir uint32) string {
 	if dir == 0 {
 		return "" // the root itself is in directory 0
 	}

@@ -9,26 +9,26 @@ import (
 	"troupe/wire/schema"
 )
 
-// Node is the number of a znode in a Store. It is valid until the next Remove.
-type Node uint32
+// NodeID is the number of a znode in a Store. It is valid until the next Remove.
+type NodeID uint32
 
 // Root is the number of the root, which every Store contains.
-const Root Node = 1
+const Root NodeID = 1
 
 // entry links a node into the tree and the index, and says where its record is.
 type entry struct {
 	parent       uint32 // the number of the directory that contains it
 	hash         uint32 // of the directory's number and the name
-	chain        Node   // the next node in the same chain of the index
-	before, next Node   // siblings; the first child's before is the last child, and the last child's next is 0
+	chain        NodeID // the next node in the same chain of the index
+	before, next NodeID // siblings; the first child's before is the last child, and the last child's next is 0
 	dir          uint32 // the number of its own directory; 0: it never had a child
 	place
 }
 
 // directory describes the children of a node. It keeps its number as long as the node exists.
 type directory struct {
-	node    Node // 0: this directory is free, and first is the next free one
-	first   Node
+	node    NodeID // 0: this directory is free, and first is the next free one
+	first   NodeID
 	count   uint32
 	creates int32
 	pzxid   wire.Zxid
@@ -37,8 +37,8 @@ type directory struct {
 // Store is a tree of znodes. Only one goroutine may use it, but others may read the data that it
 // returns.
 type Store struct {
-	nodes  List[entry] // by Node
-	dirs   List[directory]
+	nodes  PagedList[entry] // by NodeID
+	dirs   PagedList[directory]
 	unused uint32 // the first free directory
 	index  index
 	pages  pages
@@ -61,7 +61,7 @@ func New(root *schema.Znode, digest uint64) *Store {
 	return s
 }
 
-func (s *Store) entry(n Node) *entry { return s.nodes.At(uint32(n)) }
+func (s *Store) entry(n NodeID) *entry { return s.nodes.At(uint32(n)) }
 
 func (s *Store) record(e *entry) record {
 	r := record(s.pages.all[e.page].b[e.offset:])
@@ -72,7 +72,7 @@ func (s *Store) record(e *entry) record {
 func (s *Store) Len() int { return int(s.nodes.n) - 1 }
 
 // Child returns the child with the given name, or 0 if there is none.
-func (s *Store) Child(of Node, name string) Node {
+func (s *Store) Child(of NodeID, name string) NodeID {
 	dir := s.entry(of).dir
 	if dir == 0 {
 		return 0
@@ -97,33 +97,33 @@ func (s *Store) hash(dir uint32, name string) uint32 {
 
 // Value returns the value of a node. Its data and ACL must not be written to, and stay the same when
 // the node changes.
-func (s *Store) Value(n Node) (z schema.Znode) {
+func (s *Store) Value(n NodeID) (z schema.Znode) {
 	e := s.entry(n)
 	r := s.record(e)
 	r.value(&z)
 	z.ACL = s.acls.of(r)
 	if z.Pzxid = z.Czxid; e.dir != 0 {
 		d := s.dirs.At(e.dir)
-		z.Pzxid, z.Creates = d.pzxid, d.creates
+		z.Pzxid, z.ChildrenCreated = d.pzxid, d.creates
 	}
 	return z
 }
 
 // Data returns the data of a node, as Value does.
-func (s *Store) Data(n Node) []byte { return s.record(s.entry(n)).data() }
+func (s *Store) Data(n NodeID) []byte { return s.record(s.entry(n)).data() }
 
 // ACL returns the ACL of a node, as Value does.
-func (s *Store) ACL(n Node) *[]wire.ACL { return s.acls.of(s.record(s.entry(n))) }
+func (s *Store) ACL(n NodeID) *[]wire.ACL { return s.acls.of(s.record(s.entry(n))) }
 
 // Digest returns the digest that the node was stored with.
-func (s *Store) Digest(n Node) uint64 { return s.record(s.entry(n)).digest() }
+func (s *Store) Digest(n NodeID) uint64 { return s.record(s.entry(n)).digest() }
 
 // Mark returns the number that SetMark has given to the node. A new node has 0.
-func (s *Store) Mark(n Node) uint8       { return s.entry(n).mark }
-func (s *Store) SetMark(n Node, m uint8) { s.entry(n).mark = m }
+func (s *Store) Mark(n NodeID) uint8       { return s.entry(n).mark }
+func (s *Store) SetMark(n NodeID, m uint8) { s.entry(n).mark = m }
 
-// Children returns the number of a node's children.
-func (s *Store) Children(n Node) int {
+// NumChildren returns the number of a node's children.
+func (s *Store) NumChildren(n NodeID) int {
 	if dir := s.entry(n).dir; dir != 0 {
 		return int(s.dirs.At(dir).count)
 	}
@@ -131,8 +131,8 @@ func (s *Store) Children(n Node) int {
 }
 
 // ChildNodes iterates over a node's children, in no order. The store must not change meanwhile.
-func (s *Store) ChildNodes(n Node) iter.Seq[Node] {
-	return func(yield func(Node) bool) {
+func (s *Store) ChildNodes(n NodeID) iter.Seq[NodeID] {
+	return func(yield func(NodeID) bool) {
 		if dir := s.entry(n).dir; dir != 0 {
 			for c := s.dirs.At(dir).first; c != 0 && yield(c); {
 				c = s.entry(c).next
@@ -142,18 +142,18 @@ func (s *Store) ChildNodes(n Node) iter.Seq[Node] {
 }
 
 // Name returns the name of a node. The root's is empty.
-func (s *Store) Name(n Node) string {
+func (s *Store) Name(n NodeID) string {
 	return string(s.nameOf(n))
 }
 
-func (s *Store) nameOf(n Node) []byte {
+func (s *Store) nameOf(n NodeID) []byte {
 	e := s.entry(n)
 	name, _ := record(s.pages.all[e.page].b[e.offset:]).name()
 	return name
 }
 
 // Path returns the path of a node.
-func (s *Store) Path(n Node) string {
+func (s *Store) Path(n NodeID) string {
 	if n == Root {
 		return "/"
 	}
@@ -170,7 +170,7 @@ func (s *Store) Path(n Node) string {
 }
 
 // HasPath reports whether node n exists and has the given path.
-func (s *Store) HasPath(n Node, path string) bool {
+func (s *Store) HasPath(n NodeID, path string) bool {
 	if n == 0 || uint32(n) >= s.nodes.n {
 		return false
 	}
@@ -185,20 +185,20 @@ func (s *Store) HasPath(n Node, path string) bool {
 	return path == "" || path == "/"
 }
 
-func (s *Store) parent(n Node) Node { return s.dirs.At(s.entry(n).parent).node }
+func (s *Store) parent(n NodeID) NodeID { return s.dirs.At(s.entry(n).parent).node }
 
 // Insert adds a child to a node, which must not have one of that name.
-func (s *Store) Insert(below Node, name string, z *schema.Znode, digest uint64) Node {
-	n := s.Load(below, name, z, digest)
+func (s *Store) Insert(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
+	n := s.InsertUnindexed(below, name, z, digest)
 	s.enter(n)
 	return n
 }
 
-// Load is like Insert, but skips the hash index, which is much faster for bulk loading. Call Index afterwards; until
+// InsertUnindexed is like Insert, but skips the hash index, which is much faster for bulk loading. Call RebuildIndex afterwards; until
 // then Child does not find the nodes, and none may be removed.
-func (s *Store) Load(below Node, name string, z *schema.Znode, digest uint64) Node {
+func (s *Store) InsertUnindexed(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
 	dir := s.directoryOf(below)
-	n := Node(s.nodes.Add(entry{parent: dir, hash: s.hash(dir, name)}))
+	n := NodeID(s.nodes.Add(entry{parent: dir, hash: s.hash(dir, name)}))
 	s.write(n, []byte(name), z, digest)
 	s.attach(n, s.dirs.At(dir))
 	s.names.added(dir, s.entry(n).hash, name)
@@ -209,7 +209,7 @@ func (s *Store) Load(below Node, name string, z *schema.Znode, digest uint64) No
 }
 
 // attach adds a node to the end of a directory.
-func (s *Store) attach(n Node, d *directory) {
+func (s *Store) attach(n NodeID, d *directory) {
 	e := s.entry(n)
 	if d.count++; d.first == 0 {
 		d.first, e.before = n, n
@@ -221,7 +221,7 @@ func (s *Store) attach(n Node, d *directory) {
 }
 
 // detach removes a node from its directory.
-func (s *Store) detach(n Node, d *directory) {
+func (s *Store) detach(n NodeID, d *directory) {
 	e := s.entry(n)
 	if d.count--; d.first == n {
 		d.first = e.next
@@ -234,7 +234,7 @@ func (s *Store) detach(n Node, d *directory) {
 }
 
 // directoryOf returns the directory of a node's children, and creates it if there is none.
-func (s *Store) directoryOf(n Node) (dir uint32) {
+func (s *Store) directoryOf(n NodeID) (dir uint32) {
 	e := s.entry(n)
 	if e.dir != 0 {
 		return e.dir
@@ -251,7 +251,7 @@ func (s *Store) directoryOf(n Node) (dir uint32) {
 }
 
 // Replace changes a node's value, except for its kind and owner. Unchanged data that came from Value is not copied.
-func (s *Store) Replace(n Node, z *schema.Znode, digest uint64) {
+func (s *Store) Replace(n NodeID, z *schema.Znode, digest uint64) {
 	e := s.entry(n)
 	r := s.record(e)
 	place, packed := s.acls.share(z.ACL, r.acl())
@@ -267,7 +267,7 @@ func (s *Store) Replace(n Node, z *schema.Znode, digest uint64) {
 		return
 	}
 	name, _ := r.name()
-	page, links := e.page, [2]Node{}
+	page, links := e.page, [2]NodeID{}
 	if r.flags()&rare != 0 {
 		links[0], links[1] = r.links()
 	}
@@ -287,12 +287,12 @@ func same(a, b []byte) bool {
 }
 
 // write stores the value of a new node.
-func (s *Store) write(n Node, name []byte, z *schema.Znode, digest uint64) {
+func (s *Store) write(n NodeID, name []byte, z *schema.Znode, digest uint64) {
 	place, packed := s.acls.share(z.ACL, 0)
 	s.store(n, name, z, digest, place, shapeOf(z, packed))
 }
 
-func (s *Store) store(n Node, name []byte, z *schema.Znode, digest uint64, acl uint16, of shape) {
+func (s *Store) store(n NodeID, name []byte, z *schema.Znode, digest uint64, acl uint16, of shape) {
 	page, offset, b := s.pages.reserve(of.size(len(name), len(z.Data)))
 	r := record(b)
 	r.fill(of, acl, name, z)
@@ -304,15 +304,15 @@ func (s *Store) store(n Node, name []byte, z *schema.Znode, digest uint64, acl u
 }
 
 // keepChildren stores the fields of a value that belong to the directory: Creates and Pzxid.
-func (s *Store) keepChildren(n Node, z *schema.Znode) {
-	if dir := s.entry(n).dir; dir != 0 || z.Creates != 0 || z.Pzxid != z.Czxid {
+func (s *Store) keepChildren(n NodeID, z *schema.Znode) {
+	if dir := s.entry(n).dir; dir != 0 || z.ChildrenCreated != 0 || z.Pzxid != z.Czxid {
 		d := s.dirs.At(s.directoryOf(n))
-		d.creates, d.pzxid = z.Creates, z.Pzxid
+		d.creates, d.pzxid = z.ChildrenCreated, z.Pzxid
 	}
 }
 
 // Remove deletes a node, which must not have children.
-func (s *Store) Remove(n Node) {
+func (s *Store) Remove(n NodeID) {
 	e := s.entry(n)
 	s.detach(n, s.dirs.At(e.parent))
 	s.names.removed(e.parent, e.hash, s.nameOf(n))
@@ -324,12 +324,12 @@ func (s *Store) Remove(n Node) {
 		s.acls.drop(r.acl())
 	}
 	if e.dir != 0 {
-		*s.dirs.At(e.dir) = directory{first: Node(s.unused)}
+		*s.dirs.At(e.dir) = directory{first: NodeID(s.unused)}
 		s.unused = e.dir
 	}
 	s.leave(n)
 	s.pages.release(e.page, len(r))
-	if last := Node(s.nodes.n - 1); last != n {
+	if last := NodeID(s.nodes.n - 1); last != n {
 		s.move(last, n)
 	}
 	s.nodes.Pop()
@@ -337,7 +337,7 @@ func (s *Store) Remove(n Node) {
 }
 
 // move changes the number of a node.
-func (s *Store) move(from, to Node) {
+func (s *Store) move(from, to NodeID) {
 	e := s.entry(to)
 	*e = *s.entry(from)
 	*s.linkTo(from, e.hash) = to

@@ -12,9 +12,9 @@ import (
 
 func plain() *schema.Znode { return &schema.Znode{ACL: &wire.OpenACL} }
 
-// TestNames_LongListsAreCachedAndImmutable: a long list of children is made only once. A list that was returned
+// TestChildNames_LongListsAreCachedAndImmutable: a long list of children is made only once. A list that was returned
 // never changes, and the next one contains all changes.
-func TestNames_LongListsAreCachedAndImmutable(t *testing.T) {
+func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 	s := New(plain(), 0)
 	many := s.Insert(Root, "many", plain(), 0)
 	var names []string
@@ -26,7 +26,7 @@ func TestNames_LongListsAreCachedAndImmutable(t *testing.T) {
 		}
 	}
 	list := func() []string {
-		got, bytes := s.Names(many)
+		got, bytes := s.ChildNames(many)
 		if !slices.Equal(got, names) || bytes != len(strings.Join(names, "")) {
 			t.Fatalf("%d names instead of %d, of %d bytes", len(got), len(names), bytes)
 		}
@@ -55,14 +55,14 @@ func TestNames_LongListsAreCachedAndImmutable(t *testing.T) {
 		for k := range longList {
 			s.Insert(parent, fmt.Sprint(k), plain(), 0)
 		}
-		if got, _ := s.Names(parent); len(got) != longList || len(s.names.kept) > maxKept {
+		if got, _ := s.ChildNames(parent); len(got) != longList || len(s.names.kept) > maxKept {
 			t.Fatalf("%d names, and %d lists are kept", len(got), len(s.names.kept))
 		}
 	}
 }
 
-// TestACLs_AreBounded: the number and size of shared ACLs is limited, however many different ones the nodes have.
-func TestACLs_AreBounded(t *testing.T) {
+// TestInternedACLs_AreBounded: the number and size of shared ACLs is limited, however many different ones the nodes have.
+func TestInternedACLs_AreBounded(t *testing.T) {
 	for _, id := range []string{"%d", strings.Repeat("b", 900<<10) + "%d"} {
 		s, last := New(plain(), 0), 0
 		if len(id) == 2 {
@@ -117,14 +117,14 @@ func TestStore_FreesMemory(t *testing.T) {
 	}
 }
 
-// TestStore_IndexMakesLoadedNodesFindable: after Index, loaded nodes are found, and may be changed and deleted.
+// TestStore_IndexMakesLoadedNodesFindable: after RebuildIndex, loaded nodes are found, and may be changed and deleted.
 func TestStore_IndexMakesLoadedNodesFindable(t *testing.T) {
 	s := New(plain(), 0)
 	first := s.Insert(Root, "first", plain(), 0)
 	for i := range 3000 {
-		s.Load(first, fmt.Sprint(i), plain(), uint64(i))
+		s.InsertUnindexed(first, fmt.Sprint(i), plain(), uint64(i))
 	}
-	s.Index()
+	s.RebuildIndex()
 	check(t, s)
 	for i := range 3000 {
 		n := s.Child(first, fmt.Sprint(i))

@@ -5,11 +5,11 @@ import "hash/maphash"
 // StringTable interns strings under numbers from 1, in memory that the garbage collector does not scan. The zero value
 // is empty.
 type StringTable struct {
-	all    List[text] // by number
-	unused uint32     // the first free number
+	all    PagedList[text] // by number
+	unused uint32          // the first free number
 	// heads has the first string of each hash chain. Like a Store's index it uses linear hashing, so it grows without a
 	// pause, by four bytes per string.
-	heads  List[uint32]
+	heads  PagedList[uint32]
 	pages  pages
 	seed   maphash.Seed
 	count  int

@@ -1,16 +1,16 @@
 package watch
 
 const (
-	// reclaimStep is how many watches Drop or Reclaim removes at a time: about a millisecond of work.
+	// reclaimStep is how many watches RemoveConn or Reclaim removes at a time: about a millisecond of work.
 	reclaimStep = 2048
 	// An index reuses its slots, but frees them only once it is empty. So a table with at least minRebuild slots is
-	// rebuilt when a Drop leaves it mostly empty, unless more than maxRebuild watches would have to be copied.
+	// rebuilt when a RemoveConn leaves it mostly empty, unless more than maxRebuild watches would have to be copied.
 	minRebuild, maxRebuild = 1 << 14, 1 << 18
 )
 
-// Drop removes all watches of c. They stop firing and counting at once. If they are many, their memory is freed by
+// RemoveConn removes all watches of c. They stop firing and counting at once. If they are many, their memory is freed by
 // later calls of Reclaim, so that other clients are not kept waiting.
-func (t *Table) Drop(c Conn) {
+func (t *Table) RemoveConn(c ConnID) {
 	w := t.byConn[c]
 	if w == nil {
 		return

@@ -4,10 +4,10 @@ import "troupe/actors/data/tree/slab"
 
 // index holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
 type index struct {
-	paths   slab.StringTable // the value of a path is the number of its first watch
-	watches slab.List[watch] // by number, from 1
-	slots   uint32           // the highest number in watches
-	free    uint32           // head of the free list, which is linked through next
+	paths   slab.StringTable      // the value of a path is the number of its first watch
+	watches slab.PagedList[watch] // by number, from 1
+	slots   uint32                // the highest number in watches
+	free    uint32                // head of the free list, which is linked through next
 	count   int
 }
 

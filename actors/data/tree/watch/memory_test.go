@@ -26,11 +26,11 @@ func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
 	for _, k := range allKinds {
 		before, table, charged := heapBytes(), NewTable(), int64(0)
 		for i := range conns * each {
-			table.Add(Conn(1+i/each), pathOf(i), k)
+			table.Add(ConnID(1+i/each), pathOf(i), k)
 		}
 		used := heapBytes() - before
-		for c := range Conn(conns) {
-			_, bytes := table.HeldBy(1 + c)
+		for c := range ConnID(conns) {
+			_, bytes := table.CountFor(1 + c)
 			charged += bytes
 		}
 		if used > charged || used < charged*3/4 {
@@ -44,7 +44,7 @@ func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
 func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
 	const conns, each = 20, 5000
 	before, table := heapBytes(), NewTable()
-	for c := range Conn(conns) {
+	for c := range ConnID(conns) {
 		for i := range each {
 			table.Add(1+c, pathOf(i), Data)
 		}
@@ -52,8 +52,8 @@ func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
 			table.Fire(wire.EventNodeCreated, pathOf(i), nil)
 		}
 	}
-	if used, want := heapBytes()-before, int64(each*(watchBytes+len(pathOf(0)))); used > want || table.Total() != conns {
-		t.Errorf("%d watches take %d bytes, want %d watches in at most %d", table.Total(), used, conns, want)
+	if used, want := heapBytes()-before, int64(each*(watchBytes+len(pathOf(0)))); used > want || table.TotalWatches() != conns {
+		t.Errorf("%d watches take %d bytes, want %d watches in at most %d", table.TotalWatches(), used, conns, want)
 	}
 }
 
@@ -64,15 +64,15 @@ func TestTable_ManyDroppedWatchesEndAtOnceAndAreReclaimedInSteps(t *testing.T) {
 		table.Add(1, pathOf(2*i), allKinds[i%len(allKinds)])
 		table.Add(2, pathOf(i), Data)
 	}
-	table.Drop(1)
+	table.RemoveConn(1)
 	table.Add(3, pathOf(0), Data)
-	if got := table.Fire(wire.EventNodeDeleted, pathOf(0), nil); !slices.Equal(got, []Conn{2, 3}) {
+	if got := table.Fire(wire.EventNodeDeleted, pathOf(0), nil); !slices.Equal(got, []ConnID{2, 3}) {
 		t.Errorf("the event goes to %v, want [2 3]", got)
 	}
 	sampled := 0
 	table.Sample(10*each, func(_ string, n int) { sampled += n })
-	if table.Total() != each-1 || sampled != each-1 {
-		t.Errorf("Total = %d, and the sample has %d; want %d", table.Total(), sampled, each-1)
+	if table.TotalWatches() != each-1 || sampled != each-1 {
+		t.Errorf("Total = %d, and the sample has %d; want %d", table.TotalWatches(), sampled, each-1)
 	}
 	steps := 0
 	for ; table.NeedsReclaim(); steps++ {
@@ -81,8 +81,8 @@ func TestTable_ManyDroppedWatchesEndAtOnceAndAreReclaimedInSteps(t *testing.T) {
 	if watchers, paths, watches := table.Counts(); steps != 3 || watchers != 1 || paths != each-1 || watches != each-1 {
 		t.Errorf("after %d steps: %d watchers, %d paths, %d watches; want 3 steps, 1, %d, %[5]d", steps, watchers, paths, watches, each-1)
 	}
-	table.Drop(3)
-	for table.Drop(2); table.NeedsReclaim(); {
+	table.RemoveConn(3)
+	for table.RemoveConn(2); table.NeedsReclaim(); {
 		table.Reclaim()
 	}
 	checkEmpty(t, table)
@@ -93,7 +93,7 @@ func BenchmarkTable_Add(b *testing.B) {
 		b.Run(fmt.Sprint(sharers, " watches per path"), func(b *testing.B) {
 			table, paths := NewTable(), max(b.N/sharers, 1)
 			for i := range b.N {
-				table.Add(Conn(1+i/300), pathOf(i%paths), Data)
+				table.Add(ConnID(1+i/300), pathOf(i%paths), Data)
 			}
 		})
 	}

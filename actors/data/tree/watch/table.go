@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// Conn identifies a client connection of this server. Ids start at 1, and are not reused within a process.
-type Conn uint64
+// ConnID identifies a client connection of this server. Ids start at 1, and are not reused within a process.
+type ConnID uint64
 
 // Kind is a way in which a connection watches a path.
 type Kind uint8
@@ -36,7 +36,7 @@ const watchBytes = 72
 // Invariant: a watch is in the index of its kind if and only if it is in its watcher's set of that kind.
 type Table struct {
 	indexes     [kinds]index
-	byConn      map[Conn]*watcher
+	byConn      map[ConnID]*watcher
 	byNumber    []*watcher // includes the dropped ones; nil at freeNumbers
 	freeNumbers []uint32
 	dropped     []*watcher // those that wait for Reclaim
@@ -49,10 +49,10 @@ type Table struct {
 }
 
 // NewTable returns an empty table.
-func NewTable() *Table { return &Table{byConn: make(map[Conn]*watcher)} }
+func NewTable() *Table { return &Table{byConn: make(map[ConnID]*watcher)} }
 
 // Add sets a watch of kind k for c on path. Watches of other kinds that c has there stay.
-func (t *Table) Add(c Conn, path string, k Kind) {
+func (t *Table) Add(c ConnID, path string, k Kind) {
 	w, x := t.watcherOf(c), &t.indexes[k]
 	p := x.paths.Find(path)
 	if p == 0 {
@@ -70,8 +70,8 @@ func (t *Table) Add(c Conn, path string, k Kind) {
 	}
 }
 
-// watcherOf returns the watcher of a connection, and creates it if there is none. It lives until Drop.
-func (t *Table) watcherOf(c Conn) *watcher {
+// watcherOf returns the watcher of a connection, and creates it if there is none. It lives until RemoveConn.
+func (t *Table) watcherOf(c ConnID) *watcher {
 	w := t.byConn[c]
 	if w != nil {
 		return w
@@ -144,7 +144,7 @@ func (t *Table) unlink(k Kind, n uint32) {
 
 // Fire appends to out the connections that have to be told of an event on path, each once, and removes
 // the one-shot watches that it fires. NodeDeleted fires the watches on children, too.
-func (t *Table) Fire(e wire.EventType, path string, out []Conn) []Conn {
+func (t *Table) Fire(e wire.EventType, path string, out []ConnID) []ConnID {
 	if t.live == 0 {
 		return out
 	}
@@ -165,7 +165,7 @@ func (t *Table) Fire(e wire.EventType, path string, out []Conn) []Conn {
 }
 
 // fire appends the connections that have a watch of kind k on path, and removes the watches if they are one-shot.
-func (t *Table) fire(k Kind, path string, out []Conn) []Conn {
+func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	x := &t.indexes[k]
 	for n := x.first(path); n != 0; {
 		at := *x.watches.At(n)
@@ -197,13 +197,13 @@ func selected(wt wire.WatcherType) []Kind {
 }
 
 // Has reports whether c has a watch of the given type on path.
-func (t *Table) Has(c Conn, path string, wt wire.WatcherType) bool {
+func (t *Table) Has(c ConnID, path string, wt wire.WatcherType) bool {
 	w := t.byConn[c]
 	return w != nil && t.hasAny(w, path, selected(wt))
 }
 
 // Remove removes c's watches of the given type on path. It returns false if there are none.
-func (t *Table) Remove(c Conn, path string, wt wire.WatcherType) (found bool) {
+func (t *Table) Remove(c ConnID, path string, wt wire.WatcherType) (found bool) {
 	w := t.byConn[c]
 	if w == nil {
 		return false
@@ -222,11 +222,11 @@ func (t *Table) Remove(c Conn, path string, wt wire.WatcherType) (found bool) {
 // until they are reclaimed.
 func (t *Table) Counts() (watchers, paths, watches int) { return t.nodeWatchers, t.nodePaths, t.nodes }
 
-// Total returns the number of watches on nodes and on children. A persistent watch counts as both.
-func (t *Table) Total() int { return t.nodes + t.children }
+// TotalWatches returns the number of watches on nodes and on children. A persistent watch counts as both.
+func (t *Table) TotalWatches() int { return t.nodes + t.children }
 
 // Each calls f for every connection and every node that it watches, in no order.
-func (t *Table) Each(f func(c Conn, path string)) {
+func (t *Table) Each(f func(c ConnID, path string)) {
 	for c, w := range t.byConn {
 		for i, k := range nodeKinds {
 			for p := range w.byKind[k].paths {
@@ -238,9 +238,9 @@ func (t *Table) Each(f func(c Conn, path string)) {
 	}
 }
 
-// HeldBy returns the number of c's watches, counted as by Total, and their memory if no other connection shares their
+// CountFor returns the number of c's watches, counted as by TotalWatches, and their memory if no other connection shares their
 // paths.
-func (t *Table) HeldBy(c Conn) (watches int, bytes int64) {
+func (t *Table) CountFor(c ConnID) (watches int, bytes int64) {
 	if w := t.byConn[c]; w != nil {
 		return w.nodes + w.children, w.bytes
 	}
@@ -248,7 +248,7 @@ func (t *Table) HeldBy(c Conn) (watches int, bytes int64) {
 }
 
 // Sample calls f for a sample of a few times limit watches at most, with the number of watches that each stands for.
-// A persistent watch stands for two, as in Total.
+// A persistent watch stands for two, as in TotalWatches.
 func (t *Table) Sample(limit int, f func(path string, n int)) {
 	for k := range kinds {
 		x, weight := &t.indexes[k], 1

@@ -20,7 +20,7 @@ type model map[key]bool
 
 type key struct {
 	path string
-	w    Conn
+	w    ConnID
 	k    Kind
 }
 
@@ -42,8 +42,8 @@ func (k key) hears(e wire.EventType, path string) bool {
 	return e != wire.EventNodeChildrenChanged && (k.path == path || below(path, k.path))
 }
 
-func (m model) fire(e wire.EventType, path string) []Conn {
-	told := map[Conn]bool{}
+func (m model) fire(e wire.EventType, path string) []ConnID {
+	told := map[ConnID]bool{}
 	for k := range maps.Clone(m) {
 		if k.hears(e, path) {
 			if told[k.w] = true; k.k == Data || k.k == Child {
@@ -58,13 +58,13 @@ func (m model) fire(e wire.EventType, path string) []Conn {
 var typeOf = map[Kind]wire.WatcherType{Data: wire.WatcherData, Child: wire.WatcherChildren,
 	Persistent: wire.WatcherPersistent, Recursive: wire.WatcherRecursive}
 
-func (m model) has(w Conn, path string, wt wire.WatcherType) bool {
+func (m model) has(w ConnID, path string, wt wire.WatcherType) bool {
 	return slices.ContainsFunc(allKinds, func(k Kind) bool {
 		return m[key{path, w, k}] && (wt == wire.WatcherAny || wt == typeOf[k])
 	})
 }
 
-func (m model) remove(w Conn, path string, wt wire.WatcherType) bool {
+func (m model) remove(w ConnID, path string, wt wire.WatcherType) bool {
 	had := m.has(w, path, wt)
 	for _, k := range allKinds {
 		if wt == wire.WatcherAny || wt == typeOf[k] {
@@ -74,7 +74,7 @@ func (m model) remove(w Conn, path string, wt wire.WatcherType) bool {
 	return had
 }
 
-func (m model) drop(w Conn) {
+func (m model) drop(w ConnID) {
 	maps.DeleteFunc(m, func(k key, _ bool) bool { return k.w == w })
 }
 
@@ -90,7 +90,7 @@ func (m model) onNodes() map[key]bool {
 }
 
 func (m model) counts() (watchers, paths, watches int) {
-	ws, ps := map[Conn]bool{}, map[string]bool{}
+	ws, ps := map[ConnID]bool{}, map[string]bool{}
 	for k := range m.onNodes() {
 		ws[k.w], ps[k.path] = true, true
 	}
@@ -107,7 +107,7 @@ var (
 // step makes one random call on the table and the model. It returns a description of the
 // call, and how their results differ.
 func step(rnd *rand.Rand, t *Table, m model) (what, difference string) {
-	w, path := Conn(1+rnd.Intn(4)), paths[rnd.Intn(len(paths))]
+	w, path := ConnID(1+rnd.Intn(4)), paths[rnd.Intn(len(paths))]
 	switch n := rnd.Intn(20); {
 	case n < 8:
 		k := allKinds[rnd.Intn(len(allKinds))]
@@ -116,10 +116,10 @@ func step(rnd *rand.Rand, t *Table, m model) (what, difference string) {
 		what = fmt.Sprintf("%d adds %d on %q", w, k, path)
 	case n < 15:
 		e := events[rnd.Intn(len(events))]
-		got := t.Fire(e, path, []Conn{99, 1, 2})
+		got := t.Fire(e, path, []ConnID{99, 1, 2})
 		slices.Sort(got[3:])
 		want := m.fire(e, path)
-		if what = fmt.Sprintf("event %d on %q", e, path); !slices.Equal(got[:3], []Conn{99, 1, 2}) || !slices.Equal(got[3:], want) {
+		if what = fmt.Sprintf("event %d on %q", e, path); !slices.Equal(got[:3], []ConnID{99, 1, 2}) || !slices.Equal(got[3:], want) {
 			difference = fmt.Sprintf("tells %v, the model %v", got, want)
 		}
 	case n < 18:
@@ -129,7 +129,7 @@ func step(rnd *rand.Rand, t *Table, m model) (what, difference string) {
 			difference = fmt.Sprintf("says %v, the model %v", got, want)
 		}
 	case n < 19:
-		t.Drop(w)
+		t.RemoveConn(w)
 		m.drop(w)
 		what = fmt.Sprintf("%d is gone", w)
 	}
@@ -145,7 +145,7 @@ func compare(t *Table, m model) string {
 		return difference
 	}
 	each := map[key]int{}
-	t.Each(func(w Conn, path string) { each[key{path, w, 0}]++ })
+	t.Each(func(w ConnID, path string) { each[key{path, w, 0}]++ })
 	for k := range m.onNodes() {
 		each[k]--
 	}
@@ -155,7 +155,7 @@ func compare(t *Table, m model) string {
 		}
 	}
 	for _, path := range paths {
-		for w := Conn(1); w <= 4; w++ {
+		for w := ConnID(1); w <= 4; w++ {
 			for _, wt := range types {
 				if t.Has(w, path, wt) != m.has(w, path, wt) {
 					return fmt.Sprintf("%d watches %q in type %d: %v", w, path, wt, t.Has(w, path, wt))
@@ -168,7 +168,7 @@ func compare(t *Table, m model) string {
 
 // compareAccounts compares what each connection is charged for.
 func compareAccounts(t *Table, m model) string {
-	counts, bytes, onChildren := map[Conn]int{}, map[Conn]int64{}, map[key]bool{}
+	counts, bytes, onChildren := map[ConnID]int{}, map[ConnID]int64{}, map[key]bool{}
 	for k := range m {
 		bytes[k.w] += int64(watchBytes + len(k.path))
 		if k.k == Child || k.k == Persistent {
@@ -180,20 +180,20 @@ func compareAccounts(t *Table, m model) string {
 			counts[k.w]++
 		}
 	}
-	for w := Conn(1); w <= 4; w++ {
-		if n, b := t.HeldBy(w); n != counts[w] || b != bytes[w] {
+	for w := ConnID(1); w <= 4; w++ {
+		if n, b := t.CountFor(w); n != counts[w] || b != bytes[w] {
 			return fmt.Sprintf("HeldBy(%d) = %d, %d bytes; want %d, %d", w, n, b, counts[w], bytes[w])
 		}
 	}
-	if want := len(m.onNodes()) + len(onChildren); t.Total() != want {
-		return fmt.Sprintf("Total = %d, want %d", t.Total(), want)
+	if want := len(m.onNodes()) + len(onChildren); t.TotalWatches() != want {
+		return fmt.Sprintf("Total = %d, want %d", t.TotalWatches(), want)
 	}
 	return ""
 }
 
 func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 	seeds := 50
-	if servertest.Thorough() {
+	if servertest.LongEnabled() {
 		seeds = 200
 	}
 	for seed := range seeds {
@@ -210,8 +210,8 @@ func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 				t.Fatalf("seed %d: %s, after\n%s", seed, difference, strings.Join(trace, "\n"))
 			}
 		}
-		for w := Conn(1); w <= 4; w++ {
-			table.Drop(w)
+		for w := ConnID(1); w <= 4; w++ {
+			table.RemoveConn(w)
 		}
 		checkEmpty(t, table)
 	}
@@ -221,15 +221,15 @@ func TestTable_MatchesAModelOfZooKeeper(t *testing.T) {
 func checkEmpty(t *testing.T, table *Table) {
 	t.Helper()
 	watchers, paths, _ := table.Counts()
-	if table.slots() != 0 || table.live != 0 || table.Total() != 0 || watchers != 0 || paths != 0 ||
+	if table.slots() != 0 || table.live != 0 || table.TotalWatches() != 0 || watchers != 0 || paths != 0 ||
 		len(table.byConn) != 0 || len(table.freeNumbers) != len(table.byNumber) {
 		t.Errorf("got %+v, want an empty table", table)
 	}
 }
 
-// TestTable_KindsAreIndependent: when one kind of watch is fired or removed, the other kinds of the
+// TestTable_WatchKindsAreIndependent: when one kind of watch is fired or removed, the other kinds of the
 // same connection on the same path stay.
-func TestTable_KindsAreIndependent(t *testing.T) {
+func TestTable_WatchKindsAreIndependent(t *testing.T) {
 	for _, lasting := range []Kind{Persistent, Recursive} {
 		for _, once := range []Kind{Data, Child} {
 			for _, e := range events {
@@ -254,15 +254,15 @@ func TestTable_OneEventForSeveralWatches(t *testing.T) {
 	for _, p := range []string{"/", "/a", "/a/b"} {
 		table.Add(7, p, Recursive)
 	}
-	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []Conn{7}) {
+	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []ConnID{7}) {
 		t.Errorf("got %v; want only connection 7", got)
 	}
 	table.Add(7, "/a/b", Data)
 	table.Add(7, "/a/b", Child)
-	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []Conn{7}) {
+	if got := table.Fire(wire.EventNodeDeleted, "/a/b", nil); !slices.Equal(got, []ConnID{7}) {
 		t.Errorf("got %v; want only connection 7", got)
 	}
-	table.Drop(7)
+	table.RemoveConn(7)
 	checkEmpty(t, table)
 }
 
@@ -271,7 +271,7 @@ func TestTable_OneEventForSeveralWatches(t *testing.T) {
 func TestTable_FireIsLinearInWatchers(t *testing.T) {
 	cost := func(n int) time.Duration {
 		table := NewTable()
-		for w := range Conn(n) {
+		for w := range ConnID(n) {
 			table.Add(w, "/", Recursive)
 			table.Add(w, "/a", Recursive)
 			table.Add(w, "/a/b", Persistent)
@@ -303,7 +303,7 @@ func processorTime(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func TestTable_DroppingALeakKeepsOtherWatchesAndTheirAccounts(t *testing.T) {
+func TestTable_RemovingAConnectionKeepsOtherWatches(t *testing.T) {
 	table := NewTable()
 	table.Add(1, "/kept", Recursive)
 	table.Add(1, "/fired", Data)
@@ -312,12 +312,12 @@ func TestTable_DroppingALeakKeepsOtherWatchesAndTheirAccounts(t *testing.T) {
 	}
 	sampled := 0
 	table.Sample(1000, func(_ string, n int) { sampled += n })
-	if total := table.Total(); sampled < total*9/10 || sampled > total*11/10 {
+	if total := table.TotalWatches(); sampled < total*9/10 || sampled > total*11/10 {
 		t.Errorf("the sample stands for %d watches, want about %d", sampled, total)
 	}
-	table.Drop(2)
+	table.RemoveConn(2)
 	table.Fire(wire.EventNodeDeleted, "/fired", nil)
-	if n, bytes := table.HeldBy(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.slots() > 2 {
+	if n, bytes := table.CountFor(1); n != 1 || bytes != watchBytes+int64(len("/kept")) || table.slots() > 2 {
 		t.Errorf("HeldBy = %d, %d bytes in %d slots, want 1 watch in at most 2", n, bytes, table.slots())
 	}
 	if got := table.Fire(wire.EventNodeCreated, "/kept/a", nil); len(got) != 1 {

@@ -4,7 +4,7 @@ import "maps"
 
 // watcher holds the watches of one connection.
 type watcher struct {
-	conn    Conn
+	conn    ConnID
 	number  uint32
 	dropped bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
 	byKind  [kinds]watchSet

@@ -29,7 +29,7 @@ func Permitted(acl []wire.ACL, perm wire.Perm, auth []wire.ID) bool {
 			continue
 		}
 		for _, id := range auth {
-			if id.Scheme == a.ID.Scheme && authn.Lookup(id.Scheme).Matches(a.ID.ID, id.ID) {
+			if id.Scheme == a.ID.Scheme && authn.LookupScheme(id.Scheme).Matches(a.ID.ID, id.ID) {
 				return true
 			}
 		}
@@ -105,7 +105,7 @@ func MaskACL(acl []wire.ACL) []wire.ACL {
 	out := slices.Clone(acl)
 	for i := range out {
 		if out[i].ID.Scheme == "digest" {
-			out[i].ID.ID = authn.User(out[i].ID) + ":x"
+			out[i].ID.ID = authn.UserName(out[i].ID) + ":x"
 		}
 	}
 	return out

@@ -12,7 +12,7 @@ func (t *Tree) ACLMentions(id wire.ID, path string) bool {
 	if n := t.find(path); n != 0 && slices.ContainsFunc(*t.nodes.ACL(n), func(a wire.ACL) bool { return a.ID == id }) {
 		return true
 	}
-	return t.nodes.ACLNames(id)
+	return t.nodes.AnyACLNames(id)
 }
 
 // HasPrivateNodes reports whether any znode is not world-readable.

@@ -47,7 +47,7 @@ func (e *evaluation) schemes() schemes {
 	if slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "sasl" }) {
 		s |= schemes(schema.FlagSASL) // the client has a SASL identity, so the servers have SASL enabled
 	}
-	if e.rec.ClusterVersion >= rulesAltName && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.Lookup(id.Scheme).Valid(id.ID) }) {
+	if e.rec.ClusterVersion >= rulesAltName && slices.ContainsFunc(e.rec.Auth, func(id wire.ID) bool { return id.Scheme == "x509" && !authn.LookupScheme(id.Scheme).IsValidID(id.ID) }) {
 		s |= altNames
 	}
 	return s
@@ -70,7 +70,7 @@ func (s schemes) valid(id wire.ID) bool {
 	if id.Scheme != "ip" && !s.has(id.Scheme) {
 		return false
 	}
-	return authn.Lookup(id.Scheme).Valid(id.ID) || id.Scheme == "x509" && s&altNames != 0
+	return authn.LookupScheme(id.Scheme).IsValidID(id.ID) || id.Scheme == "x509" && s&altNames != 0
 }
 
 // knownScheme reports whether ACLs may use a scheme under the default configuration.

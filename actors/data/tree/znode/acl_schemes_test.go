@@ -34,10 +34,10 @@ func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	mine := wire.ACL{Perms: 31, ID: id("auth", "")}
 	w := newFixture(t)
 	w.auth = []wire.ID{id("ip", "127.0.0.1"), id("sasl", "bob"), id("x509", "CN=bob")}
-	w.eval = rulesLogin - 1
+	w.clusterVersion = rulesLogin - 1
 	w.fails(wire.InvalidACL, createACL("/a", bob))
 	w.fails(wire.InvalidACL, createACL("/a", mine))
-	w.eval = rulesLogin
+	w.clusterVersion = rulesLogin
 	w.ok(createACL("/a", bob), createACL("/b", mine), set("/a", "x"))
 	w.fails(wire.InvalidACL, createACL("/c", wire.ACL{Perms: 31, ID: id("x509", "CN=bob")}))
 	if z, _ := w.tree.Lookup("/b"); len(*z.ACL) != 1 || (*z.ACL)[0] != bob {
@@ -47,7 +47,7 @@ func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{id("sasl", "super")}
 	w.ok(set("/a", "x"))
-	w.eval = rulesLogin - 1 // an earlier record is refused, as earlier releases refused it
+	w.clusterVersion = rulesLogin - 1 // an earlier record is refused, as earlier releases refused it
 	w.fails(wire.NoAuth, set("/a", "x"))
 }
 
@@ -56,7 +56,7 @@ func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	other := wire.ACL{Perms: 31, ID: id("x509", "spiffe://example.com/other")}
 	w := newFixture(t)
 	w.flags = schema.FlagX509
-	w.eval = rulesAltName
+	w.clusterVersion = rulesAltName
 	w.auth = []wire.ID{id("x509", "CN=bob")}
 	w.fails(wire.InvalidACL, createACL("/a", other))
 	w.auth = []wire.ID{id("x509", "spiffe://example.com/bob")}
@@ -64,7 +64,7 @@ func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 	w.auth = []wire.ID{other.ID}
 	w.ok(set("/a", "x"))
-	w.eval = rulesAltName - 1 // earlier releases refuse such names
+	w.clusterVersion = rulesAltName - 1 // earlier releases refuse such names
 	w.fails(wire.InvalidACL, createACL("/b", other))
 }
 
@@ -78,6 +78,6 @@ func TestTree_DisabledDigestSchemeIsRefusedInACLs(t *testing.T) {
 	w.flags |= schema.FlagNoDigest
 	w.fails(wire.InvalidACL, createACL("/c", bob))
 	w.fails(wire.InvalidACL, createACL("/c", mine))
-	w.eval = rulesNoDigest - 1 // earlier releases accept it
+	w.clusterVersion = rulesNoDigest - 1 // earlier releases accept it
 	w.ok(createACL("/c", bob))
 }

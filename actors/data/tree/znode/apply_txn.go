@@ -11,14 +11,14 @@ type ChangeKind uint8
 
 // The kinds of changes.
 const (
-	Put    ChangeKind = iota // replace a value without an event: ACLs, parents, quota counts
-	Set                      // replace a value because its data was set
-	Insert                   // create a node
-	Remove                   // delete a node
+	ChangePut    ChangeKind = iota // replace a value without an event: ACLs, parents, quota counts
+	Set                            // replace a value because its data was set
+	ChangeInsert                   // create a node
+	Remove                         // delete a node
 )
 
 // Change is one step of a Txn. Node is the new value, or for Remove the last one. Its data may share
-// memory with the request: Perform copies it.
+// memory with the request: ApplyTxn copies it.
 type Change struct {
 	Kind ChangeKind
 	Path string
@@ -28,11 +28,11 @@ type Change struct {
 // Txn contains the changes that a record makes, in order. The zero Txn changes nothing but the tree's
 // zxid.
 type Txn struct {
-	Changes []Change
-	Open    *schema.Session // the session that is opened, by the id in the record
-	Close   bool            // the record's session is removed; Changes removes its ephemerals
+	Changes       []Change
+	OpenedSession *schema.Session // the session that is opened, by the id in the record
+	ClosesSession bool            // the record's session is removed; Changes removes its ephemerals
 	// DeferredRemovals are znodes to remove after Changes. Only EvaluateIncrementally sets them, and only
-	// PerformIncrementally removes them: a million Changes would take too much memory.
+	// ApplyTxnIncrementally removes them: a million Changes would take too much memory.
 	DeferredRemovals []string
 	// NoOps lists, in order, the positions in a multi of Keeper operations that succeeded without a change; 0 for such
 	// an operation outside a multi.
@@ -48,9 +48,9 @@ type Event struct {
 	Bytes int // length of the data that was written
 }
 
-// Perform applies a Txn at the record's zxid, and appends the events that it causes to events. It
+// ApplyTxn applies a Txn at the record's zxid, and appends the events that it causes to events. It
 // cannot fail: a Txn that does not fit the tree is a bug, and panics.
-func (t *Tree) Perform(r *schema.Record, txn *Txn, events []Event) []Event {
+func (t *Tree) ApplyTxn(r *schema.Record, txn *Txn, events []Event) []Event {
 	if r.Zxid <= t.applied {
 		panic("znode: " + r.Zxid.String() + " performed after " + t.applied.String())
 	}
@@ -63,25 +63,25 @@ func (t *Tree) Perform(r *schema.Record, txn *Txn, events []Event) []Event {
 
 // finish applies a Txn's session changes, and advances the applied zxid.
 func (t *Tree) finish(r *schema.Record, txn *Txn) {
-	if txn.Open != nil {
-		t.openSession(r.Session, *txn.Open)
+	if txn.OpenedSession != nil {
+		t.openSession(r.Session, *txn.OpenedSession)
 	}
-	if txn.Close {
+	if txn.ClosesSession {
 		t.closeSession(r.Session)
 	}
-	t.applied, t.eval = r.Zxid, r.ClusterVersion
+	t.applied, t.clusterVersion = r.Zxid, r.ClusterVersion
 }
 
 func (t *Tree) perform(c *Change, events []Event) []Event {
 	switch c.Kind {
-	case Put, Set:
+	case ChangePut, Set:
 		n := t.find(c.Path)
 		t.touch(n, c.Path)
 		t.replace(n, c.Path, c.Node)
 		if c.Kind == Set {
 			events = append(events, Event{wire.EventNodeDataChanged, c.Path, c.Node.ACL, len(c.Node.Data)})
 		}
-	case Insert:
+	case ChangeInsert:
 		t.touch(t.insert(c.Path, c.Node), c.Path)
 		events = append(events, Event{wire.EventNodeCreated, c.Path, c.Node.ACL, len(c.Node.Data)}, t.childrenChanged(c.Path))
 	case Remove:
@@ -97,19 +97,19 @@ func (t *Tree) childrenChanged(path string) Event {
 }
 
 // replace changes a node's value, and updates the tree's size and digest.
-func (t *Tree) replace(n slab.Node, path string, z *schema.Znode) {
+func (t *Tree) replace(n slab.NodeID, path string, z *schema.Znode) {
 	t.bytes += int64(len(z.Data) - len(t.nodes.Data(n)))
 	digest := Digest(path, z)
 	t.digest += digest - t.nodes.Digest(n)
 	t.nodes.Replace(n, z, digest)
 }
 
-func (t *Tree) insert(path string, z *schema.Znode) slab.Node {
+func (t *Tree) insert(path string, z *schema.Znode) slab.NodeID {
 	parentPath, name := wire.SplitPath(path)
 	return t.insertBelow(t.find(parentPath), path, name, z, Digest(path, z))
 }
 
-func (t *Tree) insertBelow(parent slab.Node, path, name string, z *schema.Znode, digest uint64) slab.Node {
+func (t *Tree) insertBelow(parent slab.NodeID, path, name string, z *schema.Znode, digest uint64) slab.NodeID {
 	t.noteInsert(path, z, digest)
 	return t.nodes.Insert(parent, name, z, digest)
 }
@@ -122,7 +122,7 @@ func (t *Tree) noteInsert(path string, z *schema.Znode, digest uint64) {
 
 func (t *Tree) remove(path string) {
 	n := t.find(path)
-	if t.nodes.Children(n) > 0 {
+	if t.nodes.NumChildren(n) > 0 {
 		panic("znode: " + path + " is removed with children")
 	}
 	t.touch(n, path)

@@ -14,7 +14,7 @@ import (
 
 var benchSize = flag.Int("znodes", 200_000, "number of other znodes in the tree of BenchmarkApply")
 
-// BenchmarkApply measures Evaluate and Perform together, in an empty tree and in one with many znodes of 100 bytes.
+// BenchmarkApply measures Evaluate and ApplyTxn together, in an empty tree and in one with many znodes of 100 bytes.
 // gc-% is the garbage collector's share of CPU time, and B/znode the heap memory per preloaded znode.
 func BenchmarkApply(b *testing.B) {
 	for _, size := range []int{1, *benchSize} {
@@ -26,7 +26,7 @@ func BenchmarkApply(b *testing.B) {
 			if out.Err != wire.OK {
 				b.Fatal(out.Err)
 			}
-			t.Perform(r, &txn, nil)
+			t.ApplyTxn(r, &txn, nil)
 			if t.changed() > 25_000 {
 				t.BeginSnapshot()
 				t.ContinueSnapshot(1 << 30)

@@ -32,7 +32,7 @@ type Snapshot struct {
 	Zxid           wire.Zxid
 	Digest         uint64
 	ClusterVersion uint8                            // cluster version of the record at Zxid
-	Live           int64                            // approximate size of the whole tree and all sessions on disk
+	LiveBytes      int64                            // approximate size of the whole tree and all sessions on disk
 	Nodes          iter.Seq2[string, *schema.Znode] // the changed znodes, sorted by path
 	Sessions       map[wire.SessionID]*schema.Session
 }
@@ -44,7 +44,7 @@ const storedOverhead = 100
 // change is a dirty node. Its slab slot may have been reused since.
 type change struct {
 	path string
-	n    slab.Node
+	n    slab.NodeID
 }
 
 // capture is the value of a node in a snapshot, or nil if the node did not exist.
@@ -78,7 +78,7 @@ func (d *dirtySet) reset() {
 
 // touch marks a node dirty before it changes, or after it was created. If a running checkpoint has not captured the
 // node yet, its old value is captured now (copy on write).
-func (t *Tree) touch(n slab.Node, path string) {
+func (t *Tree) touch(n slab.NodeID, path string) {
 	d := &t.dirty
 	switch t.nodes.Mark(n) {
 	case d.mark:
@@ -111,7 +111,7 @@ func (t *Tree) BeginSnapshot() {
 	}
 	d.pending, d.captured, d.pendingSes = d.nodes, 0, d.sessions
 	d.values = make([]capture, 0, len(d.pending))
-	d.taking = &Snapshot{Zxid: t.applied, Digest: t.digest, ClusterVersion: t.eval, Live: t.bytes + storedOverhead*int64(t.nodes.Len()+t.sessions.len()),
+	d.taking = &Snapshot{Zxid: t.applied, Digest: t.digest, ClusterVersion: t.clusterVersion, LiveBytes: t.bytes + storedOverhead*int64(t.nodes.Len()+t.sessions.len()),
 		Sessions: make(map[wire.SessionID]*schema.Session, len(d.sessions))}
 	d.reset()
 	for id := range d.pendingSes {
@@ -171,7 +171,7 @@ func (l *Loader) AddNode(path string, z *schema.Znode) bool {
 
 // AddNodeWithDigest is AddNode for callers that have already computed the node's Digest.
 func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) bool {
-	if BuiltIn(path) { // every tree has it
+	if IsBuiltIn(path) { // every tree has it
 		l.t.replace(l.t.find(path), path, z)
 		return true
 	}
@@ -181,12 +181,12 @@ func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) 
 		return false
 	}
 	l.t.noteInsert(path, z, digest)
-	l.prefixes = append(l.prefixes, change{path, l.t.nodes.Load(parent, name, z, digest)})
+	l.prefixes = append(l.prefixes, change{path, l.t.nodes.InsertUnindexed(parent, name, z, digest)})
 	return true
 }
 
 // parent returns the node at parentPath, which path is below, or 0 if it does not exist.
-func (l *Loader) parent(path, parentPath string) slab.Node {
+func (l *Loader) parent(path, parentPath string) slab.NodeID {
 	last := len(l.prefixes) - 1
 	for last >= 0 && !strings.HasPrefix(path, l.prefixes[last].path) {
 		last--
@@ -204,11 +204,11 @@ func (l *Loader) parent(path, parentPath string) slab.Node {
 // AddSession adds a session.
 func (l *Loader) AddSession(id wire.SessionID, s schema.Session) { l.t.openSession(id, s) }
 
-// Tree returns the loaded tree at the checkpoint's zxid. eval is the cluster version at that zxid. The caller should
+// Tree returns the loaded tree at the checkpoint's zxid. clusterVersion is the version at that zxid. The caller should
 // compare the tree's digest with the checkpoint's.
-func (l *Loader) Tree(zxid wire.Zxid, eval uint8) *Tree {
-	l.t.nodes.Index()
-	l.t.applied, l.t.eval = zxid, eval
+func (l *Loader) Tree(zxid wire.Zxid, clusterVersion uint8) *Tree {
+	l.t.nodes.RebuildIndex()
+	l.t.applied, l.t.clusterVersion = zxid, clusterVersion
 	l.t.dirty.reset()
 	return l.t
 }

@@ -43,7 +43,7 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	}
 	path := q.Path
 	if q.Mode.Sequential() {
-		path = fmt.Sprintf("%s%010d", path, parent.Creates)
+		path = fmt.Sprintf("%s%010d", path, parent.ChildrenCreated)
 	}
 	if !e.validPath(path) {
 		return nil, wire.BadArguments
@@ -66,10 +66,10 @@ func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	z := e.newNode(q, acl)
 	e.fillStats(path, z)
 	grown := *parent
-	grown.Creates++
+	grown.ChildrenCreated++
 	grown.Pzxid = e.rec.Zxid
-	e.emit(Change{Put, parentPath, &grown}, children+1)
-	e.emit(Change{Insert, path, z}, 0)
+	e.emit(Change{ChangePut, parentPath, &grown}, children+1)
+	e.emit(Change{ChangeInsert, path, z}, 0)
 	e.countQuota(quota, int64(len(q.Data)), 1)
 	if q.Kind == wire.OpCreate || q.Kind == wire.OpCreateIfNotExists {
 		return &wire.PathReply{Path: path}, wire.OK

@@ -147,7 +147,7 @@ func TestCreate_SequenceIsASigned32BitCounter(t *testing.T) {
 	}{{math.MaxInt32, "/p/s2147483647"}, {math.MinInt32, "/p/s-2147483648"}, {-5, "/p/s-000000005"}} {
 		n := w.tree.find("/p")
 		z := w.tree.nodes.Value(n)
-		z.Creates = c.creates
+		z.ChildrenCreated = c.creates
 		w.tree.replace(n, "/p", &z)
 		if p := w.ok(createMode("/p/s", wire.ModePersistentSequential)).(*wire.PathReply).Path; p != c.want {
 			t.Errorf("after %d creates: got path %s, want %s", c.creates, p, c.want)

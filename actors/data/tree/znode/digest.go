@@ -16,7 +16,7 @@ func Digest(path string, z *schema.Znode) uint64 {
 	b := append(buf[:0], path...)
 	for _, v := range [...]uint64{uint64(z.Czxid), uint64(z.Mzxid), uint64(z.Pzxid), uint64(z.Ctime),
 		uint64(z.Mtime), uint64(z.Owner), uint64(uint32(z.Version))<<32 | uint64(uint32(z.Aversion)),
-		uint64(uint32(z.Creates))<<32 | uint64(z.Kind), uint64(len(path)), dataLength(z.Data)} {
+		uint64(uint32(z.ChildrenCreated))<<32 | uint64(z.Kind), uint64(len(path)), dataLength(z.Data)} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}
 	if len(b)+len(z.Data) > len(buf) {
@@ -66,7 +66,7 @@ func SessionDigest(id wire.SessionID, s *schema.Session) uint64 {
 
 // DataDigest returns the part of Digest that a backup preserves: all znodes but ConfigPath, and no sessions, whose
 // passwords a backup lacks. It takes time linear in the number of sessions, and must not be called during
-// PerformIncrementally.
+// ApplyTxnIncrementally.
 func (t *Tree) DataDigest() uint64 {
 	sum := t.digest - t.nodes.Digest(t.find(ConfigPath))
 	for id, s := range t.sessions.all() {

@@ -52,7 +52,7 @@ type evaluation struct {
 	gone      []string            // see Txn.DeferredRemovals
 	idle      []int               // see Txn.NoOps
 	addsQuota bool                // an operation so far has created quota limits
-	pause     Yield               // nil: the record is evaluated in one step
+	pause     YieldFunc           // nil: the record is evaluated in one step
 }
 
 type names map[string]struct{}
@@ -68,14 +68,14 @@ func Evaluate(v View, r *schema.Record) (txn Txn, out Outcome) { return evaluate
 
 // EvaluateIncrementally is Evaluate for a record that may change many znodes, and calls pause in between. The tree must
 // not change until it returns.
-func (t *Tree) EvaluateIncrementally(r *schema.Record, pause Yield) (txn Txn, out Outcome) {
+func (t *Tree) EvaluateIncrementally(r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) {
 	return evaluate(t, r, pause)
 }
 
-// Aborted is the panic value with which a Yield cancels the record.
+// Aborted is the panic value with which a YieldFunc cancels the record.
 type Aborted struct{}
 
-func evaluate(v View, r *schema.Record, pause Yield) (txn Txn, out Outcome) {
+func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) {
 	defer func() {
 		if p := recover(); p != nil {
 			if _, is := p.(Aborted); is {
@@ -106,7 +106,7 @@ func evaluate(v View, r *schema.Record, pause Yield) (txn Txn, out Outcome) {
 		return Txn{}, Outcome{Err: wire.MarshallingError}
 	}
 	if c, ok := req.(*wire.CreateSession); ok {
-		return Txn{Open: &schema.Session{Timeout: c.Timeout, Password: bytes.Clone(c.Password)}}, Outcome{}
+		return Txn{OpenedSession: &schema.Session{Timeout: c.Timeout, Password: bytes.Clone(c.Password)}}, Outcome{}
 	}
 	const checked = schema.FlagRelayed | schema.FlagLocal // the session was validated by the Apache leader, or by the client's server
 	if r.Session != 0 && r.Flags&checked == 0 && !v.HasSession(r.Session) {
@@ -128,8 +128,8 @@ func evaluate(v View, r *schema.Record, pause Yield) (txn Txn, out Outcome) {
 
 // request returns a record's request, and decodes it if that was not done before.
 func request(r *schema.Record) (wire.Request, error) {
-	if r.Request != nil || r.Malformed != nil {
-		return r.Request, r.Malformed
+	if r.Request != nil || r.DecodeErr != nil {
+		return r.Request, r.DecodeErr
 	}
 	return wire.DecodeRequest(r.Op, r.Body)
 }
@@ -273,7 +273,7 @@ func (e *evaluation) closeSession() (Txn, Outcome) {
 	e.overlay = make(map[string]overlaid) // ephemerals may share a parent
 	paths := e.ephemerals()
 	if e.pause != nil && !e.view.HasQuotas() {
-		return Txn{DeferredRemovals: paths, Close: true}, Outcome{}
+		return Txn{DeferredRemovals: paths, ClosesSession: true}, Outcome{}
 	}
 	e.changes = make([]Change, 0, len(paths)+1)
 	for _, path := range paths {
@@ -281,7 +281,7 @@ func (e *evaluation) closeSession() (Txn, Outcome) {
 		e.removeNode(path, z)
 		e.yieldOnce()
 	}
-	return Txn{Changes: e.changes, Close: true}, Outcome{}
+	return Txn{Changes: e.changes, ClosesSession: true}, Outcome{}
 }
 
 // ephemerals lists the ephemerals of the record's session, sorted.
@@ -318,7 +318,7 @@ func (e *evaluation) emit(c Change, children int) {
 		return
 	}
 	e.overlay[c.Path] = overlaid{c.Node, children}
-	if c.Kind == Insert {
+	if c.Kind == ChangeInsert {
 		e.addsQuota = e.addsQuota || isLimits(c.Path)
 		e.noteAdded(c.Path)
 	}

@@ -14,14 +14,14 @@ import (
 // fixture is a tree under test, and the fields of its next record.
 type fixture struct {
 	testing.TB
-	tree    *Tree
-	zxid    wire.Zxid
-	time    int64
-	session wire.SessionID
-	auth    []wire.ID
-	flags   schema.RecordFlags
-	eval    uint8
-	events  []Event // of the last record
+	tree           *Tree
+	zxid           wire.Zxid
+	time           int64
+	session        wire.SessionID
+	auth           []wire.ID
+	flags          schema.RecordFlags
+	clusterVersion uint8
+	events         []Event // of the last record
 }
 
 const testSession wire.SessionID = 0x77
@@ -30,7 +30,7 @@ const testSession wire.SessionID = 0x77
 func newFixture(t testing.TB) *fixture {
 	w := &fixture{TB: t, tree: New(), time: 1700000000000, session: testSession,
 		auth:  []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}},
-		flags: schema.FlagExtendedTypes | schema.FlagEnforceQuota, eval: schema.MaxClusterVersion}
+		flags: schema.FlagExtendedTypes | schema.FlagEnforceQuota, clusterVersion: schema.MaxClusterVersion}
 	w.open(testSession)
 	return w
 }
@@ -46,7 +46,7 @@ func (w *fixture) open(id wire.SessionID) {
 func (w *fixture) record(q wire.Request) *schema.Record {
 	w.zxid++
 	w.time++
-	return &schema.Record{Zxid: w.zxid, ClusterVersion: w.eval, Op: q.Op(), Time: w.time, Session: w.session,
+	return &schema.Record{Zxid: w.zxid, ClusterVersion: w.clusterVersion, Op: q.Op(), Time: w.time, Session: w.session,
 		Auth: w.auth, Flags: w.flags, Request: q}
 }
 
@@ -63,7 +63,7 @@ func (w *fixture) do(q wire.Request) Outcome {
 	if out.Panic != nil {
 		w.Fatalf("Evaluate of %v %+v panics: %v", q.Op(), q, out.Panic)
 	}
-	w.events = w.tree.Perform(r, &txn, nil)
+	w.events = w.tree.ApplyTxn(r, &txn, nil)
 	if failed(out) {
 		before.applied = w.zxid
 		if after := flatten(w.tree); !reflect.DeepEqual(before, after) || len(w.events) > 0 {
@@ -209,12 +209,12 @@ func flatten(t *Tree) flat {
 	f := flat{applied: t.applied, digest: t.digest, counts: t.Counts(), limits: t.limits, reapable: map[string]struct{}{},
 		nodes: map[string]schema.Znode{}, acls: map[string][]wire.ACL{}, children: map[string][]string{},
 		sessions: map[wire.SessionID]schema.Session{}, ephemerals: map[wire.SessionID][]string{}}
-	t.Reapable(func(path string, _ *schema.Znode, _ int) bool {
+	t.EachExpiringNode(func(path string, _ *schema.Znode, _ int) bool {
 		f.reapable[path] = struct{}{}
 		return true
 	})
-	var walk func(path string, n slab.Node)
-	walk = func(path string, n slab.Node) {
+	var walk func(path string, n slab.NodeID)
+	walk = func(path string, n slab.NodeID) {
 		z := t.nodes.Value(n)
 		f.acls[path] = slices.Clone(*z.ACL)
 		z.ACL = nil

@@ -21,7 +21,7 @@ func notThere(path string, version int32) *wire.CheckNotExists {
 var anyStat = wire.Stat{Czxid: ^wire.Zxid(0), Mzxid: ^wire.Zxid(0), Pzxid: ^wire.Zxid(0), Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, Aversion: -1,
 	EphemeralOwner: -1, DataLength: -1, NumChildren: -1}
 
-func TestKeeper_CheckNotExistsAndCheckStat(t *testing.T) {
+func TestKeeper_CheckNotExistsAndCheckStatGuardAMulti(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/b"), set("/a", "x"), notThere("/none", -1), notThere("/a", 0), notThere("/none/deeper", -1))
 	w.fails(wire.NodeExists, notThere("/a", -1))
@@ -46,7 +46,7 @@ func TestKeeper_CheckNotExistsAndCheckStat(t *testing.T) {
 	}
 }
 
-func TestKeeper_CreateIfNotExists(t *testing.T) {
+func TestKeeper_CreateIfNotExistsIsIdempotent(t *testing.T) {
 	w := newFixture(t)
 	maybe := func(path string, mode wire.CreateMode) *wire.Create {
 		return &wire.Create{Kind: wire.OpCreateIfNotExists, Path: path, Data: []byte("new"), ACL: wire.OpenACL, Mode: mode}
@@ -68,7 +68,7 @@ func TestKeeper_CreateIfNotExists(t *testing.T) {
 	}
 }
 
-func TestKeeper_TryRemove(t *testing.T) {
+func TestKeeper_TryRemoveIgnoresMismatches(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/b"), createACL("/closed", anyone(wire.PermAll&^wire.PermDelete)), create("/closed/x"))
 	try := func(path string, version int32) *wire.TryRemove { return &wire.TryRemove{Path: path, Version: version} }
@@ -81,7 +81,7 @@ func TestKeeper_TryRemove(t *testing.T) {
 	w.fails(wire.BadArguments, try("/", -1))
 }
 
-func TestKeeper_RemoveRecursive(t *testing.T) {
+func TestKeeper_RemoveRecursiveDeletesSubtree(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/b"), create("/a/b/c"), createMode("/a/e", wire.ModeEphemeral), create("/ab"), removeAll("/none", 0), removeAll("/none/x", 5))
 	w.fails(wire.NotEmpty, removeAll("/a", 3))
@@ -139,7 +139,7 @@ func TestKeeper_RecreatedZnodeHasNoOldChildren(t *testing.T) {
 	if failed(out) || view.lookups > 200_000 {
 		t.Fatalf("got %v after %d lookups, want success within 200,000", out.Err, view.lookups)
 	}
-	w.tree.Perform(w.record(m), &txn, nil)
+	w.tree.ApplyTxn(w.record(m), &txn, nil)
 	if names, _ := w.tree.Children("/a"); len(names) != 1 {
 		t.Errorf("got %d children, want 1", len(names))
 	}
@@ -176,11 +176,11 @@ func TestKeeper_RemoveRecursiveReleasesQuota(t *testing.T) {
 // parent.
 func TestKeeper_VirtualPathsAreReadOnly(t *testing.T) {
 	w := newFixture(t)
-	w.eval = schema.ClusterVersionKeeper - 1
+	w.clusterVersion = schema.ClusterVersionKeeper - 1
 	w.ok(create("/keeper"), create(FeaturesPath), set(FeaturesPath, "\xff\xff"), create(MembersPath))
 	w.fails(wire.Unimplemented, removeAll("/keeper", 9))
 	w.fails(wire.Unimplemented, createKind(wire.OpCreateIfNotExists, "/x"))
-	w.eval = schema.MaxClusterVersion
+	w.clusterVersion = schema.MaxClusterVersion
 	for _, q := range []wire.Request{create(APIVersionPath), create(FeaturesPath), set(FeaturesPath, ""), setACL(FeaturesPath, wire.OpenACL...), notThere(MaxRequestSizePath, -1),
 		createKind(wire.OpCreateIfNotExists, AvailabilityPath), &wire.CheckStat{Path: FeaturesPath, Version: -1, Stat: anyStat}} {
 		w.fails(wire.BadArguments, q)

@@ -62,14 +62,14 @@ func changeServers(v View, r *schema.Record) (Txn, Outcome) {
 	}
 	z, _ := v.Lookup(ConfigPath)
 	next := *z
-	next.Data = listData(lists.To, r.Zxid)
+	next.Data = listData(lists.NewMembership, r.Zxid)
 	next.Version, next.Mzxid, next.Mtime = listVersion, r.Zxid, r.Time
 	return Txn{Changes: []Change{{Kind: Set, Path: ConfigPath, Node: &next}}}, Outcome{}
 }
 
 // reconfigured returns the reply to the client that requested a reconfig.
 func reconfigured(v View, r *schema.Record) Outcome {
-	answer, err := schema.DecodeReconfigured(r.Body)
+	answer, err := schema.DecodeReconfigResult(r.Body)
 	switch {
 	case err != nil:
 		return Outcome{Err: wire.MarshallingError}

@@ -7,8 +7,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// BuiltIn reports whether path is one of the znodes that every tree has and that cannot be deleted.
-func BuiltIn(path string) bool {
+// IsBuiltIn reports whether path is one of the znodes that every tree has and that cannot be deleted.
+func IsBuiltIn(path string) bool {
 	return path == "/" || path == systemPath || path == quotaPath || path == ConfigPath
 }
 
@@ -18,7 +18,7 @@ func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 		return nil, wire.MarshallingError
 	}
 	slash := strings.LastIndexByte(q.Path, '/')
-	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || BuiltIn(q.Path) {
+	if slash < 0 || strings.IndexByte(q.Path, 0) >= 0 || IsBuiltIn(q.Path) {
 		return nil, wire.BadArguments
 	}
 	parent, _ := e.lookup(q.Path[:slash])
@@ -52,7 +52,7 @@ func (e *evaluation) removeNode(path string, z *schema.Znode) {
 	} else {
 		shrunk := *parent
 		shrunk.Pzxid = e.rec.Zxid
-		e.emit(Change{Put, parentPath, &shrunk}, children-1)
+		e.emit(Change{ChangePut, parentPath, &shrunk}, children-1)
 	}
 	e.emit(Change{Remove, path, z}, 0)
 	e.countQuota(quota, -int64(len(z.Data)), -1)
@@ -113,7 +113,7 @@ func (e *evaluation) setACL(q *wire.SetACL) (wire.Body, wire.ErrorCode) {
 	}
 	next := *z
 	next.ACL, next.Aversion = &acl, e.nextVersion(z.Aversion)
-	e.emit(Change{Put, q.Path, &next}, children)
+	e.emit(Change{ChangePut, q.Path, &next}, children)
 	return &wire.StatReply{Stat: next.Stat(children)}, wire.OK
 }
 

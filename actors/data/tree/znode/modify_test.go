@@ -190,7 +190,7 @@ func TestRecord_SameEffectDecodedOrEncoded(t *testing.T) {
 		if out.Err != wire.OK || len(got.Changes) != len(want.Changes) {
 			t.Fatalf("%v: got %+v, %v, want the changes of the decoded record", q.Op(), got, out.Err)
 		}
-		w.tree.Perform(&logged, &got, nil)
+		w.tree.ApplyTxn(&logged, &got, nil)
 		checkTree(t, w.tree)
 	}
 }
@@ -203,7 +203,7 @@ func TestRecord_MalformedChangesNothing(t *testing.T) {
 		if out.Err != wire.MarshallingError || out.Panic != nil || len(txn.Changes) > 0 {
 			t.Errorf("%v: got %+v, want MarshallingError and no change", op, out)
 		}
-		_, r.Malformed = wire.DecodeRequest(op, r.Body)
+		_, r.DecodeErr = wire.DecodeRequest(op, r.Body)
 		if _, again := Evaluate(w.tree, r); again.Err != wire.MarshallingError {
 			t.Errorf("%v, known to be malformed: %+v", op, again)
 		}
@@ -250,10 +250,10 @@ func TestEvaluate_PanicIsSystemError(t *testing.T) {
 				break
 			}
 			panics++
-			if out.Err != wire.SystemError || out.Body != nil || txn.Changes != nil || txn.Open != nil || txn.Close {
+			if out.Err != wire.SystemError || out.Body != nil || txn.Changes != nil || txn.OpenedSession != nil || txn.ClosesSession {
 				t.Errorf("%v with a panic at lookup %d: got %+v, %+v; want SystemError and no changes", q.Op(), n, txn, out)
 			}
-			w.tree.Perform(r, &txn, nil)
+			w.tree.ApplyTxn(r, &txn, nil)
 		}
 	}
 	txn, out := Evaluate(w.tree, w.record(&wire.GetData{Path: "/a"})) // a read, which cannot be evaluated
@@ -267,8 +267,8 @@ func TestEvaluate_PanicIsSystemError(t *testing.T) {
 	}
 }
 
-// TestPerform_WrongZxidPanics: it is a bug to perform a record twice.
-func TestPerform_WrongZxidPanics(t *testing.T) {
+// TestApplyTxn_PanicsOnOutOfOrderZxid: it is a bug to perform a record twice.
+func TestApplyTxn_PanicsOnOutOfOrderZxid(t *testing.T) {
 	w := newFixture(t)
 	for _, z := range []wire.Zxid{w.zxid, w.zxid - 1} {
 		func() {
@@ -277,25 +277,25 @@ func TestPerform_WrongZxidPanics(t *testing.T) {
 					t.Errorf("%v is performed after %v", z, w.zxid)
 				}
 			}()
-			w.tree.Perform(&schema.Record{Zxid: z}, &Txn{}, nil)
+			w.tree.ApplyTxn(&schema.Record{Zxid: z}, &Txn{}, nil)
 		}()
 	}
 }
 
 // A znode never gets version -1, which means any version in requests. Records of cluster version 1 still produce it.
-func TestVersions_SkipMinusOne(t *testing.T) {
-	for eval, want := range map[uint8]int32{1: -1, 2: 0} {
+func TestVersions_SkipMinusOneOnOverflow(t *testing.T) {
+	for clusterVersion, want := range map[uint8]int32{1: -1, 2: 0} {
 		w := newFixture(t)
-		w.eval = eval
+		w.clusterVersion = clusterVersion
 		w.ok(create("/a"))
 		for _, c := range []struct{ from, to int32 }{{math.MaxInt32, math.MinInt32}, {-3, -2}, {-2, want}, {0, 1}} {
 			z, _ := w.tree.Lookup("/a")
 			next := *z
 			next.Version, next.Aversion = c.from, c.from
-			w.tree.perform(&Change{Put, "/a", &next}, nil)
+			w.tree.perform(&Change{ChangePut, "/a", &next}, nil)
 			w.ok(&wire.SetData{Path: "/a", Version: c.from}, &wire.SetACL{Path: "/a", ACL: wire.OpenACL, Version: c.from})
 			if s := w.stat("/a"); s.Version != c.to || s.Aversion != c.to {
-				t.Errorf("cluster version %d: %d is followed by %d and %d, want %d", eval, c.from, s.Version, s.Aversion, c.to)
+				t.Errorf("cluster version %d: %d is followed by %d and %d, want %d", clusterVersion, c.from, s.Version, s.Aversion, c.to)
 			}
 		}
 	}
@@ -306,9 +306,9 @@ func TestACL_IPv6RefusedInClusterVersion1(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"))
 	for _, q := range []wire.Request{createACL("/b", ip(31, "::1")), setACL("/a", ip(31, "fe80::/10")), createACL("/c", ip(31, "::/0"), anyone(31))} {
-		w.eval = 1
+		w.clusterVersion = 1
 		w.fails(wire.InvalidACL, q)
-		w.eval = 2
+		w.clusterVersion = 2
 		w.ok(q)
 	}
 }

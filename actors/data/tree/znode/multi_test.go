@@ -129,7 +129,7 @@ type createOutcome struct {
 
 // Creates in a multi have the same outcome as in ZooKeeper 3.8 (cluster version 1) and 3.9.
 func TestMulti_CreatesMatchZooKeeper38And39(t *testing.T) {
-	for eval, want := range map[uint8][]createOutcome{
+	for clusterVersion, want := range map[uint8][]createOutcome{
 		1: {{wire.OpCreate, "/a", wire.Persistent}, {wire.OpCreate, "/b", wire.Persistent},
 			{wire.OpCreate, "/c0000000002", wire.Ephemeral}, {wire.OpCreate2, "/d", wire.Container},
 			{wire.OpCreate2, "/e", wire.Container}, {wire.OpCreate, "/f", wire.Ephemeral}, {wire.OpCreate2, "/g0000000006", wire.TTL},
@@ -140,7 +140,7 @@ func TestMulti_CreatesMatchZooKeeper38And39(t *testing.T) {
 			{wire.OpCreate2, "/h", wire.Container}, {wire.OpCreate2, "/i", wire.Ephemeral}},
 	} {
 		w := newFixture(t)
-		w.eval = eval
+		w.clusterVersion = clusterVersion
 		got := w.results(createAt(wire.OpCreate2, "/a", 0), createAt(wire.OpCreateContainer, "/b", 0), createAt(wire.OpCreateContainer, "/c", 3),
 			createAt(wire.OpCreate, "/d", 4), createAt(wire.OpCreate2, "/e", 4), createAt(wire.OpCreateTTL, "/f", 1),
 			createTTL("/g", wire.ModeTTLSequential, 7), createAt(wire.OpCreateTTL, "/h", 4), createAt(wire.OpCreate2, "/i", 1))
@@ -148,30 +148,30 @@ func TestMulti_CreatesMatchZooKeeper38And39(t *testing.T) {
 			z, _ := w.tree.Lookup(want.path)
 			_, stat := got[i].Body.(*wire.PathStatReply)
 			if got[i].Op != want.op || stat != (want.op == wire.OpCreate2) || z == nil || z.Kind != want.kind {
-				t.Errorf("version %d, operation %d: %+v, made %+v", eval, i, got[i], z)
+				t.Errorf("version %d, operation %d: %+v, made %+v", clusterVersion, i, got[i], z)
 			}
 		}
 	}
 }
 
-// TestMulti_InvalidOperationFailsRequestOrEntry: some make the whole multi invalid, and others are errors in its reply.
-func TestMulti_InvalidOperationFailsRequestOrEntry(t *testing.T) {
+// TestMulti_InvalidOperationFailsAsInZooKeeper: some make the whole multi invalid, and others are errors in its reply.
+func TestMulti_InvalidOperationFailsAsInZooKeeper(t *testing.T) {
 	missing := &wire.Check{Path: "/none", Version: -1}
 	malformed := []wire.Request{createAt(wire.OpCreate, "/x", 5), createAt(wire.OpCreate2, "/x", 6), createAt(wire.OpCreateContainer, "/x", 5)}
 	unknown := []wire.Request{createAt(wire.OpCreate, "/x", 7), createAt(wire.OpCreate2, "/x", -1), createAt(wire.OpCreateContainer, "/x", 99)}
 	null := []wire.Request{create(wire.NullPath), del(wire.NullPath), set(wire.NullPath, ""), &wire.Check{Path: wire.NullPath}}
 	w := newFixture(t)
 	for _, reading := range []wire.Request{&wire.GetData{Path: "/"}, &wire.GetChildren{Path: "/"}} {
-		for w.eval = range uint8(3) {
+		for w.clusterVersion = range uint8(3) {
 			w.fails(wire.MarshallingError, multi(missing, reading))
 		}
 	}
 	for _, bad := range slices.Concat(malformed, unknown, null) {
-		w.eval = 2
+		w.clusterVersion = 2
 		w.fails(wire.MarshallingError, multi(create("/ok"), bad))
 		w.fails(wire.MarshallingError, multi(missing, bad))
 	}
-	w.eval = 1
+	w.clusterVersion = 1
 	for _, bad := range malformed {
 		w.fails(wire.MarshallingError, multi(create("/ok"), bad))
 		if r := w.results(missing, bad); r[0].Err != wire.NoNode {
@@ -183,7 +183,7 @@ func TestMulti_InvalidOperationFailsRequestOrEntry(t *testing.T) {
 			t.Errorf("%+v: results = %+v, want BadArguments", q, r)
 		}
 	}
-	w.eval = 2
+	w.clusterVersion = 2
 	for _, q := range []wire.Request{createTTL("/x", 5, 0), createTTL("/x", 7, 5), createTTL("/x", -1, 5)} {
 		if r := w.results(create("/ok"), q); r[1].Err != wire.BadArguments {
 			t.Errorf("%+v: results = %+v, want BadArguments", q, r)

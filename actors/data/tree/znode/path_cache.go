@@ -23,7 +23,7 @@ type pathCache struct {
 
 type found struct {
 	hash uint32 // the highest bits of the path's hash
-	n    slab.Node
+	n    slab.NodeID
 }
 
 // slot returns the cache slot for a path, and the hash that its entry must have.

@@ -8,9 +8,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Yield is called during a record that may change many znodes, so that reads can be served in between. work is the work
-// done since the last call, one unit per change. A nil Yield means that the record is applied in one step.
-type Yield func(work int)
+// YieldFunc is called during a record that may change many znodes, so that reads can be served in between. work is the work
+// done since the last call, one unit per change. A nil YieldFunc means that the record is applied in one step.
+type YieldFunc func(work int)
 
 // preImage holds the old values of what a partly applied record has changed. Until the record is complete, readers see
 // the tree as if it had not begun.
@@ -61,11 +61,11 @@ func (t *Tree) savePreImage(c *Change) {
 		if c.Kind == Remove {
 			w.z = c.Node
 		} else if n := t.find(c.Path); n != 0 {
-			w.z, w.children = t.value(n), int32(t.nodes.Children(n))
+			w.z, w.children = t.value(n), int32(t.nodes.NumChildren(n))
 		}
 		b.nodes[c.Path] = w
 	}
-	if c.Kind != Insert && c.Kind != Remove {
+	if c.Kind != ChangeInsert && c.Kind != Remove {
 		return
 	}
 	parent, name := wire.SplitPath(c.Path)
@@ -132,7 +132,7 @@ func (l *childChanges) list(b *preImage, t *Tree, path string) {
 		return // the record has created the znode
 	}
 	if n := t.find(path); n != 0 {
-		l.names, l.bytes = t.nodes.Names(n)
+		l.names, l.bytes = t.nodes.ChildNames(n)
 	}
 	back := l.removed
 	if len(l.added) > 0 {
@@ -179,9 +179,9 @@ func (t *Tree) performSaving(c *Change, tell func(*Event)) {
 	}
 }
 
-// PerformIncrementally is Perform for a Txn with many changes. It calls pause between changes, and tell for each event.
+// ApplyTxnIncrementally is ApplyTxn for a Txn with many changes. It calls pause between changes, and tell for each event.
 // Until it returns, readers see the tree as it was before the record.
-func (t *Tree) PerformIncrementally(r *schema.Record, txn *Txn, pause Yield, tell func(*Event)) {
+func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, tell func(*Event)) {
 	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {
 		t.performSaving(&txn.Changes[i], tell)
@@ -191,7 +191,7 @@ func (t *Tree) PerformIncrementally(r *schema.Record, txn *Txn, pause Yield, tel
 		parentPath, _ := wire.SplitPath(path)
 		if parent := t.nodes.Value(t.find(parentPath)); parent.Pzxid != r.Zxid {
 			parent.Pzxid = r.Zxid
-			t.performSaving(&Change{Put, parentPath, &parent}, tell)
+			t.performSaving(&Change{ChangePut, parentPath, &parent}, tell)
 		}
 		t.performSaving(&Change{Remove, path, t.value(t.find(path))}, tell)
 		pause(1)

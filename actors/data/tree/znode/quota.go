@@ -94,7 +94,7 @@ func (e *evaluation) countQuota(quota string, bytes, count int64) {
 	used.bytes += bytes
 	next := *stats
 	next.Data = used.encode()
-	e.emit(Change{Put, path, &next}, children)
+	e.emit(Change{ChangePut, path, &next}, children)
 }
 
 // fillStats replaces the data of a zookeeper_stats that is being created, whatever the client gave, by

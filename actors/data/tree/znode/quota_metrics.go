@@ -10,7 +10,7 @@ import (
 type Quota struct {
 	CountLimit, BytesLimit int64
 	Count, Bytes           int64
-	Refused                int64 // writes refused by a hard limit; filled in by the caller
+	RefusedWrites          int64 // writes refused by a hard limit; filled in by the caller
 }
 
 // maxQuotaNodes limits the znodes below /zookeeper/quota that Quotas visits, to about 1,000 quotas. Clients can create
@@ -29,7 +29,7 @@ func (t *Tree) Quotas() map[string]Quota {
 }
 
 // addQuotas adds the quotas of a path, whose node below quotaPath is n, and of all paths below it.
-func (t *Tree) addQuotas(n slab.Node, path string, to map[string]Quota, left *int) {
+func (t *Tree) addQuotas(n slab.NodeID, path string, to map[string]Quota, left *int) {
 	for c := range t.nodes.ChildNodes(n) {
 		if *left--; *left < 0 {
 			return

@@ -125,7 +125,7 @@ func TestQuota_HardLimitsRefuseWrites(t *testing.T) {
 	w.ok(create("/unlimited"), set("/unlimited", "far more than ten bytes"))
 }
 
-func TestQuota_LimitsWithoutStats(t *testing.T) {
+func TestQuota_HandlesLimitsWithoutStatsZnode(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create(quotaPath+"/a"), createData(quotaPath+"/a"+limitsName, "count=1=;countHardLimit=0"))
 	w.ok(create("/a/b"), del("/a/b"))
@@ -144,9 +144,9 @@ func TestQuota_MalformedDataIsIgnored(t *testing.T) {
 	w.usage("/a", "junk") // malformed usage is not changed
 }
 
-// TestQuota_OnZookeeperCountsQuotaNodes: a quota on /zookeeper counts the nodes that describe quotas, its
+// TestQuota_OnTheZookeeperPathCountsQuotaZnodes: a quota on /zookeeper counts the nodes that describe quotas, its
 // own among them, while these are created, changed and deleted.
-func TestQuota_OnZookeeperCountsQuotaNodes(t *testing.T) {
+func TestQuota_OnTheZookeeperPathCountsQuotaZnodes(t *testing.T) {
 	w := newFixture(t)
 	w.limit("/zookeeper", "count=100")
 	stats := quotaPath + "/zookeeper" + statsName

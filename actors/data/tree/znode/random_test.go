@@ -145,12 +145,12 @@ func (g *workload) next(t *Tree) *schema.Record {
 
 func apply(t *Tree, r *schema.Record) ([]Event, Outcome) {
 	txn, out := Evaluate(t, r)
-	return t.Perform(r, &txn, nil), out
+	return t.ApplyTxn(r, &txn, nil), out
 }
 
 // copyOf returns a record as another server reads it from its log: it shares no memory with r.
 func copyOf(t testing.TB, r *schema.Record) *schema.Record {
-	again, err := schema.UnpackRecord(schema.NewPacker().Record(nil, r))
+	again, err := schema.UnpackRecord(schema.NewPacker().PackRecord(nil, r))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func TestRandom_DigestChangesWithEveryField(t *testing.T) {
 		"czxid": func(z *schema.Znode) { z.Czxid++ }, "mzxid": func(z *schema.Znode) { z.Mzxid++ },
 		"pzxid": func(z *schema.Znode) { z.Pzxid++ }, "ctime": func(z *schema.Znode) { z.Ctime++ },
 		"mtime": func(z *schema.Znode) { z.Mtime++ }, "version": func(z *schema.Znode) { z.Version++ },
-		"aversion": func(z *schema.Znode) { z.Aversion++ }, "creates": func(z *schema.Znode) { z.Creates++ },
+		"aversion": func(z *schema.Znode) { z.Aversion++ }, "creates": func(z *schema.Znode) { z.ChildrenCreated++ },
 		"kind": func(z *schema.Znode) { z.Kind++ }, "owner": func(z *schema.Znode) { z.Owner++ },
 	}
 	if fields := reflect.TypeFor[schema.Znode]().NumField(); fields != len(changes)-2 {
@@ -247,12 +247,12 @@ func (m *image) add(s *Snapshot) {
 	m.zxid, m.digest = s.Zxid, s.Digest
 	for path, z := range s.Nodes {
 		if delete(m.nodes, path); z != nil {
-			m.nodes[path] = p.Znode(nil, z)
+			m.nodes[path] = p.PackZnode(nil, z)
 		}
 	}
 	for id, ses := range s.Sessions {
 		if delete(m.sessions, id); ses != nil {
-			m.sessions[id] = p.Session(nil, ses)
+			m.sessions[id] = p.PackSession(nil, ses)
 		}
 	}
 }
@@ -408,9 +408,9 @@ func TestSnapshot_ValuesDoNotChange(t *testing.T) {
 	w.tree.BeginSnapshot()
 	s := w.tree.ContinueSnapshot(100)
 	nodes := maps.Collect(s.Nodes)
-	before := schema.NewPacker().Znode(nil, nodes["/a"])
+	before := schema.NewPacker().PackZnode(nil, nodes["/a"])
 	w.ok(set("/a", "new"), create("/a/x"), setACL("/a", anyone(1)), del("/b"))
-	if after := schema.NewPacker().Znode(nil, nodes["/a"]); !bytes.Equal(before, after) {
+	if after := schema.NewPacker().PackZnode(nil, nodes["/a"]); !bytes.Equal(before, after) {
 		t.Errorf("the snapshot's znode changed from %x to %x", before, after)
 	}
 	if nodes["/b"] == nil || s.Sessions[testSession] == nil || w.tree.changed() == 0 {
@@ -418,16 +418,16 @@ func TestSnapshot_ValuesDoNotChange(t *testing.T) {
 	}
 }
 
-func TestReapable_ListsContainersAndTTLNodes(t *testing.T) {
+func TestExpiringNodes_AreContainersAndTTLNodes(t *testing.T) {
 	w := newFixture(t)
 	w.ok(createKind(wire.OpCreateContainer, "/c"), createTTL("/t", wire.ModeTTL, 9), create("/plain"), create("/c/x"))
 	got := map[string]int{}
-	w.tree.Reapable(func(path string, z *schema.Znode, children int) bool { got[path] = children; return true })
+	w.tree.EachExpiringNode(func(path string, z *schema.Znode, children int) bool { got[path] = children; return true })
 	if len(got) != 2 || got["/c"] != 1 || got["/t"] != 0 {
 		t.Errorf("children by path = %v, want /c: 1 and /t: 0", got)
 	}
 	n := 0
-	w.tree.Reapable(func(string, *schema.Znode, int) bool { n++; return false })
+	w.tree.EachExpiringNode(func(string, *schema.Znode, int) bool { n++; return false })
 	if n != 1 {
 		t.Errorf("%d nodes, although the function returned false for the first", n)
 	}

@@ -13,7 +13,7 @@ import (
 
 // removeRecursive removes a subtree. It needs the DELETE permission on the parent and on every removed znode.
 func (e *evaluation) removeRecursive(q *wire.RemoveRecursive) wire.ErrorCode {
-	if !e.validPath(q.Path) || BuiltIn(q.Path) {
+	if !e.validPath(q.Path) || IsBuiltIn(q.Path) {
 		return wire.BadArguments
 	}
 	above, _ := wire.SplitPath(q.Path)
@@ -114,11 +114,11 @@ func (e *evaluation) names(of string) iter.Seq[string] {
 	}
 }
 
-// Count returns the number of descendants of a path. The tree must not change meanwhile, and no incremental apply may
+// CountDescendants returns the number of descendants of a path. The tree must not change meanwhile, and no incremental apply may
 // be in progress.
-func (t *Tree) Count(path string, pause Yield) (count int) {
-	var below func(slab.Node)
-	below = func(n slab.Node) {
+func (t *Tree) CountDescendants(path string, pause YieldFunc) (count int) {
+	var below func(slab.NodeID)
+	below = func(n slab.NodeID) {
 		for c := range t.nodes.ChildNodes(n) {
 			if count++; count%readsPerWorkUnit == 0 && pause != nil {
 				pause(1)
@@ -144,8 +144,8 @@ func (t *Tree) CountUpTo(path string, limit int) int {
 	return t.countUpTo(n, limit)
 }
 
-func (t *Tree) countUpTo(n slab.Node, limit int) int {
-	if count := 1 + t.nodes.Children(n); count >= limit {
+func (t *Tree) countUpTo(n slab.NodeID, limit int) int {
+	if count := 1 + t.nodes.NumChildren(n); count >= limit {
 		return limit
 	}
 	count := 1
@@ -153,7 +153,7 @@ func (t *Tree) countUpTo(n slab.Node, limit int) int {
 		if count >= limit {
 			break
 		}
-		if t.nodes.Children(c) == 0 {
+		if t.nodes.NumChildren(c) == 0 {
 			count++
 		} else {
 			count += t.countUpTo(c, limit-count)
@@ -164,9 +164,9 @@ func (t *Tree) countUpTo(n slab.Node, limit int) int {
 
 // ListRecursive calls tell with the descendants of a path, breadth first, until tell returns false. It skips subtrees
 // whose ACL may rejects. The tree must not change meanwhile, and no incremental apply may be in progress.
-func (t *Tree) ListRecursive(path string, pause Yield, may func(*[]wire.ACL) bool, tell func(wire.PathList) (more bool)) {
+func (t *Tree) ListRecursive(path string, pause YieldFunc, may func(*[]wire.ACL) bool, tell func(wire.PathList) (more bool)) {
 	type parent struct {
-		n    slab.Node
+		n    slab.NodeID
 		path string // with a slash at the end
 	}
 	steps := 0
@@ -183,7 +183,7 @@ func (t *Tree) ListRecursive(path string, pause Yield, may func(*[]wire.ACL) boo
 			if IsVirtual(l.Below + name) {
 				continue
 			}
-			if l.Names = append(l.Names, name); t.nodes.Children(c) > 0 {
+			if l.Names = append(l.Names, name); t.nodes.NumChildren(c) > 0 {
 				next = append(next, parent{c, l.Below + name + "/"})
 			}
 			if bytes += len(l.Below) + len(name); bytes >= wire.ChunkSize { // bounds the size of one encoding step

@@ -18,7 +18,7 @@ type Restorer struct {
 	t        *Tree
 	password func(wire.SessionID) []byte
 
-	parent     slab.Node // of the last Insert
+	parent     slab.NodeID // of the last ChangeInsert
 	parentPath string
 }
 
@@ -33,9 +33,9 @@ func (r *Restorer) Lookup(path string) *schema.Znode {
 	return z
 }
 
-// Insert creates a znode, and replaces an existing one. It returns false if the parent does not exist.
-func (r *Restorer) Insert(path string, z *schema.Znode) bool {
-	if BuiltIn(path) {
+// ChangeInsert creates a znode, and replaces an existing one. It returns false if the parent does not exist.
+func (r *Restorer) ChangeInsert(path string, z *schema.Znode) bool {
+	if IsBuiltIn(path) {
 		r.Replace(path, z)
 		return true
 	}
@@ -48,7 +48,7 @@ func (r *Restorer) Insert(path string, z *schema.Znode) bool {
 	}
 	if r.t.nodes.Child(r.parent, name) != 0 {
 		r.Remove(path, func(string, *schema.Znode) {})
-		return r.Insert(path, z)
+		return r.ChangeInsert(path, z)
 	}
 	r.t.insertBelow(r.parent, path, name, z, Digest(path, z))
 	return true
@@ -61,7 +61,7 @@ func (r *Restorer) Replace(path string, z *schema.Znode) {
 
 // Remove deletes a subtree and calls gone for each node. Built-in nodes are kept.
 func (r *Restorer) Remove(path string, gone func(path string, z *schema.Znode)) {
-	if BuiltIn(path) {
+	if IsBuiltIn(path) {
 		return
 	}
 	r.parent = 0
@@ -73,8 +73,8 @@ func (r *Restorer) Remove(path string, gone func(path string, z *schema.Znode)) 
 	r.t.remove(path)
 }
 
-// Open creates a session, or changes its timeout.
-func (r *Restorer) Open(id wire.SessionID, timeout int32) {
+// OpenSession creates a session, or changes its timeout.
+func (r *Restorer) OpenSession(id wire.SessionID, timeout int32) {
 	r.t.openSession(id, schema.Session{Timeout: timeout, Password: r.password(id)})
 }
 
@@ -95,8 +95,8 @@ func (r *Restorer) MissingOwners() (missing []wire.SessionID) {
 	return missing
 }
 
-// At returns the tree so far, at zxid, so that records can be applied to it. Unlike Tree, it does not recount quotas.
-func (r *Restorer) At(zxid wire.Zxid) *Tree {
+// TreeAt returns the tree so far, at zxid, so that records can be applied to it. Unlike Tree, it does not recount quotas.
+func (r *Restorer) TreeAt(zxid wire.Zxid) *Tree {
 	r.parent = 0
 	r.t.applied = zxid
 	return r.t
@@ -174,18 +174,18 @@ func (t *Tree) All() iter.Seq2[string, *schema.Znode] {
 // walkItem is a step of walk: either a child, or all descendants of that child.
 type walkItem struct {
 	name  string
-	n     slab.Node
+	n     slab.NodeID
 	below bool
 }
 
 // walk visits the descendants of n in byte order of their paths. Other names may sort between a child and its own
 // children, as in /a, /a-b, /a/b, so these are two items.
-func (t *Tree) walk(n slab.Node, path string, yield func(string, *schema.Znode) bool) bool {
-	stops := make([]walkItem, 0, t.nodes.Children(n))
+func (t *Tree) walk(n slab.NodeID, path string, yield func(string, *schema.Znode) bool) bool {
+	stops := make([]walkItem, 0, t.nodes.NumChildren(n))
 	for c := range t.nodes.ChildNodes(n) {
 		name := t.nodes.Name(c)
 		stops = append(stops, walkItem{name, c, false})
-		if t.nodes.Children(c) > 0 {
+		if t.nodes.NumChildren(c) > 0 {
 			stops = append(stops, walkItem{name, c, true})
 		}
 	}

@@ -20,7 +20,7 @@ func put(t *testing.T, r *Restorer, path string, z schema.Znode) {
 	if z.ACL == nil {
 		z.ACL = &wire.OpenACL
 	}
-	if !r.Insert(path, &z) {
+	if !r.ChangeInsert(path, &z) {
 		t.Fatalf("%s has no parent", path)
 	}
 }
@@ -38,7 +38,7 @@ func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 		}
 		tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) {
 			r.password = func(wire.SessionID) []byte { return s.Password }
-			r.Open(id, s.Timeout)
+			r.OpenSession(id, s.Timeout)
 		})
 		for _, path := range tree.quotaPaths() {
 			tree.recount(path)
@@ -46,7 +46,7 @@ func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 		was, _ := tree.Lookup(ConfigPath)
 		config := schema.Znode{Data: was.Data, ACL: was.ACL, Aversion: was.Aversion}
 		tree.replace(tree.find(ConfigPath), ConfigPath, &config)
-		got := r.Tree(tree.Applied(), config.Data)
+		got := r.Tree(tree.AppliedZxid(), config.Data)
 		if got.Digest() != tree.Digest() || got.Counts() != tree.Counts() || got.changed() != 0 {
 			t.Fatalf("seed %d: %+v, want %+v", seed, got.Counts(), tree.Counts())
 		}
@@ -87,8 +87,8 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	if missing := r.MissingOwners(); !slices.Equal(missing, []wire.SessionID{7, 8}) {
 		t.Errorf("MissingOwners() = %v, want 7 and 8", missing)
 	}
-	r.Open(7, 4000)
-	r.Open(8, 4000)
+	r.OpenSession(7, 4000)
+	r.OpenSession(8, 4000)
 	if r.MissingOwners() != nil || !slices.Equal(r.Ephemerals(7), []string{"/a/c"}) || !slices.Equal(r.Ephemerals(8), []string{"/a/b"}) {
 		t.Errorf("missing owners %v, ephemerals %q and %q, want none, /a/c and /a/b", r.MissingOwners(), r.Ephemerals(7), r.Ephemerals(8))
 	}
@@ -102,7 +102,7 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	if slices.Sort(gone); !slices.Equal(gone, []string{"/a", "/a/b", "/a/c"}) || r.MissingOwners() != nil || r.Lookup("/a") != nil {
 		t.Errorf("removed %q, missing owners %v, want the whole subtree and none", gone, r.MissingOwners())
 	}
-	if r.Remove(systemPath, nil); r.Lookup(systemPath) == nil || r.Insert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
+	if r.Remove(systemPath, nil); r.Lookup(systemPath) == nil || r.ChangeInsert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
 		t.Error("a node that every tree has was deleted, or one was created without a parent")
 	}
 }
@@ -123,7 +123,7 @@ func TestRestorer_RecountsQuotaUsage(t *testing.T) {
 	if n, schemes := tree.UnknownSchemes(); n != 1 || !slices.Equal(schemes, []string{"sasl"}) {
 		t.Errorf("got %d znodes with the schemes %q, want 1 with sasl", n, schemes)
 	}
-	if z, _ := tree.Lookup(ConfigPath); string(z.Data) != "version=1" || tree.Applied() != 5 {
-		t.Errorf("got config %s at zxid %v, want version=1 at 5", z.Data, tree.Applied())
+	if z, _ := tree.Lookup(ConfigPath); string(z.Data) != "version=1" || tree.AppliedZxid() != 5 {
+		t.Errorf("got config %s at zxid %v, want version=1 at 5", z.Data, tree.AppliedZxid())
 	}
 }

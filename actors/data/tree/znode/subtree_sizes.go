@@ -8,11 +8,11 @@ type Size struct {
 	Bytes int64 // total length of the znodes' names and data
 }
 
-// Sizes sums the sizes of up to limit znodes by parent path. It is a cursor: from is 0 at first and then the previous
+// SubtreeSizes sums the sizes of up to limit znodes by parent path. It is a cursor: from is 0 at first and then the previous
 // next, which is 0 at the end. Sums are approximate if the tree changes between calls.
-func (t *Tree) Sizes(from uint32, limit int) (by map[string]Size, next uint32) {
+func (t *Tree) SubtreeSizes(from uint32, limit int) (by map[string]Size, next uint32) {
 	dirs := make(map[uint32]Size)
-	next = uint32(t.nodes.Sizes(slab.Node(from), limit, func(dir uint32, bytes int) {
+	next = uint32(t.nodes.VisitSizes(slab.NodeID(from), limit, func(dir uint32, bytes int) {
 		s := dirs[dir]
 		s.Nodes++
 		s.Bytes += int64(bytes)
@@ -20,7 +20,7 @@ func (t *Tree) Sizes(from uint32, limit int) (by map[string]Size, next uint32) {
 	}))
 	by = make(map[string]Size, len(dirs))
 	for dir, s := range dirs {
-		by[t.nodes.Directory(dir)] = s
+		by[t.nodes.DirPath(dir)] = s
 	}
 	return by, next
 }

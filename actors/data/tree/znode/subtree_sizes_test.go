@@ -8,8 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestSizes_PagesAddUpToWholeTree: the results of all calls add up to the whole tree, and none has more nodes than asked for.
-func TestSizes_PagesAddUpToWholeTree(t *testing.T) {
+// TestSubtreeSizes_PagesAddUpToWholeTree: the results of all calls add up to the whole tree, and none has more nodes than asked for.
+func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 	l := NewLoader()
 	for i := range 3 {
 		l.AddNode(fmt.Sprintf("/d%d", i), &schema.Znode{ACL: &wire.OpenACL})
@@ -21,7 +21,7 @@ func TestSizes_PagesAddUpToWholeTree(t *testing.T) {
 	sum, pieces := map[string]Size{}, 0
 	for from := uint32(0); pieces == 0 || from != 0; pieces++ {
 		var by map[string]Size
-		by, from = tree.Sizes(from, 50)
+		by, from = tree.SubtreeSizes(from, 50)
 		n := 0
 		for path, s := range by {
 			sum[path] = Size{sum[path].Nodes + s.Nodes, sum[path].Bytes + s.Bytes}

@@ -21,17 +21,17 @@ const (
 //
 // Invariant: digest is the sum of the digests of all nodes and sessions, and applied only increases.
 type Tree struct {
-	nodes     *slab.Store
-	sessions  sessions
-	applied   wire.Zxid
-	eval      uint8 // cluster version of the last record
-	digest    uint64
-	bytes     int64 // length of all paths and data
-	ephem     int
-	limits    int // number of zookeeper_limits nodes; without any, changes need not look for quotas
-	dirty     dirtySet
-	pathCache pathCache
-	preImage  *preImage // non-nil during PerformIncrementally
+	nodes          *slab.Store
+	sessions       sessions
+	applied        wire.Zxid
+	clusterVersion uint8 // cluster version of the last record
+	digest         uint64
+	bytes          int64 // length of all paths and data
+	ephem          int
+	limits         int // number of zookeeper_limits nodes; without any, changes need not look for quotas
+	dirty          dirtySet
+	pathCache      pathCache
+	preImage       *preImage // non-nil during ApplyTxnIncrementally
 }
 
 // New returns the tree of a server without data: the root and ZooKeeper's own nodes.
@@ -48,11 +48,11 @@ func New() *Tree {
 	return t
 }
 
-// Applied returns the zxid of the last record performed.
-func (t *Tree) Applied() wire.Zxid { return t.applied }
+// AppliedZxid returns the zxid of the last record performed.
+func (t *Tree) AppliedZxid() wire.Zxid { return t.applied }
 
 // ClusterVersion returns the cluster version of the last record performed, or 0 if there was none.
-func (t *Tree) ClusterVersion() uint8 { return t.eval }
+func (t *Tree) ClusterVersion() uint8 { return t.clusterVersion }
 
 // Digest returns the sum of the digests of all nodes and sessions. Equal trees have equal digests.
 func (t *Tree) Digest() uint64 { return t.digest }
@@ -67,7 +67,7 @@ type Counts struct {
 func (t *Tree) Counts() Counts { return Counts{t.nodes.Len(), t.ephem, t.sessions.len(), t.bytes} }
 
 // find returns the node at a path, or 0 if there is none. As in ZooKeeper, "" is the root.
-func (t *Tree) find(path string) slab.Node {
+func (t *Tree) find(path string) slab.NodeID {
 	if path == "" || path == "/" {
 		return slab.Root
 	}
@@ -85,7 +85,7 @@ func (t *Tree) find(path string) slab.Node {
 }
 
 // descend finds a node below the root by the names in its path.
-func (t *Tree) descend(path string) slab.Node {
+func (t *Tree) descend(path string) slab.NodeID {
 	n, rest := slab.Root, path[1:]
 	for n != 0 {
 		i := strings.IndexByte(rest, '/')
@@ -108,7 +108,7 @@ func (t *Tree) Lookup(path string) (z *schema.Znode, children int) {
 	if n == 0 {
 		return nil, 0
 	}
-	return t.value(n), t.nodes.Children(n)
+	return t.value(n), t.nodes.NumChildren(n)
 }
 
 // Read is like Lookup, but stores the value in z, which saves an allocation. It returns false if the
@@ -127,10 +127,10 @@ func (t *Tree) Read(path string, z *schema.Znode) (children int, there bool) {
 		return 0, false
 	}
 	*z = t.nodes.Value(n)
-	return t.nodes.Children(n), true
+	return t.nodes.NumChildren(n), true
 }
 
-func (t *Tree) value(n slab.Node) *schema.Znode {
+func (t *Tree) value(n slab.NodeID) *schema.Znode {
 	z := t.nodes.Value(n)
 	return &z
 }
@@ -144,12 +144,12 @@ func (t *Tree) Children(path string) (names []string, bytes int) {
 		}
 	}
 	if n := t.find(path); n != 0 {
-		return t.nodes.Names(n)
+		return t.nodes.ChildNames(n)
 	}
 	return nil, 0
 }
 
-// Descendants implements View. It must not be called during PerformIncrementally.
+// Descendants implements View. It must not be called during ApplyTxnIncrementally.
 func (t *Tree) Descendants(path string) (count int, bytes int64) {
 	if n := t.find(path); n != 0 {
 		count, bytes = t.sum(n)
@@ -157,7 +157,7 @@ func (t *Tree) Descendants(path string) (count int, bytes int64) {
 	return count, bytes
 }
 
-func (t *Tree) sum(n slab.Node) (count int, bytes int64) {
+func (t *Tree) sum(n slab.NodeID) (count int, bytes int64) {
 	bytes = int64(len(t.nodes.Data(n)))
 	for c := range t.nodes.ChildNodes(n) {
 		cc, cb := t.sum(c)
@@ -178,7 +178,7 @@ func (t *Tree) Session(id wire.SessionID) (schema.Session, bool) { return t.sess
 // Sessions calls f for every session, in no order.
 func (t *Tree) Sessions(f func(id wire.SessionID, s schema.Session, ephemerals int)) {
 	for id, s := range t.sessions.all() {
-		f(id, s, t.nodes.Owned(slab.Session(id)))
+		f(id, s, t.nodes.OwnedCount(slab.SessionOwner(id)))
 	}
 }
 
@@ -195,13 +195,15 @@ func (t *Tree) Ephemerals(id wire.SessionID) []string {
 }
 
 // EphemeralCount returns the number of a session's ephemerals.
-func (t *Tree) EphemeralCount(id wire.SessionID) int { return t.nodes.Owned(slab.Session(id)) }
+func (t *Tree) EphemeralCount(id wire.SessionID) int {
+	return t.nodes.OwnedCount(slab.SessionOwner(id))
+}
 
 // ownedBy lists the paths of a session's ephemerals, sorted. The session need not exist.
 func (t *Tree) ownedBy(id wire.SessionID) []string {
-	owner := slab.Session(id)
-	paths := make([]string, 0, t.nodes.Owned(owner))
-	for n := range t.nodes.Each(owner) {
+	owner := slab.SessionOwner(id)
+	paths := make([]string, 0, t.nodes.OwnedCount(owner))
+	for n := range t.nodes.OwnedNodes(owner) {
 		paths = append(paths, t.nodes.Path(n))
 	}
 	slices.Sort(paths)
@@ -209,16 +211,16 @@ func (t *Tree) ownedBy(id wire.SessionID) []string {
 }
 
 // ownedIncrementally is ownedBy with calls to pause in between.
-func (t *Tree) ownedIncrementally(id wire.SessionID, pause Yield) []string {
+func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
 	const quick = 16 // steps per unit of work
-	owner, steps := slab.Session(id), 0
+	owner, steps := slab.SessionOwner(id), 0
 	step := func() {
 		if steps++; steps%quick == 0 {
 			pause(1)
 		}
 	}
-	paths := make([]string, 0, t.nodes.Owned(owner))
-	for n := range t.nodes.Each(owner) {
+	paths := make([]string, 0, t.nodes.OwnedCount(owner))
+	for n := range t.nodes.OwnedNodes(owner) {
 		paths = append(paths, t.nodes.Path(n))
 		step()
 	}
@@ -234,10 +236,10 @@ func (t *Tree) EphemeralsUnder(id wire.SessionID, prefix string) []string {
 	return slices.DeleteFunc(t.Ephemerals(id), func(p string) bool { return !strings.HasPrefix(p, prefix) })
 }
 
-// Reapable calls f for each container and TTL node, in no order, until f returns false.
-func (t *Tree) Reapable(f func(path string, z *schema.Znode, children int) bool) {
-	for n := range t.nodes.Each(slab.Reapable) {
-		if !f(t.nodes.Path(n), t.value(n), t.nodes.Children(n)) {
+// EachExpiringNode calls f for each container and TTL node, in no order, until f returns false.
+func (t *Tree) EachExpiringNode(f func(path string, z *schema.Znode, children int) bool) {
+	for n := range t.nodes.OwnedNodes(slab.ExpiringOwner) {
+		if !f(t.nodes.Path(n), t.value(n), t.nodes.NumChildren(n)) {
 			return
 		}
 	}

@@ -47,10 +47,10 @@ const noLayer = 1
 var offer = []byte{noLayer, 1, 0, 0}
 
 // Step implements sasl.Server.
-func (a *acceptor) Step(token []byte) (answer sasl.Answer, err error) {
+func (a *acceptor) Step(token []byte) (answer sasl.StepResult, err error) {
 	defer func() {
 		if p := recover(); p != nil { // the library does not check all lengths and lists in a token
-			answer, err = sasl.Answer{}, fmt.Errorf("%w: %v", sasl.ErrMalformed, p)
+			answer, err = sasl.StepResult{}, fmt.Errorf("%w: %v", sasl.ErrMalformed, p)
 		}
 	}()
 	switch a.state {
@@ -61,31 +61,31 @@ func (a *acceptor) Step(token []byte) (answer sasl.Answer, err error) {
 	}
 	choice, err := a.context.unwrap(token)
 	if err != nil {
-		return sasl.Answer{}, err
+		return sasl.StepResult{}, err
 	}
 	if len(choice) < len(offer) || choice[0] != noLayer {
-		return sasl.Answer{}, fmt.Errorf("%w: the client asks for signed or encrypted traffic", sasl.ErrMalformed)
+		return sasl.StepResult{}, fmt.Errorf("%w: the client asks for signed or encrypted traffic", sasl.ErrMalformed)
 	}
-	return sasl.Answer{Done: true, User: a.service.names.ID(a.user)}, nil
+	return sasl.StepResult{Done: true, User: a.service.names.ID(a.user)}, nil
 }
 
-func (a *acceptor) offer() (sasl.Answer, error) {
+func (a *acceptor) offer() (sasl.StepResult, error) {
 	token, err := a.context.wrap(offer)
 	a.state = choiceNext
-	return sasl.Answer{Token: token}, err
+	return sasl.StepResult{Token: token}, err
 }
 
-func (a *acceptor) onTicket(token []byte) (sasl.Answer, error) {
+func (a *acceptor) onTicket(token []byte) (sasl.StepResult, error) {
 	req, err := a.accept(token)
 	if err != nil {
-		return sasl.Answer{}, err
+		return sasl.StepResult{}, err
 	}
 	if !asksForProof(req) {
 		return a.offer()
 	}
 	proof, err := a.prove(req)
 	a.state = emptyNext
-	return sasl.Answer{Token: proof}, err
+	return sasl.StepResult{Token: proof}, err
 }
 
 // accept verifies the ticket in a token, and sets the user and the context.

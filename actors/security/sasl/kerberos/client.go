@@ -16,24 +16,24 @@ import (
 // Credentials say how a client gets tickets from its realm: with a keytab, or with the ticket cache
 // that kinit fills.
 type Credentials struct {
-	Conf      string // path of krb5.conf
-	KeyTab    string // path of the keytab; "" for a ticket cache
-	Principal string // the client's principal, with a key in the keytab
-	Cache     string // path of the ticket cache; "" for the user's default
+	Krb5ConfPath    string // path of krb5.conf
+	KeyTabPath      string // path of the keytab; "" for a ticket cache
+	Principal       string // the client's principal, with a key in the keytab
+	TicketCachePath string // path of the ticket cache; "" for the user's default
 }
 
-// Tickets obtains Kerberos service tickets.
-type Tickets struct{ *client.Client }
+// TicketSource obtains Kerberos service tickets.
+type TicketSource struct{ *client.Client }
 
 // Open reads the credentials. It does not connect to the realm; Login does that.
-func (c Credentials) Open() (*Tickets, error) {
-	conf, err := config.Load(c.Conf)
+func (c Credentials) Open() (*TicketSource, error) {
+	conf, err := config.Load(c.Krb5ConfPath)
 	var unsupported config.UnsupportedDirective
 	if err != nil && !errors.As(err, &unsupported) {
-		return nil, fmt.Errorf("read %s: %w", c.Conf, err)
+		return nil, fmt.Errorf("read %s: %w", c.Krb5ConfPath, err)
 	}
-	if c.KeyTab != "" {
-		keys, err := readKeyTab(c.KeyTab)
+	if c.KeyTabPath != "" {
+		keys, err := readKeyTab(c.KeyTabPath)
 		if err != nil {
 			return nil, err
 		}
@@ -41,9 +41,9 @@ func (c Credentials) Open() (*Tickets, error) {
 		if !given {
 			realm = conf.LibDefaults.DefaultRealm
 		}
-		return &Tickets{client.NewWithKeytab(name, realm, keys, conf, client.DisablePAFXFAST(true))}, nil
+		return &TicketSource{client.NewWithKeytab(name, realm, keys, conf, client.DisablePAFXFAST(true))}, nil
 	}
-	path := c.Cache
+	path := c.TicketCachePath
 	if path == "" {
 		if path = os.Getenv("KRB5CCNAME"); path == "" {
 			path = fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
@@ -58,11 +58,11 @@ func (c Credentials) Open() (*Tickets, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ticket cache %s: %w", path, err)
 	}
-	return &Tickets{cl}, nil
+	return &TicketSource{cl}, nil
 }
 
-// Login starts authenticating to a service principal, such as zookeeper/host.
-func (t *Tickets) Login(service string) (sasl.Client, error) {
+// NewSASLClient starts authenticating to a service principal, such as zookeeper/host.
+func (t *TicketSource) NewSASLClient(service string) (sasl.Client, error) {
 	service, _, _ = strings.Cut(service, "@")
 	ticket, key, err := t.GetServiceTicket(service)
 	if err != nil {

@@ -105,7 +105,7 @@ func TestLogin_AcceptsOnlyValidTickets(t *testing.T) {
 		{"an old ticket", visitor(t, keys, service, aes, now.Add(-2*time.Hour)), "expired"},
 		{"a ticket of the future", visitor(t, keys, service, aes, now.Add(time.Hour)), "not yet valid"},
 	} {
-		user, err := login(c.client, s.Login())
+		user, err := login(c.client, s.NewSASLServer())
 		if c.want == "" && (err != nil || user != "alice") || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %q %v, not %s", c.name, user, err, c.want)
 		}
@@ -120,10 +120,10 @@ func TestLogin_RejectsReplayedToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Login().Step(token); err != nil {
+	if _, err := s.NewSASLServer().Step(token); err != nil {
 		t.Fatal(err)
 	}
-	if a, err := s.Login().Step(token); !errors.Is(err, errTicket) {
+	if a, err := s.NewSASLServer().Step(token); !errors.Is(err, errTicket) {
 		t.Errorf("the second time: %+v %v", a, err)
 	}
 }
@@ -143,7 +143,7 @@ func TestLogin_ReloadsChangedKeytab(t *testing.T) {
 	if err := errors.Join(os.WriteFile(newer, data, 0o600), os.Chtimes(newer, time.Time{}, time.Now().Add(time.Minute)), os.Rename(newer, path)); err != nil {
 		t.Fatal(err)
 	}
-	if user, err := login(visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()), s.Login()); err != nil || user != "alice" {
+	if user, err := login(visitor(t, keys, service, etypeID.AES256_CTS_HMAC_SHA1_96, time.Now().UTC()), s.NewSASLServer()); err != nil || user != "alice" {
 		t.Errorf("user = %q (%v), want alice", user, err)
 	}
 }
@@ -217,7 +217,7 @@ func TestLogin_SupportsMutualAuthentication(t *testing.T) {
 	if body, err = req.Marshal(); err != nil {
 		t.Fatal(err)
 	}
-	server := open(t, path).Login()
+	server := open(t, path).NewSASLServer()
 	proof, err := server.Step(frame(body, apReq))
 	if err != nil {
 		t.Fatal(err)
@@ -269,7 +269,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	overheard := ticket(service)
-	if _, err := s.Login().Step(overheard); err != nil {
+	if _, err := s.NewSASLServer().Step(overheard); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -285,7 +285,7 @@ func TestNegotiate_AcceptsEachTicketOnce(t *testing.T) {
 			t.Errorf("%s: %q %v, not %s", c.name, user, err, c.want)
 		}
 	}
-	if _, err := s.Login().Step(ticket("HTTP/localhost")); err == nil {
+	if _, err := s.NewSASLServer().Step(ticket("HTTP/localhost")); err == nil {
 		t.Error("the clients' port takes a ticket for HTTP")
 	}
 }

@@ -26,7 +26,7 @@ func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, server := Open(path, service+"@"+realm, sasl.Names{})
-		_, client := Credentials{Conf: conf, KeyTab: path, Principal: service}.Open()
+		_, client := Credentials{Krb5ConfPath: conf, KeyTabPath: path, Principal: service}.Open()
 		for _, err := range []error{server, client} {
 			if err == nil {
 				continue

@@ -34,7 +34,7 @@ func (s *Service) SelfTest() error {
 		if err == nil {
 			var token []byte
 			if token, _, err = (&initiator{ticket: ticket, key: key, client: client, realm: e.Principal.Realm}).Step(nil); err == nil {
-				_, err = s.Login().Step(token)
+				_, err = s.NewSASLServer().Step(token)
 			}
 		}
 		if err == nil {

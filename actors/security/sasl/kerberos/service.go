@@ -83,8 +83,8 @@ func unchanged(before, now fs.FileInfo) bool {
 	return os.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
 }
 
-// Login starts the server side of an authentication.
-func (s *Service) Login() sasl.Server { return &acceptor{service: s} }
+// NewSASLServer starts the server side of an authentication.
+func (s *Service) NewSASLServer() sasl.Server { return &acceptor{service: s} }
 
 // seen is shared by all services of the process, so that an authenticator from the client port cannot be replayed at
 // the admin server.

@@ -174,9 +174,9 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 	return err
 }
 
-// Swap replaces an object if it has an ETag, or creates it if etag is "" and it does not exist. It returns the new ETag.
+// CompareAndSwap replaces an object if it has an ETag, or creates it if etag is "" and it does not exist. It returns the new ETag.
 // After any error, also ErrPrecondition, the write may have happened: a request is sent again if its answer was lost.
-func (b *Bucket) Swap(ctx context.Context, name string, content []byte, etag string) (string, error) {
+func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error) {
 	var o minio.PutObjectOptions
 	if etag == "" {
 		o.SetMatchETagExcept("*")
@@ -186,14 +186,14 @@ func (b *Bucket) Swap(ctx context.Context, name string, content []byte, etag str
 	return b.putOnce(ctx, name, content, o)
 }
 
-// CheckSwap returns an error unless the store enforces the conditions of Swap. It leaves a small object with the given name.
-func (b *Bucket) CheckSwap(ctx context.Context, name string) error {
+// CheckConditionalWrites returns an error unless the store enforces the conditions of CompareAndSwap. It leaves a small object with the given name.
+func (b *Bucket) CheckConditionalWrites(ctx context.Context, name string) error {
 	content := []byte("Troupe checks with this object that the store enforces conditional writes.\n")
 	if err := b.Put(ctx, name, bytes.NewReader(content)); err != nil {
 		return err
 	}
 	for _, etag := range []string{"", strings.Repeat("0", 32)} {
-		if _, err := b.Swap(ctx, name, content, etag); err == nil {
+		if _, err := b.CompareAndSwap(ctx, name, content, etag); err == nil {
 			return fmt.Errorf("the store of %s ignores conditional writes (If-Match, If-None-Match), so concurrent backups could damage each other: upgrade it, or back up to a directory", b)
 		} else if !errors.Is(err, ErrPrecondition) {
 			return err

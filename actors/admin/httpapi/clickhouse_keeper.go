@@ -1,0 +1,147 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"errors"
+	"net"
+	"net/http"
+	"strings"
+
+	"troupe/actors/admin/access"
+	"troupe/actors/admin/fourletter"
+	"troupe/actors/admin/httpapi/overload"
+	"troupe/actors/admin/monitor"
+	"troupe/actors/security/tlsserver"
+)
+
+// ClickHouse Keeper's HTTP routes, which its Kubernetes operators and existing probes use.
+const keeperReady, keeperWords = "/ready", "/api/v1/commands"
+
+// canonicalPath returns /ready or /metrics for the paths that a Keeper configuration gives them, and other paths unchanged.
+func (s *backend) canonicalPath(path string) string {
+	switch k := &s.o.Info.Config.Keeper; path {
+	case "":
+	case k.ReadyPath:
+		return keeperReady
+	case k.MetricsPath:
+		return metricsPath
+	}
+	return path
+}
+
+// ListenHTTPS opens Keeper's http_control.secure_port. Call it after Listen.
+func (s *Server) ListenHTTPS() (net.Addr, error) {
+	c := s.o.Info.Config
+	operators, err := tlsserver.NewAdminTLS(c.Keeper.HTTPS, c.Secure.TLSSettings(), s.o.Log)
+	if err != nil {
+		return nil, err
+	}
+	if s.auth.operators != nil {
+		return nil, errors.New("the admin server already serves HTTPS on its main port")
+	}
+	s.auth.operators = operators
+	return s.front.Listen(c.AdminHTTPSBinding(), &overload.TLS{Config: operators.TLS, RejectPlaintext: true}, s.route)
+}
+
+// readiness is the JSON of Keeper's /ready. Probes match "status":"ok" in it.
+type readiness struct {
+	Details struct {
+		Role      string `json:"role"`
+		HasLeader bool   `json:"hasLeader"`
+		Reason    string `json:"reason,omitempty"` // why the server is not ready; an extension of Keeper's format
+	} `json:"details"`
+	Status string `json:"status"`
+}
+
+// serveKeeperReady answers by the same checks as serveReadiness.
+func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
+	status, a := http.StatusOK, readiness{Status: "ok"}
+	a.Details.Role = s.o.Info.Mode()
+	a.Details.HasLeader = a.Details.Role != "" && a.Details.Role != monitor.ReadOnly
+	for _, c := range s.readiness() {
+		if c.err != nil {
+			status, a.Status = http.StatusServiceUnavailable, "fail"
+			a.Details.Reason = strings.TrimPrefix(a.Details.Reason+"; "+c.what+": "+c.err.Error(), "; ")
+		}
+	}
+	replyCompact(w, status, a)
+}
+
+func replyCompact(w http.ResponseWriter, status int, answer any) {
+	text, err := json.Marshal(answer)
+	if err != nil {
+		panic(err) // unreachable: the struct has only strings
+	}
+	w.Header().Set("Content-Type", "application/json")
+	overload.Reply(w, status, text)
+}
+
+// serveKeeperWord serves a four-letter word over HTTP. Older Keeper versions take it from the path, newer ones from the
+// parameter "command".
+func (s *commandService) serveKeeperWord(w http.ResponseWriter, r *http.Request) {
+	name := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, keeperWords), "/")
+	if name == "" {
+		name = r.URL.Query().Get("command")
+	}
+	right := fourletter.RequiredRight(name)
+	changes, key := right == access.RightControl || right == access.Reset, ""
+	if right == access.RightReadMetrics {
+		key = keeperWords + "/" + name
+	}
+	if changes && (crossSite(r) || s.origins.maybeRebound(r)) {
+		http.Error(w, "cross-origin requests may not change the server", http.StatusForbidden)
+		return
+	}
+	s.serve(w, r, s.queries, key, func(w http.ResponseWriter, r *http.Request) {
+		status, answer := s.word(w, r, name, right)
+		field := "result"
+		if status != http.StatusOK {
+			field = "message"
+		}
+		replyCompact(w, status, map[string]string{field: answer})
+	})
+}
+
+// word returns the response to a four-letter word, or an error message.
+func (s *commandService) word(w http.ResponseWriter, r *http.Request, name string, right access.Right) (status int, answer string) {
+	f := &fourletter.Words{ServerInfo: s.o.Info}
+	is, allowed := f.Lookup(name)
+	switch {
+	case !is:
+		return http.StatusBadRequest, "Invalid four letter command."
+	case !allowed && right == access.RightListPaths, // these four-letter words do not filter paths by ACL
+		s.o.Info.KeeperDenies(name):
+		return http.StatusForbidden, "Command is disabled. Check server settings."
+	}
+	if r.Header.Get("Authorization") == "" { // Keeper requires no credentials
+		r = r.Clone(r.Context())
+		r.Header.Set("Authorization", "ip")
+	}
+	q := &query{Request: r, out: w, right: right}
+	if right == access.Reset {
+		q.resets = name
+	}
+	if treeStats, lists := fourletter.TreeStatsNeeded(name); treeStats || lists || right.IsAudited() {
+		var err error
+		if q.tree, err = s.tree.describe(lists); err != nil {
+			return http.StatusServiceUnavailable, err.Error()
+		}
+	}
+	if q.tree == nil && right.IsAudited() { // the root ACL is unavailable
+		return http.StatusServiceUnavailable, monitor.NotServing
+	}
+	d := q.tree // saved, because authorize may replace q.tree
+	if !right.IsPublic() {
+		if status, why := s.auth.authorize(q); why != "" {
+			if right.IsAudited() {
+				s.audit(r, q.caller, name, true)
+			}
+			return status, why
+		}
+	}
+	if right.IsAudited() {
+		s.audit(r, q.caller, name, false)
+		s.o.Log.Info().Str("code", "four_letter_word_executed").Str("word", name).Str("by", caller(r)).Strs("users", callerNames(q.caller)).Msg("four-letter word executed over HTTP")
+	}
+	return http.StatusOK, string(f.AnswerIgnoringWhitelist(name, nil, d))
+}

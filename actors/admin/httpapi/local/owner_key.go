@@ -1,0 +1,88 @@
+package local
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// key is a secret in the data directory that only the server's user and root can read. A matching uid alone is not
+// enough, since containers can share the socket namespace and uids without sharing files.
+type key []byte
+
+const (
+	ownerHeader = "Troupe-Owner" // the client's proof that it knows the key
+	nonceHeader = "Troupe-Nonce" // the challenge for the server's proof
+	proofHeader = "Troupe-Proof"
+)
+
+func keyPath(dataDir string) string { return filepath.Join(dataDir, "troupe", "admin.key") }
+
+// newKey writes a new key, which is valid until the server stops.
+func newKey(dataDir string) (key, error) {
+	k, path := key(rand.Text()), keyPath(dataDir)
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if err := os.WriteFile(path, k, 0o600); err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+func (k key) proof(of string) string {
+	h := hmac.New(sha256.New, k)
+	h.Write([]byte(of))
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// NewTransport returns an HTTP transport to the server of a data directory. If the caller can read the key, both sides prove
+// that they know it, and the server treats the caller as its owner.
+func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (http.RoundTripper, error) {
+	t := &http.Transport{ResponseHeaderTimeout: timeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return Dial(ctx, dataDir) }}
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/", nil)
+	if err != nil {
+		return nil, err
+	}
+	nonce := rand.Text()
+	r.Header.Set(nonceHeader, nonce)
+	a, err := t.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	_ = a.Body.Close()                      // only the response's header is needed
+	k, err := os.ReadFile(keyPath(dataDir)) // the server has created the key file while accepting this connection
+	if errors.Is(err, fs.ErrPermission) {
+		return t, nil // another user's command relies on the server's uid alone
+	}
+	if err != nil {
+		return nil, err
+	}
+	if a.Header.Get(proofHeader) != key(k).proof("server "+nonce) {
+		t.CloseIdleConnections()
+		return nil, errors.New("the process on the local socket does not know the key in " + dataDir)
+	}
+	return &owner{t, key(k).proof("owner")}, nil
+}
+
+// owner is a transport that adds the proof of the key to each request.
+type owner struct {
+	*http.Transport
+	proof string
+}
+
+// RoundTrip implements http.RoundTripper.
+func (o *owner) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set(ownerHeader, o.proof)
+	return o.Transport.RoundTrip(r)
+}

@@ -1,0 +1,117 @@
+package local
+
+import (
+	"context"
+	"crypto/hmac"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// Peer is the process at the other end of a local connection.
+type Peer struct {
+	UID  uint32
+	same bool // the peer runs as the server's user or as root
+	key  key
+}
+
+// IsOwner reports whether a request comes from a process that has access to the server's files anyway.
+func (p *Peer) IsOwner(r *http.Request) bool {
+	return p.same && len(p.key) > 0 && hmac.Equal([]byte(r.Header.Get(ownerHeader)), []byte(p.key.proof("owner")))
+}
+
+// AddServerProof adds the server's proof that it knows the key, if the request has a challenge.
+func (p *Peer) AddServerProof(w http.ResponseWriter, r *http.Request) {
+	if nonce := r.Header.Get(nonceHeader); nonce != "" && len(p.key) > 0 {
+		w.Header().Set(proofHeader, p.key.proof("server "+nonce))
+	}
+}
+
+// Network implements net.Addr.
+func (*Peer) Network() string { return "unix" }
+
+func (p *Peer) String() string { return "uid " + strconv.FormatUint(uint64(p.UID), 10) }
+
+// listener identifies the user of each connection.
+type listener struct {
+	*net.UnixListener
+	dataDir string
+	key     key // created on the first Accept, since the directory may not exist before
+}
+
+// Listen opens the socket of the server that has a data directory. The socket ends with the process.
+func Listen(dataDir string) (net.Listener, error) {
+	name, err := socketOf(dataDir, true)
+	if err != nil {
+		return nil, err
+	}
+	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: name, Net: "unix"})
+	if err != nil {
+		return nil, err
+	}
+	return &listener{UnixListener: ln, dataDir: dataDir}, nil
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	for {
+		c, err := l.AcceptUnix()
+		if err != nil {
+			return nil, err
+		}
+		if len(l.key) == 0 {
+			l.key, _ = newKey(l.dataDir) // without a key, nobody is the owner; the next connection tries again
+		}
+		if uid, err := userOf(c); err == nil {
+			return &conn{c, &Peer{UID: uid, same: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
+		}
+		_ = c.Close() // the peer process has exited
+	}
+}
+
+// conn is an accepted local connection.
+type conn struct {
+	*net.UnixConn
+	peer *Peer
+}
+
+// LocalAddr returns the *Peer. An HTTP server passes this address to its handlers.
+func (c *conn) LocalAddr() net.Addr { return c.peer }
+
+// RemoteAddr returns the loopback address, from which other programs on this machine connect.
+func (c *conn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+
+// Dial connects to the server of a data directory. It fails unless the listener runs as the directory's owner, as root
+// or as the caller's own user; in Kubernetes, root owns the volume and the server accesses it by group.
+func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
+	name, err := socketOf(dataDir, false)
+	if err != nil {
+		return nil, err
+	}
+	c, err := (&net.Dialer{}).DialContext(ctx, "unix", name)
+	if err != nil {
+		return nil, err
+	}
+	info, err := os.Stat(dataDir)
+	uid, failed := userOf(c.(*net.UnixConn))
+	if err = errors.Join(err, failed); err == nil && !((known(uid) || canReadKey(dataDir)) && (uid == 0 || uid == info.Sys().(*syscall.Stat_t).Uid || uid == uint32(os.Getuid()))) {
+		err = fmt.Errorf("the socket belongs to user %d, who does not own %s", uid, dataDir)
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// canReadKey reports whether NewTransport can verify the server by the key, in which case an ambiguous uid is harmless. The
+// key is created on the first connection, so until then access to the directory counts.
+func canReadKey(dataDir string) bool {
+	err := unix.Access(keyPath(dataDir), unix.R_OK)
+	return err == nil || errors.Is(err, unix.ENOENT) // Connect fails if the key is still missing
+}

@@ -1,0 +1,128 @@
+package local
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// The server learns the client's uid, and the client that the directory's owner listens, by whichever path the
+// directory is named.
+func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
+	dir := t.TempDir()
+	link := filepath.Join(t.TempDir(), "link")
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "troupe"), 0o750), os.Symlink(dir, link)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Dial(t.Context(), dir); err == nil {
+		t.Error("somebody answers without a server")
+	}
+	ln, err := Listen(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Listen(link); err == nil {
+		t.Error("two servers of one directory listen")
+	}
+	go func() {
+		_ = http.Serve(ln, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			p := r.Context().Value(http.LocalAddrContextKey).(*Peer)
+			p.AddServerProof(w, r)
+			_, _ = fmt.Fprint(w, r.RemoteAddr, " ", int(p.UID) == os.Getuid(), " ", p.IsOwner(r))
+		})) // Serve returns when the listener closes
+	}()
+	ask := func(transport http.RoundTripper) string {
+		a, err := (&http.Client{Transport: transport}).Get("http://localhost/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer a.Body.Close()
+		text, err := io.ReadAll(a.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	with, err := NewTransport(t.Context(), link, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := ask(with); got != "127.0.0.1:0 true true" {
+		t.Errorf("the owner is %s", got)
+	}
+	// A process in another container may have the same uid without access to the files.
+	without := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return Dial(ctx, link) }}
+	if got := ask(without); got != "127.0.0.1:0 true false" {
+		t.Errorf("without the key it is %s", got)
+	}
+	if err := os.WriteFile(keyPath(dir), []byte("other"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := NewTransport(t.Context(), dir, time.Minute); err == nil {
+		t.Error("a server without the key is trusted")
+	}
+	if err := ln.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestDial_RefusesListenerOfAnotherUser: a client refuses a listener that is not the directory's owner, unless both run as the same
+// user.
+func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
+	const variable = "LISTEN_FOR"
+	if dir := os.Getenv(variable); dir != "" { // this branch runs in the child process, as the other user
+		if _, err := Listen(dir); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Dial(t.Context(), dir); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = os.Stdout.WriteString("listens\n")
+		_, _ = os.Stdin.Read(make([]byte, 1)) // block until the parent test closes stdin
+		return
+	}
+	if os.Getuid() != 0 {
+		t.Skip("only root can start a program as somebody else")
+	}
+	dir := t.TempDir()
+	program := filepath.Join(t.TempDir(), "test")
+	data, err := os.ReadFile(os.Args[0])
+	if err := errors.Join(err, os.Chmod(filepath.Dir(dir), 0o755), os.WriteFile(program, data, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	other := exec.Command(program, "-test.run", t.Name())
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "troupe"), 0o777), os.Chmod(filepath.Join(dir, "troupe"), 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	other.Dir, other.Env = "/", append(os.Environ(), variable+"="+dir)
+	other.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 12345, Gid: 12345}}
+	in, err := other.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := other.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := other.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = errors.Join(in.Close(), other.Wait()) }()
+	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || line != "listens\n" {
+		t.Fatalf("helper process printed %q, %v; want \"listens\"", line, err)
+	}
+	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "belongs to user 12345") {
+		t.Errorf("it connects to another user: %v", err)
+	}
+}

@@ -1,0 +1,56 @@
+package httpapi
+
+import (
+	"sync"
+	"time"
+
+	"troupe/actors/data/tree/responder"
+)
+
+// treeStatsFetcher coalesces requests for the tree's description (single flight). At most one is in flight, and all callers
+// that arrive before it is sent share its result.
+type treeStatsFetcher struct {
+	ask  func(lists bool, within time.Duration) (*responder.TreeStats, error)
+	turn chan struct{} // semaphore for the request in flight
+
+	mu   sync.Mutex
+	next [2]*describeCall // pending requests: without and with lists
+}
+
+type describeCall struct {
+	done   chan struct{}
+	answer *responder.TreeStats
+	err    error
+}
+
+func newTreeStatsFetcher(ask func(bool, time.Duration) (*responder.TreeStats, error)) *treeStatsFetcher {
+	return &treeStatsFetcher{ask: ask, turn: make(chan struct{}, 1)}
+}
+
+// describe returns the tree's description, which is nil while the server does not serve clients.
+func (a *treeStatsFetcher) describe(lists bool) (*responder.TreeStats, error) {
+	kind := 0
+	if lists {
+		kind = 1
+	}
+	a.mu.Lock()
+	q := a.next[kind]
+	if q == nil {
+		q = &describeCall{done: make(chan struct{})}
+		a.next[kind] = q
+		go a.send(q, kind)
+	}
+	a.mu.Unlock()
+	<-q.done // bounded by the timeouts of this request and the previous one
+	return q.answer, q.err
+}
+
+func (a *treeStatsFetcher) send(q *describeCall, kind int) {
+	a.turn <- struct{}{}
+	defer func() { <-a.turn }()
+	a.mu.Lock()
+	a.next[kind] = nil
+	a.mu.Unlock()
+	q.answer, q.err = a.ask(kind == 1, treeTimeout)
+	close(q.done)
+}

@@ -1,0 +1,31 @@
+package httpapi
+
+import (
+	"testing"
+
+	"troupe/cluster/health"
+	"troupe/wire"
+)
+
+func TestObserverPromotion_IsPendingOnlyWhileAVoterIsMissing(t *testing.T) {
+	// One letter per member: voter, observer, and in upper case the same but down. The first member reports, and expects four.
+	for members, want := range map[string]bool{
+		"v": false, "ov": false, "ovo": true, "voo": false, "ovvv": false, "ovvvo": true,
+		"ovvvOO": false, "ovO": true, "ovvVo": true, "ovvvvvvvo": false, "": true,
+	} {
+		r := health.Report{ReportedBy: 1}
+		for i, letter := range members {
+			m := health.Member{ID: wire.ServerID(i + 1), Voter: letter == 'v' || letter == 'V', State: health.Serving}
+			if letter < 'a' {
+				m.State = health.Down
+			}
+			if m.Voter {
+				r.Voters++
+			}
+			r.Members = append(r.Members, m)
+		}
+		if got := promotionPending(r, 4); got != want {
+			t.Errorf("promotionPending(%q) = %t, want %t", members, got, want)
+		}
+	}
+}

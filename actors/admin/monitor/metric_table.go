@@ -1,0 +1,116 @@
+package monitor
+
+import (
+	"cmp"
+	"slices"
+
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/telemetry/metrics"
+)
+
+// Kind is the type of a metric in Apache's providers.
+type Kind int
+
+// The kinds of metrics.
+const (
+	Gauge           Kind = iota // goes up and down
+	Counter                     // never decreases
+	Summary                     // count, sum, minimum, maximum and median
+	QuantileSummary             // a Summary with more quantiles
+)
+
+// Metric is one row of the table.
+type Metric struct {
+	Name string
+	Kind Kind
+	Help string
+	// LabelName is the name of the label by which several values of the metric differ; "" if there is only
+	// one value.
+	LabelName string
+	// read passes each value to give, with its key. There may be none at the moment.
+	read func(s *Sample, give func(key string, value any))
+}
+
+// Sample contains the state of a server at one moment. The tree is nil while the server does not serve
+// clients.
+type Sample struct {
+	*ServerInfo
+	Mode     string
+	Host     Host
+	Tree     *responder.TreeStats
+	Requests metrics.LatencyStats
+	// Mailboxes has mailbox statistics by kind of actor; nil if they are unavailable.
+	Mailboxes map[string]metrics.Mailboxes
+}
+
+// Sample returns the state of the server now.
+func (f *ServerInfo) Sample(d *responder.TreeStats) *Sample {
+	s := &Sample{ServerInfo: f, Mode: f.Mode(), Host: f.Host(), Tree: d, Requests: f.Metrics.Latency.Stats()}
+	if ask := f.Metrics.Mailboxes.Load(); ask != nil {
+		s.Mailboxes = (*ask)()
+	}
+	return s
+}
+
+// SummaryValue is the value of a metric of kind Summary or QuantileSummary.
+type SummaryValue struct {
+	metrics.Totals
+	// Divisor is the factor between the units that were measured and those that are shown: 1000 for
+	// microseconds that are shown as milliseconds.
+	Divisor int64
+	// Quantiles is the method of metrics.Summary, or nil if there is nothing to measure.
+	Quantiles func(shares ...float64) []float64
+}
+
+// table lists all metrics by kind, and within a kind by name.
+var table = sorted(slices.Concat(requestMetrics, treeMetrics, ensembleMetrics, diskMetrics, processMetrics, absentMetrics, ownMetrics, actorMetrics, clientMetrics, learnerMetrics, healthMetrics, credentialMetrics,
+	keyed(QuantileSummary, unmeasured, "ack_latency", "learner_handler_qp_time_ms"), keyed(Summary, unmeasured, "learner_handler_qp_size")))
+
+func sorted(list []Metric) []Metric {
+	slices.SortFunc(list, func(a, b Metric) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	return list
+}
+
+// one returns a metric without labels.
+func one(kind Kind, name, help string, read func(s *Sample) any) Metric {
+	return Metric{Name: name, Kind: kind, Help: help, read: func(s *Sample, give func(string, any)) { give("", read(s)) }}
+}
+
+func gauge(name, help string, read func(s *Sample) any) Metric { return one(Gauge, name, help, read) }
+
+func counter(name, help string, read func(r *metrics.Registry) int64) Metric {
+	return one(Counter, name, help, func(s *Sample) any { return read(s.Metrics) })
+}
+
+// ofTree returns a gauge that has a value only while the server serves clients.
+func ofTree(name, help string, read func(d *responder.TreeStats) any) Metric {
+	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
+		if s.Tree != nil {
+			give("", read(s.Tree))
+		}
+	}}
+}
+
+// in returns a gauge that has a value only in some modes of the server.
+func in(modes []string, name, help string, read func(s *Sample) any) Metric {
+	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
+		if slices.Contains(modes, s.Mode) {
+			give("", read(s))
+		}
+	}}
+}
+
+// timed returns a metric of durations, in milliseconds.
+func timed(kind Kind, name, help string, read func(r *metrics.Registry) *metrics.Timer) Metric {
+	return one(kind, name, help, func(s *Sample) any {
+		t := read(s.Metrics)
+		return SummaryValue{t.Totals(), 1000, t.Quantiles}
+	})
+}
+
+func summed(name, help string, read func(r *metrics.Registry) *metrics.Summary) Metric {
+	return one(Summary, name, help, func(s *Sample) any {
+		t := read(s.Metrics)
+		return SummaryValue{t.Totals(), 1, t.Quantiles}
+	})
+}

@@ -1,0 +1,165 @@
+package session
+
+import (
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"time"
+
+	"troupe/actors/admission"
+	"troupe/actors/clientconn/session/connection"
+	"troupe/cluster/fair"
+	"troupe/wire"
+)
+
+// admit waits until the first of some requests may enter the server, and returns those as a message for the actor.
+// large is the grant for a single large request. at is when the requests were read.
+func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) (*Frames, error) {
+	w := r.window
+	perReply := int(w.replyBytes.Load())
+	n, extra := nextBatch(frames, w.MaxBatch()*fair.UnitBytes/(fair.UnitBytes+perReply))
+	m := &Frames{ReceivedAt: at, Frames: frames[:n:n], ExtraOps: extra}
+	if large != nil { // reader.expect has already taken one credit for the large request
+		m.LargeBytes, m.Grants[1] = large.size, large.grant
+		w.ChargeCredits(n + extra - 1)
+	} else if !w.own.Acquire(n + extra) {
+		return nil, net.ErrClosed
+	}
+	b := r.describe(m)
+	b.ReplyCost = (b.Requests - b.Writes) * perReply / fair.UnitBytes
+	a, ok := w.Admit(b, at)
+	if !ok {
+		return nil, net.ErrClosed
+	}
+	m.Grants[0], m.sample = a.Grant, samplePath(m.Frames, w.all.SampleStride())
+	if a.ThrottledFor > 0 {
+		m.ReceivedAt = time.Now() // time spent in a configured rate limit must not count as server latency
+	} else if !r.silent && large == nil {
+		r.throttled = time.Time{}
+	}
+	if a.QueuedFor > 0 {
+		r.onWait(time.Now(), false) // many short waits add up, so the client's liveness is reported here too
+	}
+	return m, nil
+}
+
+// describe sums up requests for admission, and marks those that are refused.
+func (r *reader) describe(m *Frames) admission.Batch {
+	w := r.window
+	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps, AnsweredLocally: !r.linearizable, AlreadyThrottled: m.LargeBytes > 0}
+	noWatches := w.IsRefused(admission.Watches)
+	for i := range m.Frames {
+		f := &m.Frames[i]
+		b.Bytes += len(f.Body) + frameBytes
+		switch {
+		case f.Op.IsWrite():
+			b.Writes, b.AnsweredLocally = b.Writes+1, false
+			if wire.CreatesEphemeral(f.Request) {
+				size := int64(len(f.Body) / max(wire.Cost(f.Request), 1))
+				w.ephemeralBytes.Store(max(size, (7*w.ephemeralBytes.Load()+size)/8))
+				f.OverMemoryLimit = w.IsRefused(admission.Ephemerals)
+			}
+		default:
+			b.AnsweredLocally = b.AnsweredLocally && answeredAtOnce(f.Request)
+			f.OverMemoryLimit = noWatches && setsWatch(f.Request)
+		}
+		if f.OverMemoryLimit {
+			w.CountRefusal()
+		}
+	}
+	switch m.Frames[0].Op {
+	case wire.OpPing, wire.OpAuth, wire.OpSasl, wire.OpCloseSession:
+		b.IsControlRequest = len(m.Frames) == 1 && m.LargeBytes == 0
+	}
+	return b
+}
+
+// answeredAtOnce reports whether the tree answers a read without waiting for the leader or for a long-running record.
+func answeredAtOnce(q wire.Request) bool {
+	switch q.(type) {
+	case *wire.Sync, *wire.Auth, *wire.Sasl, *wire.SetWatches, *wire.AddWatch, *wire.Watches, *wire.ListRecursive, *wire.GetAllChildrenNumber:
+		return false
+	}
+	return true
+}
+
+// setsWatch reports whether a request may be refused for adding a watch. A setWatches may not: clients ignore its
+// result, and would wait for events that never come.
+func setsWatch(q wire.Request) bool {
+	switch q := q.(type) {
+	case *wire.Exists:
+		return q.Watch
+	case *wire.GetData:
+		return q.Watch
+	case *wire.GetChildren:
+		return q.Watch
+	case *wire.ListChildren:
+		return q.Watch
+	case *wire.MultiRead:
+		return slices.ContainsFunc(q.Ops, setsWatch)
+	case *wire.AddWatch:
+		return true
+	}
+	return false
+}
+
+// admitSession waits until the client may create a session. Resuming one never waits, since it would expire meanwhile.
+func (r *reader) admitSession() (admission.Grant, error) {
+	if err := r.window.CheckNewSession(); err != nil {
+		return admission.Grant{}, err
+	}
+	a, ok := r.window.Admit(admission.Batch{Requests: 1, Writes: 1, Operations: 1, NewSession: true}, time.Now())
+	if !ok {
+		return a.Grant, net.ErrClosed
+	}
+	if a.QueuedFor > 0 && hasHungUp(r.raw) {
+		// The client has timed out and is trying again. In a connection storm, creating the sessions of such clients
+		// would take the capacity that their next attempts need.
+		r.window.Release(a.Grant)
+		return admission.Grant{}, io.EOF
+	}
+	return a.Grant, nil
+}
+
+// pathSample is a request whose path is recorded for "troupe top" when its reply is ready.
+type pathSample struct {
+	path                 string
+	index, stride, bytes int32 // stride is the number of requests that the sample represents; 0 if there is no sample
+}
+
+// samplePath picks at most one request, such that on average each is counted once.
+func samplePath(frames []connection.Frame, stride int) pathSample {
+	stride = max(stride, len(frames))
+	i := rand.IntN(stride)
+	if i >= len(frames) {
+		return pathSample{}
+	}
+	path := pathOf(frames[i].Request)
+	if path == "" {
+		return pathSample{}
+	}
+	return pathSample{path, int32(i), int32(stride), int32(len(frames[i].Body) + frameBytes)}
+}
+
+// pathOf returns a request's path, or a random one of a multi's paths. Unlike wire.PathOf it does not allocate for the
+// most frequent requests.
+func pathOf(q wire.Request) string {
+	var parts []wire.Request
+	switch q := q.(type) {
+	case *wire.GetData:
+		return q.Path
+	case *wire.SetData:
+		return q.Path
+	case *wire.Ping, *wire.SetWatches:
+		return ""
+	case *wire.Multi:
+		parts = q.Ops
+	case *wire.MultiRead:
+		parts = q.Ops
+	}
+	if len(parts) > 0 {
+		q = parts[rand.IntN(len(parts))]
+	}
+	return wire.PathOf(q)
+}

@@ -1,0 +1,195 @@
+package session
+
+import (
+	"slices"
+	"time"
+
+	"troupe/actors/admission"
+	"troupe/actors/clientconn/session/connection"
+	"troupe/actors/data/tree/responder"
+	"troupe/wire"
+)
+
+// group tracks the requests of one Frames message until they are answered.
+type group struct {
+	n       int          // number of requests without a reply
+	updates int          // number of these that are writes
+	first   wire.Request // the first request; nil if it is large
+	op      wire.OpCode  // the first request's operation
+	at      time.Time    // when the requests arrived
+	extra   int          // see Frames.ExtraOps
+	grants  [2]admission.Grant
+	sample  pathSample
+	trace   *wire.TraceParent
+}
+
+// frameBytes is the size of a request's length, xid and operation, which come before its body.
+const frameBytes = 12
+
+// count records received requests in the metrics and as outstanding.
+func (s *Session) count(m *Frames) {
+	n := len(m.Frames)
+	m.Frames[0].IsLarge = m.LargeBytes > 0 && !s.skipsDryRun // a large request is always alone in its message
+	updates, bytes := 0, 0
+	for i := range m.Frames {
+		bytes += len(m.Frames[i].Body) + frameBytes
+		if m.Frames[i].Op.IsWrite() {
+			updates++
+		}
+	}
+	s.o.Metrics.Traffic.BytesIn.Add(int64(bytes))
+	g := group{n: n, updates: updates, first: m.Frames[0].Request, op: m.Frames[0].Op, at: m.ReceivedAt, extra: m.ExtraOps, grants: m.Grants, sample: m.sample}
+	if m.LargeBytes > 0 {
+		g.first = nil // do not retain a large request until its reply
+	}
+	if slices.ContainsFunc(m.Frames, func(f connection.Frame) bool { return f.Trace != nil }) {
+		s.outstanding = append(s.outstanding, g.split(m.Frames)...)
+	} else {
+		s.outstanding = append(s.outstanding, g)
+	}
+	s.received(n)
+	s.o.Stats.Outstanding.Add(int64(n))
+	last := &m.Frames[n-1]
+	s.o.Stats.LastOp.Store(int32(last.Op))
+	if last.Xid >= 0 {
+		s.o.Stats.LastXid.Store(int32(last.Xid))
+	}
+}
+
+// split returns one group per request, so that each can be exported as its own span.
+func (g group) split(all []connection.Frame) []group {
+	each := make([]group, len(all))
+	for i := range all {
+		f := &all[i]
+		each[i] = group{n: 1, first: f.Request, op: f.Op, at: g.at, trace: f.Trace}
+		if f.Op.IsWrite() {
+			each[i].updates = 1
+		}
+	}
+	last := &each[len(each)-1]
+	if last.grants, last.extra = g.grants, g.extra; g.first == nil {
+		last.first = nil
+	}
+	sampled := &each[g.sample.index]
+	sampled.sample, sampled.sample.index = g.sample, 0
+	return each
+}
+
+// received counts packets from the client, including connect requests and four-letter words.
+func (s *Session) received(n int) {
+	s.o.Metrics.PacketsReceived.Add(int64(n))
+	s.o.Stats.Received.Add(int64(n))
+}
+
+// sent counts packets to the client.
+func (s *Session) sent(n int) {
+	s.o.Metrics.PacketsSent.Add(int64(n))
+	s.o.Stats.Sent.Add(int64(n))
+}
+
+// replied completes the first n outstanding requests, and appends their grants to done. The connection's own credits
+// are returned later, when the socket has accepted the replies.
+func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) []admission.Grant {
+	if n == 0 {
+		return done
+	}
+	now := time.Now()
+	last := &m.Replies[len(m.Replies)-1]
+	for i := len(m.Replies) - 2; isEvent(last); i-- {
+		last = &m.Replies[i]
+	}
+	s.o.Stats.LastZxid.Store(uint64(last.Zxid))
+	s.o.Stats.Outstanding.Add(int64(-n))
+	s.unwritten += n
+	for all := n; n > 0 && len(s.outstanding) > 0; {
+		g := &s.outstanding[0]
+		if g.at.After(now) { // excludeDelay has moved the arrival time past now
+			g.at = now
+		}
+		k := min(n, g.n)
+		updates := (g.updates*k + g.n - 1) / g.n // a proportional estimate, whose parts add up to the exact number of writes
+		s.observeLatency(now, g.at, k, updates)
+		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
+			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.at))
+		}
+		if g.grants[1] != (admission.Grant{}) && failed(nthReply(m.Replies, all-n)) { // a large request
+			s.skipsDryRun = false
+		}
+		g.sample.index -= int32(k)
+		slow := s.o.Metrics.SlowRequests.IsSlow(now.Sub(g.at))
+		if slow {
+			s.logSlow(now, g, last.Zxid)
+		}
+		if g.trace != nil && s.o.Metrics.TraceSampler.SampleInClientTrace(now, g.trace) || g.trace == nil && s.o.Metrics.TraceSampler.Sample(now, slow) {
+			s.o.Metrics.TraceSampler.Export(s.finished(now, g, last.Zxid))
+		}
+		n, g.n, g.updates = n-k, g.n-k, g.updates-updates
+		if g.n == 0 {
+			done, s.unwritten = append(done, g.grants[:]...), s.unwritten+g.extra
+			s.outstanding = s.outstanding[1:]
+		}
+	}
+	if len(s.outstanding) == 0 {
+		s.outstanding, s.submitted = nil, false
+	}
+	return done
+}
+
+// nthReply returns the reply at an index, where events do not count.
+func nthReply(all []wire.Reply, index int) *wire.Reply {
+	for i := 0; ; i++ {
+		if isEvent(&all[i]) {
+			continue
+		}
+		if index--; index < 0 {
+			return &all[i]
+		}
+	}
+}
+
+// replySize returns the approximate size of a reply.
+func replySize(r *wire.Reply) int {
+	if p, ok := r.Body.(wire.ChunkedBody); ok {
+		return wire.ReplyHeaderSize + p.Size()
+	}
+	return wire.ReplyHeaderSize + wire.StatSize
+}
+
+// failed reports whether a reply is that of a failed request. A failed multi has its errors in the body.
+func failed(r *wire.Reply) bool {
+	m, multi := r.Body.(*wire.MultiReply)
+	return r.Err != wire.OK || multi && len(m.Results) > 0 && m.Results[0].Op == wire.OpError
+}
+
+// excludeDelay keeps the deliberate delay after a failed authentication out of the latency metrics.
+func (s *Session) excludeDelay(wait time.Duration) {
+	for i := range s.outstanding {
+		s.outstanding[i].at = s.outstanding[i].at.Add(wait)
+	}
+}
+
+// drop discards the last n outstanding requests, which will get no reply.
+func (s *Session) drop(n int) {
+	s.o.Stats.Outstanding.Add(int64(-n))
+	for n > 0 && len(s.outstanding) > 0 {
+		g := &s.outstanding[len(s.outstanding)-1]
+		k := min(n, g.n)
+		n, g.n, g.updates = n-k, g.n-k, min(g.updates, g.n-k)
+		if g.n == 0 {
+			s.window.ChargeAndRelease(0, g.grants[:]...)
+			s.outstanding = s.outstanding[:len(s.outstanding)-1]
+		}
+	}
+}
+
+// observeLatency records the latency of n requests that arrived together, of which updates are writes.
+func (s *Session) observeLatency(now, came time.Time, n, updates int) {
+	s.o.Stats.LastReply.Store(now.UnixMilli())
+	s.o.Metrics.Latency.Observe(now.Sub(came), n, updates)
+	s.o.Stats.Latency.Observe(now.Sub(came), n)
+}
+
+func isEvent(r *wire.Reply) bool {
+	_, ok := r.Body.(*wire.WatchEvent)
+	return ok && r.Xid == wire.XidWatchEvent
+}

@@ -1,0 +1,193 @@
+package session
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"troupe/actors/clientconn/session/compression"
+	"troupe/actors/security/tlsserver"
+)
+
+// drainTimeout is how long a client may read nothing of its pending output before it is disconnected.
+const drainTimeout = 30 * time.Second
+
+// maxPendingOutput is the number of buffered bytes at which the outbox accepts no more.
+const maxPendingOutput = 128 << 10
+
+// outbox writes to a socket without blocking the actor. If the socket does not take everything at
+// once, a goroutine writes the rest, and later writes wait for that.
+type outbox struct {
+	conn     net.Conn
+	raw      syscall.RawConn // nil if the connection has no file descriptor; the goroutine then does all writes
+	secure   *tlsserver.Conn // encrypts what is written to conn; nil without TLS
+	send     func(any)       // sends a message to the actor
+	timeout  time.Duration   // drainTimeout, except in tests
+	compress bool            // the client has asked for compression
+	draining bool            // the writer goroutine is running
+	writing  []byte          // the bytes that the goroutine writes, unless they are shared
+	shared   int             // the number of bytes that the goroutine writes, if they are shared
+	next     []byte          // the bytes queued behind writing
+}
+
+func newOutbox(conn net.Conn, send func(any)) *outbox {
+	o := &outbox{conn: conn, send: send, timeout: drainTimeout}
+	if s, ok := conn.(*tlsserver.Conn); ok {
+		o.secure, o.conn = s, s.Socket()
+	}
+	if sc, ok := o.conn.(syscall.Conn); ok {
+		if raw, err := sc.SyscallConn(); err == nil {
+			o.raw = raw
+		}
+	}
+	return o
+}
+
+// hasRoom reports whether the outbox accepts more output.
+func (o *outbox) hasRoom() bool { return !o.draining || len(o.next) < maxPendingOutput }
+
+// write writes b, and does not keep it.
+func (o *outbox) write(b []byte) error {
+	if o.compress {
+		b = compression.AppendBlock(nil, b)
+	}
+	if o.secure != nil {
+		return o.secure.Encrypt(b, o.put)
+	}
+	return o.put(b)
+}
+
+// isPlain reports whether bytes go to the socket as they are, so that writeShared may be used.
+func (o *outbox) isPlain() bool { return o.raw != nil && o.secure == nil && !o.compress }
+
+// writeShared writes parts in one system call. It does not keep the first and the last part; the others must never
+// change. The outbox must be plain, and not draining.
+func (o *outbox) writeShared(parts net.Buffers) error {
+	var n int
+	var err error
+	waitErr := o.raw.Write(func(fd uintptr) bool {
+		n, err = unix.Writev(int(fd), parts)
+		return true
+	})
+	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR) {
+		n, err = 0, nil
+	}
+	if err = errors.Join(err, waitErr); err != nil {
+		return err
+	}
+	for i, p := range parts {
+		sent := min(n, len(p))
+		n, parts[i], o.shared = n-sent, p[sent:], o.shared+len(p)-sent
+	}
+	if last := len(parts) - 1; o.shared > 0 {
+		parts[0], parts[last] = bytes.Clone(parts[0]), bytes.Clone(parts[last])
+		o.drainParts(parts...)
+	}
+	return nil
+}
+
+// put writes b without encrypting it.
+func (o *outbox) put(b []byte) error {
+	if o.draining {
+		o.next = append(o.next, b...)
+		return nil
+	}
+	n, err := o.try(b)
+	if err != nil || n == len(b) {
+		return err
+	}
+	o.drain(append([]byte(nil), b[n:]...))
+	return nil
+}
+
+// try writes as much as the socket accepts at once.
+func (o *outbox) try(b []byte) (n int, err error) {
+	if o.raw == nil {
+		return 0, nil
+	}
+	waitErr := o.raw.Write(func(fd uintptr) bool {
+		for n < len(b) && err == nil {
+			var m int
+			if m, err = syscall.Write(int(fd), b[n:]); m > 0 {
+				n += m
+			}
+			if errors.Is(err, syscall.EINTR) {
+				err = nil
+			}
+		}
+		return true
+	})
+	if errors.Is(err, syscall.EAGAIN) {
+		err = nil
+	}
+	return n, errors.Join(err, waitErr)
+}
+
+// drain starts the goroutine that writes b.
+func (o *outbox) drain(b []byte) {
+	o.writing = b
+	o.drainParts(b)
+}
+
+func (o *outbox) drainParts(parts ...[]byte) {
+	o.draining = true
+	if o.secure != nil {
+		o.secure.SetWriting(true)
+	}
+	go func() {
+		var err error
+		for _, b := range parts {
+			for len(b) > 0 && err == nil {
+				var n int
+				if err = o.conn.SetWriteDeadline(time.Now().Add(o.timeout)); err == nil {
+					n, err = o.writeSome(b)
+				}
+				b = b[n:]
+			}
+		}
+		if err == nil {
+			err = o.conn.SetWriteDeadline(time.Time{}) // clear the deadline, which would otherwise apply to later writes
+		}
+		o.send(&SocketWritten{err})
+	}()
+}
+
+// writeSome blocks until the socket accepts part of b, which shows that the client is reading.
+func (o *outbox) writeSome(b []byte) (n int, err error) {
+	if o.raw == nil {
+		if n, err = o.conn.Write(b[:min(len(b), 1<<20)]); n > 0 && errors.Is(err, os.ErrDeadlineExceeded) {
+			err = nil // the client reads, but slowly
+		}
+		return n, err
+	}
+	waitErr := o.raw.Write(func(fd uintptr) bool {
+		n, err = syscall.Write(int(fd), b)
+		return !errors.Is(err, syscall.EAGAIN)
+	})
+	if waitErr != nil || errors.Is(err, syscall.EINTR) {
+		err = nil
+	}
+	return max(n, 0), errors.Join(err, waitErr)
+}
+
+// drained handles the end of the writer goroutine, and starts another if output is queued. Two buffers alternate, so
+// that a long reply does not keep allocating; both are released once nothing is left to write.
+func (o *outbox) drained(err error) error {
+	written, next := o.writing[:0], o.next
+	o.draining, o.writing, o.shared, o.next = false, nil, 0, nil
+	if o.secure != nil {
+		o.secure.SetWriting(err != nil)
+	}
+	if err == nil && len(next) > 0 {
+		if cap(written) <= 4*maxPendingOutput {
+			o.next = written
+		}
+		o.drain(next)
+	}
+	return err
+}

@@ -1,0 +1,208 @@
+package config
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"troupe/actors/security/sasl"
+	"troupe/actors/security/tlsstore"
+	"troupe/wire/peermsg"
+)
+
+// Rotation has what a server needs to replace its credentials while it runs.
+type Rotation struct {
+	// AcceptedSecrets are quorum secrets that peers may use besides QuorumSecret.
+	AcceptedSecrets []Secret
+	// CredentialFiles are the files besides the zoo.cfg that reloadable credentials come from.
+	CredentialFiles []string
+
+	live *live // nil unless Reloadable has made the Config
+}
+
+// live is shared by all copies of a reloadable Config.
+type live struct {
+	current      atomic.Pointer[Config] // replaced as a whole, and only if credentials change
+	shared       func() []peermsg.Setting
+	certificates tlsstore.InUse
+}
+
+// Reloadable returns a copy of the configuration whose credentials ReloadCredentials can replace.
+func (c *Config) Reloadable() *Config {
+	r, l := *c, new(live)
+	r.live = l
+	l.current.Store(new(r))
+	l.shared = CacheUntilRotation(&r, (*Config).SharedSettings)
+	r.Secure.KeyStore.InUse = &l.certificates
+	r.Secure.CurrentSuperUser = func() string { return l.current.Load().Secure.SuperUser }
+	if c.QuorumTLS != nil {
+		r.QuorumTLS = new(*c.QuorumTLS)
+		r.QuorumTLS.KeyStore.InUse = &l.certificates
+	}
+	if c.Admin.HTTPS != nil {
+		r.Admin.HTTPS = new(*c.Admin.HTTPS)
+		r.Admin.HTTPS.KeyStore.InUse = &l.certificates
+	}
+	if c.Exporter.HTTPS != nil {
+		r.Exporter.HTTPS = new(*c.Exporter.HTTPS)
+		r.Exporter.HTTPS.KeyStore.InUse = &l.certificates
+	}
+	return &r
+}
+
+// WithCurrentCredentials returns the configuration with the current credentials. Use it for every decision about a password or a
+// secret, and do not keep it. It is the same pointer as long as the credentials are the same.
+func (c *Config) WithCurrentCredentials() *Config {
+	if c.live == nil {
+		return c
+	}
+	return c.live.current.Load()
+}
+
+// LiveSharedSettings returns SharedSettings with the current credentials. The caller must not change it.
+func (c *Config) LiveSharedSettings() []peermsg.Setting {
+	if c.live == nil {
+		return c.SharedSettings()
+	}
+	return c.live.shared()
+}
+
+// Certificates returns the certificates that the server has loaded, nil unless the configuration is reloadable.
+func (c *Config) Certificates() *tlsstore.InUse {
+	if c.live == nil {
+		return nil
+	}
+	return &c.live.certificates
+}
+
+// CacheUntilRotation returns a function that returns build(c.Live()), and calls build again only after credentials have changed.
+func CacheUntilRotation[T any](c *Config, build func(*Config) T) func() T {
+	var mu sync.Mutex
+	var from *Config
+	var built T
+	return func() T {
+		mu.Lock()
+		defer mu.Unlock()
+		if now := c.WithCurrentCredentials(); now != from {
+			from, built = now, build(now)
+		}
+		return built
+	}
+}
+
+// ReloadCredentials replaces the live credentials with those of next, and names what has changed. c has to be
+// reloadable, and only one goroutine may call this.
+func (c *Config) ReloadCredentials(next *Config) (changed []string) {
+	now := *c.WithCurrentCredentials()
+	if changed = now.UpdateCredentials(next); len(changed) > 0 {
+		c.live.current.Store(&now)
+	}
+	return changed
+}
+
+// UpdateCredentials copies from next what a running server can replace, and names what differs. Whether there is SASL,
+// its mechanism, and whether there is a quorum secret are not among that: log records and open ports depend on them.
+func (c *Config) UpdateCredentials(next *Config) (changed []string) {
+	l, n := &c.Secure.Login, &next.Secure.Login
+	group := func(name string, differ ...bool) {
+		if slices.Contains(differ, true) {
+			changed = append(changed, name)
+		}
+	}
+	if l.Users != nil && n.Users != nil {
+		group("SASL users", take(&l.Users, n.Users), take(&l.OldPasswords, n.OldPasswords))
+	}
+	if l.Kerberos != nil && n.Kerberos != nil {
+		k := *l.Kerberos
+		group("Kerberos key", take(&k.KeyTab, n.Kerberos.KeyTab), take(&k.Principal, n.Kerberos.Principal))
+		l.Kerberos = &k
+	}
+	group("super users", take(&c.SuperDigest, next.SuperDigest), take(&l.OldSuperDigest, n.OldSuperDigest), take(&l.SuperUsers, n.SuperUsers),
+		take(&c.Secure.SuperUser, next.Secure.SuperUser))
+	if len(c.QuorumSecret) > 0 && len(next.QuorumSecret) > 0 {
+		group("quorum secret", take(&c.QuorumSecret, next.QuorumSecret))
+		group("accepted quorum secrets", take(&c.AcceptedSecrets, next.AcceptedSecrets))
+	}
+	c.CredentialFiles = next.CredentialFiles
+	return changed
+}
+
+// take sets a field, and reports whether that has changed it.
+func take[T any](field *T, value T) bool {
+	changed := !reflect.DeepEqual(*field, value)
+	*field = value
+	return changed
+}
+
+// IsCredentialKey reports whether UpdateCredentials applies a changed value of a key.
+func IsCredentialKey(key string) bool {
+	return strings.HasPrefix(key, "superUser") || slices.Contains([]string{superDigestKey, oldSuperDigestKey, superPassKey, jaasKey, sectionKey,
+		"X509AuthenticationProvider.superUser", "quorumSecret", "quorumSecretFile", acceptFileKey}, key)
+}
+
+// Passwords returns the passwords that a SASL user may authenticate with, none for an unknown user.
+func (l *Login) Passwords(user string) []sasl.Password {
+	password, known := l.Users[user]
+	if !known {
+		return nil
+	}
+	if old, rotating := l.OldPasswords[user]; rotating {
+		return []sasl.Password{password, old}
+	}
+	return []sasl.Password{password}
+}
+
+// QuorumSecrets returns the secrets that peers may use. The first is the one that this server uses.
+func (c *Config) QuorumSecrets() (all [][]byte) {
+	if len(c.QuorumSecret) == 0 {
+		return nil
+	}
+	for _, s := range append([]Secret{c.QuorumSecret}, c.AcceptedSecrets...) {
+		all = append(all, s)
+	}
+	return all
+}
+
+const (
+	acceptFileKey     = "quorumSecretAcceptFile"
+	oldSuperDigestKey = "DigestAuthenticationProvider.oldSuperDigest"
+	// maxAccepted bounds the time of a reload: deriving a key from a secret is slow on purpose.
+	maxAccepted = 8
+)
+
+// readAcceptedSecrets reads quorumSecretAcceptFile. Each line is a secret. So is the whole file, so that a copy of
+// any quorumSecretFile works, even if that is binary or has line breaks.
+func (p *parser) readAcceptedSecrets() {
+	e, ok := p.entries[acceptFileKey]
+	if !ok || p.rejected[e.name] {
+		return
+	}
+	p.cfg.CredentialFiles = append(p.cfg.CredentialFiles, e.value)
+	whole, err := tlsstore.ReadSecret(e.value)
+	switch {
+	case err != nil:
+		p.bad(e, err.Error())
+		return
+	case len(p.secrets) == 0:
+		p.warn(e, "has no effect without quorumSecretFile")
+		return
+	case whole == "":
+		return
+	case len(whole) < minSecret:
+		p.bad(e, fmt.Sprintf("the secret in it has %d bytes; want %d or more", len(whole), minSecret))
+		return
+	}
+	p.warnIfWorldReadable(e, e.value)
+	p.cfg.AcceptedSecrets = []Secret{Secret(whole)}
+	for line := range strings.Lines(whole) {
+		if line = trim(strings.TrimRight(line, "\r\n")); len(line) >= minSecret && line != whole && !strings.HasPrefix(line, "#") {
+			p.cfg.AcceptedSecrets = append(p.cfg.AcceptedSecrets, Secret(line))
+		}
+	}
+	if len(p.cfg.AcceptedSecrets) > maxAccepted+1 {
+		p.bad(e, fmt.Sprintf("it has more than %d secrets", maxAccepted))
+	}
+}

@@ -1,0 +1,179 @@
+package serverlist
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"troupe/actors/properties"
+	"troupe/cluster/quorum"
+	"troupe/wire"
+)
+
+// Membership is an ensemble's membership: its servers, and the groups and weights of the voters.
+type Membership struct {
+	Servers []Server
+	Groups  quorum.Groups
+	// LastID is the highest server id ever assigned, in an ensemble that assigns ids itself; otherwise 0.
+	LastID          wire.ServerID
+	AutopilotPaused bool // automatic membership changes are paused
+	// ChangeReason is the reason for the automatic change that produced this membership; "" if a client requested it.
+	ChangeReason string
+}
+
+const (
+	lastLine = "last="
+	heldLine = "held="
+	whyLine  = "why="
+)
+
+// Parse parses server.N, group.N and weight.N lines. A version line is ignored, and any other line is an
+// error.
+func Parse(list string) (l Membership, err error) {
+	for line := range strings.Lines(list) {
+		key, value, _ := strings.Cut(properties.TrimSpace(line), "=")
+		if key = properties.TrimSpace(key); key == "" {
+			continue
+		}
+		if err := l.set(key, properties.TrimSpace(value)); err != nil {
+			return Membership{}, err
+		}
+	}
+	return l, nil
+}
+
+// set parses one line.
+func (l *Membership) set(key, value string) error {
+	number, isServer := strings.CutPrefix(key, "server.")
+	switch {
+	case key == "version":
+		return nil
+	case key+"=" == lastLine:
+		last, err := ParseID(value)
+		l.LastID = last
+		return err
+	case key+"=" == heldLine:
+		l.AutopilotPaused = value == "true"
+		return nil
+	case key+"=" == whyLine:
+		l.ChangeReason = value
+		return nil
+	case isServer:
+		return l.add(number, value)
+	case quorum.IsGroupKey(key):
+		if err := l.Groups.Set(key, value); err != nil {
+			return fmt.Errorf("%s: %w", properties.Printable(key), err)
+		}
+		return nil
+	}
+	return fmt.Errorf("found %s, want server.N=%s", properties.Printable(key), strings.TrimPrefix(serverForm, "want "))
+}
+
+// add parses a server line: its number and its value.
+func (l *Membership) add(number, value string) error {
+	id, err := ParseID(number)
+	if err != nil {
+		return err
+	}
+	s, err := ParseServer(value)
+	if err != nil {
+		return fmt.Errorf("server %d: %w", id, err)
+	}
+	s.ID = id
+	if slices.ContainsFunc(l.Servers, func(o Server) bool { return o.ID == id }) {
+		return fmt.Errorf("server %d is listed twice", id)
+	}
+	l.Servers = append(l.Servers, s)
+	return nil
+}
+
+// ServersNotIn returns the servers that o lacks, or has with another role or peer address.
+func (l Membership) ServersNotIn(o Membership) []Server {
+	return slices.DeleteFunc(slices.Clone(l.Servers), func(s Server) bool {
+		return slices.ContainsFunc(o.Servers, func(k Server) bool { return k.ID == s.ID && k.Role == s.Role && k.QuorumAddress() == s.QuorumAddress() })
+	})
+}
+
+// Quorum returns the list in the form of package quorum.
+func (l Membership) Quorum() quorum.Config {
+	return quorum.Config{Voters: l.Voters(), Observers: l.Observers(), Groups: l.Groups}
+}
+
+// Voters returns the ids of the voters, sorted.
+func (l Membership) Voters() []wire.ServerID { return l.withRole(Participant) }
+
+// Observers returns the ids of the observers, sorted.
+func (l Membership) Observers() []wire.ServerID { return l.withRole(Observer) }
+
+// String formats the membership as in /zookeeper/config: servers by id, then groups.
+func (l Membership) String() string {
+	text := FormatServers(l.Servers) + l.Groups.String(l.Voters())
+	if l.LastID != 0 {
+		text += fmt.Sprintln(lastLine + fmt.Sprint(l.LastID))
+	}
+	if l.AutopilotPaused {
+		text += heldLine + "true\n"
+	}
+	if l.ChangeReason != "" {
+		text += whyLine + l.ChangeReason + "\n"
+	}
+	return text
+}
+
+// inherit copies the highest assigned id and the paused state from the active membership, was, in an ensemble that
+// assigns ids itself.
+func (l *Membership) inherit(was Membership, asked string) {
+	for _, s := range append(slices.Clone(was.Servers), l.Servers...) {
+		l.LastID = max(l.LastID, was.LastID, s.ID)
+	}
+	if !strings.Contains(asked, heldLine) {
+		l.AutopilotPaused = was.AutopilotPaused
+	}
+	if l.ChangeReason == was.ChangeReason { // a client has edited the membership that it read
+		l.ChangeReason = ""
+	}
+}
+
+// ParseServers reads server.N lines.
+func ParseServers(list string) ([]Server, error) {
+	l, err := Parse(list)
+	if err == nil && l.Groups.IsHierarchical() {
+		err = errors.New("groups and weights are allowed only in a complete new membership")
+	}
+	return l.Servers, err
+}
+
+// FormatServers formats servers as in /zookeeper/config, sorted by id.
+func FormatServers(servers []Server) string {
+	var b strings.Builder
+	for _, line := range FormatLines(servers) {
+		b.WriteString(line + "\n")
+	}
+	return b.String()
+}
+
+// FormatLines returns the lines of FormatServers.
+func FormatLines(servers []Server) (lines []string) {
+	for _, s := range (Membership{Servers: servers}).SortedByID() {
+		lines = append(lines, fmt.Sprintf("server.%d=%s", s.ID, s.Line()))
+	}
+	return lines
+}
+
+func (l Membership) withRole(role PeerType) []wire.ServerID {
+	var ids []wire.ServerID
+	for _, s := range l.Servers {
+		if s.Role == role {
+			ids = append(ids, s.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// SortedByID returns the servers sorted by id.
+func (l Membership) SortedByID() []Server {
+	return slices.SortedFunc(slices.Values(l.Servers), func(a, b Server) int { return cmp.Compare(a.ID, b.ID) })
+}

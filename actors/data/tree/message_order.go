@@ -1,0 +1,125 @@
+package tree
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/data/tree/znode"
+	"troupe/wire/schema"
+)
+
+// envelope is a message that must be handled after all earlier records have been applied.
+type envelope struct {
+	message any
+	from    *actor.PID
+	applied int // number of records of a Commit that have been applied
+}
+
+// inOrder handles a message, or defers it while earlier records are being applied in chunks. Clients' reads bypass it.
+func (t *Tree) inOrder(c actor.Context, l envelope) {
+	if len(t.deferred) > 0 {
+		t.deferred = append(t.deferred, l)
+		return
+	}
+	if t.left = sliceWork; !t.receiveInOrder(c, &l) {
+		t.deferred = append(t.deferred, l)
+		c.Send(c.Self(), &resume{})
+	}
+}
+
+// onRequests answers reads at once, unless one is a long read. A long read queues behind the deferred messages, and so
+// do later requests of its connection. Otherwise, since a due long read runs before any record, repeating one would
+// starve all writes.
+func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
+	if len(t.deferred) == 0 || t.queued[m.Conn] == 0 && !t.HasLongRead(m) {
+		t.HandleRequests(m)
+		return
+	}
+	t.queued[m.Conn]++
+	t.inOrder(c, envelope{message: m})
+}
+
+// onQueued answers reads that were deferred.
+func (t *Tree) onQueued(m *responder.Requests) {
+	if t.queued[m.Conn]--; t.queued[m.Conn] == 0 {
+		delete(t.queued, m.Conn)
+	}
+	t.HandleRequests(m)
+}
+
+// resume works off one chunk of the deferred messages.
+func (t *Tree) resume(c actor.Context) {
+	t.left = sliceWork
+	for done := true; done && len(t.deferred) > 0 && t.left > 0; {
+		done = t.receiveInOrder(c, &t.deferred[0])
+		t.insertTrials()
+		if done {
+			t.flush(c)
+			t.deferred[0] = envelope{}
+			t.deferred = t.deferred[1:]
+		}
+		done = t.insertReads() || done
+	}
+	if len(t.deferred) > 0 {
+		c.Send(c.Self(), &resume{})
+		return
+	}
+	t.deferred = nil
+}
+
+// insertTrials queues the due dry runs directly behind the current message, because a later message may count the
+// answered requests.
+func (t *Tree) insertTrials() {
+	for i, trial := range t.TakeDryRuns() {
+		t.deferred = slices.Insert(t.deferred, 1+i, envelope{message: trial})
+	}
+}
+
+// insertReads queues the due long reads ahead of everything else, including the rest of a Commit: each must see the
+// tree before the next record. It reports whether there were any.
+func (t *Tree) insertReads() bool {
+	reads := t.LongReads()
+	for i, l := range reads {
+		t.deferred = slices.Insert(t.deferred, i, envelope{message: l})
+	}
+	return len(reads) > 0
+}
+
+// apply applies a record, or its next chunk. It returns false if more is left.
+func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
+	if !t.InProgress() {
+		work := t.EstimateChanges(r)
+		t.left -= work
+		if work <= sliceWork || !t.CanApplyInChunks() {
+			return t.Apply(r), true
+		}
+		t.BeginChunkedApply(r, sliceWork)
+	}
+	t.left = 0
+	return t.RunNextChunk()
+}
+
+// onTrial runs the next chunk of a dry run.
+func (t *Tree) onTrial(m responder.IncrementalDryRun) (done bool) {
+	if !t.InProgress() {
+		t.BeginDryRun(m, sliceWork)
+	}
+	t.left = 0
+	_, done = t.RunNextChunk()
+	return done
+}
+
+// onRead runs the next chunk of a long read.
+func (t *Tree) onRead(m responder.LongRead) (done bool) {
+	if !t.InProgress() {
+		t.BeginRead(m, sliceWork)
+	}
+	t.left = 0
+	_, done = t.RunNextChunk()
+	return done
+}
+
+// respond answers the message that is being handled.
+func (t *Tree) respond(c actor.Context, m any) { c.Send(t.sender, m) }

@@ -1,0 +1,36 @@
+package responder
+
+import (
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// FindExpiredNodes lists up to m.Max containers and TTL nodes that have to be deleted.
+func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
+	m.ContainerAgeBase = ins.since
+	var out ExpiredNodes
+	ins.tree.EachExpiringNode(func(path string, z *schema.Znode, children int) bool {
+		if due(z, children, m) {
+			out.Nodes = append(out.Nodes, wire.DeleteContainer{Path: path, Czxid: z.Czxid, Mtime: z.Mtime})
+		}
+		return len(out.Nodes) < m.Max
+	})
+	return out
+}
+
+// SetContainerAgeBase sets the earliest time, in ms since 1970, from which the age of a never-used
+// container counts. Call it before any other method.
+func (ins *inspector) SetContainerAgeBase(since int64) { ins.since = since }
+
+// due reports whether a childless znode must be deleted: a TTL node that was not modified within its TTL, a container
+// that once had children, or a container that never had any and is older than m.NeverUsed, counting from m.Since at the
+// earliest.
+func due(z *schema.Znode, children int, m *FindExpiredNodes) bool {
+	if children > 0 {
+		return false
+	}
+	if z.Kind == wire.TTL {
+		return m.NowMillis-z.Mtime > z.Owner
+	}
+	return z.ChildrenCreated > 0 || m.NeverUsedMillis > 0 && m.NowMillis-max(z.Mtime, m.ContainerAgeBase) > m.NeverUsedMillis
+}

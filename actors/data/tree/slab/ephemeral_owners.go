@@ -1,0 +1,104 @@
+package slab
+
+import (
+	"iter"
+
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// Owner identifies a group of nodes: the ephemerals of one session, or the containers and TTL nodes, which the server
+// deletes by itself.
+type Owner struct {
+	session  wire.SessionID
+	reapable bool
+}
+
+// SessionOwner returns the owner of a session's ephemerals. The session need not exist.
+func SessionOwner(id wire.SessionID) Owner { return Owner{session: id} }
+
+// ExpiringOwner is the owner of all containers and TTL nodes.
+var ExpiringOwner = Owner{reapable: true}
+
+// owned is the linked list of an owner's nodes. The links are in the nodes' records.
+type owned struct {
+	first NodeID
+	count uint32
+}
+
+func ownerOf(kind wire.NodeKind, owner int64) Owner {
+	if kind == wire.Ephemeral {
+		return SessionOwner(wire.SessionID(owner))
+	}
+	return ExpiringOwner
+}
+
+func (r record) owner() Owner {
+	return ownerOf(wire.NodeKind(r.flags()&kindMask), int64(order.Uint64(r[r.rareAt()+4:])))
+}
+
+// OwnedCount returns the number of an owner's nodes.
+func (s *Store) OwnedCount(by Owner) int { return int(s.owners[by].count) }
+
+// OwnedNodes iterates over an owner's nodes, in no order. The store must not change meanwhile.
+func (s *Store) OwnedNodes(by Owner) iter.Seq[NodeID] {
+	return func(yield func(NodeID) bool) {
+		for n := s.owners[by].first; n != 0 && yield(n); {
+			_, n = s.record(s.entry(n)).links()
+		}
+	}
+}
+
+// Owners iterates over all sessions that have ephemerals.
+func (s *Store) Owners() iter.Seq[wire.SessionID] {
+	return func(yield func(wire.SessionID) bool) {
+		for o := range s.owners {
+			if !o.reapable && !yield(o.session) {
+				return
+			}
+		}
+	}
+}
+
+func (s *Store) own(n NodeID, z *schema.Znode) {
+	by := ownerOf(z.Kind, z.Owner)
+	list := s.owners[by]
+	if list.first != 0 {
+		s.record(s.entry(list.first)).setBefore(n)
+	}
+	s.record(s.entry(n)).setBehind(list.first)
+	s.owners[by] = owned{n, list.count + 1}
+}
+
+func (s *Store) unlinkOwner(r record) {
+	by := r.owner()
+	list := s.owners[by]
+	before, behind := r.links()
+	if before != 0 {
+		s.record(s.entry(before)).setBehind(behind)
+	} else {
+		list.first = behind
+	}
+	if behind != 0 {
+		s.record(s.entry(behind)).setBefore(before)
+	}
+	if list.count--; list.count == 0 {
+		delete(s.owners, by)
+		return
+	}
+	s.owners[by] = list
+}
+
+// renumber updates the links to a node in its owner's list after the node's number has changed.
+func (s *Store) renumber(r record, to NodeID) {
+	before, behind := r.links()
+	if before != 0 {
+		s.record(s.entry(before)).setBehind(to)
+	} else {
+		by := r.owner()
+		s.owners[by] = owned{to, s.owners[by].count}
+	}
+	if behind != 0 {
+		s.record(s.entry(behind)).setBefore(to)
+	}
+}

@@ -1,0 +1,122 @@
+package slab
+
+import (
+	"testing"
+)
+
+// check verifies that all redundant indexes and counters agree.
+func check(t testing.TB, s *Store) {
+	t.Helper()
+	if s.index.heads.n != s.nodes.n-1 {
+		t.Fatalf("%d chains for %d nodes", s.index.heads.n, s.Len())
+	}
+	chained := make(map[NodeID]bool)
+	for i := range s.index.heads.n {
+		for n := *s.index.heads.At(i); n != 0; n = s.entry(n).chain {
+			if e := s.entry(n); chained[n] || chainOf(e.hash, s.index.heads.n) != i || e.hash != s.hash(e.parent, s.Name(n)) {
+				t.Fatalf("node %d, %q, is in chain %d, or in two", n, s.Name(n), i)
+			}
+			chained[n] = true
+		}
+	}
+	if len(chained) != s.Len()-1 {
+		t.Fatalf("%d of %d nodes are in the index", len(chained), s.Len()-1)
+	}
+	checkDirectories(t, s)
+	checkPages(t, s)
+	checkOwned(t, s)
+}
+
+func checkDirectories(t testing.TB, s *Store) {
+	t.Helper()
+	unused := make(map[uint32]bool)
+	for d := s.unused; d != 0; d = uint32(s.dirs.At(d).first) {
+		unused[d] = true
+	}
+	seen := 0
+	for i := uint32(1); i < s.dirs.n; i++ {
+		d := s.dirs.At(i)
+		if unused[i] != (d.node == 0) || d.node != 0 && s.entry(d.node).dir != i {
+			t.Fatalf("directory %d is of node %d", i, d.node)
+		}
+		if d.node == 0 {
+			continue
+		}
+		last, count := NodeID(0), uint32(0)
+		for n := d.first; n != 0; n = s.entry(n).next {
+			if e := s.entry(n); e.parent != i || last != 0 && e.before != last {
+				t.Fatalf("node %d is in directory %d, want %d, or not behind %d", n, e.parent, i, last)
+			}
+			last = n
+			count++
+		}
+		if count != d.count || last != 0 && s.entry(d.first).before != last {
+			t.Fatalf("directory %d has %d nodes, want %d, and %d is the last", i, count, d.count, last)
+		}
+		seen += int(count)
+	}
+	if seen != s.Len()-1 {
+		t.Fatalf("%d of %d nodes are in directories", seen, s.Len()-1)
+	}
+}
+
+func checkPages(t testing.TB, s *Store) {
+	t.Helper()
+	lists, live := make([]int, len(s.acls.lists)), make([]uint32, len(s.pages.all))
+	for n := Root; uint32(n) < s.nodes.n; n++ {
+		r := s.record(s.entry(n))
+		if r.node() != n {
+			t.Fatalf("the record of node %d contains the number %d", n, r.node())
+		}
+		if r.flags()&ownACL == 0 {
+			lists[r.acl()]++
+		}
+		live[s.entry(n).page] += uint32(len(r))
+	}
+	for i, uses := range lists {
+		if l := s.acls.lists[i]; l.uses != uses || (uses > 0) != (l.list != nil) || uses > 0 && int(s.acls.byKey[l.key]) != i {
+			t.Fatalf("the ACL %d is used by %d nodes, want %d", i, uses, l.uses)
+		}
+	}
+	size, all := int64(0), int64(0)
+	for i, p := range s.pages.all {
+		if p.live != live[i] {
+			t.Fatalf("page %d has %d bytes in use, and counts %d", i, live[i], p.live)
+		}
+		size, all = size+int64(cap(p.b)), all+int64(p.live)
+	}
+	if size != s.pages.size || all != s.pages.live {
+		t.Fatalf("pages have %d bytes, %d in use, not %d and %d", size, all, s.pages.size, s.pages.live)
+	}
+}
+
+func checkOwned(t testing.TB, s *Store) {
+	t.Helper()
+	count, owners := 0, 0
+	for by, list := range s.owners {
+		owners++
+		before, n := NodeID(0), 0
+		for node := range s.OwnedNodes(by) {
+			r := s.record(s.entry(node))
+			if b, _ := r.links(); r.owner() != by || b != before {
+				t.Fatalf("node %d of %v is in the list of %v, or not behind %d", node, r.owner(), by, before)
+			}
+			before = node
+			n++
+		}
+		if n == 0 || n != int(list.count) {
+			t.Fatalf("%v has %d nodes, want %d", by, n, list.count)
+		}
+		count += n
+	}
+	for n := Root; uint32(n) < s.nodes.n; n++ {
+		if s.record(s.entry(n)).flags()&kindMask != 0 {
+			count--
+		}
+	}
+	if count != 0 {
+		t.Fatalf("%d nodes too many in the lists of owners", count)
+	}
+}
+
+func (r record) node() NodeID { return NodeID(order.Uint32(r[atNumber:])) }

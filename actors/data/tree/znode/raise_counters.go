@@ -1,0 +1,33 @@
+package znode
+
+import "troupe/wire"
+
+// isRestoreOp reports whether an operation needs cluster version schema.ClusterVersionRestore.
+func isRestoreOp(op wire.Request) bool {
+	return op.Op() == wire.OpRaiseCounters || op.Op() == wire.OpMultiSetACL
+}
+
+// raiseCounters lets a restored znode continue the versions and sequence numbers of the znode that was deleted.
+func (e *evaluation) raiseCounters(q *wire.RaiseCounters) wire.ErrorCode {
+	if !e.validPath(q.Path) || e.reserved(q.Path) || q.Path == ConfigPath || min(q.Version, q.Aversion, q.Sequence) < 0 {
+		return wire.BadArguments
+	}
+	z, children := e.lookup(q.Path)
+	if z == nil {
+		return wire.NoNode
+	}
+	if z.Czxid != e.rec.Zxid { // the creator chooses the initial counters, as it chooses the ACL
+		if code := e.permit(z, wire.PermAdmin); code != wire.OK {
+			return code
+		}
+	}
+	next := *z
+	next.Version, next.Aversion, next.ChildrenCreated = MaxCounter(z.Version, q.Version), MaxCounter(z.Aversion, q.Aversion), MaxCounter(z.ChildrenCreated, q.Sequence)
+	if next.Version != z.Version || next.Aversion != z.Aversion || next.ChildrenCreated != z.ChildrenCreated {
+		e.emit(Change{ChangePut, q.Path, &next}, children)
+	}
+	return wire.OK
+}
+
+// MaxCounter returns the later of two values of a counter. A counter that has overflowed is negative, and later than any other.
+func MaxCounter(a, b int32) int32 { return int32(max(uint32(a), uint32(b))) }

@@ -1,0 +1,85 @@
+package clients
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/inject"
+	"troupe/cluster/sessions"
+	"troupe/wire"
+)
+
+// LocalSessions are the sessions that only this server knows. Invariant: one actor owns them at a time: the leader or
+// follower while it serves, the read-only role while there is no leader, and the peer in between. It is nil if local
+// sessions are disabled.
+type LocalSessions struct {
+	LocalOptions
+	local   *sessions.Local
+	started time.Time
+}
+
+// LocalOptions configure LocalSessions.
+type LocalOptions struct {
+	Self            wire.ServerID
+	TickTime        time.Duration
+	SessionPassword func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
+	ReportCount     func(sessions int)          // called by ReportMetrics with the number of sessions
+	OnExpired       func(sessions int)          // called with the number of sessions that have expired together
+	Logger          zerolog.Logger
+}
+
+// NewLocalSessions returns an empty set of local sessions.
+func NewLocalSessions(o LocalOptions) *LocalSessions {
+	every := max(ExpiryCheckInterval(o.TickTime), 2*sessions.ForwardInterval) // an upper bound on the tick interval of every role
+	h := &LocalSessions{LocalOptions: o, local: sessions.NewLocal(o.Self, every, 0, inject.Wall().UnixMilli()), started: time.Now()}
+	h.local.Password = o.SessionPassword
+	return h
+}
+
+// Now returns the clock against which the sessions' timeouts run.
+func (h *LocalSessions) Now() time.Duration {
+	if h == nil {
+		return 0
+	}
+	return time.Since(h.started)
+}
+
+// Sessions returns the sessions for their owner to use, which calls ReportMetrics afterwards.
+func (h *LocalSessions) Sessions() *sessions.Local {
+	if h == nil {
+		return nil
+	}
+	return h.local
+}
+
+// MarkGlobal notes that the ensemble has created these sessions. Those that were local are global from now on.
+func (h *LocalSessions) MarkGlobal(ids []wire.SessionID) { h.local.MarkGlobal(ids) }
+
+// ReportMetrics publishes the number of sessions to the metrics.
+func (h *LocalSessions) ReportMetrics() {
+	if h != nil {
+		h.ReportCount(h.local.Len())
+	}
+}
+
+// ExpiryTimes returns when each session expires if its client stays silent, in Unix milliseconds.
+func (h *LocalSessions) ExpiryTimes() map[wire.SessionID]int64 {
+	if h == nil {
+		return nil
+	}
+	return h.local.ExpiryTimes(h.Now(), inject.Wall().UnixMilli())
+}
+
+// ReportExpired reports expired local sessions to the tree, the log and the metrics.
+func (h *LocalSessions) ReportExpired(c actor.Context, to *actor.PID, over []wire.SessionID) {
+	for _, id := range over {
+		c.Send(to, &responder.ExpireLocalSession{Session: id})
+	}
+	if h != nil && len(over) > 0 {
+		LogExpired(&h.Logger, "local session expired", over)
+		h.OnExpired(len(over))
+	}
+}

@@ -1,0 +1,64 @@
+package leader
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/data/tree"
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/ensemble/clients"
+	"troupe/cluster/sessions"
+	"troupe/wire"
+)
+
+// expiring holds expired sessions that are not closed yet. They are closed in batches, sized by the tree, so that a
+// mass expiry with many ephemerals does not block clients' writes.
+type expiring struct {
+	sessions []wire.SessionID
+	asked    bool // a batch is being sized or applied
+}
+
+// onExpiring handles the messages about sessions that expire.
+func (l *Leader) onExpiring(c actor.Context, m any) {
+	switch m := m.(type) {
+	case *ExpireSessions:
+		l.onExpire(c, m)
+	case *responder.ExpiryBatch:
+		l.onExpiryBatch(c, m)
+	case *tree.Drained: // the last batch has been applied
+		l.expiring.asked = false
+		l.closeNext(c)
+	}
+}
+
+// closeExpired proposes to close expired sessions.
+func (l *Leader) closeExpired(c actor.Context, over []wire.SessionID) {
+	if len(over) == 0 {
+		return
+	}
+	clients.LogExpired(&l.o.Logger, "session expired", over)
+	l.o.OnExpired(len(over))
+	l.expiring.sessions = append(l.expiring.sessions, over...)
+	l.closeNext(c)
+}
+
+func (l *Leader) closeNext(c actor.Context) {
+	if x := &l.expiring; !x.asked && len(x.sessions) > 0 {
+		x.asked = true
+		c.Request(l.o.Tree, &responder.SizeExpiryBatch{Sessions: x.sessions})
+	}
+}
+
+// onExpiryBatch proposes to close the next batch of expired sessions.
+func (l *Leader) onExpiryBatch(c actor.Context, m *responder.ExpiryBatch) {
+	x := &l.expiring
+	next := x.sessions[:m.Sessions]
+	x.sessions = x.sessions[m.Sessions:]
+	l.submit(c, sessions.Close(next))
+	c.Send(l.o.Tree, &responder.AwaitZxid{Request: &tree.Drain{Actor: c.Self()}, Zxid: l.zab.LastProposed()})
+}
+
+func (l *Leader) onExpire(c actor.Context, m *ExpireSessions) {
+	over := l.sessions.Expire(m.Session, m.MaxTimeout, l.every)
+	l.closeExpired(c, over)
+	c.Respond(&Expired{Sessions: over, NotReady: !l.sessions.HasBegun()})
+}

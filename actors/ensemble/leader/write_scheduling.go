@@ -1,0 +1,102 @@
+package leader
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/data/tree"
+	"troupe/actors/data/tree/responder"
+	"troupe/cluster/fair"
+	"troupe/cluster/sessions"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// request is a write or a sync on behalf of a client of any server, as fair.WriteScheduler schedules it. To the rest of the
+// leader, a request that has waited there is one that was delayed on its way.
+type request struct {
+	from    wire.ServerID
+	message any
+}
+
+// onSubmit handles writes of this server's own clients.
+func (l *Leader) onSubmit(c actor.Context, m *sessions.Submit) {
+	m.Requests = l.clients.FilterWrites(m.Requests)
+	l.scheduleWrite(c, request{l.o.Zab.Self, m}, m.Requests)
+}
+
+// scheduleWrite proposes a connection's writes now, or when it is their client's turn.
+func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Record) {
+	if len(records) == 0 {
+		return
+	}
+	last := &records[len(records)-1] // the first may be the creation of its session, which has no identities
+	w := fair.Write{Origin: r.from, Session: last.Session, Auth: last.Auth, Cost: fair.WriteCost(records), Contended: l.admission.Contended()}
+	if l.writes.Submit(w, r, l.admission.Policy(), l.now()) {
+		l.proceed(c, r)
+	}
+	l.proceedQueued(c)
+}
+
+// scheduleSync passes a sync on once the writes before it have been proposed, unless it depends on none of them.
+func (l *Leader) scheduleSync(c actor.Context, r request) {
+	q, forwarded := r.message.(*peermsg.SyncRequest)
+	if forwarded && sessions.IsIndependentSync(q) || responder.CanOvertakeWrites(r.message) || l.writes.Barrier(r.from, r) {
+		l.proceed(c, r)
+	}
+}
+
+func (l *Leader) onApplied(c actor.Context, m *tree.Applied) {
+	if again := l.writes.Applied(m.Zxid, l.now()); again > 0 {
+		self, root := c.Self(), c.ActorSystem().Root
+		time.AfterFunc(again, func() { root.Send(self, m) })
+	}
+	l.proceedQueued(c)
+}
+
+// flushWrites proposes all queued writes, before this server stops accepting any.
+func (l *Leader) flushWrites(c actor.Context) {
+	l.writes.Flush()
+	l.proceedQueued(c)
+}
+
+func (l *Leader) proceedQueued(c actor.Context) {
+	for l.writes.HasQueued() {
+		r, ok := l.writes.Next(l.now())
+		if !ok {
+			return
+		}
+		l.proceed(c, r)
+	}
+}
+
+func (l *Leader) proceed(c actor.Context, r request) {
+	before := l.zab.LastProposed()
+	switch m := r.message.(type) {
+	case *sessions.Submit:
+		l.submit(c, l.sessions.FilterWrites(m.Requests, l.now()))
+	case peermsg.PeerMessage:
+		l.onRequest(c, r.from, m)
+	default:
+		l.step(c, zab.Sync{Ticket: m})
+	}
+	if last := l.zab.LastProposed(); last != before {
+		l.writes.Proposed(last)
+		l.step(c, zab.Forwarded{From: r.from})
+	} else {
+		l.writes.Proposed(0)
+	}
+}
+
+// commit has the tree apply records.
+func (l *Leader) commit(c actor.Context, records []schema.Record) {
+	l.clients.OnCommitted(records)
+	m := &tree.Commit{Records: records}
+	if l.writes.Tracking() {
+		m.ReplyTo = c.Self()
+	}
+	c.Send(l.o.Tree, m)
+}

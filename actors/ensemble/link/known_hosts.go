@@ -1,0 +1,148 @@
+package link
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"troupe/wire"
+)
+
+// hosts maps the IP addresses of the members to their ids.
+type hosts struct {
+	n       *Network
+	mu      sync.Mutex
+	known   map[netip.Addr][]wire.ServerID
+	at      time.Time     // when known was resolved; zero if it is stale
+	changes int           // number of calls of expire
+	looking chan struct{} // closed when the lookup in progress is done
+}
+
+const (
+	hostsFresh   = time.Second     // how long a result counts as fresh
+	hostsTimeout = 2 * time.Second // how long a lookup may take
+)
+
+func (h *hosts) init(n *Network) { h.n = n }
+
+// has reports whether an IP address belongs to a member. With fresh, it waits for a current lookup; otherwise it uses
+// the cached result.
+func (h *hosts) has(ip netip.Addr, fresh bool) bool {
+	if fresh {
+		h.wait()
+	}
+	known, _ := h.lookup()
+	return known[ip.Unmap().WithZone("")] != nil
+}
+
+// expire invalidates the cached result, and that of a lookup in progress.
+func (h *hosts) expire() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.at = time.Time{}
+	h.changes++
+}
+
+// wait blocks until there is a result that covers all current members. That may take two lookups, because one in
+// progress may predate a membership change.
+func (h *hosts) wait() {
+	for range 2 {
+		if _, done := h.lookup(); done != nil {
+			<-done
+		}
+	}
+}
+
+// lookup returns the last result. If that is not fresh, lookup starts to resolve the names again, and
+// also returns a channel that is closed when there is a new result.
+func (h *hosts) lookup() (map[netip.Addr][]wire.ServerID, <-chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if time.Since(h.at) < hostsFresh {
+		return h.known, nil
+	}
+	if h.looking == nil {
+		h.looking = make(chan struct{})
+		go h.resolve(h.looking)
+	}
+	return h.known, h.looking
+}
+
+// resolve resolves all names. The result is out of date at once if there was a change meanwhile.
+func (h *hosts) resolve(done chan struct{}) {
+	h.mu.Lock()
+	changes := h.changes
+	h.mu.Unlock()
+	found := h.resolveAll()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.known, h.looking = found, nil; h.changes == changes {
+		h.at = time.Now()
+	}
+	close(done)
+}
+
+// resolveAll resolves the names of all servers.
+func (h *hosts) resolveAll() map[netip.Addr][]wire.ServerID {
+	ctx, cancel := context.WithTimeout(h.n.done, hostsTimeout)
+	defer cancel()
+	found := make(map[netip.Addr][]wire.ServerID)
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for _, p := range h.n.peers.all() {
+		id := p.peer
+		all.Go(func() {
+			var ips []netip.Addr
+			for _, host := range p.hosts() {
+				more, err := h.n.Resolver().LookupHost(ctx, host)
+				if err != nil { // a failed dial logs it as a warning
+					h.n.o.Log.Debug().Int64("peer", int64(id)).Err(err).Msg("name does not resolve")
+				}
+				ips = append(ips, more...)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			for _, ip := range ips {
+				if at := ip.Unmap().WithZone(""); !slices.Contains(found[at], id) {
+					found[at] = append(found[at], id)
+				}
+			}
+		})
+	}
+	all.Wait()
+	return found
+}
+
+func portNumber(address string) string {
+	_, port, _ := net.SplitHostPort(address) // the address has been dialed, so it is valid
+	return port
+}
+
+// describe returns an address for log lines, with the ids of the servers that are listed with it.
+func (h *hosts) describe(a net.Addr) string {
+	known, _ := h.lookup()
+	from, err := netip.ParseAddrPort(a.String())
+	ids := known[from.Addr().Unmap().WithZone("")]
+	if err != nil || len(ids) == 0 {
+		return a.String()
+	}
+	ids = slices.Sorted(slices.Values(ids))
+	return fmt.Sprintf("%s (address of server %s)", a, strings.Trim(fmt.Sprint(ids), "[]"))
+}
+
+// hosts returns the hosts in the server's addresses.
+func (p *peerConn) hosts() (all []string) {
+	for address := range strings.SplitSeq(p.n.address(p.peer), "|") {
+		host, _, err := net.SplitHostPort(address)
+		if err != nil {
+			host = address
+		}
+		all = append(all, host)
+	}
+	return all
+}

@@ -1,0 +1,55 @@
+package link
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/supervise"
+)
+
+// quorumID is the name of the actor to which servers address their frames.
+const quorumID = "quorum"
+
+// quorum is the actor that receives the frames of all peers from the remote. The guard passes on a stream's next frame
+// only after the actor has acknowledged the previous one.
+//
+// Invariant: the mailbox has at most one frame per stream. Further frames stay in HTTP/2's window, which applies
+// backpressure to the peer.
+type quorum struct{}
+
+// handled acknowledges a frame. The alternative response is an error, which closes the stream.
+type handled struct{}
+
+// spawnQuorum starts the actor. While it is idle, a frame is handled on the goroutine that has read it.
+func (n *Network) spawnQuorum() (err error) {
+	props := supervise.Props(n.o.Log, quorumID, func() actor.Actor { return quorum{} })
+	n.quorum, err = n.o.System.Root.SpawnNamed(supervise.WithInlineDelivery(props), quorumID)
+	return err
+}
+
+// Receive implements actor.Actor.
+func (quorum) Receive(c actor.Context) {
+	f, ok := c.Message().(frame)
+	if !ok {
+		return
+	}
+	in := streamOf(c)
+	if in == nil {
+		return // the network was closed while the frame waited
+	}
+	defer func() {
+		if p := recover(); p != nil { // one peer's input must not take down the links to the others
+			c.Respond(fmt.Errorf("panic: %v", p))
+		}
+	}()
+	in.onFrame(f)
+	c.Respond(handled{})
+}
+
+// streamOf returns the stream on which the actor's present frame came, or nil if that has ended.
+func streamOf(c actor.Context) *inbound {
+	sender, _ := c.ActorSystem().ProcessRegistry.GetLocal(c.Sender().Id)
+	in, _ := sender.(*inbound)
+	return in
+}

@@ -1,0 +1,94 @@
+package link
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"troupe/actors/actortest/wait"
+	"troupe/actors/supervise"
+	"troupe/wire"
+)
+
+// counted is a connection that counts the bytes that are written.
+type counted struct {
+	net.Conn
+	written *atomic.Int64
+}
+
+func (c counted) Write(b []byte) (int, error) {
+	c.written.Add(int64(len(b)))
+	return c.Conn.Write(b)
+}
+
+// TestReceiverActor_AppliesBackpressure: while the actor is busy, no more than a window of a stream is sent, and the mailbox has one frame of
+// each other stream. Afterwards everything arrives, by the link on which it was sent.
+func TestReceiverActor_AppliesBackpressure(t *testing.T) {
+	t.Parallel()
+	const messages, size = 100, 200_000
+	var written atomic.Int64
+	f, o := newTestNetwork(), setup{timeout: 10 * waitTimeout}
+	counting := o
+	counting.change = func(n *NetworkOptions) {
+		dial := n.Dial
+		n.Dial = func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error) {
+			c, err := dial(ctx, to, address)
+			if err != nil {
+				return nil, err
+			}
+			return counted{c, &written}, nil
+		}
+	}
+	slow := f.start(t, 1, []wire.ServerID{2, 3}, o)
+	senders := []*testServer{f.start(t, 2, []wire.ServerID{1}, counting), f.start(t, 3, []wire.ServerID{1}, o)}
+	meet(t, slow, senders[0])
+	meet(t, slow, senders[1])
+
+	busy, free := make(chan struct{}), make(chan struct{})
+	hold := func([]byte) error { close(busy); <-free; return nil }
+	slow.links[2].deliver.Store(&hold)
+	senders[0].send(1, one([]byte("hold")))
+	receive(t, "the actor is busy", busy)
+	slow.links[2].deliver.Store(nil)
+	for _, s := range senders {
+		for i := range messages {
+			s.send(1, one(append([]byte{byte(s.id), byte(i)}, make([]byte, size)...)))
+		}
+	}
+	process, _ := slow.system.ProcessRegistry.GetLocal(quorumID)
+	waiting := func() int { return new(supervise.MailboxProbe).QueueLength(process) }
+	wait.Until(t, "the window fills, and a frame waits", func() bool { return written.Load() > flowWindow-fragmentSize && waiting() > 0 })
+	if n, frames := written.Load(), waiting(); n > flowWindow+maxBatch || frames != 1 {
+		t.Errorf("%d bytes were sent, and %d frames are in the mailbox", n, frames)
+	}
+	close(free)
+	for _, s := range senders {
+		for i := range messages {
+			if got := receive(t, "a message", slow.links[s.id].got); got[0] != byte(s.id) || got[1] != byte(i) {
+				t.Fatalf("message %d of server %d came as message %d of server %d", got[1], got[0], i, s.id)
+			}
+		}
+	}
+}
+
+// TestReceiverActor_SurvivesPanics: a message that causes a panic breaks its own link, and no other.
+func TestReceiverActor_SurvivesPanics(t *testing.T) {
+	t.Parallel()
+	f, o := newTestNetwork(), setup{timeout: 10 * waitTimeout}
+	a, b, c := f.start(t, 1, []wire.ServerID{2, 3}, o), f.start(t, 2, []wire.ServerID{1}, o), f.start(t, 3, []wire.ServerID{1}, o)
+	meet(t, a, b)
+	meet(t, a, c)
+	bug := func([]byte) error { a.links[2].deliver.Store(nil); panic("a bug") }
+	a.links[2].deliver.Store(&bug)
+	b.send(1, one([]byte("x")))
+	receive(t, "down", a.links[2].downs)
+	a.log.has(t, "a bug")
+	meet(t, a, b)
+	exchange(t, a, b)
+	exchange(t, a, c)
+	if len(a.links[3].downs) > 0 || strings.Contains(a.log.String(), "actor failed") {
+		t.Errorf("more than one link has suffered:\n%s", a.log.String())
+	}
+}

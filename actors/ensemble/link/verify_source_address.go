@@ -1,0 +1,56 @@
+package link
+
+import (
+	"fmt"
+
+	"troupe/wire/peermsg"
+)
+
+// Without a quorum secret or certificates, peers are identified by address. A member's connections may still come from
+// an unlisted address: through NAT, a service mesh's sidecar, or a second interface. Such a connection is confirmed by
+// a return-routability check. The link's nonce is random, new for each attempt, and sent only to the listed address. A
+// process that echoes the nonce has therefore received it there.
+//
+//	stream from elsewhere --Hello of server 2--> guard    unconfirmed: the link is notified
+//	link                  --Hello with nonce--> server 2's listed address
+//	the same stream       --Hello with echo--> guard      confirmed
+//
+// Both servers may be in this position. So each answers an unconfirmed Hello with a Hello that echoes its nonce. That
+// answer goes to the listed address only, so an unknown host cannot make this server dial another one.
+
+// maxAnswers is the number of answers that an unconfirmed stream may trigger. A real peer needs only one. If there is
+// no outbound stream yet, the first Hello on the next one is the answer.
+const maxAnswers = 4
+
+// confirmed reports whether a stream from an unlisted address is from the server that its Hello
+// names.
+func (in *inbound) confirmed(h *peermsg.Hello) bool {
+	if in.peerConn.isEcho(h.EchoedNonce) {
+		return true
+	}
+	in.conn.claims.Store(in.peerConn)
+	if in.answers++; in.answers <= maxAnswers {
+		in.peerConn.tell(&claimed{h.Nonce})
+	}
+	return false
+}
+
+// isEcho reports whether echo is the nonce that was last sent to the peer.
+func (p *peerConn) isEcho(echo uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return echo != 0 && echo == p.sentID
+}
+
+// unconfirmed returns the error for a stream that claimed to be this peer's and was not confirmed in time.
+func (p *peerConn) unconfirmed() error {
+	return fmt.Errorf("the peer claims to be server %d, but connects from an address that is not in the membership, "+
+		"and server %d did not confirm the connection when it was called back at %s", p.peer, p.peer, p.n.address(p.peer))
+}
+
+// onClaimed answers a Hello from an unlisted address, unless the link has an inbound stream already.
+func (l *Link) onClaimed(m *claimed) {
+	if l.connected && l.in == nil && !l.leaving {
+		l.answer(m.id)
+	}
+}

@@ -1,0 +1,149 @@
+package peer
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/data/txlog"
+	"troupe/actors/ensemble/elector"
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/role"
+	"troupe/actors/telemetry/metrics"
+	"troupe/cluster/health"
+	"troupe/cluster/node"
+	"troupe/cluster/zab"
+	"troupe/wire"
+)
+
+// host implements node.Host while the peer handles one message.
+type host struct {
+	*Peer
+	c actor.Context
+}
+
+// perform executes the node state machine's effects, after publishing its status to the links' goroutines.
+func (p *Peer) perform(c actor.Context, effects []node.Effect) {
+	status := p.node.Status()
+	p.status.Store(&status)
+	node.Perform(p.node, host{p, c}, effects)
+}
+
+func (p *Peer) facts() node.LocalState {
+	if p.o.Ensemble == nil {
+		return node.LocalState{}
+	}
+	return p.o.Ensemble.LocalState()
+}
+
+// LocalState implements node.Host.
+func (h host) LocalState() node.LocalState { return h.facts() }
+
+// After implements node.Host.
+func (h host) After(delay time.Duration, event func() []node.Effect) {
+	later(h.c, delay, &timer{event})
+}
+
+// AwaitLog implements node.Host.
+func (h host) AwaitLog() { h.awaitLog(h.c) }
+
+// ResetEpochs implements node.Host.
+func (h host) ResetEpochs() { h.c.Send(h.o.Log, &txlog.ResetEpochs{}) }
+
+// StartElection implements node.Host.
+func (h host) StartElection(f node.StartElection) {
+	h.position.Load(f.Disk)
+	h.c.Send(h.elector, &elector.StartElection{ElectionID: f.ElectionID, LogPosition: h.position.LogPosition(), Config: h.servers(), Ineligible: f.Ineligible,
+		UnverifiedImport: h.position.UnverifiedImport, HasServed: f.HasServed})
+}
+
+// ReloadDiskState implements node.Host.
+func (h host) ReloadDiskState(f node.ReloadDiskState) {
+	h.position.Load(f.Disk)
+	h.c.Send(h.elector, &elector.PositionChanged{LogPosition: h.position.LogPosition()})
+}
+
+// ResignLeadership implements node.Host.
+func (h host) ResignLeadership() { h.c.Send(h.elector, &elector.SteppedDown{}) }
+
+// StartRole implements node.Host.
+func (h host) StartRole(f node.StartRole) { h.begin(h.c, f) }
+
+// Serve implements node.Host.
+func (h host) Serve(f node.Serve) { h.serve(h.c, f) }
+
+// Suspend implements node.Host.
+func (h host) Suspend() {
+	h.position.Config = h.position.Config.WithoutFormer()
+	h.suspend(h.c)
+}
+
+// StopRole implements node.Host.
+func (h host) StopRole() { h.c.Send(h.role, &role.Shutdown{}) }
+
+// StopReadOnlyRole implements node.Host.
+func (h host) StopReadOnlyRole() { h.c.Stop(h.readOnly) }
+
+// EndReadOnlyMode implements node.Host.
+func (h host) EndReadOnlyMode() { h.endReads(h.c) }
+
+// Send implements node.Host.
+func (h host) Send(f zab.Send) { h.send(h.c, f.To, f.Message) }
+
+// Probe implements node.Host.
+func (h host) Probe(address string) {
+	self, root := h.c.Self(), h.c.ActorSystem().Root
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+		defer cancel()
+		root.Send(self, &probed{address, h.o.Ensemble.Probe(ctx, address, h.lineage())})
+	}()
+}
+
+// Discover implements node.Host.
+func (h host) Discover() {
+	self, root := h.c.Self(), h.c.ActorSystem().Root
+	go func() { root.Send(self, &discovered{h.o.Ensemble.Discover(context.Background())}) }()
+}
+
+// Leave implements node.Host.
+func (h host) Leave() {
+	for _, l := range h.links {
+		h.c.Send(l, &link.Goodbye{})
+	}
+	// A clean shutdown leaves everything in the log that this server has applied.
+	h.c.Send(h.o.Log, &txlog.Barrier{To: h.c.Parent(), Message: &Stopped{}})
+}
+
+// NeedsOperator implements node.Host.
+func (h host) NeedsOperator(why string) {
+	h.o.Logger.Error().Str("code", reason.DigestMismatch.Code()).Str("why", why).Msg(reason.DigestMismatch.Format())
+	h.c.Send(h.c.Parent(), &Unavailable{Why: reason.DigestMismatch.New()})
+}
+
+// Halt implements node.Host.
+func (h host) Halt(f node.Halt) {
+	why := health.Reason{Code: reason.Fenced.Code(), Text: f.Reason}
+	if f.Winner != nil {
+		why = reason.Fenced.New(describe(*f.Winner), describeData(f.Self))
+	}
+	h.o.Logger.Error().Str("code", reason.Fenced.Code()).Str("why", why.Text).Msg("split brain: this server has stopped serving")
+	h.c.Send(h.c.Parent(), &Unavailable{Why: why})
+}
+
+// ReportSplitBrain implements node.Host.
+func (h host) ReportSplitBrain(f node.ReportSplitBrain) {
+	if f.Peer == nil {
+		h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, health.Reason{})
+		h.o.Logger.Info().Str("code", "split_brain_ended").Msg("the other ensemble of the split brain no longer answers")
+		return
+	}
+	what := reason.SplitBrain.New(describe(*f.Peer))
+	h.o.Ensemble.SetPeerWarning(metrics.OtherEnsemble, what)
+	h.o.Logger.Error().Str("code", reason.SplitBrain.Code()).Str("address", f.Peer.Address).Msg(what.Text)
+}
+
+// BootstrappedWithout implements node.Host.
+func (h host) BootstrappedWithout(voters []wire.ServerID) { h.o.Ensemble.BootstrappedWithout(voters) }

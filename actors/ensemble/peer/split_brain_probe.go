@@ -1,0 +1,120 @@
+package peer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"troupe/actors/ensemble/link"
+	"troupe/actors/ensemble/reason"
+	"troupe/cluster/health"
+	"troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// probeTimeout bounds a probe. A shorter one would miss a server after one lost SYN.
+const probeTimeout = 2 * time.Second
+
+// lineage returns this server's lineage. Any goroutine may call it.
+func (p *Peer) lineage() peermsg.Lineage { return p.status.Load().Lineage(p.o.Ensemble.LocalState()) }
+
+// answerProbes answers other servers' probes. An unauthenticated probe is acted on only if reconfiguration is enabled,
+// since unknown servers may then connect anyway.
+func (p *Peer) answerProbes(c actor.Context) {
+	if p.o.Ensemble == nil {
+		return
+	}
+	self, root := c.Self(), c.ActorSystem().Root
+	p.o.Ensemble.OnProbe(func(q link.DiscoveryCaller) peermsg.Lineage {
+		own := p.lineage() // read before acting on the probe, so that both servers judge the same pair
+		if q.Authenticated || p.o.Node.Reconfig {
+			root.Send(self, &observed{*q.Info.Lineage, q.Authenticated})
+		}
+		return own
+	})
+}
+
+// withLineage adds this server's lineage to a link's handshake, and refuses a server with a conflicting one.
+func (p *Peer) withLineage(o *link.Options) {
+	hello, check := o.Hello, o.CheckHello
+	o.Hello = func() peermsg.Hello {
+		h, own := hello(), p.lineage()
+		h.Lineage = &own
+		return h
+	}
+	o.CheckHello = func(h peermsg.Hello) error {
+		if err := check(h); err != nil || h.Lineage == nil {
+			return err
+		}
+		switch verdict := node.CompareLineage(p.lineage(), *h.Lineage); {
+		case verdict == node.Mismatched:
+			return fmt.Errorf("server %d and server %d each ran standalone, and their data differ", p.o.Self, h.Server)
+		case verdict.RefusesLink():
+			return errors.New("split brain: the two servers have different histories; see 'troupe status' on both")
+		}
+		return nil
+	}
+}
+
+// describe describes another ensemble for operators, from the lineage of one of its members.
+func describe(l peermsg.Lineage) string {
+	state := "without a quorum"
+	switch {
+	case l.Fenced:
+		state = "fenced"
+	case l.Serving || l.IsSoleVoter:
+		state = "serving with a quorum"
+	}
+	return fmt.Sprintf("server %d at %.255q, %s, %s", l.Server, l.Address, state, describeData(l))
+}
+
+func describeData(l peermsg.Lineage) string {
+	return fmt.Sprintf("voters: %d, znodes: %d, zxid: %v", l.Voters, l.Znodes, l.AppliedZxid)
+}
+
+// explain returns the reason for a diagnosis.
+func (p *Peer) explain(d node.Diagnosis) health.Reason {
+	var diverged health.Reason
+	if p.forked != "" {
+		diverged = health.Reason{Code: reason.LogDiverged.Code(), Text: p.forked}
+	}
+	switch d.UnavailableCause {
+	case node.FormerQuorumLost:
+		return reason.FormerQuorumLost.New(numbers(d.Missing))
+	case node.NotMember:
+		return p.because(reason.NotAMember, d.Unreachable...)
+	case node.Removed:
+		if conflict := p.because(reason.NotAMember, d.Unreachable...); conflict.Code != reason.NotAMember.Code() {
+			return conflict
+		}
+		return reason.NotAMember.New()
+	case node.NoQuorum:
+		return p.because(reason.NoQuorum, d.Unreachable...)
+	case node.QuorumDataLost:
+		if imported := except(d.EmptyVoters, func(id wire.ServerID) bool { return !p.isImported(id) }); len(imported) > 0 {
+			return reason.PartialRestore.New(numbers(imported), numbers(d.IntactVoters))
+		}
+		return reason.QuorumDataLost.New()
+	case node.StandaloneDiffers:
+		return reason.StandaloneMismatch.New(d.Peer)
+	case node.StandaloneRejected:
+		return reason.HasStandaloneData.New(fmt.Sprint("server ", d.Peer))
+	case node.LogsDiverged:
+		return cmp.Or(diverged, reason.DivergedWithoutQuorum.New())
+	case node.Syncing:
+		return cmp.Or(diverged, reason.Syncing.New())
+	case node.LeaderUnreachable:
+		return cmp.Or(diverged, p.because(reason.LeaderUnreachable, d.Leader))
+	case node.StaleConfig:
+		return cmp.Or(diverged, reason.ConfigSuperseded.New(fmt.Sprintf("%.255q", d.Address)))
+	case node.ProbingForEnsemble:
+		return reason.ProbingForEnsemble.New()
+	case node.JoinOnly:
+		return reason.StartAsFollower.New()
+	}
+	return cmp.Or(diverged, p.missing(d.Unreachable), reason.NoLeaderElected.New())
+}

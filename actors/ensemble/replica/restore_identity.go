@@ -1,0 +1,37 @@
+package replica
+
+import (
+	"troupe/actors/data/tree/znode"
+	"troupe/persistence/metadata"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// restored identifies the backup restore that this server's data descends from.
+type restored struct {
+	point    peermsg.RestorePoint
+	replaced []string // ids of the ensembles whose data a restore has replaced here
+}
+
+func (r *Replica) readRestored() (restored, error) {
+	record, err := metadata.RestoreOf(r.o.Config.DataDir, r.o.Persistence.Files)
+	if err != nil {
+		return restored{}, err
+	}
+	replaced, err := metadata.RetiredClusterIDs(r.o.Config.DataDir, r.o.Persistence.Files)
+	return restored{record.RestorePoint, replaced}, err
+}
+
+// copiedAt returns the last zxid of a tree that holds only imported data, as when it was received in a snapshot from
+// the importing server; otherwise 0. An import leaves a version in /zookeeper/config that is above its last zxid and
+// below any later record's.
+func copiedAt(t *znode.Tree) wire.Zxid {
+	z, _ := t.Lookup(znode.ConfigPath)
+	if _, version := t.Membership(); version > t.AppliedZxid() { // a membership restored from a backup
+		return t.AppliedZxid()
+	}
+	if !imported(t) || t.AppliedZxid() >= znode.MembershipVersion(string(z.Data)) {
+		return 0
+	}
+	return t.AppliedZxid()
+}

@@ -1,0 +1,73 @@
+package inject
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/extensions"
+)
+
+// TestControl lets a test advance one server's wall clock and suspend its actors. It can be kept across restarts. Production
+// servers have none.
+type TestControl struct {
+	offset atomic.Int64                  // how far the wall clock is ahead, in nanoseconds
+	halt   atomic.Pointer[chan struct{}] // closed when the actors resume; nil while they run
+	sent   atomic.Int64                  // number of messages between actors
+}
+
+// worldID is the key under which an actor system keeps its TestControl.
+var worldID = extensions.NextExtensionID()
+
+// ExtensionID implements extensions.Extension.
+func (*TestControl) ExtensionID() extensions.ExtensionID { return worldID }
+
+// TestControlOf returns the TestControl of an actor system, or nil if it has none.
+func TestControlOf(s *actor.ActorSystem) *TestControl {
+	w, _ := s.Extensions.Get(worldID).(*TestControl)
+	return w
+}
+
+// AdvanceClock sets the wall clock forward.
+func (w *TestControl) AdvanceClock(by time.Duration) { w.offset.Add(int64(by)) }
+
+// Halt suspends all actors until Resume, as SIGSTOP would.
+func (w *TestControl) Halt() {
+	held := make(chan struct{})
+	w.halt.CompareAndSwap(nil, &held)
+}
+
+// Resume ends a Halt.
+func (w *TestControl) Resume() {
+	if held := w.halt.Swap(nil); held != nil {
+		close(*held)
+	}
+}
+
+// CountMessage records that a message was sent to an actor.
+func (w *TestControl) CountMessage() {
+	if w != nil {
+		w.sent.Add(1)
+	}
+}
+
+// MessagesSent returns the number of messages that the server's actors have been sent.
+func (w *TestControl) MessagesSent() int64 { return w.sent.Load() }
+
+// WaitWhileHalted blocks while the actors are halted.
+func (w *TestControl) WaitWhileHalted() {
+	if w == nil {
+		return
+	}
+	if held := w.halt.Load(); held != nil {
+		<-*held
+	}
+}
+
+// Clock returns the time of the wall clock of an actor's server.
+func Clock(c actor.Context) time.Time {
+	if w := TestControlOf(c.ActorSystem()); w != nil {
+		return Wall().Add(time.Duration(w.offset.Load()))
+	}
+	return Wall()
+}

@@ -1,0 +1,172 @@
+package actors
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"troupe/actors/clientconn/gateway"
+	"troupe/actors/clientconn/session/connection"
+	"troupe/actors/data/tree"
+	"troupe/actors/data/tree/responder"
+	"troupe/actors/ensemble/repair"
+	"troupe/actors/ensemble/replica"
+	"troupe/actors/ensemble/role"
+	"troupe/actors/supervise"
+	"troupe/cluster/sessions"
+)
+
+// Messages that the root actor accepts, from Server's methods and from the gateway.
+type (
+	// stop requests a graceful shutdown.
+	stop struct{}
+	// failed reports that a client listener has failed.
+	failed struct{ err error }
+)
+
+// root is the server's root actor. It connects the gateway to the current incarnation of the replica, and shuts the
+// server down.
+type root struct {
+	server                 *Server
+	log                    zerolog.Logger
+	replica                replica.Options
+	gateway                gateway.Options
+	replicaPID, gatewayPID *actor.PID
+	serving                *replica.Serving // nil while the replica is not serving
+	readOnly               bool             // the server has no leader, and serves only reads
+	recovered, served      bool             // whether the server has ever recovered its data, and ever served clients
+	stopping               bool
+	reason                 error // why the server is stopping; nil after a requested shutdown
+	doneSignaled           bool
+
+	repairer *repair.Repairer
+	task     *diskTask // the last scrub or repair
+	damage   error     // the corruption for which the replica is being closed
+}
+
+// Receive implements actor.Actor.
+func (r *root) Receive(c actor.Context) {
+	switch m := c.Message().(type) {
+	case *actor.Started:
+		r.onStarted(c)
+	case *replica.Recovered:
+		r.markRecovered()
+		r.startScrub(c)
+	case *replica.Serving:
+		r.serving, r.readOnly = m, false
+		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role})
+		if !r.served {
+			r.served = true
+			close(r.server.serving)
+		}
+	case *replica.ServingReadOnly:
+		r.serving, r.readOnly = &replica.Serving{Tree: m.Tree, Role: m.Role}, true
+		c.Send(r.gatewayPID, &gateway.Serve{TreePID: m.Tree, RolePID: m.Role, Service: connection.ServeReadOnly})
+	case *replica.Suspended:
+		r.serving = nil
+		c.Send(r.gatewayPID, &gateway.LeaderLost{})
+	case *replica.Ended:
+		r.serving = nil
+		c.Send(r.gatewayPID, &gateway.StopServing{ShuttingDown: r.stopping})
+	case *replica.RemovedFromEnsemble:
+		r.beginShutdown(c, replica.ErrJoined)
+	case *replica.Fatal:
+		r.onReplicaEnded(c, m.Err)
+	case *replica.Closed:
+		if r.damage != nil && !r.stopping {
+			m.Err = r.damage
+		}
+		r.onReplicaEnded(c, m.Err)
+	case *scrubbed:
+		r.onScrubbed(c, m)
+	case *repaired:
+		r.onRepaired(c, m)
+	case *tree.GetStats, *tree.SaveCheckpoint, *responder.Inspect, *responder.MeasureSizes, *responder.SampleWatches, *responder.FindSession:
+		r.forwardQuery(c)
+	case *sessions.Submit, *role.TransferLeadership: // an operator's request, which is repeated until it has taken effect
+		if r.serving != nil && !r.readOnly {
+			c.Send(r.serving.Role, m)
+		}
+	case *replica.MembershipRequest:
+		c.Forward(r.replicaPID)
+	case *gateway.Ping, *gateway.AcceptInProcess, *gateway.SetLimits:
+		c.Forward(r.gatewayPID)
+	case *failed:
+		r.beginShutdown(c, m.err)
+	case *supervise.ChildFailed:
+		r.fail(fmt.Errorf("%s failed: %v", m.Child.Id, m.Reason))
+		r.finish(c) // no graceful shutdown is possible without the gateway or the replica
+	case *stop:
+		r.beginShutdown(c, nil)
+	case *actor.Stopped: // all children have stopped, too
+		shared.leave()
+		close(r.server.gone)
+	}
+}
+
+// forwardQuery forwards a query to the tree, or echoes it while the server is not serving. Session lists go through the
+// role actor, since only the leader knows the expiry times.
+func (r *root) forwardQuery(c actor.Context) {
+	d, _ := c.Message().(*tree.GetStats)
+	switch {
+	case r.serving == nil:
+		c.Respond(c.Message())
+	case d != nil && d.IncludeLists:
+		c.Forward(r.serving.Role)
+	default:
+		c.Forward(r.serving.Tree)
+	}
+}
+
+// fail records the first error that stops the server.
+func (r *root) fail(err error) {
+	if r.reason == nil {
+		r.reason = err
+	}
+}
+
+// beginShutdown starts a graceful shutdown. The replica answers Close with Closed.
+func (r *root) beginShutdown(c actor.Context, err error) {
+	r.fail(err)
+	if r.stopping {
+		return
+	}
+	r.stopping = true
+	c.Send(r.replicaPID, &replica.Close{}) // leadership is transferred while clients are still connected
+}
+
+func (r *root) onStarted(c actor.Context) {
+	self, sys := c.Self(), c.ActorSystem().Root
+	r.gateway.OnListenerError = func(err error) { sys.Send(self, &failed{err}) }
+	r.gatewayPID = c.SpawnPrefix(supervise.Props(r.log, "gateway", func() actor.Actor { return gateway.New(r.gateway) }), "gateway")
+	r.startRepairer()
+	r.spawnReplica(c)
+}
+
+// HandleFailure implements actor.SupervisorStrategy. It is called when the root actor itself has panicked.
+func (r *root) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, who *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
+	r.fail(fmt.Errorf("%s failed: %v", who.Id, reason))
+	sup.StopChildren(who)
+	r.signalDone()
+}
+
+// finish stops all remaining actors.
+func (r *root) finish(c actor.Context) {
+	c.Stop(c.Self())
+	r.signalDone()
+}
+
+// signalDone releases the server's resources and closes its done channel, once.
+func (r *root) signalDone() {
+	if r.doneSignaled {
+		return
+	}
+	r.doneSignaled = true
+	r.task.stop()
+	if r.replica.Network != nil {
+		r.replica.Network.Close()
+	}
+	r.server.err = r.reason
+	close(r.server.done)
+}

@@ -1,0 +1,280 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"troupe/bench/clients"
+	"troupe/wire"
+)
+
+// After a kill, the replies to a worker's last requests are missing. These requests are called unknown. The server handles
+// a worker's requests in order, so it has applied the first k unknown ones, for some k. The judge finds k by trial: it
+// carries out the first k requests on a model of the worker's part of the tree, and compares that with the tree that was read
+// after the restart. For example, the unknown requests are
+//
+//	0: create /w0/a
+//	1: set /w0/a to "x"
+//	2: delete /w0/b
+//
+// and the restarted server has /w0/a with "x", and also /w0/b. Then k is 2. With k = 1, /w0/a would have no "x", and with
+// k = 3, there would be no /w0/b.
+//
+// The zxids of these requests are missing, too. The model has placeholders for them. In the example, the model's /w0/a has
+// the placeholder of request 0 as czxid and that of request 1 as mzxid, and the server's /w0/a shows which zxids they stand
+// for. Wherever the model has the same placeholder, the tree must have the same zxid, and the zxids must grow from request to
+// request.
+
+// unknownZxid is the placeholder for the zxid of a worker's unknown request 0, unknownZxid + 1 that of request 1, and so
+// on. No server reaches such zxids.
+const unknownZxid wire.Zxid = 1 << 63
+
+// resolve finds out which of a worker's unknown requests were applied, and returns its part of the tree. It takes the
+// smallest k that explains the tree. A larger one may explain it, too, if the tree shows nothing of the requests in between:
+// they have set the contended node, and a later set has replaced their data. They may have been applied or not.
+func (j *checker) resolve(h *History) (found *Model) {
+	s := h.InitialState.clone()
+	unknown := j.applyAcknowledged(h, s)
+	var least []difference // differences for the k that comes closest
+	var hidden []mark      // writes after the first k requests, which a larger k would include
+	for k := 0; ; k++ {
+		t := &trial{checker: j, History: h, model: s, unknown: unknown, k: k}
+		switch differences := t.compare(); {
+		case len(differences) == 0 && found == nil:
+			found = t.adopt()
+		case len(differences) == 0:
+			j.marks = append(j.marks, hidden...)
+			hidden = nil
+		case least == nil || len(differences) < len(least):
+			least = differences
+		}
+		if k == len(unknown) {
+			break
+		}
+		o := &unknown[k]
+		o.Body, o.Code = s.apply(o.Request, unknownZxid+wire.Zxid(k), o.Session)
+		if found != nil && succeeded(o.Body, o.Code) {
+			hidden = append(hidden, marks(o)...)
+		}
+	}
+	if found == nil {
+		j.unresolved(h, unknown, least)
+	}
+	return found
+}
+
+// unresolved complains that no number of unknown requests explains the tree.
+func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []difference) {
+	const most = 10
+	var lines strings.Builder
+	for _, d := range least[:min(most, len(least))] {
+		fmt.Fprintf(&lines, "\t"+d.format+"\n", d.args...)
+	}
+	j.report("%s: no part of the %d unknown requests explains the tree. There are %d differences or more:\n%s%s", h.Root, len(unknown),
+		len(least), &lines, h.tail())
+}
+
+// tail is the end of a history, for violations.
+func (h *History) tail() string {
+	const most = 40
+	var b strings.Builder
+	for _, o := range h.RequestLog[max(0, len(h.RequestLog)-most):] {
+		outcome := "unknown"
+		if o.Answered {
+			outcome = fmt.Sprintf("%v %v", o.Zxid, o.Code)
+		}
+		fmt.Fprintf(&b, "\t%-16s %v\n", outcome, &o)
+	}
+	return b.String()
+}
+
+// applyAcknowledged applies the acknowledged requests to the model, compares the replies, and returns the unknown requests.
+func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.RequestLog) {
+	for i := range h.RequestLog {
+		o := &h.RequestLog[i]
+		if !o.Answered {
+			return slices.Clone(h.RequestLog[i:]) // resolve writes the model's replies into them
+		}
+		body, code := s.apply(o.Request, o.Zxid, o.Session)
+		if code != o.Code || (code == wire.OK && o.DecodeErr == nil && !sameReply(body, o.Body)) {
+			j.report("%s: the reply to %v at %v is %v %s, want %v %s", h.Root, o, o.Zxid, o.Code, show(o.Body), code, show(body))
+		}
+		if succeeded(o.Body, o.Code) {
+			j.marks = append(j.marks, marks(o)...)
+		}
+	}
+	return nil
+}
+
+// show formats a reply, for violations.
+func show(body wire.Body) string {
+	multi, ok := body.(*wire.MultiReply)
+	if !ok {
+		return fmt.Sprintf("%+v", body)
+	}
+	var all []string
+	for _, r := range multi.Results {
+		all = append(all, fmt.Sprintf("%v %v %s", r.Op, r.Err, show(r.Body)))
+	}
+	return fmt.Sprint(all)
+}
+
+// trial is the assumption that the server has applied the first k unknown requests, and no others.
+type trial struct {
+	*checker
+	*History
+	model   *Model // model of the worker's subtree after these k requests
+	unknown clients.RequestLog
+	k       int
+	zxids   []wire.Zxid // zxids of the first k unknown requests, as found in the tree; 0 if not found yet
+	all     []difference
+}
+
+// difference is a difference between the tree and a trial's model. It is formatted only for violations, since most trials
+// have many differences and are dropped.
+type difference struct {
+	format string
+	args   []any
+}
+
+func (t *trial) differ(format string, args ...any) {
+	t.all = append(t.all, difference{format, args})
+}
+
+// compare returns the differences between the tree and the model. If there are none, the assumption may be true.
+func (t *trial) compare() []difference {
+	t.zxids = make([]wire.Zxid, t.k)
+	there := t.After.Tree.Subtree(t.Root)
+	for path, want := range t.model.nodes {
+		got, found := there[path]
+		if !found {
+			t.differ("%s is missing, want %+v", path, want.Stat)
+			continue
+		}
+		if got.Data != want.Data || got.DataIsNull != want.DataIsNull || got.ACL != want.ACL {
+			t.differ("%s is %+v, want %+v", path, got, want)
+		}
+		stat := withoutTimes(got.Stat)
+		t.bind(path, want.Stat.Czxid, &stat.Czxid)
+		t.bind(path, want.Stat.Mzxid, &stat.Mzxid)
+		t.bind(path, want.Stat.Pzxid, &stat.Pzxid)
+		if stat != want.Stat {
+			t.differ("%s has stat %+v, want %+v", path, stat, want.Stat)
+		}
+	}
+	for path, got := range there {
+		if _, wanted := t.model.nodes[path]; !wanted {
+			t.differ("%s should not exist: %+v", path, got.Stat)
+		}
+	}
+	if alive := t.Session != 0 && t.model.closed != t.Session; alive != t.SessionResumed {
+		t.differ("session %v: want alive %v, but resumable is %v", t.Session, alive, t.SessionResumed)
+	}
+	t.checkShared()
+	t.checkZxids()
+	return t.all
+}
+
+// bind finds the zxid that a placeholder stands for. want is a zxid in the model, and *got the one in the same place of the
+// tree. If want is a placeholder, the first *got is the request's zxid, and each later one must be equal. bind then sets *got
+// to the placeholder, so that the caller can compare the stats as a whole.
+func (t *trial) bind(path string, want wire.Zxid, got *wire.Zxid) {
+	if want < unknownZxid {
+		return
+	}
+	i := want - unknownZxid
+	if t.zxids[i] == 0 {
+		t.zxids[i] = *got
+	}
+	if t.zxids[i] != *got {
+		t.differ("%s: %v has zxid %v here and %v elsewhere", path, &t.unknown[i], *got, t.zxids[i])
+	}
+	*got = want
+}
+
+// checkShared checks that the part of the tree where all workers write has the writes of the first k unknown requests, and
+// not those of the others. Each write is recognized by its data.
+func (t *trial) checkShared() {
+	children := map[string]wire.Zxid{} // by data
+	for path, n := range t.After.Tree.Subtree(t.SequenceParent) {
+		if path != t.SequenceParent {
+			children[n.Data] = n.Stat.Czxid
+		}
+	}
+	last := t.After.Tree[ContendedPath]
+	for i := range t.unknown {
+		o := &t.unknown[i]
+		done := i < t.k && succeeded(o.Body, o.Code)
+		for _, m := range marks(o) {
+			zxid, there := children[m.data], t.visible[m.data]
+			if m.set {
+				zxid = last.Stat.Mzxid
+			}
+			switch {
+			case there && !done:
+				t.differ("%v was not carried out, but its write is there", o)
+			case !there && done && !m.set:
+				t.differ("%v was carried out, but its write is missing", o)
+			case there:
+				t.bind(m.data, unknownZxid+wire.Zxid(i), &zxid)
+			}
+		}
+	}
+}
+
+// checkZxids checks that the first k unknown requests have zxids of their own, in order.
+func (t *trial) checkZxids() {
+	last := t.Before.Zxid
+	for _, o := range t.RequestLog {
+		if o.Answered && o.Request.Op().IsWrite() {
+			last = max(last, o.Zxid)
+		}
+	}
+	for i, zxid := range t.zxids {
+		if zxid == 0 {
+			continue
+		}
+		if zxid <= last || zxid > t.After.Zxid {
+			t.differ("%v has zxid %v, want one after %v and up to the server's %v", &t.unknown[i], zxid, last, t.After.Zxid)
+		}
+		if other := t.taken[zxid]; other != nil && other != &t.unknown[i] {
+			t.differ("%v has zxid %v, which is that of %v", &t.unknown[i], zxid, other)
+		}
+		last = zxid
+	}
+}
+
+// adopt accepts the assumption: it notes the transactions of the first k unknown requests, and their writes to the shared part.
+// It returns the worker's part of the tree, from which the next round starts.
+func (t *trial) adopt() *Model {
+	for i := range t.k {
+		o := &t.unknown[i]
+		t.AppliedUnanswered++
+		if t.zxids[i] != 0 {
+			t.take(t.History, t.zxids[i], o)
+		}
+		if !succeeded(o.Body, o.Code) {
+			continue
+		}
+		for _, m := range marks(o) {
+			m.zxid, m.path, m.version = t.zxids[i], "", 0
+			t.marks = append(t.marks, m)
+		}
+	}
+	return t.withZxids()
+}
+
+// withZxids returns a copy of the model with the zxids that were found in place of the placeholders.
+func (t *trial) withZxids() *Model {
+	resolved := t.model.clone()
+	for path, n := range t.model.nodes {
+		for _, zxid := range []*wire.Zxid{&n.Stat.Czxid, &n.Stat.Mzxid, &n.Stat.Pzxid} {
+			if *zxid >= unknownZxid {
+				*zxid = t.zxids[*zxid-unknownZxid]
+			}
+		}
+		resolved.nodes[path] = n
+	}
+	return resolved
+}

@@ -1,0 +1,331 @@
+package differential
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"troupe/wire"
+)
+
+// request is a request that has been sent and not answered yet.
+type request struct {
+	xid      int32
+	op       wire.OpCode
+	named    bool // the script specifies the request's xid
+	wakePing bool // a ping that only wakes the server
+}
+
+// Target holds all connections to one server, or one ensemble, of a comparison. It is not safe for concurrent use.
+type Target struct {
+	MayStall   bool // the servers may stall a request until they are pinged
+	StallPings int  // number of pings sent to unblock a stalled server
+
+	// StopOthers stops all servers but home; nil if there are no others.
+	StopOthers func() error
+
+	servers ServerAddrs
+	conns   map[string]*conn
+	logins  map[string]credentials // session credentials by connection name, including closed connections
+	masks
+}
+
+var errNotOpen = errors.New("connection is not open")
+
+// NewTarget connects to servers that nobody else may use meanwhile.
+func NewTarget(servers ServerAddrs) *Target {
+	return &Target{servers: servers, conns: make(map[string]*conn), logins: make(map[string]credentials), masks: newMasks()}
+}
+
+// Close closes all connections.
+func (s *Target) Close() {
+	for name := range s.conns {
+		s.drop(name)
+	}
+}
+
+func (s *Target) drop(name string) {
+	if c, ok := s.conns[name]; ok {
+		c.tcp.Close()
+		delete(s.conns, name)
+	}
+}
+
+// Run does one step and returns what came back, one line per frame: on the
+// step's connection, then on all others. An error means that the server did not
+// answer in any way.
+func (s *Target) Run(step *Step) ([]string, error) {
+	lines, err := s.run(step)
+	if err != nil {
+		return nil, fmt.Errorf("connection %s: %w", step.ConnName, err)
+	}
+	for i := range lines {
+		lines[i] = step.ConnName + " " + lines[i]
+	}
+	switch step.Verb {
+	case "drop", "alone", "word", "keys", "values":
+		return lines, nil
+	}
+	others, err := s.drain(step)
+	lines = append(lines, others...)
+	if step.closes() {
+		sortEvents(lines)
+	}
+	return lines, err
+}
+
+func (s *Target) run(step *Step) ([]string, error) {
+	switch step.Verb {
+	case "connect":
+		return s.connect(step, nil)
+	case "open":
+		c, err := s.open(step.ConnName, home)
+		if err == nil {
+			c.mute = true
+		}
+		return nil, err
+	case "alone":
+		return nil, s.alone()
+	case "word":
+		return s.word(step.Args)
+	case "keys":
+		return s.keys(step.Args)
+	case "values":
+		return s.values(step.Args)
+	}
+	if step.connects() {
+		return s.connect(&step.Burst[0], step.Burst[1:])
+	}
+	c, ok := s.conns[step.ConnName]
+	if !ok && step.Verb == "drop" {
+		return nil, nil // the server closed the connection first
+	}
+	if !ok {
+		return nil, errNotOpen
+	}
+	switch step.Verb {
+	case "request":
+		return s.send(step.ConnName, []Step{*step})
+	case "burst":
+		return s.send(step.ConnName, step.Burst)
+	case "cut":
+		return s.cut(step)
+	case "bytes":
+		b, err := body(step.Args, s.last)
+		if err == nil {
+			err = c.write(b)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return s.untilClosed(step.ConnName)
+	case "eof":
+		return s.untilClosed(step.ConnName)
+	case "drop":
+		s.drop(step.ConnName)
+		return nil, nil
+	case "await":
+		return s.await(step)
+	case "login":
+		return s.sasl(step)
+	case "rebase":
+		return nil, s.rebase(step.ConnName, step.Args)
+	case "hold":
+		c.mute = true
+		return nil, nil
+	case "release":
+		c.mute = false
+		return s.catchUp(step.ConnName)
+	}
+	return nil, fmt.Errorf("cannot %s", step.Verb)
+}
+
+// send writes requests in one piece and collects their replies.
+func (s *Target) send(name string, steps []Step) ([]string, error) {
+	c := s.conns[name]
+	out, err := s.enqueueAll(c, nil, steps)
+	if err == nil {
+		err = c.write(out)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.collect(name)
+}
+
+func (s *Target) enqueueAll(c *conn, out []byte, steps []Step) ([]byte, error) {
+	for i := range steps {
+		b, err := body(steps[i].Args, s.last)
+		if err != nil {
+			return nil, err
+		}
+		out = c.enqueue(out, &steps[i], b)
+	}
+	return out, nil
+}
+
+// enqueue appends the step's frame and remembers to expect a reply.
+func (c *conn) enqueue(out []byte, step *Step, body []byte) []byte {
+	op, _ := parseOp(step.Op) // cannot fail: the operation was validated when the script was parsed
+	r := request{op: op}
+	if step.Xid != nil {
+		r.xid, r.named = *step.Xid, true
+	} else {
+		c.xid++
+		r.xid = c.xid
+	}
+	out = appendFrame(out, r.xid, int32(op), body)
+	if op == wire.OpPing {
+		r.xid = int32(wire.XidPing) // a ping's reply has the ping xid, whatever xid was sent
+	}
+	c.pending = append(c.pending, r)
+	return out
+}
+
+// collect reads until every request has its reply, or the server closes.
+func (s *Target) collect(name string) ([]string, error) {
+	c := s.conns[name]
+	var lines []string
+	for len(c.pending) > 0 {
+		raw, err := s.readWithWakePings(c)
+		if err == errClosed {
+			s.drop(name)
+			return append(lines, "closed"), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w; so far came %q", err, lines)
+		}
+		line, ends := s.reply(c, raw)
+		if line == "" {
+			continue
+		}
+		lines = append(lines, line)
+		if ends {
+			rest, err := s.untilClosed(name)
+			return append(lines, rest...), err
+		}
+	}
+	return lines, nil
+}
+
+// reply renders a frame, or nothing for the reply to a nudge, and reports whether the server closes the connection
+// after it.
+func (s *Target) reply(c *conn, raw []byte) (line string, ends bool) {
+	d := wire.NewDecoder(raw)
+	h := d.ReplyHeader()
+	if d.Err() != nil {
+		return "frame " + hex.EncodeToString(raw), false
+	}
+	i := slices.IndexFunc(c.pending, func(r request) bool { return r.xid == int32(h.Xid) })
+	if h.Xid == wire.XidWatchEvent && i < 0 {
+		line = "event" + s.body(wire.OpNotification, d.Rest())
+		if h.Zxid != ^wire.Zxid(0) || h.Err != wire.OK {
+			line += " header " + s.header(h)
+		}
+		return line, false
+	}
+	if i < 0 {
+		return fmt.Sprintf("reply to #%d, which was not sent: %s", h.Xid, hex.EncodeToString(raw)), false
+	}
+	r := c.pending[i]
+	c.pending = slices.Delete(c.pending, i, i+1)
+	if r.wakePing {
+		s.header(h)
+		return "", false
+	}
+	line = r.op.String() + " "
+	if r.op.OfKeeper() { // Apache ZooKeeper has no name for Keeper's operations
+		line = fmt.Sprintf("op%d ", r.op)
+	}
+	if r.named {
+		line += fmt.Sprintf("#%d ", h.Xid)
+	}
+	if i > 0 {
+		line += fmt.Sprintf("(%d ahead of its turn) ", i)
+	}
+	return line + s.header(h) + s.body(r.op, d.Rest()), endsConnection(r.op, h)
+}
+
+func endsConnection(op wire.OpCode, h wire.ReplyHeader) bool {
+	switch {
+	case op == wire.OpCloseSession:
+		return true
+	case op == wire.OpAuth:
+		return h.Err != wire.OK
+	}
+	return h.Err == wire.Unimplemented && h.Zxid == ^wire.Zxid(0)
+}
+
+// untilClosed reads everything up to the server's close.
+func (s *Target) untilClosed(name string) ([]string, error) {
+	c := s.conns[name]
+	var lines []string
+	for {
+		raw, err := c.frame()
+		if err == errClosed {
+			s.drop(name)
+			return append(lines, "closed"), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w; so far came %q", err, lines)
+		}
+		line, _ := s.reply(c, raw)
+		lines = append(lines, line)
+	}
+}
+
+// drain pings every connection but the step's, and renders what arrived before the reply. A new connection first learns
+// its server's zxid.
+func (s *Target) drain(step *Step) ([]string, error) {
+	before := s.upToDate()
+	if step.connects() && s.conns[step.ConnName] != nil {
+		if _, err := s.send(step.ConnName, []Step{ping}); err != nil {
+			return nil, err
+		}
+	}
+	var lines []string
+	for _, name := range slices.Sorted(maps.Keys(s.conns)) {
+		if name == step.ConnName || s.conns[name].mute {
+			continue
+		}
+		came, err := s.catchUp(name)
+		if err != nil {
+			return nil, fmt.Errorf("connection %s: %w", name, err)
+		}
+		if n := len(came); came[n-1] == before {
+			came = came[:n-1]
+		}
+		before = s.upToDate()
+		for _, line := range came {
+			lines = append(lines, name+" "+line)
+		}
+	}
+	return lines, s.awaitApplied()
+}
+
+// connects reports whether the step makes a connection with a session.
+func (step *Step) connects() bool {
+	return step.Verb == "connect" || step.Verb == "burst" && step.Burst[0].Verb == "connect"
+}
+
+// closes reports whether the step may delete ephemerals, which ZooKeeper does
+// in hash order.
+func (step *Step) closes() bool {
+	return step.Verb == "await" || step.Verb == "eof" || step.Verb == "release" || step.Op == wire.OpCloseSession.String() ||
+		slices.ContainsFunc(step.Burst, func(s Step) bool { return s.closes() })
+}
+
+// sortEvents sorts runs of events.
+func sortEvents(lines []string) {
+	start := 0
+	for i, line := range lines {
+		if _, what, _ := strings.Cut(line, " "); !strings.HasPrefix(what, "event ") {
+			start = i + 1
+			continue
+		}
+		slices.Sort(lines[start : i+1])
+	}
+}

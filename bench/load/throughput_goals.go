@@ -1,0 +1,49 @@
+package load
+
+import "fmt"
+
+// MinBaselineShare is the fraction of the no-op baseline's throughput that meets any target: where the machine is the
+// bottleneck, no server can be several times faster than Apache's.
+const MinBaselineShare = 0.6
+
+// aims are the throughput targets, as multiples of Apache's, on one server and on three. They apply to creates of 100
+// bytes and other operations of 1 KiB.
+var aims = map[Workload]map[Concurrency][2]float64{
+	Get:    {{1, 1}: {2, 2}, {10, 40}: {6, 6}},
+	Mixed:  {{10, 40}: {6, 5}},
+	Set:    {{1, 1}: {1.5, 2}, {50, 1}: {2, 3}, {10, 40}: {3, 4}},
+	Create: {{10, 40}: {3, 4}},
+}
+
+const (
+	aimLarge = 2.0 // target for all rows on more than three servers
+	aimOther = 1.0 // target for rows that are not in aims
+)
+
+func (r *Row) aim(servers int) float64 {
+	aim, known := aims[r.Workload][r.Concurrency]
+	switch {
+	case servers > 3:
+		return aimLarge
+	case !known:
+		return aimOther
+	case servers == 1:
+		return aim[0]
+	}
+	return aim[1]
+}
+
+// TargetVerdict says whether the row has met its throughput target for this number of servers; "" if neither Apache nor the
+// baseline was measured.
+func (r *Row) TargetVerdict(servers int) string {
+	ratio, share, aim := r.Ratio(Troupe, Apache), r.Ratio(Troupe, NoOpBaseline), r.aim(servers)
+	switch {
+	case ratio == 0 && share == 0:
+		return ""
+	case ratio >= aim:
+		return fmt.Sprintf("%g times Apache's", aim)
+	case share >= MinBaselineShare:
+		return fmt.Sprintf("%.0f %% of the ceiling", MinBaselineShare*100)
+	}
+	return fmt.Sprintf("no, wants %g times Apache's", aim)
+}

@@ -1,0 +1,147 @@
+package disk
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+const sector = 512
+
+// LossMode says which unsynced changes a power loss destroys. Values from TornWrites on also seed random choices.
+type LossMode int
+
+const (
+	// LoseNothing keeps everything, as after kill -9.
+	LoseNothing LossMode = iota
+	// LoseAll loses every unsynced change.
+	LoseAll
+	// LoseData loses unsynced data and sizes, and keeps the directory entries.
+	LoseData
+	// LoseDirEntries loses unsynced directory entries, and keeps the data and sizes.
+	LoseDirEntries
+	// TornWrites keeps a random subset of the directory entries, and of each file a prefix of the writes or random sectors of
+	// them.
+	TornWrites
+)
+
+func (l LossMode) String() string {
+	return [...]string{"nothing lost", "all lost that was not synced", "unsynced data lost", "unsynced names lost", "unsynced writes torn"}[min(l, TornWrites)]
+}
+
+// Recording is the sequence of all operations on a disk.
+type Recording struct {
+	// Steps are the operations since the disk was mounted.
+	Steps []*Step
+	found []*Step // synthetic steps that create the files which existed before the mount
+}
+
+// ImageAfterPowerLoss returns what is on the disk if the power fails after the first n steps. Directories at the root of the disk
+// that are named in spared lose nothing, as if they were on another machine.
+func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) Image {
+	p := &platter{durable: newFiles(), writes: map[inode][]*Step{}}
+	for _, s := range r.found {
+		p.durable.apply(s)
+	}
+	for _, s := range r.Steps[:n] {
+		p.step(s)
+	}
+	lossOf := func(s *Step) LossMode {
+		if folder, _, _ := strings.Cut(s.Path, "/"); slices.Contains(spared, folder) {
+			return LoseNothing
+		}
+		return loss
+	}
+	random := rand.New(rand.NewPCG(uint64(loss), uint64(n)))
+	p.keepNames(func(s *Step) bool {
+		l := lossOf(s)
+		return l == LoseNothing || l == LoseData || l >= TornWrites && random.IntN(2) == 0
+	})
+	for _, file := range slices.Sorted(maps.Keys(p.writes)) {
+		switch l := lossOf(p.writes[file][0]); {
+		case l == LoseNothing || l == LoseDirEntries:
+			p.keepWrites(file)
+		case l >= TornWrites:
+			tear(p.durable[file], p.writes[file], random)
+		}
+	}
+	return p.durable.image()
+}
+
+// platter is the durable content of the disk, and the steps that are not durable yet.
+type platter struct {
+	durable files
+	names   []*Step
+	writes  map[inode][]*Step
+}
+
+func (p *platter) step(s *Step) {
+	switch s.op {
+	case opWrite, opTruncate:
+		p.writes[s.file] = append(p.writes[s.file], s)
+	case opSync:
+		p.keepWrites(s.file)
+		p.keepNames(func(change *Step) bool {
+			return slices.ContainsFunc(change.links, func(l link) bool { return l.dir == s.file })
+		})
+	case opCreate:
+		p.durable[s.file] = newFile(s.mode) // a new file is durable as an empty, unlinked inode
+		fallthrough
+	default:
+		p.names = append(p.names, s)
+	}
+}
+
+func (p *platter) keepWrites(file inode) {
+	for _, s := range p.writes[file] {
+		p.durable.apply(s)
+	}
+	delete(p.writes, file)
+}
+
+// keepNames makes the chosen directory changes durable, together with the earlier changes to the same names.
+func (p *platter) keepNames(chosen func(*Step) bool) {
+	kept, touched := map[*Step]bool{}, map[slot]bool{}
+	for _, s := range slices.Backward(p.names) {
+		if chosen(s) || slices.ContainsFunc(s.links, func(l link) bool { return touched[l.slot] }) {
+			kept[s] = true
+			for _, l := range s.links {
+				touched[l.slot] = true
+			}
+		}
+	}
+	for _, s := range p.names {
+		if kept[s] {
+			p.durable.apply(s)
+		}
+	}
+	p.names = slices.DeleteFunc(p.names, func(s *Step) bool { return kept[s] })
+}
+
+// tear applies a random prefix of a file's writes. Either the last of them is cut short, or random sectors miss a write
+// and all later ones.
+func tear(f *file, writes []*Step, random *rand.Rand) {
+	holes, stuck := random.IntN(2) == 0, map[int]bool{}
+	writes = writes[:1+random.IntN(len(writes))]
+	for i, s := range writes {
+		if s.op == opTruncate {
+			f.resize(s.offset)
+			continue
+		}
+		end := s.offset + len(s.data)
+		if holes {
+			f.resize(max(len(f.data), end))
+		} else if i == len(writes)-1 {
+			end = min(end, (s.offset+random.IntN(len(s.data)+sector))/sector*sector)
+		}
+		for at := s.offset; at < end; {
+			n := at / sector
+			next := min(end, (n+1)*sector)
+			if stuck[n] = stuck[n] || holes && random.IntN(3) == 0; !stuck[n] {
+				f.write(at, s.data[at-s.offset:next-s.offset])
+			}
+			at = next
+		}
+	}
+}

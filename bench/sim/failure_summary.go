@@ -1,0 +1,71 @@
+package sim
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// Summary is a short account of a run: the leaders, the faults, and the origin of the records that a failure mentions.
+type Summary struct {
+	lines   []string
+	records map[string]string // by zxid, for the last committed records
+}
+
+// summarize adds a line to the Summary, if there is one.
+func (w *world) summarize(format string, args ...any) {
+	if s := w.o.Summary; s != nil {
+		s.lines = append(s.lines, fmt.Sprintf("%8.3f s  ", w.now.Seconds())+fmt.Sprintf(format, args...))
+	}
+}
+
+// commit notes a committed record.
+func (s *Summary) commit(n *node, r *schema.Record) {
+	if s == nil {
+		return
+	}
+	if s.records == nil {
+		s.records = make(map[string]string)
+	}
+	what := fmt.Sprint(r.Op)
+	request, _ := wire.DecodeRequest(r.Op, r.Body) // nil for records that are no requests
+	switch q := request.(type) {
+	case *wire.Create:
+		what += fmt.Sprintf(" %s %q", q.Path, q.Data)
+	case *wire.SetData:
+		what += fmt.Sprintf(" %s %q", q.Path, q.Data)
+	}
+	s.records[r.Zxid.String()] = fmt.Sprintf("%v  %s, committed at %v, first applied by server %d", r.Zxid, what, n.w.now.Round(time.Millisecond), n.id)
+}
+
+// maxSummaryEvents is the maximum number of events in a Summary's text.
+const maxSummaryEvents = 8
+
+var zxids = regexp.MustCompile(`0x[0-9a-f]+`)
+
+// Text returns the summary of a failed run.
+func (s *Summary) Text(f *Failure) string {
+	var b strings.Builder
+	if cut := len(s.lines) - maxSummaryEvents; cut > 0 {
+		fmt.Fprintf(&b, "%8s    (%d earlier events)\n", "", cut)
+	}
+	for _, l := range s.lines[max(0, len(s.lines)-maxSummaryEvents):] {
+		fmt.Fprintln(&b, l)
+	}
+	for _, z := range slices.Compact(slices.Sorted(slices.Values(zxids.FindAllString(f.Message, -1)))) {
+		if r := s.records[z]; r != "" {
+			fmt.Fprintln(&b, "record", r)
+		}
+	}
+	for _, h := range Invariants {
+		if slices.Contains(f.Checks, h.Check) {
+			fmt.Fprintf(&b, "broken: %s: %s\n", h.Check, h.What)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,155 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"troupe/cluster/discovery"
+	"troupe/cluster/membership"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// This file drives package discovery for the members of a self-managed ensemble. Its probes take no time and draw no random numbers, so
+// that they do not change what else happens in a run.
+
+const locateInterval = 500 * time.Millisecond
+
+// locating is a member's state of address discovery.
+type locating struct {
+	located map[wire.ServerID]relocation
+	hints   map[wire.ServerID]string
+	moves   []membership.AddressChange
+	woken   bool // a hint is new, so the next round is due even if all links are up
+}
+
+// relocation overrides a peer's configured address, as long as the membership has that address.
+type relocation struct{ listed, address string }
+
+// addressOf returns the address at which the server dials a member.
+func (n *node) addressOf(id wire.ServerID, listed string) string {
+	if r := n.located[id]; r.listed == listed {
+		return r.address
+	}
+	return listed
+}
+
+// peers returns the other members, and the server's own listed address.
+func (n *node) peers() (peers []discovery.Peer, listed string) {
+	c, _ := n.config()
+	for i, s := range c.list.Servers {
+		if s.ID == n.id {
+			listed = c.addresses[i]
+			continue
+		}
+		p := discovery.Peer{ID: s.ID, ConfiguredAddress: c.addresses[i], DialedAddress: n.addressOf(s.ID, c.addresses[i])}
+		if link := n.streams[s.ID]; link != nil {
+			p.ProcessID = link.p.n[1-link.p.side(n)].process()
+		}
+		peers = append(peers, p)
+	}
+	return peers, listed
+}
+
+// memberInfo returns a member's answer to discovery probes.
+func (n *node) memberInfo() peermsg.NodeInfo {
+	config, _ := n.config()
+	c := peermsg.NodeInfo{ProcessID: n.process(), IsMember: true, ID: n.id, Membership: config.text, InitialCluster: n.disk.memberState.InitialCluster, Leader: n.leaderAddress(),
+		ServerLine: n.serverLine(), ClusterID: n.disk.ensemble, Restore: n.disk.restore, Imported: n.onlyRestored()}
+	for _, id := range slices.Sorted(maps.Keys(n.located)) {
+		c.MovedPeers = append(c.MovedPeers, n.located[id].address)
+	}
+	return c
+}
+
+// locate searches for members that have moved, every locateInterval.
+func (n *node) locate() {
+	n.after(locateInterval, n.locate)
+	peers, listed := n.peers()
+	if n.moves = nil; listed != "" && listed != n.address() {
+		n.moves = []membership.AddressChange{{ID: n.id, OldAddress: listed, ServerLine: n.serverLine()}}
+	} else if !n.woken && !slices.ContainsFunc(peers, func(p discovery.Peer) bool { return p.ProcessID == 0 || p.DialedAddress != p.ConfiguredAddress }) {
+		return
+	}
+	n.woken = false
+	own, addresses := n.memberInfo(), slices.Clone(n.discoveryAddresses())
+	for _, p := range peers {
+		addresses = append(addresses, p.DialedAddress, p.ConfiguredAddress)
+	}
+	for _, p := range peers {
+		addresses = append(addresses, n.hints[p.ID])
+	}
+	probes := n.probeAll(own, addresses, nil)
+	for _, l := range discovery.Locate(own, peers, n.probeAll(own, discovery.AddressesToProbe(own, probes), probes)) {
+		p := peers[slices.IndexFunc(peers, func(p discovery.Peer) bool { return p.ID == l.ID })]
+		if l.Move != nil {
+			n.moves = append(n.moves, *l.Move)
+		}
+		if l.Address != p.DialedAddress {
+			n.tracef("finds server %d at %s", l.ID, l.Address)
+			n.located[l.ID] = relocation{p.ConfiguredAddress, l.Address}
+		}
+	}
+}
+
+// probeAll probes the addresses that are not in probes yet, and appends the answers of members.
+func (n *node) probeAll(own peermsg.NodeInfo, addresses []string, probes []discovery.Probe) []discovery.Probe {
+	for _, address := range addresses {
+		to := n.w.nodeAt(address)
+		if to == nil || to == n || !to.managed || !to.member() || !to.acceptsConnections() || n.w.pairOf(n, to).blocked != [2]int{} ||
+			slices.ContainsFunc(probes, func(p discovery.Probe) bool { return p.Address == address }) {
+			continue
+		}
+		answer := to.memberInfo()
+		if hint := discovery.AdvertisedAddress(answer, own); hint != "" && hint != to.hints[n.id] && slices.Contains(to.servers().AllServers(), n.id) {
+			to.hints[n.id], to.woken = hint, true
+		}
+		probes = append(probes, discovery.Probe{Address: address, Info: &answer})
+	}
+	return probes
+}
+
+// startLocating is called when a member starts.
+func (n *node) startLocating() {
+	n.locating = locating{located: make(map[wire.ServerID]relocation), hints: make(map[wire.ServerID]string)}
+	if n.w.operating != nil && n.w.o.Mutation != DialOnlyConfiguredAddress {
+		n.after(n.w.params.lag, n.locate)
+	}
+}
+
+// readdress restarts servers at other addresses, and updates DNS and the seeds. A static ensemble is only restarted.
+func (w *world) readdress(nodes []*node, hosts []int) {
+	renamed := make(map[string]string)
+	for i, n := range nodes {
+		if n.alive {
+			w.stop(n)
+			w.after(w.randUpTo(500*time.Millisecond), n.boot)
+		}
+		if n.managed {
+			renamed[n.address()], n.host = addressOf(hosts[i]), hosts[i]
+		}
+	}
+	rename := func(addresses []string) []string {
+		addresses = slices.Clone(addresses)
+		for i, address := range addresses {
+			if to, moved := renamed[address]; moved {
+				addresses[i] = to
+			}
+		}
+		return addresses
+	}
+	w.dnsRecords = rename(w.dnsRecords)
+	for _, n := range w.nodes {
+		n.seeds = rename(n.seeds)
+	}
+}
+
+// newHosts returns addresses that no machine has had.
+func (w *world) newHosts(count int) (hosts []int) {
+	for range count {
+		w.hostsUsed++
+		hosts = append(hosts, 100+w.hostsUsed)
+	}
+	return hosts
+}

@@ -1,0 +1,40 @@
+package sim
+
+import (
+	"slices"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/wire"
+)
+
+// These mutations are published etcd and ClickHouse Keeper bugs. The table bugs has their issue numbers.
+
+// stored returns the tree that a checkpoint gets. With CheckpointZxidAheadOfTree, it may be that of the last checkpoint.
+func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
+	if m == CheckpointZxidAheadOfTree && d.w.oneIn(2) {
+		return copyAt(d.state.tree, t.AppliedZxid())
+	}
+	return clone(t)
+}
+
+// connecting mutates a client's connect request. With IgnoreLastZxidSeen, the server ignores the client's last seen zxid.
+func (m Mutation) connecting(q *wire.ConnectRequest) {
+	if m == IgnoreLastZxidSeen {
+		q.LastZxidSeen = 0
+	}
+}
+
+// events mutates the replies and watch events that a client gets.
+func (m Mutation) events(n *node, all []wire.Reply) []wire.Reply {
+	if m != LoseWatchEvents && m != RepeatWatchEvents {
+		return all
+	}
+	at := slices.IndexFunc(all, func(r wire.Reply) bool { return r.Xid == wire.XidWatchEvent })
+	switch {
+	case at < 0 || !n.w.oneIn(20):
+		return all
+	case m == LoseWatchEvents:
+		return slices.Delete(slices.Clone(all), at, at+1)
+	}
+	return slices.Insert(slices.Clone(all), at, all[at])
+}

@@ -1,0 +1,221 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"troupe/cluster/membership"
+	"troupe/wire"
+)
+
+// MistakeKind is an operator action that can harm an ensemble.
+type MistakeKind int
+
+// The kinds of mistakes. Those that need discovery restart a static server instead.
+const (
+	WipeDisk                    MistakeKind = iota
+	RestoreOldestVolumeSnapshot             // restore the server's first volume snapshot
+	RestoreAnyVolumeSnapshot                // restore a volume snapshot of any age
+	CloneServer                             // start a volume snapshot on another machine, too
+	RunStandalone                           // replace the server by a machine that runs standalone first
+	SetSizeToOne                            // set ensemble.size=1
+	SetSelfAsOnlySeed                       // configure the server as the only seed
+	ScaleUp                                 // start a further server
+	ScaleDown                               // make the server leave the ensemble, and stop it
+	ScaleDownAbrupt                         // stop the server without leaving the ensemble
+	StaleDNS                                // for a while, discovery finds only the server itself
+	MoveServer                              // restart the server at a new address
+	SwapAddresses                           // restart the server and the next one with swapped addresses
+	MoveAllServers                          // restart all servers at new addresses
+	RestoreOneServer                        // restore a backup on this server only
+	RestoreAllServers                       // restore a backup on all servers, in place
+	RestoreOnEmptyDisks                     // restore a backup on all servers, on empty disks
+	NumMistakeKinds                         // how many there are
+)
+
+func (k MistakeKind) String() string {
+	return [...]string{"wipe the disk", "restore the oldest snapshot", "restore a snapshot", "clone", "run standalone", "edit the size",
+		"edit the seeds", "scale up", "scale down", "scale down without leave", "stale DNS",
+		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks"}[k]
+}
+
+// Mistake is one step of a Plan.
+type Mistake struct {
+	Kind        MistakeKind
+	Server      int  // the server's index
+	Partitioned bool // the server cannot reach the others for a while afterwards
+}
+
+func (m Mistake) String() string {
+	if m.Partitioned {
+		return fmt.Sprintf("%v on h%d, partitioned", m.Kind, m.Server)
+	}
+	return fmt.Sprintf("%v on h%d", m.Kind, m.Server)
+}
+
+const (
+	partitionTime  = 6 * time.Second // long enough for a lone server to accept writes
+	standaloneTime = 2 * time.Second
+)
+
+// makeMistake carries out a mistake.
+func (w *world) makeMistake(m Mistake) {
+	n := w.nodes[m.Server]
+	w.interruptRestore(m.Kind)
+	switch m.Kind {
+	case WipeDisk:
+		w.replaceDisk(n, newDisk(w, n).copied())
+	case RestoreOldestVolumeSnapshot:
+		w.replaceDisk(n, w.snapshots[n][0])
+	case RestoreAnyVolumeSnapshot:
+		w.replaceDisk(n, pick(w, w.snapshots[n]))
+	case CloneServer:
+		n = w.clone(n)
+	case RunStandalone:
+		w.replaceDisk(n, newDisk(w, n).copied())
+		n.idle = w.o.Seed%3 == 1
+		w.runStandalone(n)
+	case SetSizeToOne, SetSelfAsOnlySeed:
+		w.edit(n, m.Kind)
+	case ScaleUp:
+		n = w.addServer()
+	case ScaleDown, ScaleDownAbrupt:
+		w.removeServer(n, m.Kind == ScaleDown)
+	case StaleDNS:
+		n.staleUntil = w.now + partitionTime
+		w.healed = max(w.healed, n.staleUntil)
+	case MoveServer:
+		w.readdress([]*node{n}, w.newHosts(1))
+	case SwapAddresses:
+		next := w.nodes[(m.Server+1)%w.plan.Servers]
+		w.readdress([]*node{n, next}, []int{next.host, n.host})
+	case MoveAllServers:
+		w.readdress(w.servers(), w.newHosts(len(w.servers())))
+	case RestoreOneServer:
+		w.restoreBackup([]*node{n}, false)
+		w.damaged[n] = true
+	case RestoreAllServers, RestoreOnEmptyDisks:
+		w.restoreBackup(w.servers(), m.Kind == RestoreOnEmptyDisks)
+		w.restoring = w.servers()
+		if m.Kind == RestoreOnEmptyDisks && n.managed && slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address()) }) {
+			w.interruptRestore(ScaleDown) // the bootstrap needs every server, and no member of the replaced ensemble
+		}
+	}
+	if m.Partitioned && n != nil {
+		isolation(w, n, partitionTime)
+		w.healed, w.separated = max(w.healed, w.now+partitionTime), true
+	}
+}
+
+// interruptRestore applies a limit that the manual states: a restored server counts towards a majority only once it has
+// served as a voter. So a mistake that takes a server out or adds one before then also takes out those that have not served yet.
+func (w *world) interruptRestore(kind MistakeKind) {
+	switch kind {
+	case SetSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
+		return
+	}
+	for _, n := range w.restoring {
+		w.damaged[n] = true
+	}
+	for _, n := range w.nodes { // after a bootstrap from a restore, the first voter may still be the only one
+		if n.serving && n.managed && n.disk.restore.ID != "" && !n.servers().IsVoter(n.id) && len(n.servers().Voters) < membership.VoterCount(len(n.servers().AllServers())) {
+			w.damaged[n] = true
+		}
+	}
+}
+
+// replaceDisk restarts a server with another disk. If the old disk had the last copy of a write, the loss is the
+// operator's fault.
+func (w *world) replaceDisk(n *node, d disk) {
+	w.stop(n)
+	n.install(d)
+	w.damaged[n] = true
+	w.forgetDestroyedWrites()
+	w.after(w.randUpTo(500*time.Millisecond), n.boot)
+}
+
+func (n *node) install(d disk) {
+	*n.disk = d
+	n.disk.n, n.disk.queue = n, nil
+	n.disk.crash() // the crash resets the disk's image to the copied log
+}
+
+// spare returns a machine that has never run, or nil.
+func (w *world) spare() *node {
+	if i := slices.IndexFunc(w.nodes[w.plan.Servers:], func(n *node) bool { return n.tree == nil }); i >= 0 {
+		return w.nodes[w.plan.Servers+i]
+	}
+	return nil
+}
+
+// clone starts a copy of a server's disk and configuration at another address.
+func (w *world) clone(n *node) *node {
+	c := w.spare()
+	if c == nil {
+		return nil
+	}
+	w.configure(c)
+	c.id, c.isClone, w.separated = n.id, true, true // no member knows the clone's address
+	c.install(pick(w, w.snapshots[n]))
+	c.boot()
+	return c
+}
+
+// runStandalone runs a server without an ensemble for a while, and then with the configuration that it had.
+func (w *world) runStandalone(n *node) {
+	if n.standalone {
+		return
+	}
+	w.stop(n)
+	n.standalone = true
+	n.boot()
+	w.healed = max(w.healed, w.now+standaloneTime)
+	w.after(standaloneTime, func() {
+		w.stop(n)
+		n.standalone = false
+		n.boot()
+	})
+}
+
+// edit restarts a server with a configuration in which it needs no other server.
+func (w *world) edit(n *node, kind MistakeKind) {
+	w.stop(n)
+	if n.size = 1; kind == SetSelfAsOnlySeed {
+		n.seeds = []string{n.address()}
+		if !n.managed {
+			n.file, w.damaged[n], w.separated = aloneIn(wire.ServerID(n.host)), true, true
+		}
+	}
+	n.boot()
+}
+
+func (w *world) addServer() *node {
+	n := w.spare()
+	if n == nil || !w.nodes[0].managed {
+		return nil
+	}
+	w.configure(n)
+	w.dnsRecords = append(slices.Clip(w.dnsRecords), n.address())
+	n.boot()
+	return n
+}
+
+// removeServer stops a server and takes it out of DNS, as scaling down a StatefulSet does. Its disk stays.
+func (w *world) removeServer(n *node, leave bool) {
+	const grace = 4 * time.Second
+	inc := n.inc
+	remove := func() {
+		if n.inc == inc {
+			w.stop(n)
+			w.dnsRecords = slices.DeleteFunc(slices.Clone(w.dnsRecords), func(address string) bool { return address == n.address() })
+		}
+	}
+	if w.damaged[n] = true; !leave || !n.managed || !n.serving || n.standalone {
+		remove()
+		return
+	}
+	w.healed = max(w.healed, w.now+grace)
+	w.after(grace, remove)
+	n.leave(remove)
+}

@@ -1,0 +1,295 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"troupe/cluster/bootstrap"
+	lifecycle "troupe/cluster/node"
+	"troupe/wire"
+)
+
+// The simulated operator reads the status of one unavailable server at a time, and follows its advice. Each remedy here
+// implements, literally, the advice that package reason gives for the same cause.
+
+const (
+	maxRemedies = 24
+	remedyTime  = 6 * time.Second // how long the operator waits after each remedy
+)
+
+// remedy carries out the next remedy, until every running server serves.
+func (w *world) remedy(left int) {
+	waiting := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.alive || n.serving })
+	switch {
+	case len(waiting) == 0:
+		w.checkRemedied()
+		return
+	case left == 0:
+		w.fail(RemediesWork, "the remedies do not lead to a serving ensemble: %s", w.describeAll())
+		return
+	}
+	for i := range waiting { // a remedy that is for another server does nothing here
+		n := waiting[(i+left)%len(waiting)]
+		if state := n.state(); n.followRemedy() {
+			w.result.Remedies++
+			w.tracef("REMEDY: %s", state)
+			w.summarize("the operator follows the advice: %s", state)
+			break
+		}
+	}
+	w.after(remedyTime, func() { w.remedy(left - 1) })
+}
+
+func (n *node) diagnose() lifecycle.Diagnosis {
+	p := n.position()
+	return n.machine.Diagnose(&p)
+}
+
+// followRemedy carries out the remedy of a waiting server, and reports whether there was anything to do.
+func (n *node) followRemedy() bool {
+	w := n.w
+	if n.bootstrapper != nil {
+		return n.followBootstrapRemedy()
+	}
+	switch d := n.diagnose(); d.UnavailableCause {
+	case lifecycle.Fenced:
+		w.rejoin(w.o.Mutation.loser(n), false)
+	case lifecycle.NoQuorum, lifecycle.NotMember, lifecycle.LeaderUnreachable:
+		return w.startOthers() || n.resolveRefusal()
+	case lifecycle.StaleConfig:
+		return w.startOthers() || n.needsExport() || n.resolveRefusal() || n.restartIfLost(d.Address)
+	case lifecycle.QuorumDataLost:
+		return w.startOthers() || w.trustEmpty(n, d)
+	case lifecycle.FormerQuorumLost:
+		w.stop(n)
+		w.configure(n)
+		n.boot()
+	case lifecycle.StandaloneDiffers:
+		for _, o := range w.nodes[:w.plan.Servers] {
+			if o != n {
+				w.rejoin(o, true)
+			}
+		}
+	case lifecycle.Removed:
+		if n.managed {
+			w.rejoin(n, false)
+		} else {
+			w.stop(n)
+			n.discarded = true
+		}
+	case lifecycle.StandaloneRejected:
+		w.rejoin(n, false)
+	case lifecycle.LogsDiverged, lifecycle.TreesDiffer:
+		if !w.startOthers() {
+			w.rejoin(n, true)
+		}
+	default:
+		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal() // a split brain is reported beside any cause
+	}
+	return true
+}
+
+func (n *node) followBootstrapRemedy() bool {
+	w := n.w
+	switch n.waiting.Cause {
+	case bootstrap.PeersUnreachable:
+		return w.startOthers() || n.forgetStopped()
+	case bootstrap.JoinPending:
+		return w.startOthers()
+	case bootstrap.MembersUnreachable:
+		return w.startOthers() || n.correctSeeds() || w.publishMembers() || w.startOver()
+	case bootstrap.Leaderless, bootstrap.PromisedPeersMissing:
+		return w.startOthers() || n.restartTrusted()
+	case bootstrap.HasStandaloneData, bootstrap.RestoreConflict:
+		w.rejoin(n, false)
+	case bootstrap.PeerHasData:
+		if !n.info.HasData {
+			return false
+		}
+		w.rejoin(n, false)
+	case bootstrap.WrongServerCount, bootstrap.SizeMismatch, bootstrap.OwnAddressUnknown:
+		w.startOthers()
+		for _, o := range w.nodes {
+			if o.alive && o.bootstrapper != nil {
+				w.configure(o)
+				o.size = len(w.dnsRecords)
+				o.restart()
+			}
+		}
+	case bootstrap.OnlyObserverHasData:
+		w.result.NeedsManualRemedy, w.finish = 1, done // the observer's data have to be exported, which the simulator cannot do
+	default:
+		return false
+	}
+	return true
+}
+
+// startOthers starts the servers that were scaled down, and reports whether there were any.
+func (w *world) startOthers() (some bool) {
+	for _, n := range w.nodes {
+		if !n.alive && n.tree != nil && !n.isClone && !n.discarded {
+			if some = true; !slices.Contains(w.dnsRecords, n.address()) {
+				w.dnsRecords = append(slices.Clip(w.dnsRecords), n.address())
+			}
+			n.boot()
+		}
+	}
+	return some
+}
+
+// forgetStopped removes the stopped servers from discovery, and restarts this server, which forgets its callers.
+func (n *node) forgetStopped() bool {
+	stopped := func(address string) bool { o := n.w.nodeAt(address); return o == nil || !o.alive }
+	if !slices.ContainsFunc(n.waiting.Addresses, stopped) {
+		return false
+	}
+	n.w.dnsRecords = slices.DeleteFunc(slices.Clone(n.w.dnsRecords), stopped)
+	n.restart()
+	return true
+}
+
+// correctSeeds restarts a server with the DNS name of all servers as its ensemble.servers, and reports whether it had
+// other seeds.
+func (n *node) correctSeeds() bool {
+	if n.seeds == nil {
+		return false
+	}
+	n.w.configure(n)
+	n.restart()
+	return true
+}
+
+// publishMembers adds the serving members that DNS lacks, and reports whether there were any.
+func (w *world) publishMembers() (some bool) {
+	for _, n := range w.nodes {
+		if n.serving && !n.isClone && !slices.Contains(w.dnsRecords, n.address()) {
+			w.dnsRecords, some = append(slices.Clip(w.dnsRecords), n.address()), true
+		}
+	}
+	return some
+}
+
+// restartIfLost restarts a superseded server if the one with the later configuration is gone.
+func (n *node) restartIfLost(address string) bool {
+	if o := n.w.nodeAt(address); o != nil && o.alive {
+		return false
+	}
+	n.restart()
+	return true
+}
+
+// onlyObserversHaveData ends the run if all voters are empty and this observer is not. The remedy is 'troupe export',
+// which the simulator does not model.
+func (n *node) onlyObserversHaveData(d lifecycle.Diagnosis) bool {
+	mayHaveData := func(id wire.ServerID) bool {
+		return n.machine.Notification(id) == nil || n.machine.Notification(id).LastZxid != 0
+	}
+	if d.UnavailableCause != lifecycle.Electing || n.LocalState().LastZxid == 0 || slices.ContainsFunc(n.servers().AllVoters(), mayHaveData) {
+		return false
+	}
+	n.w.result.NeedsManualRemedy, n.w.finish = 1, done
+	return true
+}
+
+// needsExport ends the run if this server has a stale configuration and is the sole voter of the later one. The remedy
+// is 'troupe export', which the simulator does not model.
+func (n *node) needsExport() bool {
+	for _, o := range n.w.nodes {
+		if o != n && o.member() && slices.Equal(o.servers().Voters, []wire.ServerID{n.id}) {
+			n.w.result.NeedsManualRemedy, n.w.finish = 1, done
+			return true
+		}
+	}
+	return false
+}
+
+// startOver moves the data of all servers aside if no member is left, so that they bootstrap a new ensemble.
+func (w *world) startOver() bool {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.member() && !n.isClone }) {
+		return false
+	}
+	for _, n := range w.nodes {
+		if n.alive {
+			w.rejoin(n, false)
+		}
+	}
+	return true
+}
+
+// resolveRefusal follows the remedy of a server whose links are rejected: a clone is stopped, and a server whose data
+// differ from the serving ensemble's moves them aside.
+func (n *node) resolveRefusal() bool {
+	w := n.w
+	clone := slices.IndexFunc(w.nodes, func(o *node) bool { return o.isClone && o.alive && o.id == n.id })
+	switch {
+	case clone >= 0:
+		w.stop(w.nodes[clone])
+	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.member():
+		w.rejoin(n, false)
+	case n.refusedAsDuplicate(): // the refusal says to empty the directories, not to move them
+		w.stop(n)
+		n.disk.wipe()
+		w.configure(n)
+		n.boot()
+	default:
+		return n.correctDiscovery()
+	}
+	return true
+}
+
+// refusedAsDuplicate reports whether a member that this server dials is linked to another process with this server's id. A leader that
+// was restored from a volume snapshot assigns ids a second time.
+func (n *node) refusedAsDuplicate() bool {
+	for id, address := range n.addresses() {
+		if o := n.w.nodeAt(address); n.managed && o != nil && o != n && o.member() && o.id == id && o.streams[n.id] != nil && n.streams[id] == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// correctDiscovery makes ensemble.servers resolve to all servers again, and reports whether anything changed.
+func (n *node) correctDiscovery() bool {
+	w := n.w
+	if !n.managed || n.isClone || n.seeds == nil && slices.Contains(w.dnsRecords, n.address()) {
+		return false
+	}
+	if !slices.Contains(w.dnsRecords, n.address()) {
+		w.dnsRecords = append(slices.Clip(w.dnsRecords), n.address())
+	}
+	n.seeds = nil
+	n.restart()
+	return true
+}
+
+// trustEmpty restarts the voters that a diagnosis lists as empty, with trustEmptyServers.
+func (w *world) trustEmpty(n *node, d lifecycle.Diagnosis) (some bool) {
+	addresses := n.addresses()
+	for _, id := range d.EmptyVoters {
+		if o := w.nodeAt(addresses[id]); o != nil {
+			some = o.restartTrusted() || some
+		}
+	}
+	return some
+}
+
+func (n *node) restartTrusted() bool {
+	if n.trusted {
+		return false
+	}
+	n.w.stop(n)
+	n.trusted = true
+	n.boot()
+	return true
+}
+
+// rejoin moves a server's data to a safe place, and starts it with the ensemble's configuration. A clone stays stopped.
+func (w *world) rejoin(n *node, trusted bool) {
+	w.stop(n)
+	w.setAside = append(w.setAside, *n.disk)
+	if n.disk.wipe(); !n.isClone {
+		w.configure(n)
+		n.trusted = trusted
+		n.boot()
+	}
+}

@@ -1,0 +1,148 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"troupe/actors/data/tree/znode"
+	"troupe/cluster/handshake"
+	lifecycle "troupe/cluster/node"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+const (
+	probeInterval = 500 * time.Millisecond
+	probeTimeout  = time.Second
+)
+
+var systemZnodes = znode.New().Counts().Nodes
+
+// options returns the settings of the server's state machine.
+func (n *node) options() lifecycle.Options {
+	o := lifecycle.Options{Self: n.id, ReadOnlyDelay: n.w.params.reads, InitTimeout: initTimeout, Reconfig: n.canReconfigure(), SelfManaged: n.managed, CompareLineage: n.w.o.Mutation.compareLineage}
+	if n.w.o.Mutation == LeadFromStaleSnapshot {
+		o.Reconfig = false // without reconfiguration, the server does not wait for probes first
+	}
+	if !n.standalone {
+		o.ProbeInterval = probeInterval
+	}
+	return o
+}
+
+// canReconfigure reports whether the server's configuration may change at run time.
+func (n *node) canReconfigure() bool {
+	return n.managed && !n.standalone || n.w.o.Scenario == Reconfiguring
+}
+
+// LocalState implements lifecycle.Host.
+func (n *node) LocalState() lifecycle.LocalState {
+	d := n.disk
+	f := lifecycle.LocalState{AppliedZxid: n.tree.AppliedZxid(), CurrentEpoch: d.current, History: d.history, StoredClusterID: d.ensemble, LogIntact: d.logIntact, Imported: d.isCopy || n.onlyRestored(),
+		Znodes: int64(n.tree.Counts().Nodes - systemZnodes), Config: n.servers(), Addresses: n.addresses()}
+	f.LastZxid, _ = d.log.last()
+	_, f.ConfigVersion = n.treeMembership()
+	if k := len(d.log.entries); k > 0 && d.log.low == 0 && n.w.o.Scenario == OperatorMistakes {
+		f.StandaloneLog = peermsg.LogFingerprint{Zxid: f.LastZxid, FirstRecordHash: d.log.entries[0].hash, LastRecordHash: d.log.entries[k-1].hash}
+	}
+	return n.w.o.Mutation.facts(f)
+}
+
+// addresses returns the addresses at which the server dials the members. In a static configuration, server i is at
+// address i.
+func (n *node) addresses() map[wire.ServerID]string {
+	all := make(map[wire.ServerID]string)
+	if n.managed && !n.standalone {
+		c, _ := n.config()
+		for i, s := range c.list.Servers {
+			all[s.ID] = n.addressOf(s.ID, c.addresses[i])
+		}
+	} else {
+		for _, id := range n.servers().AllServers() {
+			all[id] = addressOf(int(id))
+		}
+	}
+	all[n.id] = n.address()
+	return all
+}
+
+func (n *node) lineage() peermsg.Lineage { return n.machine.Status().Lineage(n.LocalState()) }
+
+// member reports whether the server runs the state machine, and has a quorum port.
+func (n *node) member() bool { return n.alive && n.started && !n.standalone }
+
+// Probe implements node.Host. It draws no random numbers, so that probes do not change the rest of a run.
+func (n *node) Probe(address string) {
+	w, own := n.w, n.lineage()
+	end := func(after time.Duration, answer *peermsg.Lineage) {
+		n.after(after, func() { n.drive(n.machine.OnProbeResult(n.LocalState(), address, answer)) })
+	}
+	n.after(w.params.lag, func() {
+		switch to := w.nodeAt(address); {
+		case to == nil || to == n || !to.alive || to.standalone:
+			end(w.params.lag, nil)
+		case to.paused > 0 || w.pairOf(n, to).blocked != [2]int{}:
+			end(probeTimeout, nil)
+		case to.member():
+			answer := to.lineage()
+			to.drive(to.machine.OnPeerLineage(to.LocalState(), own, true))
+			end(w.params.lag, &answer)
+		default:
+			if n.managed && !slices.Contains(to.callers, own.Address) {
+				to.callers = append(to.callers, own.Address)
+			}
+			end(w.params.lag, nil)
+		}
+	})
+}
+
+// Discover implements lifecycle.Host.
+func (n *node) Discover() {
+	n.after(n.w.params.lag, func() { n.drive(n.machine.Discovered(n.LocalState(), n.discoveryAddresses())) })
+}
+
+// shakeHands exchanges the lineages of two servers that connect, and reports whether both accept the link.
+func shakeHands(a, b *node) bool {
+	if !a.member() || !b.member() {
+		return true
+	}
+	ofA, ofB := a.lineage(), b.lineage()
+	a.drive(a.machine.OnPeerLineage(a.LocalState(), ofB, false))
+	b.drive(b.machine.OnPeerLineage(b.LocalState(), ofA, false))
+	if a.w.operating != nil && (a.refuses(b) || b.refuses(a)) {
+		a.refusedBy, b.refusedBy = b, a
+		return false
+	}
+	judge := a.w.o.Mutation.compareLineage
+	return !judge(ofA, ofB).RefusesLink() && !judge(ofB, ofA).RefusesLink()
+}
+
+// hello returns the part of the server's Hello that describes its data.
+func (n *node) hello() peermsg.Hello {
+	d := n.disk
+	f := lifecycle.LocalState{CurrentEpoch: d.current, StoredClusterID: d.ensemble, Imported: d.isCopy || n.onlyRestored()}
+	f.LastZxid, _ = d.log.last()
+	h := peermsg.Hello{Server: n.id, ClusterID: f.ClusterID(), Leaderless: !n.serving, Restore: d.restore}
+	if d.logIntact && f.LastZxid != 0 {
+		h.StoredData = peermsg.DataSummary{ClusterID: d.ensemble, LastZxid: f.LastZxid}
+	}
+	return h
+}
+
+// refuses reports whether a server rejects another one for its cluster id or its data.
+func (n *node) refuses(o *node) bool {
+	own := handshake.LocalState{Hello: n.hello(), RetiredClusters: n.disk.replaced, MayInclude: func(last wire.Zxid) bool {
+		return lifecycle.MayIncludeStandaloneLog(n.disk.log.low, n.disk.ends(), last)
+	}}
+	own.Hello.StoredData.ClusterID = n.disk.ensemble
+	verdict, _ := handshake.CheckData(own, o.hello()) // the error only explains the verdict
+	return verdict != handshake.Accepted
+}
+
+// nodeAt returns the server at an address, or nil.
+func (w *world) nodeAt(address string) *node {
+	if i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.address() == address }); i >= 0 {
+		return w.nodes[i]
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"time"
+
+	lifecycle "troupe/cluster/node"
+	"troupe/cluster/quorum"
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// planLoneConfig restarts a member with a configuration file that lists no other server, as an empty template variable would
+// cause. It must not serve, because the others continue. Later the operator restores the file.
+func (w *world) planLoneConfig() {
+	n, at := pick(w, w.nodes), w.randBetween(w.params.faultsFrom, w.params.faultsUntil)
+	back := at + w.randUpTo(3*time.Second)
+	w.healed = max(w.healed, back)
+	w.at(at, func() {
+		if len(n.disk.rules) > 0 { // the server has been part of a quorum
+			w.summarize("server %d is started with a list that has no other one", n.id)
+			w.startWith(n, quorum.Config{Voters: []wire.ServerID{n.id}})
+		}
+	})
+	w.at(back, func() { w.startWith(n, w.current) })
+}
+
+// startWith restarts a server with another membership in its configuration file.
+func (w *world) startWith(n *node, list quorum.Config) {
+	w.stop(n)
+	n.file = list
+	n.boot()
+}
+
+// hasLoneConfig reports whether the server's file lists no other server.
+func (n *node) hasLoneConfig() bool {
+	return n.w.o.Scenario == MemberWithStandaloneConfig && len(n.file.AllServers()) == 1
+}
+
+// refusesStandalone reports whether the server refuses to start standalone, because its data belong to an ensemble.
+func (n *node) refusesStandalone() bool {
+	if !n.standalone && !n.hasLoneConfig() || n.w.o.Mutation == MemberRunsStandalone {
+		return false
+	}
+	list, _ := n.disk.state.tree.Membership()
+	for _, e := range n.disk.log.entries {
+		if e.record.Op == wire.OpChangeServers {
+			change, _ := schema.DecodeChangeServers(e.record.Body) // the simulator's leader has encoded it
+			list = change.NewMembership
+		}
+	}
+	stored := lifecycle.StoredIdentity{ClusterID: n.disk.ensemble, Members: n.w.parseConfig(list).quorum.AllServers(), Rules: n.disk.rules}
+	ok, _, err := stored.MayRunStandalone(n.id)
+	if err != nil {
+		n.w.fail(Soundness, "%v: the stored rules: %v", n, err)
+	}
+	return !ok
+}
+
+// setAsideUnused empties the disk of a new member if no client wrote to it while it was standalone.
+func (n *node) setAsideUnused() {
+	d := n.disk
+	stored := lifecycle.StoredLog{StoredIdentity: lifecycle.StoredIdentity{ClusterID: d.ensemble, Rules: d.rules},
+		Accepted: d.accepted, Trimmed: d.log.low, LogIntact: d.logIntact, Imported: d.isCopy}
+	if n.w.operating == nil || n.standalone || d.memberState.ServerID != 0 || len(d.log.entries) == 0 || !stored.MayBeUnused() {
+		return
+	}
+	for _, e := range d.log.entries {
+		if lifecycle.IsClientWrite(e.record.Op) {
+			return
+		}
+	}
+	n.w.result.Unused++
+	d.wipe()
+}

@@ -1,0 +1,102 @@
+package full
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/wait"
+	"troupe/bench/servers"
+	"troupe/bench/servers/servertest"
+)
+
+func TestMain(m *testing.M) { os.Exit(servertest.Run(m)) }
+
+const mib = 1 << 20
+
+// limited returns the path of a wrapper script that runs troupe under a per-server memory limit, in MiB. The script
+// identifies server N by its directory, server.N.
+func limited(t *testing.T, limits ...int) string {
+	t.Helper()
+	script := "#!/bin/sh\ncase \"$*\" in\n"
+	for i, limit := range limits {
+		enter := fmt.Sprintf("export GOMEMLIMIT=%dMiB", limit*9/10)
+		if group, err := group(t, limit); err == nil {
+			enter = "echo $$ >" + filepath.Join(group, "cgroup.procs")
+		} else if i == 0 {
+			t.Logf("no control groups, so a watchdog: %v", err)
+		}
+		script += fmt.Sprintf("*/server.%d/*) %s;;\n", i+1, enter)
+	}
+	path := filepath.Join(t.TempDir(), "limited")
+	if err := os.WriteFile(path, []byte(script+"esac\nexec "+servertest.TroupeBinary(t)+" \"$@\"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// group creates a memory-limited cgroup below this process's cgroup. It needs cgroup v1, where a group with processes
+// may have child groups.
+func group(t *testing.T, limit int) (string, error) {
+	text, err := os.ReadFile("/proc/self/cgroup")
+	if err != nil {
+		return "", err
+	}
+	for line := range strings.Lines(string(text)) {
+		own, found := strings.CutPrefix(line[strings.IndexByte(line, ':')+1:], "memory:")
+		if !found {
+			continue
+		}
+		dir, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", strings.TrimSpace(own)), "troupe-test-")
+		if err != nil {
+			return "", err
+		}
+		t.Cleanup(func() { // remove the cgroup once its processes have been reaped
+			wait.Until(t, dir+" can be removed", func() bool { return os.Remove(dir) == nil })
+		})
+		return dir, os.WriteFile(filepath.Join(dir, "memory.limit_in_bytes"), strconv.AppendInt(nil, int64(limit)*mib, 10), 0o644)
+	}
+	return "", errors.New("this process is in no group of the memory controller of version 1")
+}
+
+// watch kills a server whose own memory grows over a limit, as the kernel does in a control group.
+func watch(t *testing.T, s *servers.Server, limit int) {
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	t.Cleanup(func() { close(stop); <-stopped })
+	go func() {
+		defer close(stopped)
+		for {
+			select {
+			case <-stop:
+				return
+			case <-time.After(5 * time.Millisecond):
+			}
+			if used := anonymous(s.Pid()); used > limit*mib {
+				t.Errorf("server %s uses %d MiB of anonymous memory, want at most %d", filepath.Base(s.Dir), used/mib, limit)
+				if err := s.Kill(); err != nil {
+					t.Error(err)
+				}
+				return
+			}
+		}
+	}()
+}
+
+// anonymous returns a process's anonymous (not file-backed) resident memory in bytes; 0 if it has exited.
+func anonymous(pid int) int {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0
+	}
+	_, after, _ := strings.Cut(string(text), "RssAnon:")
+	n, err := strconv.Atoi(strings.TrimSpace(after[:max(strings.Index(after, "kB"), 0)]))
+	if err != nil {
+		return 0
+	}
+	return n << 10
+}

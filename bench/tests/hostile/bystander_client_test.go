@@ -1,0 +1,152 @@
+package hostile
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"troupe/actors/actortest/wait"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+// neighbour is a well-behaved client that alternates set and get during an attack. It runs in its own process, so that
+// the attackers' goroutines do not delay it.
+type neighbour struct {
+	orders  io.Writer
+	answers *json.Decoder
+}
+
+// neighbourReport is the neighbour's reply to each command.
+type neighbourReport struct {
+	Session wire.SessionID
+	Rounds  int
+	P99     time.Duration // latency of sets and gets since the last reset; 0 if there were none
+	Err     string        // the error that stopped the client
+}
+
+// Commands to the neighbour process, one per line.
+const (
+	tell   = "tell"
+	forget = "forget"
+)
+
+// newNeighbour starts a well-behaved client that connects to an address.
+func newNeighbour(t *testing.T, addr string) *neighbour {
+	t.Helper()
+	orders, answers := startHelperProcess(t, neighbourEnv+"="+addr)
+	n := &neighbour{orders, json.NewDecoder(answers)}
+	if a := n.order(t, tell); a.Err != "" {
+		t.Fatalf("the well-behaved client failed: %s", a.Err)
+	}
+	return n
+}
+
+func (n *neighbour) order(t *testing.T, word string) (a neighbourReport) {
+	t.Helper()
+	if _, err := fmt.Fprintln(n.orders, word); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.answers.Decode(&a); err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// check verifies that the neighbour has had no error and is making progress.
+func (n *neighbour) check(t *testing.T) {
+	t.Helper()
+	was := n.order(t, tell).Rounds
+	wait.NoError(t, func() error {
+		a := n.order(t, tell)
+		if a.Err != "" {
+			t.Errorf("the well-behaved client beside it has ended after %d rounds: %s", a.Rounds, a.Err)
+		} else if a.Rounds < was+2 {
+			return fmt.Errorf("the well-behaved client stands at %d rounds", was)
+		}
+		return nil
+	})
+}
+
+// neighbourProcess is the state of the neighbour inside its own process.
+type neighbourProcess struct {
+	conn *client.Conn
+
+	mu    sync.Mutex
+	now   neighbourReport
+	times []time.Duration
+}
+
+// runNeighbour is the main function of that process. It sends requests until the connection ends, and answers commands
+// until stdin closes.
+func runNeighbour(addr string) {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	var l neighbourProcess
+	var err error
+	if l.conn, err = dial(ctx, addr); err == nil {
+		l.now.Session = l.conn.SessionID()
+		_, err = l.conn.Create(ctx, "/neighbour", nil, wire.OpenACL, wire.ModePersistent)
+	}
+	go l.work(err)
+	answers := json.NewEncoder(os.Stdout)
+	for orders := bufio.NewScanner(os.Stdin); orders.Scan(); {
+		if answers.Encode(l.obey(orders.Text())) != nil {
+			return
+		}
+	}
+}
+
+func (l *neighbourProcess) work(err error) {
+	for err == nil {
+		err = l.round()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.now.Err = err.Error()
+}
+
+func (l *neighbourProcess) obey(word string) neighbourReport {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if word == forget {
+		l.times = nil
+	}
+	l.now.P99 = 0
+	if len(l.times) > 0 {
+		sorted := slices.Sorted(slices.Values(l.times))
+		l.now.P99 = sorted[len(sorted)*99/100]
+	}
+	return l.now
+}
+
+// round sets a value and verifies that a get returns it.
+func (l *neighbourProcess) round() error {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	want := fmt.Sprint(l.now.Rounds)
+	begun := time.Now()
+	if _, err := l.conn.Set(ctx, "/neighbour", []byte(want), int32(l.now.Rounds)); err != nil {
+		return err
+	}
+	set := time.Now()
+	data, _, err := l.conn.Get(ctx, "/neighbour", false)
+	if err != nil {
+		return err
+	}
+	if string(data) != want {
+		return fmt.Errorf("%q was set and %q is got", want, data)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.times = append(l.times, set.Sub(begun), time.Since(set))
+	l.now.Rounds++
+	return nil
+}

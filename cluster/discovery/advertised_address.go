@@ -1,0 +1,107 @@
+package discovery
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"troupe/cluster/membership"
+)
+
+// DNSGrace is how long a new server waits for an unanswered name in ensemble.servers to start resolving to its own
+// address.
+const DNSGrace = 30 * time.Second
+
+// AddressSelector determines the address that a server advertises.
+type AddressSelector struct {
+	ProcessID         uint64
+	ConfiguredAddress string // ensemble.address; "" if it is not set
+	SRV               bool   // the seeds come from SRV records
+	Port              string // the quorum port
+}
+
+// AmongSeeds returns the seed address at which the server's probe has reached the server itself, or "". It prefers previous,
+// then names, then IPv4.
+func (s AddressSelector) AmongSeeds(seeds []Probe, previous string) (best string) {
+	rank := func(address string) int {
+		switch ip := ipOf(address); {
+		case address == "":
+			return 0
+		case ip.Is6():
+			return 1
+		case ip.IsValid():
+			return 2
+		}
+		return 3
+	}
+	for _, p := range seeds {
+		if !p.answeredBy(s.ProcessID) {
+			continue
+		}
+		if p.Address == previous {
+			return previous
+		}
+		if rank(p.Address) > rank(best) {
+			best = p.Address
+		}
+	}
+	return best
+}
+
+// NonSeedAddress returns the address to advertise for a new server that is not among the seeds: the IP address from which a
+// member sees it. It returns "" while a seed name may still turn out to be this server's, because an IP address stored
+// in place of a name goes stale at the next restart. SRV records must list every server. waited is the time since the
+// server started.
+func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) string {
+	i := slices.IndexFunc(seeds, func(p Probe) bool { return p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" })
+	if i < 0 || s.SRV {
+		return ""
+	}
+	for _, p := range seeds {
+		if p.Info != nil || !IsName(p.Address) {
+			continue
+		}
+		if _, member := membership.ServerIDAtAddress(seeds[i].Info.Membership, p.Address); waited < DNSGrace || p.Unresolved && !member {
+			return ""
+		}
+	}
+	return s.ObservedAddress(seeds)
+}
+
+// ObservedAddress returns the IP address from which a member sees this server, with the server's port; "" if none has answered.
+func (s AddressSelector) ObservedAddress(probes []Probe) string {
+	for _, p := range probes {
+		if p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" && p.Info.ProcessID != s.ProcessID {
+			if strings.Contains(p.Info.CallerHost, ":") { // IPv6
+				return "[" + p.Info.CallerHost + "]:" + s.Port
+			}
+			return p.Info.CallerHost + ":" + s.Port
+		}
+	}
+	return ""
+}
+
+// IsOwnAddress reports whether the server's probe has reached the server itself at an address that is not a wildcard.
+func (s AddressSelector) IsOwnAddress(address string, probes []Probe) bool {
+	return !ipOf(address).IsUnspecified() && slices.ContainsFunc(probes, func(p Probe) bool { return p.Address == address && p.answeredBy(s.ProcessID) })
+}
+
+// MemberAddress returns the address that a member advertises. listed is its address in the membership, and others are the probes of addresses
+// that are no seeds. A member keeps its listed address while that works, except that a name replaces an IP address. A name is never
+// replaced by an IP address that no seed has.
+func (s AddressSelector) MemberAddress(listed string, seeds, others []Probe) string {
+	if s.ConfiguredAddress != "" {
+		return s.ConfiguredAddress
+	}
+	all := slices.Concat(seeds, others)
+	found := s.AmongSeeds(seeds, listed)
+	switch observed := s.ObservedAddress(all); {
+	case s.IsOwnAddress(listed, all) && (IsName(listed) || !IsName(found)):
+		return listed
+	case found != "":
+		return found
+	case !s.SRV && !IsName(listed) && s.IsOwnAddress(observed, all):
+		return observed
+	}
+	return listed
+}

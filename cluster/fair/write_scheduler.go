@@ -1,0 +1,255 @@
+package fair
+
+import (
+	"math"
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// WriteScheduler decides in which order the leader proposes the writes of all servers' clients. Each server divides only its
+// own capacity; without a WriteScheduler, a client connected to three servers would get three times the share of a client
+// connected to one.
+//
+// It guarantees:
+//
+//   - The writes of a session keep their order, even if the session authenticates as another client meanwhile.
+//   - A barrier (a sync) follows all writes that arrived earlier from the same server. Syncs do not name their session.
+//   - Without ContentionDetector, nothing waits and no write is tracked.
+//
+// After a write has been admitted, by Submit or Next, the caller proposes it and calls Proposed. After Applied and
+// Flush it calls Next until that returns false.
+type WriteScheduler[T any] struct {
+	queue      *Queue[*queued[T]]
+	window     window
+	contention ContentionDetector
+	clients    map[Client]*writer[T]
+	sessions   map[wire.SessionID]*writingSession[T]
+	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers, in order of arrival
+	barriers   []T                            // those that wait no longer
+	admitted   proposal[T]                    // awaits Proposed; the flow is nil if nothing does
+	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
+	resting    proposal[T]                    // a heavy write that is applied and still counts; the flow is nil if there is none
+	restUntil  time.Duration
+	flushing   bool
+}
+
+// No window can be smaller than one write. While others are waiting, a slow write of at least heavyWrite cost units
+// therefore keeps its place for 1/restFraction of its latency after the leader has applied it. Followers that apply it
+// more slowly catch up meanwhile; otherwise their lag would grow with each such write, and delay all of their clients.
+const heavyWrite, restFraction, maxRest = 1024, 4, 50 * time.Millisecond
+
+// Write describes consecutive writes of one session.
+type Write struct {
+	Origin  wire.ServerID // the server that the session is connected to
+	Session wire.SessionID
+	Auth    []wire.ID
+	Cost    int
+	// Contended says that the caller knows of other active clients, such as readers.
+	Contended bool
+}
+
+type writer[T any] struct {
+	flow   Flow[*queued[T]]
+	policy *Policy // that the flow's weight is from
+	seen   time.Duration
+}
+
+// writingSession is a session that has written recently.
+type writingSession[T any] struct {
+	usage  Usage
+	queued int               // number of its waiting writes
+	flow   *Flow[*queued[T]] // in which they wait; nil if there are none
+	last   Turn              // of the last of them; 0 if there are none
+}
+
+type queued[T any] struct {
+	item     T
+	flow     *Flow[*queued[T]] // nil for a barrier
+	origin   wire.ServerID
+	session  *writingSession[T]
+	cost     int
+	admitted bool
+}
+
+type proposal[T any] struct {
+	flow  *Flow[*queued[T]]
+	cost  int
+	load  int // cost in the pipeline, including this
+	start time.Duration
+	zxid  wire.Zxid
+}
+
+// NewWriteScheduler returns the scheduler for one leadership.
+func NewWriteScheduler[T any]() *WriteScheduler[T] {
+	return &WriteScheduler[T]{queue: NewQueue[*queued[T]](Options{Limit: minWindow, Overcommit: true, Burst: 4 * minWindow}),
+		window: window{size: minWindow}, clients: make(map[Client]*writer[T]),
+		sessions: make(map[wire.SessionID]*writingSession[T]), origins: make(map[wire.ServerID][]*queued[T])}
+}
+
+// WriteCost returns the cost of records without decoding them.
+func WriteCost(records []schema.Record) (cost int) {
+	const multiOpBytes = 48 // of a typical operation in a multi
+	bytes := 0
+	for i := range records {
+		switch r := &records[i]; {
+		case r.Op == wire.OpMulti: // forwarded ones are not decoded, and all servers' clients must be charged alike
+			cost += 1 + len(r.Body)/multiOpBytes
+		default:
+			cost, bytes = cost+1, bytes+len(r.Body)
+		}
+	}
+	return cost + bytes/UnitBytes
+}
+
+// Submit reports whether a write may be proposed now. Otherwise Next returns the item later.
+func (s *WriteScheduler[T]) Submit(w Write, item T, p *Policy, now time.Duration) bool {
+	client, session := p.ClientOf(w.Auth), s.sessions[w.Session]
+	if session == nil {
+		session = new(writingSession[T])
+		s.sessions[w.Session] = session
+	}
+	s.contention.Observe(client, &session.usage, float64(w.Cost), now)
+	if !s.queue.Backlogged() && (p.Disabled || s.flushing || !w.Contended && !s.contention.Contended(now)) {
+		return true
+	}
+	flow := s.flowOf(client, p, now)
+	if session.queued > 0 {
+		flow = session.flow
+	}
+	if s.queue.TryAcquire(flow, w.Cost) {
+		s.admitted = proposal[T]{flow: flow, cost: w.Cost, load: s.queue.InFlight(), start: now}
+		return true
+	}
+	q := &queued[T]{item: item, flow: flow, origin: w.Origin, session: session, cost: w.Cost}
+	s.origins[w.Origin] = append(s.origins[w.Origin], q)
+	session.queued, session.flow, session.last = session.queued+1, flow, s.queue.Enqueue(flow, w.Cost, session.last, q)
+	return false
+}
+
+func (s *WriteScheduler[T]) flowOf(client Client, p *Policy, now time.Duration) *Flow[*queued[T]] {
+	w := s.clients[client]
+	if w == nil {
+		w = new(writer[T])
+		s.clients[client] = w
+	}
+	if w.seen = now; w.policy != p {
+		w.policy = p
+		s.queue.SetWeight(&w.flow, p.Weight(client))
+	}
+	return &w.flow
+}
+
+// Barrier reports whether a sync from a server may proceed now. Otherwise Next returns the item later.
+func (s *WriteScheduler[T]) Barrier(origin wire.ServerID, item T) bool {
+	earlier := s.origins[origin]
+	if len(earlier) == 0 {
+		return true
+	}
+	s.origins[origin] = append(earlier, &queued[T]{item: item})
+	return false
+}
+
+// HasQueued reports whether any write or barrier is queued.
+func (s *WriteScheduler[T]) HasQueued() bool { return len(s.barriers) > 0 || s.queue.Backlogged() }
+
+// Next returns the next write or barrier that may proceed.
+func (s *WriteScheduler[T]) Next(now time.Duration) (item T, ok bool) {
+	if len(s.barriers) > 0 {
+		item = s.barriers[0]
+		if s.barriers = s.barriers[1:]; len(s.barriers) == 0 {
+			s.barriers = nil
+		}
+		return item, true
+	}
+	q, ok := s.queue.Next()
+	if !ok {
+		return item, false
+	}
+	s.admitted = proposal[T]{flow: q.flow, cost: q.cost, load: s.queue.InFlight(), start: now}
+	if q.session.queued--; q.session.queued == 0 {
+		q.session.flow, q.session.last = nil, 0
+	}
+	item, q.item, q.admitted = q.item, item, true
+	s.releaseBarriers(q.origin)
+	return item, true
+}
+
+func (s *WriteScheduler[T]) releaseBarriers(origin wire.ServerID) {
+	list := s.origins[origin]
+	for ; len(list) > 0 && (list[0].admitted || list[0].flow == nil); list = list[1:] {
+		if list[0].flow == nil {
+			s.barriers = append(s.barriers, list[0].item)
+		}
+		list[0] = nil
+	}
+	if s.origins[origin] = list; len(list) == 0 {
+		delete(s.origins, origin)
+	}
+}
+
+// Proposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after a
+// barrier, or after a write that is not tracked.
+func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
+	p := s.admitted
+	s.admitted = proposal[T]{}
+	switch {
+	case p.flow == nil:
+	case zxid == 0:
+		s.queue.Release(p.flow, p.cost)
+	default:
+		p.zxid = zxid
+		s.pipeline = append(s.pipeline, p)
+	}
+}
+
+// Tracking reports whether the scheduler needs calls of Applied.
+func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
+
+// Applied records that the leader's tree has applied all records up to a zxid. If the result is positive, the caller has to
+// call Applied again after that time.
+func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again time.Duration) {
+	if s.resting.flow != nil && now >= s.restUntil {
+		s.queue.Release(s.resting.flow, s.resting.cost)
+		s.resting = proposal[T]{}
+	}
+	n := 0
+	for ; n < len(s.pipeline) && s.pipeline[n].zxid <= zxid; n++ {
+		if p := s.pipeline[n]; p.cost >= heavyWrite && s.resting.flow == nil && s.queue.Backlogged() && now-p.start > s.window.target() {
+			again = min((now-p.start)/restFraction, maxRest)
+			s.resting, s.restUntil = p, now+again
+		} else {
+			s.queue.Release(p.flow, p.cost)
+		}
+	}
+	if n == 0 {
+		return 0
+	}
+	last := s.pipeline[n-1]
+	s.pipeline = append(s.pipeline[:0], s.pipeline[n:]...)
+	if s.window.observe(last.start, now, last.load, s.queue.Backlogged()); !s.flushing {
+		s.queue.SetLimit(s.window.size)
+	}
+	return again
+}
+
+// Flush lifts the limit permanently. A leader that steps down calls it, so that it proposes all writes that it has accepted.
+func (s *WriteScheduler[T]) Flush() {
+	s.flushing = true
+	s.queue.SetLimit(math.MaxInt32)
+}
+
+// Tick forgets clients and sessions that are no longer active.
+func (s *WriteScheduler[T]) Tick(now time.Duration) {
+	for id, session := range s.sessions {
+		if session.queued == 0 && session.usage.at(now) < 1 {
+			delete(s.sessions, id)
+		}
+	}
+	for client, w := range s.clients {
+		if w.flow.Idle() && now-w.seen > contentionMemory {
+			delete(s.clients, client)
+		}
+	}
+}

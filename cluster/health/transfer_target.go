@@ -1,0 +1,53 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"troupe/wire"
+	"troupe/wire/schema"
+)
+
+// TransferTarget returns the server to which leadership can be transferred: want, or, if want is wire.Nobody, the
+// healthy follower with the least lag.
+func (r Report) TransferTarget(want wire.ServerID) (wire.ServerID, error) {
+	if r.Status == Unavailable {
+		return wire.Nobody, fmt.Errorf("the ensemble is unavailable: %s", strings.Join(r.Problems, "; "))
+	}
+	leader, _ := r.Member(r.LeaderID)
+	if leader.MaxClusterVersion < schema.ClusterVersionTransferTo && want == wire.Nobody {
+		want = r.ReportedBy // the only successor that this leader accepts
+	}
+	if want == wire.Nobody {
+		return r.leastLagging()
+	}
+	m, found := r.Member(want)
+	switch {
+	case !found:
+		return wire.Nobody, fmt.Errorf("server %d is not a member of the ensemble", want)
+	case m.Leader:
+	case !m.Voter:
+		return wire.Nobody, fmt.Errorf("server %d is an observer", want)
+	case m.State != Serving:
+		return wire.Nobody, errors.New(m.problem())
+	case leader.MaxClusterVersion < schema.ClusterVersionTransfer:
+		return wire.Nobody, errors.New("the leader's release does not support it: restart the leader instead")
+	case leader.MaxClusterVersion < schema.ClusterVersionTransferTo && want != r.ReportedBy:
+		return wire.Nobody, fmt.Errorf("the leader runs an earlier release: send the request to server %d itself", want)
+	}
+	return want, nil
+}
+
+func (r Report) leastLagging() (wire.ServerID, error) {
+	var best *Member
+	for i := range r.Members {
+		if m := &r.Members[i]; m.Voter && !m.Leader && m.State == Serving && (best == nil || m.LagMillis < best.LagMillis) {
+			best = m
+		}
+	}
+	if best == nil {
+		return wire.Nobody, errors.New("there is no other healthy voter")
+	}
+	return best.ID, nil
+}

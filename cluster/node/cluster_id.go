@@ -1,0 +1,53 @@
+package node
+
+import (
+	"slices"
+	"strings"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// ImportedID is the cluster id of a server that has only data from a backup or an Apache ZooKeeper. It is also the prefix of the id of
+// every cluster that began with such data.
+const ImportedID = "zookeeper"
+
+// ClusterID returns the cluster id, or "" while the id on disk is provisional: if the first leader fails before a
+// quorum has it, the others choose another id. It is provisional while the log is empty, or has entries of an epoch
+// that this server has not entered.
+func (f LocalState) ClusterID() string {
+	switch {
+	case f.Imported:
+		return ImportedID
+	case f.LastZxid == 0 || f.LastZxid.Epoch() > f.CurrentEpoch:
+		return ""
+	}
+	return f.StoredClusterID
+}
+
+// SameCluster reports whether servers with two cluster ids may belong together. Imported data match a cluster that
+// started from imported data, or that has no id yet.
+func SameCluster(a, b string) bool {
+	began := func(id string) bool { return strings.HasPrefix(id, ImportedID+"-") }
+	return a == "" || b == "" || a == b || a == ImportedID && began(b) || b == ImportedID && began(a)
+}
+
+// HaveUnrelatedData reports whether this server and the sender of h both have data, and neither history includes the
+// other. That happens when an ensemble bootstraps without a server that has data. Both keep their data until an
+// operator decides. includes is MayIncludeStandaloneLog for this server's log.
+func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid) bool) bool {
+	switch {
+	case cluster == "", strings.HasPrefix(cluster, ImportedID) && strings.HasPrefix(h.ClusterID, ImportedID): // package restore decides about restored data
+		return false
+	case h.ClusterID != "":
+		return h.ClusterID != cluster
+	}
+	return h.StoredData.LastZxid != 0 && h.StoredData.ClusterID == "" && !includes(h.StoredData.LastZxid)
+}
+
+// MayIncludeStandaloneLog reports whether a log may have begun with a copy of a standalone server's, which ends at last. low is the last record that
+// was trimmed, and ends has the last record of each epoch. If the log is too short to tell, the leader decides.
+func MayIncludeStandaloneLog(low wire.Zxid, ends []wire.Zxid, last wire.Zxid) bool {
+	reaches := func(end wire.Zxid) bool { return end.Epoch() == last.Epoch() && end >= last }
+	return low.Epoch() > last.Epoch() || reaches(low) || slices.ContainsFunc(ends, reaches)
+}

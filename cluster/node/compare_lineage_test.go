@@ -1,0 +1,157 @@
+package node
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"troupe/cluster/quorum"
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+var z = wire.MakeZxid
+
+// grownLineage is server 2 of an ensemble that grew from server 1 at zxid (1, 30).
+func grownLineage() peermsg.Lineage {
+	return peermsg.Lineage{Server: 2, Address: "b", ClusterID: "e", AppliedZxid: z(1, 50), LastZxid: z(1, 50), History: peermsg.History{}.AppendAfter(0, peermsg.Tenure{First: 1, Number: 11}),
+		Znodes: 5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, LinkedMembers: []string{"b", "c"}, Serving: true}
+}
+
+// snapshotLineage is server 1 with a snapshot from (1, 20).
+func snapshotLineage() peermsg.Lineage {
+	l := grownLineage()
+	l.Server, l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Voters = 1, "a", z(1, 20), z(1, 20), 0, 1
+	l.Members, l.LinkedMembers, l.Serving, l.IsSoleVoter = []string{"a"}, []string{"a"}, false, true
+	return l
+}
+
+func with(l peermsg.Lineage, changes ...func(*peermsg.Lineage)) peermsg.Lineage {
+	for _, change := range changes {
+		change(&l)
+	}
+	return l
+}
+
+func TestCompareLineage_BothSidesAgree(t *testing.T) {
+	serve := func(l *peermsg.Lineage) {
+		l.History, l.Serving, l.Leading = l.History.AppendAfter(l.LastZxid, peermsg.Tenure{First: 2, Number: 22}), true, true
+	}
+	write := func(l *peermsg.Lineage) { l.AppliedZxid, l.LastZxid = z(2, 9), z(2, 9) }
+	reconfigure := func(l *peermsg.Lineage) { l.ConfigVersion, l.Voters = z(2, 3), 5 }
+	idle := func(l *peermsg.Lineage) { l.Serving = false }
+	fence := func(l *peermsg.Lineage) { l.Serving, l.Fenced = false, true }
+	foreign := func(l *peermsg.Lineage) { l.ClusterID = "new" }
+	empty := func(l *peermsg.Lineage) { l.Znodes = 0 }
+	elsewhere := func(l *peermsg.Lineage) {
+		l.ClusterID, l.Address, l.Members, l.LinkedMembers, l.Voters = "other", "x", []string{"x", "y"}, []string{"x", "y"}, 7
+	}
+	single := func(l *peermsg.Lineage) { l.Members, l.LinkedMembers, l.Voters = []string{"x"}, []string{"x"}, 1 }
+	seeds := func(address string) func(*peermsg.Lineage) {
+		return func(l *peermsg.Lineage) { l.Seeds = []string{address} }
+	}
+	standalone := func(first, last uint64) peermsg.Lineage {
+		return peermsg.Lineage{StandaloneLog: peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: first, LastRecordHash: last}}
+	}
+	e, s := grownLineage(), snapshotLineage()
+	for name, c := range map[string]struct {
+		a, b         peermsg.Lineage
+		wantA, wantB LineageVerdict
+	}{
+		"two members":                           {e, e, Compatible, Compatible},
+		"an old snapshot":                       {s, e, Superseded, Compatible},
+		"that leads":                            {with(s, serve), e, Superseded, Compatible},
+		"and has taken writes":                  {with(s, serve, write), e, SplitBrainLost, SplitBrainWon},
+		"and has grown larger":                  {with(s, serve, write, reconfigure), e, SplitBrainLost, SplitBrainWon},
+		"while the ensemble has no quorum":      {with(s, serve, write), with(e, idle), SplitBrainWon, SplitBrainWon},
+		"a fenced server never wins":            {with(s, serve, write), with(e, fence), SplitBrainWon, SplitBrainLost},
+		"a bootstrap at a member's address":     {with(s, serve, write, reconfigure, foreign), e, SplitBrainLost, SplitBrainWon},
+		"an unused one yields to the last copy": {with(s, foreign, empty), with(e, idle), SplitBrainLost, SplitBrainWon},
+		"a leftover server fences nobody":       {with(s, serve, write, foreign), with(e, idle), SplitBrainWon, SplitBrainWon},
+		"seeds that name another ensemble":      {with(e, elsewhere, single, seeds("a")), with(s, serve, write), SplitBrainLost, SplitBrainWon},
+		"the seeds of one member of several":    {with(e, elsewhere, single), with(e, seeds("x")), SplitBrainLost, SplitBrainWon},
+		"a clone of an idle sole voter":         {with(s, serve, write), with(s, func(l *peermsg.Lineage) { l.Serving = true }), SplitBrainLost, SplitBrainWon},
+		"a leader whose disk lags": {with(e, func(l *peermsg.Lineage) {
+			l.Leading, l.AppliedZxid, l.LastZxid, l.ConfigVersion = true, z(1, 29), z(1, 29), 0
+		}), e, Compatible, Compatible},
+		"copies of standalone data":      {standalone(1, 2), standalone(1, 2), Compatible, Compatible},
+		"other standalone data":          {standalone(1, 2), standalone(3, 0), Mismatched, Mismatched},
+		"copies that went on separately": {standalone(1, 2), standalone(1, 3), Mismatched, Mismatched},
+	} {
+		if a, b := CompareLineage(c.a, c.b), CompareLineage(c.b, c.a); a != c.wantA || b != c.wantB {
+			t.Errorf("%s: verdicts = %d and %d, want %d and %d", name, a, b, c.wantA, c.wantB)
+		}
+	}
+}
+
+func facts(voters ...wire.ServerID) LocalState {
+	return LocalState{Config: quorum.Config{Voters: voters}, Addresses: map[wire.ServerID]string{self: "self", 1: "a", 2: "b"}}
+}
+
+func TestSoleVoter_ProbesForAnEnsembleBeforeLeading(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second, Reconfig: true}), t}, facts(self)
+	f.LogIntact = true
+	s.does(s.Start(f), AwaitLog{}, NextTick{time.Second})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 1, Disk: whole, Ineligible: true})
+	s.Tick(f)
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.does(s.Tick(f), AwaitLog{}, NextTick{time.Second})
+	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole})
+}
+
+func TestProbe_OnlyUnlinkedMembersAndOneAtATime(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second}), t}, facts(1, 2, self)
+	s.PeerConnected(1)
+	s.does(s.Start(f), AwaitLog{}, Probe{"b"}, NextTick{time.Second})
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.OnProbeResult(f, "b", nil)
+	s.does(s.Tick(f), Probe{"b"}, NextTick{time.Second})
+}
+
+func TestProbe_DiscoversAtEveryTickWhileAMemberIsMissing(t *testing.T) {
+	s, f := server{New(Options{Self: self, ProbeInterval: time.Second, SelfManaged: true}), t}, facts(1, self)
+	s.PeerConnected(1)
+	s.does(s.Start(f), AwaitLog{}, Discover{}, NextTick{time.Second})
+	s.Discovered(f, nil)
+	s.does(s.Tick(f), NextTick{time.Second})
+	s.PeerDisconnected(1)
+	s.does(s.Tick(f), Probe{"a"}, Discover{}, NextTick{time.Second})
+	s.does(s.Tick(f), NextTick{time.Second}) // both are still in flight
+}
+
+func TestBootstrap_ReportsOnlyVotersThatMissInitLimit(t *testing.T) {
+	for _, answers := range []bool{true, false} {
+		m, f := New(Options{Self: self, ProbeInterval: time.Second, InitTimeout: 10 * time.Second}), facts(1, 2, self)
+		m.Received(1, &peermsg.Notification{})
+		got := m.recordEmptyBootstrap(f)
+		if answers {
+			m.Received(2, &peermsg.Notification{})
+		}
+		for range 20 {
+			got = append(got, slices.DeleteFunc(m.Tick(f), func(e Effect) bool { _, is := e.(BootstrappedWithout); return !is })...)
+		}
+		want := []Effect{BootstrappedWithout{[]wire.ServerID{2}}}
+		if answers {
+			want = nil
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("server 2 answers a moment late: %t; effects = %v, want %v", answers, got, want)
+		}
+	}
+}
+
+func TestStandaloneData_AreReplacedUnlessTheyMatchTheLeader(t *testing.T) {
+	for _, identical := range []bool{true, false} {
+		m, f := New(Options{Self: self}), facts(1, 2, self)
+		f.LastZxid, f.StandaloneLog = 3, peermsg.LogFingerprint{Zxid: 3, FirstRecordHash: 1, LastRecordHash: 2}
+		if identical {
+			m.OnPeerLineage(f, peermsg.Lineage{Server: other, StandaloneLog: f.StandaloneLog}, false)
+		}
+		m.Flushed(zab.DiskState{LastZxid: 3, LogIntact: true})
+		if m.Elected(1, other); m.NeedSnapshot() == identical {
+			t.Errorf("identical data: %t; NeedState = %t, want %t", identical, identical, !identical)
+		}
+	}
+}

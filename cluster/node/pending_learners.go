@@ -1,0 +1,73 @@
+package node
+
+import (
+	"slices"
+
+	"troupe/cluster/zab"
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// joiners queues the FollowerInfo messages that arrive before this server has a role.
+type joiners struct {
+	held []PendingLearner
+	join peermsg.JoinID // id of this server's last attempt to join a leader
+}
+
+// PendingLearner is a server that asks to follow this one.
+type PendingLearner struct {
+	From wire.ServerID
+	Info *peermsg.FollowerInfo
+}
+
+// NextJoinID returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because they
+// derive from wall, the Unix time in nanoseconds.
+func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinID {
+	m.join = peermsg.NewJoinID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinID(wall)))
+	return m.join
+}
+
+// Received handles a peer's message. It returns whether the host must pass the message on to the leader or follower,
+// and a reply to send at once, or nil.
+func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pass bool, answer *zab.Send) {
+	switch q := message.(type) {
+	case *peermsg.Notification: // notifications go to the elector
+		m.peers[from], m.answered[from] = q, true
+		return false, nil
+	case *peermsg.Leave:
+		if q.JoinID.MatchesDirection(from, m.o.Self) { // otherwise it refers to this server's own attempt to follow the sender
+			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinID <= q.JoinID })
+		}
+	case *peermsg.FollowerInfo:
+		switch {
+		case m.hasRole():
+		case m.halted:
+			no := zab.NotLeaderReply(from, q)
+			return false, &no
+		default:
+			m.release(from)
+			m.held = append(m.held, PendingLearner{from, q})
+			return false, nil
+		}
+	}
+	return m.hasRole(), nil
+}
+
+// PeerConnected says that the link to another server is up.
+func (m *Machine) PeerConnected(peer wire.ServerID) {
+	m.peers[peer] = nil
+	delete(m.mismatched, peer)
+}
+
+// PeerDisconnected says that another server cannot be reached any more.
+func (m *Machine) PeerDisconnected(peer wire.ServerID) {
+	delete(m.peers, peer)
+	m.release(peer)
+}
+
+// Notification returns the last notification of a linked server, or nil.
+func (m *Machine) Notification(peer wire.ServerID) *peermsg.Notification { return m.peers[peer] }
+
+func (m *Machine) release(peer wire.ServerID) {
+	m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == peer })
+}

@@ -1,0 +1,60 @@
+package zab
+
+import (
+	"fmt"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// rollover moves the leader to the next epoch without an election, before the zxid counter overflows.
+type rollover struct {
+	*tenure
+	pipeline *pipeline
+
+	firstZxid      wire.Zxid  // of the record that began this epoch after a rollover
+	nextEpoch      wire.Epoch // the next epoch during a rollover, otherwise 0
+	acceptedStored bool       // this server has durably accepted the rollover epoch
+}
+
+// start asks the serving learners to accept the next epoch, before the zxid counter overflows.
+func (r *rollover) start(out []Effect) []Effect {
+	r.nextEpoch, r.acceptedStored = r.epoch+1, false
+	out = append(out, SetAcceptedEpoch{r.nextEpoch})
+	for _, id := range r.order {
+		n := r.learners[id]
+		if n.acceptedNext = false; n.stage == serving {
+			out = append(out, Send{id, &peermsg.EpochRollover{JoinID: n.join, Epoch: r.nextEpoch}})
+		}
+	}
+	return out
+}
+
+func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) []Effect {
+	switch {
+	case r.nextEpoch == 0 || m.Epoch != r.nextEpoch || !m.OK && !n.voter:
+		return out
+	case !m.OK:
+		return r.end(RoleEnded{Reason: fmt.Sprintf("server %d does not promise epoch %d", n.id, r.nextEpoch)}, out)
+	}
+	if n.stage == serving {
+		n.acceptedNext = true
+	}
+	return r.finishIfQuorum(out)
+}
+
+// finishIfQuorum begins the next epoch once a quorum has promised it. The epoch's first record only
+// marks its beginning; no client sees its zxid.
+func (r *rollover) finishIfQuorum(out []Effect) []Effect {
+	if r.phase != broadcasting || r.nextEpoch == 0 || r.config.Next != nil || !r.hasQuorum(r.acceptedStored, func(n *learner) bool { return n.acceptedNext }) {
+		return out
+	}
+	out = r.pipeline.seal(out)
+	r.epoch, r.nextEpoch = r.nextEpoch, 0
+	out = r.extendHistory(out)
+	r.pipeline.pendingBatch = &Batch{}
+	r.firstZxid = wire.MakeZxid(r.epoch, 0)
+	r.pipeline.add(schema.Record{Op: wire.OpNewEpoch}, r.firstZxid)
+	return append(r.pipeline.release(out), Serve{r.epoch})
+}

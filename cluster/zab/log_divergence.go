@@ -1,0 +1,76 @@
+package zab
+
+import (
+	"fmt"
+	"slices"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// Zab guarantees that a leader has all committed records, but only if no disk loses data. Suppose that server 3
+// restarts from an old copy of its disk and forms a quorum with server 2, which was down. Server 1 then has committed
+// records that the others lack: its log has diverged. The quorum's history wins. A diverged server does not count
+// towards the leader's quorum, and receives a snapshot. Its driver keeps a copy of the replaced data.
+
+// SetEpochHistory persists which tenures wrote this server's records, including the records that it is about to append.
+type SetEpochHistory struct{ History peermsg.History }
+
+// LogDiverged reports that this server has committed records up to LearnerZxid that the leader's history, which ends at LeaderZxid,
+// lacks. The leader's snapshot is about to replace this server's data.
+type LogDiverged struct{ LearnerZxid, LeaderZxid wire.Zxid }
+
+func (SetEpochHistory) effect() {}
+func (LogDiverged) effect()     {}
+
+// MayHoldOnlyCopy reports whether this server may hold the only copy of committed records even though no leader has
+// sent LogDiverged. Records committed in standalone mode, or by a release that stores no tenure history, look like a
+// prefix of the leader's history, and only the digests reveal the difference. So it is true after a digest mismatch,
+// and for a formerly standalone server until it has joined an ensemble.
+func (p *Position) MayHoldOnlyCopy() bool {
+	return p.NeedSnapshot && !p.Imported || p.WasStandalone() && p.ClusterID == ""
+}
+
+// WasStandalone reports whether the log contains records written in standalone mode, which have epoch 0.
+func (p *Position) WasStandalone() bool {
+	return !p.Imported && slices.ContainsFunc(p.EpochEnds, func(end wire.Zxid) bool { return end.Epoch() == 0 })
+}
+
+// stepDownDiverged ends the tenure because there is no quorum without a diverged learner. The remaining servers may
+// agree with either history, so this server yields and lets another one try to lead.
+func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
+	return d.end(RoleEnded{SuspendCandidacy: true, Reason: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it", n.id, d.o.Self, n.info.CommittedZxid)}, out)
+}
+
+// replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its data.
+func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
+	if s.pipeline.proposed == 0 {
+		why := fmt.Sprintf("it has committed %v, and nobody here has any data", n.info.CommittedZxid)
+		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: why}}))
+	}
+	n.stage, n.answered = syncing, s.now
+	if m := (&peermsg.LogDiverged{JoinID: n.join, LearnerZxid: n.info.CommittedZxid, LeaderZxid: s.pipeline.proposed}); min(s.o.ClusterVersion, n.info.ClusterVersion) >= peermsg.MinClusterVersion(m) {
+		out = append(out, Send{n.id, m})
+	}
+	return s.sendSnapshot(n, out)
+}
+
+// extendHistory adds the new epoch to the tenure history. Each learner is sent the history again before its first
+// record of that epoch.
+func (r *rollover) extendHistory(out []Effect) []Effect {
+	r.pipeline.history = r.pipeline.history.Append(peermsg.Tenure{First: r.epoch, Number: r.o.TenureID})
+	for _, n := range r.learners {
+		n.knowsHistory = false
+	}
+	return append(out, SetEpochHistory{r.pipeline.history})
+}
+
+// sendHistory sends a learner the tenure history, unless it already has it or its release cannot read it.
+func (r *replicator) sendHistory(n *learner, out []Effect) []Effect {
+	m := &peermsg.TenureHistory{JoinID: n.join, History: r.pipeline.history}
+	if n.knowsHistory || min(r.o.ClusterVersion, n.info.ClusterVersion) < peermsg.MinClusterVersion(m) {
+		return out
+	}
+	n.knowsHistory = true
+	return append(out, Send{n.id, m})
+}

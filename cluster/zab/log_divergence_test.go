@@ -1,0 +1,54 @@
+package zab
+
+import (
+	"testing"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+	"troupe/wire/schema"
+)
+
+// TestPosition_ReportsWhenItMayHoldTheOnlyCopy: data is kept if it may be from standalone mode or if the digest
+// differs, but not if the server merely lags.
+func TestPosition_ReportsWhenItMayHoldTheOnlyCopy(t *testing.T) {
+	alone, later := wire.MakeZxid(0, 3), wire.MakeZxid(2, 7)
+	for name, c := range map[string]struct {
+		Position
+		want bool
+	}{
+		"is empty":                     {Position{}, false},
+		"has served alone":             {Position{EpochEnds: []wire.Zxid{alone}}, true},
+		"has files of ZooKeeper":       {Position{EpochEnds: []wire.Zxid{alone}, Imported: true}, false},
+		"has joined, and is behind":    {Position{EpochEnds: []wire.Zxid{later, alone}, ClusterID: "e"}, false},
+		"has joined, and differs":      {Position{EpochEnds: []wire.Zxid{later, alone}, ClusterID: "e", NeedSnapshot: true}, true},
+		"was never alone, and differs": {Position{EpochEnds: []wire.Zxid{later}, ClusterID: "e", NeedSnapshot: true}, true},
+	} {
+		if got := c.MayHoldOnlyCopy(); got != c.want {
+			t.Errorf("MayHoldOnlyCopy() of a server that %s = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+// TestLeader_DetectsDivergenceBeyondTheTrimmedLog: a disk was copied in the middle of epoch 1, and the ensemble has run
+// from that copy until epoch 1 was trimmed from its logs. A server with later records of that epoch is still
+// distinguished from one that merely lags.
+func TestLeader_DetectsDivergenceBeyondTheTrimmedLog(t *testing.T) {
+	begun := peermsg.History{{First: 1, Number: 10}}
+	copied := history(5, 5)
+	copied.History = begun
+	second := lead(t, 3, copied).follow(2, history(5, 5))
+	last := wire.MakeZxid(2, 1000)
+	for applied, forked := range map[uint32]bool{3: false, 5: false, 6: true} {
+		p := history(5, 5)
+		p.AcceptedEpoch, p.CurrentEpoch, p.LastZxid, p.CommittedZxid, p.EpochEnds, p.History = 2, 2, last, last, []wire.Zxid{last}, second.l.pipeline.history
+		r := lead(t, 3, p).follow(2, p)
+		own := history(applied, applied)
+		m := info(3, own)
+		m.ClusterVersion = schema.MaxClusterVersion
+		r.heard(3, m).heard(3, &peermsg.TenureHistory{JoinID: m.JoinID, History: begun})
+		r.heard(3, &peermsg.AckEpoch{JoinID: m.JoinID, Epoch: r.l.Epoch(), LogPosition: own.LogPosition()})
+		if _, told := told[*peermsg.LogDiverged](r.out, 3); told != forked {
+			t.Errorf("with %d records: got %v, want LogDiverged = %t", applied, r.out, forked)
+		}
+	}
+}

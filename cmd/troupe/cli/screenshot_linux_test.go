@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"fmt"
+	"html"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"troupe/bench/zktest"
+)
+
+// TestPicture_RendersShellScreenshotForTheManual renders a shell session as an SVG for the README, if TROUPE_PICTURES names a directory.
+func TestPicture_RendersShellScreenshotForTheManual(t *testing.T) {
+	folder := os.Getenv("TROUPE_PICTURES")
+	if folder == "" {
+		t.Skip("TROUPE_PICTURES names no folder")
+	}
+	const width = 78
+	t.Setenv("HOME", t.TempDir())
+	server, p := zktest.Start(t), openPty(t)
+	if err := unix.IoctlSetWinsize(int(p.device.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 40, Col: width}); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		_ = run(t.Context(), settings{server: server.Addr(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device) // it ends with the terminal
+	}()
+	typed := []string{"create /jobs", `create -s /jobs/build- "make all"`, "create -e /jobs/lock worker-1", "ls -R /jobs", "get /jobs/l\t", "help delete", "delete /jobs", "create /tasks/first"}
+	for i, line := range typed {
+		p.drawn(width, fmt.Sprintf("(CONNECTED) %d] ", i))
+		p.typed(line + "\r")
+	}
+	text := p.drawn(width, fmt.Sprintf("(CONNECTED) %d] ", len(typed)))
+	text = strings.ReplaceAll(text[:strings.LastIndex(text, "\n")], server.Addr(), "localhost:2181")
+	if err := os.WriteFile(filepath.Join(folder, "shell.svg"), []byte(drawing(width, strings.Split(text, "\n"))), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// drawing returns a picture of a terminal with these lines.
+func drawing(width int, lines []string) string {
+	const size, height, edge = 16, 24, 20
+	var b strings.Builder
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d"><rect width="100%%" height="100%%" rx="8" fill="#121717"/>`+
+		`<g font-family="ui-monospace,Menlo,Consolas,monospace" font-size="%d" fill="#e4ebeb">`+"\n", width*size*6/10+2*edge, height*len(lines)+2*edge, size)
+	for i, line := range lines {
+		if line != "" {
+			fmt.Fprintf(&b, "<text x=\"%d\" y=\"%d\">%s</text>\n", edge, edge+height*i+size, strings.ReplaceAll(html.EscapeString(line), "  ", "\u00a0\u00a0"))
+		}
+	}
+	return b.String() + "</g></svg>\n"
+}
+
+// drawn waits until the last line on the screen ends with a text, and returns what the screen shows.
+func (p *pty) drawn(width int, last string) string {
+	p.t.Helper()
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		s := screen{width: width}
+		p.mu.Lock()
+		s.write(p.seen)
+		p.mu.Unlock()
+		text := strings.TrimSuffix(s.String(), "\n") // with a bar at the cursor
+		if shown, ended := strings.CutSuffix(text, last+"|"); ended {
+			return shown
+		}
+		if time.Now().After(deadline) {
+			p.t.Fatalf("no %q at the end of\n%s", last, text)
+		}
+	}
+}

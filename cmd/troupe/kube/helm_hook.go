@@ -1,0 +1,121 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+)
+
+const (
+	// replicasAnnotation has the chart value "replicas" of the active revision.
+	replicasAnnotation = "troupe/replicas"
+	// keepAnnotation exists during a Helm rollback. It has the replicas to keep and the rollback's start, as in "5@1767225600".
+	keepAnnotation = "troupe/keep-replicas"
+	// rollbackTimeout limits how long pods obey keepAnnotation, since an interrupted rollback leaves it behind.
+	rollbackTimeout = 2 * time.Minute
+)
+
+// Revision describes the StatefulSet of the Helm revision that is being applied.
+type Revision struct {
+	Name          string
+	Replicas      int             // in its manifest
+	ReplicasValue int             // the chart value
+	Claims        json.RawMessage // its volumeClaimTemplates
+}
+
+// RunHelmHook runs a Helm hook, such as "pre-upgrade".
+func (c *Client) RunHelmHook(ctx context.Context, event string, r Revision, log io.Writer) error {
+	switch event {
+	case "pre-upgrade", "pre-rollback":
+		if err := c.syncClaims(ctx, r, log); err != nil {
+			return err
+		}
+		return c.releaseReplicas(ctx, r, event == "pre-rollback")
+	case "post-upgrade":
+		return c.attachClaims(ctx, r.Name, log)
+	case "post-rollback":
+		return c.restoreReplicas(ctx, r.Name, log)
+	}
+	return fmt.Errorf("unknown hook %q", event)
+}
+
+// keepsReplicas reports whether a rollback has to preserve the live number of replicas. It may undo only a change that Helm made.
+func keepsReplicas(live *StatefulSet, r Revision) bool {
+	value := live.Metadata.Annotations[replicasAnnotation]
+	setByHelm := value == strconv.Itoa(live.Spec.Replicas) && value != strconv.Itoa(r.ReplicasValue)
+	return live.Spec.Replicas != r.Replicas && !setByHelm
+}
+
+func keptReplicas(set *StatefulSet) (replicas int, since time.Time, ok bool) {
+	var seconds int64
+	_, err := fmt.Sscanf(set.Metadata.Annotations[keepAnnotation], "%d@%d", &replicas, &seconds)
+	return replicas, time.Unix(seconds, 0), err == nil
+}
+
+// releaseReplicas takes spec.replicas away from field managers such as 'kubectl scale', with which Helm's server-side apply would
+// conflict. A rollback applies a stored manifest, so the replicas to keep are recorded, and restored right afterwards.
+func (c *Client) releaseReplicas(ctx context.Context, r Revision, rollback bool) error {
+	for {
+		set, err := c.StatefulSet(ctx, r.Name)
+		if statusOf(err) == http.StatusNotFound {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, entry := range set.Metadata.ManagedFields {
+			fields, _ := entry["fieldsV1"].(map[string]any)
+			if spec, ok := fields["f:spec"].(map[string]any); ok && (entry["manager"] != "helm" || entry["operation"] != "Apply") {
+				if delete(spec, "f:replicas"); len(spec) == 0 {
+					delete(fields, "f:spec")
+				}
+			}
+		}
+		var keep any // nil removes the annotation
+		if rollback && keepsReplicas(set, r) {
+			keep = fmt.Sprintf("%d@%d", set.Spec.Replicas, time.Now().Unix())
+		}
+		err = c.call(ctx, http.MethodPatch, "statefulsets/"+r.Name, object{"metadata": object{"resourceVersion": set.Metadata.ResourceVersion,
+			"managedFields": set.Metadata.ManagedFields, "annotations": object{keepAnnotation: keep}}}, nil)
+		if statusOf(err) != http.StatusConflict {
+			return err
+		}
+	}
+}
+
+// restoreReplicas ends a rollback that keeps the number of replicas.
+func (c *Client) restoreReplicas(ctx context.Context, name string, log io.Writer) error {
+	set, err := c.StatefulSet(ctx, name)
+	if err != nil {
+		return err
+	}
+	keep, _, ok := keptReplicas(set)
+	if !ok {
+		return nil
+	}
+	fmt.Fprintf(log, "keeping %d replicas\n", keep)
+	if err := c.scale(ctx, name, keep); err != nil {
+		return err
+	}
+	// The pods that the rollback has deleted need the annotation to tell it from a deliberate restart of all servers. The controller
+	// deletes the highest ordinal first, and that one stops first.
+	err = poll(ctx, func() (bool, error) {
+		p, err := c.pod(ctx, fmt.Sprintf("%s-%d", name, set.Spec.Ordinals.Start+max(keep, 1)-1))
+		return p == nil || !p.Metadata.terminating(), err
+	})
+	if err != nil {
+		return err
+	}
+	return c.call(ctx, http.MethodPatch, "statefulsets/"+name, object{"metadata": object{"annotations": object{keepAnnotation: nil}}}, nil)
+}
+
+// hasVolumes reports whether a pod has a volume for each claim template.
+func (p *pod) hasVolumes(templates []claim) bool {
+	return !slices.ContainsFunc(templates, func(t claim) bool {
+		return !slices.ContainsFunc(p.Spec.Volumes, func(v struct{ Name string }) bool { return v.Name == t.Metadata.Name })
+	})
+}

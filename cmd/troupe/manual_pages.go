@@ -1,0 +1,65 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"troupe/cmd/troupe/manual"
+)
+
+// maxPageWidth limits the line length on wide terminals, because longer lines are hard to read.
+const maxPageWidth = 100
+
+// newPages returns a help topic for each page of the manual, as in "troupe help configuration".
+func newPages() (topics []*cobra.Command) {
+	for _, p := range manual.Pages {
+		c := &cobra.Command{Use: p.Name, Aliases: p.Aliases, Short: p.Summary, Hidden: p.Name != manual.ContentsPage}
+		c.SetHelpFunc(func(c *cobra.Command, _ []string) { showText(c.OutOrStdout(), manual.Format(p.Text(), pageWidth())) })
+		topics = append(topics, c)
+	}
+	return topics
+}
+
+// pageWidth returns the width of the terminal, if there is one.
+func pageWidth() int {
+	if width, _, err := term.GetSize(int(os.Stdout.Fd())); err == nil && width > 20 {
+		return min(width, maxPageWidth)
+	}
+	return maxPageWidth
+}
+
+// showText writes a text. If the terminal has fewer lines than the text, a pager shows it.
+func showText(w io.Writer, text string) {
+	if _, height, err := term.GetSize(int(os.Stdout.Fd())); w != os.Stdout || err != nil || strings.Count(text, "\n") < height || !page(text) {
+		fmt.Fprint(w, text)
+	}
+}
+
+// page runs the pager that $PAGER names, or else less. It returns false if there is none.
+func page(text string) bool {
+	command, set := os.LookupEnv("PAGER")
+	if !set {
+		command = "less"
+	}
+	words := strings.Fields(command)
+	if len(words) == 0 {
+		return false
+	}
+	if _, err := exec.LookPath(words[0]); err != nil {
+		return false
+	}
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Env = append(os.Environ(), "LESS="+cmp.Or(os.Getenv("LESS"), "FRX"))
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(text), os.Stdout, os.Stderr
+	signal.Ignore(os.Interrupt) // Ctrl-C is for the pager
+	defer signal.Reset(os.Interrupt)
+	return cmd.Run() == nil
+}

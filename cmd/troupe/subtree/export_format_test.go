@@ -1,0 +1,109 @@
+package subtree
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+
+	"troupe/wire"
+)
+
+func export(t testing.TB, nodes ...Node) []byte {
+	var out bytes.Buffer
+	w := NewWriter(&out)
+	w.IncludeVersions = true
+	for _, n := range nodes {
+		if err := w.Write(n, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+// FuzzText_RoundTrips also saves the export as an editor on Windows may.
+func FuzzText_RoundTrips(f *testing.F) {
+	for _, data := range []string{"", "null", "~", "007", "yes", "a: b", "a #b", `{"a":'b'}`, "a\nb", "a\n\nb\n", "a\n\n", "\n", " a\nb", "a \nb", "a\r\nb",
+		"a\n\tb\n  c\n", "a\n---\n/b:\n# End of export", "\x00\xff", "\u0085\u2028\ufeff\ufffd\x7f", "백업 😀", "“a”", "a:", strings.Repeat("long ", 300)} {
+		f.Add("x", []byte(data))
+		f.Add(data, []byte(nil))
+	}
+	f.Fuzz(func(t *testing.T, name string, data []byte) {
+		want := []Node{{Path: "/a/" + name, Data: data, ACL: wire.OpenACL}, open("/next", "")}
+		if !wire.ValidKeeperPath(want[0].Path) {
+			return
+		}
+		text := export(t, want...)
+		var edited strings.Builder
+		for line := range strings.Lines("\ufeff" + string(text)) {
+			edited.WriteString(strings.TrimRight(line, " \t\n") + "\r\n")
+		}
+		for _, content := range [][]byte{text, []byte(edited.String())} {
+			got, err := Read(content)
+			for i := range got {
+				got[i].Line = 0
+			}
+			if err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s\ngot %+v, %v, want %+v", content, got, err, want)
+			}
+		}
+	})
+}
+
+func TestExportFormat_SampleRoundTrips(t *testing.T) {
+	want := must(os.ReadFile("testdata/sample.yaml"))
+	if got := export(t, must(Read(want))...); !bytes.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestRead_NamesTheLineOfAMistake(t *testing.T) {
+	const good = "/a:\n  acl: world:anyone:r\n"
+	for text, want := range map[string]string{
+		"":                                        "line 1: the file has no znodes",
+		"```yaml\n" + good + "```":                "line 1: invalid YAML: found character that cannot start any token; remove",
+		"just text":                               "line 1: want a path",
+		good + "b:\n":                             `line 3: "b" is not a valid path`,
+		good + good:                               "line 3: /a is already defined in line 1",
+		good + "/zookeeper/quota:\n":              "line 3: /zookeeper/quota is reserved for the server",
+		good + "/b:\n  data: x\n":                 "line 3: /b has no acl",
+		good + "  date: x\n":                      `line 3: unknown field "date"`,
+		good + "  data: {\"a\": 1}\n":             "line 3: want text for data",
+		good + "  data: a\n  data: b\n":           "line 4: data is given twice",
+		good + "  data: a\n  base64: YQ==\n":      "line 1: /a has both",
+		good + "  base64: '***'\n":                "line 3: illegal base64",
+		good + "  data: !!binary YQ==\n":          "line 3: the tag",
+		good + "  data: caf\xe9\n":                "line 3: this is not UTF-8",
+		good + "  data: a\x1b\n":                  "line 3: control character U+001B",
+		good + "  data: a: b\n":                   "line 3: invalid YAML",
+		good + "  kind: ttl\n":                    "line 1: /a needs both",
+		good + "  kind: ttl\n  ttl: 5000\n":       "line 4: ttl is",
+		good + "  sequence: -1\n":                 "line 3: sequence is",
+		"/a:\n  acl: world:anyone:rx\n":           "line 2: unknown permission",
+		"/a:\n  acl:\n  - digest:joe:x:r\n":       "line 3: the password hash",
+		"/a:\n  acl: world:anyone:r,ip:1.1.1.1:r": "line 2: invalid ACL id",
+		firstLine + "\n" + good:                   "line 3: the file is truncated",
+	} {
+		if _, err := Read([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestRead_CountsLinesAcrossChunks(t *testing.T) {
+	var nodes []Node
+	for i := range 5 {
+		nodes = append(nodes, open(fmt.Sprint("/n", i), strings.Repeat("x", 1<<20)))
+	}
+	text := append(export(t, nodes...), "/n0:\n"...)
+	_, err := Read(text)
+	if got, _ := errors.AsType[*LineError](err); got == nil || got.Line != bytes.Count(text, []byte("\n")) {
+		t.Errorf("got %v, want an error in the last line", err)
+	}
+}

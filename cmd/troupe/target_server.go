@@ -1,0 +1,289 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"troupe/actors/admin/monitor"
+	"troupe/actors/config"
+	"troupe/actors/config/serverlist"
+	"troupe/actors/security/tlsserver"
+	"troupe/cluster/health"
+	"troupe/cmd/troupe/daemon"
+	"troupe/cmd/troupe/members"
+	"troupe/cmd/troupe/remote"
+	"troupe/wire"
+	"troupe/wire/client"
+)
+
+const targetHelp = `Name a server in one of three ways:
+
+  zoo.cfg           on the server's machine; its user and root need no password
+  --server HOSTS    by client port, as in zoo1:2181,zoo2:2181
+  --admin URL       by admin server, as in https://zoo1:8080`
+
+// probeTimeout is how long one server may take to report the ensemble's health.
+const probeTimeout = 3 * time.Second
+
+// target is the server that an operator's command talks to, and through which it finds the other members.
+type target struct {
+	file         configFlag
+	server, http string
+	login        remote.Flags
+
+	// Set by open.
+	id      *remote.Identity
+	cfg     *config.Config // nil with --server or --admin
+	servers []string       // the addresses from --server
+}
+
+func (t *target) bind(cmd *cobra.Command) {
+	t.file.bind(cmd)
+	cmd.Flags().StringVar(&t.server, "server", "", "client addresses of servers, as in host1:2181,host2:2181")
+	cmd.Flags().StringVar(&t.http, "admin", "", "the address of a server's admin server, as in https://host1:8080")
+	t.login.Bind(cmd)
+}
+
+// open checks the flags, and reads the files that they name.
+func (t *target) open(cmd *cobra.Command) (err error) {
+	if t.file.isDefault && (t.server != "" || t.http != "") {
+		t.file.path = ""
+	}
+	switch {
+	case t.server != "" && t.http != "", (t.server != "" || t.http != "") && t.file.path != "":
+		return &usageError{errors.New("want only one of a zoo.cfg, --server and --admin")}
+	case t.server != "":
+		if t.servers, _, err = client.ParseServers(t.server); err != nil {
+			return &usageError{err}
+		}
+	case t.http == "":
+		if t.cfg, err = t.file.loadFullOrPartial(); err != nil {
+			return err
+		}
+	}
+	if t.id, err = t.login.Resolve(cmd.ErrOrStderr()); err == nil && t.http != "" {
+		_, err = t.id.AdminAt(t.http)
+	}
+	return err
+}
+
+// loadFullOrPartial reads the whole configuration if this user can, and otherwise what is needed to find the server.
+func (c *configFlag) loadFullOrPartial() (*config.Config, error) {
+	if cfg, _, err := c.load(); err == nil {
+		return cfg, nil
+	}
+	return c.loadPartial()
+}
+
+// admin returns the admin API of the target. With --server, that is the first server that serves clients and has one within reach.
+func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
+	switch {
+	case t.cfg != nil:
+		return t.id.LocalAdmin(ctx, t.cfg)
+	case t.http != "":
+		return t.id.AdminAt(t.http)
+	}
+	r, err := members.FetchHealth(ctx, t.id.TLS, t.servers)
+	if err != nil {
+		return nil, err
+	}
+	m, _ := r.Member(r.ReportedBy)
+	if r.Standalone { // a standalone server does not know the address at which clients reach it
+		m.Host, _, _ = net.SplitHostPort(t.servers[0])
+	}
+	return t.adminOf(m)
+}
+
+// adminOf returns the admin API of a member.
+func (t *target) adminOf(m health.Member) (*remote.Admin, error) {
+	u, err := url.Parse(m.AdminURL)
+	if err != nil || u.Port() == "" || isLoopback(u.Hostname()) && !(isLoopback(m.Host) && t.isLocal()) {
+		return nil, remote.Errorf(remote.Unreachable, "the admin server of server %d is disabled, or listens on loopback only: run the command on that machine, with its zoo.cfg", m.ID)
+	}
+	if u.Hostname() == "" {
+		u.Host = net.JoinHostPort(m.Host, u.Port())
+	}
+	if t.cfg != nil {
+		u.Path = t.cfg.Admin.CommandURL
+	}
+	return t.id.AdminAt(u.String())
+}
+
+// isLocal reports whether the target runs on this machine, so that its loopback addresses are ours.
+func (t *target) isLocal() bool {
+	if t.http != "" {
+		u, err := url.Parse(t.http)
+		if err != nil || u.Host == "" {
+			u = &url.URL{Host: t.http}
+		}
+		return isLoopback(u.Hostname())
+	}
+	return !slices.ContainsFunc(t.servers, func(addr string) bool {
+		host, _, _ := net.SplitHostPort(addr) // ParseServers has added a port
+		return !isLoopback(host)
+	})
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// memberAdmin is the admin API of one member, or the reason why it is out of reach.
+type memberAdmin struct {
+	health.Member
+	admin *remote.Admin
+	err   error
+}
+
+// admins returns the admin API of every member of the target's ensemble.
+func (t *target) admins(ctx context.Context) ([]memberAdmin, error) {
+	self, r, err := t.health(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]memberAdmin, len(r.Members))
+	for i, m := range r.Members {
+		if all[i].Member = m; m.ID == self && t.server == "" || r.Standalone {
+			all[i].admin, all[i].err = t.admin(ctx)
+		} else {
+			all[i].admin, all[i].err = t.adminOf(m)
+		}
+	}
+	return all, nil
+}
+
+// health returns the ensemble's health, and the id of the target itself, or wire.Nobody if that is not known. A target
+// without a leader may be partitioned from a healthy ensemble, so the other members are asked then.
+func (t *target) health(ctx context.Context) (self wire.ServerID, r health.Report, err error) {
+	self = wire.Nobody
+	if t.cfg != nil && t.cfg.MyID != 0 {
+		self = t.cfg.MyID
+	}
+	r, err = t.ownHealth(ctx)
+	if err == nil && len(t.servers) <= 1 {
+		self = r.ReportedBy
+	}
+	if err == nil && (r.LeaderID != wire.Nobody || r.Standalone) {
+		return self, r, nil
+	}
+	var addrs []string
+	for _, m := range r.Members {
+		if m.ClientAddress != "" && m.ID != r.ReportedBy {
+			addrs = append(addrs, m.ClientAddress)
+		}
+	}
+	if others, failed := members.FetchHealth(ctx, t.peerTLS(), addrs); failed == nil && others.LeaderID != wire.Nobody {
+		return self, others, nil
+	}
+	if listed, ok := t.healthByList(ctx, err); ok && (err != nil || listed.LeaderID != wire.Nobody) {
+		return self, listed, nil
+	}
+	return self, r, err
+}
+
+// ownHealth returns the report of the target itself.
+func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
+	if t.server != "" {
+		return members.FetchHealth(ctx, t.id.TLS, t.servers)
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	admin, err := t.admin(ctx)
+	if err != nil {
+		return health.Report{}, err
+	}
+	defer admin.Close()
+	return fetchHealth(ctx, admin)
+}
+
+func fetchHealth(ctx context.Context, admin *remote.Admin) (r health.Report, err error) {
+	status, body, err := admin.GetPublic(ctx, "/health")
+	if err == nil && (json.Unmarshal(body, &r) != nil || r.Status == "") {
+		err = fmt.Errorf("/health returned status %d and no report: the server may run an earlier release", status)
+	}
+	return r, err
+}
+
+// healthByList asks every member in the zoo.cfg or, with --server, in /zookeeper/config. why is the error of ownHealth.
+func (t *target) healthByList(ctx context.Context, why error) (r health.Report, ok bool) {
+	var e *members.Ensemble
+	switch {
+	case t.cfg != nil:
+		if t.cfg.Gather.Enabled() && t.file.path != "" { // the members are on the disk, and may have changed while the command waits
+			if now, err := t.file.loadFullOrPartial(); err == nil {
+				t.cfg = now
+			}
+		}
+		e = members.FromMembership(listWithClientPorts(t.cfg), client.Options{TLS: t.peerTLS()})
+	case errors.Is(why, members.ErrNoHealth):
+		dial, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		o, auth := t.id.ClientOptions()
+		o.Servers = t.servers
+		var err error
+		if e, err = members.Open(dial, o, auth); err != nil {
+			return r, false
+		}
+		_ = e.Close(dial) // only the list was needed; an unclosed session expires
+	default:
+		return r, false
+	}
+	states := e.States(ctx)
+	if !slices.ContainsFunc(states, func(s members.State) bool { return s.Err == nil }) {
+		return r, false
+	}
+	return e.Health(ctx, states), true
+}
+
+// listWithClientPorts returns the members of a configuration, each with its client address if that is known.
+func listWithClientPorts(cfg *config.Config) serverlist.Membership {
+	list := cfg.List()
+	if list.Servers = slices.Clone(list.Servers); !cfg.Ensemble() {
+		host, port := daemon.Address(cfg)
+		self := serverlist.Server{ID: max(cfg.MyID, 1), Role: serverlist.Participant, ClientAddress: host, ClientPort: port}
+		self.Host = host
+		return serverlist.Membership{Servers: []serverlist.Server{self}}
+	}
+	for i := range list.Servers {
+		s := &list.Servers[i]
+		if host, port, err := net.SplitHostPort(monitor.ClientAddress(cfg, *s)); err == nil {
+			s.ClientAddress = host
+			s.ClientPort, _ = strconv.Atoi(port) // cannot fail: the port was formatted from a number
+		}
+	}
+	return list
+}
+
+// peerTLS returns the TLS settings for the client ports of other members: the user's, or else the server's own stores.
+func (t *target) peerTLS() func(host string) *tls.Config {
+	if t.id.TLS != nil || t.cfg == nil || !t.cfg.Secure.Only {
+		return t.id.TLS
+	}
+	return func(host string) *tls.Config {
+		if settings, err := tlsserver.PeerClientConfig(t.cfg.Secure.KeyStore, t.cfg.Secure.TrustStore, host); err == nil {
+			return settings
+		}
+		return &tls.Config{ServerName: host} // the handshake fails, and says why
+	}
+}
+
+// pollEvery is the pause between two questions of a command that waits.
+const pollEvery = 200 * time.Millisecond
+
+// pause waits before the next question. It returns false if the context has ended.
+func pause(ctx context.Context) bool {
+	select {
+	case <-time.After(pollEvery):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,174 @@
+package ldb
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"troupe/persistence/internal/diskerr"
+)
+
+// Neither of LevelDB's recovery modes fits a WAL: strict mode refuses the torn tail that any crash leaves, and lenient
+// mode skips corruption in the middle and destroys the evidence. So inspect examines the files before LevelDB may
+// change them, and lenient mode is used only for a torn tail.
+
+// Inspect reads the manifest, checks that the tables it names are there, and reads the journals
+// that LevelDB would replay. It returns how the last journal ends. Damage anywhere else is an
+// ErrBadBytes.
+func Inspect(d *Disk) (JournalTail, error) {
+	fd, err := d.GetMeta()
+	if errors.Is(err, fs.ErrNotExist) {
+		return JournalTail{}, clearManifests(d)
+	}
+	if diskerr.IsCorrupted(err) {
+		return JournalTail{}, errNoManifest
+	}
+	if err != nil {
+		return JournalTail{}, err
+	}
+	m, err := readManifest(d, fd)
+	if err != nil {
+		return JournalTail{}, err
+	}
+	if err := m.checkTables(d); err != nil {
+		return JournalTail{}, err
+	}
+	return inspectJournals(d, m)
+}
+
+// errNoManifest replaces LevelDB's errors for this condition, which differ between its storage and a read-only view.
+var errNoManifest = diskerr.BadBytes("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
+
+// clearManifests removes the manifests of a database whose creation a crash interrupted before
+// CURRENT named one: LevelDB would refuse the directory forever. If there are journals or tables,
+// the database is damaged, and its files stay as they are.
+func clearManifests(s storage.Storage) error {
+	data, err := s.List(storage.TypeJournal | storage.TypeTable)
+	if err != nil {
+		return err
+	}
+	if len(data) > 0 {
+		return errNoManifest
+	}
+	manifests, err := s.List(storage.TypeManifest)
+	if err != nil {
+		return err
+	}
+	for _, fd := range manifests {
+		if err := s.Remove(fd); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inspectJournals checks that the batches' sequence numbers continue the tables and each other. Only the last non-empty
+// journal may have a torn tail, because a journal is synced before the next one is created.
+func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
+	journals, err := d.List(storage.TypeJournal)
+	if err != nil {
+		return JournalTail{}, err
+	}
+	journals = slices.DeleteFunc(journals, func(fd storage.FileDesc) bool { return uint64(fd.Num) < m.journal })
+	slices.SortFunc(journals, func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) })
+	order := &batchOrder{next: m.last + 1}
+	var at storage.FileDesc // the journal whose tail is in last
+	for _, fd := range journals {
+		var e JournalTail
+		if err := walkFile(d, fd, &e, order.visit, order.begins); err != nil {
+			return JournalTail{}, err
+		}
+		d.journalSizes[fd] = e.Size
+		switch {
+		case e.Size == 0:
+		case last.Tail != TailClean:
+			return JournalTail{}, diskerr.BadBytes("file %s ends in unreadable bytes, and %s follows it", at, fd)
+		default:
+			last, at = e, fd
+		}
+	}
+	// Without a batch to compare with the tables' last sequence number, only the manifest reveals a missing journal.
+	// LevelDB would not notice.
+	if m.journal > 0 && !order.seen && (len(journals) == 0 || uint64(journals[0].Num) != m.journal) {
+		return JournalTail{}, diskerr.BadBytes("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)})
+	}
+	return last, nil
+}
+
+// walkFile walks a journal or a manifest as WalkJournal does, and names the file in errors.
+func walkFile(s storage.Storage, fd storage.FileDesc, e *JournalTail, visit func(Fragment) error,
+	begins func([]byte) bool) error {
+	r, err := s.Open(fd)
+	if errors.Is(err, fs.ErrNotExist) {
+		return diskerr.BadBytes("file %s is missing", fd)
+	}
+	if err != nil {
+		return err
+	}
+	*e, err = WalkJournal(r, visit, begins)
+	if err != nil {
+		err = fmt.Errorf("file %s: %w", fd, err)
+	}
+	return errors.Join(err, r.Close())
+}
+
+// batchOrder checks the sequence numbers in the headers of the batches. A header has the sequence
+// number of the first operation (8 bytes, little endian) and the number of operations (4).
+type batchOrder struct {
+	next   uint64
+	seen   bool // at least one batch was visited
+	header []byte
+}
+
+// BatchHeader is the size of a batch's header in a journal.
+const BatchHeader = 12
+
+func (o *batchOrder) visit(c Fragment) error {
+	if c.IsFirst() {
+		o.header = o.header[:0]
+	}
+	if missing := BatchHeader - len(o.header); missing > 0 {
+		o.header = append(o.header, c.Payload[:min(missing, len(c.Payload))]...)
+		if len(o.header) == BatchHeader {
+			return o.follow()
+		}
+	}
+	if c.IsLast() && len(o.header) < BatchHeader {
+		return diskerr.BadBytes("batch of %d bytes is shorter than its header", len(o.header))
+	}
+	return nil
+}
+
+func (o *batchOrder) follow() error {
+	seq, count := BatchHeaderOf(o.header)
+	// After replaying journals, LevelDB stores the next sequence number in the manifest; at all other times it stores
+	// the last one.
+	if seq != o.next && (o.seen || seq != o.next-1) {
+		return diskerr.BadBytes("batch has sequence number %d, expected %d", seq, o.next)
+	}
+	o.next, o.seen = seq+count, true
+	return nil
+}
+
+// maxBatchJump is the largest sequence number gap at which bytes still count as a later batch. It is far above what one
+// journal can hold.
+const maxBatchJump = 1 << 32
+
+// begins reports whether payload could be the start of a batch later than those read so far.
+func (o *batchOrder) begins(payload []byte) bool {
+	if len(payload) < BatchHeader {
+		return false
+	}
+	seq, count := BatchHeaderOf(payload)
+	return count > 0 && seq+1 >= o.next && seq < o.next+maxBatchJump
+}
+
+// BatchHeaderOf returns a batch's first sequence number and its number of operations.
+func BatchHeaderOf(b []byte) (seq, count uint64) {
+	return binary.LittleEndian.Uint64(b), uint64(binary.LittleEndian.Uint32(b[8:]))
+}

@@ -1,0 +1,27 @@
+package ldb
+
+import "github.com/syndtr/goleveldb/leveldb/storage"
+
+// SuspectMarker is an empty file that LevelDB ignores. It exists from before LevelDB drops a corrupt tail until the
+// metadata mark the log as not intact: a crash in between must not make the log look intact.
+var SuspectMarker = storage.FileDesc{Type: storage.TypeTemp, Num: 0}
+
+// markSuspicion creates SuspectMarker if the tail is corrupt, and detects one left by an earlier start.
+func (d *DB) markSuspicion() error {
+	fds, err := d.Disk.List(storage.TypeTemp)
+	if err != nil {
+		return err
+	}
+	for _, fd := range fds {
+		d.MayHaveLostRecords = d.MayHaveLostRecords || fd == SuspectMarker
+	}
+	if d.MayHaveLostRecords || d.JournalTail.Tail != TailCorrupt {
+		return nil
+	}
+	w, err := d.Disk.Create(SuspectMarker)
+	if err != nil {
+		return err
+	}
+	d.MayHaveLostRecords = true
+	return w.Close()
+}

@@ -1,0 +1,120 @@
+package metadata
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"troupe/persistence/durable"
+	"troupe/persistence/internal/diskerr"
+	"troupe/persistence/internal/ldb"
+)
+
+// DirName is Troupe's subdirectory of dataDir and dataLogDir.
+const DirName = "troupe"
+
+// Files are the checksummed files beside the snapshot. Open verifies all but the first, which only a self-managed
+// server needs.
+var Files = []File{MembershipFile, VotersFile, migrationFile, unreachableFile, retiredClustersFile, RestoredFile, AsideFile}
+
+// RepairsFile has the times of the automatic repairs, in seconds since 1970, one a line. Commit a337e7b8 and before
+// ignore it.
+var RepairsFile = File{Name: "repairs", what: "the times of automatic repairs"}
+
+// Verify returns the error of the first file that can't be read. A missing file is no error.
+func Verify(h Dir, files []File) error {
+	for _, f := range files {
+		if _, err := f.Read(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// File is a small text file in dataDir/troupe. Its first line has the format version, and its last line a checksum
+// of all lines before it.
+type File struct {
+	Name string
+	what string // description of its content, for errors
+}
+
+// Dir is the directory of the side files, dataDir/troupe.
+type Dir struct {
+	data  string
+	files durable.FileSystem
+}
+
+// DirOf returns the directory in dataDir. If files is nil, it uses the operating system's file system.
+func DirOf(dataDir string, files durable.FileSystem) Dir {
+	if files == nil {
+		files = durable.OS{}
+	}
+	return Dir{filepath.Join(dataDir, DirName), files}
+}
+
+func (f File) head() string { return "troupe " + f.Name + " " }
+
+// TempName returns the name under which the file is written before it is renamed.
+func (f File) TempName() string { return f.Name + ".tmp" }
+
+// Read returns the text, "" if there is no file.
+func (f File) Read(h Dir) (string, error) {
+	b, err := h.files.ReadFile(filepath.Join(h.data, f.Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", diskerr.WrapRead(h.data, err)
+	}
+	end := bytes.LastIndexByte(bytes.TrimSuffix(b, []byte("\n")), '\n') + 1
+	text, known := bytes.CutPrefix(b[:end], []byte(f.head()+"1\n"))
+	switch {
+	case IsLaterVersion(b, f.head()):
+		return "", diskerr.NewerFormat(h.data, fmt.Sprintf("file %s is of a later version", f.Name))
+	case !known || string(b[end:]) != textSum(b[:end]):
+		return "", diskerr.NewDamageError(h.data, diskerr.BadBytes("file %s does not match its checksum", f.Name))
+	}
+	return string(text), nil
+}
+
+// IsLaterVersion reports whether a file's first line is head and a version above 1, and corruption does not explain
+// that: a file that matches its checksum once the version is set back to 1 has a corrupt version number.
+func IsLaterVersion(b []byte, head string) bool {
+	line, rest, complete := bytes.Cut(b, []byte("\n"))
+	digits, ok := strings.CutPrefix(string(line), head)
+	if version, err := strconv.ParseUint(digits, 10, 32); !complete || !ok || err != nil || version <= 1 {
+		return false
+	}
+	b = append([]byte(head+"1\n"), rest...)
+	end := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
+	return string(b[end:]) != textSum(b[:end])
+}
+
+func textSum(b []byte) string {
+	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b, ldb.Castagnoli))
+}
+
+// Write stores the text, which is synced when it returns.
+func (f File) Write(h Dir, text string) error {
+	b := []byte(f.head() + "1\n" + text)
+	temp := filepath.Join(h.data, f.TempName())
+	err := h.files.WriteFile(temp, append(b, textSum(b)...))
+	if err == nil {
+		err = h.files.RenameFile(temp, filepath.Join(h.data, f.Name))
+	}
+	if err == nil {
+		err = h.files.SyncDir(h.data)
+	}
+	if err != nil {
+		return fmt.Errorf("store %s: %w", f.what, err)
+	}
+	return nil
+}
+
+// AsideFile records which replaced data are to be moved aside, and to where. Commit 2588b20 and before ignore it.
+var AsideFile = File{Name: "aside", what: "which data to move aside"}

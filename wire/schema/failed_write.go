@@ -1,0 +1,31 @@
+package schema
+
+import "troupe/wire"
+
+// FailedWrite is the body of an OpError record: a write that failed before it was logged, such as one that a followed
+// Apache ZooKeeper rejected. It does not change the tree. Releases that do not know OpError ignore it.
+type FailedWrite struct {
+	Codes []wire.ErrorCode // one, or one for each operation of a multi
+	Multi bool
+}
+
+// Bytes encodes f.
+func (f FailedWrite) Bytes() []byte {
+	var e wire.Encoder
+	e.Bool(f.Multi)
+	e.Int32(int32(len(f.Codes)))
+	for _, c := range f.Codes {
+		e.Int32(int32(c))
+	}
+	return e.Bytes()
+}
+
+// DecodeFailedWrite decodes what Bytes has encoded.
+func DecodeFailedWrite(b []byte) (f FailedWrite, err error) {
+	d := wire.NewDecoder(b)
+	f.Multi = d.Bool()
+	for range d.Count(4) {
+		f.Codes = append(f.Codes, wire.ErrorCode(d.Int32()))
+	}
+	return f, d.Err()
+}
