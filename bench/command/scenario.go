@@ -41,7 +41,7 @@ func newScenario() *cobra.Command {
 	fs.SortFlags = false
 	fs.StringSliceVar(&o.Targets, "target", o.Targets, "servers to start")
 	fs.StringSliceVar(&o.Scenarios, "scenarios", o.Scenarios, "scenarios to measure; if empty, all that suit --servers, except the size scenarios")
-	fs.IntVar(&o.EnsembleSize, "servers", o.EnsembleSize, "servers of each target; 1 is a server alone")
+	fs.IntVar(&o.EnsembleSize, "servers", o.EnsembleSize, "servers of each target; 1 is standalone")
 	fs.IntVar(&o.Rounds, "rounds", o.Rounds, "runs of each scenario on each target")
 	fs.IntSliceVar(&o.Watchers, "watchers", o.Watchers, "fan-out: numbers of sessions that watch")
 	fs.IntVar(&o.Sessions, "sessions", o.Sessions, "sessions: number of idle sessions")

@@ -103,7 +103,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (number wi
 	}
 	if q.Kind == peermsg.RequestJoin {
 		if other := a.occupied(v.Members, v.AddressChanges, q); other != 0 {
-			return 0, fmt.Sprintf("server %d has this address, and serves", other)
+			return 0, fmt.Sprintf("server %d has this address, and is serving", other)
 		}
 	}
 	if len(a.requests) == 0 {
@@ -116,7 +116,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (number wi
 	}
 	switch {
 	case v.Paused:
-		return 0, "an operator has stopped the changes of the list: 'troupe ensemble resume' allows them"
+		return 0, "automatic membership changes are paused: run 'troupe ensemble resume' to allow them"
 	case v.BlockedReason != "":
 		return 0, v.BlockedReason
 	case q.Kind == peermsg.RequestLeave:
@@ -254,12 +254,12 @@ func (a *Autopilot) applyRequests(v LeaderView) *MembershipChange {
 	c, why := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}, []string(nil)
 	for _, q := range a.requests {
 		if i := indexByID(c.Members, q.ID); q.Kind == peermsg.RequestLeave && i >= 0 {
-			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves for good", q.ID))
+			c.Members, why = slices.Delete(c.Members, i, i+1), append(why, fmt.Sprintf("server %d leaves the ensemble", q.ID))
 		}
 	}
 	if a.why = ""; len(why) > 0 && !(a.balance(c.Members) && hasQuorum(c.Members)) {
 		c.Members, why = slices.Clone(v.Members), nil
-		a.why = "too few of the other servers are up to date to go on without this one"
+		a.why = "too few of the other servers are up to date to form a quorum without this one"
 	}
 	for _, q := range a.requests {
 		if q.Kind == peermsg.RequestJoin && !a.fulfilled(c.Members, q.Request) && a.occupied(c.Members, v.AddressChanges, q.Request) == 0 {
@@ -290,7 +290,7 @@ func hasQuorum(members []membership.Member) bool {
 func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why string) {
 	m := membership.Member{ID: a.idOf(q), ServerLine: q.ServerLine}
 	if i := indexByAddress(c.Members, q.ServerLine); i >= 0 && c.Members[i].ID != m.ID {
-		why = fmt.Sprintf(" in place of server %d (its disk is gone)", c.Members[i].ID)
+		why = fmt.Sprintf(" in place of server %d (its disk was lost)", c.Members[i].ID)
 		c.Members = slices.Delete(c.Members, i, i+1)
 	}
 	if q.ID == 0 {
@@ -335,7 +335,7 @@ func (a *Autopilot) shrink(v LeaderView) *MembershipChange {
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
 	c.Members[gone[0]].Voter, c.Members[gone[1]].Voter = false, false
-	c.Reason = fmt.Sprintf("two voters have been away for %v: %s", a.o.ReplaceAfter, describeRoleChanges(v.Members, c.Members))
+	c.Reason = fmt.Sprintf("two voters have been unreachable for %v: %s", a.o.ReplaceAfter, describeRoleChanges(v.Members, c.Members))
 	return &c
 }
 
@@ -348,7 +348,7 @@ func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
 	}
 	c := MembershipChange{Members: slices.Clone(v.Members), LastID: v.LastID}
 	c.Members[spare].Voter, c.Members[dead].Voter = true, false
-	c.Reason = fmt.Sprintf("server %d has been away for %v: server %d votes in its place", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
+	c.Reason = fmt.Sprintf("server %d has been unreachable for %v: server %d replaces it as a voter", c.Members[dead].ID, a.o.ReplaceAfter, c.Members[spare].ID)
 	return &c
 }
 
@@ -368,7 +368,7 @@ func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
 	if fewer && slices.ContainsFunc(v.Members, a.catchingUp) {
 		return nil
 	}
-	c.Reason = "an odd number of servers votes: " + describeRoleChanges(v.Members, c.Members)
+	c.Reason = "to keep the number of voters odd: " + describeRoleChanges(v.Members, c.Members)
 	return &c
 }
 
@@ -422,10 +422,10 @@ func describeRoleChanges(before, after []membership.Member) string {
 	}
 	var all []string
 	if len(gets) > 0 {
-		all = append(all, "a vote for server "+strings.Join(gets, " and "))
+		all = append(all, "promote server "+strings.Join(gets, " and "))
 	}
 	if len(loses) > 0 {
-		all = append(all, "no vote for server "+strings.Join(loses, " and "))
+		all = append(all, "demote server "+strings.Join(loses, " and "))
 	}
 	return strings.Join(all, "; ")
 }

@@ -94,7 +94,7 @@ func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
 	e := candidate(has(1, 6))
 	e.Step(Received{3, looking(2, has(1, 5))}, nil)
 	if elected(e.Step(Received{1, looking(2, has(1, 5))}, nil)) != 2 {
-		t.Fatal("it does not lead")
+		t.Fatal("it is not the leader")
 	}
 	said, ok := find[Send](e.Step(SteppedDown{}, nil))
 	if !ok || said.Notification.State == peermsg.Leading {
@@ -258,7 +258,7 @@ func TestElector_IneligibleServerVotesForOther(t *testing.T) {
 	e.Step(StartElection{Config: three, LogPosition: has(9, 9), Ineligible: true}, nil)
 	e.Step(Received{1, looking(1, has(1, 1))}, nil)
 	if s := e.State(); s.Leader != 1 || s.Electable {
-		t.Fatalf("state = %+v, want a vote for server 1, and not electable", s)
+		t.Fatalf("state = %+v, want promote server 1, and not electable", s)
 	}
 }
 
@@ -270,7 +270,7 @@ func TestElector_ElectsNobodyWithoutAQuorum(t *testing.T) {
 	}
 	e.Step(PeerConnected{3}, nil)
 	if s := e.State(); s.Leader != 2 || !s.Electable {
-		t.Fatalf("state = %+v, want a vote for server 2, and electable", s)
+		t.Fatalf("state = %+v, want promote server 2, and electable", s)
 	}
 }
 

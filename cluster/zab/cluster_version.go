@@ -137,7 +137,7 @@ func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
 	if clusterVersion <= max(reads, schema.ClusterVersionFirst) {
 		return ""
 	}
-	return fmt.Sprintf("server %d runs an earlier version of Troupe, which cannot read what the ensemble writes since all its servers were upgraded "+
+	return fmt.Sprintf("server %d runs an earlier release of Troupe, which cannot read the ensemble's records since the upgrade was finalized "+
 		"(cluster version %d; it reads up to %d): install the version of the others on it; its data can stay", id, clusterVersion, max(reads, schema.ClusterVersionFirst))
 }
 

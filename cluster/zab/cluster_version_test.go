@@ -61,7 +61,7 @@ func TestVersion_IsRaisedWhenAllMembersSupportIt(t *testing.T) {
 		r.logged()
 	}
 	r.heard(3, reads(3, p, true, 1))
-	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Reason, "server 3 runs an earlier version of Troupe") || r.l.learners[3] != nil {
+	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Reason, "server 3 runs an earlier release of Troupe") || r.l.learners[3] != nil {
 		t.Errorf("an earlier program is taken: %v", r.out)
 	}
 }
@@ -122,7 +122,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	if got := r.proposes(); got != 2 {
 		t.Errorf("records are of version %d", got)
 	}
-	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Reason, "earlier version") {
+	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Reason, "earlier release") {
 		t.Errorf("it is not told to leave: %v", r.out)
 	}
 	r.step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{})
@@ -148,7 +148,7 @@ func TestFollower_RefusesRecordOfLaterVersion(t *testing.T) {
 	b := &Batch{Records: []schema.Record{{Zxid: wire.MakeZxid(1, 6), ClusterVersion: schema.MaxClusterVersion + 1, Op: wire.OpCloseSession}}}
 	b.Entries = []schema.Entry{{Zxid: wire.MakeZxid(1, 6), Data: schema.NewPacker().PackRecord(nil, &b.Records[0])}}
 	out := step(fromLeader(&peermsg.Propose{JoinID: 9, Entries: b.Entries}))
-	if o := said[RoleEnded](out); o == nil || said[Append](out) != nil || !strings.Contains(o.Reason, "install a later version") || !f.ended {
-		t.Errorf("effects = %v, want the role to end with \"install a later version\", and nothing appended", out)
+	if o := said[RoleEnded](out); o == nil || said[Append](out) != nil || !strings.Contains(o.Reason, "upgrade that server") || !f.ended {
+		t.Errorf("effects = %v, want the role to end with \"upgrade that server\", and nothing appended", out)
 	}
 }

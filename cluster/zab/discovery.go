@@ -32,7 +32,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: why}}))
 	}
 	if d.isForeign(m) {
-		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: fmt.Sprintf("server %d has data of its own, from when it was standalone, and this ensemble has others; "+
+		return d.onDisconnected(from, append(out, Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: fmt.Sprintf("server %d has different data, from when it was standalone; "+
 			"to have it join, move the directory troupe in its dataDir and dataLogDir to a safe place, and start it again", from)}}))
 	}
 	if d.learners[from] == nil {
@@ -44,9 +44,9 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	d.lastProgress = d.now
 	switch {
 	case n.voter && d.pipeline.proposed == 0 && (m.LastZxid != 0 && d.phase >= broadcasting || hasServed(m)):
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and nobody here has any", from)}, out)
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and no server of this quorum has any", from)}, out)
 	case n.voter && d.pos.LostLog && !n.lostLog && d.phase < broadcasting && (m.LastZxid != 0 || !d.mayBootstrap()):
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, this one has none", from)}, out)
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has data, and this server has none", from)}, out)
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
 	case d.phase == discovering && n.voter && m.AcceptedEpoch >= d.epoch:
@@ -55,7 +55,7 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 		return d.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
 	case m.AcceptedEpoch > d.epoch && (n.voter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
 		// A voter's promise of the rollover epoch also ends the tenure: it may have been made to another leader.
-		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has promised epoch %d, this term is of %d", from, m.AcceptedEpoch, d.epoch)}, out)
+		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
 	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
 }
@@ -143,7 +143,7 @@ func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []
 	case d.phase == discovering && n.voter && d.counts(n) && longer(m.LogPosition, d.pos.LogPosition()):
 		n.promise = ahead
 		if !d.hasQuorum(true, notAhead) {
-			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it has to lead", n.id)}, out)
+			return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has a longer log, so it must be the leader", n.id)}, out)
 		}
 	case m.NewlyAccepted:
 		n.promise = fresh

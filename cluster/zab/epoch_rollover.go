@@ -36,7 +36,7 @@ func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) 
 	case r.nextEpoch == 0 || m.Epoch != r.nextEpoch || !m.OK && !n.voter:
 		return out
 	case !m.OK:
-		return r.end(RoleEnded{Reason: fmt.Sprintf("server %d does not promise epoch %d", n.id, r.nextEpoch)}, out)
+		return r.end(RoleEnded{Reason: fmt.Sprintf("server %d has not accepted epoch %d", n.id, r.nextEpoch)}, out)
 	}
 	if n.stage == serving {
 		n.acceptedNext = true

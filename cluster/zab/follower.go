@@ -100,7 +100,7 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 	case Tick:
 		f.now = max(f.now, e.Now)
 		if !f.serving && !f.receiving && f.now-f.progress > f.m.InitTimeout {
-			return f.leave("the leader did not go on in time", out)
+			return f.leave("timed out waiting for the leader", out)
 		}
 		if !f.answered && f.now-f.asked >= joinRetryInterval {
 			return f.join(out)
@@ -175,7 +175,7 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 	case *peermsg.DigestMismatch:
 		f.ended = true
 		return append(out, RoleEnded{NeedSnapshot: !m.NoQuorum, Halt: m.NoQuorum,
-			Reason: fmt.Sprintf("at %v this tree differs from the others', whose digest is %x", m.Zxid, m.Value)})
+			Reason: fmt.Sprintf("digest mismatch at %v: this server's tree differs from the quorum's, whose digest is %x", m.Zxid, m.Value)})
 	case *peermsg.TenureHistory:
 		return append(out, SetEpochHistory{m.History})
 	case *peermsg.LogDiverged:
@@ -234,7 +234,7 @@ func leadersJoin(m peermsg.PeerMessage) peermsg.JoinID {
 // onNewEpoch accepts the leader's epoch, unless a higher one has already been accepted.
 func (f *Follower) onNewEpoch(m *peermsg.NewEpoch, out []Effect) []Effect {
 	if m.Epoch < f.accepted {
-		return f.leave(fmt.Sprintf("epoch %d is promised already", f.accepted), out)
+		return f.leave(fmt.Sprintf("epoch %d has already been accepted", f.accepted), out)
 	}
 	f.epoch, f.newLeader = m.Epoch, nil
 	if m.Epoch == f.accepted {
@@ -275,7 +275,7 @@ func (f *Follower) onEpochRollover(m *peermsg.EpochRollover, out []Effect) []Eff
 func (f *Follower) onTruncate(m *peermsg.Truncate, out []Effect) []Effect {
 	if m.After < f.applied {
 		f.ended = true
-		return append(out, RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, here %v is applied", m.After, f.applied)})
+		return append(out, RoleEnded{NeedSnapshot: true, Reason: fmt.Sprintf("the leader's history ends at %v, but this server has applied %v", m.After, f.applied)})
 	}
 	f.tail.drop(m.After)
 	f.last, f.logged = min(f.last, m.After), min(f.logged, m.After)
@@ -358,5 +358,5 @@ func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 
 // NotLeaderReply returns the rejection of a FollowerInfo that was sent to a server that is not the leader.
 func NotLeaderReply(from wire.ServerID, m *peermsg.FollowerInfo) Send {
-	return Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "it does not lead"}}
+	return Send{from, &peermsg.Leave{JoinID: m.JoinID, Reason: "it is not the leader"}}
 }

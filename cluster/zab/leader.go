@@ -285,11 +285,11 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 	case l.phase == awaitingQuorum && l.now-l.lastProgress > l.o.QuorumTimeout:
 		return l.end(RoleEnded{Reason: "no quorum gathered"}, out)
 	case (l.phase == discovering || l.phase == synchronizing) && l.now-l.lastProgress > l.o.InitTimeout:
-		return l.end(RoleEnded{Reason: fmt.Sprintf("the leader could not begin epoch %d in time", l.epoch)}, out)
+		return l.end(RoleEnded{Reason: fmt.Sprintf("the leader could not establish epoch %d in time", l.epoch)}, out)
 	case l.pipeline.committed <= l.pipeline.durable:
 		l.pipeline.durableAt = l.now
 	case l.now-l.pipeline.durableAt > l.o.SyncTimeout: // committed records waiting for the local disk would pile up in memory
-		return l.end(RoleEnded{Reason: "the disk did not write in time what the others have written (syncLimit)"}, out)
+		return l.end(RoleEnded{Reason: "the leader's disk has fallen behind the quorum for longer than syncLimit"}, out)
 	}
 	for _, id := range slices.Clone(l.order) {
 		why := ""

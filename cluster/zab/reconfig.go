@@ -106,7 +106,7 @@ func changedTo(r *schema.Record) (c quorum.Config, list string) {
 	from, err1 := quorum.ParseConfig(lists.OldMembership)
 	to, err2 := quorum.ParseConfig(lists.NewMembership)
 	if err != nil || err1 != nil || err2 != nil {
-		panic("zab: a change of the servers does not decode")
+		panic("zab: a membership change cannot be decoded")
 	}
 	from.Next = &to
 	return from, lists.NewMembership

@@ -259,7 +259,7 @@ func (u *upgrade) refusesReleased(server int) {
 	ctx, cancel := context.WithCancel(wait.WithTimeout(u.T, testTimeout))
 	ended := make(chan error, 1)
 	go func() { ended <- s.Restart(ctx) }()
-	why := fmt.Sprintf("server %d runs an earlier version of Troupe", server+1)
+	why := fmt.Sprintf("server %d runs an earlier release of Troupe", server+1)
 	for !u.has(server, why) && ctx.Err() == nil {
 		_ = servers.Sleep(ctx, 10*time.Millisecond) // the loop sees the context's end
 	}

@@ -15,22 +15,22 @@ var (
 )
 
 var ensembleMetrics = []Metric{
-	gauge("has_quorum", "1 if this server has a leader that a majority follows, or serves alone, otherwise 0. If all servers say 0, the ensemble has no majority", func(s *Sample) any {
+	gauge("has_quorum", "1 if this server is standalone or has a leader with a quorum, otherwise 0. If all servers report 0, the ensemble has no quorum", func(s *Sample) any {
 		return number(s.HasQuorum())
 	}),
-	gauge("split_brain", "1 while this server knows of another ensemble with its history or its addresses and different data, on both sides, otherwise 0", func(s *Sample) any {
+	gauge("split_brain", "1 on both sides of a split brain: another ensemble with this one's history or addresses has different data. Otherwise 0", func(s *Sample) any {
 		return number(slices.ContainsFunc(append(s.Metrics.PeerWarnings.All(), s.Metrics.UnavailableReason()), isSplitBrain))
 	}),
-	gauge("fenced", "1 if this server has lost a split brain, and serves no clients until an operator intervenes, otherwise 0", func(s *Sample) any {
+	gauge("fenced", "1 if this server is fenced after a split brain, and is unavailable until an operator intervenes, otherwise 0", func(s *Sample) any {
 		return number(isSplitBrain(s.Metrics.UnavailableReason()))
 	}),
-	in(members, "quorum_size", "servers that have a vote", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
+	in(members, "quorum_size", "number of voters", func(s *Sample) any { return len(s.ActiveConfig().Voters()) }),
 	in([]string{Observer}, "observer_master_id", "id of the server from which this observer gets its data", func(s *Sample) any { return s.Metrics.Ensemble.Leader.Load() }),
 	in(leading, "learners", "servers connected to this leader", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
 	in(leading, "followers", "followers connected to this leader, as ClickHouse Keeper counts them", func(s *Sample) any { return s.Metrics.Ensemble.Learners.Load() }),
-	in(leading, "synced_followers", "followers with a vote that are up to date", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
-	in(leading, "synced_non_voting_followers", "followers without a vote; there are none", func(*Sample) any { return 0 }),
-	{Name: "synced_observers", Kind: Gauge, Help: "observers that are up to date", read: func(s *Sample, give func(string, any)) {
+	in(leading, "synced_followers", "voting followers that are in sync with this leader", func(s *Sample) any { return s.Metrics.Ensemble.SyncedFollowers.Load() }),
+	in(leading, "synced_non_voting_followers", "non-voting followers; always 0", func(*Sample) any { return 0 }),
+	{Name: "synced_observers", Kind: Gauge, Help: "observers that are in sync with this leader", read: func(s *Sample, give func(string, any)) {
 		switch s.Mode {
 		case Leader:
 			give("", s.Metrics.Ensemble.SyncedObservers.Load())
@@ -39,12 +39,12 @@ var ensembleMetrics = []Metric{
 		}
 	}},
 	in(leading, "pending_syncs", "sync requests that wait for a quorum", func(s *Sample) any { return s.Metrics.Ensemble.PendingSyncs.Load() }),
-	in(leading, "leader_uptime", "how long this server has led, in milliseconds", func(s *Sample) any {
+	in(leading, "leader_uptime", "time since this server became the leader, in milliseconds", func(s *Sample) any {
 		return s.Now().Sub(s.Metrics.RoleSince()).Milliseconds()
 	}),
-	in(leading, "last_proposal_size", "bytes of the last write, -1 before the first", proposal(0)),
-	in(leading, "min_proposal_size", "bytes of the smallest write, -1 before the first", proposal(1)),
-	in(leading, "max_proposal_size", "bytes of the largest write, -1 before the first", proposal(2)),
+	in(leading, "last_proposal_size", "size of the last proposal in bytes, -1 before the first", proposal(0)),
+	in(leading, "min_proposal_size", "size of the smallest proposal in bytes, -1 before the first", proposal(1)),
+	in(leading, "max_proposal_size", "size of the largest proposal in bytes, -1 before the first", proposal(2)),
 	{Name: "looking_count", Kind: Counter, Help: "elections that this server has started", read: func(s *Sample, give func(string, any)) {
 		n := s.Metrics.Ensemble.Elections.Load()
 		if !s.Config.Ensemble() {
@@ -54,32 +54,32 @@ var ensembleMetrics = []Metric{
 	}},
 	one(Counter, "proposal_count", "writes that this server has proposed as a leader", func(s *Sample) any { return s.proposals() }),
 	one(Counter, "commit_count", "writes that this server has committed as a leader", func(s *Sample) any { return s.proposals() }),
-	timed(Summary, "election_time", "how long it takes to find a leader, in milliseconds", election(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
-	timed(Summary, "unavailable_time", "how long clients are not served for lack of a leader, in milliseconds",
+	timed(Summary, "election_time", "duration of a leader election, in milliseconds", election(func(e *metrics.Election) *metrics.Timer { return &e.Time })),
+	timed(Summary, "unavailable_time", "time that this server was unavailable for lack of a leader, in milliseconds",
 		election(func(e *metrics.Election) *metrics.Timer { return &e.UnavailableTime })),
-	timed(Summary, "leader_unavailable_time", "how long clients are not served for lack of a leader, if this server wins the election, in milliseconds",
+	timed(Summary, "leader_unavailable_time", "time that this server was unavailable before it became the leader, in milliseconds",
 		election(func(e *metrics.Election) *metrics.Timer { return &e.LeaderUnavailableTime })),
-	timed(QuantileSummary, "quorum_ack_latency", "how long a write takes on a leader, from its zxid until a quorum has it, in milliseconds",
+	timed(QuantileSummary, "quorum_ack_latency", "time on the leader from a proposal until a quorum has acknowledged it, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
-	timed(QuantileSummary, "propagation_latency", "how long a write takes on a leader, from its zxid until its own tree has it, in milliseconds",
+	timed(QuantileSummary, "propagation_latency", "time on the leader from a proposal until it is applied, in milliseconds",
 		func(r *metrics.Registry) *metrics.Timer { return &r.CommitLatency }),
 	counter("snap_count", "snapshots that this server has sent to learners as the leader", func(r *metrics.Registry) int64 { return r.Ensemble.SnapshotsSent.Load() }),
-	counter("learner_proposal_received_count", "writes that other leaders have sent", func(r *metrics.Registry) int64 {
+	counter("learner_proposal_received_count", "proposals received from a leader", func(r *metrics.Registry) int64 {
 		return max(r.Disk.BatchSize.Totals().Sum-r.Proposals.Load(), 0)
 	}),
-	counter("learner_commit_received_count", "writes of other leaders that were committed", func(r *metrics.Registry) int64 {
+	counter("learner_commit_received_count", "commits received from a leader", func(r *metrics.Registry) int64 {
 		return max(r.RecordsApplied.Load()-r.Proposals.Load(), 0)
 	}),
-	autopilotGauge("voters_away", "voters that can't be reached", func(s membership.Health) int { return s.Unreachable }),
+	autopilotGauge("voters_away", "voters that are unreachable", func(s membership.Health) int { return s.Unreachable }),
 	autopilotGauge("voters_to_spare", "how many more voters may fail", membership.Health.FailureTolerance),
-	autopilotGauge("spare_servers", "observers that are up to date, and could vote in place of others", func(s membership.Health) int { return s.Standbys }),
+	autopilotGauge("spare_servers", "standby servers that are in sync, and can replace a voter", func(s membership.Health) int { return s.Standbys }),
 	autopilotGauge("list_held", "1 while automatic membership changes are paused", func(s membership.Health) int { return number(s.Paused) }),
 	{Name: "list_changes_count", Kind: Counter, Help: "automatic membership changes that this server has made as the leader", read: func(s *Sample, give func(string, any)) {
 		if s.Config.Gather.Enabled() {
 			give("", s.Metrics.Ensemble.MembershipChanges.Load())
 		}
 	}},
-	counter("digest_mismatches_count", "trees that were found to differ from the quorum's", func(r *metrics.Registry) int64 { return r.Ensemble.DigestMismatches.Load() }),
+	counter("digest_mismatches_count", "digest mismatches between this server's tree and the quorum's", func(r *metrics.Registry) int64 { return r.Ensemble.DigestMismatches.Load() }),
 }
 
 // autopilotGauge returns a gauge about automatic membership, which only the leader reports.

@@ -193,7 +193,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 		}
 		if bug := out.Panic; bug != nil {
 			t.o.Log.Error().Str("code", "record_evaluation_panicked").Stringer("zxid", r.Zxid).Stringer("op", r.Op).Hex("body", r.Body).Str("panic", fmt.Sprint(bug)).
-				Msg("bug: a record could not be evaluated; its client was told SystemError")
+				Msg("bug: a transaction could not be applied; its client received SystemError")
 		}
 		t.bytes += int64(len(r.Body))
 		t.noteOwner(r)

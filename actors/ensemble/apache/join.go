@@ -158,7 +158,7 @@ func ticks(c *config.Config, n, usual int) time.Duration {
 func (e *OldEnsemble) tryJoin(ctx context.Context, address string, o apache.Options) (*LeaderHandshake, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, errors.New("it does not lead, or does not run")
+		return nil, errors.New("it is not the leader, or is not running")
 	}
 	if err != nil {
 		return nil, err
@@ -270,7 +270,7 @@ func (j *LeaderHandshake) follow(state *zookeeper.FuzzySnapshot) error {
 			txn, proposed = proposed[0], proposed[1:]
 		case peermsg.PacketInform:
 		default:
-			return fmt.Errorf("the leader sent a packet of type %d before the end of its state", p.Kind)
+			return fmt.Errorf("the leader sent a packet of type %d before synchronization was complete", p.Kind)
 		}
 		if err := state.Add(txn); err != nil {
 			return err

@@ -109,7 +109,7 @@ func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 			c.Respond(&MembershipReply{ServerID: m.ID})
 			return
 		}
-		l.change(c, &autopilot.MembershipChange{Members: v.Members, LastID: v.LastID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " the changes of the list"})
+		l.change(c, &autopilot.MembershipChange{Members: v.Members, LastID: v.LastID, Paused: holds, Reason: "an operator wants to " + string(m.Kind) + " automatic membership changes"})
 		c.Respond(&MembershipReply{PendingReason: "a membership change is in progress"})
 		return
 	}

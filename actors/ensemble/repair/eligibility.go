@@ -32,7 +32,7 @@ func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
 	case rules.NotRefused:
 		return nil
 	case rules.NoPeers:
-		remedy = fmt.Sprintf("No other server has a copy. To go on with the writes that can still be read, run '%s'; or restore a backup. %s",
+		remedy = fmt.Sprintf("No other server has a copy. To continue with the writes that can still be read, run '%s'; or restore a backup. %s",
 			RepairCommand(cfg, AcceptDataLossFlag), persistence.RestoreAdvice)
 	case rules.Disabled:
 		remedy = "Automatic repair is off (autoRepair.enabled=false): " + byHand

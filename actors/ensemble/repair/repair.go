@@ -220,9 +220,9 @@ func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
 	case rules.SafeToRepair:
 		return ""
 	case rules.UnknownCluster:
-		return "the files no longer tell which cluster they are from, so its peers may lack them" + byHand
+		return "the files no longer show which cluster they belong to, so its peers may lack the data" + byHand
 	case rules.OtherCluster:
-		return "the servers that serve belong to another cluster, so this may be the last copy" + byHand
+		return "the serving peers belong to another cluster, so this may be the last copy" + byHand
 	case rules.PeersLackWrites:
 		return fmt.Sprintf("the quorum lacks the committed zxid %v, so this may be the last copy%s", q.local.CommittedZxid, byHand)
 	}
@@ -230,7 +230,7 @@ func (q *questioner) explain(v rules.Verdict, healthy []wire.ServerID) string {
 	if len(healthy) == 0 {
 		return "no peer confirms that it is intact and serving" + startOthers
 	}
-	return "the intact peers that serve (" + numbers(healthy) + ") are no quorum" + startOthers
+	return "the intact peers that serve (" + numbers(healthy) + ") are not a quorum" + startOthers
 }
 
 func numbers(ids []wire.ServerID) string { return strings.Trim(fmt.Sprint(ids), "[]") }

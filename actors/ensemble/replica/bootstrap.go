@@ -27,7 +27,7 @@ import (
 
 // ErrJoined ends the replica once the server has persisted its new id and membership. The server must restart with
 // them.
-var ErrJoined = errors.New("this server has got its place in an ensemble")
+var ErrJoined = errors.New("this server has joined an ensemble")
 
 // bootstrapRun is the state of a server while it bootstraps or joins an ensemble.
 type bootstrapRun struct {

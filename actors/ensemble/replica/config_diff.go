@@ -23,10 +23,10 @@ func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []Memb
 	}
 	file := cfg.List()
 	if idle := file.ServersNotIn(inForce); len(idle) > 0 {
-		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, since reconfig has changed the list of servers: use 'troupe ensemble add', remove or replace", serverlist.FormatLines(idle)})
+		all = append(all, MembershipDiff{"these lines in zoo.cfg have no effect, because reconfig has changed the membership: use 'troupe ensemble add', remove or replace", serverlist.FormatLines(idle)})
 	}
 	if missing := inForce.ServersNotIn(file); len(missing) > 0 {
-		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the ensemble's list of servers: add them, for a start without data", serverlist.FormatLines(missing)})
+		all = append(all, MembershipDiff{"zoo.cfg lacks these lines of the current membership: add them, because a start with an empty disk needs them", serverlist.FormatLines(missing)})
 	}
 	return all
 }

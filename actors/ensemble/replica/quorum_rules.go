@@ -33,7 +33,7 @@ func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	}
 	if m.counted.Former != nil {
 		r.o.Log.Warn().Str("code", "quorum_rules_changed").Str("now", oneLine(m.counted)).Strs("before", oneLines(m.counted.Former)).
-			Msg("the voters, groups or weights in the configuration file have changed: until this server serves clients again, it takes a quorum by the former ones, too")
+			Msg("the voters, groups or weights in the configuration file have changed: until this server serves clients again, it also needs a quorum of the previous configuration")
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (r *Replica) forgetFormer() {
 	m.rules = rules
 	r.busy.Go(func() {
 		if err := metadata.SetQuorumRules(o.Config.DataDir, o.Persistence.Files, rules); err != nil {
-			o.Log.Warn().Str("code", "quorum_rules_not_stored").Err(err).Msg("the voters, groups and weights by which this server counts votes could not be stored")
+			o.Log.Warn().Str("code", "quorum_rules_not_stored").Err(err).Msg("the quorum configuration (voters, groups and weights) could not be stored")
 		}
 	})
 }

@@ -127,7 +127,7 @@ func (e *ensemble) submitRequest(q membership.Request) (wire.ServerID, string) {
 	}
 	a, ok := answer.(*leader.MembershipReply)
 	if !ok {
-		return 0, "this server does not lead"
+		return 0, "this server is not the leader"
 	}
 	return a.ServerID, a.PendingReason
 }
@@ -144,14 +144,14 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 		}
 		address = e.addressOf(servers[i])
 	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil || len(l) != 1 {
-		return fmt.Errorf("its address can't be read: %w", err)
+		return fmt.Errorf("its address cannot be parsed: %w", err)
 	}
 	question := e.nodeInfo()
 	question.Request = "" // or the other server would call back in turn, forever
 	back, err := e.r.o.Network.ExchangeNodeInfo(ctx, address, question)
 	switch {
 	case err != nil:
-		return fmt.Errorf("the leader can't reach this server at %s: %w", address, err)
+		return fmt.Errorf("the leader cannot reach this server at %s: %w", address, err)
 	case back.ProcessID != q.Info.ProcessID || back.Request != q.Info.Request:
 		return fmt.Errorf("at %s the leader finds another server: correct ensemble.address", address)
 	case !q.Authenticated && q.Info.Request == peermsg.RequestJoin && !e.isSeed(ctx, address):
@@ -185,7 +185,7 @@ func (e *ensemble) ips(ctx context.Context, addresses ...string) (all []netip.Ad
 func (e *ensemble) RequestMembershipChange(ctx context.Context, w peermsg.MembershipRequest) (string, error) {
 	cfg := e.r.o.Config
 	if !cfg.Gather.Enabled() {
-		return "", errors.New("the zoo.cfg has a list of servers: change it by 'troupe ensemble add' and remove")
+		return "", errors.New("this ensemble is not self-managed: change its membership with 'troupe ensemble add' and remove")
 	}
 	e.pendingRequest.Store(&w)
 	if w == peermsg.RequestLeave {
@@ -244,7 +244,7 @@ func (r *Replica) storeMemberState(servedFor time.Duration) {
 func (r *Replica) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	root, to, e := c.ActorSystem().Root, c.Sender(), r.servers
 	if e == nil || r.disk == nil || r.ending {
-		c.Respond(&MembershipReply{PendingReason: "this server is in no ensemble yet"})
+		c.Respond(&MembershipReply{PendingReason: "this server has not joined an ensemble yet"})
 		return
 	}
 	r.busy.Go(func() {

@@ -59,7 +59,7 @@ type ensembleDataError struct{ error }
 
 func errEnsembleData(whose, missing string) error {
 	return ensembleDataError{fmt.Errorf("the data belong to an ensemble %sbut zoo.cfg lists no other server: add %s to it. "+
-		"To go on alone with these data, write them into a new directory by 'troupe export', and start the server with that as its dataDir", whose, missing)}
+		"To run standalone with these data, write them to a new directory with 'troupe export', and use that directory as dataDir", whose, missing)}
 }
 
 // attempts is how often CheckStandaloneData and Verify try to read the data, since a running server may change its files

@@ -47,7 +47,7 @@ func (r *recovered) check(tree *znode.Tree) error {
 	zxid, digest := r.state.Applied()
 	err := r.log.CheckSnapshotZxid(zxid)
 	if err == nil && (zxid != tree.AppliedZxid() || digest != tree.Digest()) {
-		err = fmt.Errorf("%w: the state stands at %v with digest %x, and what was taken over at %v with %x", errDamaged,
+		err = fmt.Errorf("%w: the state is at %v with digest %x, but the takeover was at %v with digest %x", errDamaged,
 			zxid, digest, tree.AppliedZxid(), tree.Digest())
 	}
 	return err
@@ -68,7 +68,7 @@ type OfflineData struct {
 func ReadOffline(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*OfflineData, error) {
 	info, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
 	if err == nil && !info.HasData {
-		err = fmt.Errorf("there is no data of a server in %s", cfg.StateDir())
+		err = fmt.Errorf("there is no server data in %s", cfg.StateDir())
 	}
 	if err != nil {
 		return nil, err

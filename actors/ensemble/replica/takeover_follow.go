@@ -108,9 +108,9 @@ func (f *following) recover() (*recovered, error) {
 	if err := f.succeed(cut); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
-	why := "this server's ensemble has writes of its own, so that it follows no other"
+	why := "this ensemble has its own writes, so it no longer follows the old one"
 	if f.known.CutoverZxid != 0 {
-		why = "the old ensemble has handed over to this server's"
+		why = "the old ensemble has handed over to this one"
 	}
 	f.o.Log.Warn().Str("code", "takeover_follow_obsolete").Strs("follow", cfg.Follow).Msg(why + "; once the old servers are permanently stopped, remove follow")
 	return m, nil

@@ -254,7 +254,7 @@ func TestSelfManaged_ServerStaysMemberIfItLeavesWhileAutopilotIsPaused(t *testin
 	g.until("the server is told why it can't leave", 2*waitTimeout, func() bool {
 		wait *= 2 // on its timeout, the command prints the last response that it has received
 		out, err := g.command(leaving, "ensemble", "leave", "--wait", wait.String())
-		return err != nil && strings.Contains(string(out), "an operator has stopped the changes")
+		return err != nil && strings.Contains(string(out), "automatic membership changes are paused")
 	})
 	for _, i := range []int{leader, leaving} { // each of the two has a pending membership request
 		if strings.Contains(g.log(i), "too many connections") {
