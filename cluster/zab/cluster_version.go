@@ -138,7 +138,7 @@ func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
 		return ""
 	}
 	return fmt.Sprintf("server %d runs an earlier release of Troupe, which cannot read the ensemble's records since the upgrade was finalized "+
-		"(cluster version %d; it reads up to %d): install the version of the others on it; its data can stay", id, clusterVersion, max(reads, schema.ClusterVersionFirst))
+		"(cluster version %d; it supports up to %d): upgrade that server; it can keep its data", id, clusterVersion, max(reads, schema.ClusterVersionFirst))
 }
 
 // AppliedClusterVersion returns the cluster version of the last record that has been applied.

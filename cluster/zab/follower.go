@@ -295,7 +295,7 @@ func (f *Follower) onPropose(m *peermsg.Propose, out []Effect) []Effect {
 			return f.leave(fmt.Sprintf("record %v does not follow %v: %v", e.Zxid, last, err), out)
 		}
 		if r.ClusterVersion > schema.MaxClusterVersion { // a correct leader never sends this: see versionGate.raise
-			return f.leave(fmt.Sprintf("record %v is of cluster version %d, server %d reads up to %d: install a later version there",
+			return f.leave(fmt.Sprintf("record %v needs cluster version %d, and server %d supports up to %d: upgrade that server",
 				e.Zxid, r.ClusterVersion, f.m.Self, schema.MaxClusterVersion), out)
 		}
 		b.Records[i], last = *r, e.Zxid
