@@ -37,9 +37,9 @@ func (n *node) elect(e election.Event) {
 		case election.Send:
 			n.send(f.To, f.Notification)
 		case election.StartFinalizeTimer:
-			n.after(election.FinalizeWait, func() { n.elect(election.TimerExpired{TimerID: f.TimerID}) })
+			n.after(election.FinalizeWait, func() { n.elect(election.TimerExpired(f)) })
 		case election.AwaitAbsentVoters:
-			n.after(n.w.o.Mutation.bootstrapWait(), func() { n.elect(election.TimerExpired{TimerID: f.TimerID}) })
+			n.after(n.w.o.Mutation.bootstrapWait(), func() { n.elect(election.TimerExpired(f)) })
 		case election.Elected:
 			elected = f.Leader
 		case election.LeaderLost:

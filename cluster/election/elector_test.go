@@ -135,7 +135,7 @@ func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 	if out = e.Step(Received{1, looking(3, has(1, 5))}, nil); elected(out) != 3 {
 		t.Fatalf("all have voted: %v", out)
 	}
-	if out = e.Step(TimerExpired{wait.TimerID}, nil); len(out) != 0 {
+	if out = e.Step(TimerExpired(wait), nil); len(out) != 0 {
 		t.Fatalf("the election was decided a second time: %v", out)
 	}
 }
@@ -143,7 +143,7 @@ func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 func TestElector_WaitsForRemainingVotes(t *testing.T) {
 	e := candidate(has(1, 5))
 	wait, _ := find[StartFinalizeTimer](e.Step(Received{3, looking(3, has(1, 5))}, nil))
-	if out := e.Step(TimerExpired{wait.TimerID}, nil); elected(out) != 3 {
+	if out := e.Step(TimerExpired(wait), nil); elected(out) != 3 {
 		t.Fatalf("effects = %v, want server 3 elected", out)
 	}
 }

@@ -123,7 +123,7 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	read := time.Since(t.began)
 	a := &persistence.ImportedData{Checkpoint: checkpoint(tree), SourceZxid: found.Zxid, AcceptedEpoch: accepted, CurrentEpoch: current, History: standaloneHistory(t.cfg, current), UnverifiedImport: found.ComparedDigests == 0 || found.FirstMismatch != 0}
 	if err := persistence.Import(t.cfg.DataDir, t.cfg.DataLogDir, o, a); err != nil {
-		return nil, fmt.Errorf("Apache ZooKeeper's data was read but could not be stored; its files are unchanged: %w", err)
+		return nil, fmt.Errorf("the data of Apache ZooKeeper was read but could not be stored; its files are unchanged: %w", err)
 	}
 	counts := tree.Counts()
 	if nodes, schemes := tree.UnknownSchemes(); nodes > 0 {
