@@ -218,7 +218,7 @@ func TestRecover_RefusesInconsistentFiles(t *testing.T) {
 
 	d = newDisks(t) // a later version has written a record
 	d.log(&schema.Record{Zxid: 1, ClusterVersion: schema.MaxClusterVersion + 1, Op: wire.OpCloseSession})
-	d.refused(persistence.ErrNewerFormat, "evaluation")
+	d.refused(persistence.ErrNewerFormat, "cluster version")
 }
 
 func TestRecover_RefusesDamagedCheckpoint(t *testing.T) {
