@@ -192,7 +192,7 @@ func (p *parser) readAcceptedSecrets() {
 	case whole == "":
 		return
 	case len(whole) < minSecret:
-		p.bad(e, fmt.Sprintf("the secret in it has %d bytes; want %d or more", len(whole), minSecret))
+		p.bad(e, fmt.Sprintf("a secret in the file has %d bytes; want %d or more", len(whole), minSecret))
 		return
 	}
 	p.warnIfWorldReadable(e, e.value)
@@ -203,6 +203,6 @@ func (p *parser) readAcceptedSecrets() {
 		}
 	}
 	if len(p.cfg.AcceptedSecrets) > maxAccepted+1 {
-		p.bad(e, fmt.Sprintf("it has more than %d secrets", maxAccepted))
+		p.bad(e, fmt.Sprintf("the file has more than %d secrets", maxAccepted))
 	}
 }

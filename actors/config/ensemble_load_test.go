@@ -202,8 +202,8 @@ func TestLoad_OpensQuorumStoresInAllFormats(t *testing.T) {
 		{"JKS", passwords, string(id.JKS(t)), string(ca.TrustJKS(t)), ""},
 		{"PKCS12", passwords, string(id.PKCS12(t)), string(ca.TrustPKCS12(t)), ""},
 		{"no password", "", string(id.JKS(t)), string(ca.CertificatePEM()), "ssl.quorum.keyStore.password is not set"},
-		{"no key", "", string(id.CertificatePEM()), string(ca.CertificatePEM()), "it contains no private key"},
-		{"trust in a key", "", string(id.PEM(t)), string(id.KeyPEM(t)), "it contains no trusted certificate"},
+		{"no key", "", string(id.CertificatePEM()), string(ca.CertificatePEM()), "the store contains no private key"},
+		{"trust in a key", "", string(id.PEM(t)), string(id.KeyPEM(t)), "the store contains no trusted certificate"},
 	} {
 		files := map[string]string{"zoo.cfg": threeServers + lines + c.lines, "data/myid": "1", "key": c.key, "ca": c.trust}
 		got, warnings, problems := load(t, files)

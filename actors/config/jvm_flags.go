@@ -161,7 +161,7 @@ func (p *parser) reportSkipped(f jvmFlag) {
 	e.value = ""
 	reason := "only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg"
 	if f.word == restOfFile {
-		reason = "it is not a valid shell script"
+		reason = "the file is not a valid shell script"
 	}
 	if line, set := p.entries[e.name]; set && !line.flag {
 		return

@@ -84,7 +84,7 @@ ulimit -n 4096
 			problems: "@/java.env:2: -Dzookeeper.enforce.auth.enabled: only a shell can evaluate it, so it is ignored; write the resulting setting into the zoo.cfg"},
 		{name: "what is for clients", files: map[string]string{"java.env": "if a; then CLIENT_JVMFLAGS=-Dzookeeper.client.secure=true; fi\n"}},
 		{name: "no script", files: map[string]string{"java.env": "JVMFLAGS=-Dzookeeper.snapCount=5\n)\n"},
-			want: "SnapCount: 5\nwarning: @/java.env:2: \"the rest of the file\": it is not a valid shell script\n"},
+			want: "SnapCount: 5\nwarning: @/java.env:2: \"the rest of the file\": the file is not a valid shell script\n"},
 		{name: "no disk", env: map[string]string{"ZOO_DATADIR_AUTOCREATE_DISABLE": "1"}, want: "DataDirAutocreate: false\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

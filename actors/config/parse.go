@@ -128,7 +128,7 @@ func (p *parser) take(e entry, r rule) {
 	case e.badEscape:
 		p.refuse(e, `a \u needs four hexadecimal digits after it; in a path write / or \\`)
 	case e.odd == properties.InvalidEncoding && p.matters(e.name):
-		p.refuse(e, "it is not valid UTF-8; save the file as UTF-8")
+		p.refuse(e, "the file is not valid UTF-8; save the file as UTF-8")
 	default:
 		r(p, e)
 	}

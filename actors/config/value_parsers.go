@@ -104,7 +104,7 @@ func suspiciousPath(e entry) string {
 	case strings.HasPrefix(e.value, "~"), strings.Contains(e.value, "${"), strings.HasPrefix(e.value, "$"):
 		return "variables and ~ are taken literally"
 	case strings.ContainsFunc(e.value, func(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) || r != ' ' && unicode.IsSpace(r) }):
-		return "it contains an invisible character"
+		return "the value contains an invisible character"
 	}
 	return ""
 }

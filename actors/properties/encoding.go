@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	errMixed = errors.New("it has NUL characters, so a part may be in UTF-16; save the whole file as UTF-8")
-	errUTF32 = errors.New("it is UTF-32; save it as UTF-8")
+	errMixed = errors.New("the file has NUL characters, so a part may be in UTF-16; save the whole file as UTF-8")
+	errUTF32 = errors.New("the file is UTF-32; save it as UTF-8")
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
 

@@ -186,7 +186,7 @@ func (l *Learner) heard(p Received) {
 
 func (l *Learner) greeted(epoch wire.Epoch) {
 	if epoch < l.o.AcceptedEpoch {
-		l.end(false, "it leads epoch %d, and this server has accepted the later epoch %d", epoch, l.o.AcceptedEpoch)
+		l.end(false, "the leader leads epoch %d, and this server has accepted the later epoch %d", epoch, l.o.AcceptedEpoch)
 		return
 	}
 	l.epoch, l.phase = epoch, choosing

@@ -296,9 +296,9 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 		switch n := l.learners[id]; {
 		case n == nil:
 		case n.silent(l.now, l.o.SyncTimeout):
-			why = "it did not answer in time (syncLimit)"
+			why = "the follower did not answer in time (syncLimit)"
 		case n.late(l.pipeline.committed, l.now, l.o.SyncTimeout) && l.quorumServesWithout(n):
-			why = "it is too far behind (syncLimit)"
+			why = "the follower is too far behind (syncLimit)"
 		}
 		if why == "" {
 			continue

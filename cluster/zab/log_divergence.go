@@ -45,7 +45,7 @@ func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
 // replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its data.
 func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 	if s.pipeline.proposed == 0 {
-		why := fmt.Sprintf("it has committed %v, and no server of this quorum has any data", n.info.CommittedZxid)
+		why := fmt.Sprintf("the follower has committed %v, and no server of this quorum has any data", n.info.CommittedZxid)
 		return s.onDisconnected(n.id, append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: why}}))
 	}
 	n.stage, n.answered = syncing, s.now

@@ -137,7 +137,7 @@ func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 	n.source = fromMemory
 	if e.Trimmed {
 		if n.stage == serving { // it has to join again
-			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: "it is too far behind"}})
+			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: "the follower is too far behind"}})
 			return r.onDisconnected(n.id, out)
 		}
 		return r.sync.sendSnapshot(n, out)

@@ -135,7 +135,7 @@ func (f *Files) readNumber(name string, base, bits int) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(string(b)), base, bits)
 	if err != nil {
-		return 0, &FileError{File: path, Offset: 0, Problem: fmt.Sprintf("it contains %.20q, which is not a number", b),
+		return 0, &FileError{File: path, Offset: 0, Problem: fmt.Sprintf("the file contains %.20q, which is not a number", b),
 			Remedy: "write the number into it that this file has on the other servers; or, if this server was never part of an ensemble, remove it"}
 	}
 	return n, nil

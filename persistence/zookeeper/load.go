@@ -199,7 +199,7 @@ func (l *loading) log(f file) error {
 		switch {
 		case follows(l.found.Zxid, t.Zxid):
 		case l.before == "":
-			return errBeginning(f.path, fmt.Sprintf("it begins with transaction %v", t.Zxid))
+			return errBeginning(f.path, fmt.Sprintf("the log begins with transaction %v", t.Zxid))
 		default:
 			return errGap(l.before, f.path, l.found.Zxid, t.Zxid)
 		}

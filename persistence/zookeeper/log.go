@@ -60,7 +60,7 @@ func (l *logFile) head() error {
 	case err != nil:
 		return reading(l.name, err)
 	case string(b[:4]) != logMagic:
-		return errDamage(l.name, 0, "it does not have the header of a transaction log", l.last)
+		return errDamage(l.name, 0, "the file does not have the header of a transaction log", l.last)
 	case binary.BigEndian.Uint32(b[4:]) != formatVersion:
 		return &FileError{File: l.name, Offset: 4, Problem: fmt.Sprintf("the log has format version %d, and this server reads %d only",
 			binary.BigEndian.Uint32(b[4:]), formatVersion), Remedy: "use a later version of this server"}

@@ -28,7 +28,7 @@ func newSnappyReader(r io.Reader) (*snappyReader, error) {
 	u := &snappyReader{r: r}
 	head := make([]byte, len(snappyMagic))
 	if _, err := io.ReadFull(r, head); err != nil || string(head) != snappyMagic {
-		return nil, errors.Join(errors.New("it does not have the header of a snappy-java stream"), err)
+		return nil, errors.Join(errors.New("the file does not have the header of a snappy-java stream"), err)
 	}
 	return u, u.versions()
 }
@@ -75,7 +75,7 @@ func (u *snappyReader) next() error {
 	}
 	n := binary.BigEndian.Uint32(b[:])
 	if n > maxBlock {
-		return fmt.Errorf("it has a block of %d bytes", n)
+		return fmt.Errorf("the file has a block of %d bytes", n)
 	}
 	if int(n) > cap(u.packed) {
 		u.packed = make([]byte, n)

@@ -31,23 +31,23 @@ type snapshot struct {
 	digest uint64
 }
 
-var errChecksum = errors.New("its checksum does not match")
+var errChecksum = errors.New("the snapshot's checksum does not match")
 
 // load reads a snapshot into the tree, and returns the offset up to which it has read. It calls progress from
 // time to time.
 func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (snapshot, int64, error) {
 	s, found := newStream(in), snapshot{}
 	if magic := s.take(4); s.err == nil && string(magic) != snapshotMagic {
-		s.err = errors.New("it does not have the header of a snapshot")
+		s.err = errors.New("the file does not have the header of a snapshot")
 	}
 	if v := s.int32(); s.err == nil && v != formatVersion {
-		s.err = fmt.Errorf("it has format version %d, and this server reads %d only", v, formatVersion)
+		s.err = fmt.Errorf("the snapshot has format version %d, and this server reads %d only", v, formatVersion)
 	}
 	s.int64() // always -1
 	found.nodes, found.sessions = r.content(s, progress)
 	s.seal()
 	if s.err == nil && found.nodes == 0 {
-		s.err = errors.New("it has no root")
+		s.err = errors.New("the snapshot has no root")
 	}
 	s.extras(&found)
 	return found, s.offset(), s.err

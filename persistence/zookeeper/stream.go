@@ -128,7 +128,7 @@ func (s *stream) buffer() []byte {
 		return nil
 	}
 	if n < 0 {
-		s.err = errors.New("it has a value of negative length")
+		s.err = errors.New("the file has a value of negative length")
 		return nil
 	}
 	return s.take(int(n))
@@ -138,7 +138,7 @@ func (s *stream) buffer() []byte {
 func (s *stream) count() int {
 	n := s.int32()
 	if n < -1 && s.err == nil {
-		s.err = errors.New("it has a list of negative length")
+		s.err = errors.New("the file has a list of negative length")
 	}
 	return max(0, int(n))
 }

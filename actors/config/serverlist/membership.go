@@ -140,7 +140,7 @@ func (l *Membership) inherit(was Membership, asked string) {
 func ParseServers(list string) ([]Server, error) {
 	l, err := Parse(list)
 	if err == nil && l.Groups.IsHierarchical() {
-		err = errors.New("groups and weights are allowed only in a complete new membership")
+		err = errors.New("groups and weights are allowed only in a non-incremental reconfig (-members)")
 	}
 	return l.Servers, err
 }

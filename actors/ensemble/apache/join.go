@@ -158,7 +158,7 @@ func ticks(c *config.Config, n, usual int) time.Duration {
 func (e *OldEnsemble) tryJoin(ctx context.Context, address string, o apache.Options) (*LeaderHandshake, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, errors.New("it is not the leader, or is not running")
+		return nil, errors.New("the server is not the leader, or is not running")
 	}
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (j *LeaderHandshake) handshake() error {
 		}
 		h, err := j.next()
 		if err != nil {
-			return fmt.Errorf("it closed the connection: %w", err)
+			return fmt.Errorf("the server closed the connection: %w", err)
 		}
 		switch h.Kind {
 		case peermsg.PacketDiff, peermsg.PacketTrunc, peermsg.PacketSnap:

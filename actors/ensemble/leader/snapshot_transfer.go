@@ -125,7 +125,7 @@ func (l *Leader) onExported(c actor.Context, m *exported) {
 	delete(l.sending, m.peer)
 	if m.err != nil {
 		l.o.Logger.Error().Str("code", "snapshot_send_failed").Err(m.err).Int64("server", int64(m.peer)).Msg("cannot send a snapshot")
-		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinID: m.join, Reason: fmt.Sprintf("its snapshot could not be sent: %v", m.err)})
+		l.outbox.Send(c, m.peer, &peermsg.Leave{JoinID: m.join, Reason: fmt.Sprintf("the follower's snapshot could not be sent: %v", m.err)})
 		l.step(c, zab.PeerDisconnected{Peer: m.peer})
 	}
 }

@@ -36,12 +36,12 @@ func (n *Network) AskUsage(ctx context.Context, id wire.ServerID) (_ json.RawMes
 			continue
 		}
 		if answer.Usage == nil {
-			return nil, errors.New("it does not serve clients, or does not know this server's address, or runs an earlier release")
+			return nil, errors.New("the server does not serve clients, or does not know this server's address, or runs an earlier release")
 		}
 		return answer.Usage, nil
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil, errors.New("it has not answered in time")
+		return nil, errors.New("the server has not answered in time")
 	}
 	return nil, err
 }

@@ -19,7 +19,7 @@ type duplicate struct {
 // challenge sends the connected process a heartbeat that it must answer at once.
 func (l *Link) challenge(g *gotHello) {
 	if l.duplicate != nil {
-		l.duplicate.g.decide(errors.New("a newer connection has replaced it"))
+		l.duplicate.g.decide(errors.New("the connection was replaced by a newer one from the same peer"))
 	}
 	l.duplicate = &duplicate{g, l.heartbeat(true), l.clock.now}
 }

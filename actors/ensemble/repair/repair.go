@@ -88,7 +88,7 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 	r.Metrics.Disk.Damaged.Store(true)
 	r.Metrics.PeerWarnings.Set(wire.Nobody, health.Reason{})
 	r.Metrics.SetRole("")
-	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "it is asking its peers"))
+	r.Metrics.SetUnavailableReason(reason.DiskDamaged.New(finding, "this server is asking its peers"))
 	r.Log.Error().Str("code", "disk_damaged").Str("damage", finding).Msg("data files are damaged; this server does not vote or serve until it has repaired them")
 	pair, q := persistence.GenerationToken(cfg.DataDir), r.newQuestioner()
 	if c, ok := errors.AsType[*confirmedDamage](damage); ok {

@@ -144,7 +144,7 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 		}
 		address = e.addressOf(servers[i])
 	} else if l, err := serverlist.ParseServers("server.1=" + q.Info.ServerLine); err != nil || len(l) != 1 {
-		return fmt.Errorf("its address cannot be parsed: %w", err)
+		return fmt.Errorf("the server's address cannot be parsed: %w", err)
 	}
 	question := e.nodeInfo()
 	question.Request = "" // or the other server would call back in turn, forever

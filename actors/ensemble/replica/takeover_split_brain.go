@@ -68,7 +68,7 @@ func (r *Replica) remember() {
 	o, known := r.o, r.known
 	r.busy.Go(func() {
 		if err := metadata.SaveMigrationState(o.Config.DataDir, o.Persistence.Files, known); err != nil {
-			o.Log.Error().Str("code", "takeover_state_not_stored").Err(err).Msg("the takeover state could not be stored")
+			o.Log.Error().Str("code", "takeover_state_not_stored").Err(err).Msg("cannot store the state of the migration from Apache ZooKeeper")
 		}
 	})
 }

@@ -52,7 +52,7 @@ func TestParse_AcceptsJavaSyntaxAndReportsErrorLines(t *testing.T) {
 		{"open comment", "Server { /* M required a=1; };", "line 1: the comment is not closed"},
 		{"open section", "Server { M required\na=1;", "line 2: want the class of a login module, not the end of the file"},
 		{"a word processor's quotes", `Server { M required user_a=“1”; };`, `line 1: “ is not a valid quotation mark in a JAAS file; want "`},
-		{"stray bytes", "# \ufffd\nServer { M required user_a=\"\ufffd\"; };", "line 2: it is not valid UTF-8; save the file as UTF-8"},
+		{"stray bytes", "# \ufffd\nServer { M required user_a=\"\ufffd\"; };", "line 2: the file is not valid UTF-8; save the file as UTF-8"},
 		{"a zoo.cfg", "tickTime=2000\ndataDir=/var", "line 1: want { after the name of a section, not ="},
 		{"unset property at a line's end", "Server { M required\nuser_a=\"${no.such}\"\n\n;};", `line 2: a value names the system property "no.such", which is not set`},
 		{"unknown flag at a line's end", "Server {\nM must\nuser_a=1; };", "line 2: want required, requisite, sufficient or optional after the class"},

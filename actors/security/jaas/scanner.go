@@ -79,7 +79,7 @@ func (s *scanner) next() {
 		s.text, s.rest = s.rest[:n], s.rest[n:]
 	}
 	if s.kind < end && strings.ContainsRune(s.text, utf8.RuneError) {
-		s.fail("it is not valid UTF-8; save the file as UTF-8")
+		s.fail("the file is not valid UTF-8; save the file as UTF-8")
 	}
 }
 

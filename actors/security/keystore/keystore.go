@@ -27,7 +27,7 @@ func ReadKeys(data []byte, password string) ([]tls.Certificate, error) {
 		return nil, errUnknown
 	}
 	if err == nil && len(keys) == 0 {
-		err = errors.New("it contains no private key")
+		err = errors.New("the store contains no private key")
 	}
 	return keys, err
 }
@@ -47,7 +47,7 @@ func ReadCACertificates(data []byte, password string) ([]*x509.Certificate, erro
 		return nil, errUnknown
 	}
 	if err == nil && len(list) == 0 {
-		err = errors.New("it contains no trusted certificate")
+		err = errors.New("the store contains no trusted certificate")
 	}
 	return list, err
 }
@@ -61,7 +61,7 @@ const (
 	isPKCS12
 )
 
-var errUnknown = errors.New("it is neither JKS, PKCS12 nor PEM")
+var errUnknown = errors.New("the file is neither JKS, PKCS12 nor PEM")
 
 // kind finds the format of a store by its first bytes.
 func kind(data []byte) format {

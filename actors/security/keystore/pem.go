@@ -40,13 +40,13 @@ func pemKeys(data []byte, password string) ([]tls.Certificate, error) {
 func parseKey(block *pem.Block, password string) (any, error) {
 	switch {
 	case block.Headers["DEK-Info"] != "":
-		return nil, errors.New("its private key is encrypted in the format of OpenSSL before 1.0; 'openssl pkcs8 -topk8 -in old.pem' converts it")
+		return nil, errors.New("the private key is encrypted in the format of OpenSSL before 1.0; 'openssl pkcs8 -topk8 -in old.pem' converts it")
 	case block.Type == "ENCRYPTED PRIVATE KEY" && password == "":
-		return nil, errors.New("its private key is encrypted, and there is no password for it")
+		return nil, errors.New("the private key is encrypted, and there is no password for it")
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
 		if err != nil && strings.Contains(err.Error(), "unsupported") {
-			return nil, fmt.Errorf("its private key is encrypted in an old format (%w); 'openssl pkcs8 -topk8 -in old.pem' converts it", err)
+			return nil, fmt.Errorf("the private key is encrypted in an old format (%w); 'openssl pkcs8 -topk8 -in old.pem' converts it", err)
 		}
 		if err != nil {
 			return nil, errPassword
@@ -59,7 +59,7 @@ func parseKey(block *pem.Block, password string) (any, error) {
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("its private key cannot be read: %w", err)
+		return nil, fmt.Errorf("the private key cannot be read: %w", err)
 	}
 	return key, nil
 }
@@ -77,7 +77,7 @@ func pemCertificates(data []byte) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("certificate %d in it cannot be read: %w", len(list)+1, err)
+			return nil, fmt.Errorf("certificate %d of the file cannot be read: %w", len(list)+1, err)
 		}
 		list = append(list, c)
 	}

@@ -149,7 +149,7 @@ func readSafe(data []byte, password string) (*safe, error) {
 func decode(b []byte, into any) error {
 	rest, err := asn1.Unmarshal(b, into)
 	if err == nil && len(rest) > 0 {
-		err = errors.New("it has trailing data")
+		err = errors.New("the store has trailing data")
 	}
 	return err
 }

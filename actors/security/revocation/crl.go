@@ -44,7 +44,7 @@ var scopeExtension = asn1.ObjectIdentifier{2, 5, 29, 28}
 func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate) error {
 	places := onHTTP(cert.CRLDistributionPoints)
 	if len(places) == 0 {
-		return errors.New("it has no HTTP CRL distribution point")
+		return errors.New("the certificate has no HTTP CRL distribution point")
 	}
 	by := sha256.Sum256(issuer.RawSubjectPublicKeyInfo)
 	var failed []error

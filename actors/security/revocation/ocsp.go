@@ -30,7 +30,7 @@ var errStale = errors.New("the OCSP responder no longer answers")
 func (c *Checker) checkOCSP(ctx context.Context, cert, issuer *x509.Certificate) error {
 	responders := onHTTP(cert.OCSPServer)
 	if len(responders) == 0 {
-		return errors.New("it names no OCSP responder")
+		return errors.New("the certificate names no OCSP responder")
 	}
 	by := sha256.Sum256(issuer.RawSubjectPublicKeyInfo)
 	a, old, err := c.answers.get(ctx, string(by[:])+string(cert.SerialNumber.Bytes()), func(answer) (answer, time.Time, error) {

@@ -49,7 +49,7 @@ func New(m Methods) *Checker {
 }
 
 // ErrRevoked is returned for a certificate that has been revoked.
-var ErrRevoked = errors.New("it has been revoked")
+var ErrRevoked = errors.New("the certificate has been revoked")
 
 // CheckAnyChain returns nil if one of the chains has no revoked certificate. The last certificate of each chain is that of a
 // trusted authority, which is not checked.
@@ -97,7 +97,7 @@ func (c *Checker) one(ctx context.Context, cert, issuer *x509.Certificate) error
 	if err == nil || errors.Is(err, ErrRevoked) {
 		return err
 	}
-	return fmt.Errorf("its revocation status cannot be determined: %w", errors.Join(append(unknown, err)...))
+	return fmt.Errorf("the certificate's revocation status cannot be determined: %w", errors.Join(append(unknown, err)...))
 }
 
 // number returns a serial number as openssl and keytool print it.

@@ -179,11 +179,11 @@ func parseDirectives(token []byte) (directives, error) {
 		}
 		name, after, ok := strings.Cut(rest, "=")
 		if !ok {
-			return nil, fmt.Errorf("%w: a directive has no value", ErrMalformed)
+			return nil, fmt.Errorf("%w: a DIGEST-MD5 directive has no value", ErrMalformed)
 		}
 		name = strings.ToLower(strings.TrimSpace(name))
 		if _, twice := d[name]; twice {
-			return nil, fmt.Errorf("%w: a directive is repeated", ErrMalformed)
+			return nil, fmt.Errorf("%w: a DIGEST-MD5 directive is repeated", ErrMalformed)
 		}
 		if d[name], rest, ok = parseValue(strings.TrimLeft(after, " \t\r\n")); !ok {
 			return nil, fmt.Errorf("%w: a quote is not closed", ErrMalformed)

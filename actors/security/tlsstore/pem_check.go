@@ -8,7 +8,7 @@ import (
 
 // ErrTruncated is the error of a PEM file with an incomplete block. PEM parsers skip such a block, so a file that is
 // still being written would look like a valid one with fewer certificates.
-var ErrTruncated = errors.New("it has an incomplete or damaged PEM block, and may be half written")
+var ErrTruncated = errors.New("the file has an incomplete or damaged PEM block, and may be half written")
 
 // checkPEM returns ErrTruncated unless every block that begins in data decodes. It accepts what is no PEM at all.
 func checkPEM(data []byte) error {

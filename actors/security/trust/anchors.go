@@ -40,7 +40,7 @@ func (a *Anchors) Pool() *x509.CertPool {
 // names: see VerifyHost.
 func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(shown) == 0 {
-		return nil, errors.New("it presents no certificate")
+		return nil, errors.New("the peer presents no certificate")
 	}
 	if a == nil {
 		return nil, errors.New("there is no trust store")

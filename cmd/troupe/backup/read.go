@@ -29,7 +29,7 @@ func (s *SnapshotFile) into(dir storage, t zookeeper.Tree) error {
 	return s.read(dir, func(in io.Reader) error {
 		found, err := zookeeper.ReadSnapshot(in, t)
 		if err == nil && !found.Exact {
-			err = errors.New("its znodes do not match its checksum")
+			err = errors.New("the snapshot's znodes do not match its checksum")
 		}
 		if err != nil {
 			return damaged(dir, "%s: %v", s.File, err)
@@ -101,7 +101,7 @@ func (l *LogFile) parse(dir storage, from io.Reader, after wire.Zxid, do func(*s
 }
 
 // errEnough is returned by callbacks that want no more records.
-var errEnough = errors.New("no more records are wanted")
+var errEnough = errors.New("stopped reading the log at the recovery target")
 
 // readRecord reads the next record of a backup log. last is the zxid of the record before it.
 func readRecord(in io.Reader, last wire.Zxid) (r *schema.Record, raw []byte, err error) {

@@ -133,7 +133,7 @@ func (s *source) exposesPassword() bool {
 const checkTimeout = 30 * time.Second
 
 // errStale means that a server may lack the latest writes.
-var errStale = errors.New("it could not be synced with its leader")
+var errStale = errors.New("the server could not be synced with its leader")
 
 // connect verifies that the right server answers, and syncs it with its leader. It returns errStale if the sync fails.
 // Once the right server has answered, later calls return nil.
@@ -179,7 +179,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 		if gone && s.stale != nil {
 			continue
 		}
-		err := errors.New("it is skipped, because the password would be sent in clear text: set admin.forceHttps=true")
+		err := errors.New("the server is skipped, because the password would be sent in clear text: set admin.forceHttps=true")
 		if !s.remote || !s.exposesPassword() {
 			err = s.connect(ctx, t.CatchUp)
 		}

@@ -65,10 +65,10 @@ func serves(ctx context.Context, cfg *config.Config) error {
 		return err
 	}
 	if len(answer) < 4 || int(binary.BigEndian.Uint32(answer)) != len(answer)-4 {
-		return errors.New("it does not serve clients")
+		return errors.New("the server does not serve clients")
 	}
 	if _, err := wire.DecodeConnectResponse(answer[4:]); err != nil {
-		return fmt.Errorf("it does not speak the ZooKeeper protocol: %w", err)
+		return fmt.Errorf("the server does not speak the ZooKeeper protocol: %w", err)
 	}
 	return nil
 }

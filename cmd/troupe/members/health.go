@@ -19,7 +19,7 @@ import (
 )
 
 // ErrNoHealth means that a server answers, but not with the ensemble's health.
-var ErrNoHealth = errors.New("it runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
+var ErrNoHealth = errors.New("the server runs an earlier release, or hlth is not in its 4lw.commands.whitelist")
 
 // FetchHealth asks the servers at these client addresses for the ensemble's health, all at once. It returns the best
 // informed report: the leader's, or else one from a server that has a leader, or else any.

@@ -145,7 +145,7 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 		return err
 	}
 	if lo.ReadOnly && d.JournalTail.Tail != TailClean {
-		return diskerr.BadBytes("its journal is truncated or corrupt at the end")
+		return diskerr.BadBytes("the database's journal is truncated or corrupt at the end")
 	}
 	if kind == KindLog && !lo.ReadOnly {
 		if err := d.markSuspicion(); err != nil {

@@ -107,7 +107,7 @@ func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 		a.context.key = req.Ticket.DecryptedEncPart.Key
 	}
 	if kind := a.context.key.KeyType; kind < etypeID.AES128_CTS_HMAC_SHA1_96 || kind > etypeID.AES256_CTS_HMAC_SHA384_192 {
-		return nil, fmt.Errorf("%w: its session key is of type RC4 or DES; configure the realm to use AES", errTicket)
+		return nil, fmt.Errorf("%w: the ticket's session key is of type RC4 or DES; configure the realm to use AES", errTicket)
 	}
 	return &req, nil
 }

@@ -50,7 +50,7 @@ func (c *context) wrap(message []byte) ([]byte, error) {
 // unwrap checks a message from the other side, and returns its content.
 func (c *context) unwrap(token []byte) ([]byte, error) {
 	if len(token) < headerSize || !bytes.HasPrefix(token, wrapped) {
-		return nil, fmt.Errorf("%w: it is not a signed message (RFC 4121)", sasl.ErrMalformed)
+		return nil, fmt.Errorf("%w: the token is not a signed message (RFC 4121)", sasl.ErrMalformed)
 	}
 	header, rest := bytes.Clone(token[:headerSize]), token[headerSize:]
 	size, turned := int(binary.BigEndian.Uint16(header[4:])), int(binary.BigEndian.Uint16(header[6:]))
@@ -111,7 +111,7 @@ func frame(message, kind []byte) []byte {
 	return append(out, body...)
 }
 
-var errNoTicket = errors.New("it contains no Kerberos ticket; the client may be using DIGEST-MD5")
+var errNoTicket = errors.New("the token contains no Kerberos ticket; the client may be using DIGEST-MD5")
 
 // unframe returns the message in a frame, and an error unless the message is of a kind.
 func unframe(token, kind []byte) ([]byte, error) {
