@@ -146,7 +146,7 @@ func TestController_AuthenticationMovesUsageAndKeepsGrants(t *testing.T) {
 	}
 }
 
-// pressured returns a Controller whose process needs a percentage of 100 MB, apart from what clients add.
+// pressured returns a Controller with a 100 MB memory limit, of which the given percentage is in use before any client.
 func pressured(percent int64, log *bytes.Buffer) *Controller {
 	return New(Options{MaxOutstanding: 10, MemoryFullPercent: 90, Log: zerolog.New(log), SampleMemory: func() Memory { return Memory{UsedBytes: percent * 1e6, LimitBytes: 100e6} }})
 }
@@ -218,7 +218,7 @@ func TestMemory_LeakedSessionsCountUntilTheyTimeOut(t *testing.T) {
 			t.Errorf("refusals = %v and %v, want only the leaker refused", leaker.CheckNewSession(), other.CheckNewSession())
 		}
 		if c.tick(32 * time.Second); leaker.CheckNewSession() != nil {
-			t.Error("the leaker is refused after its sessions have timed out")
+			t.Error("the leaking client is still refused after its sessions have timed out")
 		}
 	})
 }
@@ -241,7 +241,8 @@ func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
 	}
 }
 
-// TestController_BacklogPassesThePollGate uses the real gate, which a synctest bubble can't have.
+// TestController_BacklogPassesThePollGate uses the real pollGate, which does I/O and so cannot run in a synctest
+// bubble.
 func TestController_BacklogPassesThePollGate(t *testing.T) {
 	c := New(Options{MaxOutstanding: 1000})
 	c.Start()

@@ -11,7 +11,8 @@ import (
 // forgetAfter is how long a client without connections stays in the statistics.
 const forgetAfter = 10 * time.Second
 
-// client is what the Controller knows about a fair.Client. Controller.mu guards all fields except the atomic ones.
+// client holds the scheduling state and the usage counters of one fair.Client, which is an authenticated user or an IP
+// address. Controller.mu guards all fields except the atomic ones.
 type client struct {
 	id     fair.Client
 	flows  [lanes]fair.Flow[*waiter]
@@ -19,17 +20,17 @@ type client struct {
 	limit  atomic.Int64  // the client's rate limit, which is the token bucket's rate
 	gate   chan struct{} // held by the connection that is next to pass the rate limit; the others queue for it
 	conns  int
-	seen   time.Duration // when the last connection left
+	seen   time.Duration // when the client's last connection closed
 
-	slot  time.Duration // the present burstSlot
+	slot  time.Duration // index of the current 2 ms interval; see bursts
 	burst int           // number of admissions in the current burst slot
 
 	counters [counters]float64
 	rates    [counters]rate
 
 	held     ResourceUsage // resources held by the client's connections and detached sessions
-	usual    int64         // bytes held at the last tick at which memory was not short
-	detached []detached    // detached sessions, in order of expiry
+	usual    int64         // baseline: bytes held at the last tick without memory pressure
+	detached []detached    // sessions without a connection, in order of expiry
 }
 
 // counter identifies one of the usage counters of a client.
@@ -45,7 +46,7 @@ const (
 	counters
 )
 
-// clientFor returns a client, which it creates if necessary.
+// clientFor returns the client with the given id, and creates it if necessary.
 func (c *Controller) clientFor(id fair.Client, now time.Duration) *client {
 	cl := c.clients[id]
 	if cl == nil {
@@ -66,7 +67,8 @@ func (c *Controller) configure(cl *client, now time.Duration) {
 	cl.limit.Store(int64(limit))
 }
 
-// bursts counts an admission, and reports whether the client keeps a CPU busy with small ones.
+// bursts counts an admitted batch, and reports whether the client has exceeded maxBurst batches in the current
+// burstSlot. Such a client can saturate a CPU even if each batch is small.
 func (cl *client) bursts(now time.Duration) bool {
 	const burstSlot, maxBurst = 2 * time.Millisecond, 48
 	if slot := now / burstSlot; slot > cl.slot {
@@ -82,8 +84,8 @@ func (cl *client) updateRates(elapsed time.Duration) {
 	}
 }
 
-// forgettable reports whether nothing is lost by discarding the client. One that is in debt must not escape its rate
-// limit by reconnecting.
+// forgettable reports whether the client is idle and its state can be discarded. A client whose token bucket is in debt
+// is kept, so that it cannot escape its rate limit by reconnecting.
 func (cl *client) forgettable(now time.Duration) bool {
 	for i := range cl.flows {
 		if !cl.flows[i].Idle() {
@@ -93,10 +95,11 @@ func (cl *client) forgettable(now time.Duration) bool {
 	return cl.conns == 0 && len(cl.detached) == 0 && now-cl.seen > forgetAfter && cl.bucket.Delay(now) == 0
 }
 
-// rate is the moving average of a counter's increase per second.
+// rate is an exponential moving average of a counter's increase per second.
 type rate struct{ last, perSecond float64 }
 
-// smoothing is the weight of the last interval in a rate. A change in load shows by 94 % after four seconds.
+// smoothing is the weight of the latest interval in the moving average of a rate. After a change in load, the average
+// reflects 94% of the change within four seconds.
 const smoothing = 0.5
 
 func (r *rate) update(total float64, elapsed time.Duration) {

@@ -10,36 +10,36 @@ import (
 	"troupe/wire"
 )
 
-// WaitTick is the interval at which a waiting reader calls Hooks.OnWaiting. In a lane's queue, it does so only
-// ticksPerTimeout times per session timeout, if that is less often.
+// WaitTick is the interval at which a connection's blocked reader goroutine calls Hooks.OnWaiting. While Admit waits in
+// a lane's queue, the interval is the session timeout divided by ticksPerTimeout, if that is longer.
 const WaitTick = 200 * time.Millisecond
 
 const ticksPerTimeout = 16
 
 const (
-	// batchOverhead is the cost of reading from and writing to a socket, in cost units.
+	// batchOverhead is the fixed cost of one socket read and write, in cost units (one unit is one small operation).
 	batchOverhead = 3
-	// eventCost is the cost of writing a connection's events of a fan-out.
+	// eventCost is the cost of writing watch events to one connection when a change notifies many connections.
 	eventCost = 2 * batchOverhead
-	// yieldCost is the cost from which a batch yields the CPU after admission: see Admit.
+	// yieldCost is the batch cost at or above which Admit yields the CPU under contention.
 	yieldCost = 8
 )
 
-// Hooks connect a Conn to its connection. Any may be nil.
+// Hooks are the callbacks from a Conn to its network connection. Any of them may be nil.
 type Hooks struct {
-	// OnWaiting is called on the reader's goroutine at each WaitTick of a wait. If a rate limit is the cause, a result of true
-	// waives the limit for this batch.
+	// OnWaiting is called periodically (see WaitTick) on the reader goroutine while a batch waits for admission. If the
+	// batch is waiting for the client's rate limit, returning true exempts the batch from that limit.
 	OnWaiting func(now time.Time, rateLimited bool) (waive bool)
 	// Evict closes the connection. It must not block.
 	Evict func(why error)
 }
 
-// Conn is the account of one connection.
+// Conn tracks the admission state and the resource usage of one client connection.
 type Conn struct {
 	c        *Controller
 	hooks    Hooks
 	client   atomic.Pointer[client] // written under Controller.mu
-	refusing atomic.Uint32          // a set of Resources, by bit
+	refusing atomic.Uint32          // bit set of the Resources that are refused to this connection
 
 	// Controller.mu guards the rest.
 	ids      []wire.ID
@@ -59,27 +59,29 @@ type Conn struct {
 	evicted  bool
 }
 
-// Grant is a share of a lane, which is held until it is released. The zero value holds nothing.
+// Grant is capacity that a connection has acquired in a Lane, and holds until it is released. The zero value holds
+// nothing.
 type Grant struct {
 	owner *client
 	lane  Lane
-	epoch uint32 // Controller.epoch at its admission
+	epoch uint32 // value of Controller.epoch when the grant was issued
 	cost  int
-	// prepaid is the part of cost that is an estimate of the bytes to be written. Settle replaces it by the real cost.
+	// prepaid is the part of cost that is an estimate of the reply bytes. ChargeAndRelease replaces the estimate with
+	// the actual cost.
 	prepaid int
 }
 
-// Bytes returns how many bytes of replies the grant has paid for.
+// Bytes returns the number of reply bytes that were charged in advance as part of the grant.
 func (g Grant) Bytes() int { return g.prepaid * fair.UnitBytes }
 
-// Batch describes requests that a connection wants to pass on together.
+// Batch describes a group of requests from one connection that are admitted together.
 type Batch struct {
 	Requests, Writes int
 	Operations       int // the sum of wire.Cost
 	Bytes            int
 	ReplyCost        int  // estimated cost of the replies' bytes
-	AnsweredLocally  bool // the server answers all of them without the leader, and without delay
-	IsControlRequest bool // a lone ping, authentication or close, which queues only behind its own connection, or in a flood
+	AnsweredLocally  bool // this server answers all of the requests at once, without the leader
+	IsControlRequest bool // a lone ping, auth or close; queued only if its connection holds grants or its client floods
 	AlreadyThrottled bool // a large request that has passed Throttle
 	NewSession       bool // a connect request that creates a session
 }
@@ -88,11 +90,11 @@ type Batch struct {
 type waiter struct {
 	conn  *Conn
 	grant Grant
-	ready chan bool   // wakes a reader goroutine, which blocks while it waits
-	turn  func(Grant) // callback for an actor, which must not block
+	ready chan bool   // wakes the blocked reader goroutine; nil if turn is set
+	turn  func(Grant) // called instead if the waiter is an actor; must not block
 }
 
-// admitted hands the grant over. It reports false if the connection no longer wants it.
+// admitted delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
 func (w *waiter) admitted() bool {
 	wanted := !w.conn.shut
 	if wanted {
@@ -135,14 +137,14 @@ func (n *Conn) SetIdentities(ids []wire.ID) {
 	}
 }
 
-// SetSession records the connection's session. created says that the session is new.
+// SetSession records the connection's session. created is true for a new session, and false for a resumed one.
 func (n *Conn) SetSession(session wire.SessionID, timeout time.Duration, created bool) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.session, n.timeout, n.created = session, timeout, created
 }
 
-// SessionEnded records that the session does not outlive the connection.
+// SessionEnded records that the session was closed or has expired, so Close does not count it as a detached session.
 func (n *Conn) SessionEnded() {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
@@ -160,8 +162,8 @@ func (n *Conn) assign(now time.Duration) {
 	n.client.Store(to)
 }
 
-// MaxBatch returns how much the connection should ask for at a time. A client with a rate limit gets small batches, so
-// that its connections take turns, and replies come at an even pace.
+// MaxBatch returns the maximum cost of the connection's next batch. A rate-limited client gets small batches, so that
+// its connections share the limit fairly and its replies are evenly paced.
 func (n *Conn) MaxBatch() int {
 	const batchesPerSecond = 100
 	if limit := n.client.Load().limit.Load(); limit > 0 {
@@ -176,7 +178,8 @@ type Admission struct {
 	QueuedFor, ThrottledFor time.Duration // how long the batch has waited for its lane, and for the client's rate limit
 }
 
-// Admit waits until a batch that was read at a given time may enter the server. It reports false once the connection is shut.
+// Admit blocks until the rate limit and the fair queue let a batch enter the server. at is the time when the batch was
+// read from the socket. ok is false if the connection has stopped admitting requests.
 func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	c, price := n.c, float64(b.Operations)+float64(b.Bytes)/fair.UnitBytes
 	if cl := n.client.Load(); !b.IsControlRequest && !b.NewSession && !b.AlreadyThrottled && cl.limit.Load() > 0 {
@@ -213,8 +216,8 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 		a.QueuedFor, ok = n.await(w, interval, nil)
 		a.Grant = w.grant
 	case heavy:
-		// The batch would run to its end on this goroutine, and so would each of the client's other readers in turn,
-		// without ever filling the lane. Yielding lets them reach the queue, where they are scheduled fairly.
+		// Without a yield, each of the client's reader goroutines would run its batch to completion in turn, and the
+		// lane would never fill. Yielding lets the other readers reach the queue, where they are scheduled fairly.
 		runtime.Gosched()
 	}
 	return a, ok
@@ -228,8 +231,9 @@ func (n *Conn) count(cl *client, b Batch, price float64) {
 	cl.counters[bytesIn] += float64(b.Bytes)
 }
 
-// Throttle waits until the client's rate limit allows a large request of some bytes. It comes before the request takes any
-// of the memory that other clients wait for. It reports false once the connection is shut.
+// Throttle blocks until the client's rate limit allows a large request of the given size. Call it before allocating
+// memory for the request, so that a throttled client holds no memory that other clients wait for. It returns false if
+// the connection has stopped admitting requests.
 func (n *Conn) Throttle(bytes int) (ok bool) {
 	if cl := n.client.Load(); cl.limit.Load() > 0 {
 		_, ok = n.throttle(cl, float64(bytes)/fair.UnitBytes)
@@ -238,7 +242,8 @@ func (n *Conn) Throttle(bytes int) (ok bool) {
 	return true
 }
 
-// price returns the grant that a batch needs. Without contention the lanes only bound the number of operations.
+// price chooses the lane for a batch and computes the batch's cost. Without contention, the cost is just the number of
+// operations.
 func (n *Conn) price(b Batch) Grant {
 	lane, cost := LaneWrites, b.Operations
 	if b.AnsweredLocally && !n.holds(LaneWrites) {
@@ -264,8 +269,9 @@ func (n *Conn) grant(lane Lane, cost int) Grant {
 	return Grant{owner: n.client.Load(), lane: lane, cost: cost}
 }
 
-// throttle waits for the client's rate limit. Its connections pass one at a time, in order of arrival, and the first one
-// looks at the bucket again at each tick, so that a reloaded limit applies at once.
+// throttle blocks until the client's rate limit allows a batch. The client's connections proceed one at a time, in
+// order of arrival. The first in line rechecks the token bucket every WaitTick, so that a reloaded limit applies at
+// once.
 func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok bool) {
 	start, gate := time.Now(), cl.gate
 	defer func() {
@@ -287,7 +293,7 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 		if shut || delay == 0 {
 			return waited, !shut
 		}
-		// Ask before the first wait too: a waived backlog must not take a tick for each batch.
+		// Call OnWaiting before the first sleep too, so that exempted batches are not each delayed by a WaitTick.
 		if n.hooks.OnWaiting != nil && n.hooks.OnWaiting(start.Add(waited), true) {
 			return waited, true
 		}
@@ -302,7 +308,8 @@ func (n *Conn) throttle(cl *client, price float64) (waited time.Duration, ok boo
 	}
 }
 
-// spend takes tokens if it is the connection's turn and the client is not in debt. Otherwise it returns how long to wait.
+// spend takes tokens from the client's bucket if the connection is first in line and the bucket is not in debt.
+// Otherwise it returns how long to wait.
 func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration, shut bool) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
@@ -316,8 +323,8 @@ func (n *Conn) spend(cl *client, price float64, first bool) (delay time.Duration
 	return delay, false
 }
 
-// Acquire waits for a share of a lane, and calls tick, unless that is nil, at each WaitTick. It reports false once the
-// connection is shut.
+// Acquire blocks until it gets capacity in a lane. While it waits, it calls tick, if not nil, every WaitTick. It
+// returns false if the connection has stopped admitting requests.
 func (n *Conn) Acquire(lane Lane, cost int, tick func(now time.Time)) (Grant, bool) {
 	n.c.mu.Lock()
 	if n.shut {
@@ -352,7 +359,7 @@ func (n *Conn) tryAcquire(g *Grant) bool {
 	return ok
 }
 
-// acquire takes a grant, or returns the waiter that it has queued.
+// acquire takes the grant and returns nil if the lane has capacity. Otherwise it queues a waiter and returns it.
 func (n *Conn) acquire(g *Grant) *waiter {
 	if n.tryAcquire(g) {
 		return nil
@@ -397,7 +404,7 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 	}
 }
 
-// TryEventTurn returns a turn at writing the events of a fan-out, unless that has to wait: see AcquireWriteTurn.
+// TryEventTurn is like AcquireWriteTurn for writing watch events, but returns false instead of queueing.
 func (n *Conn) TryEventTurn() (Grant, bool) {
 	if !n.c.contended.Load() {
 		return Grant{}, true
@@ -405,9 +412,9 @@ func (n *Conn) TryEventTurn() (Grant, bool) {
 	return n.TryAcquire(LaneCPU, eventCost)
 }
 
-// AcquireWriteTurn asks for a turn at writing to the socket, without blocking. If the result is false, the caller may write at
-// once, and holds nothing. Otherwise turn is called when it may write; turn must not block or call the Controller.
-// bulk says that the caller has a quantum of replies to write, and not just its events of a fan-out.
+// AcquireWriteTurn requests permission to write to the socket, without blocking. If it returns false, the caller may
+// write at once and holds no grant. Otherwise turn is called when the caller may write; turn must not block or call the
+// Controller. bulk is true if the caller has a full batch of replies to write, and false if it has only watch events.
 func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
 	c := n.c
 	if !c.contended.Load() {

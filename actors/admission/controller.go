@@ -14,17 +14,17 @@ import (
 	"troupe/wire"
 )
 
-// Lane is a resource that clients queue for.
+// Lane identifies one of the Controller's fair queues. Each lane limits concurrent use of one server resource.
 type Lane uint8
 
 // The lanes.
 const (
-	// LaneCPU admits reads that this server answers at once, and turns at writing large replies and bursts of events.
+	// LaneCPU admits reads that this server answers at once, and socket writes of large replies and watch event bursts.
 	LaneCPU Lane = iota
-	// LaneWrites admits writes, and whatever else waits for the leader or behind a write. The leader schedules the writes
-	// of all servers once more: see fair.WriteScheduler.
+	// LaneWrites admits writes, and other requests that wait for the leader or for an earlier write. The leader then
+	// applies fair scheduling again, across the writes of all servers: see fair.WriteScheduler.
 	LaneWrites
-	// Connects admits the creation of sessions under contention, so that a storm of them does not queue ahead of writes.
+	// Connects admits session creation under contention, so that a connection storm does not delay writes.
 	Connects
 	// LaneLargeRequests admits the bytes of large requests in flight.
 	LaneLargeRequests
@@ -35,14 +35,14 @@ const (
 )
 
 const (
-	// MaxBatchCost is the most that a connection asks for at a time, in cost units, unless a single request costs more. It
-	// takes a few hundred microseconds of CPU time. Under contention the CPU lane admits one quantum per CPU: anything
-	// more would wait in Go's run queue, which is first come, first served.
+	// MaxBatchCost is the maximum cost of a batch, in cost units, unless a single request costs more. Such a batch
+	// takes a few hundred microseconds of CPU time. Under contention, LaneCPU admits only MaxBatchCost per CPU: more
+	// work would wait in Go's run queue, which is FIFO rather than fair.
 	MaxBatchCost = 128
-	// maxConnects is the size of the lane Connects, in sessions.
+	// maxConnects is the capacity of the Connects lane: the number of sessions that may be created concurrently.
 	maxConnects = 96
-	// stallAfter is how long the CPU lane may make no progress before its grants count as stale: their holders are waiting
-	// for something other than the CPU, and no longer keep others out.
+	// stallAfter is how long LaneCPU may go without a release before its grants count as stale. Their holders must be
+	// blocked on something other than the CPU, so stale grants no longer count against the lane's reduced capacity.
 	stallAfter = 10 * time.Millisecond
 	// tickEvery is the interval at which rates are computed and idle clients are forgotten.
 	tickEvery = time.Second
@@ -50,9 +50,9 @@ const (
 
 // Options configure a Controller.
 type Options struct {
-	MaxOutstanding       int // size of the CPU and LaneWrites lanes (globalOutstandingLimit)
-	MaxLargeRequestBytes int // size of the LaneLargeRequests lane
-	MaxUploadBytes       int // size of both arrival lanes together
+	MaxOutstanding       int // capacity of LaneCPU and of LaneWrites (globalOutstandingLimit)
+	MaxLargeRequestBytes int // capacity of LaneLargeRequests
+	MaxUploadBytes       int // combined capacity of LaneFastUploads and LaneSlowUploads
 	Policy               fair.Policy
 	// SampleMemory samples the process's memory. If it is nil, or MemoryFullPercent is 0, clients may hold any amount.
 	SampleMemory      func() Memory
@@ -60,7 +60,8 @@ type Options struct {
 	Log               zerolog.Logger
 }
 
-// Controller is shared by all connections of a server. Any goroutine may call its methods.
+// Controller performs admission control and fair scheduling for all connections of a server. It is safe for concurrent
+// use.
 type Controller struct {
 	o         Options
 	started   time.Time
@@ -76,11 +77,11 @@ type Controller struct {
 	everyone   client // owns all requests in the lanes while fairness is disabled
 	contention fair.ContentionDetector
 	progress   bool        // the CPU lane has had a release since the stall timer was set
-	epoch      uint32      // number of stalls. Grants of the CPU lane from earlier epochs are stale
+	epoch      uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
 	stale      int         // Invariant: the sum of the stale grants
 	gate       *pollGate   // nil unless Start has been called and Stop has not
-	unpolled   int         // cost that the CPU lane has admitted from its backlog since it last passed the gate
-	paused     bool        // the CPU lane waits for the gate
+	unpolled   int         // cost admitted from the CPU lane's queue since the last network poll
+	paused     bool        // the CPU lane is paused until the next network poll; see pollGate
 	stallTimer *time.Timer // nil unless it is running
 	ticker     *time.Timer // nil unless Start has been called and Stop has not
 	ticked     time.Duration
@@ -120,7 +121,7 @@ func ControllerOf(system *actor.ActorSystem) *Controller {
 	return New(Options{})
 }
 
-// Start begins the periodic work.
+// Start starts the periodic updates of rates and the periodic memory checks.
 func (c *Controller) Start() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,7 +139,7 @@ func (c *Controller) Start() {
 	})
 }
 
-// Stop ends the periodic work.
+// Stop stops the periodic updates that Start began.
 func (c *Controller) Stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -173,11 +174,11 @@ func (c *Controller) SetPolicy(p fair.Policy) {
 	}
 }
 
-// Contended reports whether clients or connections compete, and are being scheduled fairly.
+// Contended reports whether clients or connections are competing for the server, so that fair scheduling is active.
 func (c *Controller) Contended() bool { return c.contended.Load() }
 
-// ObserveCommit records that a client has written through any server. Replicating its writes takes this server's CPU too,
-// so a single local client must leave room for them.
+// ObserveCommit tells the contention detector that a client has written through any server of the ensemble. Replicating
+// those writes uses this server's CPU too, so even a lone local client has to compete with them.
 func (c *Controller) ObserveCommit(ids []wire.ID) {
 	client, now := c.Policy().ClientOf(ids), time.Since(c.started)
 	c.mu.Lock()
@@ -209,7 +210,7 @@ func (c *Controller) resizeCPU() {
 	c.dispatch(LaneCPU)
 }
 
-// watchStall runs a timer for as long as requests wait for the narrowed CPU lane.
+// watchStall keeps the stall timer running while requests are queued for the CPU lane under contention. See stallAfter.
 func (c *Controller) watchStall() {
 	if c.stallTimer != nil || c.narrow+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
 		return
@@ -225,7 +226,7 @@ func (c *Controller) watchStall() {
 	})
 }
 
-// dispatch admits the waiters for which a lane has room.
+// dispatch admits queued waiters while the lane has free capacity.
 func (c *Controller) dispatch(lane Lane) {
 	q := c.lanes[lane]
 	for q.Backlogged() && (lane != LaneCPU || !c.pauseCPU()) {

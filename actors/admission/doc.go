@@ -3,9 +3,9 @@
 // memory runs short. Package fair makes the scheduling decisions; this package adds the clock and the locking.
 //
 //	reader  --Admit, Acquire-->                    Controller  (blocks the reader: backpressure reaches the client by TCP)
-//	session --Settle, AcquireWriteTurn, Report-->       Controller  (never blocks)
+//	session --AcquireWriteTurn, ReportUsage-->     Controller  (never blocks)
 //	admin   --Clients, Paths, Sessions-->          Controller
 //
-// Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. Without
-// fair.ContentionDetector, a client is limited only by globalOutstandingLimit.
+// Work passes through one of several lanes, each a fair queue in front of a different resource: see Lane. While
+// fair.ContentionDetector sees no contention, a client is limited only by globalOutstandingLimit and its rate limit.
 package admission

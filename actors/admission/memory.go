@@ -10,39 +10,41 @@ import (
 
 // Memory is a sample of the process's memory.
 type Memory struct {
-	UsedBytes, LimitBytes int64 // bytes; UsedBytes is as of the last garbage collection
+	UsedBytes, LimitBytes int64 // UsedBytes is as of the last garbage collection
 	GCCycles              int64
 }
 
-// The thresholds are in percent of the memory limit. Both marks lie below memory.fullAt, so that the largest holder is
-// stopped before anybody else's writes are refused.
+// These constants are percentages of the memory limit. The refusal and eviction thresholds are below memory.fullAt, so
+// that the client that uses the most memory is stopped before other clients' writes are refused.
 const (
-	refuseMargin = 10 // at this margin below fullAt, the largest holder is refused further resources
-	evictMargin  = 4  // at this margin below fullAt, the largest holder's connections are evicted
+	refuseMargin = 10 // this far below fullAt, the largest memory consumer is refused further resources
+	evictMargin  = 4  // this far below fullAt, the largest memory consumer's connections are closed
 	hysteresis   = 3  // a refusal ends once usage is this far below its threshold
-	// A client is a suspect if it holds largeHolding, or has gained minHolding since memory pressure began (twice that
-	// for an eviction). So an ordinary client is unaffected when znodes fill the memory.
+	// A client can be refused or evicted only if it holds largeHolding percent of the memory limit, or has gained
+	// minHolding percent since memory pressure began (twice that for an eviction). So ordinary clients are not affected
+	// when znodes fill the memory.
 	largeHolding = 10
 	minHolding   = 2
 )
 
-// MemoryThresholds returns the percentages of the memory limit from which the largest holder is refused, and evicted.
+// MemoryThresholds returns the percentages of the memory limit at which the client that uses the most memory is refused
+// further resources, and at which its connections are closed.
 func MemoryThresholds(fullAt int) (refuseAt, evictAt int64) {
 	return int64(fullAt - refuseMargin), int64(fullAt - evictMargin)
 }
 
 const (
 	checkInterval = 5 * time.Millisecond // minimum time between two memory checks
-	checkSteps    = 200                  // memory is checked whenever holdings have grown by this fraction of the limit
-	// evictPause is how long the memory of evicted connections may take to show as free. Meanwhile only new growth leads to
-	// more evictions.
+	checkSteps    = 200                  // memory is checked whenever clients' usage grows by 1/checkSteps of the limit
+	// evictPause is how long to wait after an eviction for the freed memory to show in the samples. During the pause,
+	// more connections are evicted only if clients' usage grows again.
 	evictPause = 3 * time.Second
 )
 
-// ReasonEvicted is the reason for closing a connection of the largest holder.
+// ReasonEvicted is the disconnect reason for a connection that is closed because its client uses the most memory.
 const ReasonEvicted disconnects.Reason = "connection closed: memory is nearly full, and this client is the largest consumer"
 
-// memoryGuard stops the client that holds the most memory when memory runs short.
+// memoryGuard is the state for refusing or evicting the client that uses the most memory under memory pressure.
 type memoryGuard struct {
 	total     int64 // Invariant: the sum of all clients' holdings, in bytes
 	checked   int64 // the lowest total since the last check
@@ -50,16 +52,16 @@ type memoryGuard struct {
 	step      int64
 
 	collections int64
-	collected   int64 // total at the last garbage collection
+	collected   int64 // value of total at the last garbage collection
 
 	shared map[any]*sharedReply // by the key that was passed to HoldShared
 
-	short         bool    // at the last check
-	refusedClient *client // is being refused; nil if nobody is
+	short         bool    // memory was low at the last check
+	refusedClient *client // the client that is being refused resources; nil if there is none
 	loggedAt      time.Duration
 	logged        *client
 	evictedAt     time.Duration
-	evictedDown   int64 // total after the last eviction
+	evictedDown   int64 // value of total after the last eviction
 }
 
 func (c *Controller) heldChanged(bytes int64, now time.Duration) {
@@ -70,7 +72,8 @@ func (c *Controller) heldChanged(bytes int64, now time.Duration) {
 	}
 }
 
-// checkMemory updates who is refused, and evicts connections if refusals have not been enough.
+// checkMemory samples the memory, decides which client to refuse resources, and evicts connections if usage has reached
+// the eviction threshold.
 func (c *Controller) checkMemory(now time.Duration) {
 	g := &c.guard
 	if c.o.SampleMemory == nil || c.o.MemoryFullPercent == 0 {
@@ -81,7 +84,7 @@ func (c *Controller) checkMemory(now time.Duration) {
 		g.collections, g.collected = m.GCCycles, g.checked
 	}
 	g.checked, g.checkedAt, g.step = g.total, now, m.LimitBytes/checkSteps
-	// A leak can fill the memory between two collections, so the growth since the last one is added.
+	// A leaking client can fill the memory between two garbage collections, so add the growth since the last one.
 	needed, percent := m.UsedBytes+g.total-g.collected, m.LimitBytes/100
 	refuseAt, evictAt := MemoryThresholds(c.o.MemoryFullPercent)
 	refuseAt, evictAt = refuseAt*percent, evictAt*percent
@@ -116,11 +119,11 @@ func (c *Controller) largestSuspect(gain, percent int64, size func(*ResourceUsag
 	return largest
 }
 
-// leaks reports whether a resource is a substantial part of what a client holds.
+// leaks reports whether resource r accounts for at least a quarter of the client's memory.
 func (cl *client) leaks(r Resource) bool { return cl.held[r].Bytes*4 >= cl.held.bytes() }
 
-// refuse marks the connections that are responsible for the culprit's resource usage. Several applications may share an
-// address, so a connection that holds little compared to the client's others is spared.
+// refuse marks the connections of refusedClient that may not add watches or ephemerals, and unmarks all others. Several
+// applications may share an IP address, so a connection that holds less than half of the client's average is exempt.
 func (c *Controller) refuse(refusedClient *client, percent int64, now time.Duration) {
 	for n := range c.conns {
 		var set uint32
@@ -147,7 +150,7 @@ func (c *Controller) refuse(refusedClient *client, percent int64, now time.Durat
 	}
 }
 
-// evict closes a client's largest connections until they have freed a number of bytes.
+// evict closes a client's connections, largest first, until the given number of bytes is freed.
 func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 	if cl == nil {
 		return
@@ -158,7 +161,7 @@ func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 			conns = append(conns, n)
 		}
 	}
-	slices.SortFunc(conns, func(a, b *Conn) int { // among equals the newest, which has the highest number
+	slices.SortFunc(conns, func(a, b *Conn) int { // largest first; ties go to the newest connection
 		return cmp.Or(cmp.Compare(b.held.evictable(), a.held.evictable()), cmp.Compare(b.number, a.number))
 	})
 	bytes = min(bytes, cl.held.evictable()/2) // evict at most half, then re-evaluate which client is the largest
@@ -181,7 +184,7 @@ func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 	c.guard.evictedAt, c.guard.evictedDown = now, c.guard.total
 }
 
-// IsRefused reports whether the connection may not have more watches, or more ephemerals.
+// IsRefused reports whether memory pressure forbids the connection to add more of r, which is Watches or Ephemerals.
 func (n *Conn) IsRefused(r Resource) bool { return n.refusing.Load()&(1<<r) != 0 }
 
 // CountRefusal counts a request that has been refused because of IsRefused.
@@ -191,10 +194,10 @@ func (n *Conn) CountRefusal() {
 	n.c.totals.Refused++
 }
 
-// ReasonSessionRefused is the reason for closing a connection that asks for a new session.
+// ReasonSessionRefused is the disconnect reason for a client that is refused a new session under memory pressure.
 const ReasonSessionRefused disconnects.Reason = "connection refused: memory is low, and this client's connections and sessions use the most"
 
-// CheckNewSession returns why the connection may not create a session, or nil.
+// CheckNewSession returns an error if memory pressure forbids the connection to create a session.
 func (n *Conn) CheckNewSession() error {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()

@@ -9,12 +9,13 @@ import (
 
 // pollGate calls a function after the Go runtime has next polled the network.
 //
-// The runtime polls only when a P has nothing to run, and otherwise every 10 ms. A backlogged CPU lane always has
-// something to run, so each message of a light client or of a peer would lie in its socket for up to 10 ms. The lane
-// therefore pauses regularly, and continues through this gate: a pipe, which is reported ready together with the sockets.
+// The runtime polls only when a P has nothing to run, and otherwise every 10 ms. With a backlog in the CPU lane there
+// is always something to run, so messages from light clients and peers would wait in their sockets for up to 10 ms. The
+// lane therefore pauses regularly and waits on a pipe, which the poller reports ready together with the sockets.
 type pollGate struct{ asked chan struct{} }
 
-// newPollGate starts a goroutine that calls then after each call of await, until close.
+// newPollGate returns a pollGate, and starts the goroutine that invokes the callback once per call of await. The
+// goroutine runs until the gate is closed.
 func newPollGate(then func()) (*pollGate, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -29,7 +30,7 @@ func newPollGate(then func()) (*pollGate, error) {
 		defer r.Close()
 		defer w.Close()
 		b, written := make([]byte, 1), false
-		pass := func(fd uintptr) (done bool) { // called before the wait, and after it
+		pass := func(fd uintptr) (done bool) { // raw.Read calls this before and after waiting for the poller
 			if written = !written; written {
 				_, err := w.Write(b)
 				return err != nil
@@ -39,15 +40,16 @@ func newPollGate(then func()) (*pollGate, error) {
 		}
 		for range g.asked {
 			written = false
-			_ = raw.Read(pass) // after an error, the lane just continues early
-			runtime.Gosched()  // the goroutines that the same poll has woken run first
+			_ = raw.Read(pass) // on an error, the lane just resumes early
+			runtime.Gosched()  // let the goroutines that the same poll woke run first
 			then()
 		}
 	}()
 	return g, nil
 }
 
-// await asks for a call of the gate's function. It must not be called again before that.
+// await schedules the gate's callback for after the next network poll. It must not be called again until the callback
+// has run.
 func (g *pollGate) await() { g.asked <- struct{}{} }
 
 func (g *pollGate) close() { close(g.asked) }

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxPaths         = 1024 // maximum number of rows in the table
-	maxPathLength    = 512  // a longer path is counted for an ancestor
+	maxPathLength    = 512  // a longer path is attributed to an ancestor
 	samplesPerSecond = 1000 // under load, only a random sample of about this size is recorded
 )
 
@@ -32,7 +32,7 @@ type PathUsage struct {
 // Cost returns the load in cost units per second.
 func (u PathUsage) Cost() float64 { return u.Requests + u.Bytes/fair.UnitBytes }
 
-// Add adds another row's measures.
+// Add adds the rates and counts of v to u.
 func (u *PathUsage) Add(v PathUsage) {
 	u.Requests, u.Bytes, u.MeanWaiting, u.Watches = u.Requests+v.Requests, u.Bytes+v.Bytes, u.MeanWaiting+v.MeanWaiting, u.Watches+v.Watches
 }
@@ -46,7 +46,7 @@ type pathKey struct {
 // row for their parent's subtree, so that a flood on unique paths shows as one line.
 type PathTable map[pathKey]PathUsage
 
-// Add adds to a row.
+// Add adds u to the row for its path, and creates that row if necessary.
 func (t PathTable) Add(u PathUsage) {
 	if len(u.Path) > maxPathLength {
 		u.Path, u.Subtree = parent(u.Path[:maxPathLength]), true
@@ -106,7 +106,7 @@ func (t PathTable) Rows() []PathUsage {
 	return rows
 }
 
-// pathSampler estimates the rates of paths from a sample of the requests.
+// pathSampler estimates per-path request rates from a sample of the requests.
 type pathSampler struct {
 	skip     atomic.Int64 // one request in skip+1 is sampled
 	samples  int          // samples since the last rotation or change of the sampling rate
@@ -114,7 +114,7 @@ type pathSampler struct {
 	rates    PathTable
 }
 
-// SampleStride returns the number of requests that one sample stands for.
+// SampleStride returns the sampling interval: one in this many requests should be passed to RecordPath.
 func (c *Controller) SampleStride() int { return int(c.paths.skip.Load()) + 1 }
 
 // RecordPath records a sampled request that stands for stride requests.
@@ -132,7 +132,7 @@ func (c *Controller) RecordPath(path string, stride, bytes int, latency time.Dur
 	if len(s.interval) > maxPaths {
 		s.interval.CollapseTo(maxPaths / 4)
 	}
-	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped
+	if s.samples++; s.samples > 2*samplesPerSecond { // the load has jumped, so sample less often
 		s.skip.Store(8*s.skip.Load() + 7)
 		s.samples = 0
 	}

@@ -7,10 +7,10 @@ import (
 	"troupe/cluster/fair"
 )
 
-// Release returns a grant.
+// Release gives a grant's capacity back to its lane.
 func (n *Conn) Release(g Grant) { n.ChargeAndRelease(0, g) }
 
-// ChargeAndRelease charges the client for bytes that were written to it, and returns grants.
+// ChargeAndRelease charges the client for bytes that were written to its socket, and releases the given grants.
 func (n *Conn) ChargeAndRelease(bytes int, released ...Grant) {
 	c := n.c
 	c.mu.Lock()
@@ -50,7 +50,7 @@ func (n *Conn) hold(g *Grant) {
 	}
 }
 
-// release ignores a grant that StopAdmitting or Close has already returned.
+// release gives a grant's capacity back to its lane. It ignores a grant that StopAdmitting or Close has released.
 func (n *Conn) release(g Grant) {
 	i := n.find(g)
 	if i < 0 {
@@ -69,13 +69,13 @@ func (n *Conn) IsStopped() bool {
 	return n.shut
 }
 
-// StopAdmitting admits nothing more. The connection keeps the grants of requests that may still be at the leader: otherwise a
-// client could have any number in flight by reconnecting.
+// StopAdmitting stops admitting the connection's requests, and releases its grants except those of requests that may
+// still be in flight at the leader. Otherwise a client could exceed the in-flight limit by reconnecting.
 func (n *Conn) StopAdmitting() {
 	n.releaseAll(func(l Lane) bool { return l != LaneWrites && l != Connects && l != LaneLargeRequests })
 }
 
-// ReleaseAll shuts the connection and returns all of its grants.
+// ReleaseAll stops admitting the connection's requests, and releases all of its grants.
 func (n *Conn) ReleaseAll() { n.releaseAll(func(Lane) bool { return true }) }
 
 func (n *Conn) releaseAll(of func(Lane) bool) {
@@ -89,7 +89,7 @@ func (n *Conn) releaseAll(of func(Lane) bool) {
 	}
 }
 
-// Close returns all grants and removes the connection.
+// Close releases all grants and removes the connection from the Controller.
 func (n *Conn) Close() {
 	n.ReleaseAll()
 	c := n.c

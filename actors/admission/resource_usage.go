@@ -7,7 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// Resource is a kind of memory that has an owner. Persistent znodes have none: quotas and memory.fullAt bound them.
+// Resource is a kind of memory use that is charged to a client. Persistent znodes are not charged to any client: quotas
+// and memory.fullAt limit them.
 type Resource int
 
 // The resources.
@@ -16,7 +17,7 @@ const (
 	Ephemerals
 	Replies // replies and events that the client has not read
 	Connections
-	Sessions // sessions that were left without being closed, and their ephemerals, until they time out
+	Sessions // disconnected sessions that have not expired yet, including their ephemerals
 	resources
 )
 
@@ -31,7 +32,7 @@ const (
 	sessionBytes    = 400
 )
 
-// ResourceAmount is a number of things and an estimate of their memory.
+// ResourceAmount is a count of items, such as watches, and an estimate of their memory.
 type ResourceAmount struct{ Count, Bytes int64 }
 
 // ResourceUsage is what a connection or a client holds of each resource.
@@ -61,7 +62,7 @@ func (h *ResourceUsage) largest() (largest Resource) {
 	return largest
 }
 
-// ReportUsage replaces what the connection holds.
+// ReportUsage sets the connection's current usage of watches, ephemerals and unread replies.
 func (n *Conn) ReportUsage(watches, ephemerals, replies ResourceAmount) {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
@@ -82,14 +83,15 @@ func (n *Conn) setHoldings(h ResourceUsage, now time.Duration) {
 	n.c.heldChanged(change.bytes(), now)
 }
 
-// detached are sessions that expire in the same second, unless their clients resume them. A server does not learn of a
-// resumption elsewhere, so it counts them until then in any case.
+// detached sums a client's disconnected sessions that expire in the same second. This server does not learn whether a
+// session is resumed on another server, so it charges for each session until its timeout has passed.
 type detached struct {
 	until time.Duration
 	ResourceAmount
 }
 
-// detach charges the connection's session to its address: a request for a new session comes before authentication.
+// detach charges the session of a closed connection to the client's IP address rather than to its user. Clients request
+// a session before they authenticate, so new sessions can be refused only by address.
 func (n *Conn) detach(now time.Duration) {
 	address := slices.DeleteFunc(slices.Clone(n.ids), func(id wire.ID) bool { return id.Scheme == "sasl" || id.Scheme == "digest" })
 	cl := n.c.clientFor(n.c.Policy().ClientOf(address), now)

@@ -40,7 +40,7 @@ type ClientUsage struct {
 
 	Weight  int  `json:"weight"`
 	Limit   int  `json:"limit"`
-	Refused bool `json:"refused"` // memory is short, and this client holds the most
+	Refused bool `json:"refused"` // under memory pressure, this client is refused further resources
 }
 
 // Usage is one server's busiest clients and paths, as it reports them to the other members.
@@ -73,7 +73,7 @@ func SumClients(rows []ClientUsage) []ClientUsage {
 	return sums
 }
 
-// round drops the digits of rates that are only noise.
+// round rounds rates to three decimal places.
 func round(rates ...*float64) {
 	for _, r := range rates {
 		*r = math.Round(*r*1000) / 1000
@@ -92,7 +92,7 @@ type SessionUsage struct {
 	Ephemerals    int64    `json:"ephemerals"`
 }
 
-// Matches reports whether the session is one of an address, or of a user with or without scheme.
+// Matches reports whether the session belongs to client, which is an IP address, a user name, or scheme:name.
 func (u *SessionUsage) Matches(client string) bool {
 	host, _, _ := net.SplitHostPort(u.Remote)
 	return client == u.Client || client == host || slices.ContainsFunc(u.Users, func(user string) bool {
@@ -101,7 +101,7 @@ func (u *SessionUsage) Matches(client string) bool {
 	})
 }
 
-// Totals returns the counters.
+// Totals returns the Controller's server-wide counters and gauges.
 func (c *Controller) Totals() Totals {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,8 +149,8 @@ func (c *Controller) Sessions() []SessionUsage {
 	return all
 }
 
-// leaders returns the rows that are among the first n by any of the keys, in descending order of the first key. Rows
-// count only for keys for which they are positive, except that the first key fills up the result.
+// leaders returns the rows that are in the top n by any of the keys, in descending order of the first key. Except for
+// the first key, a key selects only rows for which its value is positive.
 func leaders[T any](rows []T, n int, keys ...func(*T) float64) []T {
 	order, chosen := make([]int, len(rows)), make([]bool, len(rows))
 	for i := range order {
@@ -171,7 +171,7 @@ func leaders[T any](rows []T, n int, keys ...func(*T) float64) []T {
 	return result
 }
 
-// TopClients returns the clients that are among the first n by any measure, in descending order of cost.
+// TopClients returns the clients that are in the top n by any metric, in descending order of cost.
 func TopClients(all []ClientUsage, n int) []ClientUsage {
 	return leaders(SumClients(all), n, func(u *ClientUsage) float64 { return u.Cost }, func(u *ClientUsage) float64 { return u.Requests },
 		func(u *ClientUsage) float64 { return u.BytesIn + u.BytesOut }, func(u *ClientUsage) float64 { return u.MeanWaiting },
