@@ -37,7 +37,7 @@ type (
 
 // Messages that the checkpoint writer sends to itself.
 type (
-	// logged comes back through a txlog.Barrier once the log has every record of a Save durably.
+	// logged is returned by a txlog.Barrier once all records that the Save's snapshot covers are durable in the WAL.
 	logged struct{ *Save }
 )
 
@@ -55,8 +55,8 @@ type Writer struct {
 	last   wire.Zxid // zxid of the last checkpoint
 }
 
-// New returns the actor. last is the zxid of the checkpoint on disk. Wait for busy before closing
-// the disk.
+// New returns the checkpoint writer. last is the zxid of the checkpoint on disk. The caller must wait on busy, which
+// counts writes in progress, before closing disk.
 func New(disk Disk, log *actor.PID, last wire.Zxid, busy *sync.WaitGroup) *Writer {
 	return &Writer{disk: disk, log: log, busy: busy, packer: schema.NewPacker(), last: last}
 }
@@ -64,7 +64,7 @@ func New(disk Disk, log *actor.PID, last wire.Zxid, busy *sync.WaitGroup) *Write
 // Receive implements actor.Actor.
 func (w *Writer) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
-	case *Save: // the tree may be ahead of the log, and a checkpoint must never be
+	case *Save: // a checkpoint must never be ahead of the WAL, but the tree can be, so flush the WAL first
 		c.Send(w.log, &txlog.Barrier{To: c.Self(), Message: logged{m}})
 	case logged:
 		w.onSave(c, m.Save)
@@ -97,8 +97,8 @@ func (w *Writer) encode(s *znode.Snapshot) *snapshot.Checkpoint {
 	return out
 }
 
-// nodes encodes the znodes one by one, as they are asked for: apart from the snapshot, only one encoded
-// znode is in memory.
+// nodes returns an iterator that encodes the znodes lazily into one reused buffer, so that only one encoded znode is in
+// memory at a time.
 func (w *Writer) nodes(all iter.Seq2[string, *schema.Znode]) iter.Seq2[string, []byte] {
 	if all == nil {
 		return nil

@@ -30,7 +30,7 @@ func (d *fakeDisk) Commit(c *snapshot.Checkpoint) error {
 	return <-d.done
 }
 
-// writer starts the actor. told gets its messages to all other actors.
+// writer starts a checkpoint Writer. The channel told receives the messages that it sends to other actors.
 func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapshot), told chan any, busy *sync.WaitGroup) {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	d, told, busy = &fakeDisk{make(chan *snapshot.Checkpoint, 10), make(chan error)}, make(chan any, 100), new(sync.WaitGroup)
@@ -54,7 +54,7 @@ func writer(t *testing.T, last wire.Zxid) (d *fakeDisk, send func(*znode.Snapsho
 	}))
 	pid := wait.For(t, spawned)
 	t.Cleanup(func() {
-		_ = sys.Root.StopFuture(parent).Wait() // it has stopped, or the test has failed already
+		_ = sys.Root.StopFuture(parent).Wait() // an error means that the test has already failed
 		sys.Shutdown()
 	})
 	return d, func(s *znode.Snapshot) { sys.Root.Send(pid, &Save{Snapshot: s, ReplyTo: tree}) }, told, busy

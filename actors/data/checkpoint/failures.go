@@ -6,7 +6,7 @@ import (
 	"troupe/persistence/snapshot"
 )
 
-// CountFailures returns a Disk that counts the checkpoints which disk fails to write.
+// CountFailures wraps disk so that each failed checkpoint write increments failed.
 func CountFailures(disk Disk, failed *atomic.Int64) Disk { return countingDisk{disk, failed} }
 
 type countingDisk struct {

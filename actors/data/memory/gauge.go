@@ -16,7 +16,7 @@ type PressureGauge struct {
 	SoftLimit int64
 	Log       zerolog.Logger
 
-	mu        sync.Mutex // an outgoing role may still sample while the next one starts
+	mu        sync.Mutex // the previous leader or follower actor may still call Sample while the next one starts
 	level     level
 	collected time.Time // when Sample last forced a garbage collection
 }
@@ -34,8 +34,8 @@ const (
 // not flap with each garbage collection.
 const hysteresis = 2
 
-// collectEvery is the interval of forced garbage collections while the process is full. Deleted data count until the
-// next collection, and none may start by itself while writes are refused.
+// collectEvery is the interval between forced garbage collections while memory is full. Deleted data counts as used
+// until the next collection, and the runtime may never start one while writes are refused.
 const collectEvery = 2 * time.Second
 
 // Sample returns the memory usage in percent, and whether the process is full. It logs changes of level.
@@ -43,7 +43,7 @@ func (g *PressureGauge) Sample() (percent int, isFull bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	percent = UsedPercent()
-	if g.SoftLimit > 0 { // scaled so that the limit is at FullPercent
+	if g.SoftLimit > 0 { // scale the usage so that reaching SoftLimit equals FullPercent
 		percent = max(percent, int(UsedBytes()*int64(g.FullPercent)/g.SoftLimit))
 	}
 	if g.step(percent) {

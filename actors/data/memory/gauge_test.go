@@ -9,7 +9,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestMemoryPressure_LevelsHaveHysteresis: each memory level is entered at its threshold, and left only somewhat below it (hysteresis).
+// TestMemoryPressure_LevelsHaveHysteresis: each memory level is entered at its threshold, and left only somewhat below
+// it (hysteresis).
 func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 	var log bytes.Buffer
 	g := PressureGauge{FullPercent: RefusePercent, Log: zerolog.New(&log)}
@@ -23,7 +24,7 @@ func TestMemoryPressure_LevelsHaveHysteresis(t *testing.T) {
 		}
 	}
 	if g.FullPercent = 0; !g.step(120) || g.level != high {
-		t.Errorf("without a mark: level %d", g.level)
+		t.Errorf("with FullPercent disabled: unexpected level %d", g.level)
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(held()))
 	g.FullPercent = RefusePercent

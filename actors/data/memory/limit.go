@@ -34,8 +34,8 @@ func SystemLimit() Limit {
 // requested is the limit that GOMEMLIMIT has set. It is read before ApplyLimit can lower Go's limit.
 var requested = debug.SetMemoryLimit(-1)
 
-// ApplyLimit sets Go's memory limit to the lower of GOMEMLIMIT and what the system allows without the reserve, and returns
-// that limit. Call it before any data are read.
+// ApplyLimit sets Go's memory limit to the system limit minus the reserve, or to GOMEMLIMIT if that is lower, and
+// returns the result. Call it before loading any data.
 func ApplyLimit() Limit {
 	l := SystemLimit()
 	if l.Bytes -= reserve(l.Bytes); requested < l.Bytes {
@@ -45,9 +45,9 @@ func ApplyLimit() Limit {
 	return l
 }
 
-// reserve returns the part of a system limit that Go must not use. The kernel also charges the binary's pages, socket
-// buffers, page tables and dirty file pages, and LevelDB needs some page cache. A tenth covered all of these in
-// measurements; the minimum is for the binary.
+// reserve returns the part of a system memory limit that is kept back from Go. The kernel also charges the binary's
+// pages, socket buffers, page tables and dirty file pages to the process, and LevelDB needs some page cache. In
+// measurements, 10% covered all of these; the minimum of 16 MiB covers the binary.
 func reserve(limit int64) int64 { return min(max(limit/10, 16<<20), limit/2) }
 
 // GoMemoryLimit returns how much memory Go may use: the lower of its own limit and the system's limit less the reserve.

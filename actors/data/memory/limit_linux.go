@@ -29,8 +29,8 @@ func limits() (all []Limit) {
 	return append(all, atStart()...)
 }
 
-// groupLimit returns the limit in a file of a control group, and reports whether there is one. In version 1, memory.stat has
-// the lowest limit of all ancestors, including those that a container can't see.
+// groupLimit parses the memory limit from the text of a cgroup file, and reports whether a limit is set. In cgroup v1,
+// memory.stat has the lowest limit of all ancestors, including those that a container cannot see.
 func groupLimit(name, text string) (bytes int64, ok bool) {
 	if name == "memory.stat" {
 		_, text, _ = strings.Cut(text, "hierarchical_memory_limit ")
@@ -40,8 +40,8 @@ func groupLimit(name, text string) (bytes int64, ok bool) {
 	return n, err == nil && n > 0
 }
 
-// groupFiles returns the files that may limit the memory of a process: those of its control group and of all groups above
-// it, as far as the process can see them. mounts is the text of /proc/self/mountinfo, and groups that of /proc/self/cgroup.
+// groupFiles returns the cgroup files that may limit the process's memory: those of its own cgroup and of all visible
+// ancestors. mounts is the content of /proc/self/mountinfo, and groups is the content of /proc/self/cgroup.
 func groupFiles(mounts, groups string) (files []string) {
 	for line := range strings.Lines(mounts) {
 		before, after, _ := strings.Cut(line, " - ")
@@ -75,7 +75,8 @@ func groupFiles(mounts, groups string) (files []string) {
 	return files
 }
 
-// groupOf returns the control group of a process for a controller of version 1, or "" for version 2.
+// groupOf returns the process's cgroup path from the content of /proc/self/cgroup. controller names a cgroup v1
+// controller, or is "" for cgroup v2.
 func groupOf(groups, controller string) string {
 	for line := range strings.Lines(groups) {
 		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && has(f[1], controller) {
@@ -88,8 +89,8 @@ func groupOf(groups, controller string) string {
 // has reports whether a comma-separated list contains a name.
 func has(list, name string) bool { return strings.Contains(","+list+",", ","+name+",") }
 
-// below returns a cgroup's path relative to a mount whose root is the cgroup root. A container often has its own cgroup
-// as the mount's root, while /proc shows the host's name for it.
+// below returns the path of a cgroup relative to root, the cgroup at which a mount is rooted. A container often has its
+// own cgroup as the mount's root, while /proc shows the host's path for that cgroup.
 func below(root, group string) string {
 	rest, within := strings.CutPrefix(group, strings.TrimSuffix(root, "/"))
 	if !within || strings.HasPrefix(group, "/..") {
@@ -98,8 +99,8 @@ func below(root, group string) string {
 	return path.Join("/", rest)
 }
 
-// moreThreads is address space for threads that the process starts later: each takes 8 MiB for its stack, and up to 64 MiB
-// more if it calls the C library.
+// moreThreads is address space for threads that the process starts later: each takes 8 MiB for its stack, and up to 64
+// MiB more if it calls the C library.
 const moreThreads = 128 << 20
 
 var atStart = sync.OnceValue(processLimits)

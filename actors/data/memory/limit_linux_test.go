@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestCgroupFiles_IncludeAncestorsAndContainerMounts: the limits of all ancestor cgroups apply, and a container finds its own cgroup although it is mounted
-// under another path.
+// TestCgroupFiles_IncludeAncestorsAndContainerMounts: the limits of all ancestor cgroups apply, and a container finds
+// its own cgroup although it is mounted under another path.
 func TestCgroupFiles_IncludeAncestorsAndContainerMounts(t *testing.T) {
 	const v1 = "36 32 0:33 %s /sys/fs/cgroup/memory rw,relatime - cgroup cgroup rw,memory\n37 32 0:34 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu\n"
 	const v2 = "30 23 0:26 %s /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw\n"
@@ -63,7 +63,8 @@ func TestApplyLimit_TakesTheLowerOfGOMEMLIMITAndTheSystemsLimit(t *testing.T) {
 	}
 }
 
-// TestUsedPercent_FollowsTheMemoryLimit: the used percentage rises as the limit falls, and headroom ends at RefusePercent percent.
+// TestUsedPercent_FollowsTheMemoryLimit: the used percentage rises as the limit falls, and headroom ends at
+// RefusePercent percent.
 func TestUsedPercent_FollowsTheMemoryLimit(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	data := make([]byte, 40<<20)
@@ -72,20 +73,21 @@ func TestUsedPercent_FollowsTheMemoryLimit(t *testing.T) {
 	needed := UsedBytes()
 	debug.SetMemoryLimit(2 * needed)
 	if full, room := UsedPercent(), Headroom(); full < 45 || full > 55 || room < needed/2 || room > needed {
-		t.Errorf("half full: %d %%, room for %d of %d bytes", full, room, 2*needed)
+		t.Errorf("at half the limit: usage = %d%%, headroom = %d of %d bytes", full, room, 2*needed)
 	}
 	debug.SetMemoryLimit(needed)
 	if full, room := UsedPercent(), Headroom(); full < 95 || room != 0 {
-		t.Errorf("full: %d %%, room for %d bytes", full, room)
+		t.Errorf("at the limit: usage = %d%%, headroom = %d bytes", full, room)
 	}
 }
 
-// TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit: an empty server has headroom even if its limit is only twice the program's own size.
+// TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit: an empty server has headroom even if its limit is only twice
+// the program's own size.
 func TestUsedPercent_EmptyServerHasHeadroomUnderASmallLimit(t *testing.T) {
 	runtime.GC()
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	debug.SetMemoryLimit(2 * held())
 	if full, room := UsedPercent(), Headroom(); full >= RefusePercent || room == 0 {
-		t.Errorf("%d %% of %d bytes are needed, with room for %d", full, GoMemoryLimit(), room)
+		t.Errorf("an empty server uses %d%% of %d bytes, and has a headroom of %d", full, GoMemoryLimit(), room)
 	}
 }

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// WarnPercent and RefusePercent are percentages of GoMemoryLimit. At WarnPercent operators are warned. At RefusePercent a server is full: it
-	// can keep working, but should accept no more data.
+	// WarnPercent and RefusePercent are percentages of GoMemoryLimit. At WarnPercent the server logs a warning. At
+	// RefusePercent its memory is full: it can keep working, but should accept no more data.
 	WarnPercent, RefusePercent = 80, 90
 	// Startup, checkpoints and snapshot transfers need temporary memory: at most work bytes, plus 1/workShare of the
 	// data. Under a small limit the first part is capped at maxWorkPercent of the limit, so that an empty server still
@@ -25,7 +25,7 @@ var maxEphemerals atomic.Int64
 // SetMaxEphemerals records the largest number of ephemerals that one session owns.
 func SetMaxEphemerals(ephemerals int) { maxEphemerals.Store(int64(ephemerals)) }
 
-// UsedBytes returns how much memory this process needs with the data that it holds.
+// UsedBytes estimates the memory that this process needs: the live heap, plus a reserve for temporary allocations.
 func UsedBytes() int64 {
 	lives := held()
 	return lives + max(lives/workShare, closeBytesPerEphemeral*maxEphemerals.Load()) + min(work, GoMemoryLimit()/100*maxWorkPercent)
@@ -40,7 +40,7 @@ func Headroom() int64 {
 	return max(free-free/workShare, 0)
 }
 
-// GCCycles returns the number of completed garbage collections. Needed reflects the last one.
+// GCCycles returns the number of completed garbage collections. UsedBytes reflects the heap as of the last one.
 func GCCycles() int64 { return read("/gc/cycles/total:gc-cycles")[0] }
 
 // held returns the live heap after the last garbage collection, plus stacks and runtime metadata.

@@ -14,7 +14,8 @@ import (
 	"troupe/wire"
 )
 
-// TestTree_ForgetsConnectionAttachedAfterItsDetach: a connection is forgotten if it is attached after its client has hung up.
+// TestTree_ForgetsConnectionAttachedAfterItsDetach: a connection is forgotten if it is attached after its client has
+// hung up.
 func TestTree_ForgetsConnectionAttachedAfterItsDetach(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()

@@ -7,7 +7,7 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
-// Auditor is an actor system extension whose function receives the outcome of every record.
+// Auditor is an actor system extension that registers a callback for the outcome of every applied record.
 type Auditor struct{ OnRecord responder.Audit }
 
 var auditorID = extensions.NextExtensionID()
@@ -15,7 +15,8 @@ var auditorID = extensions.NextExtensionID()
 // ExtensionID implements extensions.Extension.
 func (*Auditor) ExtensionID() extensions.ExtensionID { return auditorID }
 
-// onStarted looks for an Auditor.
+// onStarted installs the callback of the actor system's Auditor, if any, and finds the session with the most
+// ephemerals.
 func (t *Tree) onStarted(c actor.Context) {
 	var tell responder.Audit
 	if a, ok := c.ActorSystem().Extensions.Get(auditorID).(*Auditor); ok {

@@ -28,7 +28,7 @@ func BenchmarkTree_Reads(b *testing.B) {
 }
 
 func benchmarkReads(b *testing.B, batch int) {
-	const sessions, keys, underWay = 20, 1000, 4 // batches of each session
+	const sessions, keys, underWay = 20, 1000, 4 // underWay is the number of batches in flight per session
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
 	props := func(kind string, a actor.Actor) *actor.Props {
@@ -72,7 +72,7 @@ func benchmarkReads(b *testing.B, batch int) {
 				}
 			case *responder.Deliver:
 				if len(m.Replies)%batch != 0 {
-					b.Errorf("%d replies to batches of %d", len(m.Replies), batch)
+					b.Errorf("got %d replies to a batch, want %d", len(m.Replies), batch)
 				}
 				for range len(m.Replies) / batch {
 					if sent < asking {

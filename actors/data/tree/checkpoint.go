@@ -26,8 +26,8 @@ func (t *Tree) onSave(c actor.Context) {
 	}
 }
 
-// onSaved answers the SaveCheckpoint requests that the finished checkpoint covers, and starts another for those that arrived
-// after it began.
+// onSaved answers the SaveCheckpoint requests that the finished checkpoint covers, and starts another for those that
+// arrived after it began.
 func (t *Tree) onSaved(c actor.Context, at wire.Zxid) {
 	for len(t.savers) > 0 && t.savers[0].zxid <= at {
 		c.Send(t.savers[0].pid, &CheckpointSaved{at})

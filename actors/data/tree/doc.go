@@ -1,13 +1,15 @@
-// Package tree is the actor that owns a server's replica: the znodes and the
-// replicated session table (package znode), the watches (package watch), and the
-// connections, which package responder answers.
+// Package tree is the actor that owns a server's replica: the znodes and the replicated session table (package znode),
+// the watches (package watch), and the client connections (package responder). The role is the server's current leader
+// or follower actor.
 //
-//	role    --Commit, Attach, Refuse, Redirect, SessionMoved, Reached, Sweep, ListSessions, DigestAt, SizeExpiryBatch--> tree
-//	tree    --Reapable, SessionList, Digest, ExpiryBatch--> role
+//	role    --Commit, Attach, RefuseSession, Redirect, SessionMoved, AwaitZxid--> tree
+//	role    --FindExpiredNodes, ListSessions, DigestAt, SizeExpiryBatch--> tree
+//	tree    --ExpiredNodes, SessionList, Digest, ExpiryBatch--> role
 //	session --Connect, Requests, SetAuth, CountAnswered, Detach--> tree
-//	tree    --Verified, Attached, SessionGone, Redirect, Deliver, NeedsProposal, AnsweredCount, Drained, Ended--> session
+//	tree    --ConnectResult, Attached, SessionGone, Redirect, Deliver--> session
+//	tree    --NeedsProposal, AnsweredCount, Drained, Ended--> session
 //	tree    --Save--> checkpoint --Saved--> tree
 //
-// The actor sends the answers of package responder to the session actors, and asks for a
-// checkpoint when one is due. It uses neither sockets nor the disk.
+// The actor forwards the replies and watch events from package responder to the session actors, and requests a
+// checkpoint when one is due. It does no network or disk I/O.
 package tree

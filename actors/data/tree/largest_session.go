@@ -6,15 +6,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// largest is the session with the most ephemerals. Closing it takes memory for each of them, which a full server must
-// keep in reserve.
+// largest identifies the session with the most ephemerals. Closing a session needs temporary memory for each of its
+// ephemerals, and the server must keep that much in reserve even when its memory is full.
 type largest struct {
 	id         wire.SessionID
 	ephemerals int // the most ephemerals that this session has had
 }
 
-// minTrackedEphemerals is the size below which a session needs no memory reserve. It keeps the expiry of ordinary
-// sessions from triggering a scan by findLargest.
+// minTrackedEphemerals is the number of ephemerals up to which a session needs no memory reserve. It keeps the expiry
+// of ordinary sessions from triggering a scan by findLargest.
 const minTrackedEphemerals = 1000
 
 // findLargest scans all sessions for the one with the most ephemerals.
@@ -28,7 +28,7 @@ func (t *Tree) findLargest() {
 	memory.SetMaxEphemerals(t.largest.ephemerals)
 }
 
-// noteOwner updates the largest session after a record has been applied.
+// noteOwner updates which session has the most ephemerals after a record has been applied.
 func (t *Tree) noteOwner(r *schema.Record) {
 	switch r.Op {
 	case wire.OpSetData, wire.OpCreateSession: // these change no session's ephemerals

@@ -10,8 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLargestSession_ReservesMemoryForDeletingItsEphemerals: the tree tracks the session with the most ephemerals, whose close needs the most memory, and finds the
-// next largest when it ends.
+// TestLargestSession_ReservesMemoryForDeletingItsEphemerals: the tree tracks the session with the most ephemerals,
+// whose close needs the most memory, and finds the next largest when it ends.
 func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 	defer memory.SetMaxEphemerals(0)
 	tree := New(Options{Tree: znode.New()})
@@ -33,7 +33,7 @@ func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 	}
 	apply(2, &wire.CloseSession{})
 	if tree.largest != (largest{1, 2 * minTrackedEphemerals}) {
-		t.Errorf("after its end: %+v", tree.largest)
+		t.Errorf("after the largest session was closed: largest = %+v", tree.largest)
 	}
 	apply(1, &wire.CloseSession{})
 	if tree.largest != (largest{}) {
@@ -41,6 +41,6 @@ func TestLargestSession_ReservesMemoryForDeletingItsEphemerals(t *testing.T) {
 	}
 	before := memory.UsedBytes()
 	if memory.SetMaxEphemerals(1 << 30); memory.UsedBytes()-before < 1<<36 {
-		t.Error("the end of a session needs no memory")
+		t.Error("no memory is reserved for closing the largest session")
 	}
 }

@@ -9,15 +9,16 @@ import (
 
 // Messages that the tree accepts about the membership.
 type (
-	// GetMembership asks for the ensemble's membership, and whether a client with these identities may reconfigure it. Sent
-	// by the leader; answered by MembershipInfo.
+	// GetMembership asks for the ensemble's membership, and whether a client with these identities may reconfigure it.
+	// Sent by the leader; answered by MembershipInfo.
 	GetMembership struct{ Auth []wire.ID }
 )
 
 // The tree's answers to membership queries.
 type (
-	// MembershipInfo answers GetMembership. Membership is "" while the membership is still that of the configuration file. Version is
-	// the one that clients see in /zookeeper/config.
+	// MembershipInfo is the reply to GetMembership. Membership is "" until the first reconfig, because the
+	// configuration file applies until then. Version is the configuration version that clients see in
+	// /zookeeper/config.
 	MembershipInfo struct {
 		Membership     string
 		Version        wire.Zxid

@@ -12,8 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// TestTree_InitialMembershipVersionMatchesConfigZnode: before the first reconfig, the configuration version is the one that /zookeeper/config
-// shows.
+// TestTree_InitialMembershipVersionMatchesConfigZnode: before the first reconfig, the configuration version is the one
+// that /zookeeper/config shows.
 func TestTree_InitialMembershipVersionMatchesConfigZnode(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()

@@ -14,10 +14,11 @@ import (
 type envelope struct {
 	message any
 	from    *actor.PID
-	applied int // number of records of a Commit that have been applied
+	applied int // if message is a Commit, the number of its records applied so far
 }
 
-// inOrder handles a message, or defers it while earlier records are being applied in chunks. Clients' reads bypass it.
+// inOrder handles a message, or queues it while earlier records are still being applied in chunks. Ordinary client
+// reads bypass this queue.
 func (t *Tree) inOrder(c actor.Context, l envelope) {
 	if len(t.deferred) > 0 {
 		t.deferred = append(t.deferred, l)
@@ -29,9 +30,9 @@ func (t *Tree) inOrder(c actor.Context, l envelope) {
 	}
 }
 
-// onRequests answers reads at once, unless one is a long read. A long read queues behind the deferred messages, and so
-// do later requests of its connection. Otherwise, since a due long read runs before any record, repeating one would
-// starve all writes.
+// onRequests answers a batch of reads at once, unless it contains a LongRead (a read of many znodes). Such a batch, and
+// later requests of its connection, queue behind the deferred messages. A pending LongRead runs before the next record,
+// so without this queueing a client that repeats one could starve all writes.
 func (t *Tree) onRequests(c actor.Context, m *responder.Requests) {
 	if len(t.deferred) == 0 || t.queued[m.Conn] == 0 && !t.HasLongRead(m) {
 		t.HandleRequests(m)
@@ -49,7 +50,7 @@ func (t *Tree) onQueued(m *responder.Requests) {
 	t.HandleRequests(m)
 }
 
-// resume works off one chunk of the deferred messages.
+// resume processes deferred messages until the work budget of one chunk is spent, and reschedules itself if any remain.
 func (t *Tree) resume(c actor.Context) {
 	t.left = sliceWork
 	for done := true; done && len(t.deferred) > 0 && t.left > 0; {
@@ -69,16 +70,16 @@ func (t *Tree) resume(c actor.Context) {
 	t.deferred = nil
 }
 
-// insertTrials queues the due dry runs directly behind the current message, because a later message may count the
-// answered requests.
+// insertTrials queues the pending dry runs directly behind the current message. They must run before any later
+// CountAnswered, whose result has to include them.
 func (t *Tree) insertTrials() {
 	for i, trial := range t.TakeDryRuns() {
 		t.deferred = slices.Insert(t.deferred, 1+i, envelope{message: trial})
 	}
 }
 
-// insertReads queues the due long reads ahead of everything else, including the rest of a Commit: each must see the
-// tree before the next record. It reports whether there were any.
+// insertReads queues the pending long reads ahead of all deferred messages, including the rest of a Commit, because
+// each must see the tree before the next record is applied. It reports whether there were any.
 func (t *Tree) insertReads() bool {
 	reads := t.LongReads()
 	for i, l := range reads {
@@ -87,7 +88,7 @@ func (t *Tree) insertReads() bool {
 	return len(reads) > 0
 }
 
-// apply applies a record, or its next chunk. It returns false if more is left.
+// apply applies a small record at once, or the next chunk of a large one. done is false if chunks remain.
 func (t *Tree) apply(r *schema.Record) (out znode.Outcome, done bool) {
 	if !t.InProgress() {
 		work := t.EstimateChanges(r)
@@ -121,5 +122,5 @@ func (t *Tree) onRead(m responder.LongRead) (done bool) {
 	return done
 }
 
-// respond answers the message that is being handled.
+// respond sends m to the sender of the message that is being handled.
 func (t *Tree) respond(c actor.Context, m any) { c.Send(t.sender, m) }

@@ -17,8 +17,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestTree_ReadsDoNotWaitForALargeTransaction: a read is answered while a transaction that deletes many ephemerals is still being applied.
-// The next write and session listings wait for that transaction, in order.
+// TestTree_ReadsDoNotWaitForALargeTransaction: a read is answered while a transaction that deletes many ephemerals is
+// still being applied. The next write and session listings wait for that transaction, in order.
 func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 	const ephemerals = 20 * sliceWork
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
@@ -64,7 +64,7 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 		t.Helper()
 		m, ok := wait.For(t, got).(*responder.Deliver)
 		if !ok || len(m.Replies) != 1 || m.Replies[0].Xid != xid || m.Replies[0].Zxid != z {
-			t.Fatalf("%+v, not the reply to %d at %v", m, xid, z)
+			t.Fatalf("got %+v, want the reply to %d at %v", m, xid, z)
 		}
 		return m.Replies[0]
 	}
@@ -77,8 +77,8 @@ func TestTree_ReadsDoNotWaitForALargeTransaction(t *testing.T) {
 	}
 }
 
-// TestTree_LongReadsDoNotStarveWrites: a write waits for the recursive lists that have come before it, but not for later ones. Each connection
-// gets its replies in order.
+// TestTree_LongReadsDoNotStarveWrites: a write waits for the recursive lists that have come before it, but not for
+// later ones. Each connection gets its replies in order.
 func TestTree_LongReadsDoNotStarveWrites(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
@@ -148,12 +148,12 @@ func TestTree_ReadsDoNotWaitForALargeDryRun(t *testing.T) {
 	system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: schema.Record{Op: m.Op(), Session: 1, Cxid: 1, Flags: schema.FlagLocal, Request: m, Body: e.Bytes()}}})
 	system.Root.Send(pid, &responder.Requests{Conn: 2, Items: []responder.QueuedRequest{{Xid: 2, Request: &wire.GetData{Path: "/"}}}})
 	if first, second := wait.For(t, replies), wait.For(t, replies); first.Xid != 2 || second.Xid != 1 {
-		t.Errorf("replies to %d and %d", first.Xid, second.Xid)
+		t.Errorf("replies are in the wrong order: xid %d, then xid %d", first.Xid, second.Xid)
 	}
 }
 
-// TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled: a dry run queued behind a large transaction is answered before the tree counts its
-// answers. Otherwise the next leader would repeat it, and the client would get two replies.
+// TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled: a dry run queued behind a large transaction is answered before
+// the tree counts its answers. Otherwise the next leader would repeat it, and the client would get two replies.
 func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
@@ -180,13 +180,13 @@ func TestTree_DryRunIsAnsweredBeforeLeaderLossIsHandled(t *testing.T) {
 	}
 	trial := large(0)
 	trial.Session, trial.Cxid = 1, 1
-	for _, waits := range []wire.Zxid{1, 2} { // for the record itself, and for a later one in the same message
+	for _, waits := range []wire.Zxid{1, 2} { // wait for the large record itself, and for a later record in the same Commit
 		first := 3*waits - 2
 		system.Root.Send(pid, &responder.AwaitZxid{Request: &responder.DryRun{Conn: 1, Record: trial}, Zxid: first + waits - 1})
 		system.Root.Send(pid, &Commit{Records: []schema.Record{large(first), large(first + 1), large(first + 2)}})
 		system.Root.Send(pid, &responder.CountAnswered{Conn: 1})
 		if m, ok := wait.For(t, got).(*responder.Deliver); !ok || m.AnsweredSyncs != 1 {
-			t.Fatalf("the trial that waits for record %d is not answered first", waits)
+			t.Fatalf("the dry run that waits for record %d is not answered first", waits)
 		}
 		if m, ok := wait.For(t, got).(*responder.AnsweredCount); !ok || m.Answered != uint64(waits) {
 			t.Errorf("got %+v, want a count of %d answers", m, waits)

@@ -11,15 +11,16 @@ import (
 
 // Accepts the messages below, and these, which package responder documents:
 //
-//	role    --Attach, Refuse, Redirect, SessionMoved, Expire, Reached, Sweep, SizeExpiryBatch--> tree
+//	role    --Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession, AwaitZxid--> tree
+//	role    --FindExpiredNodes, SizeExpiryBatch--> tree
 //	session --Requests, CountAnswered--> tree
 //	server  --Inspect, MeasureSizes, SampleWatches, FindSession--> tree
 //
-// Reached carries a Sync, Revalidate, DryRun or Drain that a session has sent to the leader. The tree answers it once it
-// has applied everything that had been proposed when it reached the leader.
+// AwaitZxid carries a Sync, Revalidate, DryRun or Drain that a session has sent to the leader. The tree answers it once
+// it has applied everything that had been proposed when it reached the leader.
 type (
-	// Connect asks whether a client may attach. Until Detach, Actor gets everything that is for the
-	// connection. Sent by a session actor; answered by Verified.
+	// Connect asks whether a client may attach to a session. Until Detach, Actor receives all messages for the
+	// connection. Sent by a session actor; answered by responder.ConnectResult.
 	Connect struct {
 		Actor *actor.PID
 		responder.Connect
@@ -40,16 +41,16 @@ type (
 	// ListSessions asks for all sessions and this server's connections. Sent by the leader or follower; answered by
 	// SessionList.
 	ListSessions struct{}
-	// DigestAt asks for the tree's digest after the record with a zxid, as soon as that record has been
-	// applied. Zxid 0 stands for the last record. Sent by the role; answered to the sender by Digest, or
-	// not at all if the digest is not kept any more.
+	// DigestAt requests the tree's digest as of Zxid, and is answered once that zxid is applied. Zxid 0 means the last
+	// applied record. Sent by the leader or follower; answered by responder.Digest, or not at all if the digest is no
+	// longer retained.
 	DigestAt struct{ Zxid wire.Zxid }
-	// SaveCheckpoint requests a checkpoint of everything applied so far. Sent by the server; answered by CheckpointSaved once it
-	// is on disk.
+	// SaveCheckpoint requests a checkpoint of everything applied so far. Sent by the server; answered by
+	// CheckpointSaved once it is on disk.
 	SaveCheckpoint struct{}
-	// GetStats requests the statistics that four-letter words show; answered by TreeStats. With IncludeLists it is routed
-	// through the role, which adds the sessions' expiry times in Unix milliseconds: SessionExpiry for global sessions (leader
-	// only), and LocalSessionExpiry for local ones.
+	// GetStats requests the statistics for four-letter words; answered by TreeStats. With IncludeLists it is routed
+	// through the leader or follower, which adds the sessions' expiry times in Unix milliseconds: SessionExpiry for
+	// global sessions (leader only), and LocalSessionExpiry for local ones.
 	GetStats struct {
 		IncludeLists                      bool
 		SessionExpiry, LocalSessionExpiry map[wire.SessionID]int64
@@ -58,8 +59,8 @@ type (
 
 // Requests that the tree accepts wrapped in a responder.AwaitZxid.
 type (
-	// Drain asks to be told when all earlier requests of a connection have been handled; answered by
-	// Drained, also if the connection has ended.
+	// Drain requests a notification once all earlier requests of a connection have been handled. It is answered by
+	// Drained, even if the connection has closed.
 	Drain struct{ Actor *actor.PID }
 )
 

@@ -16,10 +16,12 @@ import (
 	"troupe/wire/schema"
 )
 
-// sliceNodes is how many znodes a checkpoint captures before other messages get a turn: a few hundred microseconds.
+// sliceNodes is how many znodes a checkpoint captures before the actor handles other messages. That takes a few hundred
+// microseconds.
 const sliceNodes = 2000
 
-// sliceWork is how many znode changes are applied before other messages get a turn: about five milliseconds.
+// sliceWork is how many znode changes the actor applies before it handles other messages. That takes about five
+// milliseconds.
 const sliceWork = 1500
 
 // Options configure the tree actor.
@@ -27,7 +29,7 @@ type Options struct {
 	Tree                  *znode.Tree
 	UncheckpointedRecords int // number of records in the tree that are not in the last checkpoint
 	Checkpoint            *actor.PID
-	CheckpointRecords     int // number of records
+	CheckpointRecords     int // number of applied records that triggers a checkpoint
 	CheckpointBytes       int64
 	CheckpointNodes       int                // number of changed znodes that triggers a checkpoint; 0 for no limit
 	Flags                 schema.RecordFlags // from this server's configuration
@@ -45,14 +47,14 @@ type Tree struct {
 	*responder.Responder
 	o         Options
 	sessions  map[watch.ConnID]*actor.PID // session actors of the connections
-	drains    []waiter                    // Drains whose zxid has not been applied, in order
-	savers    []waiter                    // Saves whose zxid is in no checkpoint, in order
+	drains    []waiter                    // Drain requests whose zxid has not been applied, in order
+	savers    []waiter                    // SaveCheckpoint requests that no checkpoint covers yet, in order
 	records   int                         // number of records since the last checkpoint began
 	bytes     int64                       // total size of those records' bodies
 	saving    bool                        // a checkpoint is being captured or written
-	asked     *actor.PID                  // waits for the digest at askedAt, which is not applied yet; nil if there is no waiter
+	asked     *actor.PID                  // the actor that waits for the digest at askedAt; nil if there is none
 	askedAt   wire.Zxid
-	sender    *actor.PID            // of the message that is being handled
+	sender    *actor.PID            // sender of the message that is being handled
 	deferred  []envelope            // messages deferred behind records that are being applied in chunks, in order
 	queued    map[watch.ConnID]int  // number of deferred Requests, by connection
 	left      int                   // work budget left in this chunk
@@ -63,7 +65,7 @@ type Tree struct {
 	reclaiming bool // a reclaim message is in the mailbox
 }
 
-// waiter is an actor that gets an answer when a zxid has been reached.
+// waiter is an actor that is waiting for a zxid to be applied or checkpointed.
 type waiter struct {
 	pid  *actor.PID
 	zxid wire.Zxid
@@ -95,7 +97,7 @@ func (t *Tree) Receive(c actor.Context) {
 	case *SetAuth:
 		t.Authenticate(m.Conn, m.Auth)
 	case *GetStats:
-		if m.IncludeLists { // lists can be long
+		if m.IncludeLists { // building the lists can be slow, so queue behind earlier records
 			t.inOrder(c, envelope{message: m, from: c.Sender()})
 			break
 		}
@@ -128,7 +130,8 @@ func (t *Tree) Receive(c actor.Context) {
 	t.flush(c)
 }
 
-// receiveInOrder handles a message that has to come after all earlier records. It returns false if that is not done yet.
+// receiveInOrder handles a message that must follow all earlier records. It returns false if the message is only partly
+// handled, and must be passed in again.
 func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	t.sender = l.from
 	switch m := l.message.(type) {
@@ -145,7 +148,7 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	case *responder.Attach, *responder.RefuseSession, *responder.Redirect, *responder.SessionMoved, *responder.ExpireLocalSession, *responder.CountAnswered:
 		t.HandleSessionMessage(m, t.connected)
 	case *ListSessions:
-		t.drains = nil // they were sent to the former leader, and sessions know that it was lost
+		t.drains = nil // these went to the previous leader, and the session actors know that it was lost
 		t.respond(c, t.Sessions())
 	case *DigestAt:
 		t.onDigestAt(c, m)
@@ -176,10 +179,11 @@ func (t *Tree) receiveInOrder(c actor.Context, l *envelope) (done bool) {
 	return true
 }
 
-// onCommit applies the records that l has left, or as many as fit between two messages. It returns false if more are left.
+// onCommit applies the remaining records of a Commit until the work budget is spent. It returns false if records
+// remain.
 func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 	first := l.applied
-	if n := len(m.Records); first == 0 && n > 0 && len(m.Records[n-1].Auth) > 0 { // a sample is enough
+	if n := len(m.Records); first == 0 && n > 0 && len(m.Records[n-1].Auth) > 0 { // for contention detection, sampling the last record is enough
 		if t.admission == nil {
 			t.admission = admission.ControllerOf(c.ActorSystem())
 		}
@@ -207,7 +211,7 @@ func (t *Tree) onCommit(c actor.Context, m *Commit, l *envelope) (done bool) {
 	return done
 }
 
-// onApplied answers what waited for the applied records, and starts a checkpoint if one is due.
+// onApplied answers the requests that waited for the applied records, and starts a checkpoint if one is due.
 func (t *Tree) onApplied(c actor.Context, records int) {
 	t.records += records
 	if t.asked != nil && t.o.Tree.AppliedZxid() >= t.askedAt {
@@ -249,7 +253,7 @@ func (t *Tree) flush(c actor.Context) {
 	t.fanOut.Flush()
 }
 
-// connected reports whether a connection is still there.
+// connected reports whether a connection is still open.
 func (t *Tree) connected(id watch.ConnID) bool { return t.sessions[id] != nil }
 
 // sendToConn sends a message to a connection's actor, unless it has detached.
@@ -271,7 +275,7 @@ func (t *Tree) onReached(c actor.Context, m *responder.AwaitZxid) {
 	t.AnswerWhenApplied(m)
 }
 
-// drain answers the Drains whose zxid has been applied.
+// drain answers the Drain requests whose zxid has been applied.
 func (t *Tree) drain(c actor.Context) {
 	for len(t.drains) > 0 && t.drains[0].zxid <= t.o.Tree.AppliedZxid() {
 		c.Send(t.drains[0].pid, &Drained{})

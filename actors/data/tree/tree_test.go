@@ -13,8 +13,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestTree_ReplayedRecordsCountTowardsNextCheckpoint: records that were replayed at the start count for the next checkpoint, too. Otherwise a
-// server that is restarted often would have more to replay each time.
+// TestTree_ReplayedRecordsCountTowardsNextCheckpoint: records that were replayed at the start count for the next
+// checkpoint, too. Otherwise a server that is restarted often would have more to replay each time.
 func TestTree_ReplayedRecordsCountTowardsNextCheckpoint(t *testing.T) {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	defer system.Shutdown()
@@ -59,7 +59,7 @@ func TestTree_ManyChangedZnodesTriggerACheckpoint(t *testing.T) {
 			m.Ops = append(m.Ops, &wire.Create{Kind: wire.OpCreate, Path: fmt.Sprint("/", round, "-", i), ACL: wire.OpenACL})
 		}
 		if apply(1, m); tree.due() != due {
-			t.Errorf("after %d multis a checkpoint is due: %v", round+1, !due)
+			t.Errorf("after %d multis checkpoint due = %v, want the opposite", round+1, !due)
 		}
 	}
 }

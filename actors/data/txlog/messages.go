@@ -10,38 +10,42 @@ import (
 
 // Accepts. All messages except ReadEntries and Trim are executed in arrival order.
 type (
-	// Append asks for entries, in zxid order, to be written and synced. Sent by a role. Durable is sent to ReplyTo, and
-	// may answer several Appends.
+	// Append asks for entries, in zxid order, to be written and synced. Sent by the leader or follower. Durable is sent
+	// to ReplyTo, and may answer several Appends.
 	Append struct {
 		Entries       []schema.Entry
 		CommittedZxid wire.Zxid // the last zxid that the sender knows to be committed
 		ReplyTo       *actor.PID
 	}
-	// SetAcceptedEpoch persists Zab's accepted epoch. Sent by a role; answered to ReplyTo by AcceptedEpochSet.
+	// SetAcceptedEpoch persists Zab's accepted epoch. Sent by the leader or follower; answered to ReplyTo by
+	// AcceptedEpochSet.
 	SetAcceptedEpoch struct {
 		Epoch   wire.Epoch
 		ReplyTo *actor.PID
 	}
-	// SetCurrentEpoch persists Zab's current epoch. Sent by a role; answered to ReplyTo by CurrentEpochSet. With
-	// MarkIntact, it also persists the cluster id, and marks the log as having every acknowledged record.
+	// SetCurrentEpoch persists Zab's current epoch. Sent by the leader or follower; answered to ReplyTo by
+	// CurrentEpochSet. With MarkIntact, it also persists the cluster id, and marks the log as intact: it contains every
+	// record that this server has acknowledged.
 	SetCurrentEpoch struct {
 		Epoch      wire.Epoch
 		ClusterID  string
 		MarkIntact bool
 		ReplyTo    *actor.PID
 	}
-	// SetEpochHistory persists which leaderships the log's records come from. Sent by a role; not answered.
+	// SetEpochHistory persists the history of the leaderships that wrote the log's records. Sent by the leader or
+	// follower; not answered.
 	SetEpochHistory struct{ History peermsg.History }
-	// ResetEpochs makes an empty log forget its current epoch and marks it as not intact, because another server has
-	// data. Sent by the peer between elections; not answered.
+	// ResetEpochs clears the current epoch of an empty log and marks the log as not intact, because another server has
+	// data that this one lacks. Sent by the peer actor between elections; not answered.
 	ResetEpochs struct{}
 	// Truncate removes the entries after a zxid. Sent by a follower; not answered.
 	Truncate struct{ After wire.Zxid }
 	// Flush requests the log's position once all earlier messages are executed. Sent by the peer; answered to the
 	// sender by Flushed.
 	Flush struct{}
-	// Barrier has Message sent to To once all earlier messages are executed, and never if one of them fails. Roles send
-	// Append before they have a record applied, so everything that was applied before the Barrier is durable by then.
+	// Barrier asks the log actor to send Message to the actor To once all earlier messages are executed. If one of them
+	// fails, Message is not sent. Leaders and followers send Append before they apply a record, so all records that
+	// were applied before the Barrier are durable when Message arrives.
 	Barrier struct {
 		To      *actor.PID
 		Message any
@@ -53,7 +57,7 @@ type (
 		JoinID peermsg.JoinID
 		After  wire.Zxid
 	}
-	// Trim allows the log to remove entries below a zxid. Sent by the checkpointer.
+	// Trim allows the log to remove entries below a zxid. Sent by the checkpoint writer.
 	Trim struct{ Below wire.Zxid }
 )
 

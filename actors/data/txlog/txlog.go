@@ -40,12 +40,12 @@ type Disk interface {
 // readBytes is the approximate size of the reply to one ReadEntries.
 const readBytes = 512 << 10
 
-// maxGroupBytes caps a group commit. The first records can then be applied while the rest is written, and buffers of
-// this size are reused.
+// maxGroupBytes caps the size of a group commit. The cap lets the first records be applied while later ones are still
+// being written, and keeps write buffers small enough to be reused.
 const maxGroupBytes = 512 << 10
 
-// After a write that took slowWrite or longer, the cap is maxSlowGroupBytes. Otherwise a disk with a high sync latency
-// would fall ever further behind at a load that its bandwidth allows.
+// After a write that took slowWrite or longer, a group commit may grow to maxSlowGroupBytes. Otherwise a disk with a
+// high fsync latency would fall ever further behind, even at a load within its bandwidth.
 const (
 	slowWrite         = 50 * time.Millisecond
 	maxSlowGroupBytes = 8 << 20
@@ -68,7 +68,8 @@ type Log struct {
 	trimNext  wire.Zxid
 }
 
-// New returns the actor. Wait for busy before closing the disk.
+// New returns the log actor. The caller must wait on busy, which counts background reads and trims, before closing
+// disk.
 func New(disk Disk, busy *sync.WaitGroup) *Log { return &Log{disk: disk, busy: busy} }
 
 // Receive implements actor.Actor.
@@ -113,8 +114,8 @@ func (l *Log) Receive(c actor.Context) {
 	}
 }
 
-// onAppend queues entries. They are written once all Appends in the mailbox are queued, or enough
-// of them.
+// onAppend queues entries for a group commit. They are written once the mailbox has no more Appends, or the group has
+// reached its size limit.
 func (l *Log) onAppend(c actor.Context, m *Append) {
 	l.queue = append(l.queue, m.Entries...)
 	l.committed, l.tell = m.CommittedZxid, m.ReplyTo
@@ -128,7 +129,7 @@ func (l *Log) onAppend(c actor.Context, m *Append) {
 	}
 }
 
-// write writes and syncs what is queued.
+// write appends the queued entries to the WAL, syncs it, and sends Durable.
 func (l *Log) write(c actor.Context) {
 	if len(l.queue) == 0 {
 		return
@@ -152,12 +153,12 @@ func (l *Log) enter(m *SetCurrentEpoch) error {
 	return l.disk.SetCurrentEpoch(m.Epoch)
 }
 
-// position returns the log's state for a Flushed.
+// position returns the log's last zxid, epochs and flags, as the reply to Flush.
 func (l *Log) position() *Flushed {
 	ends, err := l.disk.EpochEnds(0)
 	must(err)
-	// The record just before the log was trimmed, but it is still the last of its epoch. It is left out if EpochEnds
-	// has hit its limit: the gap would make this history seem to lack the epochs in between.
+	// If the last trimmed record ends an older epoch, report it as that epoch's end. Omit it if EpochEnds has hit its
+	// limit, because the list would then seem to lack the epochs in between.
 	if low := l.disk.TrimmedZxid(); low > 0 && len(ends) < wal.MaxEpochEnds && (len(ends) == 0 || ends[len(ends)-1].Epoch() > low.Epoch()) {
 		ends = append(ends, low)
 	}

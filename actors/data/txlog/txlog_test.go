@@ -20,11 +20,11 @@ import (
 	"troupe/wire/schema"
 )
 
-// write is a call of a method of the disk. The method returns the error that is sent to done.
+// write describes one call to the fake disk. The call blocks until the test sends its result to done.
 type write struct {
 	entries   []schema.Entry
 	committed wire.Zxid
-	order     wire.Zxid // argument of a call that is no Append
+	order     wire.Zxid // the argument, if the call is not an Append
 	done      chan error
 }
 
@@ -43,7 +43,7 @@ func (d *fakeDisk) Trim(below wire.Zxid) error {
 	return <-w.done
 }
 
-// order passes on a call that must keep its place between Appends.
+// order forwards a disk call to the test on the same channel as Appends, so that the test can check their order.
 func (d *fakeDisk) order(z wire.Zxid) error {
 	w := write{order: z, done: make(chan error)}
 	d.writes <- w
@@ -111,7 +111,7 @@ func newBench(t *testing.T) *bench {
 	b.leader = b.root.Spawn(actor.PropsFromFunc(record))
 	b.log = wait.For(t, spawned)
 	t.Cleanup(func() {
-		_ = b.root.StopFuture(parent).Wait() // it has stopped, or the test has failed already
+		_ = b.root.StopFuture(parent).Wait() // an error means that the test has already failed
 		sys.Shutdown()
 	})
 	return b
@@ -134,7 +134,7 @@ func (b *bench) handled() {
 	w.done <- nil
 }
 
-// durable checks that the leader is told next that everything up to a zxid is durable.
+// durable checks that the next message to the leader is a Durable for the wanted zxid.
 func (b *bench) durable(want wire.Zxid) {
 	b.Helper()
 	if d, ok := wait.For(b.T, b.told).(*Durable); !ok || d.Zxid != want {
@@ -309,11 +309,11 @@ func TestLog_TrimRunsConcurrentlyWithWrites(t *testing.T) {
 	w.done <- nil
 	b.durable(1)
 	if trim.order != 10 || len(b.disk.trims) != 0 {
-		t.Fatalf("trimmed below %v, not 10, and %d times more", trim.order, len(b.disk.trims))
+		t.Fatalf("trimmed below %v, want 10; %d more trims are pending", trim.order, len(b.disk.trims))
 	}
 	trim.done <- nil
 	if trim = wait.For(t, b.disk.trims); trim.order != 40 {
-		t.Errorf("then trimmed below %v, not 40", trim.order)
+		t.Errorf("second trim below %v, want 40", trim.order)
 	}
 	trim.done <- nil
 }
@@ -394,7 +394,7 @@ func TestLog_ExecutesMessagesInOrder(t *testing.T) {
 	}
 }
 
-// manyEpochs is a log that has records of more epochs than it tells.
+// manyEpochs is a fake disk whose log spans more epochs than EpochEnds returns.
 type manyEpochs struct{ fakeDisk }
 
 func (*manyEpochs) TrimmedZxid() wire.Zxid { return wire.MakeZxid(1, 5) }
@@ -405,8 +405,8 @@ func (*manyEpochs) EpochEnds(wire.Zxid) (ends []wire.Zxid, err error) {
 	return ends, nil
 }
 
-// TestLog_ReportsEpochEndsWithoutGap: the ends of epochs have no gap. A server that was away during many elections has
-// applied records of an epoch in the gap, and would count as one whose history has forked.
+// TestLog_ReportsEpochEndsWithoutGap: the reported epoch ends are contiguous. Otherwise a server that was down during
+// many elections, and whose last record is from an epoch in the gap, would be treated as having a diverged log.
 func TestLog_ReportsEpochEndsWithoutGap(t *testing.T) {
 	ends := (&Log{disk: &manyEpochs{}}).position().EpochEnds
 	for i, end := range ends {

@@ -14,7 +14,7 @@ type ApacheDigest struct {
 	// OnDigest is called with the digest after each record.
 	OnDigest func(at wire.Zxid, total uint64)
 	total    uint64
-	paths    []string // znodes that the present record changes
+	paths    []string // paths of the znodes that the current record changes
 }
 
 // Init computes the digest of a whole tree.
@@ -25,7 +25,7 @@ func (s *ApacheDigest) Init(t *znode.Tree) {
 	}
 }
 
-// leave subtracts the znodes that a record is about to change. s may be nil.
+// leave subtracts from the total the digests of the znodes that txn is about to change. s may be nil.
 func (s *ApacheDigest) leave(t *znode.Tree, txn *znode.Txn) {
 	if s == nil {
 		return
@@ -39,7 +39,7 @@ func (s *ApacheDigest) leave(t *znode.Tree, txn *znode.Txn) {
 	s.total -= s.parts(t)
 }
 
-// enter adds the same znodes after the record has changed them. s may be nil.
+// enter adds the new digests of the znodes that leave subtracted, and calls OnDigest. s may be nil.
 func (s *ApacheDigest) enter(t *znode.Tree) {
 	if s == nil {
 		return
@@ -48,7 +48,7 @@ func (s *ApacheDigest) enter(t *znode.Tree) {
 	s.OnDigest(t.AppliedZxid(), s.total)
 }
 
-// parts returns the sum of NodeDigest for the znodes that the present record changes.
+// parts returns the sum of NodeDigest for the znodes that the current record changes.
 func (s *ApacheDigest) parts(t *znode.Tree) (sum uint64) {
 	for _, path := range s.paths {
 		if z, _ := t.Lookup(path); z != nil {

@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestApacheDigest_MatchesAFullRecomputation: after each transaction, the incremental Apache-compatible digest equals a full recomputation.
+// TestApacheDigest_MatchesAFullRecomputation: after each transaction, the incremental Apache-compatible digest equals a
+// full recomputation.
 func TestApacheDigest_MatchesAFullRecomputation(t *testing.T) {
 	r, told := New(znode.New(), 0, ""), 0
 	of := func(path string, z *schema.Znode) uint64 {

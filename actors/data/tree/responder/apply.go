@@ -29,7 +29,8 @@ func (c *Responder) Apply(r *schema.Record) znode.Outcome {
 	return out
 }
 
-// applied publishes the results of an applied record, other than its watch events.
+// applied does the bookkeeping after a record is applied: it updates the digest history and the audit log, replies to
+// the client, and answers the requests that waited for this zxid. The caller fires the record's own watch events.
 func (c *Responder) applied(r *schema.Record, txn *znode.Txn, out *znode.Outcome) {
 	c.notifier.announce(r)
 	c.reader.dropSharedList(txn)
@@ -121,17 +122,17 @@ func (c *Responder) answerSync(cn *conn, xid wire.Xid, out znode.Outcome) {
 	c.returned(cn)
 }
 
-// dryRun evaluates a write without applying it. If the write would change nothing, the client gets its reply from here;
-// otherwise the connection has to propose it. A failing write is proposed as well unless the cluster version is the
-// latest, since the leader may apply newer rules. The memory-full flag is ignored, because only the leader knows its
-// current value.
+// dryRun evaluates a write without applying it. If the write would change nothing, this server replies to the client
+// directly; otherwise the connection has to propose the write to the leader. A failing write is proposed too unless the
+// cluster version is the latest, since the leader may apply newer rules. The memory-full flag is ignored, because only
+// the leader knows its current value.
 func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	cn := c.table.conns[w.Conn]
 	if cn == nil {
 		return
 	}
 	r := w.Record
-	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.ConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion() // as the leader would
+	r.Flags, r.ClusterVersion = c.view.flags&^schema.FlagMemoryFull|r.Flags&schema.ConnectionFlags(c.tree.ClusterVersion()), c.tree.ClusterVersion() // set the flags and the version as the leader would
 	txn, out := c.tree.EvaluateIncrementally(&r, pause)
 	final := out.Err == wire.OK || r.ClusterVersion >= schema.MaxClusterVersion
 	if len(txn.Changes)+len(txn.DeferredRemovals) == 0 && out.Panic == nil && final {
@@ -144,8 +145,8 @@ func (c *Responder) dryRun(w *DryRun, pause znode.YieldFunc) {
 	c.returned(cn)
 }
 
-// CountAnswered returns how many of a connection's requests the lost leader has answered. It discards the unanswered
-// syncs and dry runs, which the connection sends again to the next leader.
+// CountAnswered is called after the leader was lost, and returns how many of a connection's forwarded requests were
+// answered. It discards the unanswered syncs and dry runs, which the connection resends to the next leader.
 func (c *Responder) CountAnswered(id watch.ConnID) (done uint64) {
 	c.waiting = slices.DeleteFunc(c.waiting, func(r AwaitZxid) bool {
 		switch w := r.Request.(type) {

@@ -24,7 +24,7 @@ func TestAttach_ResumeMovesTheSession(t *testing.T) {
 	r.ask(1, read(4, 0, get("/a")))
 	r.expect(1)
 	if w, _, _ := r.table.watches.Counts(); w != 0 {
-		t.Errorf("%d watchers are left of the old connection", w)
+		t.Errorf("%d watchers remain after the old connection ended, want 0", w)
 	}
 	r.ask(3, read(1, 0, get("/a")))
 	r.expect(3, `1@4 "late" v1`)
@@ -41,11 +41,12 @@ func TestAttach_ToAnEndedSessionReportsExpiry(t *testing.T) {
 	r.Attach(&Attach{Conn: 1, Session: 0x10, Generation: 1})
 	r.expect(1, "expired: session expired while it was being resumed")
 	if len(r.table.conns) != 0 || len(r.table.attach) != 0 {
-		t.Error("the connection is kept")
+		t.Error("the connection was not removed")
 	}
 }
 
-// TestAttach_ToALocalSessionNeedsNoRecord: the client is served without a record for its session, and the leader is not told of it.
+// TestAttach_ToALocalSessionNeedsNoRecord: the client is served without a record for its session, and the leader is not
+// told of it.
 func TestAttach_ToALocalSessionNeedsNoRecord(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 7)
@@ -54,9 +55,9 @@ func TestAttach_ToALocalSessionNeedsNoRecord(t *testing.T) {
 	r.ask(2, read(1, 0, watched("/a")))
 	r.commit(1, 2, set("/a", "y"))
 	if p := r.Sessions(); len(p.AttachedSessions) != 1 || p.AttachedSessions[0].Session != 7 || len(p.Sessions) != 1 {
-		t.Errorf("the leader is told %+v", p)
+		t.Errorf("the session list for the leader is wrong: %+v", p)
 	}
-	r.ExpireLocalSession(&ExpireLocalSession{Session: 7}) // without effect: this one is not local
+	r.ExpireLocalSession(&ExpireLocalSession{Session: 7}) // no effect: session 7 is not a local session
 	r.ExpireLocalSession(&ExpireLocalSession{Session: 8})
 	r.collect()
 	r.expect(2, "welcome to 0x8, 4000 ms", `1@2 "x" v0`, "event 3 /a", "ended: session expired")

@@ -10,15 +10,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// Audit is called with each record and its outcome. here says whether the record comes from a client of this
-// server, which may have disconnected by now.
+// Audit is the callback that receives each record and its outcome. here is true if the record comes from a client of
+// this server, even if that client has since disconnected.
 type Audit func(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool)
 
-// auditor remembers which sessions have clients on this server, also after these have disconnected, so that their last
-// requests are audited, too.
+// auditor calls the Audit callback and counts quota refusals. It remembers which sessions were attached to this server
+// even after they disconnect, so that their last requests are audited too.
 type auditor struct {
 	tell    Audit                                       // nil if only quota refusals are counted
-	here    map[wire.SessionID]schema.SessionGeneration // the last attachment of each session to this server
+	here    map[wire.SessionID]schema.SessionGeneration // each session's generation when it last attached to this server
 	refused volumes                                     // writes of this server's clients that a quota has refused
 }
 
@@ -29,7 +29,8 @@ func (c *Responder) SetAudit(a Audit) {
 	c.inspector.audit = c.audit
 }
 
-// refusals returns how many changes a quota has refused in a namespace. Each is counted only by the server of its client.
+// refusals returns how many writes a quota has refused in a namespace. Only the server that the client is connected to
+// counts a refusal.
 func (a *auditor) refusals(namespace string) int64 {
 	if a == nil || a.refused.all[namespace] == nil {
 		return 0
@@ -44,7 +45,7 @@ func (a *auditor) attached(id wire.SessionID, g schema.SessionGeneration) {
 	}
 }
 
-// left forgets a local session, which ends without a record.
+// left removes a local session from the auditor. A local session ends without a closeSession record.
 func (a *auditor) left(id wire.SessionID) {
 	if a != nil {
 		delete(a.here, id)
@@ -58,8 +59,8 @@ func (a *auditor) prune(exists func(wire.SessionID) bool) {
 	}
 }
 
-// UnverifiedSuffix marks a user name in the audit log whose password is not known to any ACL. With the scheme digest,
-// anybody can claim any name.
+// UnverifiedSuffix is appended to a digest user name in the audit log if no ACL confirms the user's password. With the
+// digest scheme, a client can claim any name.
 const UnverifiedSuffix = "(unproven)"
 
 // audited returns a record as the audit log should see it. In a reconfiguration, digest names that no ACL contains are

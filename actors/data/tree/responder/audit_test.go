@@ -10,7 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestAudit_MarksWritesOfLocalClients: the writes of this server's clients are marked as such, also when the client has disconnected before the answer.
+// TestAudit_MarksWritesOfLocalClients: the writes of this server's clients are marked as such, also when the client has
+// disconnected before the answer.
 func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	var told []string
 	r := newRig(t)
@@ -50,7 +51,8 @@ func TestAudit_MarksWritesOfLocalClients(t *testing.T) {
 	expect("setData NoNode true 0") // the dry run failed, so no transaction reached the WAL
 }
 
-// TestAudit_ReconfigMarksUnverifiedDigestNames: in a reconfig, a digest user name is marked as unverified if no ACL contains it.
+// TestAudit_ReconfigMarksUnverifiedDigestNames: in a reconfig, a digest user name is marked as unverified if no ACL
+// contains it.
 func TestAudit_ReconfigMarksUnverifiedDigestNames(t *testing.T) {
 	var told [][]wire.ID
 	r := newRig(t)

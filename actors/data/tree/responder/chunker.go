@@ -13,7 +13,7 @@ import (
 // chunker decides which records, dry runs and reads are too large for one step, and runs them in chunks, one at a time.
 type chunker struct {
 	tree        *znode.Tree
-	slice       int          // the chunk size; 0 disables chunking
+	slice       int          // chunk size, in znodes; 0 disables chunking
 	incremental *incremental // the work in progress; nil if there is none
 	trials      []IncrementalDryRun
 	long        []LongRead // long reads that have not started
@@ -31,7 +31,7 @@ type incremental struct {
 	held    []*conn                 // connections whose requests wait for the end of the record; see waitsForRecord
 }
 
-// LongRead is a read of many znodes that is done in chunks. Later requests of its connection wait for it.
+// LongRead is a read that visits so many znodes that it runs in chunks. Later requests of its connection wait for it.
 type LongRead struct {
 	cn *conn
 	pending
@@ -40,12 +40,13 @@ type LongRead struct {
 // IncrementalDryRun is a DryRun that is evaluated in chunks, because its write may change many znodes.
 type IncrementalDryRun struct{ *DryRun }
 
-// recursive is the encoded header of a recursive removal within a multi.
+// recursive is the encoded header of a removeRecursive operation in a multi. Searching for it avoids decoding the
+// multi.
 var recursive = []byte{0, 0, byte(wire.OpRemoveRecursive >> 8), byte(wire.OpRemoveRecursive & 0xff), 0}
 
-// waitsForRecord reports whether a request must wait while a record is applied in chunks. The record may already have
-// fired watches, which matters to requests that check watches or set persistent ones, and a recursive list or count
-// would see it half applied.
+// waitsForRecord reports whether a request must wait until a record that is being applied in chunks is complete.
+// Requests that check watches or set persistent ones must wait because the record may already have fired watches.
+// Recursive lists and counts must wait because they would see the record half applied.
 func waitsForRecord(q wire.Request) bool {
 	switch q.(type) {
 	case *wire.SetWatches, *wire.AddWatch, *wire.Watches, *wire.ListRecursive, *wire.GetAllChildrenNumber:
@@ -58,8 +59,8 @@ func waitsForRecord(q wire.Request) bool {
 // method.
 func (ch *chunker) SetChunkSize(work int) { ch.slice = work }
 
-// TakeDryRuns returns the incremental dry runs that are due. For each, call BeginDryRun, and then RunNextChunk until it is
-// done.
+// TakeDryRuns returns the incremental dry runs that are due. For each, call BeginDryRun, and then RunNextChunk until it
+// is done.
 func (ch *chunker) TakeDryRuns() (due []IncrementalDryRun) {
 	due, ch.trials = ch.trials, nil
 	return due
@@ -180,7 +181,8 @@ func (ch *chunker) Abandon() {
 	}
 }
 
-// mustWait reports whether a request has to wait.
+// mustWait reports whether a read must wait for an earlier request of its connection, or for a record that is being
+// applied in chunks. In the second case, it registers the connection to be resumed afterwards.
 func (ch *chunker) mustWait(cn *conn, it *QueuedRequest) bool {
 	if it.PrecedingWrites > cn.done || cn.listing {
 		return true

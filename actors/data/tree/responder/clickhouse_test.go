@@ -11,7 +11,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// clients returns a rig with three connections: ClickHouse, a ZooKeeper client, and one of Troupe's tools.
+// clients returns a harness with three connections: ClickHouse, a ZooKeeper client, and one of Troupe's tools.
 func clients(t *testing.T) *harness {
 	r := newKeeper(t)
 	r.connect(1, 1)
@@ -84,7 +84,7 @@ func TestClickHouse_LongListIsSharedAndStreamed(t *testing.T) {
 		t.Errorf("%d values in %d bytes, want %d in at most 120 bytes each", len(first.Data), first.Weight(), children)
 	}
 	if list(q) != wire.ChunkedBody(first) {
-		t.Error("the list of an unchanged tree was made twice")
+		t.Error("the list of an unchanged tree was built twice instead of being shared")
 	}
 	for _, body := range []wire.ChunkedBody{first, list(&wire.MultiRead{Ops: []wire.Request{q, get("/p")}})} {
 		var e wire.Encoder

@@ -19,7 +19,7 @@ func TestCloseSession_RepliesThenEnds(t *testing.T) {
 	r.expect(1, `2@3 "" v0`, "3@4", "ended: closed by the client")
 	r.expect(2, "1@3 v0", "event 2 /e")
 	if len(r.table.conns) != 1 || len(r.table.attach) != 1 {
-		t.Error("the connection is kept")
+		t.Error("the connection was not removed")
 	}
 }
 
@@ -32,6 +32,6 @@ func TestCloseSession_ByTheLeaderEndsTheConnection(t *testing.T) {
 	r.Apply(&schema.Record{Zxid: r.zxid, Op: wire.OpCloseSession, Session: 0x10})
 	r.expect(1, "ended: session expired")
 	if z, _ := r.tree.Lookup("/e"); z != nil || len(r.table.conns) != 0 {
-		t.Error("the ephemeral or the connection is kept")
+		t.Error("the ephemeral or the connection was not removed")
 	}
 }

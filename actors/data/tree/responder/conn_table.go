@@ -16,7 +16,7 @@ type connTable struct {
 	conns    map[watch.ConnID]*conn
 	attach   map[wire.SessionID]*conn // the connection that each session is attached to
 	touched  []*conn                  // connections that have output for the next flush
-	messages []message                // for connections that may have no session
+	messages []message                // queued control messages; their connections need not have a session
 }
 
 // state is the state of a connection.
@@ -35,18 +35,18 @@ type conn struct {
 	generation schema.SessionGeneration
 	timeout    int32
 	auth       []wire.ID
-	local      bool // only this server knows the session
+	local      bool // the session is a local session, which is not replicated
 	state      state
-	done       uint64    // number of its requests to the leader that have been answered
-	waiting    []pending // reads that follow a request which has not been answered
+	done       uint64    // number of its requests forwarded to the leader that have been answered
+	waiting    []pending // reads queued behind an earlier request that has not been answered
 	kept       kept      // events held back while a record is applied in chunks
-	forKeeper  bool      // the client has read the features of ClickHouse Keeper, and expects its form of multiRead
+	forKeeper  bool      // the client has read /keeper/feature_flags, so it expects Keeper's multiRead format
 	allCodes   bool      // the client has sent whoAmI, so it is not ClickHouse, and knows all of ZooKeeper's error codes
 	listing    bool      // a long read is in progress, and later requests wait for it
 	outgoing
 }
 
-// outgoing is what the next Flush sends to a connection, in this order.
+// outgoing buffers a connection's output until the next Flush, which sends it in the order of these fields.
 type outgoing struct {
 	touched      bool // the connection is in connTable.touched
 	sendAttached *Attached
@@ -63,10 +63,11 @@ type pending struct {
 	auth []wire.ID
 }
 
-// minFanOut is the number of connections in one Flush from which their deliveries of events are marked as a fan-out.
+// minFanOut is the minimum number of connections with output in one Flush for event-only deliveries to be marked with
+// Deliver.FanOut.
 const minFanOut = 64
 
-// message is a message for a connection, which may have no session.
+// message is a queued control message and its destination connection, which need not have a session.
 type message struct {
 	conn watch.ConnID
 	m    any
@@ -107,14 +108,14 @@ func (ct *connTable) holdings(cn *conn) (h ResourceUsage) {
 	return h
 }
 
-// greet marks a connection as attached, and tells it so.
+// greet marks a connection as attached to its session, and queues the Attached message for it.
 func (ct *connTable) greet(cn *conn, s schema.Session) {
 	cn.state = attached
 	cn.sendAttached = &Attached{Session: cn.session, Generation: cn.generation, Timeout: s.Timeout, Password: s.Password, IsLocalSession: cn.local, ClusterVersion: ct.tree.ClusterVersion()}
 	ct.touch(cn)
 }
 
-// touch notes that the next Flush has something for a connection.
+// touch marks a connection as having output for the next Flush.
 func (ct *connTable) touch(cn *conn) {
 	if !cn.touched {
 		cn.touched = true
@@ -122,14 +123,14 @@ func (ct *connTable) touch(cn *conn) {
 	}
 }
 
-// end closes a connection after everything for it so far has been sent.
+// end removes a connection and queues an Ended message, which closes it after its pending output has been sent.
 func (ct *connTable) end(cn *conn, why string) {
 	ct.touch(cn)
 	cn.ended = &Ended{Reason: why}
 	ct.drop(cn)
 }
 
-// drop forgets a connection.
+// drop removes a connection and its watches from the table.
 func (ct *connTable) drop(cn *conn) {
 	ct.watches.RemoveConn(cn.id)
 	delete(ct.conns, cn.id)

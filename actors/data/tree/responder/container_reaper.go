@@ -18,13 +18,13 @@ func (ins *inspector) FindExpiredNodes(m *FindExpiredNodes) ExpiredNodes {
 	return out
 }
 
-// SetContainerAgeBase sets the earliest time, in ms since 1970, from which the age of a never-used
-// container counts. Call it before any other method.
+// SetContainerAgeBase sets the earliest time, in Unix milliseconds, from which the age of a container that never had
+// children is measured. Call it before any other method.
 func (ins *inspector) SetContainerAgeBase(since int64) { ins.since = since }
 
 // due reports whether a childless znode must be deleted: a TTL node that was not modified within its TTL, a container
-// that once had children, or a container that never had any and is older than m.NeverUsed, counting from m.Since at the
-// earliest.
+// that once had children, or a container that never had any and is older than m.NeverUsedMillis, counting from
+// m.ContainerAgeBase at the earliest.
 func due(z *schema.Znode, children int, m *FindExpiredNodes) bool {
 	if children > 0 {
 		return false

@@ -6,8 +6,9 @@ import (
 	"troupe/wire"
 )
 
-// TestReaper_DeletesNeverUsedContainersAfterTheInterval: a container that never had a child is deleted after NeverUsedMillis, but time before
-// SetContainerAgeBase does not count. A container whose children were deleted goes at once.
+// TestReaper_DeletesNeverUsedContainersAfterTheInterval: a container that never had a child is deleted after
+// NeverUsedMillis, but time before SetContainerAgeBase does not count. A container whose children were deleted goes at
+// once.
 func TestReaper_DeletesNeverUsedContainersAfterTheInterval(t *testing.T) {
 	r := newRig(t)
 	container := func(path string) wire.Request {

@@ -5,7 +5,7 @@ import "troupe/wire"
 // keptDigests is the number of recent records for which the tree's digest is remembered.
 const keptDigests = 1 << 13
 
-// digests contains the tree's digests after the last records.
+// digests is a ring buffer of the tree's digest after each of the most recent records.
 type digests struct {
 	ring [keptDigests]Digest
 }
@@ -19,8 +19,8 @@ func (d *digests) at(z wire.Zxid) (Digest, bool) {
 	return e, e.Zxid == z && z != 0
 }
 
-// Digest returns the tree's digest after the record with a zxid; 0 stands for the last record. ok is false if the
-// record has not been applied, or the digest is not kept any more.
+// Digest returns the tree's digest as of zxid z; 0 means the last applied record. It returns false if z has not been
+// applied, or is too old for its digest to be retained.
 func (c *Responder) Digest(z wire.Zxid) (Digest, bool) {
 	if applied := c.tree.AppliedZxid(); z == 0 || z == applied {
 		return Digest{applied, c.tree.Digest()}, true

@@ -19,10 +19,11 @@ type notifier struct {
 	tally     *tally
 	fired     []watch.ConnID   // reused for the watchers of each event
 	last      *wire.WatchEvent // the body of the last event
-	announced wire.Features    // the feature flags that ClickHouse clients have last been shown
+	announced wire.Features    // the Keeper feature flags that were last announced to ClickHouse clients
 }
 
-// kept holds a connection's held-back events in order. at has the position of each among the record's events.
+// kept buffers a connection's watch events while a record is applied in chunks. at[i] is the position of events[i]
+// among all events of the record, and is sorted.
 type kept struct {
 	at     []int32
 	events []wire.Reply
@@ -36,7 +37,7 @@ const eventBytes = 32
 
 // fire calls notify for the connections that watch a node, if they may read it.
 func (nt *notifier) fire(e *znode.Event, notify func(*conn)) {
-	if !znode.IsVirtual(e.Path) { // the server answers for these paths itself, and hides what is stored there
+	if !znode.IsVirtual(e.Path) { // stored znodes at Keeper's virtual paths are hidden from clients
 		nt.tellWatchers(e, notify)
 	}
 }
@@ -55,7 +56,7 @@ func (nt *notifier) notify(cn *conn, t wire.EventType, path string, z wire.Zxid)
 	nt.table.sendEvent(cn, nt.event(t, path, z))
 }
 
-// event returns the message that tells a client of an event, and counts it. All watchers of an event share its body.
+// event builds the notification for a watch event, and counts its bytes. All watchers of an event share one body.
 func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply {
 	nt.tally.watchBytes += int64(eventBytes + len(path))
 	if nt.last == nil || nt.last.Type != t || nt.last.Path != path {
@@ -64,9 +65,8 @@ func (nt *notifier) event(t wire.EventType, path string, z wire.Zxid) wire.Reply
 	return wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidWatchEvent, Zxid: z}, Body: nt.last}
 }
 
-// setWatches sets the watches of a client that has reconnected. For each node that has changed since
-// the zxid that the client gives, it gets the event at once, if it may read the node, and the watch is
-// not set.
+// setWatches restores the watches of a client that has reconnected. If a znode has changed since the client's last seen
+// zxid, the watch is not set; instead the client gets the event at once, provided that it may read the znode.
 func (nt *notifier) setWatches(cn *conn, q *wire.SetWatches, auth []wire.ID) {
 	for _, path := range q.Data {
 		nt.rearm(cn, path, watch.Data, q.Relative, auth)
@@ -103,7 +103,8 @@ func (nt *notifier) rearm(cn *conn, path string, k watch.Kind, since wire.Zxid, 
 	}
 }
 
-// after compares signed numbers, as Java does: clients may send -1.
+// after reports whether zxid a is greater than b. It compares them as signed numbers, as Java does, because clients may
+// send -1.
 func after(a, b wire.Zxid) bool { return int64(a) > int64(b) }
 
 func (nt *notifier) catchUp(cn *conn, t wire.EventType, path string, z *schema.Znode, auth []wire.ID) {
@@ -112,7 +113,7 @@ func (nt *notifier) catchUp(cn *conn, t wire.EventType, path string, z *schema.Z
 	}
 }
 
-// keep holds back an event for a connection until the record is complete.
+// keep buffers a watch event for a connection until the record that is being applied in chunks is complete.
 func (nt *notifier) keep(cn *conn, at int32, event wire.Reply) {
 	k := &cn.kept
 	if len(k.at) == 0 {
@@ -123,8 +124,8 @@ func (nt *notifier) keep(cn *conn, at int32, event wire.Reply) {
 	}
 }
 
-// missed reports whether the record in progress has already passed the event that a new watch waits for. The connection
-// then gets that event instead of the watch.
+// missed reports whether the record that is being applied in chunks has already fired the event that a new watch would
+// wait for. If so, it buffers that event for the connection, and the caller must not set the watch.
 func (nt *notifier) missed(cn *conn, path string, k watch.Kind) bool {
 	p, missed := nt.tree.MissedEvent(path, k == watch.Child)
 	if missed && nt.view.mayRead(p.ACL, cn.auth) {

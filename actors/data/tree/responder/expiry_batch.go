@@ -7,13 +7,14 @@ import "troupe/wire"
 const closeTogether = 2000
 
 type (
-	// SizeExpiryBatch asks how many of these expired sessions to close in the next batch: at least the first one.
+	// SizeExpiryBatch asks how many of these expired sessions to close in the next batch. The answer is at least one.
 	SizeExpiryBatch struct{ Sessions []wire.SessionID }
 	// ExpiryBatch answers SizeExpiryBatch.
 	ExpiryBatch struct{ Sessions int }
 )
 
-// SizeExpiryBatch takes sessions until they own more than closeTogether ephemerals.
+// SizeExpiryBatch returns how many of the expired sessions, counted from the first, can be closed in one batch without
+// deleting more than about closeTogether ephemerals. The batch always includes the first session.
 func (ins *inspector) SizeExpiryBatch(m *SizeExpiryBatch) *ExpiryBatch {
 	work := 0
 	for i, id := range m.Sessions {

@@ -110,7 +110,7 @@ func showResults(all []wire.Result) (s string) {
 	return s
 }
 
-// expect compares the messages that a connection got since the last call.
+// expect checks that a connection has received exactly the wanted messages since the last call.
 func (r *harness) expect(id watch.ConnID, want ...string) {
 	r.Helper()
 	r.collect()
@@ -148,7 +148,7 @@ func (r *harness) connect(id watch.ConnID, session wire.SessionID, auth ...wire.
 	r.expect(id, fmt.Sprintf("welcome to %v, 4000 ms", session))
 }
 
-// ask sends reads of a connection.
+// ask submits reads on behalf of a connection.
 func (r *harness) ask(id watch.ConnID, items ...QueuedRequest) {
 	cn := r.table.conns[id]
 	var auth []wire.ID
@@ -158,7 +158,7 @@ func (r *harness) ask(id watch.ConnID, items ...QueuedRequest) {
 	r.HandleRequests(&Requests{Conn: id, Auth: auth, Items: items})
 }
 
-// read returns a read that follows the given number of requests to the leader.
+// read returns a read request that must wait until the given number of earlier writes and syncs have been answered.
 func read(xid wire.Xid, after uint64, q wire.Request) QueuedRequest {
 	return QueuedRequest{Xid: xid, PrecedingWrites: after, Request: q}
 }

@@ -6,17 +6,18 @@ import (
 	"troupe/wire/schema"
 )
 
-// CanApplyInChunks reports whether records may be applied in chunks. The Apache-compatible digest prevents it, since it
-// needs each record's znodes before and after.
+// CanApplyInChunks reports whether records may be applied in chunks. It is false while the ApacheDigest is tracked,
+// because that digest needs each record's znodes both before and after the change.
 func (c *Responder) CanApplyInChunks() bool { return c.sum == nil }
 
-// BeginChunkedApply starts applying a committed record in chunks of about slice znode changes. Call RunNextChunk until it returns true.
-// Meanwhile only HandleRequests, Connect, Detach, Authenticate and Flush may be called, and a checkpoint may go on.
+// BeginChunkedApply starts applying a committed record in chunks of about slice znode changes. Call RunNextChunk until
+// it returns true. Meanwhile only HandleRequests, Connect, Detach, Authenticate and Flush may be called, and a
+// checkpoint may continue.
 func (c *Responder) BeginChunkedApply(r *schema.Record, slice int) {
 	c.begin(r, slice, func(pause znode.YieldFunc) znode.Outcome { return c.applyInChunks(r, pause) })
 }
 
-// BeginDryRun is like Begin, for a dry run.
+// BeginDryRun is like BeginChunkedApply, but evaluates a write without applying it.
 func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
 	c.begin(&t.Record, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		c.dryRun(t.DryRun, pause)
@@ -25,7 +26,7 @@ func (c *Responder) BeginDryRun(t IncrementalDryRun, slice int) {
 	})
 }
 
-// BeginRead is like Begin for a long read.
+// BeginRead is like BeginChunkedApply, but answers a read that visits many znodes.
 func (c *Responder) BeginRead(l LongRead, slice int) {
 	c.begin(&schema.Record{}, slice, func(pause znode.YieldFunc) (out znode.Outcome) {
 		cn := l.cn
@@ -43,7 +44,8 @@ func (c *Responder) BeginRead(l LongRead, slice int) {
 	})
 }
 
-// applyInChunks is Apply with pauses. All of its effects become visible at once, after the last pause.
+// applyInChunks is like Apply, but calls pause between changes so that reads can be served. All effects of the record
+// become visible at once, after the last pause.
 func (c *Responder) applyInChunks(r *schema.Record, pause znode.YieldFunc) znode.Outcome {
 	txn, out := c.tree.EvaluateIncrementally(r, pause)
 	n := int32(0)
@@ -55,7 +57,7 @@ func (c *Responder) applyInChunks(r *schema.Record, pause znode.YieldFunc) znode
 	for _, cn := range c.incremental.telling {
 		if cn.state != over {
 			c.table.touch(cn)
-			if len(cn.out) == 0 { // there may be a million events
+			if len(cn.out) == 0 { // avoid a copy: there may be a million events
 				cn.out = cn.kept.events
 			} else {
 				cn.out = append(cn.out, cn.kept.events...)

@@ -13,14 +13,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// ask is a read by a connection.
+// ask is a read request and the connection that sends it.
 type ask struct {
 	conn watch.ConnID
 	item QueuedRequest
 }
 
-// TestChunkedApply_IsEquivalentToAtomicApply applies random transactions in chunks, with reads in between. Clients must get the same
-// replies and events, in the same order, as if each transaction were applied at once after those reads.
+// TestChunkedApply_IsEquivalentToAtomicApply applies random transactions in chunks, with reads in between. Clients must
+// get the same replies and events, in the same order, as if each transaction were applied at once after those reads.
 func TestChunkedApply_IsEquivalentToAtomicApply(t *testing.T) {
 	between := 0
 	for seed := range 100 {
@@ -89,8 +89,8 @@ func (r *harness) inSlices(rnd *rand.Rand, rec *schema.Record, xid wire.Xid) (fi
 	}
 }
 
-// TestChunkedApply_ReportsTheDigestBeforeTheRecord: the digest at a zxid is correct even while the next transaction is partly applied, including the
-// first one after a start.
+// TestChunkedApply_ReportsTheDigestBeforeTheRecord: the digest at a zxid is correct even while the next transaction is
+// partly applied, including the first one after a start.
 func TestChunkedApply_ReportsTheDigestBeforeTheRecord(t *testing.T) {
 	r := newRig(t)
 	r.commit(0, 0, create("/a", ""))
@@ -139,7 +139,8 @@ func randomRead(rnd *rand.Rand) wire.Request {
 	return &wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}
 }
 
-// randomRecord returns a multi by a client, or the end of a session without one. Such sessions are also opened and get ephemerals.
+// randomRecord returns a random multi or recursive removal, or a record that opens or closes a session without a
+// connection. Such sessions also send multis, so that they own ephemerals.
 func randomRecord(rnd *rand.Rand, r *harness, xid wire.Xid) *schema.Record {
 	rec := &schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Time: int64(xid), Cxid: xid, Flags: schema.FlagExtendedTypes}
 	silent := wire.SessionID(100 + rnd.Intn(2))
@@ -174,7 +175,8 @@ func randomRecord(rnd *rand.Rand, r *harness, xid wire.Xid) *schema.Record {
 	return rec
 }
 
-// randomOp returns an operation that mostly succeeds. touched has the paths that earlier operations have created (true) or deleted.
+// randomOp returns a random operation that usually succeeds. touched maps the paths that earlier operations have
+// created to true, and those that they have deleted to false.
 func randomOp(rnd *rand.Rand, tree *znode.Tree, touched map[string]bool) wire.Request {
 	path := randomPath(rnd)
 	exists := func(p string) bool {

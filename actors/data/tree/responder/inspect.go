@@ -41,8 +41,8 @@ type (
 		Stat        wire.Stat
 		Children    []string // names of the children, unsorted
 		ACL         []wire.ACL
-		// Permissions are those of Inspect.Auth. PermDelete refers to the znode itself, not to its children as in an
-		// ACL.
+		// Permissions are the operations that Inspect.Auth may perform on the znode. Unlike in an ACL, PermDelete means
+		// deleting the znode itself, not its children.
 		Permissions wire.Perm
 	}
 )
@@ -71,7 +71,7 @@ func (ins *inspector) Inspect(m *Inspect) *InspectResult {
 	return f
 }
 
-// may returns what a user may do with a znode.
+// may returns the permissions that the identities in auth have on a znode.
 func (ins *inspector) may(path string, auth []wire.ID) (all wire.Perm) {
 	var z schema.Znode
 	for _, perm := range []wire.Perm{wire.PermRead, wire.PermWrite, wire.PermCreate, wire.PermAdmin} {

@@ -16,18 +16,19 @@ type KeeperInfo struct {
 	Features       wire.Features // the feature flags that may be announced
 	MaxRequestSize int           // size of the largest request in bytes
 	Zone           string        // the availability zone; "" if it is not known
-	// StandaloneServerLine is this server's line for /keeper/config, as in a zoo.cfg, if it has no ensemble; otherwise "".
+	// StandaloneServerLine is the server.N line that /keeper/config shows on a standalone server; "" in an ensemble.
 	StandaloneServerLine string
 }
 
-// SetKeeper sets what this server tells ClickHouse. Call it before any other method.
+// SetKeeper sets the content of the virtual znodes under /keeper, which ClickHouse reads. Call it before any other
+// method.
 func (c *Responder) SetKeeper(k KeeperInfo) {
 	c.view.keeper = k
 	c.notifier.announced = c.view.features()
 }
 
-// features returns the feature flags that are currently announced. There are none until all servers can decode Keeper's
-// operations, or while an Apache ZooKeeper is the leader.
+// features returns the ClickHouse Keeper feature flags that this server currently announces. It announces none until
+// all servers can decode Keeper's operations, and none while it follows an Apache ZooKeeper leader.
 func (vw *view) features() wire.Features {
 	all := vw.keeper.Features
 	if vw.tree.ClusterVersion() < schema.ClusterVersionKeeper || vw.flags&schema.FlagRelayed != 0 {
@@ -57,7 +58,8 @@ func (vw *view) answered(path string) (data string, there bool) {
 	return data, all != 0 && data != ""
 }
 
-// members returns the servers in the form of Keeper: a line for each, with its address for other servers, its role and its priority.
+// members returns the membership in ClickHouse Keeper's format: one line per server, with its quorum address, role and
+// priority.
 func (vw *view) members() string {
 	list := cmp.Or(vw.config, vw.keeper.StandaloneServerLine)
 	if z, _ := vw.tree.Lookup(znode.ConfigPath); z != nil && vw.keeper.StandaloneServerLine == "" && !vw.lists(znode.ConfigPath, z) {
@@ -69,22 +71,22 @@ func (vw *view) members() string {
 		if !strings.HasPrefix(server, "server.") {
 			continue
 		}
-		address, _, _ = strings.Cut(address, ";") // the address for clients
-		address, _, _ = strings.Cut(address, "|") // other addresses of the same server
+		address, _, _ = strings.Cut(address, ";") // strip the client address
+		address, _, _ = strings.Cut(address, "|") // strip the server's alternative addresses
 		role := "participant"
 		if before, observes := strings.CutSuffix(address, ":observer"); observes {
 			address, role = before, "learner"
 		}
 		address = strings.TrimSuffix(address, ":participant")
 		if last := strings.LastIndexByte(address, ':'); strings.Count(address, ":") > 1 && last > strings.LastIndexByte(address, ']')+1 {
-			address = address[:last] // the port for elections
+			address = address[:last] // strip the election port
 		}
 		lines = append(lines, server+"="+address+";"+role+";1")
 	}
 	return strings.Join(lines, "\n")
 }
 
-// lookup returns a znode as clients see it, nil if they see none.
+// lookup returns a znode as clients see it, including the virtual znodes under /keeper, or nil if it does not exist.
 func (vw *view) lookup(path string) *schema.Znode {
 	if !znode.IsVirtual(path) {
 		z, _ := vw.tree.Lookup(path)

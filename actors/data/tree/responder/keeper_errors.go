@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// clickHouseCodes replaces the error codes that ClickHouse does not know, and would report without a name.
+// clickHouseCodes maps the ZooKeeper error codes that ClickHouse does not know, and would report without a name, to
+// codes that it knows.
 var clickHouseCodes = map[wire.ErrorCode]wire.ErrorCode{
 	wire.QuotaExceeded:      wire.BadArguments, // ClickHouse retries after OutOfMemory, and a quota does not clear by itself
 	wire.EphemeralOnLocal:   wire.BadArguments,
@@ -21,10 +22,11 @@ var clickHouseCodes = map[wire.ErrorCode]wire.ErrorCode{
 	wire.UnknownSession:     wire.SessionExpired,
 }
 
-// clickHouse reports whether the client is ClickHouse. Troupe's own tools use Keeper's operations too, but keep ZooKeeper's error codes.
+// clickHouse reports whether the client is ClickHouse. Troupe's own tools use Keeper's operations too, but keep
+// ZooKeeper's error codes.
 func (cn *conn) clickHouse() bool { return cn.forKeeper && !cn.allCodes }
 
-// translateErrors gives a reply error codes that ClickHouse knows.
+// translateErrors replaces the error codes in a reply that ClickHouse does not know; see clickHouseCodes.
 func translateErrors(r *wire.Reply) {
 	if r.Err != wire.OK {
 		if code, unknown := clickHouseCodes[r.Err]; unknown {
@@ -37,13 +39,14 @@ func translateErrors(r *wire.Reply) {
 		return
 	}
 	if code, unknown := clickHouseCodes[m.Results[i].Err]; unknown {
-		results := slices.Clone(m.Results) // the audit log may still read them
+		results := slices.Clone(m.Results) // the audit log may still read the original results
 		results[i].Err = code
 		r.Body = &wire.MultiReply{Results: results}
 	}
 }
 
-// failedOperation returns the reply to a failed multi, and the index of the operation that failed. It returns nil for other bodies.
+// failedOperation returns the reply to a failed multi, and the index of the operation that failed. It returns nil for
+// other bodies.
 func failedOperation(body wire.Body) (*wire.MultiReply, int) {
 	if m, ok := body.(*wire.MultiReply); ok {
 		if i := slices.IndexFunc(m.Results, func(r wire.Result) bool { return r.Err != wire.OK }); i >= 0 {
@@ -64,7 +67,7 @@ func (vw *view) outcomeForClickHouse(r *schema.Record, out znode.Outcome) znode.
 		return out
 	}
 	if m, i := failedOperation(out.Body); out.Err == wire.SystemError || m != nil && m.Results[i].Err == wire.SystemError {
-		return znode.Outcome{Err: wire.OutOfMemory} // Keeper refuses a multi as a whole, too
+		return znode.Outcome{Err: wire.OutOfMemory} // Keeper also rejects the whole multi, not one operation
 	}
 	return out
 }

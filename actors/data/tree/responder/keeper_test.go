@@ -33,8 +33,8 @@ func TestKeeper_VirtualZnodesAreReadableButNotListed(t *testing.T) {
 		"11@2 4", "12@2 NoNode", `13@2 "server.1=a:2888;participant;1\nserver.2=[::1]:2888;learner;1\nserver.3=c:2888;participant;1" v0`)
 }
 
-// TestKeeper_FeaturesAppearWithTheClusterVersion: feature flags appear, and fire watches, with the first transaction of a cluster version that
-// supports them. Data that a client had stored at those paths is visible only to operators.
+// TestKeeper_FeaturesAppearWithTheClusterVersion: feature flags appear, and fire watches, with the first transaction of
+// a cluster version that supports them. Data that a client had stored at those paths is visible only to operators.
 func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 	r := newKeeper(t)
 	old := func(q wire.Request) {
@@ -55,7 +55,7 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 		read(4, 0, &wire.GetAllChildrenNumber{Path: "/keeper"}), read(5, 0, &wire.ListRecursive{Path: "/keeper", Limit: 9}), read(6, 0, &wire.Exists{Path: znode.APIVersionPath, Watch: true}))
 	r.expect(1, "1@4 NoNode", "2@4 NoNode", "3@4 [mine] 1", "4@4 1", "5@4 [/keeper/mine]", "6@4 NoNode")
 	if f := r.Inspect(&Inspect{Path: znode.FeaturesPath, Auth: local}); string(f.Data) != "\xff\xff" {
-		t.Errorf("an operator finds %+v", f)
+		t.Errorf("Inspect returned the wrong znode: %+v", f)
 	}
 	old(set(znode.FeaturesPath, "\xff"))
 	r.expect(1)
@@ -67,8 +67,8 @@ func TestKeeper_FeaturesAppearWithTheClusterVersion(t *testing.T) {
 	r.expect(1, `8@7 "\xff\xfe" v0`)
 }
 
-// TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead: the reply format and the allowed operations depend on whether the client has read the feature
-// flags.
+// TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead: the reply format and the allowed operations depend on whether
+// the client has read the feature flags.
 func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
 	r := newKeeper(t)
 	r.connect(1, 1)
@@ -78,7 +78,7 @@ func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
 	r.ask(1, read(2, 0, plain), read(3, 0, wide), read(4, 0, get(znode.FeaturesPath)))
 	r.expect(1, "1@2 /a", "2@2 [getData Ok] [getData NoNode]", "3@2 MarshallingError", `4@2 "\xff\xfe" v0`)
 	if r.table.watches.TotalWatches() != 0 {
-		t.Error("a multiRead of ZooKeeper has set a watch")
+		t.Error("a multiRead from a ZooKeeper client has set a watch")
 	}
 	reply := r.reader.read(r.table.conns[1], read(5, 0, wide), local)
 	m, ok := reply.Body.(*wire.MultiReadReply)
@@ -95,7 +95,8 @@ func TestKeeper_MultiReadFormatDependsOnFeatureFlagsRead(t *testing.T) {
 	}
 }
 
-// TestKeeper_FilteredListNeedsReadPermissionOnChildren: filtered lists with stats and data need read permission on each child.
+// TestKeeper_FilteredListNeedsReadPermissionOnChildren: filtered lists with stats and data need read permission on each
+// child.
 func TestKeeper_FilteredListNeedsReadPermissionOnChildren(t *testing.T) {
 	r := newKeeper(t)
 	r.connect(1, 1)
@@ -118,8 +119,8 @@ func TestKeeper_FilteredListNeedsReadPermissionOnChildren(t *testing.T) {
 	}
 }
 
-// TestKeeper_LongReadsDoNotBlockOtherClients: a long list is built in chunks, between which other clients are served. The client gets its
-// replies in order, and the list as of before the next transaction.
+// TestKeeper_LongReadsDoNotBlockOtherClients: a long list is built in chunks, between which other clients are served.
+// The client gets its replies in order, and the list as of before the next transaction.
 func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 	r := newKeeper(t)
 	r.SetChunkSize(10)
@@ -132,7 +133,7 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 	r.expect(1, "1@3 /p")
 	r.ask(1, read(2, 1, &wire.ListRecursive{Path: "/p", Limit: 1000}), read(3, 1, get("/p")))
 	if !r.HasDueLongReads() {
-		t.Fatal("the list does not come before the next record")
+		t.Fatal("the long read is not scheduled before the next record")
 	}
 	for _, l := range r.LongReads() {
 		r.BeginRead(l, 1)
@@ -145,7 +146,7 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 			}
 		}
 		if rounds < 2 {
-			t.Errorf("the list was made in %d slices", rounds)
+			t.Errorf("the list was built in %d chunks", rounds)
 		}
 	}
 	if got := r.sent[1]; len(got) != 2 || len(got[0]) < 30*len("/p/00 ") || got[1] != `3@33 "" v0` {
@@ -162,6 +163,6 @@ func TestKeeper_LongReadsDoNotBlockOtherClients(t *testing.T) {
 		}
 	}
 	if r.InProgress() {
-		t.Error("a list for a client that has gone is not over")
+		t.Error("the long read of a disconnected client has not finished")
 	}
 }

@@ -38,7 +38,7 @@ func (r *harness) readBetween() (slices int, most uint64) {
 		r.sent[2] = nil
 		r.ask(2, read(1, 0, &wire.Exists{Path: "/p/0"}))
 		if r.collect(); len(r.sent[2]) != 1 || !done && strings.Contains(r.sent[2][0], "NoNode") {
-			r.Fatalf("a read after slice %d gets %q", slices, r.sent[2])
+			r.Fatalf("a read after chunk %d got %q", slices, r.sent[2])
 		}
 	}
 	return slices, most
@@ -54,14 +54,14 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 			r.SetChunkSize(slice)
 			check := func(q wire.Request) {
 				if slices, most := r.readBetween(); slices < znodes/slice/20 || most > znodes/4 {
-					t.Errorf("%v below %d parents: %d slices, of which one allocates %d objects", q.Op(), parents, slices, most)
+					t.Errorf("%v below %d parents: %d chunks, of which one allocates %d objects", q.Op(), parents, slices, most)
 				}
 			}
 			for _, q := range []wire.Request{&wire.ListRecursive{Path: "/p", Limit: znodes}, &wire.GetAllChildrenNumber{Path: "/p"}} {
 				r.ask(1, read(1, 0, q))
 				long := r.LongReads()
 				if len(long) != 1 {
-					t.Errorf("%v is done in one step", q.Op())
+					t.Errorf("%v ran in one step instead of in chunks", q.Op())
 					continue
 				}
 				r.BeginRead(long[0], slice)
@@ -73,14 +73,14 @@ func TestLargeOperations_DoNotBlockReads(t *testing.T) {
 			r.BeginChunkedApply(&schema.Record{Zxid: r.zxid + 1, ClusterVersion: schema.MaxClusterVersion, Op: write.Op(), Request: write}, slice)
 			check(write)
 			if z, _ := r.tree.Lookup("/p"); z != nil {
-				t.Errorf("%v has left the tree", write.Op())
+				t.Errorf("%v did not remove the subtree", write.Op())
 			}
 		}
 	}
 }
 
-// TestLargeRemoval_IsProposedAfterItsDryRun: a large recursive removal passes its dry run, and then goes to the leader like any
-// other write.
+// TestLargeRemoval_IsProposedAfterItsDryRun: a large recursive removal passes its dry run, and then goes to the leader
+// like any other write.
 func TestLargeRemoval_IsProposedAfterItsDryRun(t *testing.T) {
 	r := largeTree(t, 50, 1)
 	r.SetChunkSize(10)

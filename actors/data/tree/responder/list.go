@@ -13,14 +13,17 @@ import (
 )
 
 const (
-	// maxReplyBytes is about the most that the 31 bits of a frame's length allow.
+	// maxReplyBytes is the maximum size of a reply. It is a little below the limit of a frame's 31-bit length field.
 	maxReplyBytes = math.MaxInt32 - 64<<20
-	// longList is the number of children from which on a list refers to their data in the tree, and is shared between replies.
+	// longList is the minimum number of children for which a list reply references the children's data instead of
+	// copying it, and is cached as a sharedList.
 	longList = 1000
 )
 
-// sharedList is the last long list with Stats or data. Invariant: no znode has changed since it was made. Replies share it, so that
-// requests which are pipelined, or come from many connections, take its memory once.
+// sharedList caches the most recent large list of children with Stats or data. Replies to identical requests, whether
+// pipelined or from many connections, share it, so that its memory is allocated only once.
+//
+// Invariant: no znode has changed since it was made.
 type sharedList struct {
 	query   wire.ListChildren // the list request, with Watch cleared
 	auth    []wire.ID
@@ -28,15 +31,15 @@ type sharedList struct {
 	reply   *wire.ChildrenReply
 }
 
-// dropSharedList keeps the invariant of sharedList.
+// dropSharedList invalidates the cached sharedList if a transaction has changed any znode.
 func (rd *reader) dropSharedList(applied *znode.Txn) {
 	if len(applied.Changes)+len(applied.DeferredRemovals) > 0 {
 		rd.shared = nil
 	}
 }
 
-// listChildren lists the children of one kind, and their Stats and data if the client wants them. For anything but their names, the
-// client must be allowed to read each of them.
+// listChildren answers ClickHouse Keeper's filtered list request: it returns all, ephemeral or persistent children,
+// optionally with their Stats and data. Filtering, Stats and data require READ permission on every child.
 func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	count, code := rd.view.readable(q.Path, wire.PermRead, auth, &z)
@@ -59,7 +62,7 @@ func (rd *reader) listChildren(cn *conn, q *wire.ListChildren, auth []wire.ID, p
 	return r, wire.OK
 }
 
-// describeOnce is like describeChildren, but returns the shared list if that answers the request.
+// describeOnce is like describeChildren, but reuses the cached sharedList if it matches the request.
 func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) (*wire.ChildrenReply, wire.ErrorCode) {
 	q.Watch = false
 	if s := rd.shared; s != nil && s.query == q && s.skipACL == rd.view.skipACL && slices.Equal(s.auth, auth) {
@@ -72,8 +75,9 @@ func (rd *reader) describeOnce(q wire.ListChildren, r *wire.ChildrenReply, auth 
 	return r, code
 }
 
-// describeChildren leaves out the names of children of other kinds, and adds Stats and data. A long list does not copy the data, which
-// never changes in the tree's pages. It takes about 100 bytes per child, whatever the size of the data, and is encoded as the client reads.
+// describeChildren filters the children in r by the requested kind, and adds their Stats and data if requested. A large
+// list references the data in the tree's immutable pages instead of copying it. It therefore takes about 100 bytes per
+// child regardless of the data's size, and is encoded incrementally as the client reads.
 func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, auth []wire.ID, pause znode.YieldFunc) wire.ErrorCode {
 	all, below := r.Names, strings.TrimSuffix(q.Path, "/")+"/"
 	r.Names, r.Bytes = make([]string, 0, len(all)), 0
@@ -109,7 +113,7 @@ func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, 
 		}
 	}
 	if r.Size() > maxReplyBytes {
-		return wire.BadArguments // ClickHouse would ask again and again after most other errors
+		return wire.BadArguments // ClickHouse would keep retrying after most other errors
 	}
 	return wire.OK
 }
@@ -117,8 +121,8 @@ func (rd *reader) describeChildren(q *wire.ListChildren, r *wire.ChildrenReply, 
 // quick is the number of children that can be read for the cost of one znode change.
 const quick = 4
 
-// listRecursive lists the paths below a znode, level by level, up to a number. It leaves out what the client may not read, and all below
-// that.
+// listRecursive lists up to q.Limit descendants of a znode, breadth first. It skips the znodes that the client may not
+// read, and their subtrees.
 func (rd *reader) listRecursive(q *wire.ListRecursive, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	if _, code := rd.view.readable(q.Path, wire.PermRead, auth, &z); code != wire.OK {

@@ -29,17 +29,17 @@ type (
 		TimeoutMillis int32 // session timeout, in milliseconds
 		Auth          []wire.ID
 		IsNew         bool // the session is new
-		// Password is that of a session which only this server knows; nil if the tree has the session.
+		// Password is the password of a local session; nil for a global session, whose password is in the tree.
 		Password []byte
 	}
-	// Requests contains requests that this server answers without the leader, in order; answered by
+	// Requests is a connection's batch of reads, which this server answers in order without the leader; answered by
 	// Deliver.
 	Requests struct {
 		Conn  watch.ConnID
 		Auth  []wire.ID
 		Items []QueuedRequest
 	}
-	// AwaitZxid releases Request, a *Sync, *Revalidate or *DryRun, once Zxid has been applied.
+	// AwaitZxid delays the answer to Request, a *Sync, *Revalidate or *DryRun, until Zxid has been applied.
 	AwaitZxid struct {
 		Request any
 		Zxid    wire.Zxid
@@ -60,27 +60,29 @@ type (
 	}
 )
 
-// These requests wait until this server has applied all records that were proposed when they came.
+// These requests wait until this server has applied all records that were proposed before they reached the leader.
 type (
-	// Sync is a client's sync, which gets a reply.
+	// Sync is a client's sync request, or a barrier that the server has inserted before reads.
 	Sync struct {
 		Conn watch.ConnID
 		Xid  wire.Xid
 		Path string
-		// Barrier marks a sync that the server has inserted before linearizable reads. It counts in Deliver.AnsweredSyncs, but has no reply.
+		// Barrier marks a sync that the server has inserted before linearizable reads. It counts in
+		// Deliver.AnsweredSyncs, but has no reply.
 		Barrier bool
-		// CanOvertakeWrites says that the connection has no write in flight, so that the leader may let this overtake queued writes.
+		// CanOvertakeWrites is true if the connection has no write in flight, so the leader may handle this sync ahead
+		// of its queued writes.
 		CanOvertakeWrites bool
 	}
-	// Revalidate repeats a Connect after a sync, since this server may lag behind the client's previous one. Answered
-	// by ConnectResult.
+	// Revalidate repeats a Connect check after syncing with the leader, because this server may lag behind the server
+	// that the client last used. Answered by ConnectResult.
 	Revalidate struct{ Connect }
 	// DryRun evaluates a large write without proposing it. If it would change nothing, the client gets its reply at
 	// once; otherwise the answer is NeedsProposal.
 	DryRun struct {
 		Conn              watch.ConnID
 		Record            schema.Record
-		CanOvertakeWrites bool // the request follows none of its connection's writes, as in Sync
+		CanOvertakeWrites bool // the connection has no write in flight; see Sync.CanOvertakeWrites
 	}
 )
 
@@ -95,7 +97,7 @@ func CanOvertakeWrites(m any) bool {
 	return false
 }
 
-// QueuedRequest is one of the requests in a Requests.
+// QueuedRequest is one item of a Requests message.
 type QueuedRequest struct {
 	Xid             wire.Xid
 	PrecedingWrites uint64 // number of requests that the connection had sent to the leader before this one
@@ -127,7 +129,7 @@ type (
 		Generation     schema.SessionGeneration
 		Timeout        int32
 		Password       []byte
-		IsLocalSession bool  // no other server knows the session
+		IsLocalSession bool  // the session is local: no other server knows it
 		ClusterVersion uint8 // the active cluster version
 	}
 	// Deliver contains replies and watch events for the client, in order. AnsweredSyncs is the number of
@@ -135,8 +137,8 @@ type (
 	Deliver struct {
 		Replies       []wire.Reply
 		AnsweredSyncs int
-		ResourceUsage ResourceUsage // what the connection holds after these
-		FanOut        bool          // Replies has only events, and many connections get some at this moment, as when a widely watched znode changes
+		ResourceUsage ResourceUsage // the connection's watches and ephemerals as of this delivery
+		FanOut        bool          // Replies has only watch events, and many other connections get events too
 	}
 	// NeedsProposal answers a DryRun whose write would change the tree.
 	NeedsProposal struct{}
@@ -156,7 +158,7 @@ const (
 	NoSession                                  // the session does not exist
 	ClientAhead                                // the client has seen a later zxid than this server has applied
 	ClientAheadNoSession                       // the client is ahead, and its session does not exist
-	WrongPassword                              // its session has another password
+	WrongPassword                              // the password does not match the session's
 )
 
 // Answers to a leader or follower, and to four-letter words.
@@ -183,7 +185,7 @@ type (
 		ClusterVersion                  uint8         // the active cluster version
 		Features                        wire.Features // the Keeper features that are announced to ClickHouse
 		Digest                          uint64
-		RootACL                         []wire.ACL                   // must not be written to
+		RootACL                         []wire.ACL                   // must not be modified
 		SkipACL                         bool                         // ACLs are not checked
 		Quotas                          map[string]znode.Quota       // quota limits and usage, by namespace
 		Reads, Writes                   map[string]SizeStats         // sizes of clients' reads and writes, by namespace
@@ -195,8 +197,8 @@ type (
 		LocalSessionExpiry              map[wire.SessionID]int64 // expiry times of local sessions; nil if there are none
 		WatchesBySession                map[wire.SessionID][]string
 		WatchesByPath                   map[string][]wire.SessionID
-		// HasPrivateZnodes is set if some znode is not world-readable. RestrictiveACLs maps each path in the lists to the restrictive ACLs
-		// on it and its ancestors. The ACLs must not be modified.
+		// HasPrivateZnodes is set if some znode is not world-readable. RestrictiveACLs maps each path in the lists to
+		// the restrictive ACLs on it and its ancestors. The ACLs must not be modified.
 		HasPrivateZnodes bool
 		RestrictiveACLs  map[string][][]wire.ACL
 	}

@@ -29,7 +29,7 @@ const otherNamespaces = "."
 // volumes holds statistics by namespace. A namespace is a child of the root with its subtree.
 type volumes struct {
 	all  map[string]*namespace
-	last *namespace // namespace of the last operation: the next one is often in the same
+	last *namespace // cache: the namespace of the previous operation, which the next one often shares
 }
 
 type namespace struct {
@@ -63,13 +63,13 @@ func (v *volumes) find(name string) *namespace {
 		name = otherNamespaces
 	}
 	if v.all[name] == nil {
-		name = strings.Clone(name) // otherwise it would keep a whole request in memory
+		name = strings.Clone(name) // a substring would keep the whole request buffer alive
 		v.all[name] = &namespace{name: name}
 	}
 	return v.all[name]
 }
 
-// tally counts reads, writes and watch events since the Responder was made.
+// tally counts reads, writes and watch events since the Responder was created.
 type tally struct {
 	reads, writes volumes
 	fired         map[wire.EventType]*SizeStats
@@ -93,7 +93,7 @@ func (t *tally) event(e *znode.Event, watches int) {
 	t.fired[e.Type].add(watches)
 }
 
-// copied returns a copy, which other goroutines may use.
+// copied returns a copy of the per-namespace statistics that is safe to pass to other goroutines.
 func (v *volumes) copied() map[string]SizeStats {
 	all := make(map[string]SizeStats, len(v.all))
 	for name, one := range v.all {

@@ -36,8 +36,8 @@ func TestSizeStats_DoNotAllocate(t *testing.T) {
 	}
 }
 
-// TestQuotaRefusals_AreCountedOnceByTheClientsServer: a quota refusal is counted once per ensemble, by the client's server. This also holds inside a multi
-// and for dry runs.
+// TestQuotaRefusals_AreCountedOnceByTheClientsServer: a quota refusal is counted once per ensemble, by the client's
+// server. This also holds inside a multi and for dry runs.
 func TestQuotaRefusals_AreCountedOnceByTheClientsServer(t *testing.T) {
 	here, elsewhere := newRig(t), newRig(t)
 	here.SetAudit(nil)

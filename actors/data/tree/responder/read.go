@@ -67,8 +67,8 @@ func (rd *reader) answer(cn *conn, req wire.Request, auth []wire.ID, pause znode
 	return nil, wire.Unimplemented
 }
 
-// exists also sets a watch if the node does not exist. If it does, the client must be allowed to read
-// it.
+// exists answers an exists request. It sets the requested watch even if the znode does not exist. For an existing
+// znode, the client needs READ permission.
 func (rd *reader) exists(cn *conn, q *wire.Exists, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	if strings.IndexByte(q.Path, 0) >= 0 {
 		return nil, wire.BadArguments
@@ -110,7 +110,8 @@ func (rd *reader) getChildren(cn *conn, q *wire.GetChildren, auth []wire.ID) (wi
 	return &wire.NamesReply{Names: names, Bytes: bytes}, wire.OK
 }
 
-// getACL needs READ or ADMIN. Only clients with ADMIN see the hashes of digest ids.
+// getACL answers a getACL request, which needs READ or ADMIN permission. Only clients with ADMIN see the password
+// hashes of digest ids.
 func (rd *reader) getACL(q *wire.GetACL, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	var z schema.Znode
 	children, code := rd.view.readable(q.Path, wire.PermRead|wire.PermAdmin, auth, &z)
@@ -139,13 +140,13 @@ func (rd *reader) getAllChildrenNumber(q *wire.GetAllChildrenNumber, auth []wire
 	return &wire.CountReply{Count: int32(n)}, wire.OK
 }
 
-// maxMultiRead is the limit for the data in the results of a multiRead. A request of one megabyte could
-// ask for gigabytes, which no client accepts.
+// maxMultiRead limits the total size of a multiRead's results, in bytes. Without it, a 1 MB request could produce a
+// reply of gigabytes, which no client accepts.
 const maxMultiRead = 16 << 20
 
-// multiRead does each operation on its own: if one fails, the others still get their results. It sets
-// no watches. An operation that does not read makes the whole request invalid. Operations behind the
-// limit get MarshallingError.
+// multiRead executes each operation independently: if one fails, the others still get their results. It sets no
+// watches. Any operation other than getData or getChildren invalidates the whole request. Once the results reach
+// maxMultiRead bytes, the remaining operations get MarshallingError.
 func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.ErrorCode) {
 	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}}
 	bytes := 0
@@ -175,9 +176,10 @@ func (rd *reader) multiRead(q *wire.MultiRead, auth []wire.ID) (wire.Body, wire.
 	return r, wire.OK
 }
 
-// multiReadForKeeper is a multiRead as ClickHouse sends it. It may also ask for Stats and for children of one kind, and sets watches.
+// multiReadForKeeper answers ClickHouse Keeper's variant of multiRead. Unlike ZooKeeper's, it allows any read
+// operation, such as exists or a filtered list, and sets watches.
 func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID, pause znode.YieldFunc) (wire.Body, wire.ErrorCode) {
-	// A single part may have any size. These limits, on the wire and in memory, bound the sum of many parts.
+	// A single result may have any size. maxBytes (encoded size) and maxWeight (memory) limit the sum of many results.
 	const maxBytes, maxWeight = 32 * maxMultiRead, 4 * maxMultiRead
 	r := &wire.MultiReadReply{MultiReply: wire.MultiReply{Results: make([]wire.Result, 0, len(q.Ops))}, ForKeeper: true}
 	bytes, weight := 0, 0
@@ -204,8 +206,8 @@ func (rd *reader) multiReadForKeeper(cn *conn, q *wire.MultiRead, auth []wire.ID
 	return r, wire.OK
 }
 
-// getEphemerals lists the ephemerals of the client's session whose paths begin with the prefix. An
-// empty prefix, white space and "/" stand for all.
+// getEphemerals lists the ephemerals of the client's session whose paths begin with the prefix. A prefix that is empty,
+// blank or "/" matches all of them.
 func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals) wire.Body {
 	prefix := q.Prefix
 	space := func(r rune) bool { return r <= ' ' } // as Java's trim does
@@ -215,7 +217,7 @@ func (rd *reader) getEphemerals(cn *conn, q *wire.GetEphemerals) wire.Body {
 	return &wire.NamesReply{Names: rd.tree.EphemeralsUnder(cn.session, prefix)}
 }
 
-// whoAmI lists a connection's identities, without the secrets of digests.
+// whoAmI lists a connection's identities, without the password hashes of digest ids.
 func whoAmI(auth []wire.ID) *wire.WhoAmIReply {
 	r := &wire.WhoAmIReply{Clients: make([]wire.ID, len(auth))}
 	for i, id := range auth {

@@ -21,7 +21,8 @@ func TestWatch_EventPrecedesReplyThatShowsTheChange(t *testing.T) {
 	r.ask(2, read(1, 0, watched("/a")))
 	r.expect(1, `2@3 "" v0`, "3@3 []")
 	r.expect(2, `1@3 "" v0`)
-	// The writer's own event comes before its reply, another's before its read.
+	// The writer gets its watch event before the reply to its write. Another client gets its event before its next
+	// read.
 	r.commit(1, 4, set("/a", "x"))
 	r.expect(1, "event 3 /a", "4@4 v1", `5@4 "x" v1`)
 	r.ask(2, read(2, 0, get("/a")))
@@ -99,7 +100,7 @@ func TestWatch_NeedsPermissionToRead(t *testing.T) {
 	r.expect(2, "event 1 /p", "5@3 /p", "event 1 /p/open", "event 4 /p", "6@4 /p/open", "event 3 /p", "7@5 v1",
 		"event 2 /p/open", "event 4 /p", "8@6", "event 2 /p", "9@7")
 	r.expect(1, "event 1 /p/open", "event 2 /p/open") // everybody may read this node
-	r.view.configSkipsACL = true                      // this does not count while the leader checks ACLs
+	r.view.configSkipsACL = true                      // this server's skipACL is ignored while the leader checks ACLs
 	r.commit(2, 10, private("/p"))
 	r.commit(2, 11, &wire.Delete{Path: "/p", Version: -1})
 	r.expect(1)
@@ -134,8 +135,8 @@ func TestSetWatches_CatchesUpBeforeItsReply(t *testing.T) {
 	r.expect(1, "event 4 /calm")
 }
 
-// TestSetWatches_NeedsPermissionToRead: a client gets no missed event of a node that it may not read, but
-// its watch is used up all the same.
+// TestSetWatches_NeedsPermissionToRead: a client gets no missed event for a znode that it may not read, but its watch
+// is still consumed.
 func TestSetWatches_NeedsPermissionToRead(t *testing.T) {
 	jo := wire.ID{Scheme: "digest", ID: "jo:1"}
 	r := newRig(t)
@@ -157,7 +158,8 @@ func TestSetWatches_NeedsPermissionToRead(t *testing.T) {
 	r.expect(1, "event 3 /a", "event 2 /none", "event 1 /a", "event 4 /a", "-8@3")
 }
 
-// TestWatch_EventCarriesItsTransactionsZxid: an event has the zxid of its transaction, or -1 if the client had missed it.
+// TestWatch_EventCarriesItsTransactionsZxid: an event has the zxid of its transaction, or -1 if the client had missed
+// it.
 func TestWatch_EventCarriesItsTransactionsZxid(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
@@ -177,8 +179,8 @@ func TestWatch_EventCarriesItsTransactionsZxid(t *testing.T) {
 	}
 }
 
-// TestWatch_PersistentWatchesSurviveFiring when one-shot watches of the same client on the same
-// path are used up or removed.
+// TestWatch_PersistentWatchesSurviveFiring: a persistent watch remains when the same client's one-shot watches on the
+// same path fire or are removed.
 func TestWatch_PersistentWatchesSurviveFiring(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
@@ -374,7 +376,8 @@ func TestDescribe_CountsZnodesSessionsAndWatches(t *testing.T) {
 	}
 }
 
-// TestRead_ConfigZnodeStatMatchesTheMembership: every Stat of /zookeeper/config has the length of the list of servers, until a client writes there.
+// TestRead_ConfigZnodeStatMatchesTheMembership: until a client writes /zookeeper/config, the DataLength in its Stat is
+// the length of the membership text.
 func TestRead_ConfigZnodeStatMatchesTheMembership(t *testing.T) {
 	r := newRig(t)
 	r.view.config, r.view.began = "server.1=a:1:2\nversion=100000000", 1_700_000_000_000

@@ -15,7 +15,7 @@ type view struct {
 	configSkipsACL bool               // this server's configuration has skipACL, which applies only if the leader's does too
 	skipACL        bool               // this server does not check ACLs
 	config         string             // data of /zookeeper/config until a client writes it; "" to use the tree's data
-	began          int64              // the time since which this server has been serving
+	began          int64              // when this server started serving, in Unix milliseconds
 	keeper         KeeperInfo
 }
 
@@ -23,7 +23,7 @@ type view struct {
 // with other znodes, and a client that is slow to read would keep the whole page in memory.
 const smallData = 256
 
-// ownCopy returns a copy of small data, and other data as it is.
+// ownCopy returns a copy of data if it has at most smallData bytes, and otherwise data itself.
 func ownCopy(data []byte) []byte {
 	if len(data) > smallData {
 		return data
@@ -31,7 +31,7 @@ func ownCopy(data []byte) []byte {
 	return bytes.Clone(data)
 }
 
-// adoptFlags takes over the leader's configuration flags from a record.
+// adoptFlags updates the view with the leader's configuration flags, which each record carries.
 func (vw *view) adoptFlags(r *schema.Record) {
 	vw.flags = r.Flags &^ schema.ConnectionFlags(r.ClusterVersion)
 	vw.skipACL = vw.configSkipsACL && r.Flags&(schema.FlagSkipACL|schema.FlagRelayed) != 0
@@ -41,8 +41,7 @@ func (vw *view) mayRead(acl *[]wire.ACL, auth []wire.ID) bool {
 	return vw.skipACL || znode.Permitted(*acl, wire.PermRead, auth)
 }
 
-// readable looks up a node for a client that needs one of the permissions perms, and stores its value
-// in z.
+// readable looks up a znode, checks that auth has at least one of the permissions in perms, and stores the value in z.
 func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
 	if znode.IsVirtual(path) {
 		own := vw.lookup(path)
@@ -60,7 +59,7 @@ func (vw *view) readable(path string, perms wire.Perm, auth []wire.ID, z *schema
 	return children, code
 }
 
-// stored is like readable, but ignores virtual znodes.
+// stored is like readable, but returns what the tree stores even at the paths of Keeper's virtual znodes.
 func (vw *view) stored(path string, perms wire.Perm, auth []wire.ID, z *schema.Znode) (children int, code wire.ErrorCode) {
 	children, there := vw.tree.Read(path, z)
 	if !there {
@@ -72,7 +71,7 @@ func (vw *view) stored(path string, perms wire.Perm, auth []wire.ID, z *schema.Z
 	return children, wire.OK
 }
 
-// data returns the data of a node as clients see them.
+// data returns a znode's data as clients see it.
 func (vw *view) data(path string, z *schema.Znode) []byte {
 	if vw.lists(path, z) {
 		return []byte(vw.config)
@@ -80,8 +79,8 @@ func (vw *view) data(path string, z *schema.Znode) []byte {
 	return ownCopy(z.Data)
 }
 
-// lists reports whether a znode shows the membership from this server's configuration file, whose addresses may differ
-// between servers.
+// lists reports whether the znode is a /zookeeper/config that has never been written. Clients then see the membership
+// from this server's configuration file, whose addresses may differ between servers.
 func (vw *view) lists(path string, z *schema.Znode) bool {
 	return vw.config != "" && path == znode.ConfigPath && z.Mzxid == 0
 }

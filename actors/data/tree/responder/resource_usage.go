@@ -2,14 +2,15 @@ package responder
 
 import "troupe/wire"
 
-// ResourceUsage is what a connection and its session hold in the tree.
+// ResourceUsage counts a connection's watches and its session's ephemerals, for per-client memory accounting.
 type ResourceUsage struct {
 	Watches, Ephemerals int
 	WatchBytes          int64
 }
 
 type (
-	// SampleWatches asks which paths have the most watches, and which ACLs hide those and some other paths.
+	// SampleWatches requests estimated watch counts by path. It also requests the ACLs that restrict reading those
+	// paths and the ones in Paths.
 	SampleWatches struct{ Paths []string }
 	// WatchSample answers SampleWatches.
 	WatchSample struct {
@@ -18,10 +19,10 @@ type (
 	}
 )
 
-// maxSampled bounds the time for which SampleWatches keeps clients waiting.
+// maxSampled is the approximate sample size of SampleWatches. It bounds how long the sampling blocks client requests.
 const maxSampled = 2048
 
-// SampleWatches samples the watches.
+// SampleWatches estimates the number of watches per path, and collects the ACLs that restrict reading those paths.
 func (ins *inspector) SampleWatches(m *SampleWatches) *WatchSample {
 	s := &WatchSample{Watches: make(map[string]int), RestrictiveACLs: make(map[string][][]wire.ACL)}
 	ins.watches.Sample(maxSampled, func(path string, n int) { s.Watches[path] += n })
@@ -38,13 +39,13 @@ func (ins *inspector) SampleWatches(m *SampleWatches) *WatchSample {
 }
 
 type (
-	// FindSession asks whether a session exists, in the ensemble or on this server only.
+	// FindSession asks whether a session exists, either as a global session or as a local session of this server.
 	FindSession struct{ Session wire.SessionID }
 	// SessionFound answers FindSession.
 	SessionFound struct{ Exists bool }
 )
 
-// FindSession looks for a session.
+// FindSession checks whether a session is in the tree, or attached to this server as a local session.
 func (ins *inspector) FindSession(m *FindSession) *SessionFound {
 	return &SessionFound{ins.tree.HasSession(m.Session) || ins.table.attach[m.Session] != nil}
 }

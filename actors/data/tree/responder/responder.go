@@ -11,8 +11,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Responder answers the connections of a server from its replica of the tree. It applies records, and decides when each
-// request is answered. Its parts do the rest, and none of them calls back into it.
+// Responder applies committed records to a server's replica of the tree, and answers that server's connections in the
+// order that ZooKeeper guarantees. It delegates reads, watches and output buffering to its components, none of which
+// calls back into it.
 type Responder struct {
 	*chunker   // runs large records and reads in chunks
 	*inspector // answers queries of operators and of the leader
@@ -30,8 +31,8 @@ type Responder struct {
 	sum     *ApacheDigest // nil unless the Apache-compatible digest is tracked
 }
 
-// New returns a Responder for a tree. config is shown as the data of /zookeeper/config until a client or a reconfiguration
-// writes there; "" stands for the data in the tree.
+// New returns a Responder for a tree. config is shown as the data of /zookeeper/config until a client or a
+// reconfiguration writes there; "" stands for the data in the tree.
 func New(t *znode.Tree, flags schema.RecordFlags, config string) *Responder {
 	skipACL := flags&schema.FlagSkipACL != 0
 	watches, counts := watch.NewTable(), new(tally)
@@ -114,7 +115,8 @@ func (c *Responder) Detach(id watch.ConnID) {
 	}
 }
 
-// Authenticate sets the identities of a connection. It gets only events of nodes that these may read.
+// Authenticate sets the identities of a connection. The connection gets watch events only for znodes that these
+// identities may read.
 func (c *Responder) Authenticate(id watch.ConnID, auth []wire.ID) {
 	if cn := c.table.conns[id]; cn != nil {
 		cn.auth = auth
@@ -143,7 +145,7 @@ func (c *Responder) HandleRequests(m *Requests) {
 	}
 }
 
-// serve answers a request.
+// serve replies to a request that is no longer blocked, or queues it as a LongRead if it visits many znodes.
 func (c *Responder) serve(cn *conn, it QueuedRequest, auth []wire.ID) {
 	if it.Preset == nil {
 		if c.slice > 0 && c.effort(it.Request) > c.slice {
@@ -219,5 +221,5 @@ func (c *Responder) Sessions() *SessionList {
 	return p
 }
 
-// Flush passes the messages for connections that were queued since the last Flush to send.
+// Flush calls send for each message that has been queued for a connection since the last Flush.
 func (c *Responder) Flush(send func(watch.ConnID, any)) { c.table.flush(send) }

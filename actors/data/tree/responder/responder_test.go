@@ -136,7 +136,7 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 	try(2, create("/a/b", "x"), 2)
 	r.commit(1, 3, create("/a", "x"))
 	r.expect(1, "3@2 /a", "tried")
-	r.flags = schema.FlagExtendedTypes // as the leader's configuration has it
+	r.flags = schema.FlagExtendedTypes // the leader's configuration enables TTL nodes
 	try(4, &wire.Create{Kind: wire.OpCreateTTL, Path: "/ttl", ACL: wire.OpenACL, Mode: wire.ModeTTL, TTL: 1000}, 2)
 	r.expect(1, "tried") // without that flag, the TTL node would be refused
 	try(5, &wire.Multi{Ops: []wire.Request{create("/a/b", "x"), create("/a", "x")}}, 2)
@@ -144,15 +144,15 @@ func TestDryRun_AnswersANoOpWriteAtOnce(t *testing.T) {
 		t.Errorf("a multi that fails is answered by %q", r.sent[1])
 	}
 	if done := r.CountAnswered(1); done != 5 {
-		t.Errorf("%d requests are answered, not 5", done)
+		t.Errorf("got %d answered requests, want 5", done)
 	}
 	if r.tree.AppliedZxid() != 2 {
-		t.Errorf("a trial has changed the tree, which is at %v", r.tree.AppliedZxid())
+		t.Errorf("a dry run has changed the tree, which is at %v", r.tree.AppliedZxid())
 	}
 }
 
-// TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow: a write that is refused under the flags of the last transaction still goes to the leader,
-// whose flags may be newer.
+// TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow: a write that is refused under the flags of the last
+// transaction still goes to the leader, whose flags may be newer.
 func TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow(t *testing.T) {
 	r := newRig(t)
 	first := wire.CreateSession{Timeout: 4000}
@@ -172,8 +172,8 @@ func TestDryRun_ProposesWritesThatANewerClusterVersionMayAllow(t *testing.T) {
 	r.expect(1, "2@2 "+wire.NodeExists.Error())
 }
 
-// TestDryRun_IgnoresAStaleMemoryFullFlag: a dry run does not refuse a write just because memory was full at the last transaction. Only the
-// leader knows whether it still is.
+// TestDryRun_IgnoresAStaleMemoryFullFlag: a dry run does not refuse a write just because memory was full at the last
+// transaction. Only the leader knows whether it still is.
 func TestDryRun_IgnoresAStaleMemoryFullFlag(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)
@@ -196,7 +196,7 @@ func TestLeaderLoss_DropsUnansweredSyncs(t *testing.T) {
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 4})
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 2, Xid: 1, Path: "/a"}, 4})
 	if done := r.CountAnswered(1); done != 1 {
-		t.Errorf("%d requests are answered, not 1", done)
+		t.Errorf("got %d answered requests, want 1", done)
 	}
 	r.AnswerWhenApplied(&AwaitZxid{&Sync{Conn: 1, Xid: 8, Path: "/a"}, 5}) // from the next epoch
 	r.commit(2, 2, set("/a", "y"))
@@ -247,15 +247,15 @@ func TestDetach_ForgetsTheConnection(t *testing.T) {
 	r.ask(1, read(5, 0, get("/a")))
 	r.expect(1)
 	if _, _, n := r.table.watches.Counts(); n != 0 || len(r.table.conns) != 0 || len(r.table.attach) != 0 {
-		t.Error("a watch or a connection is kept")
+		t.Error("a watch or a connection was not removed")
 	}
 	if _, ok := r.tree.Session(0x10); !ok {
 		t.Error("the session has ended with its connection")
 	}
 }
 
-// TestApply_EvaluationPanicYieldsSystemError: the client of a record that cannot be evaluated gets SystemError, and later
-// records are applied.
+// TestApply_EvaluationPanicYieldsSystemError: the client of a record that cannot be evaluated gets SystemError, and
+// later records are applied.
 func TestApply_EvaluationPanicYieldsSystemError(t *testing.T) {
 	r := newRig(t)
 	r.connect(1, 0x10)

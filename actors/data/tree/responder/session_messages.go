@@ -10,17 +10,19 @@ import (
 type (
 	// RefuseSession reports that the requested session has expired or is being closed; answered by SessionGone.
 	RefuseSession struct{ Conn watch.ConnID }
-	// SessionGone says that the session has ended, or is about to end. This server's tree may still have it.
+	// SessionGone tells a connection that its session has ended or is being closed, although this server's tree may
+	// still contain the session.
 	SessionGone struct{}
 	// Redirect tells a connection that its client must try another server: only a leader can validate the session, and
 	// this server has none.
 	Redirect struct{ Conn watch.ConnID }
 )
 
-// Messages about a lost leader.
+// Messages about requests that were in flight when the leader was lost.
 type (
-	// CountAnswered asks how many of a connection's requests the lost leader has answered. The reply, AnsweredCount,
-	// follows all of those answers. Unanswered syncs are dropped: the connection resends them to the next leader.
+	// CountAnswered asks how many of a connection's requests were answered before the leader was lost. The reply,
+	// AnsweredCount, is sent after all of those answers. Unanswered syncs are dropped: the connection resends them to
+	// the next leader.
 	CountAnswered struct{ Conn watch.ConnID }
 	// AnsweredCount is the reply to CountAnswered: the number of a connection's requests that were answered before the
 	// leader was lost.
@@ -45,13 +47,13 @@ func MessageFor(answer sessions.Answer) any {
 	return nil
 }
 
-// HandleSessionMessage dispatches a session message: Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession, AwaitZxid or CountAnswered.
-// connected reports whether a connection is still open.
+// HandleSessionMessage dispatches a session message: Attach, RefuseSession, Redirect, SessionMoved, ExpireLocalSession,
+// AwaitZxid or CountAnswered. connected reports whether a connection is still open.
 func (c *Responder) HandleSessionMessage(m any, connected func(watch.ConnID) bool) {
 	switch m := m.(type) {
 	case *Attach:
 		c.Attach(m)
-		if !connected(m.Conn) { // the client hung up while it was being admitted, and its Detach has come already
+		if !connected(m.Conn) { // the client disconnected during the handshake, and its Detach has already been handled
 			c.Detach(m.Conn)
 		}
 	case *RefuseSession:

@@ -3,19 +3,19 @@ package responder
 import "troupe/actors/data/tree/znode"
 
 type (
-	// MeasureSizes asks for the sizes of a range of znodes. Its fields are the arguments of znode.Tree.Sizes.
+	// MeasureSizes requests the sizes of up to Max znodes, starting at Cursor. See znode.Tree.SubtreeSizes.
 	MeasureSizes struct {
 		Cursor uint32
 		Max    int
 	}
-	// SubtreeSizes answers MeasureSizes, with the results of znode.Tree.Sizes.
+	// SubtreeSizes is the reply to MeasureSizes, with the results of znode.Tree.SubtreeSizes.
 	SubtreeSizes struct {
 		ByParent   map[string]znode.Size
 		NextCursor uint32
 	}
 )
 
-// MeasureSizes sums up the sizes of some znodes.
+// MeasureSizes sums the sizes of up to m.Max znodes by parent path, starting at m.Cursor.
 func (ins *inspector) MeasureSizes(m *MeasureSizes) *SubtreeSizes {
 	s := &SubtreeSizes{}
 	s.ByParent, s.NextCursor = ins.tree.SubtreeSizes(m.Cursor, m.Max)

@@ -11,7 +11,7 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 	n := ins.tree.Counts()
 	d := &TreeStats{Nodes: n.Nodes, Ephemerals: n.Ephemerals, Sessions: n.Sessions, DataSize: n.Bytes,
 		AppliedZxid: ins.tree.AppliedZxid(), ClusterVersion: max(ins.tree.ClusterVersion(), schema.ClusterVersionFirst), Digest: ins.tree.Digest(), Features: ins.view.features()}
-	if ins.chunker.incremental != nil { // the tree's own digest covers a partly applied record
+	if ins.chunker.incremental != nil { // a record is partly applied, so report the digest from before it
 		d.Digest = ins.chunker.incremental.digest
 	}
 	d.Watchers, d.WatchedPaths, d.Watches = ins.watches.Counts()
@@ -52,7 +52,8 @@ func (ins *inspector) Stats(lists bool) *TreeStats {
 	return d
 }
 
-// hiding returns, for each path in the statistics' lists, the ACLs that hide it from the public.
+// hiding returns, for each watched or ephemeral path in d, the ACLs on it and its ancestors that are not
+// world-readable.
 func (ins *inspector) hiding(d *TreeStats) map[string][][]wire.ACL {
 	all := make(map[string][][]wire.ACL)
 	note := func(path string) {

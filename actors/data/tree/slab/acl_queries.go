@@ -15,7 +15,8 @@ func names(list []wire.ACL, id wire.ID) bool {
 	return slices.ContainsFunc(list, func(a wire.ACL) bool { return a.ID == id })
 }
 
-// HasPrivateACL reports whether some node is not world-readable. It assumes so once the ACL table has overflowed.
+// HasPrivateACL reports whether any node is not world-readable. If the table of interned ACLs has ever overflowed, it
+// conservatively returns true.
 func (s *Store) HasPrivateACL() bool {
 	return s.acls.full || slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && !public(*l.list) })
 }
@@ -27,8 +28,8 @@ func public(list []wire.ACL) bool {
 	})
 }
 
-// EachACL reports whether a predicate holds for the ACL of every node. That is unknown once the ACL table has
-// overflowed.
+// EachACL reports whether a predicate holds for the ACL of every node. If the table of interned ACLs has ever
+// overflowed, it conservatively returns false.
 func (s *Store) EachACL(holds func(acl []wire.ACL) bool) bool {
 	return !s.acls.full && !slices.ContainsFunc(s.acls.lists, func(l shared) bool { return l.list != nil && !holds(*l.list) })
 }

@@ -14,8 +14,8 @@ type acls struct {
 	byKey map[string]uint16
 	bytes int // total size of all keys
 	key   []byte
-	most  int // number of lists that may be shared: maxLists, or fewer in tests
-	// last is the slot of lastList, the most recently interned ACL. The next one is often the same.
+	most  int // maximum number of interned ACLs: maxLists, or fewer in tests
+	// last and lastList cache the slot of the most recently looked-up ACL, because the next ACL is often the same.
 	last     uint16
 	lastList *[]wire.ACL
 	full     bool // the table has overflowed at least once
@@ -33,7 +33,7 @@ const (
 )
 
 // share interns an ACL, increments its reference count, and returns its slot; drop undoes that. If the table is full,
-// it returns the packed ACL instead, which is valid until the next call. of is a hint for the slot.
+// it returns the packed ACL instead, which is valid until the next call. The argument of is the slot to try first.
 func (a *acls) share(list *[]wire.ACL, of uint16) (place uint16, packed []byte) {
 	if int(of) < len(a.lists) && a.lists[of].list == list {
 		a.lists[of].uses++

@@ -13,15 +13,15 @@ const (
 // million names does not rebuild it. Invariant: a list that has been returned never changes; new names are appended
 // beyond its end, and removals make a copy.
 type listings struct {
-	kept map[uint32]*listing // by number of the directory
-	long int                 // longList, or less in tests
+	kept map[uint32]*listing // cached lists, by directory id
+	long int                 // minimum length of a cached list: longList, or less in tests
 }
 
 type listing struct {
 	names  []string
 	hashes []uint32 // hashes of the names, to find removed ones quickly
 	bytes  int      // length of all names that still exist
-	gone   []gone   // names removed since the list was last given out
+	gone   []gone   // names removed since the list was last returned
 }
 
 type gone struct {
@@ -48,8 +48,8 @@ func (s *Store) ChildNames(n NodeID) (names []string, bytes int) {
 	return made.names[:len(made.names):len(made.names)], made.bytes
 }
 
-// list reads the names of a node's children into one exactly sized string. That keeps the memory small: even on a full
-// server, an operator has to list znodes to delete them.
+// list builds the list of a node's child names, all backed by one exactly sized string. This minimizes memory use,
+// because an operator has to list znodes in order to delete them even when the server's memory is full.
 func (s *Store) list(n NodeID) *listing {
 	count := s.NumChildren(n)
 	made := &listing{names: make([]string, 0, count), hashes: make([]uint32, 0, count)}
@@ -69,7 +69,7 @@ func (s *Store) list(n NodeID) *listing {
 // dropRemoved replaces the list by a copy without the removed names. A name that was removed and added again occurs
 // twice; the copy keeps the later one.
 func (l *listing) dropRemoved() {
-	var some [1 << 10]bool // hashes by their lowest bits
+	var some [1 << 10]bool // prefilter: the low bits of the removed names' hashes
 	left := make(map[gone]int, len(l.gone))
 	for _, g := range l.gone {
 		some[g.hash%uint32(len(some))] = true
@@ -89,7 +89,7 @@ func (l *listing) dropRemoved() {
 	l.names, l.hashes, l.gone = append(names, l.names[from:]...), append(hashes, l.hashes[from:]...), nil
 }
 
-// keep stores a directory's list. If there are too many, it forgets an arbitrary other one.
+// keep caches a directory's child list. If the cache is full, it evicts an arbitrary other list.
 func (l *listings) keep(dir uint32, made *listing) {
 	if l.kept == nil {
 		l.kept = make(map[uint32]*listing, maxKept)
@@ -103,14 +103,14 @@ func (l *listings) keep(dir uint32, made *listing) {
 	l.kept[dir] = made
 }
 
-// added appends the name of a new child to the directory's list, if that is kept.
+// added appends the name of a new child to the directory's cached list, if there is one.
 func (l *listings) added(dir, hash uint32, name string) {
 	if kept := l.kept[dir]; kept != nil {
 		kept.names, kept.hashes, kept.bytes = append(kept.names, name), append(kept.hashes, hash), kept.bytes+len(name)
 	}
 }
 
-// removed notes that a child was removed. If too many have been, it forgets the directory's list.
+// removed records the removal of a child in the directory's cached list. After too many removals it evicts the list.
 func (l *listings) removed(dir, hash uint32, name []byte) {
 	kept := l.kept[dir]
 	if kept == nil {

@@ -89,7 +89,7 @@ func (s *Store) unlinkOwner(r record) {
 	s.owners[by] = list
 }
 
-// renumber updates the links to a node in its owner's list after the node's number has changed.
+// renumber updates the links to a node in its owner's list after its NodeID has changed.
 func (s *Store) renumber(r record, to NodeID) {
 	before, behind := r.links()
 	if before != 0 {

@@ -10,7 +10,7 @@ type index struct {
 	heads PagedList[NodeID]
 }
 
-// chainOf returns the chain that a hash belongs to while there are n chains.
+// chainOf returns the bucket for a hash in a linear hash table that currently has n buckets (chains).
 func chainOf(hash, n uint32) uint32 {
 	mask := uint32(1)<<bits.Len32(n-1) - 1
 	if i := hash & mask; i < n {
@@ -21,7 +21,7 @@ func chainOf(hash, n uint32) uint32 {
 
 func (s *Store) head(hash uint32) *NodeID { return s.index.heads.At(chainOf(hash, s.index.heads.n)) }
 
-// chain rehashes node n and the rest of its chain.
+// chain rehashes node n and its successors in the same hash chain.
 func (s *Store) chain(n NodeID) {
 	for n != 0 {
 		e := s.entry(n)
@@ -41,7 +41,7 @@ func (s *Store) linkTo(n NodeID, hash uint32) *NodeID {
 	return at
 }
 
-// enter adds a node to the index, and splits a chain.
+// enter adds a node to the hash index, and grows the index by splitting one bucket.
 func (s *Store) enter(n NodeID) {
 	s.chain(n)
 	all := s.index.heads.n
@@ -65,7 +65,7 @@ func (s *Store) RebuildIndex() {
 	}
 }
 
-// leave removes a node from the index, and joins two chains.
+// leave removes a node from the hash index, and shrinks the index by merging two buckets.
 func (s *Store) leave(n NodeID) {
 	e := s.entry(n)
 	*s.linkTo(n, e.hash) = e.chain

@@ -37,7 +37,7 @@ func checkDirectories(t testing.TB, s *Store) {
 	for i := uint32(1); i < s.dirs.n; i++ {
 		d := s.dirs.At(i)
 		if unused[i] != (d.node == 0) || d.node != 0 && s.entry(d.node).dir != i {
-			t.Fatalf("directory %d is of node %d", i, d.node)
+			t.Fatalf("directory %d has an inconsistent link to node %d", i, d.node)
 		}
 		if d.node == 0 {
 			continue
@@ -99,7 +99,7 @@ func checkOwned(t testing.TB, s *Store) {
 		for node := range s.OwnedNodes(by) {
 			r := s.record(s.entry(node))
 			if b, _ := r.links(); r.owner() != by || b != before {
-				t.Fatalf("node %d of %v is in the list of %v, or not behind %d", node, r.owner(), by, before)
+				t.Fatalf("node %d of %v is in the list of %v, or does not follow node %d", node, r.owner(), by, before)
 			}
 			before = node
 			n++

@@ -16,7 +16,8 @@ import (
 
 var seeds = flag.Int("seeds", 3, "seeds of the random test")
 
-// model is a Store under test, the same tree in maps, and copies of the data and lists that the Store has returned.
+// model holds a Store under test, a map-based reference model of the same tree, and copies of the data and child lists
+// that the Store has returned.
 type model struct {
 	*Store
 	rnd   *rand.Rand
@@ -54,7 +55,8 @@ func (m *model) acl() *[]wire.ACL {
 	return &list
 }
 
-// stamp changes the zxids, times and versions of a value. Often they are those of a new node.
+// stamp randomizes the zxids, times and versions of z. It often keeps those of a new node, to cover both record
+// layouts.
 func (m *model) stamp(z *schema.Znode) {
 	zxid := wire.Zxid(m.rnd.Uint64())
 	if z.Czxid == 0 {
@@ -164,7 +166,7 @@ func (m *model) compare(t testing.TB) {
 			t.Fatalf("%s is %+v, not %+v", path, got, want)
 		}
 		if !m.HasPath(n, path) || m.HasPath(n+1, path) || m.HasPath(n, path+"/x") || m.HasPath(n, "x"+path) {
-			t.Fatalf("Is confuses %s with another path or node", path)
+			t.Fatalf("HasPath confuses %s with another path or node", path)
 		}
 		if m.Path(n) != path || m.Mark(n) != m.marks[path] || m.NumChildren(n) != m.kids[path] {
 			t.Fatalf("%s is %s with mark %d and %d children", path, m.Path(n), m.Mark(n), m.NumChildren(n))
@@ -217,7 +219,7 @@ func TestStore_MatchesAMapModel(t *testing.T) {
 	}
 }
 
-// byteSource is a source of random numbers that the fuzzer's bytes determine, as long as there are any.
+// byteSource is a random source that returns the fuzzer's input bytes until they run out.
 type byteSource struct {
 	bytes []byte
 	n     uint64

@@ -1,19 +1,19 @@
 package slab
 
 const (
-	// pageSize is the size of a page that several records share. The garbage collector's work grows with
-	// the number of pages. But a client that is slow to read a small value keeps the whole page in memory.
+	// pageSize is the size of a page that several records share. Smaller pages would mean more work for the garbage
+	// collector. Larger pages would cost more memory when a slow client's unread reply pins a whole page.
 	pageSize = 32 << 10
-	// A record of ownPage bytes or more has a page of its own.
+	// ownPage is the record size at or above which a record gets a dedicated page.
 	ownPage = pageSize / 16
 	// Pages may hold idleWaste bytes plus 1/wasteShare of their size in garbage. Above that, the pages with the most
 	// garbage are compacted.
 	idleWaste, wasteShare = 4 << 20, 8
-	// compared is the number of pages that are searched for the one with the most garbage.
+	// compared is the number of candidate pages that one compaction examines to find the one with the most garbage.
 	compared = 64
 )
 
-// place says where a record is stored.
+// place is the location of a record: its page, and its offset in that page.
 type place struct {
 	page   uint32
 	offset uint16
@@ -30,9 +30,9 @@ type page struct {
 // pages is the memory in which records are stored.
 type pages struct {
 	all   []page
-	spare []uint32 // indexes in all that have no page
+	spare []uint32 // unused indexes in all
 	open  uint32   // the page that is being filled
-	next  uint32   // index at which the last search for a page with much waste ended
+	next  uint32   // index at which the last search for a page to compact ended
 	size  int64    // bytes of all pages
 	live  int64    // bytes of all records in use
 	idle  int64    // garbage that is always tolerated: idleWaste, or less in tests
@@ -91,7 +91,8 @@ func (p *pages) wasteful() bool {
 	return p.size-p.live > p.idle+p.size/wasteShare
 }
 
-// emptiest returns the page with the most garbage among the next candidates.
+// emptiest returns the page with the most garbage among the next candidates, which it visits round-robin. It returns
+// the open page if none has garbage.
 func (p *pages) emptiest() (at uint32) {
 	most := uint32(0)
 	for range min(compared, len(p.all)) {

@@ -13,7 +13,7 @@ type record []byte
 
 // Offsets of a record's fields; doc.go shows the layout.
 const (
-	atNumber = 0 // the same in the records of a StringTable
+	atNumber = 0 // the NodeID; StringTable records have their id at the same offset
 	atSize   = 4
 	atDigest = 8
 	atACL    = 16
@@ -32,12 +32,13 @@ const (
 	noData   = 1 << (iota + 1) // the data is null, which clients can distinguish from empty
 	written                    // mzxid, mtime and version are stored, since they differ from those of a new node
 	rare                       // aversion, owner and the links of the owner's list are stored
-	ownACL                     // the ACL is packed in the record, and not among the shared ones
+	ownACL                     // the ACL is stored in the record itself instead of being interned
 )
 
 var order = binary.LittleEndian
 
-// shape is what determines the size of a record, apart from the lengths of name and data.
+// shape describes which optional fields a record has. With the lengths of name and data, it determines the record's
+// size.
 type shape struct {
 	flags byte
 	acl   []byte // the packed ACL, if the record contains it
@@ -100,7 +101,8 @@ func (r record) name() (name []byte, end int) {
 	return r[atName+size : end], end
 }
 
-// rareAt returns the offset of the optional fields that the flag rare announces.
+// rareAt returns the offset of the optional fields aversion, owner and owner links, which exist if the rare flag is
+// set.
 func (r record) rareAt() int {
 	_, at := r.name()
 	if r.flags()&written != 0 {
@@ -124,7 +126,7 @@ func (r record) packedACL() (acl []byte, end int) {
 // empty is data of length zero, as opposed to null.
 var empty = []byte{}
 
-// data returns the node's data, without copying it. It never changes.
+// data returns the node's data without copying it. The returned bytes are immutable.
 func (r record) data() []byte {
 	if r.flags()&noData != 0 {
 		return nil
@@ -136,7 +138,8 @@ func (r record) data() []byte {
 	return r[at:len(r):len(r)]
 }
 
-// value fills in all fields of z that the record contains, which are all but ACL, Pzxid and Creates.
+// value decodes the record into z. It sets all fields except ACL, Pzxid and ChildrenCreated, which are stored
+// elsewhere.
 func (r record) value(z *schema.Znode) {
 	z.Kind = wire.NodeKind(r.flags() & kindMask)
 	z.Czxid, z.Ctime = wire.Zxid(order.Uint64(r[atCzxid:])), int64(order.Uint64(r[atCtime:]))
@@ -171,7 +174,7 @@ func (r record) setValue(z *schema.Znode) {
 	}
 }
 
-// fill writes a new record, except for its number, digest and links.
+// fill initializes a new record, except for its NodeID, digest and owner links.
 func (r record) fill(s shape, acl uint16, name []byte, z *schema.Znode) {
 	order.PutUint32(r[atSize:], uint32(len(r)))
 	order.PutUint16(r[atACL:], acl)
@@ -190,7 +193,7 @@ func (r record) fill(s shape, acl uint16, name []byte, z *schema.Znode) {
 	copy(r[len(r)-len(z.Data):], z.Data)
 }
 
-// links returns the neighbours of this node in its owner's list.
+// links returns the previous and the next node in the linked list of nodes with the same owner.
 func (r record) links() (before, behind NodeID) {
 	at := r.rareAt() + 12
 	return NodeID(order.Uint32(r[at:])), NodeID(order.Uint32(r[at+4:]))

@@ -1,8 +1,8 @@
 package slab
 
-// VisitSizes calls f for up to most nodes, starting at from, with each node's directory and the size of its name and data.
-// It returns the cursor for the next call, or 0 at the end. If the tree changes between calls, nodes may be skipped or
-// repeated.
+// VisitSizes calls f with each node's parent directory and the size of its name and data. It starts at the cursor from,
+// and visits no more nodes than the argument most. It returns the cursor for the next call, or 0 at the end. If the
+// tree changes between calls, nodes may be skipped or repeated.
 func (s *Store) VisitSizes(from NodeID, most int, f func(dir uint32, bytes int)) (next NodeID) {
 	n := max(from, Root)
 	for ; uint32(n) < s.nodes.n && most > 0; n, most = n+1, most-1 {
@@ -14,7 +14,7 @@ func (s *Store) VisitSizes(from NodeID, most int, f func(dir uint32, bytes int))
 	return n
 }
 
-// DirPath returns the path of the node that a directory belongs to.
+// DirPath returns the path of the node whose children the directory dir holds.
 func (s *Store) DirPath(dir uint32) string {
 	if dir == 0 {
 		return "" // the root itself is in directory 0

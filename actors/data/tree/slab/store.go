@@ -9,25 +9,25 @@ import (
 	"troupe/wire/schema"
 )
 
-// NodeID is the number of a znode in a Store. It is valid until the next Remove.
+// NodeID identifies a znode in a Store. It is valid only until the next Remove, which may renumber nodes.
 type NodeID uint32
 
-// Root is the number of the root, which every Store contains.
+// Root is the NodeID of the root znode, which every Store contains.
 const Root NodeID = 1
 
 // entry links a node into the tree and the index, and says where its record is.
 type entry struct {
-	parent       uint32 // the number of the directory that contains it
-	hash         uint32 // of the directory's number and the name
+	parent       uint32 // id of the directory that contains this node
+	hash         uint32 // hash of the parent directory's id and the node's name
 	chain        NodeID // the next node in the same chain of the index
 	before, next NodeID // siblings; the first child's before is the last child, and the last child's next is 0
-	dir          uint32 // the number of its own directory; 0: it never had a child
+	dir          uint32 // id of the directory of this node's children; 0 if it never had a child
 	place
 }
 
-// directory describes the children of a node. It keeps its number as long as the node exists.
+// directory holds a node's child list and child-related Stat fields. Its id is stable as long as the node exists.
 type directory struct {
-	node    NodeID // 0: this directory is free, and first is the next free one
+	node    NodeID // the owning node; 0 if this directory is unused, in which case first links the free list
 	first   NodeID
 	count   uint32
 	creates int32
@@ -95,8 +95,8 @@ func (s *Store) hash(dir uint32, name string) uint32 {
 	return uint32(h >> 32)
 }
 
-// Value returns the value of a node. Its data and ACL must not be written to, and stay the same when
-// the node changes.
+// Value returns the value of a node. The caller must not modify its data or ACL. Both remain valid and unchanged after
+// later changes to the node.
 func (s *Store) Value(n NodeID) (z schema.Znode) {
 	e := s.entry(n)
 	r := s.record(e)
@@ -118,7 +118,7 @@ func (s *Store) ACL(n NodeID) *[]wire.ACL { return s.acls.of(s.record(s.entry(n)
 // Digest returns the digest that the node was stored with.
 func (s *Store) Digest(n NodeID) uint64 { return s.record(s.entry(n)).digest() }
 
-// Mark returns the number that SetMark has given to the node. A new node has 0.
+// Mark returns the tag that SetMark has stored for the node, or 0 for a new node.
 func (s *Store) Mark(n NodeID) uint8       { return s.entry(n).mark }
 func (s *Store) SetMark(n NodeID, m uint8) { s.entry(n).mark = m }
 
@@ -194,8 +194,8 @@ func (s *Store) Insert(below NodeID, name string, z *schema.Znode, digest uint64
 	return n
 }
 
-// InsertUnindexed is like Insert, but skips the hash index, which is much faster for bulk loading. Call RebuildIndex afterwards; until
-// then Child does not find the nodes, and none may be removed.
+// InsertUnindexed is like Insert, but skips the hash index, which is much faster for bulk loading. Call RebuildIndex
+// afterwards; until then Child does not find the nodes, and none may be removed.
 func (s *Store) InsertUnindexed(below NodeID, name string, z *schema.Znode, digest uint64) NodeID {
 	dir := s.directoryOf(below)
 	n := NodeID(s.nodes.Add(entry{parent: dir, hash: s.hash(dir, name)}))
@@ -208,7 +208,7 @@ func (s *Store) InsertUnindexed(below NodeID, name string, z *schema.Znode, dige
 	return n
 }
 
-// attach adds a node to the end of a directory.
+// attach appends a node to a directory's child list.
 func (s *Store) attach(n NodeID, d *directory) {
 	e := s.entry(n)
 	if d.count++; d.first == 0 {
@@ -281,7 +281,7 @@ func (s *Store) Replace(n NodeID, z *schema.Znode, digest uint64) {
 	s.pages.compact(s.placeOf)
 }
 
-// same reports whether two slices are the same memory.
+// same reports whether two slices refer to the same memory.
 func same(a, b []byte) bool {
 	return len(a) == len(b) && (a == nil) == (b == nil) && (len(a) == 0 || &a[0] == &b[0])
 }
@@ -303,7 +303,7 @@ func (s *Store) store(n NodeID, name []byte, z *schema.Znode, digest uint64, acl
 	s.keepChildren(n, z)
 }
 
-// keepChildren stores the fields of a value that belong to the directory: Creates and Pzxid.
+// keepChildren stores z.ChildrenCreated and z.Pzxid, which are kept in the node's directory rather than in its record.
 func (s *Store) keepChildren(n NodeID, z *schema.Znode) {
 	if dir := s.entry(n).dir; dir != 0 || z.ChildrenCreated != 0 || z.Pzxid != z.Czxid {
 		d := s.dirs.At(s.directoryOf(n))
@@ -336,7 +336,7 @@ func (s *Store) Remove(n NodeID) {
 	s.pages.compact(s.placeOf)
 }
 
-// move changes the number of a node.
+// move changes a node's NodeID, and updates all references to the node.
 func (s *Store) move(from, to NodeID) {
 	e := s.entry(to)
 	*e = *s.entry(from)
@@ -358,7 +358,7 @@ func (s *Store) move(from, to NodeID) {
 	}
 }
 
-// placeOf returns the place of a node's record, or nil if there is no such node.
+// placeOf returns the location of node n's record, or nil if there is no such node.
 func (s *Store) placeOf(n uint32) *place {
 	if n >= s.nodes.n {
 		return nil

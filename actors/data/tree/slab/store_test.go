@@ -37,7 +37,7 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 		first := list()
 		was := slices.Clone(first)
 		if second := list(); len(names) >= longList && &first[0] != &second[0] {
-			t.Error("the same list is made twice")
+			t.Error("the same list was built twice instead of being cached")
 		}
 		add(3)
 		list()
@@ -61,7 +61,8 @@ func TestChildNames_LongListsAreCachedAndImmutable(t *testing.T) {
 	}
 }
 
-// TestInternedACLs_AreBounded: the number and size of shared ACLs is limited, however many different ones the nodes have.
+// TestInternedACLs_AreBounded: the number and size of shared ACLs is limited, however many different ones the nodes
+// have.
 func TestInternedACLs_AreBounded(t *testing.T) {
 	for _, id := range []string{"%d", strings.Repeat("b", 900<<10) + "%d"} {
 		s, last := New(plain(), 0), 0

@@ -2,11 +2,11 @@ package slab
 
 import "hash/maphash"
 
-// StringTable interns strings under numbers from 1, in memory that the garbage collector does not scan. The zero value
-// is empty.
+// StringTable interns strings and gives each a numeric id, starting at 1. It stores them in memory that the garbage
+// collector does not scan. The zero value is an empty table.
 type StringTable struct {
-	all    PagedList[text] // by number
-	unused uint32          // the first free number
+	all    PagedList[text] // indexed by id
+	unused uint32          // head of the free list of ids
 	// heads has the first string of each hash chain. Like a Store's index it uses linear hashing, so it grows without a
 	// pause, by four bytes per string.
 	heads  PagedList[uint32]
@@ -19,19 +19,19 @@ type StringTable struct {
 type text struct {
 	place
 	hash  uint32
-	next  uint32 // the next text in the same hash chain, or the next free number
+	next  uint32 // the next string in the same hash chain, or the next free id
 	value uint32
 }
 
 const (
 	textHeader = 8         // length of a record's header
-	nowhere    = 1<<32 - 1 // the page index that marks a free number
+	nowhere    = 1<<32 - 1 // the page index that marks a free id
 )
 
 // Len returns the number of strings.
 func (t *StringTable) Len() int { return t.count }
 
-// Find returns the number of a string, or 0 if it has none.
+// Find returns the id of a string, or 0 if the string is not in the table.
 func (t *StringTable) Find(s string) uint32 {
 	if t.count == 0 {
 		return 0
@@ -74,14 +74,14 @@ func (t *StringTable) bytes(n uint32) []byte {
 	return r[textHeader:order.Uint32(r[atSize:])]
 }
 
-// Text returns the string with a number.
+// Text returns the string with id n.
 func (t *StringTable) Text(n uint32) string { return string(t.bytes(n)) }
 
-// Value returns a pointer to a number that the caller may store with a string, 0 at first. The pointer
-// is valid until the next Add.
+// Value returns a pointer to a caller-defined value that is stored with string n, and is initially 0. The pointer is
+// valid until the next Add.
 func (t *StringTable) Value(n uint32) *uint32 { return &t.all.At(n).value }
 
-// Add gives a number to a string that has none.
+// Add inserts a string, which must not be in the table yet, and returns its id.
 func (t *StringTable) Add(s string) (n uint32) {
 	if t.count == 0 {
 		t.seed = maphash.MakeSeed()
@@ -105,9 +105,9 @@ func (t *StringTable) Add(s string) (n uint32) {
 	return n
 }
 
-// Remove deletes a string. Its number may be used again.
+// Remove deletes the string with id n. The id may be reused.
 func (t *StringTable) Remove(n uint32) {
-	if t.count == 1 { // frees the slots, too
+	if t.count == 1 { // removing the last string frees all of the table's memory
 		*t = StringTable{narrow: t.narrow}
 		return
 	}

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestStringTable_MatchesAMapDespiteCollisions: the table behaves like a map from strings to numbers, also if many strings have the same hash.
+// TestStringTable_MatchesAMapDespiteCollisions: the table behaves like a map from strings to numbers, also if many
+// strings have the same hash.
 func TestStringTable_MatchesAMapDespiteCollisions(t *testing.T) {
 	for _, narrow := range []uint32{0, ^uint32(3)} {
 		rnd, texts, want := rand.New(rand.NewPCG(2, uint64(narrow))), StringTable{narrow: narrow}, map[string]uint32{}

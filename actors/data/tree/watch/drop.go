@@ -3,13 +3,14 @@ package watch
 const (
 	// reclaimStep is how many watches RemoveConn or Reclaim removes at a time: about a millisecond of work.
 	reclaimStep = 2048
-	// An index reuses its slots, but frees them only once it is empty. So a table with at least minRebuild slots is
-	// rebuilt when a RemoveConn leaves it mostly empty, unless more than maxRebuild watches would have to be copied.
+	// An index reuses its slots, but frees their memory only when it is empty. So a table with at least minRebuild
+	// slots is rebuilt when RemoveConn leaves it mostly empty, unless more than maxRebuild watches would have to be
+	// copied.
 	minRebuild, maxRebuild = 1 << 14, 1 << 18
 )
 
-// RemoveConn removes all watches of c. They stop firing and counting at once. If they are many, their memory is freed by
-// later calls of Reclaim, so that other clients are not kept waiting.
+// RemoveConn removes all watches of c. They stop firing and counting at once. If they are many, their memory is freed
+// by later calls of Reclaim, so that other clients are not kept waiting.
 func (t *Table) RemoveConn(c ConnID) {
 	w := t.byConn[c]
 	if w == nil {
@@ -52,8 +53,8 @@ func (t *Table) rebuild() {
 // NeedsReclaim reports whether watches of dropped connections still take memory.
 func (t *Table) NeedsReclaim() bool { return len(t.dropped) > 0 }
 
-// Reclaim frees some watches of dropped connections. It frees more than have been added since its last call, so clients
-// cannot outrun it.
+// Reclaim frees a batch of the watches of closed connections. The batch is larger than the number of watches added
+// since the last call, so that reclaiming keeps up with any client.
 func (t *Table) Reclaim() {
 	for budget := reclaimStep + t.added; budget > 0 && len(t.dropped) > 0; {
 		last := len(t.dropped) - 1
@@ -64,8 +65,8 @@ func (t *Table) Reclaim() {
 	t.added = 0
 }
 
-// reclaim removes up to limit watches of a dropped connection, and returns their number. With the last one, the
-// watcher's number becomes free.
+// reclaim removes up to limit watches of a closed connection, and returns how many it removed. Once all are removed,
+// the watcher's id is freed for reuse.
 func (t *Table) reclaim(w *watcher, limit int) (removed int) {
 	for k := range kinds {
 		for p, n := range w.byKind[k].paths {

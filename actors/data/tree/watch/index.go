@@ -4,9 +4,9 @@ import "troupe/actors/data/tree/slab"
 
 // index holds the watches of one kind, in a doubly linked list for each path. The zero value is empty.
 type index struct {
-	paths   slab.StringTable      // the value of a path is the number of its first watch
-	watches slab.PagedList[watch] // by number, from 1
-	slots   uint32                // the highest number in watches
+	paths   slab.StringTable      // interned paths; each path's Value is the id of its first watch
+	watches slab.PagedList[watch] // indexed by watch id, starting at 1
+	slots   uint32                // the highest watch id allocated so far
 	free    uint32                // head of the free list, which is linked through next
 	count   int
 }
@@ -17,7 +17,7 @@ type watch struct {
 	prev, next    uint32
 }
 
-// first returns the number of the first watch on a path, or 0 if there is none.
+// first returns the id of the first watch on a path, or 0 if there is none.
 func (x *index) first(path string) uint32 {
 	if p := x.paths.Find(path); p != 0 {
 		return *x.paths.Value(p)
@@ -25,7 +25,7 @@ func (x *index) first(path string) uint32 {
 	return 0
 }
 
-// link adds a watch on the path with number p, and returns the number of the watch.
+// link adds a watch on the path with id p, and returns the id of the watch.
 func (x *index) link(watcher, p uint32) (n uint32) {
 	if x.slots == 0 {
 		x.watches.Add(watch{})
@@ -46,7 +46,8 @@ func (x *index) link(watcher, p uint32) (n uint32) {
 	return n
 }
 
-// unlink removes a watch, and its path if no other watch is on it. The last watch takes all memory of the index along.
+// unlink removes a watch, and also its path if no other watch is on that path. Removing the last watch frees all memory
+// of the index.
 func (x *index) unlink(n uint32) {
 	if x.count--; x.count == 0 {
 		*x = index{}

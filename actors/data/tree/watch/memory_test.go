@@ -19,8 +19,8 @@ func heapBytes() int64 {
 
 func pathOf(i int) string { return "/service/instance-" + strconv.Itoa(10_000_000+i) }
 
-// TestTable_ChargesAtLeastTheMemoryOfEachKind uses a path per watch, and just enough watches per connection for its map
-// to have doubled: that is the most memory per watch.
+// TestTable_ChargesAtLeastTheMemoryOfEachKind measures the worst case of memory per watch: each watch has its own path,
+// and each connection has just enough watches for its map to have doubled in size.
 func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
 	const conns, each = 50, 900
 	for _, k := range allKinds {
@@ -39,8 +39,8 @@ func TestTable_ChargesAtLeastTheMemoryOfEachKind(t *testing.T) {
 	}
 }
 
-// TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection: otherwise each connection could keep the memory of its peak,
-// which nobody is charged for.
+// TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection: a connection's memory is freed when its watches fire.
+// Otherwise each connection could retain its peak memory without being charged for it.
 func TestTable_FiredWatchesLeaveNoMemoryWithTheirConnection(t *testing.T) {
 	const conns, each = 20, 5000
 	before, table := heapBytes(), NewTable()

@@ -9,7 +9,7 @@ import (
 // ConnID identifies a client connection of this server. Ids start at 1, and are not reused within a process.
 type ConnID uint64
 
-// Kind is a way in which a connection watches a path.
+// Kind is the type of a watch: data, child, persistent, or persistent recursive.
 type Kind uint8
 
 // The kinds of watches. getData and exists both set Data.
@@ -21,14 +21,15 @@ const (
 	kinds
 )
 
-// The kinds that get events of a node, and those that get NodeChildrenChanged. They correspond to ZooKeeper's two watch
-// tables, in each of which all kinds that a connection has on a path count as one watch.
+// nodeKinds are the kinds of watches that fire when the znode itself changes, and childKinds are those that fire on
+// NodeChildrenChanged. They correspond to ZooKeeper's data and child watch tables. Within each group, a connection's
+// watches on one path count as a single watch.
 var (
 	nodeKinds  = []Kind{Data, Persistent, Recursive}
 	childKinds = []Kind{Child, Persistent}
 )
 
-// watchBytes is the most memory that a watch takes besides its path: see the package's documentation.
+// watchBytes is the maximum memory of one watch, excluding its path. The package comment shows the layout.
 const watchBytes = 72
 
 // Table contains all watches.
@@ -37,21 +38,21 @@ const watchBytes = 72
 type Table struct {
 	indexes     [kinds]index
 	byConn      map[ConnID]*watcher
-	byNumber    []*watcher // includes the dropped ones; nil at freeNumbers
+	byNumber    []*watcher // by watcher id, including dropped watchers; nil at freeNumbers
 	freeNumbers []uint32
-	dropped     []*watcher // those that wait for Reclaim
+	dropped     []*watcher // watchers of closed connections that wait for Reclaim
 	added       int        // watches added since the last Reclaim, while dropped was not empty
 	live        int        // entries of all indexes, without those of dropped watchers
 
-	nodes, children int // the sums of the watchers' counts
-	nodeWatchers    int // watchers whose count of nodes is not 0
+	nodes, children int // sums of watcher.nodes and watcher.children over all open connections
+	nodeWatchers    int // number of watchers with at least one watch of nodeKinds
 	nodePaths       int // distinct paths in the indexes of nodeKinds
 }
 
 // NewTable returns an empty table.
 func NewTable() *Table { return &Table{byConn: make(map[ConnID]*watcher)} }
 
-// Add sets a watch of kind k for c on path. Watches of other kinds that c has there stay.
+// Add sets a watch of kind k on path for connection c. It does not affect c's watches of other kinds on that path.
 func (t *Table) Add(c ConnID, path string, k Kind) {
 	w, x := t.watcherOf(c), &t.indexes[k]
 	p := x.paths.Find(path)
@@ -70,7 +71,7 @@ func (t *Table) Add(c ConnID, path string, k Kind) {
 	}
 }
 
-// watcherOf returns the watcher of a connection, and creates it if there is none. It lives until RemoveConn.
+// watcherOf returns the watcher of a connection, and creates it if there is none. The watcher lives until RemoveConn.
 func (t *Table) watcherOf(c ConnID) *watcher {
 	w := t.byConn[c]
 	if w != nil {
@@ -86,7 +87,7 @@ func (t *Table) watcherOf(c ConnID) *watcher {
 	return w
 }
 
-// find returns the number of w's watch of kind k on path, or 0.
+// find returns the id of w's watch of kind k on path, or 0 if there is none.
 func (t *Table) find(w *watcher, path string, k Kind) uint32 {
 	if len(w.byKind[k].paths) == 0 {
 		return 0
@@ -94,12 +95,12 @@ func (t *Table) find(w *watcher, path string, k Kind) uint32 {
 	return w.byKind[k].paths[t.indexes[k].paths.Find(path)]
 }
 
-// hasAny reports whether w watches path in one of some kinds.
+// hasAny reports whether w has a watch on path of any of the given kinds.
 func (t *Table) hasAny(w *watcher, path string, some []Kind) bool {
 	return slices.ContainsFunc(some, func(k Kind) bool { return t.find(w, path, k) != 0 })
 }
 
-// watchedByOtherKind reports whether path is in an index of nodeKinds other than that of k.
+// watchedByOtherKind reports whether any connection has a watch on path whose kind is in nodeKinds and is not k.
 func (t *Table) watchedByOtherKind(path string, k Kind) bool {
 	return slices.ContainsFunc(nodeKinds, func(other Kind) bool { return other != k && t.indexes[other].paths.Find(path) != 0 })
 }
@@ -124,7 +125,7 @@ func (t *Table) count(w *watcher, nodes, children int) {
 	t.nodes, t.children = t.nodes+nodes, t.children+children
 }
 
-// remove removes the watch with number n, which w has on path.
+// remove removes watch n, which is w's watch of kind k on path.
 func (t *Table) remove(w *watcher, path string, k Kind, n uint32) {
 	set := &w.byKind[k]
 	delete(set.paths, t.indexes[k].watches.At(n).path)
@@ -142,8 +143,8 @@ func (t *Table) unlink(k Kind, n uint32) {
 	x.unlink(n)
 }
 
-// Fire appends to out the connections that have to be told of an event on path, each once, and removes
-// the one-shot watches that it fires. NodeDeleted fires the watches on children, too.
+// Fire appends to out the connections to notify of an event on path, without duplicates, and removes the one-shot
+// watches that fired. NodeDeleted also fires the child watches on path.
 func (t *Table) Fire(e wire.EventType, path string, out []ConnID) []ConnID {
 	if t.live == 0 {
 		return out
@@ -179,7 +180,7 @@ func (t *Table) fire(k Kind, path string, out []ConnID) []ConnID {
 	return out
 }
 
-// selected returns the kinds that a type in checkWatches and removeWatches stands for.
+// selected returns the watch kinds that the WatcherType of a checkWatches or removeWatches request matches.
 func selected(wt wire.WatcherType) []Kind {
 	switch wt {
 	case wire.WatcherChildren:
@@ -217,15 +218,14 @@ func (t *Table) Remove(c ConnID, path string, wt wire.WatcherType) (found bool) 
 	return found
 }
 
-// Counts returns the number of connections with watches on nodes, of watched nodes, and of such
-// watches. Like ZooKeeper, it does not count watches that are only on children. A dropped connection's paths count
-// until they are reclaimed.
+// Counts returns the number of connections with watches, of watched paths, and of watches. Like ZooKeeper's wchs, it
+// excludes child watches. A closed connection's paths count until they are reclaimed.
 func (t *Table) Counts() (watchers, paths, watches int) { return t.nodeWatchers, t.nodePaths, t.nodes }
 
 // TotalWatches returns the number of watches on nodes and on children. A persistent watch counts as both.
 func (t *Table) TotalWatches() int { return t.nodes + t.children }
 
-// Each calls f for every connection and every node that it watches, in no order.
+// Each calls f for every connection and every path that it watches, in no order. Child watches are excluded.
 func (t *Table) Each(f func(c ConnID, path string)) {
 	for c, w := range t.byConn {
 		for i, k := range nodeKinds {
@@ -238,8 +238,8 @@ func (t *Table) Each(f func(c ConnID, path string)) {
 	}
 }
 
-// CountFor returns the number of c's watches, counted as by TotalWatches, and their memory if no other connection shares their
-// paths.
+// CountFor returns the number of c's watches, counted as in TotalWatches, and their memory. The memory estimate assumes
+// that no other connection watches the same paths.
 func (t *Table) CountFor(c ConnID) (watches int, bytes int64) {
 	if w := t.byConn[c]; w != nil {
 		return w.nodes + w.children, w.bytes
@@ -247,16 +247,16 @@ func (t *Table) CountFor(c ConnID) (watches int, bytes int64) {
 	return 0, 0
 }
 
-// Sample calls f for a sample of a few times limit watches at most, with the number of watches that each stands for.
-// A persistent watch stands for two, as in TotalWatches.
+// Sample calls f for a sample of the watches, whose size is at most a small multiple of limit. n is the number of
+// watches that the sampled one represents. A persistent watch counts twice, as in TotalWatches.
 func (t *Table) Sample(limit int, f func(path string, n int)) {
 	for k := range kinds {
 		x, weight := &t.indexes[k], 1
 		if k == Persistent {
 			weight = 2
 		}
-		// The stride is odd, so that it does not keep step with a client that alternates paths. Free slots are cheap to
-		// skip, but there may be millions.
+		// The stride is odd, so that the sample is not biased by a client that alternates between two paths. It also
+		// grows with the number of slots, because there may be millions of free slots to skip.
 		stride := max(uint32(x.count/limit), x.slots/uint32(256*limit)) | 1
 		for n := uint32(1); n <= x.slots; n += stride {
 			if at := x.watches.At(n); at.path != 0 && !t.byNumber[at.watcher].dropped {

@@ -29,7 +29,7 @@ func below(path, ancestor string) bool {
 	return ancestor == "/" && strings.HasPrefix(path, "/") && path != "/" || ancestor != "" && strings.HasPrefix(path, ancestor+"/")
 }
 
-// hears reports whether an event concerns a watch.
+// hears reports whether an event on path triggers the watch k.
 func (k key) hears(e wire.EventType, path string) bool {
 	switch k.k {
 	case Data:
@@ -54,7 +54,7 @@ func (m model) fire(e wire.EventType, path string) []ConnID {
 	return slices.Sorted(maps.Keys(told))
 }
 
-// typeOf contains, for each kind of watch, the type in removeWatches that stands only for this kind.
+// typeOf maps each kind of watch to the WatcherType that removes only that kind.
 var typeOf = map[Kind]wire.WatcherType{Data: wire.WatcherData, Child: wire.WatcherChildren,
 	Persistent: wire.WatcherPersistent, Recursive: wire.WatcherRecursive}
 
@@ -166,7 +166,7 @@ func compare(t *Table, m model) string {
 	return ""
 }
 
-// compareAccounts compares what each connection is charged for.
+// compareAccounts compares each connection's watch count and memory with the model, and describes any difference.
 func compareAccounts(t *Table, m model) string {
 	counts, bytes, onChildren := map[ConnID]int{}, map[ConnID]int64{}, map[key]bool{}
 	for k := range m {
@@ -238,11 +238,11 @@ func TestTable_WatchKindsAreIndependent(t *testing.T) {
 				table.Add(1, "/a", once)
 				table.Fire(e, "/a", nil)
 				if table.Fire(wire.EventNodeDataChanged, "/a", nil) == nil {
-					t.Errorf("event %d for a watch of kind %d ended one of kind %d", e, once, lasting)
+					t.Errorf("event %d for a watch of kind %d removed a watch of kind %d", e, once, lasting)
 				}
 				table.Add(1, "/a", once)
 				if !table.Remove(1, "/a", typeOf[lasting]) || !table.Has(1, "/a", typeOf[once]) {
-					t.Errorf("removing a watch of kind %d took one of kind %d along", lasting, once)
+					t.Errorf("removing a watch of kind %d also removed one of kind %d", lasting, once)
 				}
 			}
 		}

@@ -8,18 +8,18 @@ type watcher struct {
 	number  uint32
 	dropped bool // the connection has ended; its watches no longer fire or count, and wait for Reclaim
 	byKind  [kinds]watchSet
-	// nodes and children count the paths on which the connection gets events of the node, and of its children.
+	// nodes and children count the paths that the connection watches with one of nodeKinds, and with one of childKinds.
 	nodes, children int
 	bytes           int64
 }
 
 // watchSet is a connection's watches of one kind.
 type watchSet struct {
-	paths map[uint32]uint32 // from the number of a path to the number of the watch
+	paths map[uint32]uint32 // maps a path id to a watch id
 	peak  int               // the most entries that paths has had
 }
 
-// minShrink is the peak from which a watchSet is worth shrinking.
+// minShrink is the minimum peak size at which a watchSet is worth shrinking.
 const minShrink = 32
 
 func (s *watchSet) put(path, watch uint32) {
@@ -30,7 +30,7 @@ func (s *watchSet) put(path, watch uint32) {
 	s.peak = max(s.peak, len(s.paths))
 }
 
-// shrink copies a set that is mostly empty, since Go's maps keep their memory.
+// shrink reallocates the map if it is mostly empty, because Go maps do not release memory when entries are deleted.
 func (s *watchSet) shrink() {
 	if s.peak >= minShrink && len(s.paths) <= s.peak/8 {
 		smaller := make(map[uint32]uint32, len(s.paths))

@@ -37,7 +37,8 @@ func Permitted(acl []wire.ACL, perm wire.Perm, auth []wire.ID) bool {
 	return false
 }
 
-// fixACL checks the ACL that the record's client gave, and returns it as it is stored.
+// fixACL validates the ACL in the record's request, and returns it in the form to store. An ACL that an Apache
+// ZooKeeper leader has already accepted is returned unchanged.
 func (e *evaluation) fixACL(acl []wire.ACL) ([]wire.ACL, wire.ErrorCode) {
 	if e.rec.Flags&schema.FlagRelayed != 0 {
 		return acl, wire.OK

@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// ACLMentions reports whether an identity appears in the ACL of the znode at path, or in one of the ACLs that many
-// nodes share. Other ACLs are rare, and are not searched.
+// ACLMentions reports whether an identity appears in the ACL of the znode at path, or in any interned ACL. ACLs that
+// did not fit in the table of interned ACLs are rare, and are not searched.
 func (t *Tree) ACLMentions(id wire.ID, path string) bool {
 	if n := t.find(path); n != 0 && slices.ContainsFunc(*t.nodes.ACL(n), func(a wire.ACL) bool { return a.ID == id }) {
 		return true
@@ -23,8 +23,8 @@ func (t *Tree) CanReadAll(ids []wire.ID) bool {
 	return t.nodes.EachACL(func(acl []wire.ACL) bool { return len(acl) == 0 || Permitted(acl, wire.PermRead, ids) })
 }
 
-// RestrictingACLs returns the ACLs of the znode at path and of its ancestors that are not world-readable. The caller
-// must not modify them.
+// RestrictingACLs returns those ACLs of the znode at path and of its ancestors that do not grant READ to everybody. The
+// caller must not modify them.
 func (t *Tree) RestrictingACLs(path string) (acls [][]wire.ACL) {
 	for {
 		if n := t.find(path); n != 0 {

@@ -32,8 +32,8 @@ func (e *evaluation) auth() []wire.ID {
 // FlagNoDigest, and altNames.
 type schemes uint16
 
-// altNames means that certificates are identified by subject alternative names. It is derived, and never set in a
-// record.
+// altNames is the bit in schemes that allows subject alternative names as x509 ids in ACLs. It is derived from the
+// client's identities, and is never stored in a record's flags.
 const altNames schemes = 1 << 8
 
 func (e *evaluation) schemes() schemes {

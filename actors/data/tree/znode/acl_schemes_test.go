@@ -28,7 +28,8 @@ func TestSchemes_ValidateIDsPerScheme(t *testing.T) {
 	}
 }
 
-// TestTree_SASLAndX509ACLsNeedVersionAndFlags: ACLs may name users of SASL and owners of certificates if the record's version and flags allow it.
+// TestTree_SASLAndX509ACLsNeedVersionAndFlags: ACLs may name users of SASL and owners of certificates if the record's
+// version and flags allow it.
 func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	bob := wire.ACL{Perms: 31, ID: id("sasl", "bob")}
 	mine := wire.ACL{Perms: 31, ID: id("auth", "")}
@@ -51,7 +52,8 @@ func TestTree_SASLAndX509ACLsNeedVersionAndFlags(t *testing.T) {
 	w.fails(wire.NoAuth, set("/a", "x"))
 }
 
-// TestTree_ACLsAcceptSubjectAltNames: a client that is known by an alternative name of its certificate may use such names in ACLs.
+// TestTree_ACLsAcceptSubjectAltNames: a client that is known by an alternative name of its certificate may use such
+// names in ACLs.
 func TestTree_ACLsAcceptSubjectAltNames(t *testing.T) {
 	other := wire.ACL{Perms: 31, ID: id("x509", "spiffe://example.com/other")}
 	w := newFixture(t)

@@ -74,7 +74,7 @@ func TestFixACL_CostIsLinear(t *testing.T) {
 		for i := range acl {
 			acl[i] = anyone(wire.Perm(i))
 		}
-		least := time.Hour // of several runs, since the garbage collector may run during one
+		least := time.Hour // best of several runs, since the garbage collector may disturb one
 		for range 5 {
 			begin := cpuTime(t)
 			got, code := fixACL(slices.Concat(acl, acl), nil, 0)
@@ -129,7 +129,7 @@ func TestPermitted_MatchesIdentitiesByScheme(t *testing.T) {
 		}
 	}
 	if !Permitted([]wire.ACL{anyone(wire.PermAdmin)}, wire.PermRead|wire.PermAdmin, nil) {
-		t.Error("one of the permissions asked for is enough")
+		t.Error("access is denied although the ACL grants one of the requested permissions")
 	}
 }
 
@@ -161,7 +161,7 @@ func TestTree_EqualACLsAreShared(t *testing.T) {
 	first, _ := w.tree.Lookup("/n0")
 	for _, path := range []string{"/n1", "/n99", "/set"} {
 		if z, _ := w.tree.Lookup(path); z.ACL != first.ACL {
-			t.Errorf("%s has an ACL of its own", path)
+			t.Errorf("%s does not share the interned ACL", path)
 		}
 	}
 }

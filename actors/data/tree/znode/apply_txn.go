@@ -25,22 +25,22 @@ type Change struct {
 	Node *schema.Znode
 }
 
-// Txn contains the changes that a record makes, in order. The zero Txn changes nothing but the tree's
-// zxid.
+// Txn is the result of evaluating a record: the changes to make to the tree, in order. Applying the zero Txn only
+// advances the tree's zxid.
 type Txn struct {
 	Changes       []Change
-	OpenedSession *schema.Session // the session that is opened, by the id in the record
+	OpenedSession *schema.Session // the session to create, under the record's session id; nil if none
 	ClosesSession bool            // the record's session is removed; Changes removes its ephemerals
 	// DeferredRemovals are znodes to remove after Changes. Only EvaluateIncrementally sets them, and only
 	// ApplyTxnIncrementally removes them: a million Changes would take too much memory.
 	DeferredRemovals []string
-	// NoOps lists, in order, the positions in a multi of Keeper operations that succeeded without a change; 0 for such
-	// an operation outside a multi.
+	// NoOps lists, in order, the indexes of the ClickHouse Keeper operations in a multi that succeeded without changing
+	// anything. An operation outside a multi has index 0.
 	NoOps []int
 }
 
-// Event is a change that watches may wait for. ACL is the ACL of the node at Path: only clients that
-// may read the node are told.
+// Event is a change that can trigger watches. ACL is the ACL of the node at Path: only clients that may read the node
+// are notified.
 type Event struct {
 	Type  wire.EventType
 	Path  string
@@ -48,8 +48,8 @@ type Event struct {
 	Bytes int // length of the data that was written
 }
 
-// ApplyTxn applies a Txn at the record's zxid, and appends the events that it causes to events. It
-// cannot fail: a Txn that does not fit the tree is a bug, and panics.
+// ApplyTxn applies a Txn at the record's zxid, and appends the watch events that it causes to events. It cannot fail: a
+// Txn that is inconsistent with the tree is a bug, and causes a panic.
 func (t *Tree) ApplyTxn(r *schema.Record, txn *Txn, events []Event) []Event {
 	if r.Zxid <= t.applied {
 		panic("znode: " + r.Zxid.String() + " performed after " + t.applied.String())

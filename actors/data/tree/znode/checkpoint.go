@@ -14,16 +14,16 @@ import (
 // dirtySet tracks the nodes and sessions changed since the last checkpoint began, and those that a running checkpoint
 // has yet to capture. Each node's mark says which list it is in, so marking it dirty needs no search.
 type dirtySet struct {
-	mark                 uint8    // the mark of nodes in the list nodes; those in pending have the other one
+	mark                 uint8    // mark (1 or 2) of the entries in nodes; those in pending have the other mark
 	nodes, pending       []change // in the order of changes; a node that was removed and created again appears twice
-	captured             int      // number of entries in pending that are done
+	captured             int      // number of entries in pending that have been captured
 	sessions, pendingSes map[wire.SessionID]struct{}
 	taking               *Snapshot
-	values               []capture // captured so far
+	values               []capture // the values captured so far for the snapshot in progress
 }
 
-// A node's mark is 0 if it is clean, and otherwise 1 or 2. The two swap meanings at each checkpoint: the other of m is
-// marks - m.
+// marks is the sum of the two dirty marks, so marks - m is the opposite of mark m. A clean node has mark 0. The marks 1
+// and 2 swap meanings at each checkpoint: one means changed since it began, and the other means not captured yet.
 const marks = 1 + 2
 
 // Snapshot holds the values, as of one zxid, of all nodes and sessions changed since the previous snapshot. The values
@@ -37,11 +37,11 @@ type Snapshot struct {
 	Sessions       map[wire.SessionID]*schema.Session
 }
 
-// storedOverhead is the approximate number of bytes that a znode takes on disk besides its name and data,
-// and that a session takes.
+// storedOverhead is the approximate size on disk of a session, or of a znode excluding its name and data, in bytes.
 const storedOverhead = 100
 
-// change is a dirty node. Its slab slot may have been reused since.
+// change identifies a node that has changed since the last checkpoint. n is only a hint, because the NodeID may have
+// been reassigned to another node.
 type change struct {
 	path string
 	n    slab.NodeID
@@ -119,7 +119,7 @@ func (t *Tree) BeginSnapshot() {
 	}
 }
 
-// ContinueSnapshot captures up to n more nodes, and returns the snapshot once it is complete, and nil before. The tree
+// ContinueSnapshot captures up to n more nodes. It returns the snapshot if it is complete, and nil otherwise. The tree
 // may change between calls.
 func (t *Tree) ContinueSnapshot(n int) *Snapshot {
 	d := &t.dirty
@@ -156,8 +156,8 @@ func (t *Tree) captureSession(id wire.SessionID) {
 // Loader rebuilds a tree from a checkpoint. Nodes must be added in byte order of their paths, or depth first.
 type Loader struct {
 	t *Tree
-	// prefixes holds the added nodes whose paths are prefixes of the last path, shortest first. In both orders it
-	// includes the next node's parent.
+	// prefixes holds the added nodes whose paths are prefixes of the last path, shortest first. With either input
+	// order, it includes the parent of the next node.
 	prefixes []change
 }
 
@@ -171,7 +171,7 @@ func (l *Loader) AddNode(path string, z *schema.Znode) bool {
 
 // AddNodeWithDigest is AddNode for callers that have already computed the node's Digest.
 func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) bool {
-	if IsBuiltIn(path) { // every tree has it
+	if IsBuiltIn(path) { // the new tree already has the built-in nodes
 		l.t.replace(l.t.find(path), path, z)
 		return true
 	}
@@ -185,7 +185,7 @@ func (l *Loader) AddNodeWithDigest(path string, z *schema.Znode, digest uint64) 
 	return true
 }
 
-// parent returns the node at parentPath, which path is below, or 0 if it does not exist.
+// parent returns the parent of the node at path, or 0 if it has not been added. parentPath is the parent's path.
 func (l *Loader) parent(path, parentPath string) slab.NodeID {
 	last := len(l.prefixes) - 1
 	for last >= 0 && !strings.HasPrefix(path, l.prefixes[last].path) {

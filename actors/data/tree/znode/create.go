@@ -13,8 +13,8 @@ import (
 // ephemeralOwner.
 const maxTTL = 1<<40 - 1
 
-// create makes its checks in ZooKeeper's order, which clients can see from the errors: mode and TTL,
-// session, path, ACL, parent, permission, name, existence, ephemeral parent, quota.
+// create evaluates a create request. The order of the checks decides which error a client gets, so it matches
+// ZooKeeper's: mode and TTL, session, path, ACL, parent, permission, name, existence, ephemeral parent, quota.
 func (e *evaluation) create(q *wire.Create) (wire.Body, wire.ErrorCode) {
 	if code := e.checkMode(q); code != wire.OK {
 		return nil, code

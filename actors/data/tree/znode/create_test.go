@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestCreate_OrderOfChecks: each request breaks the rule that it is refused for and, if
-// possible, all rules that are checked later.
+// TestCreate_OrderOfChecks: each request fails one check and, if possible, all later checks too, so that its error code
+// shows which check runs first.
 func TestCreate_OrderOfChecks(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/open"), createACL("/closed", anyone(wire.PermAll&^wire.PermCreate)), create("/closed2"),
@@ -116,7 +116,7 @@ func TestCreate_SequenceCountsCreates(t *testing.T) {
 		return w.ok(createMode(path, wire.ModePersistentSequential)).(*wire.PathReply).Path
 	}
 	if p := seq("/"); p != "/0000000000" {
-		t.Errorf("the first under the root: %s", p)
+		t.Errorf("the first sequential znode under the root is %s", p)
 	}
 	w.ok(create("/p"), create("/p/a"), createMode("/p/b", wire.ModeEphemeral), del("/p/a"), del("/p/b"))
 	w.fails(wire.NodeExists, create("/p"))
@@ -206,7 +206,7 @@ func TestCreate_CopiesData(t *testing.T) {
 	}
 	w.ok(&wire.SetData{Path: "/b", Version: -1})
 	if z, _ := w.tree.Lookup("/b"); z.Data != nil {
-		t.Error("null became empty")
+		t.Error("null data was stored as empty data")
 	}
 }
 

@@ -49,7 +49,7 @@ func appendACL(b []byte, a *wire.ACL) []byte {
 	return append(b, a.ID.ID...)
 }
 
-// dataLength returns different numbers for null and for empty data.
+// dataLength returns the length of b for hashing. Null data gets a special value, so that it differs from empty data.
 func dataLength(b []byte) uint64 {
 	if b == nil {
 		return ^uint64(0)
@@ -57,16 +57,16 @@ func dataLength(b []byte) uint64 {
 	return uint64(len(b))
 }
 
-// SessionDigest returns what a session adds to the tree's digest.
+// SessionDigest returns a session's contribution to the tree's digest.
 func SessionDigest(id wire.SessionID, s *schema.Session) uint64 {
 	b := binary.LittleEndian.AppendUint64(nil, uint64(id))
 	b = binary.LittleEndian.AppendUint32(b, uint32(s.Timeout))
 	return xxhash.Sum64(append(b, s.Password...))
 }
 
-// DataDigest returns the part of Digest that a backup preserves: all znodes but ConfigPath, and no sessions, whose
-// passwords a backup lacks. It takes time linear in the number of sessions, and must not be called during
-// ApplyTxnIncrementally.
+// DataDigest returns the digest of the data that a backup preserves: all znodes except ConfigPath. Sessions are
+// excluded, because a backup lacks their passwords. It takes time linear in the number of sessions, and must not be
+// called during ApplyTxnIncrementally.
 func (t *Tree) DataDigest() uint64 {
 	sum := t.digest - t.nodes.Digest(t.find(ConfigPath))
 	for id, s := range t.sessions.all() {

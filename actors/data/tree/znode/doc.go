@@ -7,12 +7,12 @@
 // on the same tree gives the same Txn on every server, since the record contains everything that
 // servers could see differently: time, identities, configuration.
 //
-// The value of a znode (schema.PackZnode) is immutable: a change replaces it. So replies and checkpoints may
+// The value of a znode (schema.Znode) is immutable: a change replaces it. So replies and checkpoints may
 // refer to values while the tree changes. The znodes are stored in memory that the garbage collector
 // does not scan (package slab).
 //
 // The tree also contains the rest of the replicated state: the table of sessions, a digest of
 // everything, and the set of nodes that have changed since the last checkpoint.
 //
-// Package watch has the watches. Nothing here knows of connections.
+// Watches are in package watch. This package knows nothing about connections.
 package znode

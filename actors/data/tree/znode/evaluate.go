@@ -13,7 +13,8 @@ import (
 type View interface {
 	// Lookup returns a znode's value and the number of its children; nil if it does not exist.
 	Lookup(path string) (z *schema.Znode, children int)
-	// Children returns the names of a znode's children, in no order, and their total length. Callers must not change the list.
+	// Children returns the names of a znode's children, in no order, and their total length. Callers must not change
+	// the list.
 	Children(path string) (names []string, bytes int)
 	// Descendants returns the number of znodes below path, and the length of their data and its own.
 	Descendants(path string) (count int, bytes int64)
@@ -31,7 +32,7 @@ type Outcome struct {
 	// Panic is the value that Evaluate panicked with, if it did. This is a bug, and has to be logged.
 	// The client gets SystemError, the same from every server.
 	Panic any
-	// OverQuota is the path of the change that a quota has refused, "" if none has.
+	// OverQuota is the path whose write was refused for exceeding a quota, or "".
 	OverQuota string
 }
 
@@ -44,11 +45,11 @@ type evaluation struct {
 	view      View
 	rec       *schema.Record
 	changes   []Change
-	refused   string              // the path that a quota has refused
+	refused   string              // the path whose write exceeded a quota
 	grown     int                 // net bytes added by the operations so far; see grow
 	removal   int                 // temporary memory of recursive removals; see subtreePaths
 	overlay   map[string]overlaid // nil if there is one operation only, and no quota to update
-	added     map[string]names    // the names of znodes that were created, by the parent's path; nil if no operation needs them
+	added     map[string]names    // names of the created znodes by parent path; nil unless a removeRecursive needs them
 	gone      []string            // see Txn.DeferredRemovals
 	idle      []int               // see Txn.NoOps
 	addsQuota bool                // an operation so far has created quota limits
@@ -57,17 +58,17 @@ type evaluation struct {
 
 type names map[string]struct{}
 
-// overlaid is a node as the changes so far have left it.
+// overlaid is the state of a znode after the operations of the record that have been evaluated so far.
 type overlaid struct {
 	z        *schema.Znode // nil if removed
 	children int
 }
 
-// Evaluate computes what a record does, and the answer to its client. It changes nothing.
+// Evaluate computes the changes that a record makes, and the reply to its client. It does not modify the tree.
 func Evaluate(v View, r *schema.Record) (txn Txn, out Outcome) { return evaluate(v, r, nil) }
 
-// EvaluateIncrementally is Evaluate for a record that may change many znodes, and calls pause in between. The tree must
-// not change until it returns.
+// EvaluateIncrementally is like Evaluate, but calls pause regularly so that a large record does not block reads. The
+// tree must not change until it returns.
 func (t *Tree) EvaluateIncrementally(r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) {
 	return evaluate(t, r, pause)
 }
@@ -126,7 +127,7 @@ func evaluate(v View, r *schema.Record, pause YieldFunc) (txn Txn, out Outcome) 
 	return Txn{Changes: e.changes, DeferredRemovals: e.gone, NoOps: e.idle}, Outcome{Body: body}
 }
 
-// request returns a record's request, and decodes it if that was not done before.
+// request returns a record's request, decoding it from the body if necessary.
 func request(r *schema.Record) (wire.Request, error) {
 	if r.Request != nil || r.DecodeErr != nil {
 		return r.Request, r.DecodeErr
@@ -134,7 +135,7 @@ func request(r *schema.Record) (wire.Request, error) {
 	return wire.DecodeRequest(r.Op, r.Body)
 }
 
-// operation evaluates one operation, which stands alone or is part of a multi.
+// operation evaluates one write operation, either on its own or as part of a multi.
 func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 	switch q := req.(type) {
 	case *wire.Create:
@@ -159,8 +160,8 @@ func (e *evaluation) operation(req wire.Request) (wire.Body, wire.ErrorCode) {
 	panic(fmt.Sprintf("%v cannot be evaluated", req.Op()))
 }
 
-// multi evaluates a multi, whose operations are done all or not at all. The reply to one that failed
-// has a code for each operation: OK before the failed one, RuntimeInconsistency after it.
+// multi evaluates a multi, which is atomic. If an operation fails, the reply has an error code for each operation: OK
+// for those before the failed one, and RuntimeInconsistency for those after it.
 func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 	e.overlay, e.changes = make(map[string]overlaid, len(m.Ops)), make([]Change, 0, 2*len(m.Ops))
 	malformed := Outcome{Err: wire.MarshallingError}
@@ -168,7 +169,7 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 		return Txn{}, malformed
 	}
 	if e.rec.ClusterVersion < schema.ClusterVersionRestore && slices.ContainsFunc(m.Ops, isRestoreOp) {
-		return Txn{}, malformed // as on servers of earlier releases, which cannot decode it
+		return Txn{}, malformed // match earlier releases, which cannot decode these operations
 	}
 	if slices.ContainsFunc(m.Ops, func(op wire.Request) bool { return op.Op() == wire.OpRemoveRecursive }) {
 		e.added = make(map[string]names)
@@ -196,8 +197,8 @@ func (e *evaluation) multi(m *wire.Multi) (Txn, Outcome) {
 
 func isRead(op wire.Request) bool { return !op.Op().IsWrite() }
 
-// isMalformed reports whether an operation makes the whole multi invalid, wherever it stands: its path is
-// null, or it is a create whose mode does not exist or needs a time to live.
+// isMalformed reports whether an operation invalidates the whole multi, regardless of its position: its path is null,
+// or it is a create whose mode is unknown or requires a missing TTL.
 func isMalformed(op wire.Request) bool {
 	switch q := op.(type) {
 	case *wire.Create:
@@ -260,8 +261,8 @@ func failedMulti(n, failed int, code wire.ErrorCode) *wire.MultiReply {
 	return &wire.MultiReply{Results: results}
 }
 
-// resultType returns the op code that a multi's reply has for an operation. Those that return a Stat
-// have the code of create2.
+// resultType returns the opcode of an operation's result in a multi reply. createContainer and createTTL return a Stat,
+// so their results use the opcode of create2.
 func resultType(op wire.OpCode) wire.OpCode {
 	if op == wire.OpCreateContainer || op == wire.OpCreateTTL {
 		return wire.OpCreate2
@@ -306,7 +307,8 @@ func (e *evaluation) lookup(path string) (*schema.Znode, int) {
 	return e.view.Lookup(path)
 }
 
-// emit adds a change. children is the number of children that the node has after it.
+// emit appends a change to the transaction and updates the overlay. children is the node's child count after the
+// change.
 func (e *evaluation) emit(c Change, children int) {
 	e.changes = append(e.changes, c)
 	if e.overlay == nil {
@@ -324,7 +326,8 @@ func (e *evaluation) emit(c Change, children int) {
 	}
 }
 
-// noteAdded notes a znode that is created, for a later operation that lists its parent's children.
+// noteAdded records a created znode, so that a later removeRecursive in the same multi finds it among its parent's
+// children.
 func (e *evaluation) noteAdded(path string) {
 	if e.added == nil {
 		return
@@ -344,8 +347,8 @@ func (e *evaluation) permit(z *schema.Znode, perm wire.Perm) wire.ErrorCode {
 	return wire.NoAuth
 }
 
-// nextVersion returns the version after v. From ZooKeeper 3.10 on it is never -1, because a client that
-// asks for version -1 means any.
+// nextVersion returns the version after v. As in ZooKeeper 3.10, it skips -1 after an overflow, because -1 in a request
+// means any version. Records of cluster versions before rules39 do not skip it.
 func (e *evaluation) nextVersion(v int32) int32 {
 	if v++; v == -1 && e.rec.ClusterVersion >= rules39 {
 		return 0

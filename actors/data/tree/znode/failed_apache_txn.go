@@ -5,7 +5,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// failure decodes the reply to a request that the Apache ZooKeeper ensemble, which this server follows, has refused.
+// failure converts the body of an error record to the client's reply. Such a record is written during a migration, when
+// the Apache ZooKeeper leader that this server follows has rejected a request.
 func failure(body []byte) Outcome {
 	f, err := schema.DecodeFailedWrite(body)
 	switch {

@@ -7,7 +7,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestEvaluate_FailedApacheTxnChangesNothing: a request that the old ensemble has refused changes nothing, and its client gets the same error.
+// TestEvaluate_FailedApacheTxnChangesNothing: a request that the Apache leader has refused changes nothing, and its
+// client gets the same error.
 func TestEvaluate_FailedApacheTxnChangesNothing(t *testing.T) {
 	codes := []wire.ErrorCode{wire.OK, wire.NoNode}
 	for _, c := range []struct {
@@ -28,7 +29,8 @@ func TestEvaluate_FailedApacheTxnChangesNothing(t *testing.T) {
 	}
 }
 
-// TestEvaluate_ApacheTxnACLIsStoredUnchanged: an ACL that the old ensemble has accepted is stored unchanged, also if its scheme is unknown here.
+// TestEvaluate_ApacheTxnACLIsStoredUnchanged: an ACL that the Apache leader has accepted is stored unchanged, also if
+// its scheme is unknown here.
 func TestEvaluate_ApacheTxnACLIsStoredUnchanged(t *testing.T) {
 	acl := []wire.ACL{{Perms: wire.PermRead, ID: wire.ID{Scheme: "ticket", ID: "7"}}}
 	for flags, want := range map[schema.RecordFlags]wire.ErrorCode{schema.FlagSkipACL: wire.InvalidACL, schema.FlagSkipACL | schema.FlagRelayed: wire.OK} {

@@ -74,7 +74,7 @@ func (w *fixture) do(q wire.Request) Outcome {
 	return out
 }
 
-// failed reports whether a client is told that nothing was done.
+// failed reports whether an outcome is an error, or the reply to a failed multi.
 func failed(out Outcome) bool {
 	if out.Err != wire.OK {
 		return true
@@ -128,7 +128,7 @@ func (w *fixture) gone(path string) {
 	}
 }
 
-// as calls do while the client has another identity.
+// as runs the function do with the client authenticated as id.
 func (w *fixture) as(id wire.ID, do func()) {
 	defer func(was []wire.ID) { w.auth = was }(w.auth)
 	w.auth = []wire.ID{{Scheme: "ip", ID: "127.0.0.1"}, id}
@@ -191,7 +191,7 @@ func digest(perms wire.Perm, id string) wire.ACL {
 // changed returns the number of nodes that have changed since the last checkpoint began.
 func (t *Tree) changed() int { return len(t.dirty.nodes) }
 
-// flat contains everything in a tree as plain values, which can be compared.
+// flat is a copy of a tree's whole content as plain values, for comparisons.
 type flat struct {
 	applied    wire.Zxid
 	digest     uint64

@@ -7,9 +7,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// virtualRoot is the parent of Keeper's virtual paths, whose content the server generates for ClickHouse. Real znodes
-// may be stored there by an earlier release or a followed Apache ZooKeeper. They are shadowed for clients, because they
-// could announce another server's features.
+// virtualRoot is the parent of ClickHouse Keeper's virtual paths, whose content the server generates. An earlier
+// release, or an Apache ZooKeeper during a migration, may have stored real znodes at these paths. Those znodes are
+// shadowed (hidden from clients), because they could announce another server's features.
 const virtualRoot = "/keeper"
 
 // The virtual paths.
@@ -36,8 +36,8 @@ func IsVirtual(path string) bool {
 	return false
 }
 
-// CountShadowed returns how many stored znodes at virtual paths are below a znode, and how many of them are its
-// children.
+// CountShadowed counts the stored znodes that Keeper's virtual paths hide from clients. It returns how many are
+// descendants of the given path, and how many are its direct children.
 func (t *Tree) CountShadowed(below string) (all, children int) {
 	if below = normalizeRoot(below); below != "/" && below != virtualRoot {
 		return 0, 0
@@ -56,7 +56,8 @@ func (t *Tree) CountShadowed(below string) (all, children int) {
 	return all, children
 }
 
-// validPath reports whether the record's client may use a path.
+// validPath reports whether a path is well formed. Records with FlagKeeper follow ClickHouse Keeper's rules, and all
+// others follow ZooKeeper's.
 func (e *evaluation) validPath(path string) bool {
 	if e.rec.Flags&schema.FlagKeeper != 0 {
 		return wire.ValidKeeperPath(path)
@@ -69,8 +70,8 @@ func (e *evaluation) reserved(path string) bool {
 	return IsVirtual(path) && e.rec.ClusterVersion >= schema.ClusterVersionKeeper && e.rec.Flags&schema.FlagRelayed == 0
 }
 
-// removeShadowed removes a znode's children if all of them are shadowed by virtual paths, and reports whether they
-// were.
+// removeShadowed removes the children of /keeper if all of them are hidden by virtual paths, so that they do not
+// prevent its deletion. It reports whether it removed them.
 func (e *evaluation) removeShadowed(path string, children int) bool {
 	if path != virtualRoot || e.rec.ClusterVersion < schema.ClusterVersionKeeper || e.rec.Flags&schema.FlagRelayed != 0 {
 		return false
@@ -109,7 +110,8 @@ func (e *evaluation) keeperOp(req wire.Request) wire.ErrorCode {
 	return wire.Unimplemented
 }
 
-// recordNoOp records a Keeper operation that succeeded without a change. before is the number of changes before it.
+// recordNoOp adds op's position to Txn.NoOps if op is a ClickHouse Keeper operation that changed nothing. before is the
+// number of changes that the transaction had before op.
 func (e *evaluation) recordNoOp(op wire.Request, position, before int) {
 	if len(e.changes) == before && len(e.gone) == 0 && op.Op().OfKeeper() {
 		e.idle = append(e.idle, position)

@@ -107,7 +107,8 @@ func TestKeeper_RemoveRecursiveDeletesSubtree(t *testing.T) {
 	w.fails(wire.NoAuth, removeAll("/q/x", 9))
 }
 
-// TestKeeper_RemoveRecursiveSeesEarlierMultiOperations: it removes what earlier operations have created, and not what they have deleted or moved.
+// TestKeeper_RemoveRecursiveSeesEarlierMultiOperations: removeRecursive in a multi removes the znodes that earlier
+// operations have created, and skips those that they have deleted or moved.
 func TestKeeper_RemoveRecursiveSeesEarlierMultiOperations(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/a/old"), create("/a/old/x"), create("/a/gone"))
@@ -121,8 +122,8 @@ func TestKeeper_RemoveRecursiveSeesEarlierMultiOperations(t *testing.T) {
 	}
 }
 
-// TestKeeper_RecreatedZnodeHasNoOldChildren: a znode that a multi creates again has none of the children of the former one, and an earlier list of
-// many children costs later operations nothing.
+// TestKeeper_RecreatedZnodeHasNoOldChildren: a znode that a multi deletes and recreates has none of its former
+// children, and later operations do not scan the former child list.
 func TestKeeper_RecreatedZnodeHasNoOldChildren(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"))
@@ -162,7 +163,7 @@ func (v *countingView) Children(path string) ([]string, int) {
 	return names, bytes
 }
 
-// TestKeeper_RemoveRecursiveReleasesQuota: what is removed recursively no longer counts.
+// TestKeeper_RemoveRecursiveReleasesQuota: recursively removed znodes no longer count against the quota.
 func TestKeeper_RemoveRecursiveReleasesQuota(t *testing.T) {
 	w := newFixture(t)
 	w.ok(create("/a"), create("/zookeeper/quota/a"), createData("/zookeeper/quota/a/zookeeper_limits", "count=9,bytes=-1"), create("/zookeeper/quota/a/zookeeper_stats"),

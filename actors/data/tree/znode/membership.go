@@ -30,7 +30,7 @@ func (t *Tree) SetMembership(list string, version wire.Zxid, at int64) {
 	t.dirty.reset()
 }
 
-// listData returns the data of the node at ConfigPath.
+// listData formats a membership and its version as the data of /zookeeper/config.
 func listData(list string, version wire.Zxid) []byte {
 	return fmt.Appendf(nil, "%sversion=%x", list, uint64(version))
 }

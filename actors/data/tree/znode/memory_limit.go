@@ -9,8 +9,8 @@ import (
 const nodeCost = 80
 
 // grow accounts for the memory that the record's operations add, or free if bytes is negative. While the memory is full
-// (schema.FlagMemoryFull), it refuses net growth. The error is SystemError, because some clients disconnect on codes that they
-// do not know, such as QuotaExceeded.
+// (schema.FlagMemoryFull), it refuses net growth. The error is SystemError, because some clients disconnect on codes
+// that they do not know, such as QuotaExceeded.
 func (e *evaluation) grow(bytes int) wire.ErrorCode {
 	if e.grown += bytes; e.grown > 0 && e.rec.Flags&schema.FlagMemoryFull != 0 {
 		return wire.SystemError

@@ -12,7 +12,7 @@ func IsBuiltIn(path string) bool {
 	return path == "/" || path == systemPath || path == quotaPath || path == ConfigPath
 }
 
-// delete checks the parent first, and then the node itself, as ZooKeeper does.
+// delete evaluates a delete request. Like ZooKeeper, it checks the parent before the znode itself.
 func (e *evaluation) delete(q *wire.Delete) (wire.Body, wire.ErrorCode) {
 	if q.Path == wire.NullPath {
 		return nil, wire.MarshallingError

@@ -149,10 +149,10 @@ func TestSession_CloseRemovesItsEphemerals(t *testing.T) {
 	}
 	w.fails(wire.SessionExpired, create("/late"))
 	w.fails(wire.SessionExpired, multi(create("/late")))
-	w.ok(&wire.CloseSession{}) // a second one finds nothing to do
+	w.ok(&wire.CloseSession{}) // closing the session again is a no-op
 	w.gone("/late")
 	if _, ok := w.tree.Session(0x88); !ok || len(w.tree.Ephemerals(0x88)) != 1 {
-		t.Error("the other session has lost something")
+		t.Error("closing a session affected another session")
 	}
 }
 
@@ -171,7 +171,7 @@ func TestSession_CreateStoresTimeoutAndPassword(t *testing.T) {
 	}
 	w.ok(createMode("/m1", wire.ModeEphemeral), createMode("/m10", wire.ModeEphemeral), createMode("/x", wire.ModeEphemeral))
 	if got := w.tree.EphemeralsUnder(testSession, "/m1"); len(got) != 2 || got[0] != "/m1" || got[1] != "/m10" {
-		t.Errorf("the prefix is one of the string, not of the path: %v", got)
+		t.Errorf("the prefix must match as a string, not by path components: got %v", got)
 	}
 }
 
@@ -267,14 +267,14 @@ func TestEvaluate_PanicIsSystemError(t *testing.T) {
 	}
 }
 
-// TestApplyTxn_PanicsOnOutOfOrderZxid: it is a bug to perform a record twice.
+// TestApplyTxn_PanicsOnOutOfOrderZxid: applying a record twice or out of order is a bug, and panics.
 func TestApplyTxn_PanicsOnOutOfOrderZxid(t *testing.T) {
 	w := newFixture(t)
 	for _, z := range []wire.Zxid{w.zxid, w.zxid - 1} {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("%v is performed after %v", z, w.zxid)
+					t.Errorf("%v was applied after %v without a panic", z, w.zxid)
 				}
 			}()
 			w.tree.ApplyTxn(&schema.Record{Zxid: z}, &Txn{}, nil)

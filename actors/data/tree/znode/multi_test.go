@@ -38,7 +38,7 @@ func TestMulti_ReturnsOneResultPerOperation(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if r := w.results(); len(r) != 0 {
-		t.Errorf("an empty one: %+v", r)
+		t.Errorf("an empty multi returned %+v", r)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestMulti_FailureUndoesEverything(t *testing.T) {
 		}
 	}
 	if p := w.ok(createMode("/p/s", wire.ModePersistentSequential)).(*wire.PathReply).Path; p != "/p/s0000000001" {
-		t.Errorf("the counter moved: %s", p)
+		t.Errorf("the sequence counter advanced: created %s", p)
 	}
 }
 
@@ -96,8 +96,8 @@ func TestMulti_SeesItsOwnOperations(t *testing.T) {
 	}
 }
 
-// TestMulti_SeesEarlierChangesToRoot: operations of a multi see the root as changed by earlier ones, also when its path is "" as the
-// parent of "/x".
+// TestMulti_SeesEarlierChangesToRoot: operations of a multi see the root as changed by earlier ones, also when its path
+// is "" as the parent of "/x".
 func TestMulti_SeesEarlierChangesToRoot(t *testing.T) {
 	w := newFixture(t)
 	before := w.stat("/")
@@ -154,7 +154,8 @@ func TestMulti_CreatesMatchZooKeeper38And39(t *testing.T) {
 	}
 }
 
-// TestMulti_InvalidOperationFailsAsInZooKeeper: some make the whole multi invalid, and others are errors in its reply.
+// TestMulti_InvalidOperationFailsAsInZooKeeper: some invalid operations fail the whole multi request, and others yield
+// per-operation errors in its reply.
 func TestMulti_InvalidOperationFailsAsInZooKeeper(t *testing.T) {
 	missing := &wire.Check{Path: "/none", Version: -1}
 	malformed := []wire.Request{createAt(wire.OpCreate, "/x", 5), createAt(wire.OpCreate2, "/x", 6), createAt(wire.OpCreateContainer, "/x", 5)}

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// minCachedTree is the node count from which path lookups are cached. A smaller tree fits in the CPU caches.
+	// minCachedTree is the minimum number of znodes for the path cache to be used. A smaller tree fits in the CPU
+	// caches.
 	minCachedTree = 10_000
 	// cacheSlots is the capacity of the path cache.
 	cacheSlots = 1 << 14
@@ -16,9 +17,9 @@ const (
 // pathCache caches recent path lookups. In a large tree, each step down a path is a CPU cache miss. An entry may be
 // stale, so the node's path must be compared before use.
 type pathCache struct {
-	slots []found // by the lowest bits of the path's hash
+	slots []found // indexed by the low bits of the path's hash
 	seed  maphash.Seed
-	from  int // minCachedTree, or less in tests
+	from  int // minimum tree size for caching: minCachedTree, or less in tests
 }
 
 type found struct {

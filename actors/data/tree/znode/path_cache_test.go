@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestFind_PathCacheNeverReturnsStaleNode: find returns the same node as a search from the root, also for remembered paths whose nodes were deleted,
-// moved or created again.
+// TestFind_PathCacheNeverReturnsStaleNode: find returns the same node as a search from the root, also for remembered
+// paths whose nodes were deleted, moved or created again.
 func TestFind_PathCacheNeverReturnsStaleNode(t *testing.T) {
 	for seed := range *seeds {
 		g, tree, found := &workload{Rand: rand.New(rand.NewSource(int64(seed)))}, New(), 0

@@ -8,12 +8,12 @@ import (
 	"troupe/wire/schema"
 )
 
-// YieldFunc is called during a record that may change many znodes, so that reads can be served in between. work is the work
-// done since the last call, one unit per change. A nil YieldFunc means that the record is applied in one step.
+// YieldFunc is called regularly while a large record is evaluated or applied, so that reads can be served in between.
+// work is the work done since the last call, one unit per change. With a nil YieldFunc, the record runs in one step.
 type YieldFunc func(work int)
 
-// preImage holds the old values of what a partly applied record has changed. Until the record is complete, readers see
-// the tree as if it had not begun.
+// preImage holds the old values of the znodes that a partly applied record has changed. Until the record is complete,
+// readers use these values, and so see the tree as it was before the record.
 type preImage struct {
 	nodes map[string]oldNode       // the znodes changed so far, by path
 	lists map[string]*childChanges // the changed lists of children, by the parent's path
@@ -113,7 +113,8 @@ func (t *Tree) MissedEvent(path string, children bool) (p MissedEvent, missed bo
 	return p, p.At > 0
 }
 
-// children returns the names of a znode's children as they were before the record. ok is false if it has not changed them.
+// children returns the names of a znode's children as they were before the record. ok is false if the record has not
+// added or removed any of its children.
 func (b *preImage) children(t *Tree, path string) (names []string, bytes int, ok bool) {
 	path = normalizeRoot(path)
 	l := b.lists[path]
@@ -179,8 +180,8 @@ func (t *Tree) performSaving(c *Change, tell func(*Event)) {
 	}
 }
 
-// ApplyTxnIncrementally is ApplyTxn for a Txn with many changes. It calls pause between changes, and tell for each event.
-// Until it returns, readers see the tree as it was before the record.
+// ApplyTxnIncrementally is ApplyTxn for a Txn with many changes. It calls pause between changes, and tell for each
+// event. Until it returns, readers see the tree as it was before the record.
 func (t *Tree) ApplyTxnIncrementally(r *schema.Record, txn *Txn, pause YieldFunc, tell func(*Event)) {
 	t.preImage = &preImage{nodes: make(map[string]oldNode, len(txn.Changes)/2), lists: make(map[string]*childChanges)}
 	for i := range txn.Changes {

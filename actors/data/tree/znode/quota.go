@@ -47,8 +47,8 @@ func (e *evaluation) quotaOf(path string) string {
 	return quotaOf(path, e.lookup)
 }
 
-// checkQuota refuses a change that would exceed a hard limit, if the record's flags say that these are
-// enforced. As in ZooKeeper, limits and usage are those before a multi's first operation.
+// checkQuota returns QuotaExceeded if a change would exceed a hard limit and the record has FlagEnforceQuota. As in
+// ZooKeeper, all operations of a multi are checked against the limits and usage from before the multi.
 func (e *evaluation) checkQuota(path string, bytes, count int64) wire.ErrorCode {
 	if e.rec.Flags&schema.FlagEnforceQuota == 0 || !e.view.HasQuotas() {
 		return wire.OK
@@ -75,8 +75,8 @@ func (e *evaluation) checkQuota(path string, bytes, count int64) wire.ErrorCode 
 	return wire.OK
 }
 
-// countQuota adds to the usage in a quota's zookeeper_stats. That node's zxids, version and times stay
-// the same, and no watch fires.
+// countQuota adds bytes and count to the usage in a quota's zookeeper_stats znode. That znode's zxids, version and
+// times do not change, and no watch fires.
 func (e *evaluation) countQuota(quota string, bytes, count int64) {
 	if quota == "" || bytes == 0 && count == 0 {
 		return
@@ -97,8 +97,8 @@ func (e *evaluation) countQuota(quota string, bytes, count int64) {
 	e.emit(Change{ChangePut, path, &next}, children)
 }
 
-// fillStats replaces the data of a zookeeper_stats that is being created, whatever the client gave, by
-// the present usage of its path.
+// fillStats initializes a new zookeeper_stats znode with the current usage of its quota's path, replacing the data that
+// the client sent. It does nothing for other znodes.
 func (e *evaluation) fillStats(path string, z *schema.Znode) {
 	if !strings.HasPrefix(path, quotaPath+"/") || !strings.HasSuffix(path, statsName) {
 		return
@@ -106,7 +106,7 @@ func (e *evaluation) fillStats(path string, z *schema.Znode) {
 	of := strings.TrimSuffix(path[len(quotaPath):], statsName)
 	u := newUsage()
 	u.count, u.bytes = e.currentUsage(of)
-	if strings.HasPrefix(path, of+"/") { // the new node is itself below the path, and counts with the data that the client gave
+	if strings.HasPrefix(path, of+"/") { // the stats node is inside the quota's subtree, so it counts, with the client's data
 		u.count, u.bytes = u.count+1, u.bytes+int64(len(z.Data))
 	}
 	z.Data = u.encode()
@@ -133,13 +133,13 @@ func (e *evaluation) currentUsage(path string) (count, bytes int64) {
 	return count, bytes
 }
 
-// usage is the content of a quota node: count=4,bytes=9, and for limits
-// =;byteHardLimit=15;countHardLimit=4. A number that is missing is -1.
+// usage is the parsed data of a quota znode, such as "count=4,bytes=9". In zookeeper_limits, hard limits may follow, as
+// in "=;byteHardLimit=15;countHardLimit=4". A missing value is -1.
 type usage struct{ count, bytes, bytesHard, countHard int64 }
 
 func newUsage() usage { return usage{-1, -1, -1, -1} }
 
-// parseUsage returns false for data that ZooKeeper cannot parse either.
+// parseUsage parses the data of a quota znode. ok is false for data that ZooKeeper cannot parse either.
 func parseUsage(data []byte) (u usage, ok bool) {
 	u = newUsage()
 	if data == nil || strings.IndexAny(string(data), ",;") == 0 {

@@ -28,7 +28,8 @@ func (t *Tree) Quotas() map[string]Quota {
 	return all
 }
 
-// addQuotas adds the quotas of a path, whose node below quotaPath is n, and of all paths below it.
+// addQuotas recursively adds the quotas on path and its descendants to the per-namespace sums. n is the node for path
+// under /zookeeper/quota, and left is the number of nodes that may still be visited.
 func (t *Tree) addQuotas(n slab.NodeID, path string, to map[string]Quota, left *int) {
 	for c := range t.nodes.ChildNodes(n) {
 		if *left--; *left < 0 {

@@ -26,8 +26,8 @@ func TestQuotas_SummedByNamespace(t *testing.T) {
 	}
 }
 
-// TestQuotas_ScanIsBounded: other znodes below /zookeeper/quota, of which clients may create any number, do not delay the
-// tree.
+// TestQuotas_ScanIsBounded: other znodes below /zookeeper/quota, of which clients may create any number, do not delay
+// the tree.
 func TestQuotas_ScanIsBounded(t *testing.T) {
 	tree := New()
 	put := func(path, data string) {

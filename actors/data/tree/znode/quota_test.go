@@ -144,23 +144,23 @@ func TestQuota_MalformedDataIsIgnored(t *testing.T) {
 	w.usage("/a", "junk") // malformed usage is not changed
 }
 
-// TestQuota_OnTheZookeeperPathCountsQuotaZnodes: a quota on /zookeeper counts the nodes that describe quotas, its
-// own among them, while these are created, changed and deleted.
+// TestQuota_OnTheZookeeperPathCountsQuotaZnodes: a quota on /zookeeper counts the quota znodes, including its own, as
+// they are created, changed and deleted.
 func TestQuota_OnTheZookeeperPathCountsQuotaZnodes(t *testing.T) {
 	w := newFixture(t)
 	w.limit("/zookeeper", "count=100")
 	stats := quotaPath + "/zookeeper" + statsName
 	w.ok(create("/zookeeper/x"), create(stats+"/child"))
 	if s := w.stat(stats); s.NumChildren != 1 || s.Cversion != 1 || s.Pzxid != w.zxid {
-		t.Errorf("a child of the stats: %+v", s)
+		t.Errorf("after creating a child of zookeeper_stats: %+v", s)
 	}
 	w.ok(del(stats + "/child"))
 	if s := w.stat(stats); s.NumChildren != 0 || s.Cversion != 2 || s.Pzxid != w.zxid {
-		t.Errorf("a child of the stats is gone: %+v", s)
+		t.Errorf("after deleting a child of zookeeper_stats: %+v", s)
 	}
 	w.ok(set(stats, "count=50,bytes=0"))
 	if s := w.stat(stats); s.Version != 1 || s.Mzxid != w.zxid {
-		t.Errorf("the stats are set: %+v", s)
+		t.Errorf("after setData on zookeeper_stats: %+v", s)
 	}
 	w.ok(set("/zookeeper/x", "12345"), del(stats))
 	w.gone(stats)

@@ -7,7 +7,8 @@ func isRestoreOp(op wire.Request) bool {
 	return op.Op() == wire.OpRaiseCounters || op.Op() == wire.OpMultiSetACL
 }
 
-// raiseCounters lets a restored znode continue the versions and sequence numbers of the znode that was deleted.
+// raiseCounters raises a znode's version, ACL version and sequence counter, so that a znode restored from a backup
+// continues from the values that it had before it was deleted.
 func (e *evaluation) raiseCounters(q *wire.RaiseCounters) wire.ErrorCode {
 	if !e.validPath(q.Path) || e.reserved(q.Path) || q.Path == ConfigPath || min(q.Version, q.Aversion, q.Sequence) < 0 {
 		return wire.BadArguments
@@ -16,7 +17,7 @@ func (e *evaluation) raiseCounters(q *wire.RaiseCounters) wire.ErrorCode {
 	if z == nil {
 		return wire.NoNode
 	}
-	if z.Czxid != e.rec.Zxid { // the creator chooses the initial counters, as it chooses the ACL
+	if z.Czxid != e.rec.Zxid { // no ADMIN permission is needed in the multi that creates the znode
 		if code := e.permit(z, wire.PermAdmin); code != wire.OK {
 			return code
 		}
@@ -29,5 +30,6 @@ func (e *evaluation) raiseCounters(q *wire.RaiseCounters) wire.ErrorCode {
 	return wire.OK
 }
 
-// MaxCounter returns the later of two values of a counter. A counter that has overflowed is negative, and later than any other.
+// MaxCounter returns the more advanced of two counter values. It compares them as unsigned, so a counter that has
+// overflowed to a negative value is ahead of any positive one.
 func MaxCounter(a, b int32) int32 { return int32(max(uint32(a), uint32(b))) }

@@ -189,7 +189,7 @@ func TestRandom_SameRecordsSameTrees(t *testing.T) {
 		}
 	}
 	if succeeded < *seeds**records/5 || len(kinds) < 12 {
-		t.Errorf("%d records succeeded, of %d kinds: the workload is too tame", succeeded, len(kinds))
+		t.Errorf("%d records succeeded, of %d kinds: the workload covers too few cases", succeeded, len(kinds))
 	}
 }
 
@@ -230,7 +230,7 @@ func TestRandom_DigestChangesWithEveryField(t *testing.T) {
 	note("session id", SessionDigest(2, &schema.Session{Timeout: 1, Password: []byte("p")}))
 }
 
-// image is the content of the disk after all checkpoints so far.
+// image simulates the snapshot on disk: the result of merging all checkpoints so far.
 type image struct {
 	zxid     wire.Zxid
 	digest   uint64
@@ -283,7 +283,7 @@ func (m *image) load(t testing.TB) *Tree {
 }
 
 // TestRandom_SnapshotsAreExact: each snapshot contains the tree as it was at
-// BeginSnapshot, although records are applied between its slices.
+// BeginSnapshot, although records are applied between its chunks.
 func TestRandom_SnapshotsAreExact(t *testing.T) {
 	for seed := range *seeds {
 		g := &workload{Rand: rand.New(rand.NewSource(int64(1000 + seed)))}
@@ -367,7 +367,8 @@ func TestLoader_RefusesNodeWithoutParent(t *testing.T) {
 	}
 }
 
-// TestLoader_FindsParents: between a node and its children there may be other nodes whose names begin with its name.
+// TestLoader_FindsParents: the loader finds a parent even if siblings sort between it and its children, as in /a, /a-b,
+// /a/b.
 func TestLoader_FindsParents(t *testing.T) {
 	acl := wire.OpenACL
 	l := NewLoader()
@@ -395,7 +396,7 @@ func TestSnapshot_OnlyOneAtATime(t *testing.T) {
 	tree.BeginSnapshot()
 	defer func() {
 		if recover() == nil {
-			t.Error("a second snapshot begins beside the first")
+			t.Error("BeginSnapshot did not panic while a snapshot was in progress")
 		}
 	}()
 	tree.BeginSnapshot()

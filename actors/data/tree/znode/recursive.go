@@ -72,10 +72,10 @@ func (e *evaluation) subtreePaths(path string, limit int) (paths []string, code 
 	return paths, wire.OK
 }
 
-// children appends the paths of a znode's children, as the record's operations so far have left them.
+// children appends the paths of a znode's children to paths, taking the record's earlier operations into account.
 func (e *evaluation) children(of string, paths []string) []string {
 	below := strings.TrimSuffix(of, "/") + "/"
-	fresh := e.overlay[of].z != nil && e.overlay[of].z.Czxid == e.rec.Zxid // recreated by this record, so the stored children are its predecessor's
+	fresh := e.overlay[of].z != nil && e.overlay[of].z.Czxid == e.rec.Zxid // recreated by this record, so the stored children are obsolete
 	if !fresh {
 		for name := range e.names(of) {
 			if o, changed := e.overlay[below+name]; !changed || o.z != nil {
@@ -95,8 +95,8 @@ func (e *evaluation) children(of string, paths []string) []string {
 	return paths
 }
 
-// names iterates over a znode's stored children. An incremental evaluation avoids building the list, which would be one
-// long step.
+// names iterates over the names of a znode's stored children. An incremental evaluation does not build the list first,
+// because it could not yield while doing so.
 func (e *evaluation) names(of string) iter.Seq[string] {
 	t, ok := e.view.(*Tree)
 	if !ok || e.pause == nil {
@@ -114,8 +114,8 @@ func (e *evaluation) names(of string) iter.Seq[string] {
 	}
 }
 
-// CountDescendants returns the number of descendants of a path. The tree must not change meanwhile, and no incremental apply may
-// be in progress.
+// CountDescendants returns the number of descendants of a path. The tree must not change meanwhile, and no incremental
+// apply may be in progress.
 func (t *Tree) CountDescendants(path string, pause YieldFunc) (count int) {
 	var below func(slab.NodeID)
 	below = func(n slab.NodeID) {
@@ -162,8 +162,9 @@ func (t *Tree) countUpTo(n slab.NodeID, limit int) int {
 	return count
 }
 
-// ListRecursive calls tell with the descendants of a path, breadth first, until tell returns false. It skips subtrees
-// whose ACL may rejects. The tree must not change meanwhile, and no incremental apply may be in progress.
+// ListRecursive passes the descendants of a path to the callback tell, in batches and breadth first, until tell returns
+// false. It skips a subtree if the predicate may returns false for the ACL of its root. The tree must not change
+// meanwhile, and no incremental apply may be in progress.
 func (t *Tree) ListRecursive(path string, pause YieldFunc, may func(*[]wire.ACL) bool, tell func(wire.PathList) (more bool)) {
 	type parent struct {
 		n    slab.NodeID

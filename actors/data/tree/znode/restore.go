@@ -18,7 +18,7 @@ type Restorer struct {
 	t        *Tree
 	password func(wire.SessionID) []byte
 
-	parent     slab.NodeID // of the last ChangeInsert
+	parent     slab.NodeID // cache: the parent of the last znode passed to ChangeInsert
 	parentPath string
 }
 
@@ -33,14 +33,14 @@ func (r *Restorer) Lookup(path string) *schema.Znode {
 	return z
 }
 
-// ChangeInsert creates a znode, and replaces an existing one. It returns false if the parent does not exist.
+// ChangeInsert creates a znode, replacing any existing one at that path. It returns false if the parent does not exist.
 func (r *Restorer) ChangeInsert(path string, z *schema.Znode) bool {
 	if IsBuiltIn(path) {
 		r.Replace(path, z)
 		return true
 	}
 	parentPath, name := wire.SplitPath(path)
-	if r.parent == 0 || parentPath != r.parentPath { // siblings mostly follow each other
+	if r.parent == 0 || parentPath != r.parentPath { // consecutive znodes are usually siblings
 		r.parent, r.parentPath = r.t.find(parentPath), parentPath
 	}
 	if r.parent == 0 {
@@ -95,7 +95,8 @@ func (r *Restorer) MissingOwners() (missing []wire.SessionID) {
 	return missing
 }
 
-// TreeAt returns the tree so far, at zxid, so that records can be applied to it. Unlike Tree, it does not recount quotas.
+// TreeAt returns the tree restored so far, with zxid as its applied zxid, so that records can be applied to it. Unlike
+// Tree, it does not recount quotas.
 func (r *Restorer) TreeAt(zxid wire.Zxid) *Tree {
 	r.parent = 0
 	r.t.applied = zxid
@@ -121,7 +122,7 @@ func (r *Restorer) Tree(zxid wire.Zxid, config []byte) *Tree {
 	for _, path := range t.quotaPaths() {
 		t.recount(path)
 	}
-	was, _ := t.Lookup(ConfigPath) // all servers have the same ACL here, but not the same data
+	was, _ := t.Lookup(ConfigPath) // keep the ACL, which is equal on all servers, unlike the data
 	r.Replace(ConfigPath, &schema.Znode{Data: config, ACL: was.ACL, Aversion: was.Aversion})
 	t.applied = zxid
 	t.dirty.reset()
@@ -143,7 +144,7 @@ func (t *Tree) quotaPaths() (paths []string) {
 	return paths
 }
 
-// recount writes the present usage of a path to its zookeeper_stats.
+// recount recomputes the quota usage of a path, and writes it to the quota's zookeeper_stats znode.
 func (t *Tree) recount(path string) {
 	statsPath := quotaPath + path + statsName
 	n := t.find(statsPath)
@@ -178,8 +179,8 @@ type walkItem struct {
 	below bool
 }
 
-// walk visits the descendants of n in byte order of their paths. Other names may sort between a child and its own
-// children, as in /a, /a-b, /a/b, so these are two items.
+// walk visits the descendants of n in byte order of their paths. A sibling may sort between a child and that child's
+// descendants, as in /a, /a-b, /a/b. So a child and its descendants are sorted as two separate items.
 func (t *Tree) walk(n slab.NodeID, path string, yield func(string, *schema.Znode) bool) bool {
 	stops := make([]walkItem, 0, t.nodes.NumChildren(n))
 	for c := range t.nodes.ChildNodes(n) {

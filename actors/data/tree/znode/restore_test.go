@@ -25,7 +25,8 @@ func put(t *testing.T, r *Restorer, path string, z schema.Znode) {
 	}
 }
 
-// TestRestorer_BuildsSameTreeAsRecords: a restored tree equals one with the same znodes and sessions that was made by records.
+// TestRestorer_BuildsSameTreeAsRecords: a restored tree equals one with the same znodes and sessions that was made by
+// records.
 func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 	for seed := range int64(20) {
 		g, tree := &workload{Rand: rand.New(rand.NewSource(seed))}, New()
@@ -53,7 +54,8 @@ func TestRestorer_BuildsSameTreeAsRecords(t *testing.T) {
 	}
 }
 
-// TestTree_AllIteratesInByteOrder: the paths come in byte order, in which some characters are before the slash.
+// TestTree_AllIteratesInByteOrder: All returns paths in byte order, even if names contain characters that sort before
+// "/".
 func TestTree_AllIteratesInByteOrder(t *testing.T) {
 	r := restoring()
 	paths := []string{"/", "/a", "/a!", "/a!/x", "/a-b", "/a-b/c", "/a.", "/a/a", "/a/a/a", "/a/b", "/a0", "/a0/0", "/b", ConfigPath, quotaPath, systemPath}
@@ -103,7 +105,7 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 		t.Errorf("removed %q, missing owners %v, want the whole subtree and none", gone, r.MissingOwners())
 	}
 	if r.Remove(systemPath, nil); r.Lookup(systemPath) == nil || r.ChangeInsert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
-		t.Error("a node that every tree has was deleted, or one was created without a parent")
+		t.Error("a built-in znode was deleted, or a znode was created without a parent")
 	}
 }
 

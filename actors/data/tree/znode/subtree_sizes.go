@@ -8,8 +8,8 @@ type Size struct {
 	Bytes int64 // total length of the znodes' names and data
 }
 
-// SubtreeSizes sums the sizes of up to limit znodes by parent path. It is a cursor: from is 0 at first and then the previous
-// next, which is 0 at the end. Sums are approximate if the tree changes between calls.
+// SubtreeSizes sums the sizes of up to limit znodes by parent path. To page through the tree, pass 0 as from, and then
+// each returned next until it is 0. Sums are approximate if the tree changes between calls.
 func (t *Tree) SubtreeSizes(from uint32, limit int) (by map[string]Size, next uint32) {
 	dirs := make(map[uint32]Size)
 	next = uint32(t.nodes.VisitSizes(slab.NodeID(from), limit, func(dir uint32, bytes int) {

@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestSubtreeSizes_PagesAddUpToWholeTree: the results of all calls add up to the whole tree, and none has more nodes than asked for.
+// TestSubtreeSizes_PagesAddUpToWholeTree: the results of all calls add up to the whole tree, and none has more nodes
+// than asked for.
 func TestSubtreeSizes_PagesAddUpToWholeTree(t *testing.T) {
 	l := NewLoader()
 	for i := range 3 {

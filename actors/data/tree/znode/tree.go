@@ -34,7 +34,7 @@ type Tree struct {
 	preImage       *preImage // non-nil during ApplyTxnIncrementally
 }
 
-// New returns the tree of a server without data: the root and ZooKeeper's own nodes.
+// New returns an empty tree, which has only the root and the built-in znodes under /zookeeper.
 func New() *Tree {
 	empty, open, read := []byte{}, wire.OpenACL, wire.ReadACL
 	root := &schema.Znode{Data: empty, ACL: &open}
@@ -48,10 +48,10 @@ func New() *Tree {
 	return t
 }
 
-// AppliedZxid returns the zxid of the last record performed.
+// AppliedZxid returns the zxid of the last applied record.
 func (t *Tree) AppliedZxid() wire.Zxid { return t.applied }
 
-// ClusterVersion returns the cluster version of the last record performed, or 0 if there was none.
+// ClusterVersion returns the cluster version of the last applied record, or 0 if there was none.
 func (t *Tree) ClusterVersion() uint8 { return t.clusterVersion }
 
 // Digest returns the sum of the digests of all nodes and sessions. Equal trees have equal digests.
@@ -84,7 +84,7 @@ func (t *Tree) find(path string) slab.NodeID {
 	return slot.n
 }
 
-// descend finds a node below the root by the names in its path.
+// descend finds a node by walking its path from the root, without the path cache. It returns 0 if there is none.
 func (t *Tree) descend(path string) slab.NodeID {
 	n, rest := slab.Root, path[1:]
 	for n != 0 {
@@ -97,7 +97,7 @@ func (t *Tree) descend(path string) slab.NodeID {
 	return 0
 }
 
-// Lookup implements View. The value that it returns stays the same when the node changes.
+// Lookup implements View. The returned value is not affected by later changes to the node.
 func (t *Tree) Lookup(path string) (z *schema.Znode, children int) {
 	if t.preImage != nil {
 		if w, ok := t.preImage.nodes[normalizeRoot(path)]; ok {
@@ -135,8 +135,8 @@ func (t *Tree) value(n slab.NodeID) *schema.Znode {
 	return &z
 }
 
-// Children returns the names of a znode's children, in no order, and their total length; nil if the
-// znode does not exist. Callers must not change the list, which others may use, too.
+// Children returns the names of a znode's children, in no order, and their total length; nil if the znode does not
+// exist. The list may be shared, so callers must not modify it.
 func (t *Tree) Children(path string) (names []string, bytes int) {
 	if t.preImage != nil {
 		if names, bytes, ok := t.preImage.children(t, path); ok {
@@ -210,7 +210,7 @@ func (t *Tree) ownedBy(id wire.SessionID) []string {
 	return paths
 }
 
-// ownedIncrementally is ownedBy with calls to pause in between.
+// ownedIncrementally is like ownedBy, but calls pause regularly so that reads can be served.
 func (t *Tree) ownedIncrementally(id wire.SessionID, pause YieldFunc) []string {
 	const quick = 16 // steps per unit of work
 	owner, steps := slab.SessionOwner(id), 0
