@@ -25,16 +25,17 @@ type Options struct {
 	Position  zab.Position
 	Senders   *role.Senders
 	Log, Tree *actor.PID
-	// ReceiveSnapshot starts storing the leader's snapshot as of zxid z, whose tree has this digest.
+	// ReceiveSnapshot starts storing the leader's snapshot, given its zxid and the digest of its tree.
 	ReceiveSnapshot func(z wire.Zxid, digest uint64) (IncomingSnapshot, error)
 	DiskUsers       *sync.WaitGroup // counts the goroutines that use the disk
-	LocalSessions   bool            // this server keeps local sessions: clients.OwnLocal brings them
+	LocalSessions   bool            // local sessions are enabled; see clients.OwnLocalSessions
 	Logger          zerolog.Logger
-	SampleMemory    func() zab.MemoryUsage          // samples this server's memory pressure
-	OnProgress      func([]peermsg.LearnerProgress) // called with the progress of all servers when the leader reports it, and with nil at first
+	SampleMemory    func() zab.MemoryUsage // samples this server's memory pressure
+	// OnProgress is called with nil at startup, and then with each replication progress report from the leader.
+	OnProgress func([]peermsg.LearnerProgress)
 }
 
-// Follower is the actor that drives zab.Follower for one leadership.
+// Follower is the actor that drives the zab.Follower state machine, from one election to the next.
 type Follower struct {
 	o         Options
 	zab       *zab.Follower // nil until the tree has listed this server's connections
@@ -135,7 +136,8 @@ func (f *Follower) tickLater(c actor.Context) {
 
 func (f *Follower) send(c actor.Context, m peermsg.PeerMessage) { f.outbox.Send(c, f.o.Zab.Leader, m) }
 
-// onSessionList joins the leader, and tells it which sessions are connected to this server.
+// onSessionList starts the Zab handshake with the leader, once the tree has listed the sessions that are connected to
+// this server. The handshake reports those sessions to the leader.
 func (f *Follower) onSessionList(c actor.Context, m *responder.SessionList) {
 	f.zab = zab.NewFollower(f.o.Zab, f.o.Position, m.AttachedSessions)
 	f.step(c, zab.Start{Now: f.now()})
@@ -217,8 +219,8 @@ func (f *Follower) onTick(c actor.Context) {
 	f.clients.Tick(c)
 }
 
-// onReceived handles a message of another server. Answers to clients go to the tree, and package zab
-// decides about the rest.
+// onReceived handles a message from another server. Replies to client requests are forwarded to the tree actor, and
+// protocol messages go to the Zab state machine. Only join requests are accepted from servers other than the leader.
 func (f *Follower) onReceived(c actor.Context, m *role.Received) {
 	if _, joins := m.Message.(*peermsg.FollowerInfo); m.From != f.o.Zab.Leader && !joins {
 		return

@@ -21,7 +21,7 @@ import (
 
 const join = peermsg.JoinID(77)
 
-// bench is a follower of server 2, and the actors that it sends messages to.
+// bench is a test fixture: a follower whose leader is server 2, and fakes of the actors that it sends messages to.
 type bench struct {
 	*actortest.Harness
 	tree, log, leader, other *actortest.Recorder
@@ -44,7 +44,7 @@ func newBench(t *testing.T) *bench {
 	actortest.NextMessage[*tree.ListSessions](b.tree)
 	info := actortest.NextPeerMessage[*peermsg.FollowerInfo](b.leader)
 	if info.JoinID != join || !info.Voter || len(info.AttachedSessions) != 1 || info.AttachedSessions[0].Session != 5 {
-		t.Fatalf("the follower joins with %+v", info)
+		t.Fatalf("unexpected join request: %+v", info)
 	}
 	return b
 }
@@ -74,12 +74,12 @@ func TestFollower_ForwardsRequestsAndAnswers(t *testing.T) {
 	b.SendToActor(&sessions.Touch{Session: 5})
 	b.SendToActor(&sessions.Touch{Session: 5})
 	if q := actortest.NextPeerMessage[*peermsg.TouchSessions](b.leader); !slices.Equal(q.Sessions, []wire.SessionID{5}) {
-		t.Errorf("signs of life: %+v", q)
+		t.Errorf("touched sessions = %+v, want session 5", q)
 	}
 
 	b.receive(2, &peermsg.SessionMovedNotice{Session: 5, Generation: 8})
 	if x := actortest.NextMessage[*responder.SessionMoved](b.tree); x.Session != 5 || x.Generation != 8 {
-		t.Errorf("a session that has moved: %+v", x)
+		t.Errorf("SessionMoved = %+v, want session 5, generation 8", x)
 	}
 }
 
@@ -109,8 +109,8 @@ func TestFollower_RejectsJoinRequests(t *testing.T) {
 	}
 }
 
-// TestFollower_EndsOnLeaderLossOrShutdown: the role ends when the leader is lost or the follower is asked to retire, but not when another
-// server is lost.
+// TestFollower_EndsOnLeaderLossOrShutdown: the role ends when the leader disconnects or the follower is shut down, but
+// not when another server disconnects.
 func TestFollower_EndsOnLeaderLossOrShutdown(t *testing.T) {
 	for name, m := range map[string]any{"lost": &role.PeerDisconnected{Peer: 2}, "retired": &role.Shutdown{}} {
 		t.Run(name, func(t *testing.T) {

@@ -1,9 +1,9 @@
-// Package follower is the actor of a server that follows a leader, for one epoch. zab.Follower decides
-// what it does. An observer is a follower without a vote. Sessions send the actor the same messages
-// as a leader (package leader), and it forwards them to the leader.
+// Package follower implements the follower role: an actor that drives the zab.Follower state machine from one election
+// to the next. An observer is a follower without a vote. Client sessions send this actor the same messages that they
+// would send to a local leader (package leader), and it forwards them to the remote leader.
 //
 //	session --Submit, Admit, Sync, Revalidate, DryRun, Drain, Touch--> follower --> link
-//	peer    --role.Received, role.PeerDisconnected--> follower --Commit, Attach, Reached--> tree
+//	peer    --role.Received, role.PeerDisconnected--> follower --Commit, Attach, AwaitZxid--> tree
 //	follower --Append, SetAcceptedEpoch, SetCurrentEpoch, Truncate--> txlog
 //	txlog   --Durable, AcceptedEpochSet, CurrentEpochSet--> follower
 package follower

@@ -17,7 +17,8 @@ import (
 type IncomingSnapshot interface {
 	// Put stores a chunk.
 	Put(chunk []byte) error
-	// QuarantineOldData makes Finish quarantine the current data instead of deleting them, and returns the quarantine directory.
+	// QuarantineOldData makes Finish move the current data to a quarantine directory instead of deleting it, and
+	// returns that directory.
 	QuarantineOldData() (dir string, err error)
 	// Finish installs the snapshot for the next start. The current data must not be written to afterwards.
 	Finish() error
@@ -25,7 +26,8 @@ type IncomingSnapshot interface {
 	Abort() error
 }
 
-// chunksWaiting is the capacity of the queue of received chunks. The leader's flow control keeps it from filling.
+// chunksWaiting is the capacity of the queue of received snapshot chunks. The leader's flow control keeps the queue
+// from filling up.
 const chunksWaiting = 16
 
 // progressEvery is how often the progress of a transfer is logged.
@@ -39,8 +41,8 @@ type receiving struct {
 	got      uint64
 	reported time.Time
 	chunks   chan *peermsg.SnapshotChunk
-	keep     bool // the current data may be the only copy of some writes, and are quarantined
-	insist   bool // the transfer fails if they can't be quarantined
+	keep     bool // quarantine the current data, which may be the only copy of some writes
+	insist   bool // fail the transfer if the current data cannot be quarantined
 	taken    bool // the snapshot is complete and must not be aborted; set before chunks is closed
 }
 
@@ -96,8 +98,8 @@ func (f *Follower) onForked(c actor.Context, m zab.LogDiverged) {
 	c.Send(c.Parent(), &role.LogDiverged{Role: c.Self(), Reason: why})
 }
 
-// keep quarantines this server's data before the leader's snapshot replaces them. Unless insist is set, a failure is
-// only logged, so that a corrupt replica can heal without an operator.
+// keep quarantines this server's current data before the leader's snapshot replaces it. Unless insist is set, a failure
+// to do so is only logged, so that a corrupt replica can recover without an operator.
 func (f *Follower) keep(in IncomingSnapshot, insist bool) error {
 	switch dir, err := in.QuarantineOldData(); {
 	case err == nil:

@@ -18,11 +18,11 @@ import (
 	"troupe/wire/schema"
 )
 
-// AutopilotOptions make the leader manage the membership by itself, for an ensemble without server.N lines.
+// AutopilotOptions configure automatic membership changes by the leader, for an ensemble without server.N lines.
 type AutopilotOptions struct {
 	autopilot.Options
 	Membership func() (list serverlist.Membership, version wire.Zxid) // returns the active membership
-	// AmendView adds to the leader's view what only the replica knows.
+	// AmendView adds the replica's information, such as members' address changes, to the autopilot's input.
 	AmendView func(*autopilot.LeaderView)
 	OnChange  func()                  // called when a membership change is proposed
 	OnHealth  func(membership.Health) // called at each tick, for status and metrics
@@ -32,10 +32,11 @@ type AutopilotOptions struct {
 type autopilotState struct {
 	pilot *autopilot.Autopilot
 	view  autopilot.LeaderView
-	asked wire.Request // the last change; nil if there was none
+	asked wire.Request // the last reconfig that the leader itself proposed; nil if there was none
 }
 
-// autopilotView returns the members as the leader sees them.
+// autopilotView returns the autopilot's input: the members, their replication progress, and any reason why membership
+// changes are blocked.
 func (l *Leader) autopilotView() autopilot.LeaderView {
 	list, version := l.o.Autopilot.Membership()
 	v := autopilot.LeaderView{Now: l.now(), LastID: list.LastID, Paused: list.AutopilotPaused, NotFinal: !membership.ConfigIsFinal(version, l.zab.LastCommitted())}
@@ -87,7 +88,7 @@ func (l *Leader) change(c actor.Context, change *autopilot.MembershipChange) {
 	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})
 }
 
-// receiveList handles the messages about membership.
+// receiveList dispatches the messages that concern membership changes.
 func (l *Leader) receiveList(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *tree.MembershipInfo:
@@ -97,7 +98,7 @@ func (l *Leader) receiveList(c actor.Context) {
 	}
 }
 
-// onMembershipRequest answers a server that asks to join, to leave, or to pause or resume automatic changes.
+// onMembershipRequest answers a server's request to join or leave the ensemble, or to pause or resume the autopilot.
 func (l *Leader) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	if l.pilot == nil {
 		c.Respond(&MembershipReply{PendingReason: "this ensemble is not self-managed, so only reconfig can change its membership"})

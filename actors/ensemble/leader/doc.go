@@ -4,7 +4,7 @@
 //
 //	session --Admit, Submit, Sync, Revalidate, DryRun, Drain, Touch--> leader
 //	leader  --Append--> txlog --Durable--> leader
-//	leader  --Attach, Commit, Reached, Sweep--> tree --Reapable--> leader
+//	leader  --Attach, Commit, AwaitZxid, FindExpiredNodes--> tree --ExpiredNodes--> leader
 //
 // A standalone server is an ensemble of one, with this actor as its leader.
 package leader

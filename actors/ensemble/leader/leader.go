@@ -30,47 +30,47 @@ type Options struct {
 	Position               zab.Position
 	Senders                *role.Senders
 	Log, Tree              *actor.PID
-	InitialMembership      string                      // the configuration file's membership, in the format of /zookeeper/config
+	InitialMembership      string                      // from the configuration file, in the format of /zookeeper/config
 	ReconfigRules          serverlist.Rules            // validates the memberships that reconfig asks for
 	ExportSnapshot         Exporter                    // reads snapshots for learners that are far behind
 	SessionPassword        func(wire.SessionID) []byte // derives a session's password, as in sessions.Leader
 	TickTime               time.Duration
-	ContainerCheckInterval time.Duration // 0: never
+	ContainerCheckInterval time.Duration // interval between sweeps for expired containers and TTL nodes; 0 disables them
 	MaxContainersPerCheck  int           // maximum number of containers and TTL nodes that one sweep deletes
 	MaxNeverUsedInterval   time.Duration
-	LocalSessions          bool // this server keeps local sessions: clients.OwnLocal brings them
+	LocalSessions          bool // local sessions are enabled; see clients.OwnLocalSessions
 	Logger                 zerolog.Logger
-	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for the counters
+	OnProposed             func(batch []schema.Entry) // called with each proposed batch, for metrics
 	OnExpired              func(sessions int)         // called with the number of sessions that have expired together
-	OnStats                func(zab.LeaderStats)      // called at each tick, for the counters
+	OnStats                func(zab.LeaderStats)      // called at each tick, for metrics
 	SampleMemory           func() zab.MemoryUsage     // samples this server's memory pressure
 	Autopilot              *AutopilotOptions          // nil if only reconfig changes the membership
 }
 
-// probeEvery is how often the trees' digests are compared.
+// probeEvery is how often the leader compares its tree's digest with those of its learners.
 const probeEvery = time.Second
 
-// Leader is the actor that drives zab.Leader and sessions.Leader for one leadership.
+// Leader is the actor that drives the zab.Leader and sessions.Leader state machines, from one election to the next.
 type Leader struct {
 	o         Options
 	zab       *zab.Leader
 	outbox    *role.Outbox
 	effects   []zab.Effect
-	started   time.Time     // monotonic origin of all times
-	every     time.Duration // interval of tick
+	started   time.Time     // the origin of the monotonic clock; see now
+	every     time.Duration // interval between tick messages
 	sessions  *sessions.Leader
-	clients   *clients.Clients // for the clients of this server
+	clients   *clients.Clients // handles the clients that are connected to this server
 	writes    *fair.WriteScheduler[request]
-	admission *admission.Controller // has the policy for writes
+	admission *admission.Controller // provides the policy by which writes are scheduled
 	turn      supervise.BatchFlusher
-	unsent    bool // there were events since the last zab.Flush
+	unsent    bool // events have been handled since the last zab.Flush
 	over      bool
-	timers    map[any]*time.Timer // by the message that each sends
+	timers    map[any]*time.Timer // pending timers, keyed by the message that each sends
 	sending   map[wire.ServerID]*transfer
 	pinned    map[wire.ServerID]func() // by learner: releases the WAL range that is retained for it
 	upgrade   upgrade
-	refuses   bool          // whether new data were refused when that was last logged
-	reconfig  schema.Record // the reconfiguration that is being checked
+	refuses   bool          // writes that add data are refused for lack of memory, as last logged
+	reconfig  schema.Record // the reconfig request that is being validated
 	expiring  expiring
 	autopilotState
 }
@@ -91,7 +91,7 @@ func New(o Options) *Leader {
 	return l
 }
 
-// now returns the time for packages zab and sessions.
+// now returns the monotonic time that is passed to the Zab and session state machines.
 func (l *Leader) now() time.Duration { return time.Since(l.started) }
 
 // Receive implements actor.Actor.
@@ -177,7 +177,8 @@ func (l *Leader) onEntries(c actor.Context, m *txlog.Entries) {
 func (l *Leader) onStarted(c actor.Context) {
 	l.admission = admission.ControllerOf(c.ActorSystem())
 	l.after(c, l.every, tick{})
-	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent}) // for the first records; the quorum's memory is known only once followers have joined
+	// Only the leader's own memory usage is known until followers have joined. The first proposals need it.
+	l.step(c, zab.MemoryUsage{Percent: l.o.SampleMemory().Percent})
 	l.step(c, zab.Start{Now: l.now()})
 }
 
@@ -200,10 +201,10 @@ func (l *Leader) after(c actor.Context, d time.Duration, m any) {
 	l.timers[m] = time.AfterFunc(d, func() { root.Send(self, m) })
 }
 
-// step gives package zab an event, and performs the effects.
+// step feeds an event to the Zab state machine, and performs the resulting effects.
 func (l *Leader) step(c actor.Context, e zab.Event) {
 	effects := l.zab.Step(e, l.effects[:0])
-	l.effects = nil // not to be reused yet: an effect may lead to another step
+	l.effects = nil // do not reuse the buffer yet: an effect may call step again
 	for _, f := range effects {
 		l.perform(c, f)
 	}
@@ -215,7 +216,8 @@ func (l *Leader) step(c actor.Context, e zab.Event) {
 	}
 }
 
-// onEndOfTurn proposes the writes of this turn, and sends all messages that wait.
+// onEndOfTurn runs after a batch of mailbox messages. It proposes the writes that the batch brought, and sends all
+// buffered messages to other servers.
 func (l *Leader) onEndOfTurn(c actor.Context) {
 	l.unsent = false
 	l.step(c, zab.Flush{Now: l.now()})
@@ -272,8 +274,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	}
 }
 
-// onServe asks the tree for all sessions. The tree answers once it has applied everything that earlier leaders
-// committed; then clients are served.
+// onServe asks the tree for all sessions, which the leader needs before it serves clients. The tree answers once it has
+// applied everything that earlier leaders committed. After an epoch rollover, onServe only records the new epoch.
 func (l *Leader) onServe(c actor.Context, f zab.Serve) {
 	if l.sessions.HasBegun() {
 		l.sessions.EnterEpoch(f.Epoch)
@@ -321,7 +323,8 @@ func (l *Leader) onReapable(c actor.Context, m *responder.ExpiredNodes) {
 	l.submit(c, records)
 }
 
-// onProbeTime asks the tree for its digest, to be compared with those of the other servers, if there are any.
+// onProbeTime starts the periodic digest comparison by asking the local tree for its digest. It skips the comparison if
+// there are no learners.
 func (l *Leader) onProbeTime(c actor.Context) {
 	l.after(c, probeEvery, probeTime{})
 	if l.zab.Stats().Learners > 0 {

@@ -95,8 +95,8 @@ func newBench(t *testing.T, last wire.Zxid, sessions map[wire.SessionID]int32, c
 	return b
 }
 
-// closing answers the leader's questions about sessions that have expired: at most two of them are closed together. The tests say
-// when they are closed.
+// closing fakes the tree's part in session expiry: it limits each batch to two sessions. The tests decide when a batch
+// has been applied.
 func closing(c actor.Context) bool {
 	switch m := c.Message().(type) {
 	case *responder.SizeExpiryBatch:
@@ -134,13 +134,13 @@ func (b *bench) written() (all []*schema.Record, committed wire.Zxid) {
 	return all, committed
 }
 
-// quiet checks that the earlier messages have made the leader send nothing. A sync, which goes through the same mailbox,
-// shows when they are handled.
+// quiet checks that the messages sent so far have not made the leader send anything. It sends a sync through the same
+// mailbox to find out when they have been handled.
 func (b *bench) quiet() {
 	b.Helper()
 	b.send(&responder.Sync{Conn: 99})
 	if p := receive[*responder.AwaitZxid](b.T, b.tree); p.Request.(*responder.Sync).Conn != 99 || len(b.log) != 0 {
-		b.Fatalf("%+v, and %d messages to the log", p, len(b.log))
+		b.Fatalf("the tree got %+v and the log got %d messages; want only the sync", p, len(b.log))
 	}
 }
 
@@ -180,7 +180,7 @@ func TestLeader_LogsThenCommits(t *testing.T) {
 	}
 	b.send(&sessions.Submit{Requests: []schema.Record{newRequest(1, 9, 4)}})
 	if _, committed := b.records(); committed != wire.MakeZxid(4, 13) {
-		t.Errorf("the log is told that %v is committed", committed)
+		t.Errorf("committed zxid = %v, want 0x40000000d", committed)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestLeader_ReleasesRetainedWALOnceTheLearnerJoins(t *testing.T) {
 		l.perform(nil, zab.LearnerJoined{Peer: id})
 		for range 4 - id {
 			if got := receive[wire.ServerID](t, released); got != id {
-				t.Errorf("the log of server %d is released when server %d joins", got, id)
+				t.Errorf("the WAL retained for server %d was released when server %d joined", got, id)
 			}
 		}
 	}
@@ -261,7 +261,8 @@ func TestLeader_IgnoresWritesFromSupersededConnections(t *testing.T) {
 	b.quiet()
 }
 
-// TestLeader_RefusesClosedSessions: the server that asks may not have applied the end of the session yet.
+// TestLeader_RefusesClosedSessions: the leader refuses to resume a closed session, since the client's server may not
+// have applied the closeSession yet.
 func TestLeader_RefusesClosedSessions(t *testing.T) {
 	b := newBench(t, 0, map[wire.SessionID]int32{6: 3600_000}, nil)
 	closing := newRequest(6, 0, 1)
@@ -313,7 +314,7 @@ func TestLeader_ClosesExpiredSessionsInBatches(t *testing.T) {
 			got = append(got, r[i].Session)
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%v are closed together, not %v", got, want)
+			t.Errorf("closed batch = %v, want %v", got, want)
 		}
 		b.send(&tree.Drained{})
 	}
@@ -339,7 +340,7 @@ func TestLeader_SweepsExpiredContainersRepeatedly(t *testing.T) {
 	}
 }
 
-// TestLeader_ProposesNoEmptyBatch: there is no record without a write.
+// TestLeader_ProposesNoEmptyBatch: the leader appends nothing to the log if there is no write.
 func TestLeader_ProposesNoEmptyBatch(t *testing.T) {
 	b := newBench(t, 0, nil, nil)
 	b.send(&responder.ExpiredNodes{})

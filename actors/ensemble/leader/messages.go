@@ -18,23 +18,24 @@ type (
 		Session    wire.SessionID
 		MaxTimeout time.Duration
 	}
-	// MembershipRequest is a server's request to join, leave, pause or resume. Forwarded by the peer; answered by
-	// MembershipReply.
+	// MembershipRequest is a server's request to join or leave the ensemble, or to pause or resume the autopilot.
+	// Forwarded by the peer; answered by MembershipReply.
 	MembershipRequest struct{ membership.Request }
-	// SetRecordFlags carries the flags for the next records, after another server has announced its configuration. Sent by
-	// the peer.
+	// SetRecordFlags sets the flags, such as FlagSkipACL, that the leader puts in future proposals. The peer sends it
+	// when another server's settings change those flags.
 	SetRecordFlags struct{ Flags schema.RecordFlags }
 )
 
 // Messages that the leader sends.
 type (
-	// MembershipReply answers MembershipRequest: the server's id once the request has taken effect, or why it has not
-	// yet.
+	// MembershipReply answers MembershipRequest. It has the requester's server id if the request has taken effect, and
+	// otherwise the reason why the request is still pending.
 	MembershipReply struct {
 		ServerID      wire.ServerID
 		PendingReason string
 	}
-	// Expired answers ExpireSessions. NotReady says that the leader does not know the sessions yet.
+	// Expired answers ExpireSessions with the sessions that were expired. NotReady is true if the leader has not loaded
+	// the session list yet.
 	Expired struct {
 		Sessions []wire.SessionID
 		NotReady bool
@@ -43,8 +44,8 @@ type (
 
 // Messages from the leader's own goroutines.
 type (
-	// exported reports the end of a snapshot transfer. After a complete transfer the learner also needs the WAL that
-	// follows the snapshot: release stops retaining it, and is nil otherwise.
+	// exported reports the end of a snapshot transfer. After a complete transfer, the WAL entries that follow the
+	// snapshot are retained for the learner until release is called. After an incomplete transfer, release is nil.
 	exported struct {
 		peer    wire.ServerID
 		join    peermsg.JoinID
@@ -58,5 +59,5 @@ type (
 	tick       struct{}
 	sweepTime  struct{}
 	probeTime  struct{}
-	flushTimer struct{ zab.Timer } // a zab.FlushWithin has expired
+	flushTimer struct{ zab.Timer } // the delay that zab.FlushWithin requested has elapsed
 )

@@ -38,9 +38,10 @@ func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
 	switch {
 	case err != nil || !ok:
 		v.Err = wire.MarshallingError
-	case !config.MatchesConfigVersion(q.ConfigID, m.Version) && !(own && m.Membership == ""): // an import leaves a version without a list
+	// Imported data has a config version but no membership, so the leader's own request skips the version check.
+	case !config.MatchesConfigVersion(q.ConfigID, m.Version) && !(own && m.Membership == ""):
 		v.Err = wire.BadVersion
-	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body): // Keeper's client sends an empty list in place of none
+	case !asKeeper && wire.HasEmptyMembership(l.reconfig.Body): // ClickHouse Keeper's client sends "" for a null list
 		v.Err = wire.BadArguments
 	default:
 		if v.NewMembership, err = reconfigure(from, q, l.o.ReconfigRules); err != nil {
@@ -56,11 +57,12 @@ func (l *Leader) onServerList(c actor.Context, m *tree.MembershipInfo) {
 	}
 }
 
-// storeMembership commits the membership of the configuration files unchanged, unless its version changes first.
+// storeMembership proposes the membership from the configuration files, unchanged, so that it is recorded in the log.
+// The proposal fails if the config version changes first.
 //
-// Operators for Keeper start several new servers at once, each with all of them in its file. As long as no membership
-// is in the log, such servers are refused, because they could form a quorum of their own. A request to add one then
-// fails; this lets its repetition succeed.
+// Kubernetes operators for ClickHouse Keeper start several new servers at once, each listing all of them in its
+// configuration. While the log has no membership, such servers are refused, because they could form a quorum of their
+// own. The first request to add one therefore fails; storing the membership lets the retry succeed.
 func (l *Leader) storeMembership(c actor.Context, list string, version wire.Zxid) {
 	l.asked = &wire.Reconfig{NewMembers: strings.Join(strings.Fields(list), ","), ConfigID: int64(version)}
 	l.submit(c, []schema.Record{sessions.NewRequest(0, 0, l.asked)})

@@ -13,8 +13,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// onReceived handles a message of another server. Package sessions decides about requests for that server's clients,
-// and package zab about the rest.
+// onReceived handles a message from another server. Requests forwarded for that server's clients go to the write
+// scheduler or the session state machine. Protocol messages go to the Zab state machine.
 func (l *Leader) onReceived(c actor.Context, m *role.Received) {
 	switch q := m.Message.(type) {
 	case *peermsg.SubmitRequest:
@@ -38,7 +38,7 @@ func (l *Leader) onRequest(c actor.Context, from wire.ServerID, m peermsg.PeerMe
 	l.performSessions(c, l.sessions.Received(from, m, l.now(), room[:0]))
 }
 
-// performSessions performs the effects of package sessions.
+// performSessions performs the effects that the session state machine (sessions.Leader) has returned.
 func (l *Leader) performSessions(c actor.Context, effects []sessions.Effect) {
 	for _, f := range effects {
 		switch f := f.(type) {
@@ -60,7 +60,7 @@ func (l *Leader) submit(c actor.Context, records []schema.Record) {
 	l.step(c, zab.Submit{Requests: records, NowMillis: inject.Clock(c).UnixMilli()})
 }
 
-// onSyncPoint answers a sync with the last zxid that had been proposed when the sync came.
+// onSyncPoint answers a sync request with the last zxid that had been proposed when the request arrived.
 func (l *Leader) onSyncPoint(c actor.Context, f zab.SyncPoint) {
 	if t, ok := f.Ticket.(*sessions.PendingRequest); ok {
 		l.performSessions(c, l.sessions.OnLeaderVerified(t, f.Zxid, l.now(), nil))

@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// expiring holds expired sessions that are not closed yet. They are closed in batches, sized by the tree, so that a
-// mass expiry with many ephemerals does not block clients' writes.
+// expiring holds expired sessions that are not closed yet. They are closed in batches, whose size the tree actor
+// chooses, so that a mass expiry with many ephemerals does not block clients' writes.
 type expiring struct {
 	sessions []wire.SessionID
 	asked    bool // a batch is being sized or applied

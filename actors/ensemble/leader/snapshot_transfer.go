@@ -33,7 +33,8 @@ type SnapshotExport interface {
 	Close()
 }
 
-// Exporter starts an Export. The WAL after the snapshot is retained until release is called; release is idempotent.
+// Exporter opens a SnapshotExport. The WAL entries after the snapshot are retained until release is called; release is
+// idempotent.
 type Exporter func() (e SnapshotExport, release func(), err error)
 
 // transfer is a snapshot that is being sent to a learner.
@@ -56,14 +57,15 @@ func (l *Leader) beginTransfer(c actor.Context, f zab.SendSnapshot) {
 	go func() {
 		release, err := l.export(f, t, func(m peermsg.PeerMessage) { outbox.SendNow(root, f.Peer, m) })
 		if release != nil {
-			time.AfterFunc(pinTime, release) // also if this actor has stopped by then
+			time.AfterFunc(pinTime, release) // releases the WAL even if this actor has stopped by then
 		}
 		root.Send(self, &exported{f.Peer, f.JoinID, release, err})
 	}()
 }
 
-// export is the goroutine of a snapshot transfer. After a complete transfer the following WAL is retained until release
-// is called. Otherwise release is nil, since the learner will need a newer snapshot.
+// export sends a snapshot to a learner, and runs in its own goroutine. After a complete transfer, the WAL entries that
+// follow the snapshot are retained until release is called. Otherwise release is nil, since the learner will need a
+// newer snapshot.
 func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerMessage)) (release func(), err error) {
 	e, unpin, err := l.o.ExportSnapshot()
 	if err != nil {
@@ -96,7 +98,7 @@ func (l *Leader) export(f zab.SendSnapshot, t *transfer, send func(peermsg.PeerM
 	}
 }
 
-// onCredit allows another chunk to be sent.
+// onCredit handles a learner's acknowledgement of a snapshot chunk, which allows one more chunk to be sent.
 func (l *Leader) onCredit(from wire.ServerID, m *peermsg.SnapshotCredit) {
 	if t := l.sending[from]; t != nil && t.join == m.JoinID {
 		select {
@@ -133,7 +135,7 @@ func (l *Leader) onExported(c actor.Context, m *exported) {
 // unpin stops retaining the WAL range for a learner.
 func (l *Leader) unpin(peer wire.ServerID) {
 	if release := l.pinned[peer]; release != nil {
-		go release() // it may wait for the disk
+		go release() // release may block on disk I/O
 	}
 	delete(l.pinned, peer)
 }

@@ -55,7 +55,7 @@ func TestExport_RetainsWALOnlyAfterACompleteTransfer(t *testing.T) {
 		}()
 		release, err := l.export(zab.SendSnapshot{Peer: 2}, to, func(peermsg.PeerMessage) {})
 		if (release != nil) != c.keeps || (released == 0) != c.keeps || !errors.Is(err, c.err) {
-			t.Errorf("%s: the log is kept: %v, released %d times: %v", name, release != nil, released, err)
+			t.Errorf("%s: WAL retained = %v, released %d times, error = %v", name, release != nil, released, err)
 		}
 	}
 }

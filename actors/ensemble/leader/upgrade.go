@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// restartTime is how long an upgrade may wait for the same servers before that is logged. It allows for a restart.
+// restartTime is how long the same servers may block a cluster version upgrade before the leader logs their ids. It is
+// long enough for a server to restart.
 const restartTime = 15 * time.Second
 
 // upgrade records which servers keep the cluster version from being raised.
@@ -16,7 +17,7 @@ type upgrade struct {
 	servers string // ids of the servers that the upgrade waits for
 	since   time.Duration
 	logged  bool
-	held    bool // the version is held until an operator finalizes it, and that has been logged
+	held    bool // it has been logged that the upgrade waits for an operator to finalize it
 }
 
 // watchUpgrade logs once which servers keep the cluster version from being raised.

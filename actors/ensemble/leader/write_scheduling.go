@@ -15,8 +15,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// request is a write or a sync on behalf of a client of any server, as fair.WriteScheduler schedules it. To the rest of the
-// leader, a request that has waited there is one that was delayed on its way.
+// request is a client's write or sync, from any server, as queued in fair.WriteScheduler. The rest of the leader treats
+// time spent in that queue like network delay.
 type request struct {
 	from    wire.ServerID
 	message any
@@ -28,12 +28,12 @@ func (l *Leader) onSubmit(c actor.Context, m *sessions.Submit) {
 	l.scheduleWrite(c, request{l.o.Zab.Self, m}, m.Requests)
 }
 
-// scheduleWrite proposes a connection's writes now, or when it is their client's turn.
+// scheduleWrite proposes a connection's writes at once, or queues them until the fair scheduler selects their client.
 func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Record) {
 	if len(records) == 0 {
 		return
 	}
-	last := &records[len(records)-1] // the first may be the creation of its session, which has no identities
+	last := &records[len(records)-1] // the first record may be a createSession, which has no auth identities
 	w := fair.Write{Origin: r.from, Session: last.Session, Auth: last.Auth, Cost: fair.WriteCost(records), Contended: l.admission.Contended()}
 	if l.writes.Submit(w, r, l.admission.Policy(), l.now()) {
 		l.proceed(c, r)
@@ -41,7 +41,8 @@ func (l *Leader) scheduleWrite(c actor.Context, r request, records []schema.Reco
 	l.proceedQueued(c)
 }
 
-// scheduleSync passes a sync on once the writes before it have been proposed, unless it depends on none of them.
+// scheduleSync processes a sync once the writes queued before it have been proposed. A sync that does not depend on
+// those writes is processed at once.
 func (l *Leader) scheduleSync(c actor.Context, r request) {
 	q, forwarded := r.message.(*peermsg.SyncRequest)
 	if forwarded && sessions.IsIndependentSync(q) || responder.CanOvertakeWrites(r.message) || l.writes.Barrier(r.from, r) {
@@ -91,7 +92,7 @@ func (l *Leader) proceed(c actor.Context, r request) {
 	}
 }
 
-// commit has the tree apply records.
+// commit sends committed records to the tree actor, which applies them.
 func (l *Leader) commit(c actor.Context, records []schema.Record) {
 	l.clients.OnCommitted(records)
 	m := &tree.Commit{Records: records}

@@ -20,14 +20,14 @@ type (
 		From    wire.ServerID
 		Message peermsg.PeerMessage
 	}
-	// PeerDisconnected says that another server is no longer reachable. Sent to a leader with its own id, it says that
-	// a quorum follows another leader.
+	// PeerDisconnected says that another server is no longer reachable. If a leader receives it with its own id, it
+	// means that a quorum follows another leader.
 	PeerDisconnected struct{ Peer wire.ServerID }
 	// Shutdown asks the role to end gracefully; answered by Ended.
 	Shutdown struct{}
-	// RequestLeadership asks a follower to ask its leader for leadership.
+	// RequestLeadership tells a follower to ask the current leader to transfer leadership to it.
 	RequestLeadership struct{}
-	// TransferLeadership asks that a voter lead next.
+	// TransferLeadership requests a leadership transfer to the voter To.
 	TransferLeadership struct{ To wire.ServerID }
 )
 
@@ -38,15 +38,17 @@ type (
 		Role        *actor.PID
 		LogPosition peermsg.LogPosition
 	}
-	// Ended is the role's last message.
+	// Ended says that the leader or follower role is over, and why. It is the role's last message to the peer.
 	Ended struct {
 		Role             *actor.PID
 		Reason           string
 		NeedSnapshot     bool // this server's tree has to be replaced
-		Halt             bool // no server may serve, since no quorum agrees on a tree
+		Halt             bool // stop serving: there is a digest mismatch, and no quorum has the same tree
 		SuspendCandidacy bool // this server should stay out of elections for a while
 		CarryOver        zab.CarryOver
-		CreatedSessions  []wire.SessionID // the sessions whose creation was committed while no role owned the local sessions
+		// CreatedSessions lists the sessions whose createSession was committed before the role had received the table
+		// of local sessions. The peer later marks them as global in that table.
+		CreatedSessions []wire.SessionID
 	}
 	// LogDiverged says that this server has committed records that the ensemble lacks, so that its data will be
 	// replaced.
@@ -54,7 +56,8 @@ type (
 		Role   *actor.PID
 		Reason string
 	}
-	// StepDown says that another server should lead next.
+	// StepDown tells the peer that another server should lead next. A leader steps down, and a follower stays out of
+	// the next election.
 	StepDown struct{ Role *actor.PID }
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
@@ -65,11 +68,12 @@ type (
 	SnapshotReceived struct{ Finish func() error }
 )
 
-// Send asks an actor from Senders to transmit encoded messages, which must not be modified afterwards. They are dropped
-// if the link is down.
+// Send carries encoded messages to a peer's sender actor (see Senders), which transmits them. The messages must not be
+// modified afterwards. They are dropped if the link is down.
 type Send struct{ Messages [][]byte }
 
-// Outbox encodes one actor's messages to other servers, and batches those of one turn (see supervise.BatchFlusher).
+// Outbox encodes an actor's messages to other servers. It buffers them until the actor has handled the current batch of
+// its mailbox (see supervise.BatchFlusher), and then sends them together.
 type Outbox struct {
 	senders *Senders
 	packer  *peermsg.Packer
@@ -78,8 +82,8 @@ type Outbox struct {
 	turn    *supervise.BatchFlusher
 }
 
-// enoughBytes is the buffered size at which messages are sent before the turn ends, so that a lagging server can start
-// on them while the rest is encoded.
+// enoughBytes is the buffered size at which an Outbox flushes early, so that a lagging server can process the first
+// messages while the rest are encoded.
 const enoughBytes = 256 << 10
 
 // NewOutbox makes an Outbox.
@@ -87,14 +91,15 @@ func NewOutbox(s *Senders) *Outbox {
 	return &Outbox{senders: s, packer: peermsg.NewPacker(), waiting: make(map[wire.ServerID]*Send)}
 }
 
-// WithFlusher sets the turn at whose end buffered messages are sent, and returns o. Send requires it; SendNow does not.
+// WithFlusher sets the BatchFlusher that schedules the flush of buffered messages, and returns o. Send requires a
+// flusher; SendNow does not.
 func (o *Outbox) WithFlusher(t *supervise.BatchFlusher) *Outbox {
 	o.turn = t
 	return o
 }
 
-// Send buffers a message until the actor calls Flush at the end of its turn, or until enoughBytes are buffered. If the
-// link is down, the message is dropped, and the actor gets PeerDisconnected.
+// Send buffers a message until the actor calls Flush after its current mailbox batch, or until enoughBytes are
+// buffered. If the link is down, the message is dropped, and the actor gets PeerDisconnected.
 func (o *Outbox) Send(c actor.Context, to wire.ServerID, msg peermsg.PeerMessage) {
 	if o.senders.Get(to) == nil {
 		return

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestOutbox_BatchesMessages: the messages of one turn go out together. When there are enough bytes, those so far go out
-// before the end of the turn.
+// TestOutbox_BatchesMessages: messages sent during one mailbox batch are transmitted together. The outbox flushes
+// earlier once enoughBytes are buffered.
 func TestOutbox_BatchesMessages(t *testing.T) {
 	sys := actor.NewActorSystem(actor.WithLoggerFactory(supervise.LoggerFactory(zerolog.Nop())))
 	t.Cleanup(sys.Shutdown)
@@ -43,7 +43,7 @@ func TestOutbox_BatchesMessages(t *testing.T) {
 		select {
 		case got := <-sent:
 			if got != want {
-				t.Fatalf("%d messages together, not %d", got, want)
+				t.Fatalf("batch size = %d, want %d", got, want)
 			}
 		case <-time.After(20 * time.Second):
 			t.Fatal("no message is sent")

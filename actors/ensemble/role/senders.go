@@ -9,13 +9,13 @@ import (
 	"troupe/wire"
 )
 
-// Senders contains, for each other server, the actor that sends messages to it. Only one goroutine may call Set, while
-// any others call To.
+// Senders maps each other server's id to the actor that transmits messages to that server. Only one goroutine may call
+// Set; any goroutine may call Get concurrently.
 type Senders struct {
-	all atomic.Pointer[map[wire.ServerID]*actor.PID] // replaced as a whole
+	all atomic.Pointer[map[wire.ServerID]*actor.PID] // copy-on-write
 }
 
-// Get returns the actor that takes a Send for a server, or nil if there is none.
+// Get returns the actor that transmits Send messages to the given server, or nil if there is none.
 func (s *Senders) Get(id wire.ServerID) *actor.PID {
 	if all := s.all.Load(); all != nil {
 		return (*all)[id]
