@@ -19,8 +19,8 @@ import (
 )
 
 // These limits bound the cost of unauthenticated connections: their number, and the bytes that each may send.
-// NetworkOptions.helloTimeout bounds their lifetime. Connections from members' addresses have a quota of their own, so
-// that unknown hosts cannot crowd them out.
+// NetworkOptions.helloTimeout bounds their lifetime. Connections from members' addresses have a separate quota, so that
+// unknown hosts cannot exhaust it.
 const (
 	maxUnknownHosts         = 128
 	maxUnauthenticated      = 128
@@ -31,7 +31,7 @@ const (
 type connLimiter struct {
 	mu      sync.Mutex
 	open    map[*inboundConn]bool
-	waiting [2]int       // connections without a valid Hello: from unknown hosts, from members' addresses
+	waiting [2]int       // connections not accepted yet: [0] from unknown hosts, [1] from members' addresses
 	asking  atomic.Int32 // connections from unknown hosts that wait for DNS
 }
 
@@ -55,7 +55,7 @@ type inboundConn struct {
 	quota         int                      // the connection's index in connLimiter.waiting
 	leaf          *x509.Certificate        // the peer's verified certificate; nil without quorum TLS
 	unlisted      bool                     // unauthenticated, and from no member's address: see verify_source_address.go
-	claims        atomic.Pointer[peerConn] // the member that it claims to be, until that is confirmed
+	claims        atomic.Pointer[peerConn] // the member that it claims to be; see inbound.confirmed
 	read          atomic.Int64             // number of bytes read before it was trusted
 	trusted       atomic.Bool              // the link has accepted it
 	helloReceived atomic.Bool              // it has sent a valid Hello
@@ -68,10 +68,10 @@ type inboundConn struct {
 // AuthType implements credentials.AuthInfo.
 func (*inboundConn) AuthType() string { return "troupe" }
 
-// String returns the remote address, with the ids of the servers that are listed with it.
+// String returns the remote address, with the ids of the members that have this IP address.
 func (a *inboundConn) String() string { return a.n.names.describe(a.RemoteAddr()) }
 
-// admit counts a new connection, or returns why it is refused.
+// admit counts a new inbound connection against its quota and starts its Hello timeout, or returns why it is refused.
 func (n *Network) admit(a *inboundConn) error {
 	from, _ := netip.ParseAddrPort(a.RemoteAddr().String()) // the zero value belongs to no server
 	known := n.names.has(from.Addr(), false)
@@ -97,8 +97,8 @@ func (n *Network) admit(a *inboundConn) error {
 	return nil
 }
 
-// fromServer reports whether an IP address belongs to a member, and may wait for DNS. known reports that it did at the
-// last lookup. Only a limited number of other connections may wait.
+// fromServer reports whether an IP address belongs to a member, and may block on a DNS lookup. known is the cached
+// answer. If it is false and maxUnknownHosts connections are already waiting for DNS, fromServer returns false at once.
 func (n *Network) fromServer(ip netip.Addr, known bool) bool {
 	if !known {
 		if n.connLimiter.asking.Add(1) > maxUnknownHosts {
@@ -124,7 +124,8 @@ func (a *inboundConn) expire() {
 	a.drop()
 }
 
-// markHelloReceived notes a valid Hello. The link has not accepted it yet.
+// markHelloReceived records that the connection has sent a valid Hello, so that expire does not close it. The link
+// actor has not accepted the connection yet.
 func (a *inboundConn) markHelloReceived() { a.helloReceived.Store(true) }
 
 // markAuthenticated records that the link has accepted the connection, and lifts its limits.
@@ -142,14 +143,14 @@ func (a *inboundConn) release() {
 	})
 }
 
-// drop closes the connection at once. The other side gets no reason.
+// drop closes the connection at once, without sending the peer an error.
 func (a *inboundConn) drop() {
 	a.dropped.Do(func() {
 		a.release()
 		a.n.connLimiter.mu.Lock()
 		delete(a.n.connLimiter.open, a)
 		a.n.connLimiter.mu.Unlock()
-		_ = a.Conn.Close() // nothing depends on its last bytes
+		_ = a.Conn.Close() // unsent data does not matter
 	})
 }
 
@@ -174,7 +175,8 @@ func (a *inboundConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// transport does the handshake on each connection before gRPC uses it, on both sides.
+// transport implements gRPC's TransportCredentials. It runs the client or server handshake (admission, and TLS if
+// configured) on each connection before gRPC uses it.
 type transport struct{ n *Network }
 
 // ServerHandshake implements credentials.TransportCredentials.
@@ -198,8 +200,8 @@ func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo
 	return c, a, nil
 }
 
-// gaveUp reports whether the peer closed the connection without sending anything. A peer that races several dials does
-// that with all but one: see connect.
+// gaveUp reports whether the peer closed the connection without sending anything. This is normal: a peer that dials
+// several times in parallel keeps only the first connection (see connect).
 func (a *inboundConn) gaveUp(err error) bool {
 	return a.read.Load() == 0 && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET))
 }

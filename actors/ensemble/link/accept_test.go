@@ -55,7 +55,7 @@ const settings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 // TestAdmit_ClosesStalledConnections: a connection times out if the client stalls at any point before its Hello.
 func TestAdmit_ClosesStalledConnections(t *testing.T) {
 	t.Parallel()
-	o := setup{timeout: waitTimeout, change: func(o *NetworkOptions) { o.helloTimeout = 2 * time.Second }} // the servers' own handshakes have to fit
+	o := setup{timeout: waitTimeout, change: func(o *NetworkOptions) { o.helloTimeout = 2 * time.Second }} // long enough for the real servers' handshakes
 	_, a, b := pair(t, o)
 	var silent []net.Conn
 	for _, sent := range []string{"", "P", preface, preface + settings} {
@@ -75,7 +75,7 @@ func TestAdmit_ClosesStalledConnections(t *testing.T) {
 	a.log.has(t, "the peer did not authenticate within")
 	exchange(t, a, b)
 	if len(a.links[2].downs) > 0 {
-		t.Error("a link was cut")
+		t.Error("a link between the real servers went down")
 	}
 }
 
@@ -136,7 +136,7 @@ func TestAdmit_LimitsBytesBeforeHello(t *testing.T) {
 	var err error
 	for i := 0; err == nil; i++ {
 		if i > 10_000 {
-			t.Fatal("the server reads on")
+			t.Fatal("the server keeps reading beyond the byte limit")
 		}
 		_, err = c.Write(junk)
 	}
@@ -147,8 +147,8 @@ func TestAdmit_LimitsBytesBeforeHello(t *testing.T) {
 	exchange(t, a, b)
 }
 
-// TestListen_ExplainsBindErrors: the error says what is wrong with the port. A port that becomes free soon is waited
-// for.
+// TestListen_ExplainsBindErrors: the error says why the port cannot be bound. Listen waits briefly for a port that is
+// in use.
 func TestListen_ExplainsBindErrors(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -173,8 +173,8 @@ func TestListen_ExplainsBindErrors(t *testing.T) {
 	n.Close()
 }
 
-// TestNetwork_CloseReturnsPromptlyAndFreesPort does not wait for a link that is up, for dials in progress or for silent connections.
-// Afterwards the port is free, and no link dials.
+// TestNetwork_CloseReturnsPromptlyAndFreesPort: Close does not wait for established links, dials in progress or idle
+// connections. Afterwards the port is free, and no link dials.
 func TestNetwork_CloseReturnsPromptlyAndFreesPort(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
@@ -237,8 +237,8 @@ func TestNetwork_FallsBackFromUnusableLocalAddress(t *testing.T) {
 	}
 }
 
-// withResolver returns a network that does not listen. It asks name servers over connections from dial,
-// and has server 2 at somebody.example.
+// withResolver returns a Network that does not listen. Its DNS queries use connections from dial, and its server 2 has
+// the host name somebody.example.
 func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)) *Network {
 	n := &Network{done: t.Context(), counters: &Counters{}, o: NetworkOptions{Log: discard, Resolver: resolver.New(resolver.Options{
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }})}}
@@ -248,7 +248,8 @@ func withResolver(t *testing.T, dial func(ctx context.Context) (net.Conn, error)
 	return n
 }
 
-// TestKnownHosts_IncludeServerAddedDuringDNSLookup: a server is known at once, though a lookup had begun when it was added.
+// TestKnownHosts_IncludeServerAddedDuringDNSLookup: a new server's address is recognized at once, even if a DNS lookup
+// was in progress when the server was added.
 func TestKnownHosts_IncludeServerAddedDuringDNSLookup(t *testing.T) {
 	begun, added := make(chan struct{}), make(chan struct{})
 	begin := sync.OnceFunc(func() { close(begun) })

@@ -25,7 +25,7 @@ func (n *Network) OverrideAddress(id wire.ServerID, address string) {
 	}
 }
 
-// PeerHello returns the Hello of the connected peer, or nil if its link is down.
+// PeerHello returns the handshake message (Hello) that a connected peer sent, or nil if the link to it is down.
 func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 	if p := n.peers.get(id); p != nil {
 		return p.linked.Load()
@@ -33,7 +33,7 @@ func (n *Network) PeerHello(id wire.ServerID) *peermsg.Hello {
 	return nil
 }
 
-// Advertise overrides this server's listed address in its Hellos.
+// Advertise sets the address that this server announces in its handshakes, in place of its address in the membership.
 func (n *Network) Advertise(address string) { n.advertised.Store(&address) }
 
 // Advertised returns what Advertise has set, or "".
@@ -52,9 +52,9 @@ func (n *Network) Port() string {
 	return strconv.Itoa(n.addr.(*net.TCPAddr).Port)
 }
 
-// BindAdvertisedPort lets a server find its own port among seed addresses with different ports. Unless it already listens on the
-// port of a local address, it also listens on the first such port that is free. It claims at most one port. Calls must
-// not overlap.
+// BindAdvertisedPort lets a server find its own quorum port when the seed addresses have different ports. It considers
+// the addresses that belong to this machine. Unless the server already listens on one of their ports, it also listens
+// on the first that is free. It binds at most one extra port. Calls must not run concurrently.
 func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 	var ports []string
 	for _, address := range addresses {
@@ -69,7 +69,7 @@ func (n *Network) BindAdvertisedPort(ctx context.Context, addresses []string) {
 		if l, err := net.Listen(n.network(), ":"+port); err == nil { // otherwise another server on this machine has it
 			n.claimed.Store(&port)
 			n.o.Log.Info().Str("code", "quorum_port_discovered").Str("port", port).Msg("listening on the quorum port that discovery lists for this machine")
-			go func() { _ = n.server.Serve(l) }() // until it is stopped
+			go func() { _ = n.server.Serve(l) }() // Serve returns when the gRPC server stops
 			return
 		}
 	}

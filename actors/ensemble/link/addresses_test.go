@@ -22,7 +22,7 @@ func TestLink_UsesAnyWorkingAddress(t *testing.T) {
 		ports[i] = portNumber(l.Addr().String())
 		l.Close()
 	}
-	// No machine has the first address, which is for documentation.
+	// The first address is reserved for documentation (TEST-NET-1), so no machine has it.
 	bind := "192.0.2.1:" + ports[0] + "|127.0.0.2:" + ports[0] + "|127.0.0.3:" + ports[1]
 	n, err := Listen(NetworkOptions{System: newSystem(), Self: 1, Bind: bind, Log: discard})
 	if err != nil {
@@ -74,7 +74,7 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 	dial := func(want string) {
 		t.Helper()
 		earlier := p.dials
-		wait.Until(t, "a dial takes only one attempt", func() bool { // the next one begins with another address
+		wait.Until(t, "a dial takes only one attempt", func() bool { // a second attempt would start with another address
 			p.dials = earlier
 			began := time.Now()
 			c, err := n.dial(t.Context(), nameOf(2))
@@ -88,7 +88,7 @@ func TestDial_RotatesThroughAddresses(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := c.RemoteAddr().String(); got != want {
-				t.Errorf("connected to %s, not %s", got, want)
+				t.Errorf("connected to %s, want %s", got, want)
 			}
 			return true
 		})

@@ -14,8 +14,7 @@ func securities(b *testing.B) map[string]Security {
 	return map[string]Security{"plain": AuthByAddress(), "secret": secret}
 }
 
-// BenchmarkLink_OneByOne sends messages of 1 KiB, each by itself, and at most
-// 1024 in flight.
+// BenchmarkLink_OneByOne sends 1 KiB messages without batching, with at most 1024 in flight.
 func BenchmarkLink_OneByOne(b *testing.B) {
 	for name, security := range securities(b) {
 		b.Run(name, func(b *testing.B) {

@@ -13,12 +13,12 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// OnUsage sets the function that tells other members what this server's clients use. Its result is JSON, or nil if the
-// server can't tell now.
+// OnUsage sets the callback that reports the resource usage of this server's clients to other members. The callback
+// returns JSON, or nil if the statistics are currently unavailable.
 func (n *Network) OnUsage(f func() json.RawMessage) { n.onUsage.Store(&f) }
 
-// usageFor returns the answer to a request for the usage. That names users and paths, so only those get it who could also
-// open a link.
+// usageFor returns this server's client usage statistics. They contain user names and paths, so it returns nil unless
+// the caller has authenticated or connects from a member's address.
 func (n *Network) usageFor(caller net.Addr) json.RawMessage {
 	from, err := netip.ParseAddrPort(caller.String())
 	if f := n.onUsage.Load(); f != nil && (n.o.Security.authenticates() || err == nil && n.names.has(from.Addr(), true)) {
@@ -27,11 +27,11 @@ func (n *Network) usageFor(caller net.Addr) json.RawMessage {
 	return nil
 }
 
-// AskUsage returns the result of a member's OnUsage function.
+// AskUsage fetches a member's client usage statistics, as returned by the callback that it has set with OnUsage.
 func (n *Network) AskUsage(ctx context.Context, id wire.ServerID) (_ json.RawMessage, err error) {
 	for address := range strings.SplitSeq(n.address(id), "|") {
 		var answer peermsg.NodeInfo
-		// A release that does not know UsageRequest must not take this for a server that wants to join.
+		// HealthCheck keeps older releases, which ignore UsageRequest, from mistaking this for a request to join.
 		if answer, err = n.ExchangeNodeInfo(ctx, address, peermsg.NodeInfo{HealthCheck: true, UsageRequest: true}); err != nil {
 			continue
 		}

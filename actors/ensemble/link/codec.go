@@ -16,11 +16,11 @@ import (
 // buffer.
 type codec struct {
 	encoding.CodecV2
-	last *atomic.Pointer[batchNames] // of the last batch decoded
+	last *atomic.Pointer[batchNames] // cached from the last batch decoded
 }
 
-// batchNames is the part of a batch that lists its types, targets and senders. It is the same in all batches from peers,
-// so it is decoded once, and must not be modified.
+// batchNames caches the part of a MessageBatch that lists its type names, targets and senders. That part is the same in
+// all batches from peers, so it is decoded once and shared. It must not be modified.
 type batchNames struct {
 	encoded string
 	decoded remote.MessageBatch
@@ -67,7 +67,8 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	return out, nil
 }
 
-// Unmarshal implements encoding.CodecV2. A batch's data alias the buffer in which the message was assembled.
+// Unmarshal implements encoding.CodecV2. To avoid a copy, the payloads of a decoded batch alias the buffer in which the
+// gRPC message was assembled.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	m, ok := v.(*remote.RemoteMessage)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// messages returns the kinds of messages that Remote sends. One is a batch in which all fields are used.
+// messages returns one of each kind of message that Proto.Actor's remote sends, including a batch with all fields set.
 func messages(size int) map[string]*remote.RemoteMessage {
 	big := bytes.Repeat([]byte{'x'}, size)
 	return map[string]*remote.RemoteMessage{
@@ -45,7 +45,7 @@ func FuzzCodec_Unmarshal(f *testing.F) {
 		var ours, theirs remote.RemoteMessage
 		err := c.Unmarshal(mem.BufferSlice{mem.SliceBuffer(b)}, &ours)
 		if want := proto.Unmarshal(b, &theirs); (err == nil) != (want == nil) || err == nil && !proto.Equal(&ours, &theirs) {
-			t.Errorf("%v, %v; protobuf reads %v, %v", &ours, err, &theirs, want)
+			t.Errorf("the codec decodes %v, %v; protobuf decodes %v, %v", &ours, err, &theirs, want)
 		}
 	})
 }

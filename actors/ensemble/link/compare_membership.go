@@ -52,7 +52,7 @@ func memberRoles(members []peermsg.Member) map[wire.ServerID]memberRole {
 	return r
 }
 
-// voterIDs returns the ids of the voters as text.
+// voterIDs formats the sorted ids of the voters among members, for error messages.
 func voterIDs(members []peermsg.Member) string {
 	var ids []wire.ServerID
 	for _, m := range members {

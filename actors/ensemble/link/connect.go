@@ -18,8 +18,9 @@ const redialInterval = 50 * time.Millisecond
 // network has recovered, so another dial has to replace it.
 var errRTTTooHigh = errors.New("too far away")
 
-// attempt dials one of the addresses that a name resolves to. Concurrent attempts have different turns and start with
-// different addresses, so that an unresponsive address causes no delay.
+// attempt makes one connection attempt, trying each of the server's addresses and IPs until one answers. turn selects
+// the address to try first. Concurrent attempts pass different values, so that an unresponsive address does not delay
+// them all.
 func (n *Network) attempt(ctx context.Context, d net.Dialer, address string, turn int) (net.Conn, error) {
 	if isMultiAddress(address) {
 		all := strings.Split(address, "|")
@@ -38,7 +39,7 @@ func (n *Network) attempt(ctx context.Context, d net.Dialer, address string, tur
 	})
 }
 
-// dialInTurn dials the addresses in sequence until one answers. turn selects the first.
+// dialInTurn dials the addresses round-robin, starting at index turn, until one answers.
 func dialInTurn[T any](all []T, turn int, dial func(T) (net.Conn, error)) (net.Conn, error) {
 	var failures []error
 	for i := range all {
@@ -68,8 +69,8 @@ func (n *Network) attemptOne(ctx context.Context, d net.Dialer, address string) 
 	return c, err
 }
 
-// connect starts a new attempt at every interval again, until one succeeds or fails, or the context ends. It then
-// cancels the others. errRTTTooHigh does not count as a failure.
+// connect calls attempt in a new goroutine at the interval given by again, until one call succeeds or fails, or the
+// context ends. It then cancels the other calls. errRTTTooHigh does not count as a failure.
 func connect(ctx context.Context, again time.Duration, attempt func(ctx context.Context, turn int) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

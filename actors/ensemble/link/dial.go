@@ -24,12 +24,13 @@ type RejectedError struct{ Reason string }
 
 func (r *RejectedError) Error() string { return r.Reason }
 
-// notListed occurs in the error that every release sends to a non-member. It is part of the protocol.
+// notListed is a substring of the error with which every release rejects a non-member. Peers match on it, so it is part
+// of the protocol and must not change.
 const notListed = "is not in the list of server"
 
 func (r *RejectedError) unlisted() bool { return strings.Contains(r.Reason, notListed) }
 
-// dial connects to the server with a given name.
+// dial is gRPC's dialer. It connects to the server with the given logical name (see nameOf).
 func (n *Network) dial(ctx context.Context, name string) (net.Conn, error) {
 	p := n.connOf(name)
 	if p == nil {
@@ -81,8 +82,8 @@ func cannotBind(err error) bool {
 // once.
 const dialLogDelay = time.Second
 
-// dialFailed counts a failed dial, and logs it unless that repeats an earlier line. It does nothing if
-// err is nil. gRPC dials again until it succeeds.
+// dialFailed counts a failed dial, and logs it unless the same cause was logged recently. It does nothing if err is
+// nil. It does not retry, since gRPC redials until it succeeds.
 func (p *peerConn) dialFailed(err error) {
 	if err == nil || p.n.done.Err() != nil {
 		return
@@ -122,7 +123,7 @@ func (p *peerConn) dialTimeout() time.Duration {
 	return stepTimeout << p.slow
 }
 
-// open is gRPC's interceptor for the streams that Remote opens.
+// open is the gRPC client interceptor that wraps each outbound stream of Proto.Actor's remote in an outStream.
 func (n *Network) open(ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	next grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	p, removed := n.peers.streaming(conn.Target())
@@ -147,8 +148,8 @@ func (s *outStream) SendMsg(m any) error {
 	return nil
 }
 
-// RecvMsg implements grpc.ClientStream. The first message is the peer's answer to the
-// request for a connection; none may follow it.
+// RecvMsg implements grpc.ClientStream. The first call returns the peer's connect response. The peer sends nothing else
+// on this stream, so the second call blocks until the stream ends.
 func (s *outStream) RecvMsg(m any) error {
 	if !s.answered {
 		s.answered = true
@@ -226,11 +227,11 @@ func streamError(err error) error {
 var errClosedLocally = errors.New("cut")
 
 // outboundConn is a connection that this server has dialed. If the peer closes it without sending anything, that counts
-// as a failed dial: a server cannot send a reason before a stream is open.
+// as a failed dial, because a peer that rejects a connection cannot send an error before a gRPC stream is open.
 type outboundConn struct {
 	net.Conn
 	p    *peerConn
-	hint string // the likely causes of such a close
+	hint string // the likely causes if the peer closes without sending anything
 	read atomic.Bool
 }
 

@@ -12,11 +12,12 @@ import (
 // connection is still open, or two servers have the same id.
 type duplicate struct {
 	g     *gotHello
-	probe uint64        // the frame that the known process has to acknowledge, to prove that it is alive
-	since time.Duration // when that frame was sent, by the link's clock
+	probe uint64        // sequence number of the heartbeat that the connected process must acknowledge
+	since time.Duration // when that heartbeat was sent, by the link's clock
 }
 
-// challenge sends the connected process a heartbeat that it must answer at once.
+// challenge handles a second process that claims the peer's id. It checks whether the already connected process is
+// alive, by sending it a heartbeat that it must answer at once.
 func (l *Link) challenge(g *gotHello) {
 	if l.duplicate != nil {
 		l.duplicate.g.decide(errors.New("the connection was replaced by a newer one from the same peer"))
@@ -24,9 +25,10 @@ func (l *Link) challenge(g *gotHello) {
 	l.duplicate = &duplicate{g, l.heartbeat(true), l.clock.now}
 }
 
-// resolveDuplicate rejects the duplicate if the connected process has answered the challenge. If that process is silent
-// for half of PeerTimeout, the duplicate replaces it. The wait is also capped at half of the Hello timeout, after which
-// the duplicate's stream is closed. Any frame extends the wait, because other traffic may delay the answer.
+// resolveDuplicate decides between two processes that claim the peer's id. If the connected process has answered the
+// heartbeat sent by challenge, the newcomer is rejected. If it is silent for half of PeerTimeout, the newcomer replaces
+// it. The wait is also capped at half of the Hello timeout, since the newcomer's stream is closed at that timeout. Any
+// frame from the connected process extends the wait, because other traffic may delay its answer.
 func (l *Link) resolveDuplicate(c actor.Context) {
 	l.noteFrames()
 	d := l.duplicate

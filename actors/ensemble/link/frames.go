@@ -29,23 +29,22 @@ const minLinkVersion, maxLinkVersion = 1, 1
 
 const (
 	headerSize = 17
-	// fragmentSize is the maximum payload of a frame. The remote puts up to batchSize frames into one gRPC message,
-	// which is delivered only when complete. On a slow network that must take less than PeerTimeout. The receiver
-	// accepts gRPC messages of up to maxBatch bytes.
+	// fragmentSize is the maximum payload of a frame. Proto.Actor's remote puts up to batchSize frames into one gRPC
+	// message, which is delivered only when complete. Even on a slow network, that must take less than PeerTimeout. The
+	// receiver accepts gRPC messages of up to maxBatch bytes.
 	fragmentSize = 256 << 10
 	batchSize    = 4
 	maxBatch     = 4 << 20
 	// flowWindow is the size of HTTP/2's flow-control window. Unless it is fixed, gRPC estimates the bandwidth-delay
 	// product, which on a quiet stream costs a ping and two more packets per message.
 	flowWindow = maxBatch
-	// DefaultMaxMessage is the size of the longest message that is accepted, unless the Hello states
-	// another.
+	// DefaultMaxMessage is the maximum size of a peer message in bytes, unless the receiver's Hello sets another limit.
 	DefaultMaxMessage = 80 << 20
 )
 
 var errBadFrame = errors.New("malformed frame")
 
-// header returns the beginning of a frame.
+// header encodes a frame header: the frame's kind, the link's nonce and the sequence number.
 func header(kind byte, link, seq uint64) []byte {
 	b := make([]byte, headerSize)
 	b[0] = kind
@@ -54,7 +53,7 @@ func header(kind byte, link, seq uint64) []byte {
 	return b
 }
 
-// split returns the parts of a frame.
+// split decodes a frame into its header fields and its payload.
 func split(b []byte) (kind byte, link, seq uint64, payload []byte, err error) {
 	if len(b) < headerSize {
 		return 0, 0, 0, nil, errBadFrame
@@ -62,7 +61,7 @@ func split(b []byte) (kind byte, link, seq uint64, payload []byte, err error) {
 	return b[0], binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:]), b[headerSize:], nil
 }
 
-// eachMessage calls f for the messages of a frame.
+// eachMessage calls f for each length-prefixed message in a frame's payload.
 func eachMessage(payload []byte, f func([]byte) error) error {
 	for len(payload) > 0 {
 		n, used := binary.Uvarint(payload)

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	retryRefused = time.Second // pause after a refusal by either server
+	retryRefused = time.Second // delay before redialing after either server rejected the handshake
 	backoffAfter = time.Second // a link that lasted longer than this resets the backoff
 	minBackoff   = 5 * time.Millisecond
 	maxBackoff   = 500 * time.Millisecond
@@ -26,7 +26,7 @@ func (l *Link) dial() {
 	l.peerConn.dial(h.Nonce, packHello(&h))
 }
 
-// sendHello sends a Hello with this server's description and both nonces.
+// sendHello sends the handshake message, which describes this server, carries its nonce and echoes the peer's nonce.
 func (l *Link) sendHello() { l.answer(l.theirs.Nonce) }
 
 // answer sends a Hello that echoes the given nonce.
@@ -41,7 +41,8 @@ func packHello(h *peermsg.Hello) []byte {
 	return peermsg.NewPacker().PackHello([]byte{kindHello}, h)
 }
 
-// hello returns the owner's Hello with the link's own fields.
+// hello builds this server's handshake message: the result of Options.Hello, plus the server id, the nonces and the
+// link's protocol limits.
 func (l *Link) hello() peermsg.Hello {
 	h := l.o.Hello()
 	h.Server, h.Address = l.o.Network.o.Self, cmp.Or(l.o.Network.Advertised(), h.Address)
@@ -55,8 +56,8 @@ func (l *Link) hello() peermsg.Hello {
 	return h
 }
 
-// decide passes the verdict to the waiting stream. It does nothing if an earlier link actor has already given one: the
-// stream may have ended without reading it, and decide must not block.
+// decide accepts (err is nil) or rejects a received Hello, and wakes the stream that waits for this verdict. It never
+// blocks: if an earlier link actor's verdict is still unread because the stream has ended, the new one is dropped.
 func (g *gotHello) decide(err error) {
 	select {
 	case g.verdict <- err:
@@ -72,7 +73,7 @@ func (l *Link) onConnected(c actor.Context) {
 	}
 }
 
-// reached notifies the owner that the outbound stream has opened or closed.
+// reached calls Options.OnReachable, if set, to report that the outbound stream has opened or closed.
 func (l *Link) reached(c actor.Context, open bool) {
 	if l.o.OnReachable != nil {
 		l.o.OnReachable(c, open)
@@ -142,7 +143,8 @@ func (l *Link) checkHello(h *peermsg.Hello) error {
 	return l.o.CheckHello(*h)
 }
 
-// accept makes the stream that brought a Hello the link's inbound stream.
+// accept accepts a Hello, and makes the stream that carried it the link's inbound stream. The link comes up if the
+// Hello echoes this server's nonce.
 func (l *Link) accept(c actor.Context, g *gotHello) {
 	if l.in != nil && l.in != g.in {
 		l.in.close()
@@ -158,7 +160,7 @@ func (l *Link) accept(c actor.Context, g *gotHello) {
 	}
 }
 
-// goUp opens both directions and calls Up.
+// goUp marks the link as up, enables sending and receiving, and calls Options.OnUp.
 func (l *Link) goUp(c actor.Context) {
 	l.up = true
 	l.seen, l.acked, l.ackedAt = 0, 0, 0
@@ -175,7 +177,7 @@ func (l *Link) goUp(c actor.Context) {
 	l.o.OnUp(c, l.theirs)
 }
 
-// goDown closes both directions and calls OnDown.
+// goDown marks the link as down, disables sending and receiving, and calls Options.OnDown.
 func (l *Link) goDown(c actor.Context, why error) {
 	l.up = false
 	l.peerConn.linked.Store(nil)
@@ -198,7 +200,7 @@ func (l *Link) adjustBackoff() {
 	l.backoff = min(max(minBackoff, 2*l.backoff), maxBackoff)
 }
 
-// fail cuts both streams. Once they have ended, onDisconnected starts the next attempt.
+// fail takes the link down and closes both streams. Once the outbound stream has ended, onDisconnected reconnects.
 func (l *Link) fail(c actor.Context, why error) {
 	if l.up {
 		l.goDown(c, why)
@@ -210,8 +212,8 @@ func (l *Link) fail(c actor.Context, why error) {
 	l.peerConn.closeStream()
 }
 
-// onDisconnected starts the next attempt: at once, or after a pause if attempts fail or the other
-// server refuses this one.
+// onDisconnected handles the end of the outbound stream by dialing again. It backs off first if recent attempts have
+// failed or the peer has rejected this server.
 func (l *Link) onDisconnected(c actor.Context, why error) {
 	var refusal *RejectedError
 	refused := errors.As(why, &refusal)

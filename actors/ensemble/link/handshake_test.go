@@ -25,7 +25,7 @@ func TestCompareMemberships_CountsDifferingVoters(t *testing.T) {
 	for _, c := range []struct {
 		mine, theirs []peermsg.Member
 		voters       int
-		differences  string // how their description begins
+		differences  string // the expected prefix of the description
 	}{
 		{list("123", ""), list("321", ""), 0, ""},
 		{list("123", "4"), list("123", "4"), 0, ""},
@@ -83,7 +83,7 @@ func TestLink_RefusesIncompatibleServers(t *testing.T) {
 			b.log.has(t, append(c.words, `"peer":1`)...)
 			for _, s := range []*testServer{a, b} {
 				if strings.Contains(s.log.String(), "link up") {
-					t.Error("up")
+					t.Error("the link came up between incompatible servers")
 				}
 			}
 			b.hello.Store(&right)
@@ -138,7 +138,7 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 	b.publish()
 	e := a.link(2, setup{})
 	e.check.Store(&no)
-	b.link(1, setup{}) // only this says hello
+	b.link(1, setup{}) // only this link sends Hellos
 	wait.Until(t, "asked again", func() bool { return asked.Load() >= 2 })
 	a.log.has(t, "ensemble X is not", `"level":"warn"`)
 	b.log.has(t, "ensemble X is not", "rejected_by_peer", `"level":"warn"`)
@@ -146,7 +146,7 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 		t.Errorf("logged the cluster id mismatch %d times, want once", n)
 	}
 	if e.isUp.Load() {
-		t.Error("up")
+		t.Error("the link came up although CheckHello rejects the peer")
 	}
 	yes := func(peermsg.Hello) error { return nil }
 	e.check.Store(&yes)
@@ -154,8 +154,8 @@ func TestLink_HelloCheckCanRejectPeer(t *testing.T) {
 	exchange(t, a, b)
 }
 
-// TestLink_RejectsDuplicateServerID: the second is refused, both logs say so, and the link to the first stays
-// up. When the first ends, the second gets the link.
+// TestLink_RejectsDuplicateServerID: a second server with an id that is in use is refused, both sides log that, and the
+// link to the first server stays up. When the first server stops, the second gets the link.
 func TestLink_RejectsDuplicateServerID(t *testing.T) {
 	t.Parallel()
 	o := setup{timeout: 10 * waitTimeout} // so that no link breaks because of silence
@@ -197,21 +197,21 @@ func TestLink_RecoversQuicklyFromSilentRestart(t *testing.T) {
 	exchange(t, a, second)
 }
 
-// TestLink_StaleHelloDoesNotBlockNextHandshake: a Hello that an earlier actor of the link has already decided about does not
-// block the next one.
+// TestLink_StaleHelloDoesNotBlockNextHandshake: a Hello that a previous link actor has already accepted or rejected
+// does not block the next handshake.
 func TestLink_StaleHelloDoesNotBlockNextHandshake(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
 	l := a.links[2].link
 	g := &gotHello{l.in, l.theirs, make(chan error, 1)}
-	g.verdict <- nil // and nobody reads it
+	g.verdict <- nil // the stream never reads this verdict
 	a.send(2, g)
 	a.send(2, &Disconnect{"to see whether the actor works"})
 	again(t, a, b)
 }
 
-// TestLink_RejectsSelfAndNonMembers: a server refuses itself, a server that is not in its list, and a second server
-// with an id that is in use.
+// TestLink_RejectsSelfAndNonMembers: a server refuses a connection from itself, from a non-member, and from a second
+// server with an id that is in use.
 func TestLink_RejectsSelfAndNonMembers(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()

@@ -98,8 +98,8 @@ func (f *testNetwork) setAddress(id wire.ServerID, address string) {
 	f.at[id] = address
 }
 
-// blackhole makes everything that one server sends to another vanish, or ends that. Meanwhile neither of
-// them can connect to the other.
+// blackhole starts or stops dropping all traffic from one server to another. While it is on, neither server can connect
+// to the other.
 func (f *testNetwork) blackhole(from, to wire.ServerID, on bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -123,8 +123,8 @@ func (f *testNetwork) reset(from, to wire.ServerID) {
 	}
 }
 
-// freeze makes everything that is sent on the present connections vanish, in both directions. The other
-// side does not even see them end. New connections work.
+// freeze silently drops all traffic on the existing connections, in both directions, including their close. New
+// connections work.
 func (f *testNetwork) freeze() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -211,10 +211,11 @@ type setup struct {
 	timeout  time.Duration
 	bind     string
 	change   func(*NetworkOptions)
-	stepped  bool // for the links, time passes only by testServer.tick
+	stepped  bool // the links' clocks advance only through testServer.tick
 }
 
-// tested is a link's actor that also runs functions of the test. If it is stepped, it ignores the link's timer.
+// tested wraps a link actor so that the test can run functions inside it. If stepped is set, it ignores the link's
+// timer.
 type tested struct {
 	*Link
 	stepped bool
@@ -229,7 +230,7 @@ func (t tested) Receive(c actor.Context) {
 	}
 }
 
-// inside calls do in the actor of a link, which alone may touch its fields.
+// inside runs do within the link actor, since only that actor may access the Link's fields.
 func (s *testServer) inside(peer wire.ServerID, do func(actor.Context, *Link)) {
 	s.t.Helper()
 	done := make(chan struct{})
@@ -237,7 +238,7 @@ func (s *testServer) inside(peer wire.ServerID, do func(actor.Context, *Link)) {
 	receive(s.t, "the link's actor answers", done)
 }
 
-// tick lets the time between two heartbeats pass for the link.
+// tick advances the link's clock by one heartbeat interval.
 func (s *testServer) tick(peer wire.ServerID) {
 	s.t.Helper()
 	s.inside(peer, func(c actor.Context, l *Link) { l.onTick(c, l.clock.last.Add(l.clock.tick)) })
@@ -321,19 +322,19 @@ func (s *testServer) link(peer wire.ServerID, o setup) *testLink {
 		},
 		OnUp: func(_ actor.Context, h peermsg.Hello) {
 			if e.isUp.Swap(true) {
-				s.t.Error("up twice")
+				s.t.Error("OnUp was called twice without OnDown")
 			}
 			e.ups <- h
 		},
 		OnDown: func(_ actor.Context, why error) {
 			if !e.isUp.Swap(false) {
-				s.t.Error("down without up")
+				s.t.Error("OnDown was called without OnUp")
 			}
 			e.downs <- why
 		},
 		Deliver: func(b []byte) error {
 			if !e.isUp.Load() {
-				s.t.Error("delivered while down")
+				s.t.Error("a message was delivered while the link was down")
 			}
 			if f := e.deliver.Load(); f != nil {
 				return (*f)(b)
@@ -374,7 +375,7 @@ func meet(t testing.TB, a, b *testServer) {
 	receive(t, "up there", b.links[a.id].ups)
 }
 
-// discard is for benchmarks.
+// discard is a logger for benchmarks, which drops its output.
 var discard = zerolog.New(io.Discard)
 
 // wiretap records all bytes that are sent and received on a server's connections.

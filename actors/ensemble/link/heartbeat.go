@@ -17,7 +17,7 @@ const (
 // timeout. If a tick is more than one interval late, only one interval is counted.
 type clock struct {
 	tick time.Duration // time between two calls of advance, if the process is not paused
-	last time.Time     // of the last call
+	last time.Time     // time of the last call to advance
 	now  time.Duration // time counted since start
 }
 
@@ -56,7 +56,7 @@ func (l *Link) onTick(c actor.Context, at time.Time) {
 	}
 }
 
-// noteFrames notes a sign of life if frames have arrived since it was last called.
+// noteFrames updates the time at which the peer was last heard from, if frames have arrived since the last call.
 func (l *Link) noteFrames() {
 	if !l.up {
 		return
@@ -81,9 +81,9 @@ func (l *Link) onGotHeartbeat(c actor.Context, m *gotHeartbeat) {
 	}
 }
 
-// onHeartbeat returns an error if the peer has received nothing from this server for too long. A heartbeat may be
-// queued behind many messages, so the time is measured by the peer's clock: each heartbeat has its send time, and the
-// number of frames received by then.
+// onHeartbeat returns an error if the peer's heartbeats show that it has received nothing from this server for
+// PeerTimeout. Each heartbeat carries its send time and the number of frames that the peer had received by then. The
+// timeout uses those send times, because a heartbeat may be queued behind many messages.
 func (l *Link) onHeartbeat(payload []byte) error {
 	h, err := readHeartbeat(payload)
 	switch {

@@ -20,9 +20,10 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Any client of a Proto.Actor remote could stop its actors, make it dial other hosts, or crash the process with one
-// message. So the guard admits only batches of frames for the actor quorum. It handles Hellos itself, and passes other
-// frames to the remote only from a stream that a link has accepted.
+// Any client of an unprotected Proto.Actor remote could stop its actors, make it dial other hosts, or crash the process
+// with one message. So a gRPC interceptor, the guard, admits only batches of frames that are addressed to the receiver
+// actor (type quorum). It handles Hellos itself, and passes other frames to the remote only from a stream that a link
+// has accepted.
 
 func (n *Network) refuseUnary(context.Context, any, *grpc.UnaryServerInfo, grpc.UnaryHandler) (any, error) {
 	n.counters.StreamsRefused.Add(1)
@@ -53,30 +54,32 @@ func (n *Network) guard(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo,
 	return next(srv, &guarded{ss, in})
 }
 
-// inbound is an inbound stream. It is also the actor process that appears as the sender of the stream's frames. The
-// fields before incoming belong to the goroutine that reads the stream.
+// inbound is a gRPC stream from a peer. It also implements actor.Process, so that it can appear as the sender of its
+// frames and receive their acknowledgements. Only the goroutine that reads the stream may use the fields above
+// incoming.
 type inbound struct {
 	n        *Network
 	conn     *inboundConn
 	ctx      context.Context
 	pid      *actor.PID
-	peerConn *peerConn                 // of the peer that its Hello names
+	peerConn *peerConn                 // state of the peer named in the stream's Hello
 	accepted bool                      // the link has accepted the stream
-	answers  int                       // number of answers that its Hellos have triggered: see verify_source_address.go
+	answers  int                       // number of replies that its unconfirmed Hellos have triggered; see maxAnswers
 	refused  error                     // why the stream is being closed; nil while it is not
 	unread   []*remote.MessageEnvelope // the rest of the last batch
-	passed   bool                      // a frame is at the actor quorum, and its acknowledgement has not been read
+	passed   bool                      // the receiver actor has a frame that it has not acknowledged yet
 	answer   chan any
 	incoming
 }
 
-// guarded is the filtered stream that the remote reads.
+// guarded wraps an inbound gRPC stream, so that Proto.Actor's remote reads only validated messages.
 type guarded struct {
 	grpc.ServerStream
 	in *inbound
 }
 
-// RecvMsg implements grpc.ServerStream. It gives Remote the request for a connection, or a batch of one frame.
+// RecvMsg implements grpc.ServerStream. It passes to Proto.Actor's remote only the initial connect request, and then
+// one validated frame per call.
 func (g *guarded) RecvMsg(message any) error {
 	in, m := g.in, message.(*remote.RemoteMessage)
 	for in.awaitAnswer(); in.refused == nil; {
@@ -103,7 +106,7 @@ func (g *guarded) RecvMsg(message any) error {
 	return in.refused
 }
 
-// awaitAnswer waits until the actor quorum has handled the last frame.
+// awaitAnswer blocks until the receiver actor has acknowledged the stream's previous frame.
 func (in *inbound) awaitAnswer() {
 	if !in.passed {
 		return
@@ -119,7 +122,8 @@ func (in *inbound) awaitAnswer() {
 	}
 }
 
-// passNext takes the next unread frame. If that is for the actor quorum, it puts it into m and returns true.
+// passNext processes the next unread frame of the batch. If the frame is for the receiver actor, passNext stores it in
+// m and returns true. Hellos are handled here instead.
 func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	e := in.unread[0]
 	in.unread = in.unread[1:]
@@ -130,7 +134,7 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	case !in.accepted:
 		in.malformed(errors.New("the first frame is not a hello"))
 	default:
-		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID // senders count from 1
+		e.TypeId, e.Target, e.Sender, e.SerializerId = 0, 0, 1, framesID // Sender is a 1-based index
 		m.MessageType = &remote.RemoteMessage_MessageBatch{MessageBatch: &remote.MessageBatch{
 			TypeNames: frameTypes, Targets: []*actor.PID{in.n.quorum}, Senders: []*actor.PID{in.pid}, Envelopes: []*remote.MessageEnvelope{e}}}
 		in.passed = true
@@ -138,10 +142,10 @@ func (in *inbound) passNext(m *remote.RemoteMessage) bool {
 	return in.passed
 }
 
-// frameTypes has the only type that a batch may name.
+// frameTypes lists the only protobuf type that is allowed in an inbound batch.
 var frameTypes = []string{"google.protobuf.BytesValue"}
 
-// check returns an error unless b is a batch of frames for this server's actor quorum.
+// check returns an error unless b is a batch of frames that are addressed to this server's receiver actor.
 func (in *inbound) check(b *remote.MessageBatch) error {
 	if b == nil {
 		return errors.New("want a message batch or a single connect request")
@@ -179,7 +183,8 @@ func isBytesValue(b []byte) bool {
 // clip truncates untrusted text for a log line.
 func clip(s string) string { return s[:min(len(s), 40)] }
 
-// SendUserMessage implements actor.Process. It gets the one answer to each frame.
+// SendUserMessage implements actor.Process. It receives the receiver actor's response to each frame: an acknowledgement
+// or an error.
 func (in *inbound) SendUserMessage(_ *actor.PID, answer any) { in.answer <- answer }
 
 // SendSystemMessage implements actor.Process: a stream needs none of these messages.
@@ -188,8 +193,8 @@ func (*inbound) SendSystemMessage(*actor.PID, any) {}
 // Stop implements actor.Process.
 func (*inbound) Stop(*actor.PID) {}
 
-// onHello runs the checks that need no link state, and waits for the link's verdict on the rest. Meanwhile the stream
-// is not read.
+// onHello decodes a peer's Hello and verifies the peer's identity. It then passes the Hello to the link actor, and
+// waits for that actor to accept or reject it. The stream is not read in the meantime.
 func (in *inbound) onHello(b []byte) {
 	h, err := peermsg.UnpackHello(b)
 	if err != nil {
@@ -241,7 +246,7 @@ func (in *inbound) checkIdentity(h *peermsg.Hello) error {
 		p = in.n.peers.get(h.Server)
 	}
 	switch {
-	case p == nil: // removed again: see onHello
+	case p == nil: // the peer was removed in the meantime; onHello rejects it
 	case in.peerConn != nil && in.peerConn != p:
 		return fmt.Errorf("the peer has changed its id from %d to %d", in.peerConn.peer, h.Server)
 	case in.conn.leaf != nil:
@@ -300,5 +305,5 @@ func (in *inbound) onEnded(err error) {
 	}
 }
 
-// close cuts the stream at once.
+// close closes the stream's TCP connection at once.
 func (in *inbound) close() { in.conn.drop() }

@@ -45,7 +45,7 @@ func openStream(t *testing.T, address string, how credentials.TransportCredentia
 	return a
 }
 
-// batch returns the message to the quorum port that contains a batch.
+// batch wraps a MessageBatch in a RemoteMessage.
 func batch(b *remote.MessageBatch) *remote.RemoteMessage {
 	return &remote.RemoteMessage{MessageType: &remote.RemoteMessage_MessageBatch{MessageBatch: b}}
 }
@@ -93,7 +93,7 @@ func (a *rawStream) refused(messages ...*remote.RemoteMessage) *status.Status {
 			return status.Convert(err)
 		}
 		if m.GetConnectResponse() == nil {
-			a.t.Fatalf("the server answers %v", m)
+			a.t.Fatalf("unexpected response from the server: %v", m)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 	}
 	quorum := actor.NewPID("server-1", "quorum")
 	here := actor.NewPID("server-1", "victim")
-	// An unguarded Remote would connect to the addresses in a message. So they are of a port of this test.
+	// An unguarded remote would dial the addresses in a message, so the messages name a port that this test holds.
 	elsewhere := closedPort(t)
 	of := func(f func(*remote.MessageBatch)) *remote.RemoteMessage { return framed(validHello(), f) }
 	for name, m := range map[string]*remote.RemoteMessage{
@@ -194,14 +194,14 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 		t.Error("the link went down")
 	}
 	if n := strings.Count(a.log.String(), "stream refused"); n == 0 || n > 20 {
-		t.Errorf("%d lines in the log", n)
+		t.Errorf("%d refusals were logged, want 1 to 20", n)
 	}
 	if strings.Contains(a.log.String(), "panic") || strings.Contains(a.log.String(), "proto.actor") {
 		t.Errorf("a message has passed the guard:\n%s", a.log.String())
 	}
 }
 
-// TestGuard_UnaryCallsAreRefused, since Remote's implementations of them panic.
+// TestGuard_UnaryCallsAreRefused: unary gRPC calls are refused, because their handlers in Proto.Actor's remote panic.
 func TestGuard_UnaryCallsAreRefused(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
@@ -257,8 +257,8 @@ func TestGuard_RecoversFromPanics(t *testing.T) {
 	a.log.has(t, "a bug")
 }
 
-// TestLink_BreaksOnBadFrames: a malformed frame breaks the link, and so does one with another sequence
-// number or link number than is expected.
+// TestLink_BreaksOnBadFrames: the link goes down on a malformed frame, and on a frame with an unexpected sequence
+// number or nonce.
 func TestLink_BreaksOnBadFrames(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
@@ -290,7 +290,7 @@ func TestLink_BreaksOnBadFrames(t *testing.T) {
 	}
 }
 
-// bare sends a frame that f makes, and that a link would not send.
+// bare sends the raw frame that f builds, so that a test can send frames that a link never would.
 func (s *testServer) bare(peer wire.ServerID, f func(*Link) []byte) {
 	e, done := s.links[peer], make(chan struct{})
 	onHello := func() {

@@ -18,13 +18,13 @@ type hosts struct {
 	n       *Network
 	mu      sync.Mutex
 	known   map[netip.Addr][]wire.ServerID
-	at      time.Time     // when known was resolved; zero if it is stale
+	at      time.Time     // when the known map was resolved; zero if it is stale
 	changes int           // number of calls of expire
 	looking chan struct{} // closed when the lookup in progress is done
 }
 
 const (
-	hostsFresh   = time.Second     // how long a result counts as fresh
+	hostsFresh   = time.Second     // how long resolved addresses are cached
 	hostsTimeout = 2 * time.Second // how long a lookup may take
 )
 
@@ -73,7 +73,8 @@ func (h *hosts) lookup() (map[netip.Addr][]wire.ServerID, <-chan struct{}) {
 	return h.known, h.looking
 }
 
-// resolve resolves all names. The result is out of date at once if there was a change meanwhile.
+// resolve refreshes the cache of members' IP addresses, and closes done. If the membership changed during the lookup,
+// the result is stored but stays marked as stale.
 func (h *hosts) resolve(done chan struct{}) {
 	h.mu.Lock()
 	changes := h.changes
@@ -123,7 +124,7 @@ func portNumber(address string) string {
 	return port
 }
 
-// describe returns an address for log lines, with the ids of the servers that are listed with it.
+// describe formats a network address for the log, with the ids of the members that have this IP address.
 func (h *hosts) describe(a net.Addr) string {
 	known, _ := h.lookup()
 	from, err := netip.ParseAddrPort(a.String())

@@ -22,7 +22,7 @@ func (n *Network) LastError(id wire.ServerID) string {
 	return p.lastError
 }
 
-// maxErrorLength bounds the length of an error, which the peer may have sent.
+// maxErrorLength bounds the length of a stored link error, since its text may come from the peer.
 const maxErrorLength = 600
 
 // setLastError records, as a single line, why the link is down; "" clears it.

@@ -20,12 +20,12 @@ type Options struct {
 	Peer    wire.ServerID
 	// PeerTimeout is how long a peer may be silent before its link goes down.
 	PeerTimeout time.Duration
-	// Hello returns this server's hello as of now. The link adds its own fields.
+	// Hello returns this server's current handshake message. The link fills in its own fields, such as the nonces.
 	Hello func() peermsg.Hello
-	// CheckHello returns an error if the owner refuses the peer, which will try again.
+	// CheckHello validates the peer's handshake message. An error rejects the peer, which will try again.
 	CheckHello func(peermsg.Hello) error
-	// OnReachable is called when the outbound stream opens, and when it closes. While it is open the peer's process runs,
-	// but may still be recovering. It may be nil.
+	// OnReachable is called when the outbound stream opens or closes. An open stream shows that the peer's process is
+	// running, although it may still be recovering its data. OnReachable may be nil.
 	OnReachable func(c actor.Context, open bool)
 	// OnHello is called with every Hello of the peer, even if the link is rejected. It may be nil.
 	OnHello func(c actor.Context, h peermsg.Hello)
@@ -36,8 +36,9 @@ type Options struct {
 	OnUp func(c actor.Context, h peermsg.Hello)
 	// OnDown is called once for each OnUp.
 	OnDown func(c actor.Context, why error)
-	// Deliver is called for each message, in order, while the link is up. It runs on the actor quorum, so it blocks all
-	// links. An error takes the link down. The owner may retain the message.
+	// Deliver is called for each message from the peer, in order, while the link is up. It runs on the receiver actor
+	// that all links share, so a slow call blocks all of them. An error takes the link down. The callback may retain
+	// the message.
 	Deliver func(message []byte) error
 	Log     zerolog.Logger
 }
@@ -58,19 +59,19 @@ type Link struct {
 	connected bool   // the stream to the peer is open
 	echoed    uint64 // the peer's nonce that the last Hello on that stream echoed
 	in        *inbound
-	theirs    peermsg.Hello // the last Hello accepted on in
+	theirs    peermsg.Hello // the last Hello accepted from the peer
 	duplicate *duplicate
 	up        bool
 	leaving   bool
 
-	maxMessage uint64 // bytes of the longest message accepted, as stated in the last Hello sent
+	maxMessage uint64 // maximum size of an inbound message, as announced in the last Hello sent
 
 	clock   clock
 	seen    uint64        // number of frames received when noteFrames was last called
-	heard   time.Duration // time of the last sign of life, by clock
+	heard   time.Duration // when a frame from the peer was last noticed, by the link's clock
 	acked   uint64        // number of frames that the peer says it has received
 	ackedAt uint64        // when the peer first reported that count, in milliseconds by its clock; 0 if it has not
-	since   time.Duration // time of the last change of connected or up, by clock
+	since   time.Duration // when connected or up last changed, by the link's clock
 	backoff time.Duration
 	redials uint64
 }

@@ -48,8 +48,7 @@ func TestLink_DeliversInOrder(t *testing.T) {
 	}
 }
 
-// TestLink_DeliversAnyLength sends messages of about the sizes from which on they are split into pieces,
-// with short ones in between.
+// TestLink_DeliversAnyLength sends messages with sizes around the fragmentation threshold, with short ones in between.
 func TestLink_DeliversAnyLength(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
@@ -108,8 +107,8 @@ func again(t testing.TB, a, b *testServer) {
 	meet(t, a, b)
 }
 
-// TestLink_DropsOldMessagesAfterReconnect: after a cut both owners are told, the link comes up again, and no message from before the
-// cut is delivered after it.
+// TestLink_DropsOldMessagesAfterReconnect: after a disconnect, both sides are notified and the link comes up again. No
+// message sent before the disconnect is delivered after it.
 func TestLink_DropsOldMessagesAfterReconnect(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
@@ -145,7 +144,7 @@ func TestLink_BreaksWhenDeliverFails(t *testing.T) {
 		return nil
 	}
 	b.links[1].deliver.Store(&reject)
-	a.send(2, &role.Send{Messages: slices.Repeat([][]byte{[]byte("m")}, 10)}) // at once, or the last ones could go by the next link
+	a.send(2, &role.Send{Messages: slices.Repeat([][]byte{[]byte("m")}, 10)}) // one Send, so that none goes out after the reconnect
 	if err := receive(t, "down", b.links[1].downs); !strings.Contains(err.Error(), "refused by the owner") {
 		t.Errorf("got %v, want a text with \"refused by the owner\"", err)
 	}
@@ -175,7 +174,7 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
 	a := f.start(t, 1, []wire.ServerID{2}, setup{timeout: time.Minute})
-	processes := make([]*testServer, 4) // all listen before there is traffic: see starting
+	processes := make([]*testServer, 4) // start all listeners before any traffic; see the mutex starting
 	for i := range processes {
 		processes[i] = f.listen(t, 2, []wire.ServerID{1}, setup{})
 	}
@@ -191,7 +190,7 @@ func TestLink_DetectsPeerExitImmediately(t *testing.T) {
 	}
 }
 
-// TestLink_ReplacesBrokenConnections, whichever of the two is broken, or both.
+// TestLink_ReplacesBrokenConnections: the link recovers if either of its two connections breaks, or both.
 func TestLink_ReplacesBrokenConnections(t *testing.T) {
 	t.Parallel()
 	f, a, b := pair(t, setup{timeout: time.Minute})
@@ -221,7 +220,7 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 				b.tick(1)
 			}
 			if ticks != heartbeatsPerTimeout+1 {
-				t.Errorf("after %d ticks the link is down or given up, want %d", ticks, heartbeatsPerTimeout+1)
+				t.Errorf("the link timed out after %d ticks, want %d", ticks, heartbeatsPerTimeout+1)
 			}
 			here, there := receive(t, "down here", a.links[2].downs), receive(t, "down there", b.links[1].downs)
 			if !strings.Contains(here.Error()+there.Error(), "received") { // one side notices the silence, and the other one that a stream ends
@@ -236,8 +235,8 @@ func TestLink_TimesOutOnSilentPeer(t *testing.T) {
 	}
 }
 
-// TestLink_ToleratesDelayedHeartbeats: heartbeats may arrive late. So how long the peer has received nothing
-// is measured by the times in them, and not by the time of their arrival.
+// TestLink_ToleratesDelayedHeartbeats: heartbeats may arrive late, so the peer's receive timeout is measured by their
+// send times, not by their arrival times.
 func TestLink_ToleratesDelayedHeartbeats(t *testing.T) {
 	l := &Link{o: Options{PeerTimeout: time.Second}, peerConn: &peerConn{out: outgoing{sent: 100}}}
 	say := func(received, at uint64) error { return l.onHeartbeat(heartbeat{received, at, false}.append(nil)) }
@@ -289,8 +288,8 @@ func TestClock_DoesNotCountPauses(t *testing.T) {
 	}
 }
 
-// TestLink_GoodbyeTakesLinkDownAtOnce: both owners are told at once that a server has left. Its link stays down, until
-// another process takes the server's place.
+// TestLink_GoodbyeTakesLinkDownAtOnce: when a server shuts down gracefully, OnDown is called on both sides at once. The
+// link stays down until a new process of that server connects.
 func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
@@ -317,12 +316,12 @@ func TestLink_GoodbyeTakesLinkDownAtOnce(t *testing.T) {
 	meet(t, a, next)
 	exchange(t, a, next)
 	if len(b.links[1].ups) > 0 {
-		t.Error("up again after goodbye")
+		t.Error("the link came up again after a goodbye")
 	}
 }
 
-// TestLink_ActorIsReplaced, as happens when the replica is rebuilt. The peer sees the link go down
-// and up again.
+// TestLink_ActorIsReplaced: when the link actor is replaced, as happens when the replica restarts, the peer sees the
+// link go down and come up again.
 func TestLink_ActorIsReplaced(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
@@ -355,7 +354,7 @@ func TestLink_OnePeerFailureLeavesOthersUp(t *testing.T) {
 	exchange(t, a, b)
 }
 
-// TestLink_LogsUpAndDown, and nothing in between.
+// TestLink_LogsUpAndDown: a link logs when it comes up and when it goes down, and nothing in between.
 func TestLink_LogsUpAndDown(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})

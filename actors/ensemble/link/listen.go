@@ -21,8 +21,8 @@ const (
 // isMultiAddress reports whether an address consists of several, separated by |.
 func isMultiAddress(address string) bool { return strings.Contains(address, "|") }
 
-// listen listens on the first of this server's addresses that is available, and returns the others. If a port is taken, it
-// retries for two seconds, since the process that has it may be ending.
+// listen listens on the first of this server's bind addresses that is available, and returns the remaining addresses.
+// If the port is in use, it retries for two seconds, since the process that holds the port may be exiting.
 func (n *Network) listen() (l net.Listener, others []string, err error) {
 	for end := time.Now().Add(bindTimeout); ; {
 		l, others, err = listenOnFirst(n.network(), strings.Split(n.o.Bind, "|"))
@@ -89,11 +89,12 @@ func listenOnFirst(network string, all []string) (l net.Listener, others []strin
 	return nil, nil, errors.Join(failures...)
 }
 
-// serve accepts connections on the first address and, as soon as they are available, on the others.
+// serve starts the gRPC server on the listener first. It also listens on the other addresses, and retries each one
+// until it is available.
 func (n *Network) serve(service remote.RemotingServer, first net.Listener, others []string) {
 	n.server = grpc.NewServer(n.serverOptions()...)
 	remote.RegisterRemotingServer(n.server, service)
-	go func() { _ = n.server.Serve(first) }() // until it is stopped
+	go func() { _ = n.server.Serve(first) }() // Serve returns when the gRPC server stops
 	for _, address := range others {
 		l, err := net.Listen(n.network(), address)
 		if err != nil {

@@ -32,8 +32,8 @@ func (o *repeatFilter) isNew(text string) bool {
 
 func (o *repeatFilter) forget() { o.last = "" }
 
-// sharedFilter is a filter for log lines from many goroutines. It also limits the number of different
-// lines to maxLines in each repeatAfter.
+// sharedFilter suppresses repeated log lines, and is safe for concurrent use. It also allows at most maxLines different
+// lines per repeatAfter.
 type sharedFilter struct {
 	mu   sync.Mutex
 	told map[string]time.Time // when a text was last logged

@@ -4,7 +4,7 @@ import "troupe/wire/peermsg"
 
 // Accepts, from the link's owner. Messages for the peer go to the sender, as role.Send.
 type (
-	// Disconnect breaks the link, after which the servers shake hands again.
+	// Disconnect takes the link down. The two servers then reconnect and repeat the handshake.
 	Disconnect struct{ Reason string }
 	// Goodbye tells the peer that this server is shutting down. OnDown is called on both servers at once. After that the
 	// link sends nothing, and starts no handshake.
@@ -15,23 +15,25 @@ type (
 type (
 	// connected reports that the stream to the peer is open.
 	connected struct{}
-	// disconnected reports that this stream has ended, or could not be opened.
+	// disconnected reports that the outbound stream has ended, or could not be opened.
 	disconnected struct{ why error }
-	// gotHello is a received Hello. Its stream waits for the verdict, where nil accepts it.
+	// gotHello carries a handshake message from the peer. The stream that received it blocks until the link sends a
+	// verdict: nil to accept the peer, or an error to reject it.
 	gotHello struct {
 		in      *inbound
 		hello   peermsg.Hello
 		verdict chan error
 	}
-	// claimed reports that a stream from an unlisted address claims to be the peer's. id is the nonce in its Hello. See
-	// verify_source_address.go.
+	// claimed reports that a stream from an address outside the membership claims to come from the peer. id is the
+	// nonce in that stream's Hello. See verify_source_address.go.
 	claimed struct{ id uint64 }
-	// gotHeartbeat is a heartbeat that has arrived.
+	// gotHeartbeat carries a heartbeat from the peer, and the stream on which it arrived.
 	gotHeartbeat struct {
 		in      *inbound
 		payload []byte
 	}
-	// broken reports that a stream cannot be read any further, or that the link with this nonce cannot send.
+	// broken reports a failure of one direction: either reading from the stream in, or sending on the link whose nonce
+	// is link.
 	broken struct {
 		in   *inbound
 		link uint64
@@ -46,14 +48,15 @@ type (
 
 // Accepts, from other servers: what the actor quorum gets.
 type (
-	// frame is a received frame, whose sender is its stream. It aliases the buffer of the message that it came in.
+	// frame is a frame received from a peer. Its actor sender is the inbound stream. It aliases the buffer of the gRPC
+	// message that carried it.
 	frame []byte
 )
 
 // Messages that the link sends to itself.
 type (
 	tick struct{}
-	// redial starts the next attempt to connect. It is ignored if its number is out of date, because a
-	// later attempt has been planned meanwhile.
+	// redial starts the next connection attempt after a backoff. It is ignored if its number shows that a later attempt
+	// has been scheduled since.
 	redial struct{ number uint64 }
 )

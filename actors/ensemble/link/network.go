@@ -32,10 +32,10 @@ type NetworkOptions struct {
 	// NoServerID reports that this server has no id yet and only takes part in discovery. Peers may learn its id before it
 	// does, and dial it.
 	NoServerID bool
-	Bind       string                     // host:port to listen on, or several with | between them; port 0 is picked by the kernel
+	Bind       string                     // host:port to listen on, or several separated by |; port 0 picks any
 	Addresses  map[wire.ServerID]string   // the peers' addresses, as in SetServer; names are resolved at dial time
-	Resolve    func(wire.ServerID) string // if not nil, returns the present address of a server, in place of the one in Addresses
-	// LocalAddress is the address to connect from, "" for whichever the kernel picks.
+	Resolve    func(wire.ServerID) string // if set, overrides Addresses with a server's current address
+	// LocalAddress is the source address of outbound connections. If it is "", the kernel picks one.
 	LocalAddress string
 	Security     Security
 	// PeerTimeout is how long a peer may be silent before its link goes down. A dial whose round trip takes longer is
@@ -45,18 +45,20 @@ type NetworkOptions struct {
 	Dial     func(ctx context.Context, peer wire.ServerID, addr string) (net.Conn, error)
 	Log      zerolog.Logger
 	Counters *Counters // the metrics to update; nil creates private ones
-	// Resolver resolves the servers' names; nil: one that asks the system's name servers. The Network closes it.
+	// Resolver resolves the servers' host names. If it is nil, the system's name servers are used. The Network closes
+	// it.
 	Resolver *resolver.Resolver
-	// SelfManaged reports that the ensemble assigns the servers' ids, which changes the advice in messages.
+	// SelfManaged is true if the ensemble assigns server ids itself, without myid files. It only changes the advice in
+	// error messages.
 	SelfManaged bool
-	// AnyPort reports that the port in Bind is a guess. If it is taken, the kernel picks one: see BindAdvertisedPort.
+	// AnyPort allows a fallback to a port that the kernel picks if the port in Bind is in use. See BindAdvertisedPort.
 	AnyPort bool
 
 	helloTimeout time.Duration // how long a connection may take to send a valid Hello; 0: defaultHelloTimeout
 }
 
-// Network is this server's end of all peer traffic. It must be created before any actor is spawned, since PIDs take the
-// actor system's address from it.
+// Network is this server's transport for all traffic to and from other servers. It must be created before any actor is
+// spawned, because it sets the actor system's address, which every PID contains.
 type Network struct {
 	o              NetworkOptions
 	counters       *Counters
@@ -72,7 +74,7 @@ type Network struct {
 	onHealth       atomic.Pointer[func() peermsg.Health]
 	onUsage        atomic.Pointer[func() json.RawMessage]
 	connLimiter    connLimiter
-	streams        atomic.Uint64   // numbers inbound streams
+	streams        atomic.Uint64   // counter for the process names of inbound streams
 	refusalFilters [2]sharedFilter // limits log lines about rejected connections, by inboundConn.quota
 	advertised     atomic.Pointer[string]
 	claimed        atomic.Pointer[string] // an additional listening port: see BindAdvertisedPort
@@ -138,17 +140,18 @@ func (n *Network) start() error {
 // calls SetServer and returns nil.
 func (n *Network) OnUnlistedServer(f func(peermsg.Hello) error) { n.onUnlisted.Store(&f) }
 
-// Sender returns the process that sends messages to another server on its outbound stream. It accepts
-// Send.
+// Sender returns the actor process that writes messages to the outbound stream to another server. It accepts role.Send.
 func (n *Network) Sender(to wire.ServerID) *actor.PID { return n.peers.get(to).sender }
 
-// nameOf returns the logical address of a server in PIDs. Only the dialer knows the network address.
+// nameOf returns the logical name that stands for a server's address in actor PIDs. The dialer maps it to a network
+// address.
 func nameOf(id wire.ServerID) string { return "server-" + strconv.FormatInt(int64(id), 10) }
 
-// keepaliveTimeout is gRPC's keepalive timeout. It is no shorter than PeerTimeout, so that the link notices first.
+// keepaliveTimeout is gRPC's keepalive timeout. It is at least PeerTimeout, so that the link's heartbeats detect a dead
+// peer before gRPC does.
 func (n *Network) keepaliveTimeout() time.Duration { return max(2*time.Second, n.o.PeerTimeout) }
 
-// remoteOptions configures the outbound side of the remote.
+// remoteOptions configures the outbound side of Proto.Actor's remote.
 func (n *Network) remoteOptions() *remote.Config {
 	c := remote.Configure("", 0,
 		remote.WithAdvertisedHost(nameOf(n.o.Self)),
@@ -191,8 +194,8 @@ func (n *Network) Addr() net.Addr { return n.addr }
 // Counters returns the network's counters.
 func (n *Network) Counters() *Counters { return n.counters }
 
-// Close cuts all streams and stops listening. It first waits for up to goodbyeTime until servers
-// that were sent a goodbye have received it.
+// Close closes all streams and stops listening. It first waits up to goodbyeTime for peers to receive any shutdown
+// notices (goodbye frames) that were sent to them.
 func (n *Network) Close() {
 	timeout := time.After(goodbyeTime)
 	for _, p := range n.peers.all() {
@@ -216,8 +219,8 @@ func (n *Network) Close() {
 // expiredTimer is a timer channel that is always ready.
 var expiredTimer = func() <-chan time.Time { c := make(chan time.Time); close(c); return c }()
 
-// onEvent records that the remote has published a stream's connected event. The terminated event must not be published
-// before that.
+// onEvent records that Proto.Actor's remote has published the EndpointConnectedEvent of an outbound stream.
+// outStream.RecvMsg waits for this before it publishes the EndpointTerminatedEvent.
 func (n *Network) onEvent(event any) {
 	if e, ok := event.(*remote.EndpointConnectedEvent); ok {
 		if p, _ := n.peers.streaming(e.Address); p != nil {
@@ -236,7 +239,7 @@ func (n *Network) connOf(name string) *peerConn {
 	return nil
 }
 
-// address returns a server's address as of now.
+// address returns a server's current quorum address.
 func (n *Network) address(id wire.ServerID) string {
 	if n.o.Resolve != nil {
 		return n.o.Resolve(id)

@@ -12,21 +12,21 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// The remote sees a frame as a protobuf BytesValue. Its own codec would copy each frame twice, into zeroed memory. This
-// file avoids those copies on both sides.
+// Proto.Actor's remote sees a frame as a protobuf BytesValue. Its default codec would copy each frame twice, into
+// zeroed memory. This file avoids those copies on both the sending and the receiving side.
 
 // fieldValue is the number of a BytesValue's one field.
 const fieldValue = 1
 
 // payload is a BytesValue that is already encoded.
 type payload struct {
-	protoreflect.Message // that of an empty BytesValue, for the type's name
+	protoreflect.Message // an empty BytesValue, which supplies the type name
 	encoded              []byte
 }
 
 var emptyValue = new(wrapperspb.BytesValue).ProtoReflect()
 
-// newPayload encodes a frame that is given in parts.
+// newPayload concatenates the parts of a frame, and encodes the result as a BytesValue.
 func newPayload(frame ...[]byte) *payload {
 	size := 0
 	for _, part := range frame {
@@ -54,7 +54,8 @@ var payloadMethods = &protoiface.Methods{
 // frames is a remote.Serializer that delivers frames without decoding them.
 type frames struct{}
 
-// framesID is the serializer id that the remote has assigned to frames.
+// framesID is the id that Proto.Actor's remote has assigned to the frames serializer. RegisterSerializer does not
+// return the id, so it is found by trying each one.
 var framesID = func() (id int32) {
 	remote.RegisterSerializer(frames{})
 	for {
@@ -65,14 +66,14 @@ var framesID = func() (id int32) {
 	}
 }()
 
-// Deserialize implements remote.Serializer. The guard has checked b by isBytesValue.
+// Deserialize implements remote.Serializer. It does not validate b, because inbound.check has already done so.
 func (frames) Deserialize(_ string, b []byte) (any, error) {
 	value, _ := leadingField(fieldValue, b)
 	return frame(value), nil
 }
 
-// Serialize implements remote.Serializer. Remote sends frames with its own serializer and calls
-// this one only to find framesID.
+// Serialize implements remote.Serializer. It is called only to find framesID: outbound frames use the protobuf
+// serializer of Proto.Actor's remote.
 func (frames) Serialize(message any) ([]byte, error) {
 	if f, ok := message.(frame); ok {
 		return f, nil

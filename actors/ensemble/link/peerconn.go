@@ -18,20 +18,20 @@ import (
 type peerConn struct {
 	n      *Network
 	peer   wire.ServerID
-	pid    *actor.PID // the peer's address for the remote
+	pid    *actor.PID // PID of the peer's receiver actor
 	sender *actor.PID // the process that messages for the peer are sent to
 
-	linked atomic.Pointer[peermsg.Hello] // of the peer, while the link is up
+	linked atomic.Pointer[peermsg.Hello] // the peer's Hello while the link is up; otherwise nil
 
 	mu            sync.Mutex
 	link          *actor.PID // the link's actor; nil: there is none at the moment
 	out           outgoing
 	state         connState
-	retired       bool          // the network has forgotten this peerConn, so it opens no stream
+	retired       bool          // the peer was removed, so no new stream may be opened
 	stream        *outStream    // the stream that is opening or open
 	pending       *gotHello     // the newest Hello that waits for the link's verdict
 	sentID        uint64        // the nonce in the Hello that was last sent
-	goodbye       chan struct{} // closed when the stream ends on which a goodbye was sent; nil: none was
+	goodbye       chan struct{} // closed when the stream that carried a goodbye ends; nil if none was sent
 	slow          int           // consecutive dial timeouts, capped at maxTimeoutDoublings
 	dials         int           // number of dials since a stream was open
 	failing       time.Time     // time since which all dials have failed; zero: the last one succeeded
@@ -43,14 +43,14 @@ type peerConn struct {
 type connState uint8
 
 const (
-	idle    connState = iota // there is no stream; Remote opens one for the first frame
-	dialing                  // one Hello waits for the stream; no other frame may wait, since Remote's queue has no bound
+	idle    connState = iota // there is no stream; Proto.Actor's remote opens one for the first frame
+	dialing                  // the stream is opening; only one Hello may wait, since the remote's queue is unbounded
 	open
-	ending // nothing may be sent: until Remote has forgotten the stream, a frame would make it open another one
+	ending // the stream is closing; a frame sent now would make the remote open another one
 )
 
-// register makes an actor the receiver of messages about the streams. If there is still a stream of the
-// actor's predecessor, register cuts it and returns false.
+// register makes the calling link actor the receiver of stream events. If a stream of the previous link actor still
+// exists, register closes it and returns false.
 func (p *peerConn) register(c actor.Context) (free bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +96,7 @@ func (p *peerConn) deliverHello(g *gotHello) {
 	}
 }
 
-// dropHello forgets a Hello that no longer waits for a verdict.
+// dropHello clears the pending Hello once its stream has stopped waiting for the link actor to accept or reject it.
 func (p *peerConn) dropHello(g *gotHello) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,8 +105,8 @@ func (p *peerConn) dropHello(g *gotHello) {
 	}
 }
 
-// dial opens a stream with a first Hello, unless there is a stream or the network is closed. The link calls
-// it when it starts, and after each disconnected message.
+// dial opens the outbound stream by sending the first Hello, unless a stream exists or the network is closed. The link
+// actor calls dial when it starts, and whenever the stream has ended.
 func (p *peerConn) dial(id uint64, hello []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -126,7 +126,8 @@ func (p *peerConn) hello(id uint64, hello []byte) {
 	}
 }
 
-// frameLocked sends a frame that is made of parts, and drops it unless the stream is open.
+// frameLocked concatenates parts into one frame and sends it. The frame is dropped unless the stream is open. The
+// caller must hold p.mu.
 func (p *peerConn) frameLocked(parts ...[]byte) {
 	if p.state == open {
 		p.send(parts...)
@@ -144,9 +145,9 @@ func (p *peerConn) closeStream() (none bool) {
 	return p.state == idle
 }
 
-// retire closes the outbound stream. If there is none, it returns true and prevents any later one: a link actor that is
-// being stopped may still dial. After a stream to an unknown server, the remote would pause and drop the first frame of
-// the next link to it.
+// retire closes the outbound stream to a removed peer. If there is no stream, it returns true and prevents new ones,
+// because a link actor that is being stopped may still dial. Such a dial to an unknown server would make Proto.Actor's
+// remote pause, and drop the first frame of the next link to that server.
 func (p *peerConn) retire() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -164,7 +165,7 @@ func (p *peerConn) closeStreamLocked() {
 	}
 }
 
-// noteGoodbye notes that a goodbye has been sent on the stream.
+// noteGoodbye records that a shutdown notice (goodbye frame) was sent, so that Network.Close waits for its delivery.
 func (p *peerConn) noteGoodbye() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -195,7 +196,7 @@ func (p *peerConn) retryNow() {
 	}
 }
 
-// opening notes that Remote is opening a stream.
+// opening records that Proto.Actor's remote is opening the outbound stream s.
 func (p *peerConn) opening(s *outStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -205,7 +206,7 @@ func (p *peerConn) opening(s *outStream) {
 	}
 }
 
-// opened notes that the peer has answered on the stream.
+// opened records that the peer has answered the connect request on s, and notifies the link actor.
 func (p *peerConn) opened(s *outStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -218,7 +219,7 @@ func (p *peerConn) opened(s *outStream) {
 	}
 }
 
-// published records that the remote has published the stream's connected event.
+// published records that Proto.Actor's remote has published the EndpointConnectedEvent for the current stream.
 func (p *peerConn) published() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -254,8 +255,8 @@ func (p *peerConn) ended(s *outStream, why error, forget func()) {
 	}
 }
 
-// outStream is an outbound stream. If it cannot be opened, it reports to the remote that it opened and then broke,
-// because the remote pauses for two seconds after a failed attempt.
+// outStream wraps an outbound gRPC stream. If the stream cannot be opened, outStream tells Proto.Actor's remote that it
+// opened and then broke, because the remote would pause for two seconds after a failed attempt.
 type outStream struct {
 	grpc.ClientStream // nil if it could not be opened
 	p                 *peerConn

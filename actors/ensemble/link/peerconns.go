@@ -13,13 +13,13 @@ import (
 type peerConns struct {
 	mu        sync.RWMutex
 	conns     map[wire.ServerID]*peerConn
-	former    map[wire.ServerID]*peerConn // removed peers to which the remote still has a stream; reused if the peer is added again
+	former    map[wire.ServerID]*peerConn // removed peers that still have a stream; reused if they are added again
 	addresses map[wire.ServerID]string
 	located   map[wire.ServerID]string // overrides of addresses: see OverrideAddress
 	started   bool                     // the actor system has its address, so that processes can be registered
 }
 
-// maxServers is the number of known peers at which non-members are rejected.
+// maxServers limits the number of known peers. Once it is reached, connections from further non-members are rejected.
 const maxServers = 255
 
 // get returns the peerConn of a server, nil if there is none.
@@ -82,7 +82,7 @@ func (t *peerConns) put(n *Network, id wire.ServerID, address string) {
 	}
 }
 
-// start registers the processes of the peerConns that were made before the system had its address.
+// start registers a sender process for each peer that was added before the actor system had its address.
 func (t *peerConns) start() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -116,8 +116,8 @@ func (t *peerConns) remove(id wire.ServerID) *peerConn {
 	return p
 }
 
-// forget closes the stream to a removed peer, unless the peer was added again. It drops the peerConn once the remote
-// has no stream and is not opening one.
+// forget closes the stream to a removed peer, unless the peer was added again. It drops the peerConn once no stream to
+// the peer is open or being opened.
 func (t *peerConns) forget(p *peerConn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -126,7 +126,8 @@ func (t *peerConns) forget(p *peerConn) {
 	}
 }
 
-// streaming returns the peerConn for a stream that the remote opens, and reports whether the peer has been removed.
+// streaming returns the peerConn with the given logical name, and reports whether that peer has been removed. Unlike
+// Network.connOf, it also finds removed peers that still have a stream.
 func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -143,8 +144,8 @@ func (t *peerConns) streaming(name string) (p *peerConn, removed bool) {
 	return nil, true
 }
 
-// SetServer adds a server, or gives it another address, which is used from the next dial on. The address is host:port,
-// or several of these with | between them.
+// SetServer adds a peer or changes its address, which takes effect at the next dial. The address is host:port, or
+// several of these separated by |.
 func (n *Network) SetServer(id wire.ServerID, address string) {
 	if id != n.o.Self {
 		n.peers.put(n, id, address)
@@ -161,7 +162,7 @@ func (n *Network) RetainServers(listed func(wire.ServerID) bool) {
 	}
 }
 
-// RemoveServer forgets a server. The link to it must have been told to stop.
+// RemoveServer removes a peer from the network. The caller must already have told the peer's link actor to stop.
 func (n *Network) RemoveServer(id wire.ServerID) {
 	if p := n.peers.remove(id); p != nil {
 		n.peers.forget(p)

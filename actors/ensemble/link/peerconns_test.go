@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// TestNetwork_SenderExistsOnlyWhilePeerIsListed: while a server is removed and added again, it has a sender whenever it is listed,
-// and only then. Otherwise messages for it could be lost after both.
+// TestNetwork_SenderExistsOnlyWhilePeerIsListed: while a peer is repeatedly added and removed, it has a sender process
+// exactly when it is in the peer table. Otherwise messages for it could be lost.
 func TestNetwork_SenderExistsOnlyWhilePeerIsListed(t *testing.T) {
 	a := newTestNetwork().start(t, 1, []wire.ServerID{2}, setup{})
 	done := make(chan struct{})
@@ -34,8 +34,8 @@ func TestNetwork_SenderExistsOnlyWhilePeerIsListed(t *testing.T) {
 	}
 }
 
-// TestNetwork_RelinksQuicklyReaddedPeer: a server is removed and added again while Remote still has a stream to it, which is opening or open. The next link to
-// it comes up all the same.
+// TestNetwork_RelinksQuicklyReaddedPeer: a peer is removed and added again while a stream to it is still open or
+// opening. The next link to that peer still comes up.
 func TestNetwork_RelinksQuicklyReaddedPeer(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
@@ -71,9 +71,9 @@ func TestLink_StopsIfPeerWasAlreadyRemoved(t *testing.T) {
 	delete(a.links, 3)
 }
 
-// TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds: a stream has ended, and the link has dialed again, when its server is removed. The goroutine of the first
-// stream comes late. Remote must still find the server for the second one: otherwise it pauses, and drops the first frame of a link that
-// is made meanwhile.
+// TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds: a peer is removed after its first stream has ended and the link
+// has redialed. The first stream's goroutine cleans up late. Proto.Actor's remote must still find the peer for the
+// second stream. Otherwise the remote pauses, and drops the first frame of a link that is created in the meantime.
 func TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds(t *testing.T) {
 	var conns peerConns
 	conns.put(nil, 2, "")
@@ -82,7 +82,7 @@ func TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds(t *testing.T) {
 	conns.remove(2)
 	conns.forget(p)
 	if found, _ := conns.streaming(nameOf(2)); found != p {
-		t.Error("the server is forgotten while a stream to it is opened")
+		t.Error("the peerConn was dropped while a stream to the peer was being opened")
 	}
 	p.state = idle
 	conns.forget(p)
@@ -91,8 +91,8 @@ func TestPeerConns_KeepsRemovedPeerUntilLastStreamEnds(t *testing.T) {
 	}
 }
 
-// TestNetwork_LateDialDoesNotBlockNextLink: an actor is stopped a moment after it was told to, so a link may dial again when its server is
-// forgotten already. That must not keep the next link to the same server from coming up.
+// TestNetwork_LateDialDoesNotBlockNextLink: actors stop asynchronously, so a link may redial after its peer has been
+// removed. That dial must not keep the next link to the same peer from coming up.
 func TestNetwork_LateDialDoesNotBlockNextLink(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()
@@ -102,6 +102,6 @@ func TestNetwork_LateDialDoesNotBlockNextLink(t *testing.T) {
 	a.net.RemoveServer(2)
 	late.dial(1, []byte{kindHello})
 	if !late.closeStream() {
-		t.Error("a stream is opened to a server that is forgotten")
+		t.Error("a stream was opened to a removed peer")
 	}
 }

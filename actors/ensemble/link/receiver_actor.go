@@ -21,7 +21,8 @@ type quorum struct{}
 // handled acknowledges a frame. The alternative response is an error, which closes the stream.
 type handled struct{}
 
-// spawnQuorum starts the actor. While it is idle, a frame is handled on the goroutine that has read it.
+// spawnQuorum starts the receiver actor. While that actor is idle, a frame is handled inline, on the goroutine that has
+// read it.
 func (n *Network) spawnQuorum() (err error) {
 	props := supervise.Props(n.o.Log, quorumID, func() actor.Actor { return quorum{} })
 	n.quorum, err = n.o.System.Root.SpawnNamed(supervise.WithInlineDelivery(props), quorumID)
@@ -47,7 +48,7 @@ func (quorum) Receive(c actor.Context) {
 	c.Respond(handled{})
 }
 
-// streamOf returns the stream on which the actor's present frame came, or nil if that has ended.
+// streamOf returns the inbound stream that delivered the current frame, or nil if that stream has ended.
 func streamOf(c actor.Context) *inbound {
 	sender, _ := c.ActorSystem().ProcessRegistry.GetLocal(c.Sender().Id)
 	in, _ := sender.(*inbound)

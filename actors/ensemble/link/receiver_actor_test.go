@@ -23,8 +23,9 @@ func (c counted) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// TestReceiverActor_AppliesBackpressure: while the actor is busy, no more than a window of a stream is sent, and the mailbox has one frame of
-// each other stream. Afterwards everything arrives, by the link on which it was sent.
+// TestReceiverActor_AppliesBackpressure: while the receiver actor is busy, a peer can send at most one HTTP/2
+// flow-control window, and the mailbox has one frame from each other stream. Afterwards all messages arrive on the
+// right links.
 func TestReceiverActor_AppliesBackpressure(t *testing.T) {
 	t.Parallel()
 	const messages, size = 100, 200_000
@@ -89,6 +90,6 @@ func TestReceiverActor_SurvivesPanics(t *testing.T) {
 	exchange(t, a, b)
 	exchange(t, a, c)
 	if len(a.links[3].downs) > 0 || strings.Contains(a.log.String(), "actor failed") {
-		t.Errorf("more than one link has suffered:\n%s", a.log.String())
+		t.Errorf("more than one link went down:\n%s", a.log.String())
 	}
 }

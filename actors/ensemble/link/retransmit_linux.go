@@ -15,8 +15,9 @@ const (
 	tcpThinLinear = 16
 )
 
-// congestionControls are the algorithms with which Linux honours tcpThinLinear, best first. BBR
-// ignores it. Where Cubic is not the default, a process may not be allowed to choose it.
+// congestionControls lists the TCP congestion control algorithms with which Linux honours tcpThinLinear, best first.
+// BBR ignores that option. Reno is the fallback, because a process may not be allowed to choose Cubic unless it is the
+// default.
 var congestionControls = []string{"cubic", "reno"}
 
 // minRTO replaces the kernel's minimum retransmission timeout of 200 ms: peers are close to each other, and all writes

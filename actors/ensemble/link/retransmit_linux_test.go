@@ -36,11 +36,11 @@ func TestRetransmission_SocketOptionsAreSet(t *testing.T) {
 	}
 	tuneRetransmission(c)
 	if option(tcpThinLinear) != 1 {
-		t.Error("the time between resends doubles")
+		t.Error("the retransmission timeout backs off exponentially, want linear timeouts")
 	}
-	const tick = 10 * time.Millisecond // the kernel rounds up, to at most this
+	const tick = 10 * time.Millisecond // the kernel rounds the timeout up by at most this much
 	if us := option(tcpRtoMin); us > int((minRTO + tick).Microseconds()) {
-		t.Errorf("TCP waits for at least %d us before it resends", us)
+		t.Errorf("minimum retransmission timeout = %d us, want about minRTO", us)
 	}
 	var control string
 	if ctl := raw.Control(func(fd uintptr) {
@@ -49,6 +49,6 @@ func TestRetransmission_SocketOptionsAreSet(t *testing.T) {
 		t.Fatal(ctl, err)
 	}
 	if !slices.Contains(congestionControls, control) {
-		t.Errorf("%s controls congestion, which lets the time between resends double", control)
+		t.Errorf("congestion control = %s, want one that honours linear timeouts", control)
 	}
 }

@@ -23,8 +23,8 @@ import (
 
 // Security is how peers authenticate each other. The zero value is AuthByAddress.
 type Security struct {
-	secrets   func() *secretKeys    // the current ones; nil without a secret
-	stores    *tlsstore.Credentials // instead of a secret; nil without certificates
+	secrets   func() *secretKeys    // returns the keys of the current quorum secrets; nil without a secret
+	stores    *tlsstore.Credentials // key and trust stores for quorum TLS; nil without certificates
 	anyName   bool
 	noReverse bool
 	revoked   *revocation.Checker
@@ -47,7 +47,7 @@ var derivedKeys sync.Map // sha256 of a secret -> ed25519.PrivateKey
 // secretKeys are the keys that are derived from quorum secrets.
 type secretKeys struct {
 	certificate tls.Certificate     // with the key that this server uses
-	accepted    []ed25519.PublicKey // the keys that peers may use, the own one included
+	accepted    []ed25519.PublicKey // the keys that peers may use, including this server's
 }
 
 // AuthBySecret authenticates peers by the quorum secret. A key is derived from it, and both sides of a TLS connection
@@ -75,8 +75,8 @@ func AuthBySecret(secret []byte, accepted ...[]byte) (Security, error) {
 	return Security{secrets: func() *secretKeys { return keys }}, nil
 }
 
-// RotatingSecurity returns a Security that asks current for every handshake. current has to return results of
-// AuthBySecret. Established connections are not affected by a change.
+// RotatingSecurity returns a Security that calls current for every handshake, so that the quorum secret can be rotated
+// at run time. current must return a result of AuthBySecret. Established connections are not affected by a rotation.
 func RotatingSecurity(current func() Security) Security {
 	return Security{secrets: func() *secretKeys { return current().secrets() }}
 }
@@ -158,8 +158,8 @@ func (s Security) config(isDialer bool, hosts []string) *tls.Config {
 	}
 }
 
-// verify checks the other side's certificate. TLS has already made sure that it holds the
-// certificate's key.
+// verify checks the peer's certificate against the quorum secret's keys, or against the trusted CAs and their
+// revocations. TLS has already proved that the peer holds the certificate's private key.
 func (s Security) verify(cs tls.ConnectionState) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("the peer presents no certificate")

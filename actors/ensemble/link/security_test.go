@@ -24,7 +24,7 @@ import (
 	"troupe/wire"
 )
 
-// The tests use only two secrets, since deriving a key takes long on purpose.
+// The tests use only two secrets, since key derivation is slow by design.
 const aSecret, anotherSecret = "correct horse battery staple", "open sesame"
 
 // deriving is held while a key is derived, so that parallel tests do not derive the same one.
@@ -41,7 +41,7 @@ func secret(t testing.TB, s string) Security {
 	return security
 }
 
-// authority issues certificates.
+// authority is a test CA.
 type authority struct {
 	t    testing.TB
 	dir  string
@@ -164,7 +164,7 @@ func TestSecurity_MismatchedCredentialsDoNotLink(t *testing.T) {
 	}
 }
 
-// TestSecurity_RefusesClientsWithoutTheSecret, with and without TLS.
+// TestSecurity_RefusesClientsWithoutTheSecret: a client that lacks the quorum secret is refused, with or without TLS.
 func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
@@ -182,7 +182,7 @@ func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 			x := openStream(t, a.net.Addr().String(), how)
 			if x.stream != nil {
 				if st := x.refused(connectRequest(), framed(validHello(), nil)); strings.Contains(st.Message(), "in use") {
-					t.Error("the link has got its hello")
+					t.Error("the Hello of an unauthenticated client reached the link actor")
 				}
 			}
 			wait.Until(t, "the connection is counted", func() bool { return a.net.Counters().RejectedConns.Load() > splitAtField })
@@ -203,7 +203,7 @@ func TestSecurity_TheSecretIsNeverSent(t *testing.T) {
 	a.send(2, one([]byte("a telling message")))
 	receive(t, "the message", b.links[1].got)
 	if s := spy.String(); len(s) < 1000 || strings.Contains(s, aSecret) || strings.Contains(s, "telling") {
-		t.Errorf("%d bytes were sent", len(s))
+		t.Errorf("captured %d bytes; want at least 1000, without the secret or the plaintext", len(s))
 	}
 }
 
@@ -217,8 +217,8 @@ func TestFromSecret_IsDeterministicAndRejectsEmpty(t *testing.T) {
 	}
 }
 
-// TestSecurity_IdentifiesPeersByCurrentAddress: a connection counts as a server's if it comes from an address that a server
-// has at that moment.
+// TestSecurity_IdentifiesPeersByCurrentAddress: a connection is attributed to a member if it comes from that member's
+// current address.
 func TestSecurity_IdentifiesPeersByCurrentAddress(t *testing.T) {
 	t.Parallel()
 	f := newTestNetwork()

@@ -12,9 +12,9 @@ import (
 	"troupe/actors/ensemble/role"
 )
 
-// sender is the process that writes messages to a peer's outbound stream. The link's owner sends to it directly,
-// because every mailbox on the write path adds latency. The link actor opens both directions when the link comes up,
-// and closes them before it reports the link down.
+// sender is the actor process that writes messages to a peer's outbound stream. Other actors send to it directly,
+// bypassing the link actor, because every mailbox on the write path adds latency. The link actor enables sending and
+// receiving when the link comes up, and disables both before it reports the link down.
 type sender struct{ p *peerConn }
 
 // SendUserMessage implements actor.Process.
@@ -56,10 +56,10 @@ func (p *peerConn) sendMessages(all [][]byte) {
 	}
 }
 
-// framedSize returns the size that a whole message takes in a frame.
+// framedSize returns the size of an unfragmented message in a frame, including its length prefix.
 func framedSize(m []byte) int { return len(m) + uvarintSize(uint64(len(m))) }
 
-// maxUvarint is the largest size of a message's length in a frame.
+// maxUvarint is the maximum size of a message's length prefix, in bytes.
 const maxUvarint = 5
 
 // sendTogether sends as many of the first messages as fit into one frame, and returns their number.
@@ -84,7 +84,7 @@ func (p *peerConn) sendFragments(m []byte) {
 	p.frameLocked(p.next(kindLast), m)
 }
 
-// next returns the header of the next frame.
+// next assigns the next sequence number, and returns a frame header with that number.
 func (p *peerConn) next(kind byte) []byte {
 	p.out.sent++
 	return header(kind, p.out.link, p.out.sent)
@@ -115,14 +115,15 @@ func (p *peerConn) breakLocked(why error) {
 	}
 }
 
-// begin opens the outbound direction.
+// begin enables sending when the link comes up. link is the nonce for outbound frames, and maxMessage is the peer's
+// message size limit.
 func (p *peerConn) begin(link, maxMessage uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.out = outgoing{up: true, link: link, maxMessage: maxMessage}
 }
 
-// end closes the outbound direction.
+// end disables sending. Later messages are dropped.
 func (p *peerConn) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,7 +141,8 @@ type incoming struct {
 	deliver  func([]byte) error
 }
 
-// begin opens the inbound direction.
+// begin enables delivery when the link comes up. link is the nonce that inbound frames must carry, and limit is the
+// maximum message size.
 func (w *incoming) begin(link, limit uint64, deliver func([]byte) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -18,10 +18,10 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// starting serializes Remote.Start, which sets the one logger of all of gRPC.
+// starting serializes calls of Remote.Start, which sets gRPC's global logger.
 var starting sync.Mutex
 
-// startTimeout limits how long Remote may take to answer on the loopback interface.
+// startTimeout limits how long Proto.Actor's remote may take to answer on the loopback interface at startup.
 const startTimeout = 10 * time.Second
 
 // startRemote starts Proto.Actor's remote, and returns its gRPC service. The remote exposes that service only through a
@@ -62,8 +62,8 @@ func startRemote(system *actor.ActorSystem, c *remote.Config) (remote.RemotingSe
 	}
 }
 
-// startOnLoopback starts the remote on a free loopback port. The remote does not report its port, so the port is chosen
-// here, and it retries if another process takes it first.
+// startOnLoopback starts Proto.Actor's remote on a free loopback port. The remote does not report which port it has
+// bound, so this function chooses one, and retries if another process takes that port first.
 func startOnLoopback(system *actor.ActorSystem, c *remote.Config) (r *remote.Remote, err error) {
 	for range 10 {
 		l, failed := net.Listen("tcp4", "127.0.0.1:0")
@@ -87,7 +87,7 @@ func startOnLoopback(system *actor.ActorSystem, c *remote.Config) (r *remote.Rem
 	return nil, err
 }
 
-// start starts Remote, which panics if it cannot listen.
+// start starts Proto.Actor's remote. The remote panics if it cannot listen; start returns that panic as an error.
 func start(system *actor.ActorSystem, c *remote.Config) (r *remote.Remote, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -18,12 +18,13 @@ import (
 // Both servers may be in this position. So each answers an unconfirmed Hello with a Hello that echoes its nonce. That
 // answer goes to the listed address only, so an unknown host cannot make this server dial another one.
 
-// maxAnswers is the number of answers that an unconfirmed stream may trigger. A real peer needs only one. If there is
-// no outbound stream yet, the first Hello on the next one is the answer.
+// maxAnswers limits how many Hellos this server sends in reply to one stream from an unverified source address. A real
+// peer needs only one. If there is no outbound stream yet, the first Hello on the next one serves as the reply.
 const maxAnswers = 4
 
-// confirmed reports whether a stream from an unlisted address is from the server that its Hello
-// names.
+// confirmed reports whether a stream from an address outside the membership really comes from the server that its Hello
+// names. The proof is an echo of the nonce that was sent to that server's configured address. Without the echo,
+// confirmed asks the link actor to send the nonce.
 func (in *inbound) confirmed(h *peermsg.Hello) bool {
 	if in.peerConn.isEcho(h.EchoedNonce) {
 		return true
@@ -48,7 +49,8 @@ func (p *peerConn) unconfirmed() error {
 		"and server %d did not confirm the connection when it was called back at %s", p.peer, p.peer, p.n.address(p.peer))
 }
 
-// onClaimed answers a Hello from an unlisted address, unless the link has an inbound stream already.
+// onClaimed replies to a Hello from an unverified source address, so that the real peer can prove its identity by
+// echoing the nonce. It does nothing if the link already has an inbound stream.
 func (l *Link) onClaimed(m *claimed) {
 	if l.connected && l.in == nil && !l.leaving {
 		l.answer(m.id)

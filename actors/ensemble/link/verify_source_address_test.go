@@ -28,8 +28,8 @@ func from(addresses map[wire.ServerID]string) setup {
 	}}
 }
 
-// TestSourceVerification_AcceptsPeersBehindNAT: servers whose connections come from unlisted addresses are confirmed,
-// also if both servers are in this position, and again after each cut.
+// TestSourceVerification_AcceptsPeersBehindNAT: a server that connects from an address outside the membership is
+// verified and accepted, even if both servers are behind NAT, and again after each disconnect.
 func TestSourceVerification_AcceptsPeersBehindNAT(t *testing.T) {
 	t.Parallel()
 	for _, addresses := range []map[wire.ServerID]string{{2: "127.0.0.6"}, {1: "127.0.0.6", 2: "127.0.0.6"}, {1: "127.0.0.7", 2: "127.0.0.6"}} {
@@ -53,8 +53,7 @@ func TestSourceVerification_AcceptsPeersBehindNAT(t *testing.T) {
 	}
 }
 
-// unlistedStream opens a stream to a server as another server would, from an address that is not in the
-// list.
+// unlistedStream opens a stream to a server as a peer would, but from an address that is not in the membership.
 func unlistedStream(t *testing.T, s *testServer) *rawStream {
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP("127.0.0.9")}}
 	return openStream(t, s.net.Addr().String(), insecure.NewCredentials(), grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
@@ -121,7 +120,8 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 	}
 }
 
-// TestSourceVerification_RejectsFramesUntilVerified: a stream that sends anything else before it is confirmed is refused.
+// TestSourceVerification_RejectsFramesUntilVerified: a stream that sends anything but a Hello before its source is
+// verified is refused.
 func TestSourceVerification_RejectsFramesUntilVerified(t *testing.T) {
 	t.Parallel()
 	_, a, _ := pair(t, setup{})

@@ -11,13 +11,13 @@ import (
 	"troupe/persistence/metadata"
 )
 
-// CacheStore keeps the last answers, one line each: the kind, the name, and the addresses.
+// CacheStore persists the last DNS answers as text. Each line has the kind of entry, the name, and its addresses.
 type CacheStore interface {
 	Load() (string, error)
 	Save(string) error
 }
 
-// The kinds of lines.
+// The kinds of entries in the persisted DNS cache.
 const (
 	kindHost   = "host"
 	kindTarget = "target" // a host that is the target of an SRV record

@@ -1,8 +1,8 @@
-// Package resolver resolves the names of an ensemble's servers.
+// Package resolver resolves the host names of an ensemble's servers.
 //
-// A lookup runs in the background, with a deadline of its own. Callers have much shorter ones, and a lookup that ended with its caller
-// would never get as far as the second name server. Answers are cached, failures are retried with backoff, and the last answer is used
-// while no name server responds, also after a restart.
+// Each lookup runs in the background with its own deadline. Callers have much shorter deadlines, so a lookup that was
+// canceled with its caller would never fail over to the second name server. Answers are cached, and failures are
+// retried with backoff. While no name server responds, the last answer is used, even after a restart.
 package resolver
 
 import (
@@ -49,10 +49,10 @@ type Resolver struct {
 	entries map[question]*entry
 
 	saving sync.Mutex
-	saved  string // what the CacheStore has
+	saved  string // the text that was last loaded from or saved to the CacheStore
 }
 
-// question asks for the addresses of a host, or for SRV records.
+// question is the cache key of a DNS query: for a host's IP addresses or, if srv is set, for SRV records.
 type question struct {
 	name string
 	srv  bool
@@ -67,12 +67,12 @@ type entry struct {
 
 	pending chan struct{} // closed when the lookup in progress ends; nil if there is none
 	began   time.Time     // when the lookup in flight began
-	due     time.Time     // of the next one
+	due     time.Time     // when the next lookup may start
 	backoff time.Duration
 	used    time.Time
 }
 
-// New returns a Resolver that knows the stored answers.
+// New returns a Resolver whose cache is preloaded from Options.CacheStore.
 func New(o Options) *Resolver {
 	r := &Resolver{o: o, dns: net.DefaultResolver, entries: make(map[question]*entry)}
 	switch {
@@ -111,8 +111,9 @@ func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, e
 	return ips, err
 }
 
-// ResolveSeeds returns the addresses that the names in ensemble.servers stand for, as host:port. A name without a port has SRV records. A
-// single host name stands for all servers, and yields its IP addresses.
+// ResolveSeeds resolves the names in ensemble.servers to host:port addresses. A name without a port is looked up as an
+// SRV record. If there is only one host:port, it stands for all servers, and yields one address per IP. Several
+// host:port names are returned unresolved.
 func (r *Resolver) ResolveSeeds(ctx context.Context, names []string) (addresses []string, err error) {
 	for _, name := range names {
 		host, port, err := net.SplitHostPort(name)
@@ -139,7 +140,8 @@ func (r *Resolver) ResolveSeeds(ctx context.Context, names []string) (addresses 
 	return slices.Compact(addresses), nil
 }
 
-// Dial connects to host:port. It tries the host's addresses in an overlapping sequence, so that an unreachable one costs little time.
+// Dial connects to host:port. It starts staggered, concurrent attempts for the host's IP addresses (Happy Eyeballs), so
+// that an unreachable address costs little time.
 func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -184,7 +186,8 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return nil, first
 }
 
-// ask returns the answer to a question: a fresh one if it comes soon enough, or else the previous one.
+// ask returns the answer to a DNS query, and starts a lookup if one is due. If that lookup takes longer than staleAfter
+// and there is a cached result, ask returns the cached result.
 func (r *Resolver) ask(ctx context.Context, q question) ([]string, error) {
 	r.mu.Lock()
 	e := r.entry(q)
@@ -213,7 +216,8 @@ func (r *Resolver) ask(ctx context.Context, q question) ([]string, error) {
 	return e.answers, e.err
 }
 
-// entry returns the entry of a question. To make room for a new one, it evicts the least recently used.
+// entry returns the cache entry for a query, and creates it if necessary. If the cache is full, it evicts the least
+// recently used entry.
 func (r *Resolver) entry(q question) *entry {
 	if e := r.entries[q]; e != nil {
 		return e
@@ -231,7 +235,8 @@ func (r *Resolver) entry(q question) *entry {
 	return r.entries[q]
 }
 
-// refresh looks a question up. Only an answer that the name does not exist replaces previous addresses by an error.
+// refresh runs a DNS lookup and updates the cache entry. After a failure it keeps the cached addresses, unless the name
+// server answered that the name does not exist.
 func (r *Resolver) refresh(q question, e *entry, absolute bool) {
 	answers, err := r.lookup(q, absolute)
 	dns, _ := errors.AsType[*net.DNSError](err)
@@ -260,10 +265,12 @@ func (r *Resolver) refresh(q question, e *entry, absolute bool) {
 	r.save()
 }
 
-// markAbsolute notes that the hosts of SRV records are fully qualified. The membership has them without the final dot.
+// markAbsolute marks the targets of SRV records as fully qualified, so that no search domain is applied to them. The
+// membership stores these names without the trailing dot.
 func (r *Resolver) markAbsolute(targets []string) {
 	for _, target := range targets {
-		if host, _, err := net.SplitHostPort(target); err == nil && strings.Contains(host, ".") { // "localhost." is in no hosts file
+		// Skip names without a dot: hosts files do not match "localhost." with its trailing dot.
+		if host, _, err := net.SplitHostPort(target); err == nil && strings.Contains(host, ".") {
 			r.entry(question{name: host}).absolute = true
 		}
 	}
@@ -280,7 +287,7 @@ func (r *Resolver) lookup(q question, absolute bool) (answers []string, err erro
 		var records []*net.SRV
 		_, records, err = r.dns.LookupSRV(ctx, "", "", name)
 		for _, s := range records {
-			if s.Target != "." { // which reports that there is no such service
+			if s.Target != "." { // the target "." means that there is no such service
 				answers = append(answers, net.JoinHostPort(strings.TrimSuffix(s.Target, "."), strconv.Itoa(int(s.Port))))
 			}
 		}

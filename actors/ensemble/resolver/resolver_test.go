@@ -21,7 +21,7 @@ type nameServer struct {
 	address string
 	mu      sync.Mutex
 	records []dns.RR
-	rcode   int           // of all answers, if it is not 0
+	rcode   int           // the response code of all answers, if it is not 0
 	gate    chan struct{} // if not nil, answers wait until it is closed
 	asked   []string
 }
@@ -64,7 +64,7 @@ func (n *nameServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	if gate != nil {
 		<-gate
 	}
-	_ = w.WriteMsg(m) // whoever has asked may be gone
+	_ = w.WriteMsg(m) // the client may have given up
 }
 
 func (n *nameServer) set(change func()) {
@@ -79,7 +79,7 @@ func (n *nameServer) resolver(t *testing.T, store CacheStore) *Resolver {
 	return r
 }
 
-// refreshNow looks a host up although its last result is not due, and waits for the outcome.
+// refreshNow forces a DNS lookup of a host, even if its cached result is fresh, and waits for the result.
 func (r *Resolver) refreshNow(host string) *entry {
 	q := question{name: host}
 	r.mu.Lock()
@@ -112,7 +112,7 @@ func TestSeeds_ExpandsEveryFormOfName(t *testing.T) {
 	} {
 		got, err := n.resolver(t, nil).ResolveSeeds(t.Context(), strings.Split(names, ","))
 		if !slices.Equal(got, want) || (err != nil) != (want == nil) || err != nil && !strings.Contains(err.Error(), n.address) {
-			t.Errorf("Seeds(%s) = %v, %v, want %v", names, got, err, want)
+			t.Errorf("ResolveSeeds(%s) = %v, %v, want %v", names, got, err, want)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestLookupHost_ContinuesAfterCallerCancels(t *testing.T) {
 	}
 	<-pending
 	if ips, err := r.LookupHost(expired, "zk-0.zk.test."); fmt.Sprint(ips) != "[10.0.0.1]" {
-		t.Errorf("Host after the answer = %v, %v, want 10.0.0.1", ips, err)
+		t.Errorf("LookupHost after the answer = %v, %v, want 10.0.0.1", ips, err)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestHost_BacksOffOnNXDOMAIN(t *testing.T) {
 	n.set(func() { n.asked = nil })
 	for range 100 {
 		if _, err := r.LookupHost(t.Context(), "gone.test."); err == nil {
-			t.Fatal("Host has no error, want the cached one")
+			t.Fatal("LookupHost returned no error, want the cached one")
 		}
 	}
 	n.set(func() {
@@ -177,7 +177,7 @@ func TestHost_KeepsLastAnswerUntilNXDOMAIN(t *testing.T) {
 		n.set(func() { n.rcode = c.rcode })
 		restarted.refreshNow("zk-0.zk.test.")
 		if ips, err := restarted.LookupHost(t.Context(), "zk-0.zk.test."); fmt.Sprint(ips) != c.want {
-			t.Errorf("Host after %s = %v, %v, want %s", dns.RcodeToString[c.rcode], ips, err, c.want)
+			t.Errorf("LookupHost after %s = %v, %v, want %s", dns.RcodeToString[c.rcode], ips, err, c.want)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestHost_SRVTargetsAreAbsolute(t *testing.T) {
 	if _, err := r.ResolveSeeds(t.Context(), []string{"_quorum._tcp.zk.test."}); err != nil {
 		t.Fatal(err)
 	}
-	e := r.refreshNow("zk-1.zk.test") // which does not exist, so that the machine's search domains would be tried
+	e := r.refreshNow("zk-1.zk.test") // a nonexistent name, for which search domains would be tried
 	n.set(func() {
 		searched := slices.ContainsFunc(n.asked, func(name string) bool { return !strings.HasSuffix(name, ".zk.test.") })
 		if searched || !e.absolute {
