@@ -16,7 +16,7 @@ import (
 
 // bootstrapState is the peer's state while its log is empty and the ensemble may have to bootstrap.
 type bootstrapState struct {
-	elsewhere map[wire.ServerID]bool // unlinked servers that have or may have data
+	elsewhere map[wire.ServerID]bool // servers without a link that have, or may have, data
 	asking    map[wire.ServerID]bool // servers with a client port probe in flight
 }
 
@@ -24,7 +24,8 @@ func newBootstrapState() bootstrapState {
 	return bootstrapState{elsewhere: make(map[wire.ServerID]bool), asking: make(map[wire.ServerID]bool)}
 }
 
-// onMet learns from a Hello whether the other server has data, also if the link to it is refused.
+// onMet processes the history and cluster id in another server's Hello, to detect a split brain or existing data. It
+// runs even if the link to that server is then refused.
 func (p *Peer) onMet(c actor.Context, m *met) {
 	if l := m.hello.Lineage; l != nil {
 		p.perform(c, p.node.OnPeerLineage(p.facts(), *l, false))
@@ -84,7 +85,8 @@ func (p *Peer) onAsked(c actor.Context, m *asked) {
 	}
 }
 
-// missing returns why the bootstrap is blocked, or zero if this server is not waiting to bootstrap.
+// missing returns the reason why a new ensemble cannot bootstrap yet, such as an unreachable voter. It returns the zero
+// Reason if this server is not waiting to bootstrap.
 func (p *Peer) missing(unreachable []wire.ServerID) health.Reason {
 	if p.hasOnlyCopy() {
 		return reason.OnlyObserverHasData.New(p.o.Self)

@@ -34,15 +34,16 @@ func TestPeer_EmptyServerResetsEpochsIfAPeerHasOlderData(t *testing.T) {
 	})
 	s.SendToActor(&met{3, peermsg.Hello{Server: 3, ClusterID: "old"}})
 	if m := actortest.NextMessage[*elector.PeerProbeResult](electing); !m.HasData || !m.HasOlderData {
-		t.Errorf("probe result = %+v, want HasData and Older", m)
+		t.Errorf("probe result = %+v, want HasData and HasOlderData", m)
 	}
 	actortest.NextMessage[*txlog.ResetEpochs](log)
 	if m := actortest.NextMessage[*elector.PositionChanged](electing); !m.LogPosition.LostLog || !p.node.MayBootstrap() {
-		t.Errorf("%+v; it counts as having served: %v", m, !p.node.MayBootstrap())
+		t.Errorf("got %+v, bootstrap blocked = %v; want LostLog and false", m, !p.node.MayBootstrap())
 	}
 }
 
-// TestPeer_WaitsForAbsentVoterWithData: if a server that has said that it has data is gone again, the ensemble does not begin without it.
+// TestPeer_WaitsForAbsentVoterWithData: if a voter has reported that it has data and then disconnects, the ensemble
+// does not bootstrap without it.
 func TestPeer_WaitsForAbsentVoterWithData(t *testing.T) {
 	s := actortest.New(t)
 	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2, 3}}}})

@@ -14,8 +14,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// checkVersion returns a link's check that refuses servers which cannot read records of the cluster version in effect,
-// and calls next for the others.
+// checkVersion wraps the handshake check next, which may be nil. The result also refuses servers that do not support
+// the active cluster version.
 func (p *Peer) checkVersion(next func(peermsg.Hello) error) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
 		if why := zab.OutdatedReason(h.Server, h.ClusterVersions.High, uint8(p.clusterVersion.Load())); why != "" {

@@ -12,7 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestPeer_DisconnectsOutdatedNonMembers: only servers that have left the list and missed an upgrade are outdated.
+// TestPeer_DisconnectsOutdatedNonMembers: only non-members that do not support the new cluster version are
+// disconnected.
 func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
 	p := New(Options{Self: 1, CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1, 2}, Observers: []wire.ServerID{3}}}})
 	for id, latest := range map[wire.ServerID]uint8{2: 5, 3: 5, 4: 5, 5: 4, 6: 0} {
@@ -21,7 +22,7 @@ func TestPeer_DisconnectsOutdatedNonMembers(t *testing.T) {
 	for clusterVersion, want := range map[uint8][]wire.ServerID{schema.ClusterVersionFirst: nil, 4: {6}, 5: {5, 6}} {
 		got := p.outdated(clusterVersion)
 		if slices.Sort(got); !slices.Equal(got, want) {
-			t.Errorf("version %d: %v, want %v", clusterVersion, got, want)
+			t.Errorf("outdated(%d) = %v, want %v", clusterVersion, got, want)
 		}
 	}
 }

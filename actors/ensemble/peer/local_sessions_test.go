@@ -53,7 +53,7 @@ func TestPeer_SessionUpgradeCommittedBeforeServingIsKept(t *testing.T) {
 		case *responder.RefuseSession:
 			return
 		case *responder.Attach:
-			t.Fatalf("the client gets its ended session back: %+v", m)
+			t.Fatalf("the client resumed a session that had ended: %+v", m)
 		}
 	}
 }

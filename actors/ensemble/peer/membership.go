@@ -19,7 +19,7 @@ import (
 
 // Ensemble is the peer's access to the other servers, whose addresses may change at run time.
 type Ensemble interface {
-	// LinkOptions returns the options of the link to a server, without the callbacks for its messages.
+	// LinkOptions returns the options for the link to a server. The caller adds the event and message callbacks.
 	LinkOptions(wire.ServerID) link.Options
 	// ApplyMembership puts a new membership in effect. list has the format of /zookeeper/config. When it returns,
 	// servers can be reached at their new addresses.
@@ -46,22 +46,24 @@ type Ensemble interface {
 	// SetPeerWarning sets a warning for operators about another server, shown while this one serves. The zero Reason
 	// clears it.
 	SetPeerWarning(about wire.ServerID, what health.Reason)
-	// DataConflict returns the reason if this server and another reject each other because of their data, or else zero.
+	// DataConflict returns the cluster id mismatch or restore conflict for which this server and the given one reject
+	// each other, or the zero Reason if there is none.
 	DataConflict(wire.ServerID) health.Reason
 	// LocalState describes this server's disk and configuration. Any goroutine may call it.
 	LocalState() node.LocalState
-	// Probe sends this server's lineage to an address, and returns that of the member there, or nil.
+	// Probe sends a split-brain probe with this server's history (its lineage) to an address. It returns the lineage of
+	// the member at that address, or nil if none answers.
 	Probe(ctx context.Context, address string, own peermsg.Lineage) *peermsg.Lineage
-	// OnProbe sets the function that answers probes, or nil.
+	// OnProbe sets the handler that answers other servers' split-brain probes. nil removes the handler.
 	OnProbe(func(link.DiscoveryCaller) peermsg.Lineage)
-	// Discover resolves the discovery addresses. It returns none if that fails, and may take some seconds.
+	// Discover resolves ensemble.servers to addresses. It returns none if the lookup fails, and may block for seconds.
 	Discover(context.Context) []string
 }
 
 // unknownPeerTimeout is how long the link to a server that is not in the membership may take to come up.
 const unknownPeerTimeout = 30 * time.Second
 
-// servers returns the membership according to the whole log. Its last change may not be committed yet.
+// servers returns the latest membership in the log, which may not be committed yet.
 func (p *Peer) servers() quorum.Config { return p.position.LatestConfig() }
 
 // connect starts links to all members. The link to a removed server is kept while it is up, because that server still
@@ -111,7 +113,7 @@ func (p *Peer) dropUnknownPeer(c actor.Context, id wire.ServerID) {
 
 // onConfigured puts a new membership in effect.
 func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
-	p.position.Config, p.position.Tail = m.Config, nil // role.Ended restores the tail
+	p.position.Config, p.position.Tail = m.Config, nil // role.Ended later returns the uncommitted records
 	p.o.Logger.Info().Str("code", "membership_changed").Ints64("voters", role.ServerIDsForLog(m.Config.Voters)).Ints64("observers", role.ServerIDsForLog(m.Config.Observers)).
 		Msg("the membership has changed")
 	if p.o.Ensemble != nil {
@@ -124,8 +126,9 @@ func (p *Peer) onConfigured(c actor.Context, m *role.ConfigChanged) {
 	}
 }
 
-// dropFormer stops requiring quorums of the former static configurations. That is safe once this server serves: a
-// quorum of each then has the leader's history.
+// dropFormer stops requiring a quorum of the previous static configurations, which is needed after zoo.cfg's voters
+// have changed. That is safe once this server serves, because a quorum of each configuration then has the leader's
+// history.
 func (p *Peer) dropFormer(c actor.Context) {
 	if p.position.Config.Former != nil {
 		p.position.Config = p.position.Config.WithoutFormer()

@@ -11,7 +11,7 @@
 //
 //	link --up, down, heard--> peer
 //	peer --PeerConnected, PeerDisconnected, Received, StartElection--> elector --Elected, LeaderLost--> peer
-//	peer --Received, PeerDisconnected, Shutdown, OwnLocal--> role --Serving, Ended, SnapshotReceived--> peer
+//	peer --Received, PeerDisconnected, Shutdown, OwnLocalSessions--> role --Serving, Ended, SnapshotReceived--> peer
 //	peer --Serving, ServingReadOnly, Unavailable, Suspended, RestartFromSnapshot, Stopped--> replica
 package peer
 
@@ -40,9 +40,9 @@ type (
 	down struct {
 		peer   wire.ServerID
 		told   *actor.PID    // the role that the link has already notified, or nil
-		losses *atomic.Int32 // of this link; see direct
+		losses *atomic.Int32 // the link's count of disconnects that the peer has not handled; see direct
 	}
-	// met carries another server's Hello, even if the link is then refused.
+	// met carries another server's handshake message (Hello). It is sent even if the link is then refused.
 	met struct {
 		peer  wire.ServerID
 		hello peermsg.Hello
@@ -65,7 +65,8 @@ type (
 		peer  wire.ServerID
 		alone bool
 	}
-	// observed carries the lineage from another server's probe. trusted is true if that server authenticated.
+	// observed carries the history summary (lineage) from another server's split-brain probe. trusted is true if that
+	// server has authenticated.
 	observed struct {
 		lineage peermsg.Lineage
 		trusted bool
@@ -83,7 +84,7 @@ type (
 	checkStandalone struct{}
 	// timer delivers an event that the node state machine has scheduled.
 	timer struct{ event func() []node.Effect }
-	// probed is the result of a probe. lineage is nil if no member answered.
+	// probed is the result of a split-brain probe sent to address. lineage is nil if no member answered.
 	probed struct {
 		address string
 		lineage *peermsg.Lineage
@@ -105,7 +106,7 @@ type (
 	Shutdown struct{}
 	// StepDown asks a leader to step down and follow another server. Sent by the server.
 	StepDown struct{}
-	// RequestLeadership has a follower ask for leadership. Sent by the server.
+	// RequestLeadership makes a follower ask the leader to transfer leadership to it. Sent by the server.
 	RequestLeadership struct{}
 	// UnknownPeer says that a server outside the membership asks for a link.
 	UnknownPeer struct {

@@ -113,7 +113,7 @@ func (h host) Leave() {
 	for _, l := range h.links {
 		h.c.Send(l, &link.Goodbye{})
 	}
-	// A clean shutdown leaves everything in the log that this server has applied.
+	// Stopped passes through the log actor, so that every applied record is in the log before the replica closes it.
 	h.c.Send(h.o.Log, &txlog.Barrier{To: h.c.Parent(), Message: &Stopped{}})
 }
 

@@ -34,11 +34,12 @@ type Options struct {
 	Log           *actor.PID
 	LocalSessions *clients.LocalSessions // the local sessions; nil if they are disabled
 	CarryOver     zab.CarryOver          // the log state found by recovery
-	// TrustEmpty makes this server's vote count although it may have lost records.
+	// TrustEmpty makes this server's vote count even if its disk was emptied and it may have lost acknowledged writes
+	// (trustEmptyServers=true).
 	TrustEmpty       bool
 	Logger           zerolog.Logger
 	OnRoleChange     func(mode string)   // called with "leader", "follower", "observer" or "standalone", and with "" when that ends
-	OnElected        func(wire.ServerID) // called with the elected leader, and with Nobody when a new election is about to start
+	OnElected        func(wire.ServerID) // called with the elected leader, and with wire.Nobody before each election
 	OnDigestMismatch func()              // called on a digest mismatch
 	ReadOnlyOptions  ReadOnlyOptions
 	Node             node.Options // options of the node state machine; the peer sets the server id and the read-only delay
@@ -57,12 +58,12 @@ type Peer struct {
 	imported          map[wire.ServerID]bool  // servers that hold only restored or imported data
 	elector           *actor.PID
 	role              *actor.PID
-	has               peermsg.LogPosition // as reported by the role when it started serving
+	has               peermsg.LogPosition // the role's log position when it started serving
 	readOnly          *actor.PID          // serves reads while there is no leader; nil once it has stopped
-	created           []wire.SessionID    // sessions created under roles that never served, pending for o.Local.Created
+	created           []wire.SessionID    // sessions committed under roles that never served; see serve
 	position          zab.Position
 	node              *node.Machine               // decides whether this server votes, leads and serves
-	status            atomic.Pointer[node.Status] // of node, for other goroutines
+	status            atomic.Pointer[node.Status] // the latest status of node, for the links' goroutines
 	since             time.Time                   // when this server stopped serving, or started; zero while it serves
 	forked            string                      // how this server's log has diverged from the ensemble's; "" if it has not
 	standaloneMembers map[wire.ServerID]time.Time // members found running standalone, and when that was last logged
@@ -228,9 +229,10 @@ func (p *Peer) lost(root *actor.RootContext, id wire.ServerID, losses *atomic.In
 	return &down{peer: id, told: told, losses: losses}
 }
 
-// direct returns the role that a link may deliver to directly, or nil if its messages must go through the peer. losses
-// counts the link's disconnects that the peer has not handled yet. A role that started meanwhile learns of them from
-// the peer, and must do so before it gets a message from the next connection.
+// direct returns the role actor to which a link may deliver messages directly, or nil if they must go through the peer.
+// losses counts the link's disconnects that the peer has not handled yet. While there are any, direct returns nil: a
+// role that has just started learns of them from the peer, and must do so before it gets a message from the next
+// connection.
 func (p *Peer) direct(losses *atomic.Int32) *actor.PID {
 	if losses.Load() > 0 {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"troupe/actors/ensemble/role"
 )
 
-// TestPeer_DisconnectGoesStraightToTheRole: if it came by way of the peer, messages of the next connection could overtake it.
+// TestPeer_DisconnectGoesStraightToTheRole: a link reports a disconnect directly to the role. If the report went
+// through the peer, messages from the next connection could overtake it.
 func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
 	root := actor.NewActorSystem().Root
 	got := make(chan any, 10)
@@ -31,13 +32,14 @@ func TestPeer_DisconnectGoesStraightToTheRole(t *testing.T) {
 				return
 			}
 		case <-late:
-			t.Fatal("the role is not told")
+			t.Fatal("the role was not notified of the disconnect")
 		}
 	}
 }
 
-// TestPeer_RoleLearnsOfDisconnectBeforeReconnect: a link is lost before a role begins, and comes back before the peer has handled the loss. The role has to hear
-// of the loss first, or it would give up the server that has just joined.
+// TestPeer_RoleLearnsOfDisconnectBeforeReconnect: a link goes down before a role starts, and comes back before the peer
+// has handled the disconnect. The role must learn of the disconnect first, or it would drop the server that has just
+// joined.
 func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
 	s := actortest.New(t)
 	current := s.Recorder("the role", nil)
@@ -47,7 +49,7 @@ func TestPeer_RoleLearnsOfDisconnectBeforeReconnect(t *testing.T) {
 	p.role = current.PID
 	p.route.Store(p.role)
 	if p.direct(losses) != nil {
-		t.Error("a request to join can overtake the loss")
+		t.Error("a join request can overtake the disconnect")
 	}
 	s.Start("peer", func() actor.Actor {
 		return actor.ReceiveFunc(func(c actor.Context) {

@@ -11,7 +11,7 @@ import (
 
 // ReadOnlyOptions configures read-only mode, in which a server without a leader serves clients that accept a read-only server.
 type ReadOnlyOptions struct {
-	LeaderlessDelay time.Duration // how long there must have been no leader; 0 for never
+	LeaderlessDelay time.Duration // time without a leader before read-only mode starts; 0 disables the mode
 	StartRole       func()        // called when the server begins to serve reads
 }
 
@@ -21,7 +21,7 @@ type (
 	ServingReadOnly struct{ Role *actor.PID }
 )
 
-// read begins to serve reads if this server has been without a leader for long enough.
+// read enters read-only mode if this server has been without a leader for LeaderlessDelay.
 func (p *Peer) read(c actor.Context) {
 	if !p.node.EnterReadOnly(time.Since(p.since)) {
 		return
@@ -33,8 +33,8 @@ func (p *Peer) read(c actor.Context) {
 	c.Send(c.Parent(), &ServingReadOnly{Role: p.readOnly})
 }
 
-// endReads leaves read-only mode although no leader or follower takes over. The gateway closes the read-only
-// connections on Suspended, as it does when there is a leader again.
+// endReads leaves read-only mode when no leader or follower role takes over. It sends Suspended, which makes the
+// gateway close the read-only connections, just as it does when a leader is elected.
 func (p *Peer) endReads(c actor.Context) {
 	if p.readOnly != nil {
 		c.Stop(p.readOnly)

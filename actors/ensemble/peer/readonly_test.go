@@ -54,9 +54,9 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	s.SendToActor(&role.Serving{Role: leader})
 	s.SendToActor(&role.Ended{Role: leader, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
-	<-asked // by the next leader
+	<-asked // wait until the next leader has queried the tree
 	resume <- true
 	if again := next[*Serving](t, s); again.Role.Equal(leader) {
-		t.Error("a role serves whose term has ended")
+		t.Error("a role that has ended is reported as serving")
 	}
 }

@@ -24,8 +24,8 @@ func later(c actor.Context, d time.Duration, m any) {
 	time.AfterFunc(d, func() { root.Send(self, m) })
 }
 
-// awaitLog asks the log to flush. The election starts when that is done, so that this server is ranked by its durable
-// log.
+// awaitLog asks the log actor to flush. The election starts only after the flush, so that this server's vote carries
+// the last zxid that is durable.
 func (p *Peer) awaitLog(c actor.Context) {
 	if p.since.IsZero() {
 		p.since = time.Now()

@@ -31,7 +31,7 @@ func startStandalone(t *testing.T) (s *actortest.Harness, log *actortest.Recorde
 	return s, log, told
 }
 
-// answeringLog plays a log that is empty and writes at once.
+// answeringLog returns a fake log actor that is empty and acknowledges writes at once.
 func answeringLog(s *actortest.Harness) *actortest.Recorder {
 	return s.Recorder("the log", func(c actor.Context) {
 		switch m := c.Message().(type) {
@@ -47,7 +47,7 @@ func answeringLog(s *actortest.Harness) *actortest.Recorder {
 	})
 }
 
-// standaloneOptions returns the options of such a peer, with a tree that answers.
+// standaloneOptions returns the options for a standalone server's peer, with a fake tree actor.
 func standaloneOptions(s *actortest.Harness, log *actortest.Recorder) Options {
 	nodes := s.Recorder("the tree", func(c actor.Context) {
 		if _, ok := c.Message().(*tree.ListSessions); ok {
@@ -82,20 +82,21 @@ func TestPeer_StartsElectionWhenRoleEnds(t *testing.T) {
 	s.SendToActor(&role.Ended{Role: first.Role, Reason: "for the test", CarryOver: zab.CarryOver{Config: quorum.Config{Voters: []wire.ServerID{1}}}})
 	next[*Suspended](t, s)
 	if second := next[*Serving](t, s); second.Role.Equal(first.Role) {
-		t.Error("the role serves after its term")
+		t.Error("the ended role serves again, want a new role")
 	}
 	if got := []string{<-modes, <-modes, <-modes}; !slices.Equal(got, []string{"standalone", "", "standalone"}) {
 		t.Errorf("the server's modes were %q", got)
 	}
 }
 
-// TestPeer_HaltsIfNoQuorumAgreesOnATree: if no quorum agrees on a tree, the server does not run an election again, and says why.
+// TestPeer_HaltsIfNoQuorumAgreesOnATree: after a digest mismatch in which no quorum has the same tree, the server
+// starts no new election, and reports why.
 func TestPeer_HaltsIfNoQuorumAgreesOnATree(t *testing.T) {
 	s, _, _ := startStandalone(t)
 	s.SendToActor(&role.Ended{Role: next[*Serving](t, s).Role, Halt: true, Reason: "for the test"})
 	next[*Suspended](t, s)
 	if got := actortest.NextMessage[*Unavailable](s.Parent).Why; !strings.Contains(got.Text, "digest mismatch") {
-		t.Errorf("the reason is %q", got)
+		t.Errorf("reason = %q, want a digest mismatch", got)
 	}
 	s.SendToActor(&Shutdown{})
 	next[*Stopped](t, s) // and nothing in between

@@ -16,21 +16,22 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// probeTimeout bounds a probe. A shorter one would miss a server after one lost SYN.
+// probeTimeout is the timeout of a split-brain probe. It allows for the retransmission of one lost SYN.
 const probeTimeout = 2 * time.Second
 
-// lineage returns this server's lineage. Any goroutine may call it.
+// lineage returns the summary of this server's history that servers compare to detect a split brain. Any goroutine may
+// call it.
 func (p *Peer) lineage() peermsg.Lineage { return p.status.Load().Lineage(p.o.Ensemble.LocalState()) }
 
-// answerProbes answers other servers' probes. An unauthenticated probe is acted on only if reconfiguration is enabled,
-// since unknown servers may then connect anyway.
+// answerProbes installs the handler for other servers' split-brain probes. Every probe is answered. An unauthenticated
+// probe affects this server only if reconfiguration is enabled, since unknown servers may then connect anyway.
 func (p *Peer) answerProbes(c actor.Context) {
 	if p.o.Ensemble == nil {
 		return
 	}
 	self, root := c.Self(), c.ActorSystem().Root
 	p.o.Ensemble.OnProbe(func(q link.DiscoveryCaller) peermsg.Lineage {
-		own := p.lineage() // read before acting on the probe, so that both servers judge the same pair
+		own := p.lineage() // read before handling the probe, so that both servers compare the same two lineages
 		if q.Authenticated || p.o.Node.Reconfig {
 			root.Send(self, &observed{*q.Info.Lineage, q.Authenticated})
 		}
@@ -38,7 +39,8 @@ func (p *Peer) answerProbes(c actor.Context) {
 	})
 }
 
-// withLineage adds this server's lineage to a link's handshake, and refuses a server with a conflicting one.
+// withLineage adds this server's history summary (lineage) to a link's handshake, and makes the link refuse a server
+// whose history conflicts with it.
 func (p *Peer) withLineage(o *link.Options) {
 	hello, check := o.Hello, o.CheckHello
 	o.Hello = func() peermsg.Hello {
@@ -76,7 +78,7 @@ func describeData(l peermsg.Lineage) string {
 	return fmt.Sprintf("voters: %d, znodes: %d, zxid: %v", l.Voters, l.Znodes, l.AppliedZxid)
 }
 
-// explain returns the reason for a diagnosis.
+// explain converts the node state machine's diagnosis of why this server is unavailable into a message for operators.
 func (p *Peer) explain(d node.Diagnosis) health.Reason {
 	var diverged health.Reason
 	if p.forked != "" {

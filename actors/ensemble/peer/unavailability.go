@@ -107,8 +107,8 @@ func except(ids []wire.ServerID, drop func(wire.ServerID) bool) []wire.ServerID 
 	return slices.DeleteFunc(slices.Clone(ids), drop)
 }
 
-// because returns a reason that lists why each of the given servers is unreachable. If one of them has conflicting data,
-// the conflict takes the place of that reason, because starting servers would not help.
+// because returns the reason symptom, with details on why each of the given servers is unreachable. If one of them has
+// a data conflict with this server, the conflict replaces symptom, because starting the servers would not help.
 func (p *Peer) because(symptom reason.Kind, unreachable ...wire.ServerID) health.Reason {
 	if p.o.Ensemble == nil {
 		return symptom.New()

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestUnavailableReason_RespectsQuorumWeights: two of three voters are no quorum if the third has most of the weight. The one with most of
-// the weight is a quorum by itself.
+// TestUnavailableReason_RespectsQuorumWeights: two of three voters are not a quorum if the third has most of the
+// weight. That third voter is a quorum by itself.
 func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 	for weights, want := range map[string]string{
 		"":                                "no leader has been elected yet (unreachable: 3; voters needed: 2)",
@@ -32,7 +32,7 @@ func TestUnavailableReason_RespectsQuorumWeights(t *testing.T) {
 	}
 }
 
-// troubled can't reach any server, and says why.
+// troubled is a fake Ensemble in which every server is unreachable, with a reason.
 type troubled struct {
 	Ensemble
 	conflicts map[wire.ServerID]health.Reason
@@ -47,7 +47,8 @@ func (troubled) UnreachableReason(id wire.ServerID) string { return reason.PeerD
 // HasOnlyImportedData implements Ensemble.
 func (troubled) HasOnlyImportedData() bool { return false }
 
-// TestPeer_ReasonExplainsEachUnreachableServer: it says of each server why it can't be reached, and which servers were restored while others were not.
+// TestPeer_ReasonExplainsEachUnreachableServer: the reason says why each server is unreachable and, after a partial
+// restore, which servers were restored.
 func TestPeer_ReasonExplainsEachUnreachableServer(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
@@ -79,7 +80,8 @@ func TestPeer_ReasonNamesUnreachableLeader(t *testing.T) {
 	}
 }
 
-// TestUnavailableReason_NamesFormerVoters: if zoo.cfg replaces two of three servers at once by empty ones, it helps nobody to start the others.
+// TestUnavailableReason_NamesFormerVoters: if zoo.cfg replaces two of three servers at once with empty ones, the reason
+// names the former voters, since starting the new ones would not help.
 func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	former, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
 	if err != nil {
@@ -98,7 +100,8 @@ func TestUnavailableReason_NamesFormerVoters(t *testing.T) {
 	}
 }
 
-// TestUnavailableReason_NamesObserverWithOnlyCopyOfData: an observer that has the only data says the same as the voters, which wait because of it.
+// TestUnavailableReason_NamesObserverWithOnlyCopyOfData: an observer that has the only copy of the data reports the
+// same reason as the empty voters, whose bootstrap it blocks.
 func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 	c, err := quorum.ParseConfig("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n")
 	if err != nil {
@@ -111,7 +114,7 @@ func TestUnavailableReason_NamesObserverWithOnlyCopyOfData(t *testing.T) {
 			p.node.Received(1+id, &peermsg.Notification{LogPosition: peermsg.LogPosition{LastZxid: last, LostLog: last == 0}})
 		}
 		if got := p.unavailability().why; got != want {
-			t.Errorf("the voters are at %v: %s", last, got)
+			t.Errorf("with the voters at zxid %v, unexpected reason: %s", last, got)
 		}
 	}
 }

@@ -34,10 +34,11 @@ const (
 	PeerUnreachable
 	// NotAMember says that this server has left or was removed. It may still serve clients.
 	NotAMember
-	// PartialRestore says that only some servers were restored from a backup. The arguments are the ids of the restored
-	// servers and of the others.
+	// PartialRestore says that only some voters were restored from a backup. The format arguments are the ids of the
+	// restored voters and the ids of the others.
 	PartialRestore
-	// RestoreConflict says that a restored server and another one refuse each other. The argument says what each has, and the remedy.
+	// RestoreConflict says that a server restored from a backup and another server reject each other. The format
+	// argument describes the data of each, and the remedy.
 	RestoreConflict
 	// QuorumDataLost says that the reachable voters that still have their data are not a quorum.
 	QuorumDataLost
@@ -50,42 +51,49 @@ const (
 	LeaderUnreachable
 	// Syncing says that this server is catching up with the leader.
 	Syncing
-	// LogDiverged says that this server has committed writes, up to the argument, which the ensemble lacks.
+	// LogDiverged says that this server has committed writes that the ensemble lacks. The format argument is the zxid
+	// of the last such write.
 	LogDiverged
 	// DivergedWithoutQuorum says that this server and another have committed different writes, and that there is no quorum without one of the two.
 	DivergedWithoutQuorum
 	// DigestMismatch says that the servers' trees differ, and that no quorum has the same one.
 	DigestMismatch
-	// TakeoverSourceUnreachable says that no leader of the Apache ZooKeeper ensemble that this server follows can be reached. The argument has the
-	// errors of its servers.
+	// TakeoverSourceUnreachable says that a migrating server cannot reach the leader of the Apache ZooKeeper ensemble
+	// that it replicates. The format argument lists the errors for that ensemble's servers.
 	TakeoverSourceUnreachable
-	// TakeoverIncomplete says that this server has only copied the data of an Apache ZooKeeper ensemble, and does not follow it any more.
+	// TakeoverIncomplete says that this server has copied the data of an Apache ZooKeeper ensemble, but stopped
+	// following that ensemble before the cutover.
 	TakeoverIncomplete
-	// TakeoverSplitBrain says that clients have written to both the old ensemble and this one. The arguments are the
-	// cutover, the write at the old ensemble, the last zxid here with its time, and this server's directory.
+	// TakeoverSplitBrain says that, after a migration's cutover, clients have written to both the old ensemble and this
+	// one. The format arguments are the cutover zxid, the write at the old ensemble, this server's last zxid with its
+	// time, and this server's data directory.
 	TakeoverSplitBrain
-	// AwaitingVoter says that all reachable servers are empty, and that the bootstrap waits for the voters in the
-	// argument.
+	// AwaitingVoter says that all reachable servers are empty, and that the bootstrap waits for unreachable voters that
+	// may have data. The format argument lists their ids.
 	AwaitingVoter
-	// PeerHasData says that the server in the argument has or may have data, but runs standalone or with another membership.
+	// PeerHasData says that another server has, or may have, data, but runs standalone or with a different membership.
+	// The format argument is its id.
 	PeerHasData
-	// OnlyObserverHasData says that no voter has data, and the observer in the argument has.
+	// OnlyObserverHasData says that an observer has data but no voter does. The format argument identifies the
+	// observer.
 	OnlyObserverHasData
-	// BootstrappedWithoutVoters warns that the ensemble bootstrapped empty while the servers in the argument were
-	// unreachable. This server serves clients.
+	// BootstrappedWithoutVoters warns that the ensemble bootstrapped empty while a voter that may have data was
+	// unreachable. The format argument is that voter's id. This server still serves clients.
 	BootstrappedWithoutVoters
-	// StandaloneMember says that a server of the membership runs standalone. This one serves clients.
+	// StandaloneMember warns that another member runs as a standalone server (split brain). This server still serves
+	// clients.
 	StandaloneMember
-	// ClusterIDMismatch says that two servers have data of different ensembles. The arguments are one of them, preferably one that serves, what it has,
-	// the other server, and what that one has.
+	// ClusterIDMismatch says that two servers have data from different ensembles. The format arguments are the id and a
+	// data summary of each server. A server that is serving comes first.
 	ClusterIDMismatch
 	// Starting says that the server is starting up and has no more specific reason yet.
 	Starting
 	// Restarting says that the server has failed, and is reading its data again. The argument is the error.
 	Restarting
-	// ApplyLag says that the tree is behind the log. The arguments are the tree's zxid and the time.
+	// ApplyLag says that log entries are not being applied to the tree. The format arguments are the last applied zxid
+	// and the duration of the stall.
 	ApplyLag
-	// DiskStalled says that a disk does not answer. The arguments are the directory and the time.
+	// DiskStalled says that a disk write is hanging. The format arguments are the directory and the duration.
 	DiskStalled
 	// DiscoveryFailed says that ensemble.servers does not resolve. The argument is the error.
 	DiscoveryFailed
@@ -94,13 +102,16 @@ const (
 	// BootstrapWaiting says that servers needed for the bootstrap are unreachable. The arguments are the number needed,
 	// the unreachable addresses, and the error of one of them.
 	BootstrapWaiting
-	// WrongServerCount says that the servers or their ensemble.size do not match the first argument. The second says how.
+	// WrongServerCount says that discovery finds a different number of servers than ensemble.size, or that another
+	// server has a different ensemble.size. The format arguments are this server's setting and the mismatch.
 	WrongServerCount
 	// Bootstrapping says that all servers have answered, and are about to bootstrap.
 	Bootstrapping
-	// StandalonePeerHasData says that the server at an address has data and is in no ensemble.
+	// StandalonePeerHasData says that a discovered server has standalone data and is not in an ensemble yet. The format
+	// argument is its address.
 	StandalonePeerHasData
-	// HasStandaloneData says that this server has data of its own, and that the server at an address is in an ensemble.
+	// HasStandaloneData says that this server has standalone data, while another server belongs to an ensemble with
+	// different data. The format argument identifies the other server.
 	HasStandaloneData
 	// MembersUnreachable says that an ensemble exists, but none of its servers answers. The argument lists their
 	// addresses.
@@ -108,27 +119,35 @@ const (
 	// Leaderless says that an existing ensemble has no leader to admit this server. The argument lists the addresses of
 	// its servers.
 	Leaderless
-	// JoinPending says that the leader at an address has not admitted this server yet, and why.
+	// JoinPending says that the leader has not admitted this server to the ensemble yet. The format arguments are the
+	// leader's address and the cause.
 	JoinPending
-	// BootstrapInterrupted says that this server has agreed to bootstrap an ensemble with others, and that too many of these are missing.
+	// BootstrapInterrupted says that this server has agreed to bootstrap an ensemble with other servers, and that too
+	// many of them are now missing.
 	BootstrapInterrupted
-	// MemoryPressure says that the server's memory is nearly full. The argument is the percentage that it needs.
+	// MemoryPressure says that the server's memory is nearly full. The format argument is the percentage in use.
 	MemoryPressure
-	// Fenced says that this server has lost a split brain. The arguments describe the other group and this one.
+	// Fenced says that this server has stopped serving because it is on the losing side of a split brain. The format
+	// arguments describe the other ensemble and this server's data.
 	Fenced
-	// SplitBrain says that another group, which the argument describes, has a different history. This server is not fenced.
+	// SplitBrain warns that another ensemble with this one's history or addresses has different data. This server is
+	// not fenced. The format argument describes the other ensemble.
 	SplitBrain
-	// ConfigSuperseded says that the server at an address has a committed configuration that this server's log lacks.
+	// ConfigSuperseded says that another server has a committed membership that this server's log lacks. The format
+	// argument is that server's address.
 	ConfigSuperseded
-	// ProbingForEnsemble says that this server listens for members of an existing ensemble before it bootstraps, or leads alone.
+	// ProbingForEnsemble says that this server is waiting for probes from members of an existing ensemble, before it
+	// bootstraps a new one or leads as the sole voter.
 	ProbingForEnsemble
-	// StandaloneMismatch says that this server and the one in the argument bring different standalone data.
+	// StandaloneMismatch says that this server and another one each ran standalone, and that their data differ. The
+	// format argument is the other server's id.
 	StandaloneMismatch
 	// StartAsFollower says that this server is empty and must not bootstrap an ensemble.
 	StartAsFollower
 	// DiskDamaged says that this server's files are damaged. The arguments are the damage, and why the repair waits.
 	DiskDamaged
-	// LatentCorruption says that the scrub has found the damage in the argument. This server serves clients.
+	// LatentCorruption warns that the background scrub has found corrupt files. This server still serves clients from
+	// memory. The format argument describes the corruption.
 	LatentCorruption
 	kinds
 )

@@ -18,7 +18,8 @@ func TestTable_EveryReasonIsOneUniqueLineWithACode(t *testing.T) {
 	}
 }
 
-// TestTable_RemediesNameBothDataDirectories: a server rebuilds its data from a log that stays in its dataLogDir, so a remedy that moves data names both.
+// TestTable_RemediesNameBothDataDirectories: a remedy that moves data out of dataDir must also name dataLogDir, because
+// the server would otherwise rebuild the data from the log.
 func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 	for k, l := range table {
 		if Kind(k) != LogDiverged && strings.Count(l.remedy, "dataDir") != strings.Count(l.remedy, "dataDir and dataLogDir") {
@@ -30,7 +31,7 @@ func TestTable_RemediesNameBothDataDirectories(t *testing.T) {
 func TestOf_KeepsTheCodeOfAWrappedReason(t *testing.T) {
 	want := ApplyLag.New(7, "2s")
 	if got := FromError(fmt.Errorf("not ready: %w", want)); got != want {
-		t.Errorf("Of(wrapped reason) = %#v, want %#v", got, want)
+		t.Errorf("FromError(wrapped reason) = %#v, want %#v", got, want)
 	}
 	if got := FromError(errors.New(want.Text)); got.Code != Unknown {
 		t.Errorf("code of a plain error with a reason's text = %q, want %q", got.Code, Unknown)

@@ -12,8 +12,9 @@ import (
 	"troupe/persistence"
 )
 
-// CheckRepairable returns nil if err is damage that a server with this configuration waits to repair from its peers. Otherwise it returns the
-// error with which the server exits, including the remedy. The start and 'troupe check' both call it.
+// CheckRepairable returns nil if err reports corruption that a server with this configuration would repair
+// automatically from its peers. Otherwise it returns the error with which the server exits, including the remedy. Both
+// server startup and 'troupe check' call it.
 func CheckRepairable(cfg *config.Config, err error, now time.Time) error {
 	if !errors.Is(err, persistence.ErrDamaged) || errors.Is(err, persistence.ErrUnmounted) {
 		return err
@@ -67,7 +68,7 @@ func DescribeDamage(damage error) string {
 	return line
 }
 
-// AcceptDataLossFlag lets 'troupe repair' give up acknowledged writes.
+// AcceptDataLossFlag is the flag that allows 'troupe repair' to discard acknowledged writes.
 const AcceptDataLossFlag = "--accept-data-loss"
 
 var shellSafe = regexp.MustCompile(`^[\w./][\w./@:+-]*$`)

@@ -4,7 +4,7 @@
 //	damage at a start, or in use --------------------> Repair: ask peers -> quarantine -> start with an empty log
 //	Scrub finds damage -> ask peers -> stop serving --^
 //
-// An empty log is not intact, so the server gets the leader's snapshot and does not vote until it is synchronized.
+// The new, empty log is not marked as intact, so the server does not vote until it has synchronized with the leader.
 package repair
 
 import (
@@ -32,11 +32,11 @@ import (
 )
 
 const (
-	askInterval   = 500 * time.Millisecond // between two rounds of questions
+	askInterval   = 500 * time.Millisecond // between two rounds of health checks of the peers
 	askTimeout    = 2 * time.Second
 	lookupTimeout = 10 * time.Second
-	logInterval   = 30 * time.Second // between two log events about an unchanged wait
-	// maxAddresses bounds the addresses that are learned from answers.
+	logInterval   = 30 * time.Second // between repeated log lines while the repair waits for the same reason
+	// maxAddresses limits the number of peer addresses that are collected from health check responses.
 	maxAddresses = 256
 )
 
@@ -48,7 +48,8 @@ type Repairer struct {
 	Log     zerolog.Logger
 }
 
-// Health returns this server's answer to a damaged peer. log is nil before the first recovery.
+// Health returns this server's response to the health check that a peer with corrupt files sends before it repairs
+// itself. log is nil before the first recovery.
 func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	h := peermsg.Health{Server: r.Config.MyID, Damaged: r.Metrics.Disk.Damaged.Load(), Membership: r.Config.List().String()}
 	if list := r.Metrics.Ensemble.Membership.Load(); list != nil {
@@ -65,7 +66,7 @@ func (r *Repairer) Health(log *wal.Log) peermsg.Health {
 	return h
 }
 
-// LoadHistory sets the metrics of earlier repairs.
+// LoadHistory reads the times of earlier automatic repairs from disk, and sets the repair metrics.
 func (r *Repairer) LoadHistory() {
 	times, err := persistence.RepairTimes(r.Config.DataDir)
 	if err != nil {
@@ -77,12 +78,12 @@ func (r *Repairer) LoadHistory() {
 	}
 }
 
-// Repair waits until a healthy quorum confirms that it does not need this server's data, and quarantines them. It
-// returns nil then, or when an operator has replaced the data. The server's files must be closed, and CheckRepairable must
-// allow the repair.
+// Repair waits until a healthy quorum confirms that it does not need this server's data, and then quarantines the
+// corrupt files and returns nil. It also returns once an operator has replaced the data. The server's files must be
+// closed, and CheckRepairable must allow the repair.
 //
-// A damage that Scrub has returned is confirmed already. Asking again could leave a server waiting that was able to
-// serve.
+// If damage comes from Scrub, a quorum has already confirmed the repair and is not asked again. Asking again could
+// block a server that was able to serve until it stopped for this repair.
 func (r *Repairer) Repair(ctx context.Context, damage error) error {
 	cfg, finding := r.Config, DescribeDamage(damage)
 	r.Metrics.Disk.Damaged.Store(true)
@@ -118,7 +119,7 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 	return persistence.AwaitRepair(cfg.DataDir)
 }
 
-// confirmedDamage is damage with the peers that have confirmed its repair.
+// confirmedDamage wraps a corruption error with the ids of the healthy peers that have confirmed that a repair is safe.
 type confirmedDamage struct {
 	error
 	healthy []wire.ServerID
@@ -147,14 +148,15 @@ func (r *Repairer) trimQuarantine() {
 	}
 }
 
-// questioner asks the peers about one damage.
+// questioner polls the peers' health to decide whether this server may discard its corrupt data.
 type questioner struct {
 	*Repairer
 	local     rules.LocalData
 	addresses []string
 }
 
-// newQuestioner reads what this server has. Metrics.Disk.Damaged must be set before the first question.
+// newQuestioner returns a questioner with this server's cluster id and last committed zxid, read from disk.
+// Metrics.Disk.Damaged must be set before the first call of ask.
 func (r *Repairer) newQuestioner() *questioner {
 	p := persistence.ProvenanceOf(r.Config.DataDir, r.Config.DataLogDir)
 	q := &questioner{Repairer: r, local: rules.LocalData{Self: r.Config.MyID, ClusterID: p.ClusterID, CommittedZxid: p.CommittedZxid, Empty: p.Empty}}
@@ -173,7 +175,8 @@ func (q *questioner) learn(servers []serverlist.Server) {
 	}
 }
 
-// ask asks all peers once. why is "" if they confirm the repair.
+// ask sends one health check to each peer, and returns the healthy ones. why is "" if they confirm that the repair is
+// safe, and otherwise explains why it must wait.
 func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why string) {
 	addresses := slices.Concat(q.addresses, q.seeds(ctx))
 	slices.Sort(addresses)
@@ -206,7 +209,7 @@ func (q *questioner) ask(ctx context.Context) (healthy []wire.ServerID, why stri
 	return healthy, q.explain(verdict, healthy)
 }
 
-// seeds returns the addresses that ensemble.servers stands for now: none without that key, or while DNS fails.
+// seeds resolves ensemble.servers to addresses. It returns none if that key is not set or the DNS lookup fails.
 func (q *questioner) seeds(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()

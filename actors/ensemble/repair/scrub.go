@@ -14,19 +14,20 @@ import (
 )
 
 const (
-	// scrubRate is the most that the scrub reads, in bytes a second. It sleeps after each scrubStep, so that a sync of
-	// the log never queues after more than one small read.
+	// scrubRate is the scrub's maximum read rate, in bytes per second. The scrub sleeps after every scrubStep bytes, so
+	// that an fsync of the WAL never waits behind more than one small read.
 	scrubRate = 4 << 20
 	scrubStep = 64 << 10
 	// housekeepingInterval is the delay of the first scrub after a start, and how often the quarantine is trimmed.
 	housekeepingInterval = time.Minute
-	// latentAskInterval is the time between two rounds of questions about damage that the scrub has found.
+	// latentAskInterval is how often the peers are asked whether a repair is safe, once the scrub has found corruption.
 	latentAskInterval = 2 * time.Second
 )
 
-// Scrub verifies the open files again and again. It returns the damage once a healthy quorum has confirmed that this
-// server may stop and repair itself, and nil when ctx ends or the files are closed. Until then the server continues
-// serving from memory: stopping it might cost the ensemble its quorum, or the only good copy of the tree.
+// Scrub periodically verifies the snapshot and WAL files. If it finds corruption, it returns that error once a healthy
+// quorum has confirmed that this server may stop and repair itself. Until then the server keeps serving from memory,
+// because stopping it might cost the ensemble its quorum or the only good copy of the tree. Scrub returns nil when ctx
+// ends or the files are closed.
 func (r *Repairer) Scrub(ctx context.Context, state *snapshot.Snapshot, log *wal.Log) error {
 	r.report(nil)
 	interval := r.Config.ScrubInterval
@@ -79,7 +80,8 @@ func (r *Repairer) finishPass(damage error) {
 	r.Metrics.Disk.Scrubs.Add(1)
 }
 
-// report shows latent damage, or its absence, to operators and to damaged peers.
+// report publishes the scrub's result, which is nil if the files are intact, in the status for operators and in the
+// responses to peers' health checks.
 func (r *Repairer) report(damage error) {
 	r.Metrics.Disk.Damaged.Store(damage != nil)
 	var notice health.Reason
@@ -89,7 +91,7 @@ func (r *Repairer) report(damage error) {
 	r.Metrics.PeerWarnings.Set(wire.Nobody, notice)
 }
 
-// pacer returns the function that holds one pass to scrubRate.
+// pacer returns a rate limiter that the scrub calls after each read, to keep one pass at or below scrubRate.
 func (r *Repairer) pacer(ctx context.Context) func(bytes int) error {
 	owed := 0
 	return func(bytes int) error {

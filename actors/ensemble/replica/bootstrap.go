@@ -37,7 +37,7 @@ type bootstrapRun struct {
 	info         atomic.Pointer[peermsg.NodeInfo] // the current discovery response
 	own          string                           // this server's address; "" while it is not known
 	callers      callers
-	listenUntil  time.Time // no bootstrap before: see node.ListenTime
+	listenUntil  time.Time // wait for probes from existing members until then; see node.ListenTime
 	loggedReason string    // the last reason logged
 	began        time.Time
 }
@@ -165,7 +165,8 @@ func (g *bootstrapRun) report(w bootstrap.Wait) {
 	}
 }
 
-// explainWait returns the reason for a Wait. size is this server's ensemble.size.
+// explainWait converts the bootstrapper's cause for waiting into a message for operators. size is this server's
+// ensemble.size.
 func explainWait(w bootstrap.Wait, size int) health.Reason {
 	switch who := strings.Join(w.Addresses, ", "); w.Cause {
 	case bootstrap.DiscoveryFailed:

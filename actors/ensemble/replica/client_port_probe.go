@@ -88,7 +88,7 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 		answer, err := srvr(ctx, dial)
 		switch {
 		case err != nil || answer == "" || answer[0] < ' ':
-			continue // no text: it may speak TLS only
+			continue // not a text response: the port may accept only TLS
 		case strings.Contains(answer, "whitelist"):
 			return greets(ctx, address, dial)
 		}
@@ -99,7 +99,8 @@ func (a *clientProbe) ask(ctx context.Context, host string, port int) bool {
 	return false
 }
 
-// dial connects to a server, unless that is this one itself.
+// dial connects to a client port, with TLS if terms is not nil. It fails if the address turns out to be this server's
+// own client port.
 func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Config) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -120,7 +121,7 @@ func (a *clientProbe) dial(ctx context.Context, address string, terms *tls.Confi
 
 type dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// srvr returns the answer to the four-letter word.
+// srvr sends the four-letter word srvr to a server, and returns the response.
 func srvr(ctx context.Context, dial dialer) (string, error) {
 	c, err := dial(ctx, "")
 	if err != nil {
@@ -157,13 +158,13 @@ func tellsData(answer string) bool {
 	return err == nil && wrong == nil && (uint32(z) != 0 || n > newNodes)
 }
 
-// greets reports whether a server accepts a client with lastZxidSeen 1. An empty server refuses it, so the probe writes
-// nothing there.
+// greets reports whether a server has data, by connecting as a client with lastZxidSeen 1. An empty server refuses such
+// a client, so the probe creates no session on it.
 func greets(ctx context.Context, address string, dial dialer) bool {
 	c, err := client.Dial(ctx, client.Options{Servers: []string{address}, Dial: dial, LastZxidSeen: 1, SessionTimeout: 4 * askTime, ConnectTimeout: askTime})
 	if err != nil {
 		return false
 	}
-	_ = c.Close(ctx) // otherwise the session expires
+	_ = c.Close(ctx) // if this fails, the session expires later
 	return true
 }

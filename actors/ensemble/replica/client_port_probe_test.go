@@ -17,7 +17,7 @@ import (
 	"troupe/wire"
 )
 
-// clientPort is a server that answers srvr, and accepts clients that have seen no later zxid than its own.
+// clientPort is a fake server that answers srvr, and accepts a client unless the client's last zxid is above its own.
 type clientPort struct {
 	srvr string
 	last wire.Zxid
@@ -95,10 +95,10 @@ func TestClientProbe_DetectsDataAtTheClientPort(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			a := new(clientProbe)
 			if got := a.ask(ctx, "127.0.0.1", port); got != c.has || a.member != strings.Contains(c.port.srvr, "read-only") {
-				t.Errorf("%s, with TLS %v: %v, a member: %v", name, secured != nil, got, a.member)
+				t.Errorf("%s, TLS %v: got hasData = %v, member = %v", name, secured != nil, got, a.member)
 			}
 			if (&clientProbe{own: []int{port}}).ask(ctx, "127.0.0.1", port) {
-				t.Errorf("%s: a server asks itself", name)
+				t.Errorf("%s: the server probed its own client port", name)
 			}
 			cancel()
 			if err := ln.Close(); err != nil {

@@ -12,7 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// dataSummary summarizes this server's data for its Hello.
+// dataSummary returns the cluster id, last zxid, znode count and last write time that this server announces in its
+// handshake. The summary is empty if the log is empty or not intact.
 func (e *ensemble) dataSummary() peermsg.DataSummary {
 	log := e.m.log
 	last := end(log)
@@ -20,7 +21,7 @@ func (e *ensemble) dataSummary() peermsg.DataSummary {
 		return peermsg.DataSummary{}
 	}
 	h := peermsg.DataSummary{ClusterID: log.ClusterID(), LastZxid: last, Znodes: uint64(max(0, e.r.o.Metrics.Znodes.Load()))}
-	_ = log.Scan(last, func(entry schema.Entry) error { // it fails if the record was trimmed; then the time is not known
+	_ = log.Scan(last, func(entry schema.Entry) error { // fails if the record was trimmed; the time then stays unknown
 		r, err := DecodeRecord(entry)
 		if err == nil {
 			h.LastWriteTime = r.Time
@@ -38,9 +39,9 @@ func (e *ensemble) CheckUnrelatedData(h peermsg.Hello) error {
 	return clusterIDMismatch(e.identity(), h)
 }
 
-// clusterIDMismatch explains why two servers with unrelated data reject each other. The first remedy keeps the data of
-// the server that is named first, so that is a serving one, or else the lower id. The time of the last write says nothing
-// about which data the operator wants.
+// clusterIDMismatch explains why two servers with unrelated data reject each other. The message's first remedy keeps
+// the data of the server that it names first, so a serving server is named first, or else the one with the lower id.
+// The time of the last write is not used, since it does not show which data the operator wants to keep.
 func clusterIDMismatch(first, second peermsg.Hello) health.Reason {
 	if first.Leaderless && !second.Leaderless || first.Leaderless == second.Leaderless && second.Server < first.Server {
 		first, second = second, first

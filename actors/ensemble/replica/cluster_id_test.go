@@ -30,21 +30,21 @@ func TestTrimmedLog_IsStillRecognizedAsFormerlyStandalone(t *testing.T) {
 	}
 	e := &ensemble{m: &recovered{disk: disk{log: l}}}
 	if !e.includes(alone) || e.includes(alone+1) {
-		t.Error("a whole log tells whether it began with the data")
+		t.Error("an untrimmed log must include exactly the standalone data that it began with")
 	}
 	if err := l.Trim(later); err != nil {
 		t.Fatal(err)
 	}
 	if l.TrimmedZxid() != later-1 || !e.includes(alone) {
-		t.Errorf("trimmed up to %v, the log has data that rival its own beginning", l.TrimmedZxid())
+		t.Errorf("after trimming up to %v, the log must still include the standalone data that it began with", l.TrimmedZxid())
 	}
 }
 
-// TestPeerWarning_IsClearedWhenServerIsRemoved: operators hear no more of a server that has left the list.
+// TestPeerWarning_IsClearedWhenServerIsRemoved: a warning about a server disappears when it leaves the membership.
 func TestPeerWarning_IsClearedWhenServerIsRemoved(t *testing.T) {
 	e := &ensemble{r: New(Options{Network: &link.Network{}, Metrics: new(metrics.Registry)})}
 	if e.SetPeerWarning(3, reason.BootstrappedWithoutVoters.New(3)); e.r.o.Metrics.StatusText() == "" {
-		t.Error("there is no notice")
+		t.Error("the status is empty, want a warning about server 3")
 	}
 	if e.ForgetAddress(3); e.r.o.Metrics.StatusText() != "" {
 		t.Errorf("status = %q, want no warning about the removed server", e.r.o.Metrics.StatusText())

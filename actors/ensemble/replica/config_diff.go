@@ -18,7 +18,7 @@ type MembershipDiff struct {
 }
 
 func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []MembershipDiff) {
-	if cfg.Gather.Enabled() { // the file has no list
+	if cfg.Gather.Enabled() { // a self-managed server's file has no server.N lines
 		return nil
 	}
 	file := cfg.List()
@@ -31,8 +31,8 @@ func compareLists(cfg *config.Config, inForce serverlist.Membership) (all []Memb
 	return all
 }
 
-// DiffStoredMembership compares the membership in the configuration file with the latest one that storeList has written beside
-// it. It returns nil if there is none.
+// DiffStoredMembership compares the membership in zoo.cfg with the newest versioned dynamic configuration file
+// (zoo.cfg.dynamic.<version>). It returns nil if there is no such file.
 func DiffStoredMembership(cfg *config.Config) ([]MembershipDiff, error) {
 	if cfg.VersionedList == "" {
 		return nil, nil

@@ -10,12 +10,13 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// TestMembershipDiff_NamesEditedServerLines: lines that were edited by hand after a reconfig are named, by the newest list that the server has stored.
+// TestMembershipDiff_NamesEditedServerLines: server.N lines that were edited after a reconfig are reported, by
+// comparing zoo.cfg with the newest stored membership.
 func TestMembershipDiff_NamesEditedServerLines(t *testing.T) {
 	cfg := config.Default()
 	cfg.VersionedList = filepath.Join(t.TempDir(), "zoo.cfg.dynamic")
 	if d, err := DiffStoredMembership(&cfg); d != nil || err != nil {
-		t.Errorf("without a stored list: %v, %v", d, err)
+		t.Errorf("without a stored membership: got %v, %v; want no differences", d, err)
 	}
 	for version, list := range map[string]string{"100000002": "server.9=old:1:2", "200000001": "server.1=a:1:2:participant;0.0.0.0:3\nserver.2=b:1:2", "tmp": "?"} {
 		if err := os.WriteFile(cfg.VersionedList+"."+version, []byte(list), 0o600); err != nil {
@@ -32,6 +33,6 @@ func TestMembershipDiff_NamesEditedServerLines(t *testing.T) {
 	}
 	cfg.Gather.Names = []string{"zk:2888"}
 	if d, err := DiffStoredMembership(&cfg); d != nil || err != nil {
-		t.Errorf("without a list in the file: %v, %v", d, err)
+		t.Errorf("without server.N lines: got %v, %v; want no differences", d, err)
 	}
 }

@@ -13,7 +13,8 @@ import (
 // them. That allows a rolling conversion from server.N lines to ensemble.servers, in which each server restarts as the
 // same member.
 
-// storeStatic stores the membership under which a member of a static ensemble serves.
+// storeStatic persists the id and the membership of a member of a static ensemble, so that it can later restart as a
+// self-managed server.
 func (e *ensemble) storeStatic(list serverlist.Membership) {
 	cfg := e.r.o.Config
 	if !e.listed(list) {
@@ -27,8 +28,8 @@ func (e *ensemble) storeStatic(list serverlist.Membership) {
 	}
 }
 
-// converting returns why the autopilot must wait for a conversion to finish, or "". Until it has, the operator can roll
-// back.
+// converting returns a reason to block the autopilot while some members still use server.N lines instead of
+// ensemble.servers, or "" if none does. Blocking it lets the operator roll the conversion back.
 func (e *ensemble) converting() string {
 	for _, s := range e.list.Load().Servers {
 		if h := e.r.o.Network.PeerHello(s.ID); h != nil && h.StaticMembership {

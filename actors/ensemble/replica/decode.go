@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// DecodeRecord decodes a record of the transaction log, or of a copy of it. It returns ErrNewerFormat for a record that a later version
-// has written, and ErrDamaged for a damaged one.
+// DecodeRecord decodes a record from the transaction log, or from a copy of that log. It returns ErrNewerFormat if a
+// later release wrote the record, and ErrDamaged if the record is corrupt.
 func DecodeRecord(e schema.Entry) (*schema.Record, error) {
 	r, err := schema.UnpackRecord(e.Data)
 	switch {

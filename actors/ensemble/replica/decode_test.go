@@ -8,8 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestDecode_DistinguishesNewerVersionFromCorruption: the errors for a later version and for damage differ, since an operator has to install that version in the first case,
-// and to restore the data in the second.
+// TestDecode_DistinguishesNewerVersionFromCorruption: a record from a later release and a corrupt record yield
+// different errors, because the first needs an upgrade and the second a restore.
 func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
 	pack := func(r *schema.Record) []byte { return schema.NewPacker().PackRecord(nil, r) }
 	later := pack(&schema.Record{Zxid: 7, ClusterVersion: 1})
@@ -27,7 +27,7 @@ func TestDecode_DistinguishesNewerVersionFromCorruption(t *testing.T) {
 		"a record with another zxid": {pack(&schema.Record{Zxid: 8, ClusterVersion: 1}), persistence.ErrDamaged},
 	} {
 		if r, err := DecodeRecord(schema.Entry{Zxid: 7, Data: c.data}); !errors.Is(err, c.want) || (err == nil) != (r != nil) {
-			t.Errorf("%s: Decode = %+v, %v; want the error %v", what, r, err, c.want)
+			t.Errorf("%s: DecodeRecord = %+v, %v; want the error %v", what, r, err, c.want)
 		}
 	}
 }

@@ -8,17 +8,18 @@ import (
 	"troupe/actors/ensemble/link"
 )
 
-// maxCallers bounds the callers that a server remembers.
+// maxCallers limits the number of addresses that the callers type remembers. The oldest is dropped first.
 const maxCallers = 16
 
-// callers holds the addresses of members that have probed this server while it is in no ensemble. Its own discovery may
-// not find them: it may be the first server of an ensemble that has since grown, restarted with an empty disk.
+// callers holds the addresses of ensemble members that have probed this server while it is not a member. Its own
+// discovery may miss them, for example if it was the first server of an ensemble that has since grown, and has
+// restarted with an empty disk.
 type callers struct {
 	mu        sync.Mutex
 	addresses []string
 }
 
-// note remembers the sender of a NodeInfo if that is a member's probe.
+// note records the caller's address if the discovery request is a split-brain probe from an ensemble member.
 func (c *callers) note(q link.DiscoveryCaller) {
 	if q.Info.Lineage == nil || !q.Info.IsMember {
 		return
@@ -34,7 +35,7 @@ func (c *callers) note(q link.DiscoveryCaller) {
 	}
 }
 
-// addTo returns the discovery addresses together with those of the callers.
+// addTo returns the sorted union of the given addresses and the recorded callers' addresses.
 func (c *callers) addTo(addresses []string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

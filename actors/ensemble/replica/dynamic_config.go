@@ -14,9 +14,9 @@ import (
 	"troupe/wire"
 )
 
-// storeList writes a membership to a file with its version in the name, as Apache ZooKeeper does, and to
-// dynamicConfigFile. Apache instead rewrites zoo.cfg to point to the new file. Scripts that look the file up in zoo.cfg
-// find the same membership either way, and zoo.cfg stays untouched. Failures are only logged.
+// storeList writes a membership to zoo.cfg.dynamic.<version>, as Apache ZooKeeper does, and also to the file named by
+// dynamicConfigFile. Apache ZooKeeper instead rewrites zoo.cfg to point to the versioned file. Either way, scripts that
+// follow dynamicConfigFile find the current membership, but here zoo.cfg stays untouched. Failures are only logged.
 func (e *ensemble) storeList(list serverlist.Membership, version wire.Zxid) {
 	cfg := e.r.o.Config
 	if cfg.VersionedList == "" || version == 0 {

@@ -31,12 +31,12 @@ type ensemble struct {
 	r                      *Replica
 	m                      *recovered
 	list                   atomic.Pointer[serverlist.Membership]
-	version                atomic.Uint64 // of the membership; 0 for that of the configuration file
+	version                atomic.Uint64 // config version of list; 0 if list comes from the configuration file
 	loggedDifferences      sync.Map      // per server: the settings differences that were last logged
 	storing                sync.Mutex    // serializes writes of membership files
 	unreachableAtBootstrap sync.Map      // voters that were unreachable at bootstrap and have not connected since
 	memberState                          // used by self-managed servers
-	origin                 atomic.Uint64 // where imported data ended; 0 if there was none
+	origin                 atomic.Uint64 // last zxid of the imported data; 0 if nothing was imported
 	restored               restored
 }
 
@@ -193,7 +193,8 @@ func (e *ensemble) identity() peermsg.Hello {
 		StoredData: e.dataSummary(), Leaderless: e.r.o.Metrics.Role() == "", Restore: e.restored.point}
 }
 
-// check refuses a known server whose data, cluster id or quorum rule is incompatible with this server's.
+// check validates a peer's handshake. It refuses a peer whose data, cluster id or quorum configuration is incompatible
+// with this server's.
 func (e *ensemble) check(h peermsg.Hello) error {
 	own := handshake.LocalState{Hello: e.identity(), RetiredClusters: e.restored.replaced, MayInclude: e.includes}
 	own.Hello.StoredData.ClusterID = e.m.log.ClusterID()
@@ -225,7 +226,8 @@ func (e *ensemble) compareSettings(h peermsg.Hello) {
 	}
 }
 
-// id returns the cluster id to announce: see node.LocalState.ClusterID.
+// id returns the cluster id that this server announces to its peers. It may differ from the stored id: see
+// node.LocalState.ClusterID.
 func (e *ensemble) id() string {
 	log := e.m.log
 	f := node.LocalState{LastZxid: end(log), StoredClusterID: log.ClusterID()}
@@ -236,8 +238,8 @@ func (e *ensemble) id() string {
 	return f.ClusterID()
 }
 
-// unlistedCheck returns the check for a non-member that asks for a link. If accepted, it can catch up before it is
-// added, or learn of a reconfiguration that it has missed.
+// unlistedCheck returns the handshake check for a non-member that asks for a link. An accepted non-member can catch up
+// before it is added, or learn of a reconfiguration that it has missed.
 func (e *ensemble) unlistedCheck(root *actor.RootContext, to *actor.PID) func(peermsg.Hello) error {
 	return func(h peermsg.Hello) error {
 		if !e.r.o.Config.Reconfig {

@@ -10,7 +10,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// A part holds up to partNodes nodes, or partBytes of values and paths.
+// A checkpoint is loaded in chunks (type part) of up to partNodes znodes, or up to partBytes of values and paths.
 const (
 	partNodes = 2048
 	partBytes = 1 << 20
@@ -29,8 +29,8 @@ type part struct {
 // loading is a node that is being loaded.
 type loading struct {
 	path   string
-	ends   int // end of its value in the part's bytes
-	named  int // end of its path in the part's paths
+	ends   int // end offset of the node's value in part.bytes
+	named  int // end offset of the node's path in part.paths
 	z      schema.Znode
 	digest uint64
 }
@@ -100,13 +100,14 @@ func (p *parts) readAll(state *snapshot.Snapshot, sessions map[wire.SessionID]sc
 	}
 }
 
-// hand passes a part on. It never blocks, since both channels have room for all parts.
+// hand sends a filled part to the decoding goroutines and to the inserting goroutine. It never blocks, since both
+// channels have capacity for all parts.
 func (p *parts) hand(now *part) {
 	p.unchecked <- now
 	p.read <- now
 }
 
-// add copies a node.
+// add appends a copy of a znode's path and encoded value to the part.
 func (p *part) add(path, value []byte) {
 	p.bytes, p.paths = append(p.bytes, value...), append(p.paths, path...)
 	p.nodes = append(p.nodes, loading{ends: len(p.bytes), named: len(p.paths)})
@@ -126,7 +127,7 @@ func (p *part) check() error {
 	return nil
 }
 
-// enter brings the nodes into the tree, which copies them.
+// enter inserts copies of the part's znodes into the tree, and resets the part for reuse.
 func (p *part) enter(l *znode.Loader) error {
 	for i := range p.nodes {
 		if n := &p.nodes[i]; !l.AddNodeWithDigest(n.path, &n.z, n.digest) {

@@ -20,12 +20,12 @@ func TestLoadPipeline_BoundsReadAhead(t *testing.T) {
 		}, func(*int) error {
 			synctest.Wait()
 			if used++; len(read)-used > batchesAhead+1 {
-				t.Fatalf("%d records of a megabyte are read, and %d used", len(read), used)
+				t.Fatalf("read-ahead is too large: %d records of 1 MiB were read, but only %d consumed", len(read), used)
 			}
 			return nil
 		})
 		if err != nil || used != cap(read) {
-			t.Errorf("%d used: %v", used, err)
+			t.Errorf("consumed %d records, error = %v; want all records and no error", used, err)
 		}
 	})
 }

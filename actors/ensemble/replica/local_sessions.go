@@ -5,7 +5,7 @@ import (
 	"troupe/wire"
 )
 
-// local returns the table of this server's local sessions, or nil if the configuration has none.
+// local returns a new table for this server's local sessions, or nil if local sessions are disabled.
 func (r *Replica) local(self wire.ServerID) *clients.LocalSessions {
 	cfg, m := r.o.Config, r.o.Metrics
 	if !cfg.UsesLocalSessions() {

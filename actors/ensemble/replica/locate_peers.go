@@ -15,25 +15,27 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// A member of a self-managed ensemble looks for the others, and for its own address, while a link is down or an address in the
-// membership is out of date. This file does the probing; package discovery decides.
+// Members of a self-managed ensemble may change their addresses. While a link is down or an address in the membership
+// is out of date, each member probes for the current addresses of the others and for its own. This file does the
+// probing; package discovery interprets the results.
 
 const (
 	minLocatePause = 250 * time.Millisecond
 	maxLocatePause = 4 * time.Second
-	// locateAtLeast is the maximum interval between rounds: DNS may rename this server even while all links are up.
+	// locateAtLeast is the maximum interval between address discovery rounds. Rounds run even while all links are up,
+	// because this server's DNS name may change.
 	locateAtLeast = time.Minute
-	maxProbes     = 256 // addresses in a round, beside the seeds
+	maxProbes     = 256 // maximum number of addresses probed per round, besides the seeds
 )
 
 // locator is the state of the background search for members' addresses.
 type locator struct {
 	stop func()        // stops the search; nil if it has not started
-	wake chan struct{} // asks for a round now
+	wake chan struct{} // triggers a discovery round at once
 
 	mu    sync.Mutex
-	hints map[wire.ServerID]hint     // from the NodeInfo messages that members have sent
-	moves []membership.AddressChange // as of the last round
+	hints map[wire.ServerID]hint     // addresses that members announced in their discovery requests
+	moves []membership.AddressChange // address changes that the last round found
 }
 
 type hint struct {
@@ -51,7 +53,7 @@ func (e *ensemble) startLocating() {
 	e.r.busy.Go(func() { e.locate(ctx) })
 }
 
-// stopLocating ends the search, so that the files can be closed.
+// stopLocating stops the background address discovery, which must end before the data files can be closed.
 func (e *ensemble) stopLocating() {
 	if e != nil && e.locator.stop != nil {
 		e.locator.stop()
@@ -144,8 +146,8 @@ func (e *ensemble) addAddresses(c *peermsg.NodeInfo) {
 	}
 }
 
-// noteCaller triggers a round if a member's NodeInfo has a new address or process id. Only an authenticated caller's
-// address is probed.
+// noteCaller triggers an address discovery round if a member's discovery request shows a new address or process id. The
+// announced address is probed only if the caller has authenticated.
 func (e *ensemble) noteCaller(own peermsg.NodeInfo, q link.DiscoveryCaller) {
 	h := hint{discovery.AdvertisedAddress(own, q.Info), q.Info.ProcessID, q.Authenticated}
 	if h.address == "" || !slices.ContainsFunc(e.list.Load().Servers, func(s serverlist.Server) bool { return s.ID == q.Info.ID }) {
@@ -179,7 +181,7 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	peers, listed = e.peers() // links have come and gone meanwhile
+	peers, listed = e.peers() // links may have gone up or down during the probes
 	var moves []membership.AddressChange
 	for _, l := range discovery.Locate(info, peers, probes) {
 		if l.Move != nil {
@@ -206,8 +208,8 @@ func (e *ensemble) locateOnce(ctx context.Context) {
 	e.locator.moves = moves
 }
 
-// knownAddresses returns the peers' dialed and listed addresses, followed by authenticated hints. It drops hints about
-// former members.
+// knownAddresses returns the peers' dialed and configured addresses, followed by the addresses that authenticated
+// members have announced. It forgets addresses announced by former members.
 func (e *ensemble) knownAddresses(peers []discovery.Peer) (all []string) {
 	for _, p := range peers {
 		all = append(all, p.DialedAddress, p.ConfiguredAddress)
@@ -224,7 +226,7 @@ func (e *ensemble) knownAddresses(peers []discovery.Peer) (all []string) {
 	return all
 }
 
-// withAddresses appends the addresses of more that list lacks, up to maxProbes beyond its first seeds entries.
+// withAddresses appends the addresses in more to list, skipping duplicates, until list has seeds+maxProbes entries.
 func withAddresses(list []string, seeds int, more []string) []string {
 	for _, address := range more {
 		if address != "" && len(list) < seeds+maxProbes && !slices.Contains(list, address) {
@@ -234,7 +236,7 @@ func withAddresses(list []string, seeds int, more []string) []string {
 	return list
 }
 
-// moves returns the address changes for the autopilot.
+// moves returns the members' address changes that the last discovery round found, for the autopilot to apply.
 func (e *ensemble) moves() []membership.AddressChange {
 	e.locator.mu.Lock()
 	defer e.locator.mu.Unlock()

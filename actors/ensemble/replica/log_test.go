@@ -25,7 +25,7 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	reads := func(p *retainingLog, from wire.Zxid, n int) {
 		t.Helper()
 		if es, err := p.ReadOffline(from, 1<<20); len(es) != n || (n == 0) != errors.Is(err, persistence.ErrTrimmed) {
-			t.Errorf("%d records from %s on: %v", len(es), from, err)
+			t.Errorf("unexpected result: %d records from zxid %s, error = %v", len(es), from, err)
 		}
 	}
 	p := newRetainingLog(&recovered{disk: disk{log: l}})
@@ -73,8 +73,8 @@ func TestIncomingSnapshot_EmptyLogIsNotALostLog(t *testing.T) {
 	}
 }
 
-// TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost: a leader without a checkpoint sends a state at zxid 0. A server that had acknowledged records and
-// gets this state must not look like one that has never logged anything.
+// TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost: a leader without a checkpoint sends a snapshot at zxid 0. A server
+// that had acknowledged records and installs this snapshot must not look like one that has never logged anything.
 func TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost(t *testing.T) {
 	dir, o := t.TempDir(), persistence.Options{}
 	state, log, _, err := persistence.Open(dir, dir, o)
@@ -102,7 +102,7 @@ func TestIncomingSnapshot_AtZxidZeroKeepsLogMarkedLost(t *testing.T) {
 	}
 }
 
-// stateAt returns the only chunk of a state without znodes.
+// stateAt returns the only chunk of a snapshot at zxid z that has no znodes.
 func stateAt(t *testing.T, z wire.Zxid) []byte {
 	t.Helper()
 	s, err := persistence.OpenSnapshot(t.TempDir(), persistence.Options{})
@@ -120,7 +120,7 @@ func stateAt(t *testing.T, z wire.Zxid) []byte {
 	defer e.Close()
 	chunk, done, err := e.NextChunk(1 << 20)
 	if err != nil || !done {
-		t.Fatalf("done %v: %v", done, err)
+		t.Fatalf("snapshot export: done = %v, error = %v; want it to complete", done, err)
 	}
 	return chunk
 }

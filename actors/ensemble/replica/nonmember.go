@@ -15,8 +15,8 @@ var errNoMembership = errors.New("the data belong to an ensemble of several serv
 	"To convert that ensemble to ensemble.servers, first let this version serve once with the previous configuration: see 'troupe help membership'. " +
 	"To join as a new server, empty the dataDir and dataLogDir")
 
-// describeData returns a NodeInfo that describes the data of a self-managed server that is not a member. left says that
-// the server has left an ensemble, to which its data still belongs.
+// describeData returns a NodeInfo that describes the data on disk of a self-managed server that is not a member. left
+// is true if the server has left an ensemble and still has that ensemble's data.
 func describeData(cfg *config.Config, o persistence.Options, left bool) (c peermsg.NodeInfo, err error) {
 	held, err := persistence.Inspect(cfg.DataDir, cfg.DataLogDir, o)
 	if err != nil {
@@ -46,7 +46,8 @@ func describeData(cfg *config.Config, o persistence.Options, left bool) (c peerm
 	return c, errors.Join(err, log.Close())
 }
 
-// checkNonMember returns the error with which a self-managed non-member would refuse its data.
+// checkNonMember returns the error that a self-managed server which is not a member would report about its data at
+// startup, or nil.
 func checkNonMember(cfg *config.Config, o persistence.Options) error {
 	stored, err := metadata.MembershipOf(cfg.DataDir, nil)
 	if err == nil {

@@ -25,7 +25,7 @@ import (
 const (
 	// windowBytes limits the unacknowledged bytes in flight to a learner.
 	windowBytes = 4 << 20
-	// keepBytes of the last records are kept in memory for learners that are a little behind.
+	// keepBytes is the size of the in-memory cache of recent records, from which slightly lagging learners catch up.
 	keepBytes = 16 << 20
 	// quorumTimeout is how long an elected server waits for a quorum to join.
 	quorumTimeout = time.Second
@@ -76,7 +76,7 @@ func (r *Replica) peerOptions(m *recovered, log *actor.PID) peer.Options {
 			Zab: zab.FollowerOptions{Self: self, InitTimeout: ticks(cfg.InitLimit, cfg)}}}
 }
 
-// ticks returns a time that the configuration gives as a number of ticks.
+// ticks converts a setting that is given in ticks, such as initLimit, to a duration of at least one tick.
 func ticks(n int, cfg *config.Config) time.Duration { return time.Duration(max(n, 1)) * cfg.TickTime }
 
 // newID returns a random cluster id. takenOver says that the ensemble started from imported data.
@@ -107,9 +107,9 @@ func exporter(m *recovered, sent *atomic.Int64) leader.Exporter {
 	}
 }
 
-// incoming is a snapshot being received from the leader. Installing it keeps the server's epochs. If it ends before the
-// log that it replaces, the server may lose records that it has acknowledged, so the new log is not marked as intact
-// until a leader has synchronized it.
+// incoming is a snapshot being received from the leader. Installing it preserves the server's epochs. If the snapshot's
+// zxid is below the end of the log that it replaces, the server may lose records that it has acknowledged. In that case
+// the new log is not marked as intact until a leader has synchronized it.
 type incoming struct {
 	*persistence.IncomingSnapshot
 	log  *wal.Log
@@ -165,7 +165,7 @@ func flags(cfg *config.Config) (f schema.RecordFlags) {
 	return f
 }
 
-// perSweep returns the largest number of nodes that one sweep may delete.
+// perSweep converts a limit on container and TTL node deletions per minute into a limit per sweep, which is at least 1.
 func perSweep(perMinute int, every time.Duration) int {
 	return max(1, int(float64(perMinute)*every.Minutes()))
 }

@@ -62,7 +62,7 @@ func (e *ensemble) OnProbe(f func(link.DiscoveryCaller) peermsg.Lineage) {
 	}
 	e.r.o.Network.OnProbe(func(q link.DiscoveryCaller) peermsg.NodeInfo {
 		answer := peermsg.NodeInfo{ProcessID: e.r.o.ProcessID}
-		if q.Info.ProcessID != answer.ProcessID { // else a discovery address is this server's own
+		if q.Info.ProcessID != answer.ProcessID { // otherwise this server has probed its own address
 			own := f(q)
 			answer.Lineage = &own
 		}

@@ -10,9 +10,10 @@ import (
 	"troupe/persistence/metadata"
 )
 
-// loadQuorumRules determines this server's quorum rule under a static membership: the voters, groups and weights in the
-// configuration file and, if those have changed, the former ones too until the server has served. A new rule is
-// persisted before the server votes. trustEmptyServers drops the former rules at once.
+// loadQuorumRules determines which quorums this server requires under a static membership. A quorum rule consists of
+// the voters, groups and weights in the configuration file. If those have changed, the previous rules apply too, until
+// the server serves clients. A new rule is persisted before the server votes. trustEmptyServers drops the previous
+// rules at once.
 func (r *Replica) loadQuorumRules(m *recovered) (err error) {
 	cfg := r.o.Config
 	if list, _ := m.tree.Membership(); list != "" {
@@ -57,13 +58,13 @@ func (r *Replica) forgetFormer() {
 	})
 }
 
-// groups returns the groups and weights of the list in effect, as text.
+// groups returns the active membership's hierarchical quorum groups and weights, as text.
 func (e *ensemble) groups() string {
 	c := e.list.Load().Quorum()
 	return c.Groups.String(c.Voters)
 }
 
-// oneLine returns the voters, groups and weights of a list in one line.
+// oneLine formats the voters, groups and weights of a quorum configuration as one line.
 func oneLine(c quorum.Config) string {
 	return "voters " + strings.Trim(fmt.Sprint(c.Voters), "[]") + ", " + handshake.DescribeGroups(c)
 }

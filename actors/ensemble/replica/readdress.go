@@ -7,9 +7,10 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// rejoinLegacyLeader gets a member whose address has changed back in touch with a leader of release a337e7b8. Such a leader dials
-// only listed addresses, so a rolling upgrade would stop at the first server that restarts with a new IP address. It does accept a
-// member's request to join: it then lists the member at the new address as an observer, and promotes it once it has caught up.
+// rejoinLegacyLeader reconnects a member whose address has changed to a leader that runs the old release a337e7b8. Such
+// a leader dials only the addresses in the membership, so a rolling upgrade would stall at the first server that
+// restarts with a new IP address. That leader does accept a join request from a member: it adds the member at the new
+// address as an observer, and promotes it once it has caught up.
 func (e *ensemble) rejoinLegacyLeader(ctx context.Context, probes []discovery.Probe) {
 	leader, found := discovery.LegacyLeader(e.nodeInfo(), probes)
 	if !found || e.r.o.Network.PeerHello(leader.Info.ID) != nil {

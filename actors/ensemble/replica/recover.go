@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// disk contains the open files of an incarnation.
+// disk holds the open WAL and snapshot files of one run of the replica (an incarnation).
 type disk struct {
 	log   *wal.Log
 	state *snapshot.Snapshot
@@ -35,12 +35,12 @@ type recovered struct {
 	tookLog    time.Duration          // time for replaying the log
 	since      int64                  // earliest time from which never-used containers age, in Unix ms
 	tail       []*zab.Batch           // records at the end of the log that are not known to be committed
-	copiedUpTo wire.Zxid              // see wal.Recovery
+	copiedUpTo wire.Zxid              // set if the files are an incomplete copy; see wal.Recovery
 	takenOver  bool                   // the data began as an import from Apache ZooKeeper or a backup
-	origin     wire.Zxid              // where the imported data ended; 0 if there was none
-	standalone peermsg.LogFingerprint // of a log that only a standalone server has written
-	counted    quorum.Config          // the quorum rule under a static membership; see count
-	rules      []string               // the persisted quorum rules; see count
+	origin     wire.Zxid              // last zxid of the imported data; 0 if nothing was imported
+	standalone peermsg.LogFingerprint // identifies the log if only a standalone server has written it
+	counted    quorum.Config          // the quorums required under a static membership; see loadQuorumRules
+	rules      []string               // the persisted quorum rules; see loadQuorumRules
 }
 
 // errDamaged says that the data on disk is damaged or contradicts itself.
@@ -117,7 +117,7 @@ func (r *recovered) replay() (n int, err error) {
 	return n, err
 }
 
-// replaying is a record that is about to be replayed.
+// replaying is a log entry with its decoded record, ready to be replayed during recovery.
 type replaying struct {
 	schema.Entry
 	record *schema.Record

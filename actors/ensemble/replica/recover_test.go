@@ -50,7 +50,7 @@ func (d *disks) directories() persistence.Directories {
 	return dirs
 }
 
-// refused checks that recovery fails with an error of a kind that contains a text, and that it closes the files.
+// refused checks that recovery fails with an error that wraps kind and contains says, and that it closes the files.
 func (d *disks) refused(kind error, says string) {
 	d.Helper()
 	for range 2 { // the second time would fail differently if the first had left files open
@@ -82,7 +82,7 @@ func (d *disks) entries(entries ...schema.Entry) {
 	}
 }
 
-// save writes a checkpoint, after change has changed it.
+// save writes a checkpoint of t. The callback change may modify the checkpoint first.
 func (d *disks) save(t *znode.Tree, change func(*snapshot.Checkpoint, map[string][]byte)) {
 	d.Helper()
 	t.BeginSnapshot()
@@ -200,7 +200,7 @@ func TestRecover_RefusesInconsistentFiles(t *testing.T) {
 	d.save(tree, nil)
 	d.refused(persistence.ErrDamaged, "log ends at 0x5")
 
-	d = newDisks(t) // the state was lost, and the beginning of the log was trimmed
+	d = newDisks(t) // the snapshot was lost, and the beginning of the log was trimmed
 	tree = znode.New()
 	d.log(history(1, 20, tree)...)
 	l, _, err := persistence.OpenLog(d.directories().Log, d.o)
@@ -212,7 +212,7 @@ func TestRecover_RefusesInconsistentFiles(t *testing.T) {
 	}
 	d.refused(persistence.ErrDamaged, "begins after 0xe")
 
-	d = newDisks(t) // the log has an entry that is no record
+	d = newDisks(t) // the log has an entry that is not a valid record
 	d.entries(schema.Entry{Zxid: 1, Data: []byte("rubbish")})
 	d.refused(persistence.ErrDamaged, "0x1")
 

@@ -31,7 +31,7 @@ import (
 )
 
 const (
-	// The replica gives up after maxIncarnations within incarnationWindow.
+	// The replica gives up if it has been started maxIncarnations times within incarnationWindow.
 	maxIncarnations   = 6
 	incarnationWindow = time.Minute
 	// A checkpoint is written after snapCount records, or earlier: after checkpointBytes, checkpointRecords, or changes of
@@ -43,13 +43,14 @@ const (
 
 // Messages to the parent.
 type (
-	// Recovered says that an incarnation has finished recovery from disk.
+	// Recovered says that the replica has finished recovering from disk, after a start or restart.
 	Recovered struct{}
 	// Serving says that Tree and Role are ready to serve clients.
 	Serving struct{ Tree, Role *actor.PID }
 	// Suspended says that there is no leader. Clients may stay connected and wait for the next one.
 	Suspended struct{}
-	// Ended says that the incarnation is over. Another one follows, unless Close was sent or Fatal comes next.
+	// Ended says that the replica is stopping its child actors. It restarts them from disk, unless it has received
+	// Close or sends Fatal next.
 	Ended struct{}
 	// RemovedFromEnsemble says that this server is no longer a member, and must restart to rejoin.
 	RemovedFromEnsemble struct{}
@@ -75,7 +76,8 @@ type (
 
 // Messages that the replica sends to itself.
 type (
-	// checkPendingLeave polls whether a server that asked to leave before its restart is still a member, or must rejoin.
+	// checkPendingLeave is a periodic timer for a server that asked to leave the ensemble before it restarted. It
+	// checks whether the server is still a member or must rejoin.
 	checkPendingLeave struct {
 		role  *actor.PID
 		since time.Time // when role started serving
@@ -85,12 +87,12 @@ type (
 		r   *recovered
 		err error
 	}
-	// filesClosed says that the incarnation's files are closed.
+	// filesClosed says that the WAL and snapshot files are closed, after all child actors have stopped.
 	filesClosed struct {
 		err      error
 		replaced bool // a snapshot from the leader was installed
 	}
-	// restartIncarnation starts the next incarnation after the backoff.
+	// restartIncarnation restarts the replica from disk once the backoff after a failure has elapsed.
 	restartIncarnation struct{}
 	// takeoverSplitBrain reports a split brain: a client wrote to the old Apache ensemble after the cutover. old describes the
 	// write.
@@ -124,15 +126,16 @@ func (l *retainingLog) Trim(below wire.Zxid) error {
 	return l.Log.Trim(below)
 }
 
-// ReadOffline implements txlog.Disk. It refuses to read the log from its beginning if there is a checkpoint, so that a learner
-// without data gets a snapshot instead: that is never larger than the whole log, and often much smaller.
+// ReadOffline implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
+// an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
 func (l *retainingLog) ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from <= 1 && l.checkpointed.Load() {
 		return nil, persistence.ErrTrimmed
 	}
 	entries, err := l.Log.Read(from, maxBytes)
 	if errors.Is(err, persistence.ErrDamaged) && uint64(from) <= l.covered.Load() {
-		return nil, persistence.ErrTrimmed // a snapshot serves as well, and the quorum may need this learner before this server can be repaired
+		// Send a snapshot instead: the quorum may need this learner before this server can be repaired.
+		return nil, persistence.ErrTrimmed
 	}
 	return entries, err
 }
@@ -140,7 +143,7 @@ func (l *retainingLog) ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry
 // End implements txlog.Disk.
 func (l *retainingLog) End() wire.Zxid { return end(l.Log) }
 
-// end returns the zxid of the last record, also if that was trimmed.
+// end returns the zxid of the last record that was logged, even if that record has been trimmed.
 func end(l *wal.Log) wire.Zxid { return max(l.LastZxid(), l.TrimmedZxid()) }
 
 // Options configure a Replica.
@@ -150,8 +153,8 @@ type Options struct {
 	Metrics     *metrics.Registry
 	Log         zerolog.Logger
 	Network     *link.Network // nil for a standalone server
-	ProcessID   uint64        // identifies this process, unlike the replica's own incarnations
-	LastCounter uint32        // see zab.Options
+	ProcessID   uint64        // identifies this OS process; restarts of the replica do not change it
+	LastCounter uint32        // the zxid counter for an epoch rollover; see zab.Options.RolloverCounter
 }
 
 // Replica is the actor that recovers the data from disk, and supervises the WAL, tree, checkpoint and peer actors.
@@ -293,7 +296,7 @@ func (r *Replica) onRecoveryDone(c actor.Context, m *recoveryDone) {
 	r.notifyParent(c, &Recovered{})
 }
 
-// spawn starts the actors of an incarnation.
+// spawn starts the WAL, checkpoint, tree and peer actors from the recovered state.
 func (r *Replica) spawn(c actor.Context, m *recovered) {
 	cfg := r.o.Config
 	log := r.child(c, "txlog", func() actor.Actor { return txlog.New(newRetainingLog(m), r.busy) })
@@ -331,7 +334,7 @@ func (r *Replica) child(c actor.Context, kind string, producer actor.Producer) *
 	return pid
 }
 
-// onFailed ends the incarnation after a child has failed.
+// onFailed stops all child actors after one of them has failed, so that the replica can restart from disk.
 func (r *Replica) onFailed(c actor.Context, m *supervise.ChildFailed) {
 	if r.failure == nil {
 		r.failure = fmt.Errorf("%s: %v", m.Child.Id, m.Reason)
@@ -377,8 +380,8 @@ func (r *Replica) closeWhenStopped(c actor.Context) {
 	}()
 }
 
-// onClose shuts the current incarnation down gracefully and starts no other. An incarnation that is still recovering is
-// closed as soon as recovery returns.
+// onClose shuts the replica down gracefully and prevents further restarts. If recovery is still running, the files are
+// closed as soon as it returns.
 func (r *Replica) onClose(c actor.Context) {
 	r.closing = true
 	r.cancelStart()
@@ -401,7 +404,7 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	case m.replaced && m.err == nil:
 		r.o.Log.Info().Str("code", "snapshot_loading").Msg("loading the snapshot that was received from the leader")
 		r.boot(c)
-	case errors.Is(r.failure, persistence.ErrDamaged): // the next incarnation would find the same damage
+	case errors.Is(r.failure, persistence.ErrDamaged): // a restart would find the same corruption
 		r.notifyParent(c, &Fatal{r.failure})
 	case r.tooMany():
 		r.notifyParent(c, &Fatal{fmt.Errorf("the replica failed %d times within %v, last: %w", len(r.starts), incarnationWindow, r.failure)})
@@ -416,7 +419,7 @@ func (r *Replica) onFilesClosed(c actor.Context, m *filesClosed) {
 	}
 }
 
-// tooMany reports whether there were too many incarnations within incarnationWindow.
+// tooMany reports whether the replica has been started maxIncarnations times within incarnationWindow.
 func (r *Replica) tooMany() bool {
 	for len(r.starts) > 0 && time.Since(r.starts[0]) > incarnationWindow {
 		r.starts = r.starts[1:]

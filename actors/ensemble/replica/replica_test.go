@@ -14,8 +14,8 @@ import (
 	"troupe/persistence"
 )
 
-// TestReplica_DamageIsFatal: an incarnation that has found damage on disk is the last
-// one, unlike one that has ended for another reason.
+// TestReplica_DamageIsFatal: the replica does not restart after it has found corruption on disk, but it does after
+// other failures.
 func TestReplica_DamageIsFatal(t *testing.T) {
 	damage := fmt.Errorf("transaction log: %w", persistence.ErrDamaged)
 	if fatal := afterFailure(t, damage); !errors.Is(fatal, persistence.ErrDamaged) {
@@ -26,8 +26,8 @@ func TestReplica_DamageIsFatal(t *testing.T) {
 	}
 }
 
-// afterFailure ends an incarnation with a failure. It returns the fatal error that the
-// replica sends to its parent, or nil if it begins the next incarnation.
+// afterFailure makes the replica's actors fail with the given error. It returns the fatal error that the replica sends
+// to its parent, or nil if the replica restarts.
 func afterFailure(t *testing.T, failure error) error {
 	t.Helper()
 	outcome := make(chan error, 1)
@@ -56,7 +56,7 @@ func afterFailure(t *testing.T, failure error) error {
 	case err := <-outcome:
 		return err
 	case <-time.After(10 * time.Second):
-		t.Fatal("there is neither a fatal error nor another incarnation")
+		t.Fatal("the replica neither reported a fatal error nor restarted")
 		return nil
 	}
 }

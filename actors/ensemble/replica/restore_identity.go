@@ -22,9 +22,9 @@ func (r *Replica) readRestored() (restored, error) {
 	return restored{record.RestorePoint, replaced}, err
 }
 
-// copiedAt returns the last zxid of a tree that holds only imported data, as when it was received in a snapshot from
-// the importing server; otherwise 0. An import leaves a version in /zookeeper/config that is above its last zxid and
-// below any later record's.
+// copiedAt returns a tree's last zxid if the tree holds only imported data, and otherwise 0. This also detects imported
+// data that arrived in a snapshot from another server: an import leaves a version in /zookeeper/config that is above
+// the last imported zxid and below the zxid of any later record.
 func copiedAt(t *znode.Tree) wire.Zxid {
 	z, _ := t.Lookup(znode.ConfigPath)
 	if _, version := t.Membership(); version > t.AppliedZxid() { // a membership restored from a backup

@@ -18,8 +18,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestClusterID_StaysCompatibleAfterReplicatingARestore: a server that began empty gets the data of restored servers, and the first leader's id for the ensemble. If that leader
-// is lost at once, the others may choose another id. The server has to fit their ensemble until a record follows the restored data.
+// TestClusterID_StaysCompatibleAfterReplicatingARestore: an empty server receives restored data and the cluster id that
+// the first leader chose. If that leader fails at once, the others may choose another id. The server must remain
+// compatible with them until a record follows the restored data.
 func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 	at, o := wire.MakeZxid(1, 5), persistence.Options{}
 	from, cfg := config.Default(), config.Default()
@@ -57,11 +58,11 @@ func TestClusterID_StaysCompatibleAfterReplicatingARestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := e.id(); got != first {
-		t.Errorf("once a record follows, the id is %q", got)
+		t.Errorf("cluster id after the first new record = %q, want the first leader's id", got)
 	}
 }
 
-// copyState gives an empty server the state of another one, as a leader does.
+// copyState transfers a snapshot from one server to an empty one, as a leader does.
 func copyState(t *testing.T, from *recovered, to *config.Config) {
 	t.Helper()
 	state, err := from.state.Export()

@@ -16,7 +16,7 @@ import (
 
 const (
 	probeTimeout   = 2 * time.Second // timeout of a probe
-	resolveTimeout = 5 * time.Second // timeout of resolving the seeds; a slower lookup continues for a later call
+	resolveTimeout = 5 * time.Second // for resolving the seeds; a slower lookup continues in the background
 )
 
 // seeds resolves ensemble.servers to addresses.
@@ -32,7 +32,8 @@ func (r *Replica) self() discovery.AddressSelector {
 	return discovery.AddressSelector{ProcessID: r.o.ProcessID, ConfiguredAddress: g.Own, SRV: g.UsesSRV(), Port: r.o.Network.Port()}
 }
 
-// probeAll sends a NodeInfo to all addresses at once.
+// probeAll sends a discovery request to all addresses concurrently, and returns the responses or errors in the same
+// order.
 func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg.NodeInfo) []discovery.Probe {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -50,7 +51,8 @@ func (r *Replica) probeAll(ctx context.Context, addresses []string, info peermsg
 	return probes
 }
 
-// claimPort makes a server that has not found itself among the seeds listen on the port that they list for its host.
+// claimPort also listens on the quorum port that the seed addresses give for this machine, if that port may differ from
+// the default. It is for a server that has not found its own address among the seeds.
 func (r *Replica) claimPort(ctx context.Context, seeds []string) {
 	if r.o.Config.Gather.PortMayDiffer() {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -37,7 +37,7 @@ const (
 	requestBatchWindow = time.Second
 	// requestTimeout is the timeout of a membership request to the leader.
 	requestTimeout = 2 * time.Second
-	// pendingLeaveInterval is the pause between two staying messages.
+	// pendingLeaveInterval is the interval between checkPendingLeave messages.
 	pendingLeaveInterval = 500 * time.Millisecond
 )
 
@@ -147,7 +147,7 @@ func (e *ensemble) verifyRequest(ctx context.Context, q link.DiscoveryCaller) er
 		return fmt.Errorf("the server's address cannot be parsed: %w", err)
 	}
 	question := e.nodeInfo()
-	question.Request = "" // or the other server would call back in turn, forever
+	question.Request = "" // otherwise the two servers would call each other back forever
 	back, err := e.r.o.Network.ExchangeNodeInfo(ctx, address, question)
 	switch {
 	case err != nil:
@@ -255,7 +255,8 @@ func (r *Replica) onMembershipRequest(c actor.Context, m *MembershipRequest) {
 	})
 }
 
-// requestResult turns the leader's answer into the result of RequestMembershipChange.
+// requestResult converts the leader's reply to a membership request into the result of RequestMembershipChange. A
+// server id of 0 means that the request is still pending. A completed leave is persisted.
 func (e *ensemble) requestResult(w peermsg.MembershipRequest, number wire.ServerID, why string) (string, error) {
 	switch {
 	case number == 0:

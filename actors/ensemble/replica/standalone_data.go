@@ -28,7 +28,7 @@ func (r *Replica) setAsideUnused() error {
 		return err
 	}
 	stored := node.StoredLog{Imported: held.ImportedZxid != 0, LogIntact: true}
-	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() { // spares opening the log
+	if stored.Rules, err = metadata.QuorumRules(cfg.DataDir, o.Files); err != nil || !stored.MayBeUnused() { // avoids opening the log
 		return err
 	}
 	log, err := persistence.OpenLogInUse(cfg.DataDir, cfg.DataLogDir, o)
@@ -68,8 +68,8 @@ func isUnused(log *wal.Log, stored node.StoredLog) (bool, error) {
 	return err == nil, err
 }
 
-// fingerprint sets r.standalone if the server has only ever run standalone, so that its log can be compared with other
-// servers'.
+// fingerprint stores the last zxid and the hashes of the first and last record in r.standalone, if the server has only
+// ever run standalone. Servers compare these to find out whether their standalone logs are the same.
 func (r *recovered) fingerprint() (err error) {
 	if end(r.log) == 0 || r.log.ClusterID() != "" || r.takenOver {
 		return nil

@@ -66,8 +66,8 @@ func errEnsembleData(whose, missing string) error {
 // meanwhile.
 const attempts = 5
 
-// CheckStandaloneData returns the error with which a standalone server, or a self-managed non-member, would refuse its data. It
-// writes nothing, and is safe while the server runs.
+// CheckStandaloneData returns the error that a standalone server, or a self-managed server that is not a member, would
+// report about its data at startup. It writes nothing, and is safe while the server runs.
 func CheckStandaloneData(cfg *config.Config) (err error) {
 	check := checkStandaloneOnDisk
 	switch {

@@ -18,8 +18,8 @@ import (
 	"troupe/wire"
 )
 
-// begin recovers the replica. If there is only an Apache ZooKeeper's data, it is imported first, and the tree
-// that results is used without reading it again from disk.
+// begin recovers the replica. If the data directory has only Apache ZooKeeper's files, begin imports them, and uses the
+// resulting tree without reading it back from disk.
 func begin(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*recovered, error) {
 	tree, err := takeover.Import(cfg, o, log)
 	if err != nil {
@@ -60,7 +60,8 @@ type OfflineData struct {
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	// ClusterIDs holds the data's cluster id, and the ids of the ensembles that the server was in before.
 	ClusterIDs []string
-	// UnusedRestore is the restore that made these data, if the server has not entered an epoch or logged a record since.
+	// UnusedRestore identifies the backup restore that produced this data. It is set only if the server has not entered
+	// an epoch or logged a record since that restore.
 	UnusedRestore metadata.RestoreRecord
 }
 
@@ -102,9 +103,9 @@ func imported(t *znode.Tree) bool {
 	return z.Mzxid == 0 && bytes.HasPrefix(z.Data, []byte("version="))
 }
 
-// listed returns the content of /zookeeper/config: the membership from the configuration file, with the version left by
-// an import. That version exceeds the old ensemble's last one; otherwise clients that track the membership would go
-// back to the old servers.
+// listed returns the content of /zookeeper/config: the membership from the configuration file, with the config version
+// that an import has left in the tree, if any. That version exceeds the old ensemble's last one. With a lower version,
+// clients that track the membership would go back to the old servers.
 func listed(list string, t *znode.Tree) string {
 	z, _ := t.Lookup(znode.ConfigPath)
 	servers, _, ok := strings.Cut(list, "version=")

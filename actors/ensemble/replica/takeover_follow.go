@@ -26,11 +26,13 @@ import (
 // oldEnsemble is the state of a live migration, in which this server follows an Apache ZooKeeper ensemble (the old
 // ensemble) until the cutover.
 type oldEnsemble struct {
-	former    *apache.OldEnsemble     // connects to the old ensemble
-	takenOver bool                    // the cutover has happened
-	joined    *apache.LeaderHandshake // connection to the old ensemble's leader, made during the start; nil if this server does not follow it
-	forwarder *actor.PID              // after the cutover, the actor that followed the old ensemble; it forwards late requests
-	options   peer.Options            // for the peer, which starts after the cutover
+	former    *apache.OldEnsemble // connects to the old ensemble
+	takenOver bool                // the cutover has happened
+	// joined is the connection to the old ensemble's leader, which is opened during startup. It is nil if this server
+	// does not follow the old ensemble.
+	joined    *apache.LeaderHandshake
+	forwarder *actor.PID   // after the cutover, the actor that followed the old ensemble; it forwards late requests
+	options   peer.Options // for the peer, which starts after the cutover
 	known     metadata.MigrationState
 	unwatch   context.CancelFunc // stops watching for writes at the old ensemble; nil if not watching
 }
@@ -68,8 +70,9 @@ func (r *Replica) leaveOld() {
 	}
 }
 
-// following is the startup of a server with follow= in its configuration. The server recovers any data that it
-// replicated in an earlier run, and then joins the old ensemble's leader.
+// following implements the startup of a server that migrates from a running Apache ZooKeeper ensemble (follow= in its
+// configuration). The server recovers any data that it replicated in an earlier run, and then joins that ensemble's
+// leader.
 type following struct{ *Replica }
 
 // recover reads the data that this server has from an earlier run. It returns nil if there is none. It sets takenOver if
@@ -102,7 +105,7 @@ func (f *following) recover() (*recovered, error) {
 			"move them away, or remove follow", cfg.StateDir()))
 	}
 	cut := wire.Zxid(0)
-	if last := end(m.log); last.Epoch() < current(m.log) { // no record of the own ensemble
+	if last := end(m.log); last.Epoch() < current(m.log) { // the new ensemble has not logged a record yet
 		cut = last
 	}
 	if err := f.succeed(cut); err != nil {
@@ -116,13 +119,13 @@ func (f *following) recover() (*recovered, error) {
 	return m, nil
 }
 
-// current returns the epoch that a server is in.
+// current returns the current epoch that is stored in the log.
 func current(l *wal.Log) wire.Epoch {
 	_, current := l.Epochs()
 	return current
 }
 
-// marked reports whether a tree contains the cutover marker session.
+// marked reports whether a tree contains the special session that marks the cutover from an Apache ZooKeeper ensemble.
 func marked(t *znode.Tree) (is bool) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
 		is = is || protocol.IsMarker(id, protocol.MarkerCutover)
@@ -161,8 +164,8 @@ func (f *following) join(ctx context.Context, m *recovered) (*recovered, error) 
 		case j.SendsSnapshot() || o.LastZxid == 0:
 			return f.replace(ctx, m, j)
 		}
-		// The leader lacks transactions that this server has, so this server's data is of no use. The server joins again as one
-		// without data, and gets the leader's snapshot.
+		// The leader lacks transactions that this server has, so the local data cannot be used. Join again as an empty
+		// server, to get the leader's snapshot.
 		j.Close()
 		o = protocol.Options{AcceptedEpoch: o.AcceptedEpoch, IsVoter: o.IsVoter}
 	}
@@ -201,9 +204,9 @@ func (f *following) load(ctx context.Context, j *apache.LeaderHandshake) (*znode
 	return t, err
 }
 
-// joinSuccessors prepares a server that was down during the cutover to join the new ensemble. If its log, in m, ends
-// with the cutover marker, it keeps its data and can vote. Otherwise it starts empty and synchronizes with the new
-// leader. m may be nil.
+// joinSuccessors prepares a server that was down during the migration's cutover to join the new ensemble. If its log
+// ends with the cutover marker, the server keeps its data m and can vote. Otherwise it starts empty and synchronizes
+// with the new leader. m may be nil.
 func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered, error) {
 	cfg, cut := f.o.Config, wire.Zxid(0)
 	if o.EndsWithCutoverMarker() {
@@ -228,7 +231,7 @@ func (f *following) joinSuccessors(m *recovered, o protocol.Options) (*recovered
 	return recoverReplica(cfg, f.o.Persistence, f.o.Log)
 }
 
-// giveUp is like close, but accepts a nil receiver.
+// giveUp closes the data files. Unlike close, it accepts a nil receiver.
 func (r *recovered) giveUp() error {
 	if r == nil {
 		return nil
@@ -279,8 +282,8 @@ func (r *Replica) startPeer(c actor.Context, old apache.SessionTimeouts) {
 	r.watch(c, old)
 }
 
-// onHandedOver starts the peer after the takeover. Sessions still send their requests to the actor that followed the old ensemble,
-// which passes them on.
+// onHandedOver starts the peer actor after the cutover from the Apache ZooKeeper ensemble. Client sessions still send
+// their requests to the actor that followed the old ensemble, which now forwards them.
 func (r *Replica) onHandedOver(c actor.Context, m *apache.TakeoverDone) {
 	if r.ending {
 		return
@@ -296,7 +299,8 @@ func (r *Replica) onHandedOver(c actor.Context, m *apache.TakeoverDone) {
 	r.startPeer(c, m.SessionTimeouts)
 }
 
-// introduce tells the forwarder, if there is one, which role now takes its requests.
+// introduce runs when a leader or follower role starts serving. After a migration's cutover, it tells the actor that
+// followed the old ensemble to forward client requests to that role.
 func (r *Replica) introduce(c actor.Context, role *actor.PID) {
 	if r.forwarder != nil {
 		c.Send(r.forwarder, &apache.RoleStarted{Role: role})

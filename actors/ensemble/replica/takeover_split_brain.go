@@ -15,10 +15,12 @@ import (
 	"troupe/wire"
 )
 
-// After the cutover, a server that still has follow= in its configuration watches the old ensemble whenever that has a
-// leader. If a client writes there, this server fences itself until an operator resolves the split brain.
+// After the cutover, a server that still has follow= in its configuration watches the old ensemble whenever that
+// ensemble has a leader. If a client writes to the old ensemble, this server fences itself until an operator resolves
+// the split brain.
 
-// watch starts watching the old ensemble, if the cutover has happened.
+// watch starts watching the old Apache ZooKeeper ensemble for client writes (split brain), if the cutover has happened.
+// If a split brain was recorded earlier, it fences this server at once.
 func (r *Replica) watch(c actor.Context, sessions apache.SessionTimeouts) {
 	cfg := r.o.Config
 	if len(cfg.Follow) == 0 || !r.takenOver {

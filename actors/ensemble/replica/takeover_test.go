@@ -35,15 +35,15 @@ func TestConfigZnode_ShowsImportedVersion(t *testing.T) {
 		t.Errorf("membership = %q, want %q", got, want)
 	}
 	if got := listed(strings.Replace(list, "version=0", "version=100000000", 1), tree); !strings.HasSuffix(got, "\nversion=500000001") {
-		t.Errorf("where clients may change the list: %q", got)
+		t.Errorf("membership with reconfig enabled = %q, want the imported version 500000001", got)
 	}
 	if got := listed("", tree); got != "" {
-		t.Errorf("a standalone server lists %q", got)
+		t.Errorf("membership of a standalone server = %q, want none", got)
 	}
 }
 
-// TestImport_RestartsAgeOfUnusedContainers: containers that never had a child are timed from the import on, and not from their creation
-// by the old server. Otherwise the first sweep would delete them all.
+// TestImport_RestartsAgeOfUnusedContainers: the age of a container that never had a child counts from the import, not
+// from its creation on the old server. Otherwise the first sweep would delete all such containers.
 func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 	old := znode.NewRestorer(zookeeper.SessionPassword)
 	old.ChangeInsert("/c", &schema.Znode{Kind: wire.Container, ACL: &wire.OpenACL, Ctime: 1, Mtime: 1})
@@ -59,12 +59,13 @@ func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 	}
 	defer r.close()
 	if at := r.tree.AppliedZxid(); r.since < before || at.Epoch() < 2 || at.Counter() != 0 {
-		t.Errorf("timed from %d, at %v", r.since, r.tree.AppliedZxid())
+		t.Errorf("container age base = %d, zxid = %v; want the time of the import and the start of a new epoch", r.since, r.tree.AppliedZxid())
 	}
 }
 
-// TestRecover_RemembersThatDataWasImported: a server knows that its data was imported, also when a leader's snapshot has replaced it before the
-// ensemble had an id. That id has to say so, or servers that are restored later would be refused.
+// TestRecover_RemembersThatDataWasImported: a server remembers that its data was imported, even if a leader's snapshot
+// replaced the data before the ensemble had a cluster id. The cluster id must have the import prefix, or servers that
+// are restored later would be refused.
 func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	tree := znode.NewRestorer(zookeeper.SessionPassword).Tree(5, nil)
 	dir, o := t.TempDir(), persistence.Options{}
@@ -78,7 +79,7 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !r.takenOver {
-		t.Error("the server does not know it after the import")
+		t.Error("takenOver = false after the import, want true")
 	}
 	in, err := persistence.ReceiveSnapshot(dir, dir, o, 0, 0)
 	if err != nil {
@@ -96,8 +97,8 @@ func TestRecover_RemembersThatDataWasImported(t *testing.T) {
 	}
 }
 
-// TestRecover_SnapshotOfImportedDataCountsAsImported: a server that began empty has got the state of one with imported data. If it chooses the
-// ensemble's id, the other one has to fit.
+// TestRecover_SnapshotOfImportedDataCountsAsImported: an empty server receives a snapshot of imported data. If it later
+// chooses the cluster id, that id must be compatible with the server that did the import.
 func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	at, o := wire.MakeZxid(1, 5), persistence.Options{}
 	from, cfg := config.Default(), config.Default()
@@ -136,12 +137,12 @@ func TestRecover_SnapshotOfImportedDataCountsAsImported(t *testing.T) {
 	}
 	defer r.close()
 	if !r.takenOver {
-		t.Error("the server would choose an id that no server with imported data fits")
+		t.Error("takenOver = false: the server would choose a cluster id that servers with imported data reject")
 	}
 }
 
-// TestTakeover_ServerKilledDuringCopyJoinsEmpty: a server was killed while it copied the old ensemble's state, and the others took over
-// meanwhile. It joins them without data.
+// TestTakeover_ServerKilledDuringCopyJoinsEmpty: a server is killed while it copies the old ensemble's snapshot, and
+// the others complete the cutover in the meantime. It then joins them as an empty server.
 func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	cfg, o := config.Default(), persistence.Options{}
 	cfg.DataDir = t.TempDir()
@@ -154,7 +155,7 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	}
 	f := &following{&Replica{o: Options{Config: &cfg, Persistence: o, Log: zerolog.Nop()}}}
 	if m, err := f.recover(); m != nil || err != nil {
-		t.Fatalf("the copy counts as complete: %v, %v", m, err)
+		t.Fatalf("recover = %v, %v; want no data from an incomplete copy", m, err)
 	}
 	m, err := f.joinSuccessors(nil, protocol.Options{})
 	if err != nil {
@@ -162,7 +163,7 @@ func TestTakeover_ServerKilledDuringCopyJoinsEmpty(t *testing.T) {
 	}
 	defer m.close()
 	if n := m.tree.AppliedZxid(); n != 0 {
-		t.Errorf("it begins with data up to %v", n)
+		t.Errorf("applied zxid = %v, want an empty tree", n)
 	}
 }
 

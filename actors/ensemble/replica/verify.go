@@ -26,7 +26,7 @@ type Verification struct {
 	LastZxid         wire.Zxid // the end of the log
 	NotVerified      []string  // what was not verified
 	LatentCorruption error     // corruption in a file that startup does not read
-	CopiedUpTo       wire.Zxid // see wal.Recovery
+	CopiedUpTo       wire.Zxid // set if the files are an incomplete copy; see wal.Recovery
 	// DataBytes and LogBytes estimate how much startup writes to dataDir and dataLogDir. If these are the same
 	// directory, both hold the total.
 	DataBytes, LogBytes int64
@@ -73,7 +73,7 @@ func verify(cfg *config.Config, o persistence.Options, full bool) (v Verificatio
 		return v, err
 	}
 	v.LastZxid, v.CopiedUpTo = end(r.log), r.copiedUpTo
-	_, err = r.log.EpochEnds(0) // the first election reads them
+	_, err = r.log.EpochEnds(0) // an election would read the epoch ends, so verify them too
 	if err == nil && cfg.Ensemble() {
 		err = r.fingerprint()
 	}
@@ -101,7 +101,8 @@ func recoverWithoutTree(cfg *config.Config, o persistence.Options, _ zerolog.Log
 	return r, nil
 }
 
-// verifyChecksums reads what rebuild reads, without building a tree.
+// verifyChecksums reads the same checkpoint and log records as recovery, which verifies their checksums, but does not
+// build a tree.
 func (r *recovered) verifyChecksums() error {
 	r.checkpoint, _ = r.state.Applied()
 	if err := r.log.CheckSnapshotZxid(r.checkpoint); err != nil {
@@ -139,7 +140,7 @@ func (r *recovered) loadCheckpoint() error {
 	return nil
 }
 
-// warnOfCopy logs that the data are a copy of a running server's, and lack its last writes.
+// warnOfCopy logs a warning if the data files were copied from a running server and lack its last writes.
 func warnOfCopy(found wal.Recovery, last wire.Zxid, log zerolog.Logger) {
 	if found.CopiedUpTo != 0 {
 		log.Warn().Str("code", "incomplete_copy").Stringer("zxid", last).Stringer("original_zxid", found.CopiedUpTo).
