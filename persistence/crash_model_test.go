@@ -24,13 +24,12 @@ type program struct {
 	o     Options
 	log   *wal.Log
 	state *snapshot.Snapshot
-	// switching is set while wanted is another generation. switched counts the generations that
-	// came into use.
+	// switching is set while a switch to a new generation is in progress. switched counts the completed switches.
 	switching bool
 	switched  int
 	segments  int // the highest segment number that any log has reached
-	// acked has the effects of all acknowledged requests, and wanted also those of the
-	// request in progress. After a crash, one or the other must be there.
+	// acked is the content after all acknowledged requests, and wanted also includes the request in progress. After a
+	// crash, the disk must hold one of the two.
 	acked, wanted content
 }
 
@@ -69,7 +68,7 @@ func (p *program) live(o Options) error {
 		for n := p.rnd.Intn(60); err == nil && n > 0 && !p.switching; n-- {
 			err = p.act()
 		}
-		// Reopening is part of the work, too.
+		// The disk may also crash while the log and the snapshot are closed and reopened.
 		if err = errors.Join(err, p.close()); err != nil {
 			return err
 		}
@@ -105,7 +104,8 @@ func wrong(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errWrong, fmt.Sprintf(format, args...))
 }
 
-// check compares what it finds with the acknowledged requests. Later requests build on it.
+// check compares the recovered log and snapshot with the acknowledged requests. Later requests build on the recovered
+// content.
 func (p *program) check() error {
 	found := content{low: p.log.TrimmedZxid(), committed: p.log.CommittedZxid(), ensemble: p.log.ClusterID(), integrity: p.log.StoredIntegrity()}
 	found.accepted, found.current = p.log.Epochs()
@@ -149,7 +149,7 @@ func (p *program) checkMeta(found *content) error {
 		found.integrity, a.accepted, a.current, a.ensemble, a.integrity)
 }
 
-// checkCursor reads with Read, in small parts, the records that Scan has read.
+// checkCursor checks that Log.Read, called with small limits, returns the same records as Log.Scan.
 func (p *program) checkCursor() error {
 	want := p.acked.records
 	for len(want) > 0 && want[0].Zxid <= p.acked.low {
@@ -283,7 +283,7 @@ func (p *program) act() (err error) {
 	return err
 }
 
-// between returns a or the zxid of a random record between a and b, and often b.
+// between returns a, or the zxid of a random record between a and b. It is biased towards b.
 func (p *program) between(a, b wire.Zxid) wire.Zxid {
 	records := p.acked.records
 	from, found := slices.BinarySearchFunc(records, a, func(e schema.Entry, z wire.Zxid) int { return cmp.Compare(e.Zxid, z) })

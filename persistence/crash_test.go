@@ -47,18 +47,19 @@ func TestCrash(t *testing.T) {
 	for i, r := range crashHistories(*crashSeeds, func(*faultfs.Disk, *Options) {}) {
 		count(i+1, r)
 	}
-	// Goroutines share the disk, so a seed does not always crash at the same operation. A few seeds may miss what is rare.
+	// Goroutines share the disk, so a seed does not always crash at the same operation, and a small number of seeds may
+	// miss rare events such as snapshot switches.
 	enough := func() bool { return switched >= *crashSeeds/2 && segmented >= *crashSeeds/2 }
 	for seed := *crashSeeds + 1; !enough() && !t.Failed() && seed <= *crashSeeds+30; seed++ {
 		count(seed, crashHistory(int64(seed), func(*faultfs.Disk, *Options) {}))
 	}
 	t.Logf("%d crashes, %d states taken from others, %d logs in many segments", crashes, switched, segmented)
 	if !t.Failed() && (crashes < *crashSeeds*livesPerSeed || !enough()) {
-		t.Errorf("only %d crashes, %d states taken from others, %d logs in many segments", crashes, switched, segmented)
+		t.Errorf("too little coverage: %d crashes, %d received snapshots, %d logs with many segments", crashes, switched, segmented)
 	}
 }
 
-// TestCrash_DetectsMissingSyncs checks that these histories notice missing syncs.
+// TestCrash_DetectsMissingSyncs checks that the random crash histories detect a disk that ignores syncs.
 func TestCrash_DetectsMissingSyncs(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -74,14 +75,13 @@ func TestCrash_DetectsMissingSyncs(t *testing.T) {
 					return
 				}
 			}
-			t.Error("not noticed")
+			t.Error("the missing syncs were not detected")
 		})
 	}
 }
 
-// skipUnderRace skips tests in which LevelDB's compaction fails, since the race detector would
-// report LevelDB: the caller that waits for the compaction closes the channel on which the
-// compaction may still answer, and the compaction recovers from that.
+// skipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
+// harmless race: the waiting caller closes the channel on which the compaction sends its result.
 func skipUnderRace(t *testing.T) {
 	if raceDetector {
 		t.Skip("LevelDB closes a channel beside a send when a compaction fails")
@@ -93,7 +93,7 @@ type crashResult struct {
 	err                         error
 }
 
-// crashHistories runs the histories of seeds 1 to n, some at a time.
+// crashHistories runs the crash histories of seeds 1 to n, several in parallel.
 func crashHistories(n int, spoil func(*faultfs.Disk, *Options)) []crashResult {
 	results := make([]crashResult, n)
 	var wg sync.WaitGroup

@@ -46,17 +46,17 @@
 // file but a numbered directory without the first generation. A disk may be missing then,
 // so nothing is created or removed.
 //
-// A snapshot is received into the generation with the next number, while the one before stays in
+// A snapshot is received into the generation with the next number, while the previous one stays in
 // use. When all of it is synced, current.tmp is written, synced and renamed to
 // current, and its directory synced: the renaming is the switch. Open syncs that
 // directory again, since the run before may have been killed before it did so,
-// and then, with the active generation locked, removes all others.
+// and then, with the active generation locked, removes all other generations.
 //
 // # Compatibility
 //
-// The format is raised when a version writes what this one would misread. An
+// The format version is raised when a release writes data that earlier releases would misread. An
 // older release refuses a newer format; a newer release reads all older ones,
-// which testdata keeps in samples that are never rewritten.
+// of which testdata keeps golden samples that are never rewritten.
 //
 // # Damage
 //

@@ -13,15 +13,16 @@ var (
 	ErrInUse = diskerr.ErrInUse
 	// ErrDamaged: acknowledged data is missing or unreadable. Nothing is served.
 	ErrDamaged = diskerr.ErrDamaged
-	// ErrUnmounted: dataDir or dataLogDir lacks all of its data. It is an ErrDamaged, too.
+	// ErrUnmounted: dataDir or dataLogDir lacks all of its data, as if its volume were not mounted. It also matches
+	// ErrDamaged.
 	ErrUnmounted = diskerr.ErrUnmounted
 	// ErrNewerFormat: written by a later version of Troupe.
 	ErrNewerFormat = diskerr.ErrNewerFormat
-	// ErrFull: no space is left, or a quota of the file system is spent.
+	// ErrFull: the disk is full, or a file system quota is exceeded.
 	ErrFull = diskerr.ErrFull
 	// ErrWriteFailed: a write failed, so nothing more is written until the database is reopened.
 	ErrWriteFailed = diskerr.ErrWriteFailed
-	// ErrTrimmed: the records asked for were trimmed away.
+	// ErrTrimmed: the requested records have been trimmed from the log.
 	ErrTrimmed = diskerr.ErrTrimmed
 	// ErrZooKeeperData: the directory holds Apache ZooKeeper's data and none of Troupe's.
 	ErrZooKeeperData = diskerr.ErrZooKeeperData
@@ -29,11 +30,12 @@ var (
 	ErrClosed = diskerr.ErrClosed
 )
 
-// RestoreAdvice ends the message of an ErrDamaged.
+// RestoreAdvice is the advice at the end of every ErrDamaged message: use 'troupe backup' instead of copying live
+// files.
 const RestoreAdvice = diskerr.RestoreAdvice
 
-// DamageFinding returns what an ErrDamaged says is damaged, without the remedy. It returns "" for an error that names no
-// damaged directory.
+// DamageFinding returns the description of the damage in an ErrDamaged, without the remedy. It returns "" for an error
+// that names no damaged directory.
 func DamageFinding(err error) string {
 	if d, ok := errors.AsType[*diskerr.DamageError](err); ok {
 		return d.Description()

@@ -16,7 +16,7 @@ func TestOpen_RefusesLockedDirectory(t *testing.T) {
 		l, _ := mustOpenLog(t, dir, o)
 		_, _, err := OpenLog(dir, o)
 		if !errors.Is(err, diskerr.ErrInUse) || !strings.Contains(err.Error(), "data directory "+dir+" is in use by another process") {
-			t.Errorf("opened twice: %v; want ErrInUse, an error that mentions 'data directory '+dir+' is in use by another process'", err)
+			t.Errorf("opened twice: %v; want an ErrInUse that names the directory", err)
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 0)
 		l.Close()

@@ -15,9 +15,9 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// checkMounted returns an ErrUnmounted if dataDir and dataLogDir differ, one has data, and the other lacks the
-// directory troupe. A repair must not take that for damage: it would fill the disk below the mount point. An empty
-// volume that is mounted at the directory itself has been replaced, which is damage like any other.
+// checkMounted detects an unmounted volume. It returns an ErrUnmounted if dataDir and dataLogDir differ, one has data,
+// and the other lacks the subdirectory "troupe". An automatic repair would then fill the disk below the mount point. If
+// an empty volume is mounted at the directory itself, the disk was replaced, which counts as ordinary damage.
 func (h dataDirs) checkMounted() error {
 	if h.data == h.log {
 		return nil
@@ -66,7 +66,7 @@ func FreeBytes(dir string) (int64, error) {
 	switch {
 	case err != nil:
 		return 0, &fs.PathError{Op: "statfs", Path: dir, Err: err}
-	case s.Blocks == 0: // the file system does not tell
+	case s.Blocks == 0: // the file system does not report its size
 		return math.MaxInt64, nil
 	case s.Files > 0 && s.Ffree == 0:
 		return 0, nil

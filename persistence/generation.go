@@ -48,20 +48,20 @@ const currentFile = "current"
 // currentTemp is written and synced, and then renamed to currentFile.
 const currentTemp = "current.tmp"
 
-// currentVersion is the version of the file that is written, and the latest that can be read.
+// currentVersion is the format version of the file "current" that this release writes, and the latest that it reads.
 const currentVersion = 1
 
-// currentHead is the beginning of the file in all versions; the version number follows.
+// currentHead is the prefix of the file "current" in all versions; the version number follows.
 const currentHead = "troupe current "
 
-// encodeCurrent returns the content of the file, four lines.
+// encodeCurrent returns the content of the file "current" that makes p the active generation.
 func encodeCurrent(p generation) []byte {
 	b := fmt.Appendf(nil, "%s%d\nstate %s\nlog %s\n", currentHead, currentVersion, p.name(stateName), p.name(logName))
 	return fmt.Appendf(b, "crc32c %08x\n", crc32.Checksum(b, ldb.Castagnoli))
 }
 
-// decodeCurrent parses the file. It returns ErrBadBytes if Troupe has not written it, and
-// ErrNewerFormat if a later version has.
+// decodeCurrent parses the file "current". It returns ErrBadBytes if the file is corrupt, and ErrNewerFormat if a later
+// release has written it.
 func decodeCurrent(b []byte) (generation, error) {
 	head, rest, _ := bytes.Cut(b, []byte("\n"))
 	digits, ok := strings.CutPrefix(string(head), currentHead)

@@ -12,15 +12,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// goldenImported has data that were imported from another program, and one record after them. The server has not entered
-// an epoch since.
+// goldenImported is a golden data directory with imported data and one record after them. Its server has not entered an
+// epoch since the import.
 const goldenImported = "testdata/adopted1"
 
-// TestGolden_OpensDataImportedByEarlierRelease opens data that another version has imported, and enters an epoch.
+// TestGolden_OpensDataImportedByEarlierRelease opens data that an earlier release has imported, and enters an epoch.
 func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 	if *goldenWrite {
 		if _, err := os.Stat(goldenImported); err == nil {
-			t.Fatalf("%s is there, and stays as it is", goldenImported)
+			t.Fatalf("%s already exists, and must not be rewritten", goldenImported)
 		}
 		writeAdopted(t)
 	}
@@ -43,7 +43,7 @@ func TestGolden_OpensDataImportedByEarlierRelease(t *testing.T) {
 		accepted, current := l.Epochs()
 		found := fmt.Sprint(zxid, digest, is, unverified, accepted, current, l.LastZxid(), l.CommittedZxid(), l.IsIntact())
 		if want := fmt.Sprint(here, 7, still, still, 6, epoch, here+1, here+1, true); found != want {
-			t.Errorf("%s, not %s", found, want)
+			t.Errorf("got %s, want %s", found, want)
 		}
 		if err := errors.Join(l.EnterEpoch(6, "ensemble"), l.Close(), s.Close()); err != nil {
 			t.Fatal(err)

@@ -42,8 +42,8 @@ func golden() (records []schema.Entry, nodes map[string]string, sessions map[int
 // The first goldenLow records are trimmed, and the last goldenJournal are in the journal.
 const goldenLow, goldenJournal = 5, 10
 
-// TestGolden_OpensEveryDiskFormat opens data in all formats, each written by the version that introduced
-// it. Later versions must read them, too.
+// TestGolden_OpensEveryDiskFormat opens a sample of each disk format, written by the release that introduced the
+// format.
 func TestGolden_OpensEveryDiskFormat(t *testing.T) {
 	if *goldenWrite {
 		writeGolden(t, filepath.Join("testdata", fmt.Sprint("format", ldb.Format)))
@@ -123,7 +123,7 @@ func goOn(t *testing.T, logDir string, records []schema.Entry) {
 
 func writeGolden(t *testing.T, to string) {
 	if _, err := os.Stat(to); err == nil {
-		t.Fatalf("%s is there, and stays as it is", to)
+		t.Fatalf("%s already exists, and must not be rewritten", to)
 	}
 	records, nodes, sessions := golden()
 	dir := t.TempDir()
@@ -176,16 +176,16 @@ func copyGolden(t *testing.T, dir, to string) {
 	}
 }
 
-// goldenSwitched has a received generation, with version 1 of the file "current". Beside it
-// are the generation that it has replaced, and the chunks that were received.
+// goldenSwitched is a golden data directory after a snapshot transfer, with version 1 of the file "current". It also
+// has the replaced generation and the received chunks.
 const goldenSwitched = "testdata/switched1"
 
-// TestGolden_OpensSnapshotReceivedByEarlierRelease opens a generation that another version has received, and receives
-// the chunks that another version has sent.
+// TestGolden_OpensSnapshotReceivedByEarlierRelease opens a snapshot that an earlier release has received, and receives
+// the chunks that an earlier release has sent.
 func TestGolden_OpensSnapshotReceivedByEarlierRelease(t *testing.T) {
 	if *goldenWrite {
 		if _, err := os.Stat(goldenSwitched); err == nil {
-			t.Fatalf("%s is there, and stays as it is", goldenSwitched)
+			t.Fatalf("%s already exists, and must not be rewritten", goldenSwitched)
 		}
 		writeSwitched(t)
 	}
@@ -204,7 +204,7 @@ func TestGolden_OpensSnapshotReceivedByEarlierRelease(t *testing.T) {
 	check := func() {
 		t.Helper()
 		if renewed, err := whichPair(dir, "", quick(), nil); err != nil || !renewed {
-			t.Errorf("the new one %v: %v; want no error, renewed", renewed, err)
+			t.Errorf("new generation active = %v, %v; want true", renewed, err)
 		}
 	}
 	check()

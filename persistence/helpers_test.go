@@ -39,7 +39,7 @@ func makeChunk(number uint32, last bool, keys ...string) []byte {
 	return b
 }
 
-// disks runs a test on each kind of storage, with and without segments, and beside other tests.
+// disks runs a parallel test on each kind of storage, with and without log segments.
 func disks(t *testing.T, f func(t *testing.T, dir string, o Options)) {
 	t.Parallel()
 	t.Run("files", func(t *testing.T) { f(t, t.TempDir()+"/data/log", Options{}) })

@@ -22,7 +22,7 @@ type ImportedData struct {
 	*snapshot.Checkpoint                        // the complete tree and session table
 	SourceZxid                  wire.Zxid       // last zxid of the original data; Checkpoint.Zxid may be higher
 	AcceptedEpoch, CurrentEpoch wire.Epoch      // the epochs that the server starts with
-	History                     peermsg.History // epoch history that no other server shares; nil if other servers may import the same data
+	History                     peermsg.History // an epoch history unique to this server; nil if other servers may import the same data
 	UnverifiedImport            bool            // another member may have a different tree at the same zxid
 }
 

@@ -14,7 +14,8 @@ import (
 	"troupe/wire"
 )
 
-// adopted is the last zxid of the imported data in these tests, and here is the zxid of the resulting snapshot.
+// adopted is the last zxid of the imported data in these tests. The variable here is the zxid of the resulting
+// snapshot.
 var adopted, here = wire.MakeZxid(4, 9), wire.MakeZxid(6, 0)
 
 func adopt(o Options) error {
@@ -26,8 +27,8 @@ func adopt(o Options) error {
 		Checkpoint: &snapshot.Checkpoint{Zxid: here, Digest: 7, Nodes: disktest.Znodes(list...), Sessions: []snapshot.SessionValue{{ID: 3, Value: []byte("session")}}}})
 }
 
-// allImported opens the active generation. It returns true if all imported data are there, false if there are none, and
-// an error if there are some.
+// allImported opens the active generation, and reports whether the import is complete or absent. A partial import is an
+// error.
 func allImported(o Options) (bool, error) {
 	before, err := Inspect("data", "logs", o)
 	if err == nil && !before.HasData { // the next Import starts with this cleanup, too
@@ -81,11 +82,11 @@ func TestImport_IsAtomicUnderCrashes(t *testing.T) {
 			}
 		})
 	if outcomes[true] == 0 || outcomes[false] == 0 {
-		t.Errorf("not all was seen: %v", outcomes)
+		t.Errorf("outcomes = %v, want both complete and absent imports", outcomes)
 	}
 }
 
-// TestImport_IsAtomicUnderIOErrors checks that all data are there, or none, when an operation of Import fails.
+// TestImport_IsAtomicUnderIOErrors fails each operation of Import. The next start must find all data, or none.
 func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.Rename} {
 		for n := 1; n <= 12; n++ {
@@ -102,7 +103,7 @@ func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 	}
 }
 
-// TestImport_RefusesSecondImport checks that imported data are not replaced by others.
+// TestImport_RefusesSecondImport checks that a second import does not replace imported data.
 func TestImport_RefusesSecondImport(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := onDisk(disk)
@@ -110,10 +111,10 @@ func TestImport_RefusesSecondImport(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := adopt(o); err == nil {
-		t.Error("adopted twice")
+		t.Error("a second Import succeeded, want an error")
 	}
 	if there, err := allImported(o); !there || err != nil {
-		t.Errorf("got %v, %v; want there, no error", there, err)
+		t.Errorf("import complete = %v, %v; want true", there, err)
 	}
 	if err := disk.WriteFile("data/troupe/"+importedFile, []byte("?")); err != nil {
 		t.Fatal(err)
@@ -144,7 +145,7 @@ func TestRemoveImport_IsAtomicUnderCrashes(t *testing.T) {
 			}
 		})
 	if outcomes[true] == 0 || outcomes[false] == 0 {
-		t.Errorf("not all was seen: %v", outcomes)
+		t.Errorf("outcomes = %v, want both complete and absent imports", outcomes)
 	}
 }
 
@@ -157,6 +158,6 @@ func TestRemoveImport_RefusesDataNotImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := RemoveImport("data", "logs", o); err == nil {
-		t.Error("a server's own data are removed")
+		t.Error("RemoveImport removed data that were not imported")
 	}
 }

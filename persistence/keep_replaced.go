@@ -14,9 +14,9 @@ import (
 )
 
 // A snapshot from the leader may replace data that no other member has. Such data are not deleted but moved to
-// troupe.before-<time> in dataDir and dataLogDir, as a restore does. The side file "aside" records that intent from
-// before the switch until the move is done: it has the old generation and the directory's suffix. Commit 2588b20 and
-// before ignore the file, and delete the data.
+// troupe.before-<time> in dataDir and dataLogDir, as in a restore. The metadata file "aside" records that intent, from
+// before the switch until the move is done: it has the old generation and the directory's suffix. Releases up to commit
+// 2588b20 ignore the file, and delete the data.
 
 const (
 	asideForm = "pair %d\nsuffix %s\n"
@@ -27,7 +27,7 @@ const (
 const MaxSetAsideDirs = 10
 
 // UnusedAsideSuffix returns the suffix for a new troupe.before-* directory: the time, plus a counter if that name is
-// taken in one of dirs.
+// taken in one of dataDirs.
 func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
 	taken := func(suffix string) bool {
 		for _, dir := range dataDirs {
@@ -47,9 +47,9 @@ func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
 	return suffix
 }
 
-// QuarantineOldData arranges for the current data to be moved aside, not deleted, once Finish has replaced them, and returns their
-// future directory in dataDir. It fails if MaxSetAsideDirs such directories exist: they may hold last copies, so only
-// an operator may remove them.
+// QuarantineOldData makes the current data be moved aside instead of deleted once Finish has replaced them. It returns
+// their future directory in dataDir. It fails if MaxSetAsideDirs such directories exist: they may hold the last copy of
+// some writes, so only an operator may remove them.
 func (in *IncomingSnapshot) QuarantineOldData() (dir string, err error) {
 	data, log := filepath.Dir(in.home.data), filepath.Dir(in.home.log)
 	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
@@ -75,8 +75,8 @@ func (in *IncomingSnapshot) noteAside() error {
 	return metadata.AsideFile.Write(in.home.meta(), fmt.Sprintf(asideForm, used, in.aside))
 }
 
-// moveAside carries out the move that the file "aside" records. It does nothing if that file names the active
-// generation p, because then the switch never happened. Inspect and Open work on the moved data.
+// moveAside moves replaced data to the directory that the file "aside" names. If that file names the active generation
+// p, the switch never happened, and nothing is moved. The moved data remain readable by Inspect and Open.
 func (h dataDirs) moveAside(p generation) error {
 	if _, real := h.files.(durable.OS); !real {
 		return nil // a read-only view, or an in-memory disk
@@ -95,8 +95,8 @@ func (h dataDirs) moveAside(p generation) error {
 	return errors.Join(h.files.RemoveAll(filepath.Join(h.data, metadata.AsideFile.Name)), h.files.SyncDir(h.data))
 }
 
-// move renames a generation into the directories with the suffix, where it becomes the first generation, and copies the
-// side files. If a crash interrupts it, the next start moves the rest.
+// move renames generation p into the directories with the suffix, where it becomes the first generation, and copies the
+// metadata files. If a crash interrupts the move, the next start completes it.
 func (h dataDirs) move(p generation, suffix string) error {
 	for _, entry := range []struct{ kind, from string }{{logName, h.log}, {stateName, h.data}} {
 		to, from := entry.from+suffix, filepath.Join(entry.from, p.name(entry.kind))

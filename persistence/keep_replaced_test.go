@@ -14,13 +14,13 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// goldenKept has data that a received snapshot has replaced, and which the next opening moves aside. Both logs have
-// terms.
+// goldenKept is a golden data directory whose data a received snapshot has replaced, and which the next Open moves
+// aside. Both logs have an epoch history.
 const goldenKept = "testdata/kept1"
 
 var keptTerms = peermsg.History{{First: 1, Number: 1 << 60}, {First: 2, Number: 7}}
 
-// keep replaces a server's data by a received snapshot, and has its own moved aside.
+// keep replaces a server's data by a received snapshot, and asks for the old data to be moved aside.
 func keep(t *testing.T, dataDir, logDir string) (dir string) {
 	t.Helper()
 	oldPair(t, dataDir, logDir, Options{})
@@ -51,7 +51,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 	t.Helper()
 	for range 2 { // nothing is moved twice
 		if renewed, err := whichPair(dataDir, logDir, Options{}, nil); err != nil || !renewed {
-			t.Fatalf("the new data: %v, %v; want no error, renewed", renewed, err)
+			t.Fatalf("new generation active = %v, %v; want true", renewed, err)
 		}
 	}
 	if _, err := os.Stat(filepath.Join(dataDir, metadata.DirName, metadata.AsideFile.Name)); err == nil {
@@ -73,7 +73,7 @@ func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 		return nil
 	})
 	if err != nil || renewed {
-		t.Errorf("the old data: %v, %v; want no error, !renewed", renewed, err)
+		t.Errorf("moved data are the new generation = %v, %v; want false", renewed, err)
 	}
 }
 
@@ -100,7 +100,8 @@ func TestKeepReplacedData_MovesItAside(t *testing.T) {
 	}
 }
 
-// TestKeepReplacedData_MovesNothingIfTransferIsAborted: the data in use stay where they are if a crash has come before the switch.
+// TestKeepReplacedData_MovesNothingIfTransferIsAborted checks that a crash before the switch leaves the active data in
+// place.
 func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
@@ -115,15 +116,15 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if renewed, err := whichPair(dir, dir, Options{}, nil); err != nil || renewed {
-		t.Errorf("got %v, %v; want no error, !renewed", renewed, err)
+		t.Errorf("new generation active = %v, %v; want false", renewed, err)
 	}
 	if kept, _ := filepath.Glob(filepath.Join(dir, "troupe.*")); kept != nil {
-		t.Errorf("got %q; want kept = nil", kept)
+		t.Errorf("moved directories = %q, want none", kept)
 	}
 }
 
-// TestKeepReplacedData_IsRefusedWithTooManyCopies: a server does not fill its disk with replaced data, and removes none of
-// them by itself.
+// TestKeepReplacedData_IsRefusedWithTooManyCopies checks that a server neither fills its disk with replaced data nor
+// deletes them.
 func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
@@ -137,18 +138,18 @@ func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := in.QuarantineOldData(); err == nil || !strings.Contains(err.Error(), "remove") {
-		t.Errorf("got %v; want an error, an error that mentions 'remove'", err)
+		t.Errorf("got %v; want an error that mentions 'remove'", err)
 	}
 	if err := in.Abort(); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestGolden_FinishesMoveAsideOfEarlierRelease opens data that another version was about to move aside.
+// TestGolden_FinishesMoveAsideOfEarlierRelease opens data that an earlier release was about to move aside.
 func TestGolden_FinishesMoveAsideOfEarlierRelease(t *testing.T) {
 	if *goldenWrite {
 		if _, err := os.Stat(goldenKept); err == nil {
-			t.Fatalf("%s is there, and stays as it is", goldenKept)
+			t.Fatalf("%s already exists, and must not be rewritten", goldenKept)
 		}
 		dir := t.TempDir()
 		keep(t, dir, dir)

@@ -41,9 +41,9 @@ func (h dataDirs) directories(p generation) Directories {
 	return Directories{filepath.Join(h.data, p.name(stateName)), filepath.Join(h.log, p.name(logName))}
 }
 
-// Locate returns the directories of the snapshot and the log in use, or those where Open will create
-// them; it changes nothing. An empty dataLogDir stands for dataDir. If the files do not tell for
-// sure which generation is in use, that is an ErrDamaged or an ErrNewerFormat.
+// Locate returns the directories of the active snapshot and log, or those where Open will create them. It changes
+// nothing. An empty dataLogDir means dataDir. If the active generation cannot be determined, Locate returns an
+// ErrDamaged or an ErrNewerFormat.
 func Locate(dataDir, dataLogDir string, o Options) (Directories, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, _, err := h.inUse()
@@ -129,7 +129,7 @@ func (h dataDirs) eachKind(f func(kind, dir string, found map[generation]bool) e
 	return nil
 }
 
-// clear removes all generations but p, and temporary files of a switch that was interrupted.
+// clear removes all generations except p, and the temporary files that an interrupted switch has left.
 func (h dataDirs) clear(p generation) error {
 	remove := func(dir, name string) error {
 		err := h.files.RemoveAll(filepath.Join(dir, name))

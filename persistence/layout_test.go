@@ -34,7 +34,7 @@ func TestCheckNoZooKeeperData_RefusesZooKeeperFiles(t *testing.T) {
 	check := func(name, dataDir, dataLogDir string, want error) {
 		t.Helper()
 		if err := CheckNoZooKeeperData(dataDir, dataLogDir); !errors.Is(err, want) || (err != nil) != (want != nil) {
-			t.Errorf("%s: %v, not %v", name, err, want)
+			t.Errorf("%s: got %v, want %v", name, err, want)
 		}
 	}
 	d, l := t.TempDir(), t.TempDir()
@@ -108,6 +108,6 @@ func TestOpen_LocksActiveGeneration(t *testing.T) {
 		t.Error(err)
 	}
 	if err := h.removeUnused(firstGeneration); !errors.Is(err, diskerr.ErrInUse) {
-		t.Errorf("opened a pair that is no longer in use: %v", err)
+		t.Errorf("opening a generation that is no longer active: %v", err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// rounds returns how often a test repeats something: less often in its short form.
+// rounds returns the number of repetitions for a short or a long test run.
 func rounds(short, long int) int {
 	if servertest.LongEnabled() {
 		return long

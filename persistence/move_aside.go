@@ -9,10 +9,11 @@ import (
 	"troupe/persistence/durable"
 )
 
-// SetAside moves all of a server's data to troupe.before-<time> in dataDir and dataLogDir, so that it starts empty. The files must be
-// closed. It returns the directory in dataDir, or "" if the files are not those of the operating system and nothing was moved.
+// SetAside moves all of a server's data to troupe.before-<time> in dataDir and dataLogDir, so that the server starts
+// empty. The files must be closed. It returns the new directory in dataDir. If o.Files is not the operating system's
+// file system, it moves nothing and returns "".
 //
-// The checkpoint goes first: after a crash in between, the server rebuilds it from an untrimmed log.
+// The snapshot is moved before the log: after a crash in between, the server can rebuild it from an untrimmed log.
 func SetAside(dataDir, logDir string, o Options) (string, error) {
 	h := dataDirsOf(dataDir, logDir, o.Files)
 	if _, real := h.files.(durable.OS); !real {

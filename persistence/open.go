@@ -24,8 +24,8 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		return nil, nil, wal.Recovery{}, err
 	}
 	if named {
-		// A process that was killed may have renamed the file without syncing the directory. Without that
-		// sync a power loss could undo the switch, and with it whatever is acknowledged from now on.
+		// A killed process may have renamed the file "current" without syncing the directory. A power loss could then
+		// undo the switch to this generation, and lose every write that is acknowledged from now on.
 		if err := h.files.SyncDir(h.data); err != nil {
 			return nil, nil, wal.Recovery{}, fmt.Errorf("sync data directory %s: %w", h.data, err)
 		}
@@ -37,8 +37,8 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 	return s, l, r, err
 }
 
-// makeRoom frees space on a full disk by deleting quarantined data and inactive generations: opening the active one
-// writes files.
+// makeRoom frees space on a full disk by deleting quarantined data and inactive generations, because opening the active
+// generation needs to write files.
 func (h dataDirs) makeRoom(p generation, o Options) error {
 	if err := h.checkNamed(p); err != nil {
 		return err // at a first start there is nothing to remove
@@ -69,7 +69,8 @@ func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Lo
 	return s, l, r, nil
 }
 
-// OpenLogInUse opens only the log, with the checks of Open. OpenLog on that directory would void its high watermark.
+// OpenLogInUse opens only the active log, with the checks of Open. Use it instead of OpenLog, which would invalidate
+// that log's high watermark.
 func OpenLogInUse(dataDir, dataLogDir string, o Options) (*wal.Log, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, _, err := h.inUse()
@@ -115,9 +116,8 @@ func SnapshotBytes(dataDir, dataLogDir string) int64 {
 	return treeBytes(h.directories(h.likelyGeneration()).Snapshot)
 }
 
-// removeUnused removes all snapshots and logs but the generation p, which this process has locked. Another
-// process may have had it open before, and may have switched to another generation: then p is not in use
-// any more, which is an ErrInUse.
+// removeUnused removes all generations except p, which this process has locked. It returns an ErrInUse if p is no
+// longer active, because another process switched to a new generation before the lock was taken.
 func (h dataDirs) removeUnused(p generation) error {
 	now, _, err := h.inUse()
 	if err != nil {

@@ -17,8 +17,8 @@ type Options struct {
 	// Open opens the storage of a directory; nil is OpenFiles. If what it
 	// returns has a method SyncDir() error, that is called for each new file.
 	Open func(dir string) (storage.Storage, error)
-	// Files accesses the side files and directory listings; nil means the operating system's file system. It must show
-	// the directories that Open creates.
+	// Files accesses the metadata files and directory listings; nil means the operating system's file system. It must
+	// show the directories that Open creates.
 	Files durable.FileSystem
 	// NoSync disables fsync (forceSync=no). Writes survive kill -9, but a power loss may lose acknowledged writes, or
 	// leave a log that is refused as damaged.
@@ -32,7 +32,8 @@ type Options struct {
 	// It may be nil.
 	OnOpen func(*snapshot.Snapshot, *wal.Log)
 
-	// Tests override the sizes at which LevelDB starts a new journal, and the log a new segment.
+	// writeBuffer and segment let tests override the sizes at which LevelDB starts a new journal and the log starts a
+	// new segment.
 	writeBuffer int
 	segment     int64
 }

@@ -20,28 +20,29 @@ import (
 	"troupe/persistence/wal"
 )
 
-// Damaged data are not deleted but moved to a directory beside troupe, in dataDir and in dataLogDir. The name tells who
-// may remove it.
+// Damaged data are not deleted but moved to a sibling of the directory "troupe", in dataDir and in dataLogDir. The new
+// directory's name determines who may remove it.
 const (
-	// quarantinePrefix marks data that a healthy quorum has confirmed it does not need. The server removes them.
+	// quarantinePrefix marks damaged data that a healthy quorum does not need. The server removes them automatically.
 	quarantinePrefix = ".quarantine-"
-	// damagedPrefix marks data that an operator has had replaced. They may be the last copy, so only an operator
-	// removes them.
+	// damagedPrefix marks damaged data that an operator's repair has replaced. They may be the last copy, so only an
+	// operator removes them.
 	damagedPrefix = ".damaged-"
 
 	suffixTime = "20060102T150405Z"
 )
 
 const (
-	// QuarantineRetention is how long quarantined data are kept while the disk has room.
+	// QuarantineRetention is how long quarantined data are kept, unless the disk runs short of space.
 	QuarantineRetention = 7 * 24 * time.Hour
-	// quarantineHeadroom must stay free, besides the space for another copy of the quarantined data.
+	// quarantineHeadroom is the free disk space, in addition to the size of the quarantined data, below which they are
+	// removed.
 	quarantineHeadroom = 128 << 20
-	// maxRepairsKept bounds the file repairs.
+	// maxRepairsKept is the maximum number of entries in metadata.RepairsFile.
 	maxRepairsKept = 100
 )
 
-// RepairTimes returns the times of the automatic repairs since the last one by an operator, oldest first. A damaged file
+// RepairTimes returns the times of the automatic repairs since the last manual repair, oldest first. A damaged file
 // counts as empty: it must not prevent a repair.
 func RepairTimes(dataDir string) (times []time.Time, err error) {
 	text, err := metadata.RepairsFile.Read(metadata.DirOf(dataDir, nil))
@@ -61,14 +62,14 @@ type QuarantineOptions struct {
 	// ConfirmedByQuorum says that a healthy quorum does not need the data. Such an automatic repair replaces the previous
 	// quarantine, and is counted in RepairTimes.
 	ConfirmedByQuorum bool
-	// SelfManaged says that the server's id is in its membership file, and nowhere else.
+	// SelfManaged means that the server's id is stored only in its membership file, not in myid.
 	SelfManaged bool
 	Now         time.Time
 }
 
-// Quarantine replaces the data of an ensemble member by an empty log that is not intact, so that the server copies the
-// data from its leader before it votes. It returns the directory in dataDir that has the previous files. No process may
-// have the data open.
+// Quarantine replaces a member's damaged data by an empty log that is marked as incomplete, so that the server copies
+// the data from its leader before it votes. It returns the directory in dataDir that has the previous files. No process
+// may have the data open.
 func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, err error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	unlock, err := h.lockForRepair()
@@ -84,7 +85,7 @@ func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, er
 		}
 	}
 	stored, _ := metadata.MembershipOf(dataDir, nil) // a damaged file has no id
-	// The empty generation keeps a start from importing the files of Apache ZooKeeper once more, as if they were current.
+	// Create an empty generation. Otherwise the next start would import Apache ZooKeeper's stale files again.
 	dir, err = h.replace(prefix, o.Now, func(d Directories) error {
 		s, err := OpenSnapshot(d.Snapshot, Options{})
 		if err != nil {
@@ -104,7 +105,8 @@ func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, er
 	return dir, err
 }
 
-// forgetIdentity turns a member whose membership file is lost into a new server that only joins.
+// forgetIdentity turns a member whose membership file is lost into a new server that may join, but never bootstraps, an
+// ensemble.
 func (h dataDirs) forgetIdentity() error {
 	p, _, err := h.inUse()
 	if err != nil {
@@ -128,7 +130,7 @@ func (h dataDirs) countRepair(now time.Time) error {
 	return metadata.RepairsFile.Write(h.meta(), text.String())
 }
 
-// removeDamagedSideFiles removes the side files that fail their checksums. A repair by an operator also resets RepairTimes.
+// removeDamagedSideFiles removes the metadata files that fail their checksums. A manual repair also resets RepairTimes.
 func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
 	var names []string
 	for _, f := range metadata.Files {
@@ -188,9 +190,9 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 	return unlock, nil
 }
 
-// replace switches to a new generation that build fills, and keeps all previous files in directories with the prefix.
-// The files are linked there first, so a crash leaves either the damaged active generation, or the new one and the kept
-// files.
+// replace switches to a new generation, which build fills, and keeps all previous files in directories named with
+// prefix. The files are hard-linked there first, so a crash leaves either the damaged generation active, or the new one
+// together with the kept files.
 func (h dataDirs) replace(prefix string, now time.Time, build func(Directories) error) (dir string, err error) {
 	next := h.likelyGeneration() + 1
 	err = h.eachKind(func(_, _ string, found map[generation]bool) error {
@@ -249,8 +251,8 @@ func (h dataDirs) likelyGeneration() generation {
 	return max(oldest, firstGeneration)
 }
 
-// linkTree makes to a durable copy of the directory from, by hard links where the file system has them. It leaves out
-// LevelDB's lock and the files that it rewrites in place, none of which holds data.
+// linkTree durably copies a directory tree, with hard links if the file system supports them. It skips LevelDB's lock
+// and the files that LevelDB rewrites in place, none of which holds data.
 func linkTree(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err == nil {
@@ -275,7 +277,7 @@ func linkTree(from, to string) error {
 	return durable.SyncDir(to)
 }
 
-// copyFile copies as much of a file as the disk can read.
+// copyFile copies a file up to its first unreadable sector.
 func copyFile(from, to string) error {
 	r, err := os.Open(from)
 	if err != nil {
@@ -286,7 +288,7 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{w}, struct{ io.Reader }{r}); diskerr.IsCorrupted(err) { // plain reads, so that their errors can be told from those of writes
+	if _, err = io.Copy(struct{ io.Writer }{w}, struct{ io.Reader }{r}); diskerr.IsCorrupted(err) { // the wrappers force plain reads, to tell read errors from write errors
 		err = nil
 	}
 	return errors.Join(err, w.Sync(), w.Close())
@@ -308,7 +310,7 @@ func TrimQuarantine(dataDir, dataLogDir string, now time.Time) (removed []string
 	return removed, err
 }
 
-// pruneQuarantine removes the directories with quarantined data that due selects.
+// pruneQuarantine removes each quarantine directory for which due returns true.
 func (h dataDirs) pruneQuarantine(due func(dir string) bool) error {
 	for _, root := range h.roots() {
 		names, err := h.files.ReadDir(filepath.Dir(root))
@@ -349,8 +351,9 @@ func treeBytes(dir string) (bytes int64) {
 	return bytes
 }
 
-// GenerationToken returns a text that changes whenever the server's data are replaced. It includes the newest directory
-// with an operator's damaged files, because a repair that discards the server's id leaves no file "current".
+// GenerationToken returns an opaque value that changes whenever the server's data are replaced. Besides the file
+// "current", it includes the name of the newest troupe.damaged-* directory, because a repair that discards the server's
+// id removes that file.
 func GenerationToken(dataDir string) string {
 	b, _ := os.ReadFile(dataDirsOf(dataDir, "", nil).current()) // "" for the first generation, or while the file is unreadable
 	entries, _ := os.ReadDir(dataDir)                           // sorted by name, which is by time

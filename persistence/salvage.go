@@ -9,14 +9,15 @@ import (
 	"troupe/wire"
 )
 
-// Provenance is what damaged files still tell about the data that they held.
+// Provenance is the cluster id and the commit point that can still be read from damaged files.
 type Provenance struct {
-	ClusterID     string    // "" if the data are of no ensemble, or that is not known
-	CommittedZxid wire.Zxid // the last zxid known committed, as far as that is known
+	ClusterID     string    // "" for a standalone server, or if it is unknown
+	CommittedZxid wire.Zxid // the last zxid that the files show to be committed
 	Empty         bool      // the log is known to have had no records
 }
 
-// ProvenanceOf reads the watermark or, without one, the log's metadata. It changes nothing.
+// ProvenanceOf reads the provenance of damaged data from the high watermark or, without one, from the log. It changes
+// nothing.
 func ProvenanceOf(dataDir, dataLogDir string) Provenance {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	p := h.likelyGeneration()
@@ -32,7 +33,8 @@ type Salvage struct {
 	generation generation
 }
 
-// PlanSalvage reads damaged files, and changes nothing. verify loads the checkpoint in a directory, and returns its zxid.
+// PlanSalvage determines the longest history that can be rebuilt from damaged files, and changes nothing. verify loads
+// the snapshot in a directory, and returns its zxid.
 func PlanSalvage(dataDir, dataLogDir string, verify func(stateDir string) (wire.Zxid, error)) (*Salvage, error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	s := &Salvage{home: h, generation: h.likelyGeneration()}

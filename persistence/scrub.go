@@ -17,8 +17,8 @@ import (
 // for the first damage that it finds, and ErrClosed if the snapshot or the log is closed meanwhile. pace is called after
 // each read, and may sleep; its error ends the scrub.
 //
-// Scrub has file handles of its own and holds no lock while it reads, so no write waits for it. In return, files come
-// and go under it. Damage therefore counts only if a second look finds it too.
+// Scrub has file handles of its own and holds no lock while it reads, so no write waits for it. But compactions
+// and trims may replace files meanwhile, so damage is reported only if a second pass finds it too.
 func Scrub(dataDir string, s *snapshot.Snapshot, l *wal.Log, pace func(bytes int) error) error {
 	targets := func() []ldb.ScrubTarget { return append(l.ScrubTargets(), s.ScrubTarget()) }
 	for _, first := range targets() {

@@ -17,7 +17,7 @@ type IncomingSnapshot struct {
 	home       dataDirs
 	generation generation
 	o          Options
-	state      *snapshot.Snapshot // nil once closed, which the last chunk does
+	state      *snapshot.Snapshot // nil once closed, which happens after the last chunk
 	zxid       wire.Zxid
 	chunks     *snapshot.Receiver
 	complete   bool // all chunks have been received
@@ -26,7 +26,7 @@ type IncomingSnapshot struct {
 	switched   bool   // Finish may have switched to the new generation, so Abort must not remove it
 }
 
-// ReceiveSnapshot begins to receive the snapshot at zxid. digest is that of its tree; it is stored unchecked.
+// ReceiveSnapshot begins to receive the snapshot at zxid. digest is the tree's digest, which is stored unchecked.
 func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, digest uint64) (*IncomingSnapshot, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, err := h.free()
@@ -41,7 +41,7 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 	return &IncomingSnapshot{home: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
 }
 
-// free returns the next generation number that has no directories. It fails unless a generation is in use.
+// free returns the next unused generation number. It fails if there is no active generation.
 func (h dataDirs) free() (p generation, err error) {
 	used, _, err := h.inUse()
 	if err != nil {
@@ -145,8 +145,8 @@ func (in *IncomingSnapshot) closeState() error {
 	return err
 }
 
-// Abort removes what was received, unless Finish may already have switched to it: then the next
-// Open tells which generation is in use, and removes the other.
+// Abort removes the received snapshot. If Finish may already have switched to it, Abort does nothing: the next Open
+// determines the active generation, and removes the other.
 func (in *IncomingSnapshot) Abort() error {
 	if in.switched {
 		return nil

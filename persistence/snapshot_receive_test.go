@@ -27,7 +27,7 @@ import (
 // received is the zxid of the snapshot that these tests receive.
 var received = wire.MakeZxid(5, 7)
 
-// chunksOf returns the chunks of a snapshot at received, with n znodes and a session.
+// chunksOf returns the chunks of a snapshot with n znodes and one session, whose zxid is the variable received.
 func chunksOf(t testing.TB, n, maxBytes int) [][]byte {
 	t.Helper()
 	o := Options{Open: faultfs.New(1, nil).Open} // the default buffer avoids compactions, during which the race detector reports Close
@@ -97,8 +97,8 @@ func replace(dataDir, dataLogDir string, o Options, chunks [][]byte) error {
 	return in.Abort() // this must not remove the new generation
 }
 
-// whichPair opens the active generation, checks that it is either the old one or the new one, with all data, calls
-// then, and closes it.
+// whichPair opens the active generation, checks that it is complete, and reports whether it is the new one or the old
+// one. It passes the open log to the callback then.
 func whichPair(dataDir, dataLogDir string, o Options, then func(*wal.Log) error) (renewed bool, err error) {
 	s, l, _, err := Open(dataDir, dataLogDir, o)
 	if err != nil {
@@ -144,7 +144,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 			names = append(names, found...)
 		}
 		if got := strings.Join(names, " "); got != want {
-			t.Errorf("there is %s, not %s", got, want)
+			t.Errorf("found %s, want %s", got, want)
 		}
 	}
 	chunks := chunksOf(t, 10, 100)
@@ -162,7 +162,7 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	check := func(want bool) {
 		t.Helper()
 		if renewed, err := whichPair(data, logs, Options{}, nil); err != nil || renewed != want {
-			t.Errorf("the new one %v: %v; want no error, renewed = want", renewed, err)
+			t.Errorf("new generation active = %v, %v; want it active only after Finish", renewed, err)
 		}
 	}
 	check(false)
@@ -183,18 +183,18 @@ func TestReceive_ReplacesSnapshotAndLog(t *testing.T) {
 	}
 	defer s.Close()
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
-		t.Errorf("an empty log has ends of epochs: %v, %v", ends, err)
+		t.Errorf("an empty log has epoch ends: %v, %v", ends, err)
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: received + 1}}, received)
 	l.Close()
 	l, _ = mustOpenLog(t, l.Dir(), Options{})
 	if es := disktest.Scan(t, l, received+1); len(es) != 1 || l.RecordCount() != 1 {
-		t.Errorf("%d records behind the state", len(es))
+		t.Errorf("got %d records after the snapshot, want 1", len(es))
 	}
 }
 
-// stepsOf runs f again and again, with a crash at its first operation, then at
-// its second, and so on, until f ends without a crash.
+// stepsOf runs f repeatedly, with a crash at its first disk operation, then at its second, and so on, until f
+// completes.
 func stepsOf(t *testing.T, prepare, f func(d *faultfs.Disk) error, after func(d *faultfs.Disk, step int)) {
 	for step := 1; ; step++ {
 		disk := faultfs.New(int64(step), nil)
@@ -260,7 +260,7 @@ func TestReceive_IsAtomicUnderCrashes(t *testing.T) {
 						return nil
 					})
 					if again != renewed {
-						t.Fatalf("step %d: a later start uses the other pair", step)
+						t.Fatalf("step %d: a later start uses the other generation", step)
 					}
 				}
 			}
@@ -306,7 +306,7 @@ func TestReceive_IsAtomicUnderIOErrors(t *testing.T) {
 func TestReceive_RefusesBadChunks(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := ReceiveSnapshot(dir, "", quick(), received, 77); err == nil {
-		t.Error("received a state where no pair is in use")
+		t.Error("received a snapshot without an active generation, want an error")
 	}
 	oldPair(t, dir, "", Options{})
 	chunks := chunksOf(t, 10, 150)
@@ -349,8 +349,8 @@ func TestReceive_RefusesBadChunks(t *testing.T) {
 	refused("a chunk after Abort", chunks[0])
 }
 
-// TestOpen_DeletesPartialSnapshotOnFullDisk opens the active generation on a full disk. The incomplete snapshot there
-// is removed to make room.
+// TestOpen_DeletesPartialSnapshotOnFullDisk checks that Open deletes a partly received snapshot to free space on a full
+// disk.
 func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := onDisk(disk)
@@ -368,7 +368,7 @@ func TestOpen_DeletesPartialSnapshotOnFullDisk(t *testing.T) {
 	}
 	left.SetQuota(left.UsedBytes())
 	if renewed, err := whichPair("data", "logs", onDisk(left), nil); renewed || err != nil {
-		t.Errorf("the new pair is in use: %v, %v", renewed, err)
+		t.Errorf("the new generation is active: %v, %v", renewed, err)
 	}
 }
 
@@ -386,7 +386,7 @@ func TestOpen_RefusesSnapshotWithoutLog(t *testing.T) {
 	}
 	for range 2 {
 		if _, _, _, err := Open(data, logs, Options{}); !errors.Is(err, diskerr.ErrDamaged) || !strings.Contains(err.Error(), logs) {
-			t.Fatalf("got %v; want ErrDamaged, an error that mentions logs", err)
+			t.Fatalf("got %v; want an ErrDamaged that names the log directory", err)
 		}
 	}
 	state := filepath.Join(data, metadata.DirName, stateName)
@@ -399,8 +399,8 @@ func TestOpen_RefusesSnapshotWithoutLog(t *testing.T) {
 	startsAnew(t, data, logs)
 }
 
-// TestOpen_FullDiskAtFirstStartLeavesNoDamage checks that a first start without room for the log leaves nothing that a
-// later one takes for damage.
+// TestOpen_FullDiskAtFirstStartLeavesNoDamage checks that a first start on a full disk leaves no files that a later
+// start reports as damage.
 func TestOpen_FullDiskAtFirstStartLeavesNoDamage(t *testing.T) {
 	data, logs := t.TempDir(), t.TempDir()
 	o := Options{Open: func(dir string) (storage.Storage, error) {
@@ -463,7 +463,7 @@ func TestOpen_DeletesNothingIfActiveGenerationIsUncertain(t *testing.T) {
 				defer l.Close()
 			}
 			if !errors.Is(err, c.want) || (err != nil) != (c.want != nil) {
-				t.Errorf("%v, not %v", err, c.want)
+				t.Errorf("got %v, want %v", err, c.want)
 			}
 			_, bak := os.Stat(data + "/troupe/state.2.bak")
 			_, left := os.Stat(logs + "/troupe/log.9")

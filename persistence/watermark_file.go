@@ -12,13 +12,14 @@ import (
 	"troupe/persistence/wal"
 )
 
-// watermarkFile sorts before "log", so that tools which copy in name order copy it first, and keep the invariant.
+// watermarkFile is the name of the log's high watermark. It sorts before "log", so tools that copy files in name order
+// copy it first, and the copied watermark is never ahead of the copied log.
 const watermarkFile = "high-watermark"
 
 func (h dataDirs) watermarkPath() string { return filepath.Join(h.log, watermarkFile) }
 
-// readWatermark returns the watermark of generation p, or nil. One that is missing, damaged or of a later version proves
-// nothing, and is no fault of the log. With p 0, any generation fits.
+// readWatermark returns the high watermark of generation p, or of any generation if p is 0. It returns nil, and no
+// error, if the file is missing, damaged or of a later version: that says nothing about the log.
 func (h dataDirs) readWatermark(p generation) (*wal.Watermark, error) {
 	b, err := h.files.ReadFile(h.watermarkPath())
 	if errors.Is(err, fs.ErrNotExist) || diskerr.IsCorrupted(err) {
@@ -41,8 +42,8 @@ func (h dataDirs) removeWatermark(p generation) error {
 	return errors.Join(h.files.RemoveAll(h.watermarkPath()), h.files.SyncDir(h.log))
 }
 
-// CheckMembershipFileExists is for data of an ensemble that have no membership beside them. It returns an ErrDamaged if they
-// once had.
+// CheckMembershipFileExists returns an ErrDamaged if the high watermark shows that these data once had a membership
+// file. Call it when an ensemble member's data lack that file.
 func CheckMembershipFileExists(dataDir, dataLogDir string) error {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	w, err := h.readWatermark(0)
@@ -61,14 +62,14 @@ func (h dataDirs) bindingWatermark(p generation) *wal.Watermark {
 	return w
 }
 
-// watermarkerFor reads the watermark. It does so before the log is read, so that the watermark is not ahead of the log
-// in a view of a running server either.
+// watermarkerFor returns the Watermarker for the log of generation p. It reads the watermark before the log is opened,
+// so that the watermark is not ahead of the log even in a read-only view of a running server.
 func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.Watermarker, error) {
 	if o.Open != nil && o.Files == nil {
 		return nil, nil // the log is not where the watermark would be
 	}
 	found, err := h.readWatermark(p)
-	if o.Files == nil && found == nil && err == nil { // a watermark without this directory means that dataDir is not mounted
+	if o.Files == nil && found == nil && err == nil { // create it before the watermark, or dataDir would look unmounted
 		if err := durable.MakeDir(h.data); err != nil {
 			return nil, diskerr.WrapOpen(h.data, err)
 		}

@@ -31,7 +31,8 @@ type marked struct {
 	newest  string // directory of the newest segment, kept for use after close
 }
 
-// newMarked leaves the files open. With segments, the last records are in a segment that follows a full one.
+// newMarked writes such a data directory, and leaves its log open. With segments, the last records are in a segment
+// that follows a full one.
 func newMarked(t *testing.T, segments bool) *marked {
 	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
 	if segments {
@@ -68,7 +69,7 @@ func (m *marked) close() {
 	require.NoError(m, errors.Join(m.state.Close(), m.log.Close()))
 }
 
-// kill leaves the watermark as kill -9 does.
+// kill closes the log, but leaves the watermark as kill -9 would.
 func (m *marked) kill() {
 	running := m.read(m.mark())
 	m.close()
@@ -181,7 +182,7 @@ func TestSalvage_KeepsTheRecordsBeforeTheDamage(t *testing.T) {
 		return s
 	}
 	if s := plan(); !s.Complete || s.EndZxid != m.records[59].Zxid {
-		t.Errorf("of an intact log: complete = %v, end = %v; want all records", s.Complete, s.EndZxid)
+		t.Errorf("salvage of an intact log: complete = %v, end = %v; want all records", s.Complete, s.EndZxid)
 	}
 	require.NoError(m, os.WriteFile(m.journal(), m.older, 0o640))
 	s := plan()

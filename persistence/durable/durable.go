@@ -1,5 +1,5 @@
-// Package durable makes directories and small files that a power loss cannot take away once the call has returned.
-// A new name is durable only when the directory that has it is synced, and so is each new directory above it.
+// Package durable creates directories and small files so that they survive a power loss once the call has returned. A
+// new directory entry is durable only after an fsync of its parent directory, and of each new directory above that.
 package durable
 
 import (
@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// SyncDir makes the names in a directory durable.
+// SyncDir fsyncs a directory, which makes its entries durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -18,12 +18,12 @@ func SyncDir(dir string) error {
 	}
 	err = d.Sync()
 	if errors.Is(err, syscall.EINVAL) {
-		err = nil // this file system has no syncs of directories, or needs none
+		err = nil // this file system does not support, or does not need, fsync on directories
 	}
 	return errors.Join(err, d.Close())
 }
 
-// MkdirAll is os.MkdirAll, and syncs the name of each directory that it creates.
+// MkdirAll is like os.MkdirAll, but also syncs the parent of each directory that it creates.
 func MkdirAll(dir string, mode fs.FileMode) error {
 	var parents []string // parents of the missing directories
 	for at := filepath.Clean(dir); at != filepath.Dir(at); at = filepath.Dir(at) {
@@ -36,15 +36,15 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 		return err
 	}
 	for _, parent := range parents {
-		if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) { // a directory that may not be read can't be synced
+		if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) { // an unreadable directory cannot be synced
 			return err
 		}
 	}
 	return nil
 }
 
-// WriteFile creates or replaces a file. After a crash, the name has the earlier content or all of the new one. It writes
-// path.tmp first, so only one process at a time may write a path.
+// WriteFile atomically and durably creates or replaces a file: after a crash, it has either the old or the new content.
+// WriteFile writes path.tmp first, so only one process at a time may write a path.
 func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	temp := path + ".tmp"
 	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
@@ -58,7 +58,7 @@ func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	return Rename(temp, path)
 }
 
-// Rename is os.Rename, and syncs the directory of the new name.
+// Rename is like os.Rename, but also syncs the destination's directory.
 func Rename(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err

@@ -8,20 +8,20 @@ import (
 	"path/filepath"
 )
 
-// FileSystem is the file access that side files and generation switches need. faultfs.Disk and unlocked.View implement
-// it.
+// FileSystem abstracts the file operations on metadata files and on the directories of snapshots and logs. OS,
+// faultfs.Disk and unlocked.View implement it.
 type FileSystem interface {
 	// ReadFile returns the content of a file, fs.ErrNotExist if there is none.
 	ReadFile(name string) ([]byte, error)
 	// WriteFile creates or empties a file, writes it and syncs it, but not its directory.
 	WriteFile(name string, content []byte) error
-	// RenameFile renames a file and replaces the one that has the name to.
+	// RenameFile renames a file, and replaces the destination if it exists.
 	RenameFile(from, to string) error
 	// ReadDir returns the names in a directory; none if there is no such directory.
 	ReadDir(dir string) ([]string, error)
 	// RemoveAll removes a file or a directory. If there is none, that is no error.
 	RemoveAll(name string) error
-	// SyncDir makes the names in a directory durable.
+	// SyncDir fsyncs a directory, which makes its entries durable.
 	SyncDir(dir string) error
 }
 

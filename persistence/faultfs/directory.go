@@ -76,7 +76,7 @@ func content(s storage.Storage, fd storage.FileDesc) ([]byte, error) {
 	return b, errors.Join(err, r.Close())
 }
 
-// link makes all names, and all removals of names, durable.
+// link makes all file creations and removals in the directory durable, as an fsync of the directory does.
 func (a *directory) link() {
 	for _, f := range a.files {
 		f.linked = true
@@ -107,7 +107,7 @@ func (a *directory) remove(fd storage.FileDesc) error {
 	return nil
 }
 
-// durable returns the part of b, the content of f, that survives a power loss for certain.
+// durable returns the part of f's content b that is certain to survive a power loss.
 func (f *file) durable(b []byte) []byte {
 	b = slices.Clone(b[:min(f.synced, int64(len(b)))])
 	for _, s := range slices.Concat(f.lost, f.dirty) {
@@ -119,7 +119,7 @@ func (f *file) durable(b []byte) []byte {
 // unsynced returns the parts that the next sync makes durable.
 func (f *file) unsynced() []span { return append(slices.Clone(f.dirty), span{f.synced, f.written}) }
 
-// reads reports whether the file already shows b at the offset, durably or not.
+// reads reports whether reading the file at the offset already returns b, whether or not those bytes are durable.
 func (a *directory) reads(fd storage.FileDesc, b []byte, at int64) bool {
 	r, err := a.base.Open(fd)
 	if err != nil {
@@ -209,8 +209,8 @@ func (d *Disk) Kill() (*Disk, error) {
 	return next, nil
 }
 
-// after builds the disk that a crash leaves, directory by directory. It is
-// called with d.mu held.
+// after crashes the disk, and builds the disk that survives by calling fill for each open directory. The caller holds
+// d.mu.
 func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, error) {
 	d.crashed = true
 	next := New(d.rnd.Int63(), nil)
@@ -234,7 +234,7 @@ func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, 
 	return next, nil
 }
 
-// sectorSize is what a device writes whole or not at all.
+// sectorSize is the unit that a disk writes atomically.
 const sectorSize = 512
 
 // What a power loss may leave of a file's unsynced data.
@@ -271,7 +271,7 @@ func (d *Disk) tear(f *file, b []byte) []byte {
 	return left[:length]
 }
 
-// sectors returns the unsynced parts, cut where sectors end.
+// sectors returns the file's unsynced ranges, split at sector boundaries.
 func (f *file) sectors() (all []span) {
 	for _, s := range f.unsynced() {
 		for s.from < s.to {

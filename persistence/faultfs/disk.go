@@ -45,7 +45,7 @@ type Disk struct {
 	crashAt int // the disk crashes at this operation; 0: at none
 	crashed bool
 	faults  []fault
-	broken  [Rename + 1]error // by kind, the error that all operations return; nil: none
+	broken  [Rename + 1]error // the error that FailAlways has set for each kind of operation, or nil
 	quota   int64             // bytes that fit; < 0: no limit
 	used    int64
 	slow    time.Duration // added to each Sync
@@ -69,8 +69,7 @@ func New(seed int64, open func(dir string) (storage.Storage, error)) *Disk {
 	return &Disk{open: open, rnd: rand.New(rand.NewSource(seed)), dirs: make(map[string]*directory), names: newNames(), quota: -1}
 }
 
-// Open opens a directory. One that is open already, or not yet closed, is
-// refused as a file lock would refuse it.
+// Open opens a directory as a LevelDB storage. Like a file lock, it refuses a directory that is already open.
 func (d *Disk) Open(dir string) (storage.Storage, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -119,47 +118,46 @@ func (d *Disk) FailAlways(op Op, err error) {
 	d.broken[op] = err
 }
 
-// CrashAt makes the disk crash at the nth operation from now, of any kind. That
-// operation may be done, partly or not at all. It and all later ones return
-// ErrCrashed.
+// CrashAt makes the disk crash at the nth operation from now, of any kind. That operation may take effect completely,
+// partly or not at all. It and all later operations return ErrCrashed.
 func (d *Disk) CrashAt(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.crashAt = d.ops + n
 }
 
-// SetQuota sets how many bytes fit on the disk, in all; < 0 is no limit. A write
-// beyond it is cut short with ENOSPC.
+// SetQuota sets the disk's capacity in bytes; a negative value means no limit. A write beyond the capacity is partial,
+// and fails with ENOSPC.
 func (d *Disk) SetQuota(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quota = bytes
 }
 
-// SlowSync lets every Sync take this much longer.
+// SlowSync adds a delay to every Sync.
 func (d *Disk) SlowSync(delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.slow = delay
 }
 
-// IgnoreSync makes Sync report success and do nothing, as disks that lie do.
+// IgnoreSync makes Sync report success without making anything durable, like a disk with a volatile write cache.
 func (d *Disk) IgnoreSync() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ignoreSync = true
 }
 
-// IgnoreSyncDir makes SyncDir report success and do nothing. Manifests still
-// make names durable when they are synced.
+// IgnoreSyncDir makes SyncDir report success and do nothing. Syncing a LevelDB manifest still makes directory entries
+// durable.
 func (d *Disk) IgnoreSyncDir() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ignoreSyncDir = true
 }
 
-// IgnoreRewrites drops writes that repeat what a file already shows, as if data lost by a failed sync were never
-// rewritten.
+// IgnoreRewrites drops writes whose bytes equal the file's cached content. It simulates a server that does not rewrite
+// the data that a failed sync has lost.
 func (d *Disk) IgnoreRewrites() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

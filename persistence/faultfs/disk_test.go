@@ -73,7 +73,7 @@ func outcomes(t *testing.T, fd storage.FileDesc, run func(d *faultfs.Disk, s sto
 	return all
 }
 
-// only checks that each outcome in want was seen, and no other.
+// only checks that got has exactly the outcomes in want.
 func only(t *testing.T, got map[string]int, want ...string) {
 	t.Helper()
 	for _, w := range want {
@@ -96,11 +96,11 @@ func TestPowerLoss_KeepsSyncedData(t *testing.T) {
 		require.NoError(t, err)
 	}), "ab", "abc", "abcd", "ab\x00\x00")
 
-	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the name is not synced
+	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the directory entry is not synced
 		require.NoError(t, create(t, s, journal, "ab").Sync())
 	}), "ab", "-")
 
-	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // the sync of a manifest syncs the name
+	only(t, outcomes(t, journal, func(_ *faultfs.Disk, s storage.Storage) { // syncing a manifest also syncs the directory
 		require.NoError(t, create(t, s, journal, "ab").Sync())
 		require.NoError(t, create(t, s, manifest, "m").Sync())
 	}), "ab")
@@ -145,7 +145,7 @@ func TestSync_FailureLosesDataPermanently(t *testing.T) {
 			t.Fatalf("sync: %v; want syscall.EIO", err)
 		}
 		if got := read(t, s, journal); got != "ab" {
-			t.Fatalf("reads back %q; want got = 'ab'", got)
+			t.Fatalf("content after the failed sync = %q, want ab", got)
 		}
 		_, err = w.Write([]byte("c"))
 		require.NoError(t, errors.Join(err, w.Sync()))
@@ -161,12 +161,12 @@ func TestKill_KeepsUnsyncedData(t *testing.T) {
 	next, err := d.Kill()
 	require.NoError(t, err)
 	if got := read(t, open(t, next), journal); got != "ab" {
-		t.Errorf("left %q; want got = 'ab'", got)
+		t.Errorf("content after the kill = %q, want ab", got)
 	}
 	if _, err := d.Open("other"); !errors.Is(err, faultfs.ErrCrashed) {
 		t.Errorf("open on a crashed disk: %v", err)
 	}
-	// Data that were not synced are not durable for the next process either.
+	// Data that a killed process did not sync can still be lost in a later power loss.
 	lost := 0
 	for seed := range int64(50) {
 		d := faultfs.New(seed, nil)
@@ -246,7 +246,7 @@ func TestDisk_WrapsRealFiles(t *testing.T) {
 		for j := range i + 1 {
 			got, err := db.Get([]byte{j}, nil)
 			if err != nil || !bytes.Equal(got, value) {
-				t.Fatalf("key %d: %v; want no error, got equal to value", j, err)
+				t.Fatalf("key %d: %v; want the stored value", j, err)
 			}
 		}
 		require.NoError(t, errors.Join(db.Close(), s.Close()))

@@ -1,9 +1,9 @@
-// Package faultfs is a disk that fails on demand: a storage for LevelDB that
-// refuses, cuts short or delays operations, and shows what a power loss
+// Package faultfs injects disk faults. It is a storage for LevelDB that
+// fails, truncates or delays operations, and simulates what a power loss
 // would leave. It serves tests and failure testing, never production.
 //
-// A Disk holds directories and stands for the one device below all of them:
-// operations are counted, and power is lost, for all together. Its Open fits
+// A Disk holds directories and models the single device that stores them:
+// the operation count and power losses apply to all of them. Disk.Open is meant for
 // persistence.Options.Open. A Disk knows how much of each file was written, how
 // much was synced, and whether the file's name is durable:
 //
@@ -21,7 +21,7 @@
 // directories that are removed. A new directory is durable at once, since
 // persistence.OpenFiles syncs it.
 //
-// After Kill, when only the process has ended, all that was written is still there.
+// Kill simulates the end of only the process, so everything that was written survives.
 //
 // A Disk passes LevelDB's operations on to another storage, which is in memory or
 // given to New.

@@ -16,7 +16,7 @@ type handle struct {
 	closed bool
 }
 
-// unlocker ends a Lock.
+// unlocker releases the lock that handle.Lock has taken.
 type unlocker struct{ h *handle }
 
 func (u unlocker) Unlock() {
@@ -203,7 +203,7 @@ func (w *writer) WriteAt(p []byte, at int64) (n int, err error) {
 	})
 }
 
-// Truncate cuts off the end of the file.
+// Truncate shortens the file to size bytes.
 func (w *writer) Truncate(size int64) error {
 	d := w.h.dir.disk
 	defer w.h.done()
@@ -252,7 +252,7 @@ func (w *writer) write(p []byte, at func() int64, put func([]byte) (int, error))
 	return n, err
 }
 
-// Sync makes all that was written durable. If it fails, that is lost permanently.
+// Sync makes all written data durable. If it fails, the unsynced data are lost, and no later Sync makes them durable.
 func (w *writer) Sync() error {
 	d := w.h.dir.disk
 	if delay := d.delay(); delay > 0 {

@@ -118,7 +118,7 @@ func (w *memoryWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// WriteAt implements io.WriterAt; it leaves no holes.
+// WriteAt implements io.WriterAt. It refuses an offset beyond the end of the file.
 func (w *memoryWriter) WriteAt(p []byte, at int64) (int, error) {
 	w.m.mu.Lock()
 	defer w.m.mu.Unlock()
@@ -131,7 +131,7 @@ func (w *memoryWriter) WriteAt(p []byte, at int64) (int, error) {
 	return len(p), nil
 }
 
-// Truncate cuts the file.
+// Truncate shortens the file to size bytes.
 func (w *memoryWriter) Truncate(size int64) error {
 	w.m.mu.Lock()
 	defer w.m.mu.Unlock()

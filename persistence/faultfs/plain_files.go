@@ -19,7 +19,7 @@ type names struct {
 	gone    map[string]*directory // directories whose removal is not durable
 }
 
-// plain is a file that is not LevelDB's.
+// plain is a file outside LevelDB's directories, such as a metadata file.
 type plain struct {
 	content []byte
 	synced  bool
@@ -70,7 +70,7 @@ func (d *Disk) WriteFile(name string, content []byte) error {
 	return d.do(Sync, func() error { f.synced = !d.ignoreSync; return nil })
 }
 
-// RenameFile renames a plain file, and replaces the one that has the name to.
+// RenameFile renames a plain file, and replaces the destination if it exists.
 func (d *Disk) RenameFile(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -102,9 +102,8 @@ func (d *Disk) ReadDir(dir string) (found []string, err error) {
 	return found, nil
 }
 
-// RemoveAll removes a plain file, or a directory with the files and directories
-// in it, one by one. A directory that is open is refused; one on a real file
-// system cannot be removed.
+// RemoveAll removes a plain file, or a directory tree entry by entry. It refuses a directory that is open, or that is
+// backed by real files.
 func (d *Disk) RemoveAll(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -139,8 +138,8 @@ func (d *Disk) removeDir(name string) error {
 	})
 }
 
-// SyncDir makes the names in a directory durable, except for those of LevelDB's files:
-// the storage that Open returns has a SyncDir for them.
+// SyncDir makes a directory's entries durable, except for LevelDB's files: the storage that Open returns has its own
+// SyncDir.
 func (d *Disk) SyncDir(dir string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -160,7 +159,7 @@ func (d *Disk) SyncDir(dir string) error {
 	})
 }
 
-// copy returns a copy of n and of all files in it.
+// copy returns a deep copy of n.
 func (n names) copy() names {
 	next, copies := newNames(), make(map[*plain]*plain)
 	fill := func(to, from map[string]*plain) {
@@ -203,8 +202,8 @@ func (d *Disk) survivors() names {
 	return next
 }
 
-// revive brings directories back whose removal was not durable, with some of
-// their files. It is called with d.mu held.
+// revive restores in next a random subset of the directories whose removal was not durable, each with some of its
+// files. The caller holds d.mu.
 func (d *Disk) revive(next *Disk) {
 	for _, name := range slices.Sorted(maps.Keys(d.names.gone)) {
 		if next.dirs[name] != nil || !d.coin() {

@@ -14,7 +14,7 @@ import (
 	"troupe/persistence/faultfs"
 )
 
-// TestLosePower_DropsUnsyncedDataOfRealFiles checks that synced data are left, and that others may be lost.
+// TestLosePower_DropsUnsyncedDataOfRealFiles checks that synced data survive a power loss, and unsynced data may not.
 func TestLosePower_DropsUnsyncedDataOfRealFiles(t *testing.T) {
 	found := map[string]int{}
 	for seed := range int64(60) {

@@ -18,12 +18,11 @@ import (
 // DirName is Troupe's subdirectory of dataDir and dataLogDir.
 const DirName = "troupe"
 
-// Files are the checksummed files beside the snapshot. Open verifies all but the first, which only a self-managed
-// server needs.
+// Files lists the checksummed metadata files. persistence.Open verifies all except MembershipFile, which only a
+// self-managed server needs.
 var Files = []File{MembershipFile, VotersFile, migrationFile, unreachableFile, retiredClustersFile, RestoredFile, AsideFile}
 
-// RepairsFile has the times of the automatic repairs, in seconds since 1970, one a line. Commit a337e7b8 and before
-// ignore it.
+// RepairsFile has the times of the automatic repairs, one Unix time per line. Releases up to commit a337e7b8 ignore it.
 var RepairsFile = File{Name: "repairs", what: "the times of automatic repairs"}
 
 // Verify returns the error of the first file that can't be read. A missing file is no error.
@@ -43,13 +42,13 @@ type File struct {
 	what string // description of its content, for errors
 }
 
-// Dir is the directory of the side files, dataDir/troupe.
+// Dir is the directory of the metadata files, dataDir/troupe.
 type Dir struct {
 	data  string
 	files durable.FileSystem
 }
 
-// DirOf returns the directory in dataDir. If files is nil, it uses the operating system's file system.
+// DirOf returns the metadata directory of dataDir. If files is nil, it uses the operating system's file system.
 func DirOf(dataDir string, files durable.FileSystem) Dir {
 	if files == nil {
 		files = durable.OS{}
@@ -62,7 +61,8 @@ func (f File) head() string { return "troupe " + f.Name + " " }
 // TempName returns the name under which the file is written before it is renamed.
 func (f File) TempName() string { return f.Name + ".tmp" }
 
-// Read returns the text, "" if there is no file.
+// Read verifies the file, and returns its content without the header and the checksum. It returns "" if the file does
+// not exist.
 func (f File) Read(h Dir) (string, error) {
 	b, err := h.files.ReadFile(filepath.Join(h.data, f.Name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,8 +82,9 @@ func (f File) Read(h Dir) (string, error) {
 	return string(text), nil
 }
 
-// IsLaterVersion reports whether a file's first line is head and a version above 1, and corruption does not explain
-// that: a file that matches its checksum once the version is set back to 1 has a corrupt version number.
+// IsLaterVersion reports whether a later release has written the file b: its first line is head followed by a version
+// above 1. If the checksum matches with the version set back to 1, the version number is merely corrupt, and the result
+// is false.
 func IsLaterVersion(b []byte, head string) bool {
 	line, rest, complete := bytes.Cut(b, []byte("\n"))
 	digits, ok := strings.CutPrefix(string(line), head)
@@ -99,7 +100,7 @@ func textSum(b []byte) string {
 	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b, ldb.Castagnoli))
 }
 
-// Write stores the text, which is synced when it returns.
+// Write atomically and durably replaces the file's content.
 func (f File) Write(h Dir, text string) error {
 	b := []byte(f.head() + "1\n" + text)
 	temp := filepath.Join(h.data, f.TempName())
@@ -116,5 +117,5 @@ func (f File) Write(h Dir, text string) error {
 	return nil
 }
 
-// AsideFile records which replaced data are to be moved aside, and to where. Commit 2588b20 and before ignore it.
+// AsideFile records which replaced data are to be moved aside, and to where. Releases up to commit 2588b20 ignore it.
 var AsideFile = File{Name: "aside", what: "which data to move aside"}

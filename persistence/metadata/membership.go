@@ -14,17 +14,18 @@ type Membership struct {
 	DiskID   string        `json:"Disk"`              // random disk id, generated when the file is first written
 	ServerID wire.ServerID `json:"Number"`            // server id; 0 while the server is no member
 	Config   string        `json:"Servers,omitempty"` // the last known configuration, in the format of /zookeeper/config
-	// InitialCluster is the ensemble that this server has promised to begin, or has begun.
+	// InitialCluster is the initial membership with which this server has agreed to bootstrap an ensemble, or has done
+	// so.
 	InitialCluster string `json:"Founding,omitempty"`
 	SeenEnsemble   bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
 	Leaving        bool   `json:"Leaving,omitempty"` // the server has asked to leave the ensemble
 	HasLeft        bool   `json:"Left,omitempty"`    // the server has left, and rejoins only after a restart
 }
 
-// MembershipFile holds a Membership as JSON. Commit 2588b20 and before ignore it.
+// MembershipFile holds a Membership as JSON. Releases up to commit 2588b20 ignore it.
 var MembershipFile = File{Name: "membership", what: "this server's membership"}
 
-// MembershipOf returns what SetMembership has stored last.
+// MembershipOf returns the membership that is stored in dataDir, or the zero value.
 func MembershipOf(dataDir string, files durable.FileSystem) (m Membership, err error) {
 	h := DirOf(dataDir, files)
 	text, err := MembershipFile.Read(h)

@@ -11,8 +11,8 @@ import (
 
 // MigrationState is what a server persists about the Apache ZooKeeper ensemble that it migrates from.
 type MigrationState struct {
-	// ElectionAddresses are those of the old servers. They are stored once this server acknowledges the old ensemble's
-	// writes, which may then need its vote to elect a leader.
+	// ElectionAddresses are the election addresses of the old servers. They are stored once this server acknowledges
+	// the old ensemble's writes, because that ensemble may then need this server's vote to elect a leader.
 	ElectionAddresses []string
 	// CutoverZxid is the old ensemble's last transaction; 0 until the cutover.
 	CutoverZxid wire.Zxid
@@ -20,7 +20,7 @@ type MigrationState struct {
 	SplitBrain string
 }
 
-// migrationFile has one line for each part of MigrationState. Commit 2588b20 and before ignore it.
+// migrationFile stores a MigrationState as "key value" lines. Releases up to commit 2588b20 ignore it.
 var migrationFile = File{Name: "followed", what: "the migration state"}
 
 // LoadMigrationState returns what SaveMigrationState has stored, or the zero value.

@@ -11,8 +11,8 @@ import (
 	"troupe/wire"
 )
 
-// TestMigrationState_RoundTripsAndMatchesGoldenFile also compares the file with a sample of the first version that
-// wrote it.
+// TestMigrationState_RoundTripsAndMatchesGoldenFile checks that the migration state is read back as stored, and that
+// its file equals the golden sample.
 func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if got, err := LoadMigrationState(dir, nil); !reflect.DeepEqual(got, MigrationState{}) || err != nil {
@@ -33,13 +33,13 @@ func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	sample, err := os.ReadFile("testdata/followed.1")
 	written, err1 := os.ReadFile(file)
 	if err != nil || err1 != nil || string(written) != string(sample) {
-		t.Errorf("it is not written as in the sample: %q, %v, %v", written, err, err1)
+		t.Errorf("the file differs from the golden sample: %q, %v, %v", written, err, err1)
 	}
 	text := []byte("troupe followed 1\nlater 1\n")
 	if err := os.WriteFile(file, append(text, textSum(text)...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadMigrationState(dir, nil); !errors.Is(err, diskerr.ErrNewerFormat) {
-		t.Errorf("a line that this version does not know: %v", err)
+		t.Errorf("reading an unknown key: %v, want ErrNewerFormat", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // VotersFile holds the quorum rules (voters, groups and weights) that this server has used, separated by empty lines.
-// Package quorum parses them. Commit 33d0d4a and before ignore the file.
+// Package quorum parses them. Releases up to commit 33d0d4a ignore the file.
 var VotersFile = File{Name: "voters", what: "the quorum rules"}
 
 // QuorumRules returns the quorum rules that SetQuorumRules has stored, or nil.

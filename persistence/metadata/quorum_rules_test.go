@@ -10,11 +10,12 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// TestQuorumRules_RoundTripAndMatchGoldenFile also compares the file with a sample of the first version that wrote it.
+// TestQuorumRules_RoundTripAndMatchGoldenFile checks that the rules are read back as stored, and that their file equals
+// the golden sample.
 func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if got, err := QuorumRules(dir, nil); got != nil || err != nil {
-		t.Fatalf("got %q, %v; want got = nil, no error", got, err)
+		t.Fatalf("rules = %q, %v; want none", got, err)
 	}
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {
 		t.Fatal(err)
@@ -32,7 +33,7 @@ func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 	sample, err := os.ReadFile("testdata/voters.1")
 	written, err1 := os.ReadFile(file)
 	if err != nil || err1 != nil || string(written) != string(sample) {
-		t.Errorf("it is not written as in the sample: %q, %v, %v", written, err, err1)
+		t.Errorf("the file differs from the golden sample: %q, %v, %v", written, err, err1)
 	}
 	for text, want := range map[string]error{"troupe voters 2\nx\n": diskerr.ErrNewerFormat, "": diskerr.ErrDamaged, "x\n": diskerr.ErrDamaged,
 		string(sample[:len(sample)-2]): diskerr.ErrDamaged, string(sample) + "\n": diskerr.ErrDamaged} {

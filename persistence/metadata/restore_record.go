@@ -9,15 +9,15 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// RestoreRecord records the restore that a server's data descend from.
+// RestoreRecord identifies the backup from which a server's data were last restored.
 type RestoreRecord struct {
 	peermsg.RestorePoint
 	// ReplacedDataDir is the name of the directory in dataDir to which the restore moved the previous data; "" if there were none.
 	ReplacedDataDir string `json:"replaced,omitempty"`
 }
 
-// RestoredFile has a RestoreRecord in JSON. Commit a337e7b8 and before ignore the file, and their restore moves it aside with
-// the data.
+// RestoredFile holds a RestoreRecord as JSON. Releases up to commit a337e7b8 ignore the file, and a restore by them
+// moves it aside with the data.
 var RestoredFile = File{Name: "restored", what: "which backup was restored"}
 
 // RestoreOf returns what SetRestore has stored, or the zero value.
@@ -33,7 +33,7 @@ func RestoreOf(dataDir string, files durable.FileSystem) (r RestoreRecord, err e
 	return r, nil
 }
 
-// SetRestore stores the record durably. There must be a snapshot already.
+// SetRestore durably stores which backup was restored. The data directory must already have a snapshot.
 func SetRestore(dataDir string, files durable.FileSystem, r RestoreRecord) error {
 	text, err := json.Marshal(r)
 	return errors.Join(err, RestoredFile.Write(DirOf(dataDir, files), string(text)+"\n"))

@@ -6,8 +6,8 @@ import (
 	"troupe/persistence/durable"
 )
 
-// retiredClustersFile lists the ids of the clusters whose data a restore has replaced on this server, one a line.
-// Commit 2588b20 and before ignore it.
+// retiredClustersFile lists the ids of the clusters whose data a restore has replaced on this server, one per line.
+// Releases up to commit 2588b20 ignore it.
 var retiredClustersFile = File{Name: "left", what: "the retired cluster ids"}
 
 // maxRetiredClusters is how many of the latest retired cluster ids are kept.

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestRetiredClusterIDs_KeepsTheLatest also compares the file with a sample of the first version that wrote it.
+// TestRetiredClusterIDs_KeepsTheLatest checks that only the latest ids are kept, and that the file equals the golden
+// sample.
 func TestRetiredClusterIDs_KeepsTheLatest(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {
@@ -23,7 +24,7 @@ func TestRetiredClusterIDs_KeepsTheLatest(t *testing.T) {
 			}
 		}
 		if got, err := RetiredClusterIDs(dir, nil); err != nil || !slices.Equal(got, want) {
-			t.Errorf("got %q, %v; want no error, got equal to want", got, err)
+			t.Errorf("retired ids = %q, %v; want the stored ids", got, err)
 		}
 	}
 	many := make([]string, maxRetiredClusters+1)
@@ -38,6 +39,6 @@ func TestRetiredClusterIDs_KeepsTheLatest(t *testing.T) {
 	sample, err := os.ReadFile("testdata/left.1")
 	written, err1 := os.ReadFile(filepath.Join(dir, DirName, retiredClustersFile.Name))
 	if err != nil || err1 != nil || string(written) != string(sample) {
-		t.Errorf("it is not written as in the sample: %q, %v, %v", written, err, err1)
+		t.Errorf("the file differs from the golden sample: %q, %v, %v", written, err, err1)
 	}
 }

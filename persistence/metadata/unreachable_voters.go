@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// unreachableFile lists the ids of the voters that did not answer when the ensemble bootstrapped, one a line. Commit
-// 2588b20 and before ignore it.
+// unreachableFile lists the ids of the voters that did not answer when the ensemble bootstrapped, one per line.
+// Releases up to commit 2588b20 ignore it.
 var unreachableFile = File{Name: "unasked", what: "the voters that were unreachable at bootstrap"}
 
 // UnreachableAtBootstrap returns the ids of the voters that did not answer when the ensemble bootstrapped.

@@ -9,8 +9,8 @@ import (
 	"troupe/wire"
 )
 
-// TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile also compares the file with a sample of the first version
-// that wrote it.
+// TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile checks that the ids are read back as stored, and that their
+// file equals the golden sample.
 func TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {
@@ -30,6 +30,6 @@ func TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	sample, err := os.ReadFile("testdata/unasked.1")
 	written, err1 := os.ReadFile(filepath.Join(dir, DirName, unreachableFile.Name))
 	if err != nil || err1 != nil || string(written) != string(sample) {
-		t.Errorf("it is not written as in the sample: %q, %v, %v", written, err, err1)
+		t.Errorf("the file differs from the golden sample: %q, %v, %v", written, err, err1)
 	}
 }

@@ -16,8 +16,8 @@ import (
 //	key length(u32) key value length(u32) value
 //
 // crc is CRC-32C over everything after it. last is 1 in the last chunk of a snapshot. number counts
-// from 0. Keys are those of the snapshot's database. version is the cluster version that the snapshot
-// stands at. The receiver must support that version, and so it also knows the layout of the
+// from 0. Keys are those of the snapshot's database. version is the snapshot's cluster version.
+// The receiver must support that version, and so it also knows the layout of the
 // chunk, should that ever change.
 const (
 	chunkHead = 4 + 1 + 1 + 4
@@ -33,7 +33,7 @@ type decodedChunk struct {
 	entries        []byte
 }
 
-// appendChunkHead begins a chunk in b, which is empty; sealChunk ends it.
+// appendChunkHead writes a chunk's header to the empty buffer b. sealChunk fills in the checksum later.
 func appendChunkHead(b []byte, clusterVersion uint8, number uint32) []byte {
 	return binary.BigEndian.AppendUint32(append(b, 0, 0, 0, 0, clusterVersion, 0), number)
 }
@@ -78,7 +78,7 @@ func cutEntry(b []byte) (key, value, rest []byte, ok bool) {
 	return key, value, b, ok
 }
 
-// cutBytes splits a length and that many bytes off the front of b.
+// cutBytes splits a length-prefixed byte string off the front of b.
 func cutBytes(b []byte) (front, rest []byte, ok bool) {
 	if len(b) < 4 {
 		return nil, nil, false
@@ -90,7 +90,7 @@ func cutBytes(b []byte) (front, rest []byte, ok bool) {
 	return b[:n:n], b[n:], true
 }
 
-// stateKey reports whether a key may be a znode's or a session's.
+// stateKey reports whether key has the form of a znode key or a session key.
 func stateKey(key []byte) bool {
 	if len(key) < 2 {
 		return false

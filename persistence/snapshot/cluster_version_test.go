@@ -10,8 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestSnapshot_NewClusterVersionRaisesDiskFormat checks that a snapshot with a record of a later cluster version gets a
-// format that earlier programs refuse, also on the server that receives it.
+// TestSnapshot_NewClusterVersionRaisesDiskFormat checks that a snapshot at a later cluster version gets a disk format
+// that earlier releases refuse, also on a server that receives it.
 func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpenState(t, dir, ldb.Options{})
@@ -22,7 +22,7 @@ func TestSnapshot_NewClusterVersionRaisesDiskFormat(t *testing.T) {
 		}
 	}
 	if _, err := decodeChunk(exportAll(t, s, 0)[0]); err != nil {
-		t.Errorf("of an empty state: %v", err)
+		t.Errorf("checking an empty snapshot: %v", err)
 	}
 	mustCommit(t, s, &Checkpoint{Zxid: 1, ClusterVersion: schema.ClusterVersionFirst})
 	check(s, schema.ClusterVersionFirst, ldb.FirstFormat)
@@ -63,6 +63,6 @@ func TestSnapshot_LaterClusterVersionsAreRefusedByEarlierReleases(t *testing.T) 
 	}
 	s.Close()
 	if _, err := Open(dir, ldb.Options{}); !errors.Is(err, diskerr.ErrNewerFormat) {
-		t.Errorf("opening a state of the next version: %v, want ErrNewerFormat", err)
+		t.Errorf("opening a snapshot of the next version: %v, want ErrNewerFormat", err)
 	}
 }

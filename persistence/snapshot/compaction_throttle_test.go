@@ -30,8 +30,8 @@ func (w *closingWriter) Close() error {
 	return w.Writer.Close()
 }
 
-// TestSnapshot_CloseEndsCompactionThrottling checks that the compaction in progress makes no pauses during Close:
-// LevelDB waits for it, and the end of the server waits for LevelDB.
+// TestSnapshot_CloseEndsCompactionThrottling checks that a running compaction is not throttled during Close, because it
+// would delay the server's shutdown.
 func TestSnapshot_CloseEndsCompactionThrottling(t *testing.T) {
 	s, urgent := (*Snapshot)(nil), false
 	s, err := Open("state", ldb.Options{Open: func(dir string) (storage.Storage, error) {
@@ -42,6 +42,6 @@ func TestSnapshot_CloseEndsCompactionThrottling(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil || !urgent {
-		t.Errorf("urgent is %t, %v; want no error, urgent", urgent, err)
+		t.Errorf("throttling disabled during Close = %t, %v; want true", urgent, err)
 	}
 }

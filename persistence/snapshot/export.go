@@ -15,7 +15,7 @@ import (
 )
 
 // Export reads a snapshot as of one zxid, while later checkpoints are written. Its chunks are for another member's
-// Incoming. It is not safe for concurrent use. Until it is closed, overwritten values keep their disk space.
+// Receiver. It is not safe for concurrent use. Until it is closed, overwritten values keep their disk space.
 type Export struct {
 	db             *ldb.DB
 	snap           *leveldb.Snapshot
@@ -77,8 +77,8 @@ func (e *Export) Zxid() wire.Zxid { return e.zxid }
 // Digest returns the digest of the tree at Zxid.
 func (e *Export) Digest() uint64 { return e.digest }
 
-// EstimatedBytes returns about how many bytes the chunks will have in all, to show progress. It is the
-// snapshot's size on disk, where values are compressed and some are out of date.
+// EstimatedBytes estimates the total size of the chunks, for progress reports. It is the snapshot's size on disk, where
+// values are compressed and some are obsolete.
 func (e *Export) EstimatedBytes() int64 { return e.bytes }
 
 // NextChunk returns the next chunk and whether it is the last. A chunk has up to maxBytes bytes, or more

@@ -105,14 +105,14 @@ func TestExport_DefersManifestReplacement(t *testing.T) {
 	e.Close()
 	mustCommit(t, s, &Checkpoint{Zxid: s.zxid + 1})
 	if s.db.LevelDB == before {
-		t.Error("the manifest is not replaced after the export")
+		t.Error("the manifest was not replaced after the export")
 	}
 }
 
 func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 	s := mustOpenState(t, t.TempDir(), ldb.Options{})
 	if chunks := exportAll(t, s, 0); len(chunks) != 1 || len(chunks[0]) != chunkHead {
-		t.Errorf("an empty state in %d chunks", len(chunks))
+		t.Errorf("an empty snapshot has %d chunks, want 1", len(chunks))
 	}
 	mustCommit(t, s, &Checkpoint{Zxid: 1, Nodes: disktest.Znodes(disktest.Node{Path: "/", Value: make([]byte, 1000)}, disktest.Node{Path: "/a", Value: []byte{}})})
 	if chunks := exportAll(t, s, 0); len(chunks) != 2 || len(chunks[0]) != chunkHead+chunkEntry+2+1000 {
@@ -123,10 +123,10 @@ func TestExport_FailsAfterLastChunkOrClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
-		t.Errorf("close beside an export: %v", err)
+		t.Errorf("Close during an export: %v", err)
 	}
 	if _, _, err := e.NextChunk(100); !errors.Is(err, diskerr.ErrClosed) {
-		t.Errorf("export of a closed state: %v", err)
+		t.Errorf("export of a closed snapshot: %v", err)
 	}
 	e.Close()
 	if _, err := s.Export(); !errors.Is(err, diskerr.ErrClosed) {

@@ -13,8 +13,8 @@ import (
 	"troupe/wire"
 )
 
-// TestFault_CheckpointIsAtomicUnderIOErrors checks that after a failure a snapshot is at the last checkpoint or at the
-// one before. LevelDB then removes files, which must not be ones that the failed write may have left in use.
+// TestFault_CheckpointIsAtomicUnderIOErrors checks that a failed checkpoint is applied completely or not at all.
+// LevelDB removes files after the failure, and must not remove any that the next start needs.
 func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -30,7 +30,7 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 					break
 				}
 			}
-			time.Sleep(10 * time.Millisecond) // LevelDB may remove files meanwhile; nothing shows when it has
+			time.Sleep(10 * time.Millisecond) // give LevelDB time to remove files; there is no event to wait for
 			s.Close()
 			disk.ClearFaults()
 			s, err := Open("state", o)
@@ -38,7 +38,7 @@ func TestFault_CheckpointIsAtomicUnderIOErrors(t *testing.T) {
 				t.Fatalf("%s %d, checkpoint %s: %v", op, n, at, err)
 			}
 			if z, _ := s.Applied(); z != at && z != at-1 {
-				t.Errorf("%s %d: it stands at %s, not at %s", op, n, z, at)
+				t.Errorf("%s %d: the snapshot is at %s, want %s", op, n, z, at)
 			}
 			s.Close()
 		}
@@ -59,7 +59,7 @@ func TestFault_FullDiskKeepsPreviousCheckpoint(t *testing.T) {
 		t.Fatalf("commit after a failed one: %v", err)
 	}
 	if z, d := s.Applied(); z != 5 || d != 1 {
-		t.Errorf("applied %s, %d; want z = 5, d = 1", z, d)
+		t.Errorf("applied zxid = %s, digest = %d; want 0x5, 1", z, d)
 	}
 	s.Close()
 	s = mustOpenState(t, "state", ldb.Options{Open: disk.Open, WriteBuffer: disktest.SmallBuffer})

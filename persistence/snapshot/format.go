@@ -23,7 +23,7 @@ const (
 	maxManifestBytes = 16 << 20
 )
 
-// keyApplied has the snapshot's zxid, and the tree's digest there.
+// keyApplied holds the snapshot's zxid, and the tree's digest at that zxid.
 var keyApplied = ldb.MetaKey("applied")
 
 // keyClusterVersion has the cluster version of the record at the snapshot's zxid.

@@ -10,8 +10,8 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// FuzzChunk decodes arbitrary bytes, with the right checksum, so that the checks after
-// it are reached. Encoding the result must give the same bytes.
+// FuzzChunk decodes arbitrary bytes with a valid checksum, so that the later checks are reached. Encoding the result
+// must give the same bytes.
 func FuzzChunk(f *testing.F) {
 	for _, c := range chunksOf(f, 5, 100) {
 		f.Add(c)
@@ -38,12 +38,12 @@ func FuzzChunk(f *testing.F) {
 		for rest := p.entries; len(rest) > 0; {
 			key, value, behind, ok := cutEntry(rest)
 			if !ok || len(behind) >= len(rest) {
-				t.Fatal("an entry that was checked is not there")
+				t.Fatal("a verified chunk has an incomplete entry")
 			}
 			again, rest = appendChunkEntry(again, key, value), behind
 		}
 		if sealChunk(again, p.last); !bytes.Equal(again, b) {
-			t.Fatalf("got %x read as %x; want again equal to b", b, again)
+			t.Fatalf("%x is re-encoded as %x, want the same bytes", b, again)
 		}
 	})
 }

@@ -41,8 +41,8 @@ func (w *garbageCollector) loaded(bytes int64) {
 	w.live = bytes
 }
 
-// note records the live bytes after a checkpoint, and starts a compaction if that pays. If compactions cannot keep up,
-// it waits for the running one: this backpressure bounds the disk use.
+// note records the live bytes after a checkpoint, and starts a compaction if there is too much garbage. If compactions
+// cannot keep up, note waits for the running one: this backpressure bounds the disk use.
 func (w *garbageCollector) note(live int64) {
 	w.mu.Lock()
 	w.live = live
@@ -72,7 +72,7 @@ func (w *garbageCollector) idle() bool {
 func (w *garbageCollector) excess() int64 {
 	tables := w.db.TableBytes()
 	if tables-w.last.tables < w.slack && w.last.live-w.live < w.slack {
-		return 0 // nothing was written since the last compaction, however wrong the count is
+		return 0 // little has changed since the last compaction, so another cannot help, even if the count is wrong
 	}
 	return tables - int64(1.5*w.share*float64(w.live)) - w.slack
 }

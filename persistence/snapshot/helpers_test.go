@@ -11,16 +11,15 @@ import (
 	"troupe/wire"
 )
 
-// skipUnderRace skips tests in which LevelDB's compaction fails, since the race detector would
-// report LevelDB: the caller that waits for the compaction closes the channel on which the
-// compaction may still answer, and the compaction recovers from that.
+// skipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
+// harmless race: the waiting caller closes the channel on which the compaction sends its result.
 func skipUnderRace(t *testing.T) {
 	if raceDetector {
 		t.Skip("LevelDB closes a channel beside a send when a compaction fails")
 	}
 }
 
-// rounds returns how often a test repeats something: less often in its short form.
+// rounds returns the number of repetitions for a short or a long test run.
 func rounds(short, long int) int {
 	if servertest.LongEnabled() {
 		return long
@@ -31,7 +30,7 @@ func rounds(short, long int) int {
 // received is the zxid of the snapshot that these tests receive.
 var received = wire.MakeZxid(5, 7)
 
-// chunksOf returns the chunks of a snapshot at received, with n znodes and a session.
+// chunksOf returns the chunks of a snapshot with n znodes and one session, whose zxid is the variable received.
 func chunksOf(t testing.TB, n, maxBytes int) [][]byte {
 	t.Helper()
 	o := ldb.Options{Open: faultfs.New(1, nil).Open} // the default buffer avoids compactions, during which the race detector reports Close

@@ -16,14 +16,15 @@ type Receiver struct {
 	after    []byte // the last key received
 }
 
-// Receive returns a Receiver for the snapshot at zxid. digest is that of its tree; it is stored unchecked.
+// Receive returns a Receiver that fills s with the snapshot at zxid. digest is the tree's digest, which is stored
+// unchecked.
 func (s *Snapshot) Receive(zxid wire.Zxid, digest uint64) *Receiver {
 	s.db.Disk.ThrottleCompactions.Store(false) // no throttling: this server does not serve until it has the snapshot
 	return &Receiver{snapshot: s, zxid: zxid, digest: digest}
 }
 
-// Put stores and syncs the next chunk, and reports whether the snapshot is complete. It must then be reopened before
-// any other use.
+// Put stores and syncs the next chunk, and reports whether the snapshot is complete. A complete snapshot must be
+// reopened before any other use.
 func (r *Receiver) Put(chunk []byte) (complete bool, err error) {
 	c, err := decodeChunk(chunk)
 	if err != nil {
@@ -55,8 +56,8 @@ func (s *Snapshot) setApplied(zxid wire.Zxid, digest uint64, clusterVersion uint
 	return s.db.Commit(s.batch)
 }
 
-// put stores the entries of a chunk atomically. Their keys must follow after, the last
-// key stored; put returns the new last key.
+// put atomically stores the entries of a chunk. Their keys must ascend from after, which is the last key stored so far.
+// It returns the new last key.
 func (s *Snapshot) put(p decodedChunk, after []byte) (last []byte, err error) {
 	s.batch.Reset()
 	for rest := p.entries; len(rest) > 0; {

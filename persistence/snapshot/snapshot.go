@@ -110,9 +110,9 @@ func (s *Snapshot) readClusterVersion() (uint8, error) {
 	return clusterVersion, nil
 }
 
-// Load passes all znodes to node, by path in byte order, so that a parent comes before its
-// children, and then all sessions to session. The functions must not keep the values they get; an
-// error of theirs ends Load and is returned.
+// Load passes all znodes to node, in the byte order of their paths, so that parents come before their children. It then
+// passes all sessions to session. The callbacks must not retain the values. If one returns an error, Load stops and
+// returns it.
 func (s *Snapshot) Load(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	return s.LoadBytes(func(path, value []byte) error { return node(string(path), value) }, session)
 }
@@ -148,8 +148,8 @@ func (s *Snapshot) LoadBytes(node func(path, value []byte) error, session func(i
 // closedEvery is the number of keys between two checks whether the snapshot is being closed.
 const closedEvery = 256
 
-// each passes all keys and their values to fn, which must not keep them. LevelDB's memory has none of
-// them: it is empty when a snapshot has been opened, and checkpoints go to tables at once.
+// each passes all keys and their values to fn, which must not retain them. It reads only the tables, because the
+// memtable is always empty: opening flushes it, and checkpoints write directly to tables.
 func (s *Snapshot) each(fn func(key, value []byte) error) error {
 	levels, release, err := s.db.PinTables()
 	if err != nil {
@@ -201,12 +201,11 @@ func (s *Snapshot) Commit(c *Checkpoint) error {
 	return nil
 }
 
-// transactionPart is how many bytes go to a transaction at a time.
+// transactionPart is the size of the batches in which a checkpoint is written to its LevelDB transaction.
 const transactionPart = 64 << 10
 
-// store writes c as a transaction, which goes straight to tables: it is not written to a journal
-// first, and never is in memory as a whole. Every write to a snapshot in use must be a transaction,
-// also a small one: see doc.go.
+// store writes c as a LevelDB transaction, which bypasses the journal and is never completely in memory. Even a small
+// write to an active snapshot must be a transaction: see the crash rules in doc.go.
 func (s *Snapshot) store(c *Checkpoint) error {
 	defer s.db.Disk.WithoutPauses()()
 	tr, err := s.db.Begin()
@@ -235,8 +234,7 @@ func (s *Snapshot) store(c *Checkpoint) error {
 	return tr.Commit()
 }
 
-// entries returns the keys and values that c is stored as. A key is not read any more once the next
-// one is asked for.
+// entries yields the database keys and values of a checkpoint. A key is valid only until the next one is requested.
 func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 		var key []byte

@@ -70,7 +70,7 @@ func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		s := mustOpenState(t, dir, o)
 		if z, d := s.Applied(); z != 0 || d != 0 {
-			t.Fatalf("a new state: %s, %x; want z = 0, d = 0", z, d)
+			t.Fatalf("new snapshot: zxid = %s, digest = %x; want 0, 0", z, d)
 		}
 		mustCommit(t, s, &Checkpoint{
 			Zxid: wire.MakeZxid(1, 7), Digest: 1 << 63,
@@ -83,15 +83,15 @@ func TestSnapshot_KeepsCommittedCheckpoints(t *testing.T) {
 			Sessions: []SessionValue{{5, nil}, {6, []byte{}}},
 		})
 		if err := s.Commit(&Checkpoint{Zxid: wire.MakeZxid(1, 8)}); err == nil {
-			t.Error("committed a checkpoint of the past")
+			t.Error("committed a checkpoint older than the snapshot, want an error")
 		}
 		for range 2 {
 			nodes, sessions, _ := disktest.Load(t, s)
 			if want := map[string]string{"/": "", "/a": "A", "/c": "CC"}; !maps.Equal(nodes, want) {
-				t.Errorf("nodes: %q; want nodes equal to want", nodes)
+				t.Errorf("nodes = %q, want those of the checkpoints", nodes)
 			}
 			if want := map[int64]string{-1: "minus", 1 << 60: "plus", 6: ""}; !maps.Equal(sessions, want) {
-				t.Errorf("sessions: %v; want sessions equal to want", sessions)
+				t.Errorf("sessions = %v, want those of the checkpoints", sessions)
 			}
 			if z, d := s.Applied(); z != wire.MakeZxid(1, 9) || d != 42 {
 				t.Errorf("applied zxid = %s, digest = %x; want 0x100000009, 2a", z, d)
@@ -138,7 +138,7 @@ func TestSnapshot_LoadStopsAtCallbackError(t *testing.T) {
 	calls := 0
 	err := s.Load(func(string, []byte) error { calls++; return stop }, nil)
 	if !errors.Is(err, stop) || calls != 1 {
-		t.Errorf("got %v after %d calls; want stop, calls = 1", err, calls)
+		t.Errorf("got %v after %d calls; want the callback's error after 1 call", err, calls)
 	}
 	s.Close()
 	if err := s.Commit(&Checkpoint{Zxid: 2}); !errors.Is(err, diskerr.ErrClosed) {
@@ -155,7 +155,7 @@ func settles(t *testing.T, what string, size func() int64, limit int64) {
 	deadline := time.Now().Add(30 * time.Second)
 	for size() > limit {
 		if time.Now().After(deadline) {
-			t.Fatalf("%s: %d bytes on disk, not %d", what, size(), limit)
+			t.Fatalf("%s: %d bytes on disk, want at most %d", what, size(), limit)
 		}
 		time.Sleep(time.Millisecond)
 	}
@@ -179,7 +179,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: writeBuffer / 4}
 	many := 5000
-	if raceDetector || !servertest.LongEnabled() { // with fewer znodes
+	if raceDetector || !servertest.LongEnabled() { // use fewer znodes
 		many /= 5
 		o.WriteBuffer /= 4
 	}
@@ -194,7 +194,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	}
 	t.Logf("live %d, at most %d after an overwriting, %d after all", live, peak, s.Size())
 	if peak > 4*live {
-		t.Errorf("%d bytes on disk for %d live", peak, live)
+		t.Errorf("too much garbage: %d bytes on disk for %d live bytes", peak, live)
 	}
 	settles(t, "overwritten", s.Size, 2*live)
 	if raceDetector {
@@ -225,13 +225,13 @@ func TestSnapshot_CancelWaitsUnblocksCommit(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})
 	defer s.Close()
-	s.garbage.running, s.garbage.share = make(chan struct{}), -1 // a compaction that does not end, and much waste
+	s.garbage.running, s.garbage.share = make(chan struct{}), -1 // simulate an endless compaction and much garbage
 	defer func() { s.garbage.running = nil }()
 	done := make(chan error)
 	go func() { done <- s.Commit(&Checkpoint{Zxid: 1, LiveBytes: 1 << 30}) }()
 	select {
 	case err := <-done:
-		t.Fatalf("it does not wait: %v", err)
+		t.Fatalf("Commit did not wait for the compaction: %v", err)
 	case <-time.After(20 * time.Millisecond):
 	}
 	s.CancelWaits()
@@ -241,13 +241,12 @@ func TestSnapshot_CancelWaitsUnblocksCommit(t *testing.T) {
 			t.Error(err)
 		}
 	case <-time.After(20 * time.Second):
-		t.Fatal("it waits")
+		t.Fatal("Commit still waits after CancelWaits")
 	}
 }
 
-// compacted waits until no compaction runs. When Close ends one, LevelDB sends its
-// result on a closed channel and recovers. That does no harm, but the race detector
-// reports it.
+// compacted waits until no compaction runs. If Close interrupts one, LevelDB sends the result on a closed channel and
+// recovers. That is harmless, but the race detector reports it.
 func compacted(s *Snapshot) {
 	s.garbage.mu.Lock()
 	running := s.garbage.running

@@ -13,8 +13,8 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// directory is the storage of a LevelDB database. It reads the server's tables on the disk, and has all other
-// files in memory, also those that are written.
+// directory is a LevelDB storage that never changes the disk. It reads the server's tables in place, and keeps all
+// other files, including new ones, in memory.
 type directory struct {
 	path string
 	view *View
@@ -24,7 +24,7 @@ type directory struct {
 	files map[storage.FileDesc]*content
 }
 
-// content is the content of a file: bytes, or the file on the disk.
+// content is a file of a directory: either bytes in memory, or a reference to the file on disk.
 type content struct {
 	bytes  []byte
 	onDisk bool
@@ -177,7 +177,8 @@ func (w *writer) Write(b []byte) (int, error) {
 func (*writer) Sync() error  { return nil }
 func (*writer) Close() error { return nil }
 
-// Reopen lets a recovery resume the newest segment's journal, as it does on the disk. A recovery appends nothing.
+// Reopen lets log recovery resume the newest segment's journal, as it would on a real disk. The returned file refuses
+// writes; recovery appends nothing.
 func (d *directory) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	return resumed(filepath.Join(d.path, fd.String())), nil
 }

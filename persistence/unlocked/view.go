@@ -11,20 +11,20 @@ import (
 	"troupe/persistence"
 )
 
-// View shows a server's files as they are when they are opened. It implements durable.FileSystem.
+// View is a read-only view of a server's files, which may be in use. It implements durable.FileSystem.
 type View struct {
 	mu      sync.Mutex
 	removed []string         // directories that the view does not show, since they were removed through it
 	written map[string]int64 // bytes written through the view, by directory
 }
 
-// New returns a View in which nothing was removed.
+// New returns a new View.
 func New() *View { return &View{written: make(map[string]int64)} }
 
-// blockBytes is the most that a file takes on a disk besides its content.
+// blockBytes is the maximum disk space that a file takes in addition to its content.
 const blockBytes = 4096
 
-// WrittenBytes returns about how much space the files that were written below dir would have taken on the disk.
+// WrittenBytes estimates the disk space that the files written through the view below dir would have taken.
 func (v *View) WrittenBytes(dir string) (bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

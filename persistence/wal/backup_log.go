@@ -26,8 +26,7 @@ type CommittedLog struct {
 // CommittedLog returns a view of the log up to the committed zxid upto.
 func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog { return &CommittedLog{log: l, Upto: upto} }
 
-// Read returns records in order, from the first whose zxid is from or more, as Log.Read does. After the last record, it
-// returns none.
+// Read is like Log.Read, but returns no record after c.Upto.
 func (c *CommittedLog) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from > c.Upto {
 		return nil, nil

@@ -19,8 +19,7 @@ const benchRecord = 1 << 10
 
 var benchBatches = []int{1, 10, 100}
 
-// BenchmarkAppend is one synced batch of 1 KiB records per operation.
-// BenchmarkRaw is the floor below it.
+// BenchmarkAppend appends one synced batch of 1 KiB records per operation. BenchmarkRaw is its baseline.
 func BenchmarkAppend(b *testing.B) {
 	for _, n := range benchBatches {
 		b.Run(fmt.Sprint("batch=", n), func(b *testing.B) {
@@ -44,7 +43,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkRaw appends the same bytes to a file and calls fdatasync.
+// BenchmarkRaw is the baseline for BenchmarkAppend: it appends the same bytes to a plain file and calls fdatasync.
 func BenchmarkRaw(b *testing.B) {
 	for _, n := range benchBatches {
 		b.Run(fmt.Sprint("batch=", n), func(b *testing.B) {
@@ -121,7 +120,7 @@ func BenchmarkOpen(b *testing.B) {
 		nodes := 0
 		count := func(string, []byte) error { nodes++; return nil }
 		if err := s.Load(count, func(int64, []byte) error { return nil }); err != nil || nodes != 200000 {
-			b.Fatalf("got %d nodes, %v; want no error, nodes = 200000", nodes, err)
+			b.Fatalf("got %d nodes, %v; want 200000", nodes, err)
 		}
 	}
 	s.Close()

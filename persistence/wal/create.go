@@ -42,7 +42,7 @@ func (l *Log) Imported() (adopted, unverified bool) {
 	return l.importState != notImported, l.importState == ImportUnverified
 }
 
-// InitialState is the metadata of an empty log that follows a received or imported snapshot at zxid low.
+// InitialState is the metadata of an empty log that follows a received or imported snapshot at SnapshotZxid.
 type InitialState struct {
 	SnapshotZxid, Committed     wire.Zxid
 	AcceptedEpoch, CurrentEpoch wire.Epoch

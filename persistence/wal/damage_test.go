@@ -53,14 +53,14 @@ func makeLog(t *testing.T) (dir string, all []schema.Entry) {
 	return dir, all
 }
 
-// The files of the log that makeLog writes, which it does once.
+// These cache the files of the log that makeLog writes, so that it is written only once.
 var (
 	image      sync.Once
 	imageFiles map[string][]byte
 )
 
-// TestDamage_TornTailIsDroppedAndReported checks that a log recovers from the torn end that a crash leaves, and reports
-// how it ended.
+// TestDamage_TornTailIsDroppedAndReported checks that a log recovers from the torn tail that a crash leaves, and
+// reports it.
 func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -88,7 +88,7 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 			l, r := mustOpenLog(t, dir, disktest.NoSyncOptions())
 			want := all[:len(all)-c.lost]
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, want) {
-				t.Errorf("got %d records of %d; want the expected entries", len(got), len(want))
+				t.Errorf("got %d records of %d; want all records before the damage", len(got), len(want))
 			}
 			if r.Tail != c.tail || r.Records != uint64(len(want)) || (r.DroppedBytes == 0) != (c.tail == ldb.TailClean) {
 				t.Errorf("got recovery %+v, want tail %v and %d records", r, c.tail, len(want))
@@ -128,7 +128,7 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 				t.Errorf("got %d records, %+v, %v; want %d records and tail %v", len(got), e, err, c.records, c.tail)
 			}
 			if want := []int{third, len(whole)}[c.records-2]; c.tail == ldb.TailClean && e.Size != int64(want) {
-				t.Errorf("ends at %d, not at %d", e.Size, want)
+				t.Errorf("the journal ends at %d, want %d", e.Size, want)
 			}
 		})
 	}
@@ -223,8 +223,8 @@ func TestDamage_CorruptLogIsRefusedAndLeftUnchanged(t *testing.T) {
 	}
 }
 
-// TestDamage_CorruptTableIsDetectedOnRead checks that damage in a table is noticed when it is read, and that all
-// records before it are right.
+// TestDamage_CorruptTableIsDetectedOnRead checks that a corrupt table is detected when it is read, and that all records
+// before the corruption are correct.
 func TestDamage_CorruptTableIsDetectedOnRead(t *testing.T) {
 	dir, all := makeLog(t)
 	disktest.EditFile(t, disktest.LastFile(t, dir, "*.ldb"), disktest.FlipBit(func(n int) int { return n / 2 }))
@@ -249,7 +249,7 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	dir := t.TempDir()
 	var l *Log
 	for e := range wire.Epoch(4) {
-		l, _ = mustOpenLog(t, dir, disktest.NoSyncOptions()) // LevelDB writes the records of the time before to a table
+		l, _ = mustOpenLog(t, dir, disktest.NoSyncOptions()) // LevelDB flushes the previous records to a table
 		disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 200*wire.Zxid(e)+1, 100, 200), 0)
 		if e < 3 {
 			l.Close()
@@ -272,8 +272,8 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	}
 }
 
-// TestDamage_MissingRecordIsDetected changes single keys through LevelDB, so that all its checksums are right. The
-// log notices that by the chain of its records.
+// TestDamage_MissingRecordIsDetected changes single keys through LevelDB, so that LevelDB's checksums stay valid. The
+// log must detect that, because each record names its predecessor.
 func TestDamage_MissingRecordIsDetected(t *testing.T) {
 	for name, f := range map[string]func(l *Log) error{
 		"a record lost":  func(l *Log) error { return l.db.LevelDB.Delete(recordKey(500), l.db.Write) },
@@ -306,7 +306,7 @@ func TestDamage_MissingRecordIsDetected(t *testing.T) {
 				err = l.Scan(0, func(schema.Entry) error { return nil })
 			}
 			if !errors.Is(err, diskerr.ErrDamaged) {
-				t.Errorf("not found damaged: %v; want ErrDamaged", err)
+				t.Errorf("got %v; want ErrDamaged", err)
 			}
 		})
 	}

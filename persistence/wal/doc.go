@@ -34,14 +34,14 @@
 //	"msegments"        next(u32), then number(u32) low zxid(u64) low index(u64) of each
 //	                   segment, in order; low is the last record before it
 //	"mepochs"          from(u64) to(u64), then zxids (u64 each) of the records between them
-//	                   that end an epoch: what elections ask for (log_epochs.go). It may
+//	                   that end an epoch, which elections need (log_epochs.go). It may
 //	                   be missing
 //	"msince"           milliseconds since 1970 (u64) of the first start that timed
 //	                   containers which never had a child. An older version ignores it
 //	"mvouches"         01: not intact, 02: intact; none: intact if it has records, see
 //	                   Log.IsIntact. An older version ignores it on a standalone server
-//	"mhistory"         first epoch(u32) number(u64) of each of the latest terms and marks, in order
-//	                   (log_history.go). Commit 2588b20 and those before ignore it
+//	"mhistory"         first epoch(u32) number(u64) of each entry of the epoch history, in order
+//	                   (log_history.go). Releases up to commit 2588b20 ignore it
 //	"madopted"         01 or 02 (create.go): the data were imported, and no
 //	                   epoch was entered since. An older version ignores it
 //
@@ -69,8 +69,8 @@
 //
 // # Crash rules
 //
-// One Append is one LevelDB batch, one journal record and one sync: after a crash it is there whole or not at all, and
-// it is there if it was acknowledged. The same holds for a Set method, an EnterEpoch, a step of Trim (which moves low
+// One Append is one LevelDB batch, one journal record and one sync: after a crash it is complete or absent, and
+// it is present if it was acknowledged. The same holds for a Set method, an EnterEpoch, a step of Trim (which moves low
 // in the same batch), and a TruncateAfter within a segment. TruncateAfter removes whole segments from the last to the
 // first, and a crash may leave some.
 //
@@ -78,14 +78,14 @@
 //
 //   - After a torn or corrupt tail, the chain of all remaining records is checked. Otherwise Scan finds lost or
 //     exchanged records by the chain.
-//   - The last batch of the newest segment is written again: after a failed sync, data can be read that are not on the
-//     disk.
+//   - The last batch of the newest segment is written again: after a failed sync, the page cache may show data that
+//     the disk lacks.
 //   - Of a full segment, only the names and sizes of the files are checked. The rest is
 //     checked when it is read. A crash cannot have cut a full segment, so it is damaged
-//     if it ends badly, or elsewhere than where the next segment begins.
+//     if it has a bad tail, or does not end where the next segment begins.
 //
-// A log that has lost its last synced writes looks as if it had always ended there. OpenWatermarked tells by the high watermark
-// (watermark.go), and CheckSnapshotZxid if the snapshot is at a later zxid: both are an ErrDamaged. Where neither
-// knows, only the other members do. So a log that had TailCorrupt, or was created empty, does not count as intact until
+// A log that has lost its last synced writes looks valid. OpenWatermarked detects the loss by the high watermark
+// (watermark.go), and CheckSnapshotZxid if the snapshot is ahead of the log: both return ErrDamaged. Otherwise only
+// the other members can detect it. So a log that had TailCorrupt, or was created empty, does not count as intact until
 // its server has entered an epoch.
 package wal

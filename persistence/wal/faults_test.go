@@ -58,7 +58,7 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 				}
 			}
 			if a, _ := l.Epochs(); l.LastZxid() != 10 || a != 0 || l.CommittedZxid() != 0 || firstOf(l) != 1 {
-				t.Errorf("last %s, epoch %d, committed %s: as if it had been written", l.LastZxid(), a, l.CommittedZxid())
+				t.Errorf("last = %s, epoch = %d, committed = %s; want the values from before the failed write", l.LastZxid(), a, l.CommittedZxid())
 			}
 			if got := disktest.Scan(t, l, 0); len(got) < 10 || !disktest.SameEntries(got[:10], all[:10]) {
 				t.Errorf("reading after a failed write: %d records", len(got))
@@ -76,8 +76,8 @@ func TestFault_FailedWriteStopsAllWrites(t *testing.T) {
 	}
 }
 
-// TestFault_FailedWriteStopsConcurrentWriters checks that the first failure stops all writes for all writers. LevelDB
-// alone would accept a write after another writer's failed one, acknowledge it and lose it.
+// TestFault_FailedWriteStopsConcurrentWriters checks that the first failure stops all writers. LevelDB by itself would
+// accept a write after another writer's failed one, acknowledge it, and lose it.
 func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -129,8 +129,8 @@ func TestFault_FailedWriteStopsConcurrentWriters(t *testing.T) {
 	}
 }
 
-// TestFault_NoIOErrorLosesAcknowledgedRecords checks that no acknowledged record is lost when any operation of
-// the disk fails, also in the background, and power is lost then.
+// TestFault_NoIOErrorLosesAcknowledgedRecords fails each disk operation in turn, including background ones, and then
+// cuts the power. No acknowledged record may be lost.
 func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -144,7 +144,8 @@ func TestFault_NoIOErrorLosesAcknowledgedRecords(t *testing.T) {
 	})
 }
 
-// TestFault_LogReopensAfterAnyIOError checks that the log can be reopened and written after such a failure.
+// TestFault_LogReopensAfterAnyIOError checks that the log can be reopened and written after any disk operation has
+// failed.
 func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -163,7 +164,8 @@ func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 	})
 }
 
-// anyOperation appends, five at a time, until an operation of the disk fails.
+// anyOperation makes each disk operation fail in turn. It appends five records at a time until the failure, and passes
+// the disk to the callback then.
 func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(disk *faultfs.Disk, acked int)) {
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta, faultfs.Remove} {
 		stopped := 0
@@ -213,7 +215,7 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 		t.Fatalf("append to a full disk: %v", err)
 	}
 	l.Close()
-	// Opening writes, too. On a full disk it fails, and loses nothing.
+	// Opening also writes to the disk. On a full disk it must fail without losing records.
 	disk.SetQuota(disk.UsedBytes())
 	if _, _, err := Open("log", o); !errors.Is(err, diskerr.ErrFull) || !strings.Contains(err.Error(), "free some") {
 		t.Fatalf("open on a full disk: %v", err)
@@ -265,7 +267,7 @@ func TestFault_GettersDoNotWaitForSync(t *testing.T) {
 	<-g.syncing
 	a, c := l.Epochs()
 	if a != 0 || c != 0 || l.LastZxid() != 1 || l.CommittedZxid() != 0 || l.RecordCount() != 1 || l.ClusterID() != "" {
-		t.Errorf("last %s, committed %s, before they are durable", l.LastZxid(), l.CommittedZxid())
+		t.Errorf("last = %s and committed = %s are visible before they are durable", l.LastZxid(), l.CommittedZxid())
 	}
 	g.proceed <- true
 	if err := <-done; err != nil || l.LastZxid() != 2 || l.CommittedZxid() != 1 {
@@ -300,7 +302,7 @@ func TestLog_TrimFreesDiskSpace(t *testing.T) {
 	t.Logf("appended %d, retained at most %d, on disk at most %d, at last %d for %d records",
 		int(last)*size, retained, peak, l.Size(), l.RecordCount())
 	if peak > 3*retained {
-		t.Errorf("%d bytes on disk for %d retained", peak, retained)
+		t.Errorf("too much disk use: %d bytes for %d bytes of retained records", peak, retained)
 	}
 	settles(t, "trimmed", l.Size, 2*keep*size)
 	if err := l.Trim(1 << 40); err != nil {

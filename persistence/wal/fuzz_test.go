@@ -56,7 +56,7 @@ func FuzzMeta(f *testing.F) {
 	})
 }
 
-// walkAll collects the whole records of a journal.
+// walkAll returns the complete records of a journal, and how the journal ends.
 func walkAll(b []byte) (records [][]byte, e ldb.JournalTail, err error) {
 	var open []byte
 	e, err = ldb.WalkJournal(bytes.NewReader(b), func(c ldb.Fragment) error {

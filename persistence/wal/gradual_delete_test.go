@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestRemoveJournals_LeavesHardLinkedFilesIntact: a journal is shortened once it has no name, and never while a hard
-// link has it.
+// TestRemoveJournals_LeavesHardLinkedFilesIntact checks that a deleted journal is truncated only if no hard link to it
+// remains.
 func TestRemoveJournals_LeavesHardLinkedFilesIntact(t *testing.T) {
 	for linked, want := range map[bool]int64{false: releaseStep, true: 3 * releaseStep} {
 		dir := t.TempDir()

@@ -7,16 +7,15 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// skipUnderRace skips tests in which LevelDB's compaction fails, since the race detector would
-// report LevelDB: the caller that waits for the compaction closes the channel on which the
-// compaction may still answer, and the compaction recovers from that.
+// skipUnderRace skips, under the race detector, a test that makes a LevelDB compaction fail. LevelDB then has a
+// harmless race: the waiting caller closes the channel on which the compaction sends its result.
 func skipUnderRace(t *testing.T) {
 	if raceDetector {
 		t.Skip("LevelDB closes a channel beside a send when a compaction fails")
 	}
 }
 
-// rounds returns how often a test repeats something: less often in its short form.
+// rounds returns the number of repetitions for a short or a long test run.
 func rounds(short, long int) int {
 	if servertest.LongEnabled() {
 		return long
@@ -30,7 +29,7 @@ func settles(t *testing.T, what string, size func() int64, limit int64) {
 	deadline := time.Now().Add(30 * time.Second)
 	for size() > limit {
 		if time.Now().After(deadline) {
-			t.Fatalf("%s: %d bytes on disk, not %d", what, size(), limit)
+			t.Fatalf("%s: %d bytes on disk, want at most %d", what, size(), limit)
 		}
 		time.Sleep(time.Millisecond)
 	}

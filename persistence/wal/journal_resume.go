@@ -13,10 +13,9 @@ import (
 	"troupe/persistence/internal/ldb"
 )
 
-// openJournal opens a segment that an earlier process wrote with a journalWriter, and passes its
-// records to visit. LevelDB would read and sort all of it, and hold it in memory. The result is nil
-// if the directory holds anything else than one journal with records and a clean end: LevelDB then
-// repairs it, or finds what is wrong.
+// openJournal opens a segment that a journalWriter wrote earlier, and passes its records to visit. It bypasses LevelDB,
+// which would sort the whole segment in memory. It returns nil unless the directory has exactly one journal, with
+// records and a clean tail; the caller then falls back to LevelDB, which repairs or reports the problem.
 func openJournal(dir string, o ldb.Options, visit func(record) error) (*journalWriter, error) {
 	s, err := ldb.OpenStorage(dir, o)
 	if err != nil {
@@ -54,8 +53,8 @@ func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record
 	return err == nil && j.seq > 0, err
 }
 
-// resumeJournal opens a segment as openJournal does, and makes it ready for more batches. LevelDB
-// would first write all its records once more, as a table.
+// resumeJournal is like openJournal, but also prepares the segment for appends. Opening it with LevelDB would first
+// rewrite all its records as a table.
 func resumeJournal(dir string, o ldb.Options, visit func(record) error) (*journalWriter, error) {
 	j, err := openJournal(dir, o, visit)
 	if j == nil {
@@ -80,8 +79,8 @@ func (j *journalWriter) resume() (err error) {
 	return j.rewriteLast()
 }
 
-// readAll reads the journal up to size. If records were removed from it, or it has another format,
-// seq stays 0.
+// readAll passes the records in the first size bytes of the journal to visit. It leaves j.seq at 0 if the journal has
+// deletions or another format, in which case LevelDB must open it.
 func (j *journalWriter) readAll(size int64, visit func(record) error) error {
 	j.durable = size
 	p, err := j.read(&ldb.AllKeys)
@@ -135,8 +134,7 @@ func (j *journalWriter) rewriteLast() error {
 	return j.file.Sync()
 }
 
-// continueAt prepares the encoder so that the next batch fits after size bytes of journal, whose
-// last block may be partly used.
+// continueAt positions the journal encoder at offset size, which may lie in the middle of a block.
 func (j *journalWriter) continueAt(size int64) error {
 	j.into = journal.NewWriter(&j.out)
 	if used := size % ldb.BlockSize; used > 0 {

@@ -80,8 +80,8 @@ func withFaultyDisk(t *testing.T) (*faultfs.Disk, ldb.Options, *Log, *rand.Rand)
 	return disk, o, l, rnd
 }
 
-// TestJournalWriter_RewritesLastBatchOnResume has a failed sync before a start. The operating system still shows
-// the last batch, but the disk has lost it. So the start must write it again.
+// TestJournalWriter_RewritesLastBatchOnResume restarts after a failed sync. The page cache still shows the last batch,
+// but the disk has lost it, so the restart must write it again.
 func TestJournalWriter_RewritesLastBatchOnResume(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
 	disk.FailNth(faultfs.Sync, 1, os.ErrDeadlineExceeded)
@@ -110,29 +110,29 @@ func TestJournalWriter_RewritesLastBatchOnResume(t *testing.T) {
 	}
 }
 
-// TestJournalWriter_ResumesAfterFailedSync has the failed sync before a Close and a start. Records that are then written
-// after the batch must survive a power loss.
+// TestJournalWriter_ResumesAfterFailedSync closes and reopens the log after a failed sync. Records that are appended
+// afterwards must survive a power loss.
 func TestJournalWriter_ResumesAfterFailedSync(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
 	if want, last, err := afterFailedSync(t, disk, o, l, rnd); err != nil || last != want {
-		t.Errorf("last %s, not %s: %v", last, want, err)
+		t.Errorf("last zxid = %s, want %s; error: %v", last, want, err)
 	}
 }
 
-// TestKnown_ZOOKEEPER4882 puts a known bug in: after a failed sync, the server trusts what the operating system still
-// shows, and does not write it again. Acknowledged records after it are then lost with the power.
+// TestKnown_ZOOKEEPER4882 plants ZooKeeper's bug of that number: after a failed sync, the server trusts the page cache
+// and does not rewrite the batch. A power loss must then lose later acknowledged records.
 func TestKnown_ZOOKEEPER4882(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
 	disk.IgnoreRewrites()
 	want, last, err := afterFailedSync(t, disk, o, l, rnd)
 	if err == nil && last == want {
-		t.Error("nothing is lost")
+		t.Error("the planted bug lost no record")
 	}
 	t.Logf("%s was acknowledged; after the loss of power the log ends at %s: %v", want, last, err)
 }
 
-// afterFailedSync writes records after a batch whose sync has failed, and cuts the power. It returns the last record
-// that was acknowledged, and the last one that is left.
+// afterFailedSync appends records after a batch whose sync has failed, and cuts the power. It returns the zxids of the
+// last acknowledged record and of the last surviving one.
 func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rnd *rand.Rand) (want, last wire.Zxid, err error) {
 	t.Helper()
 	l.Close()
@@ -172,8 +172,9 @@ func TestJournalWriter_RefusesNewerFormat(t *testing.T) {
 	}
 }
 
-// TestJournalWriter_HonorsSuspectMarkerOfEarlierStart has a start before that found a damaged end, and crashed before
-// the log's meta data said so. This start does not find the damage, but only the mark.
+// TestJournalWriter_HonorsSuspectMarkerOfEarlierStart simulates a start that dropped a corrupt tail, and crashed before
+// it recorded that in the log's metadata. The next start finds only ldb.SuspectMarker, and must mark the log as not
+// intact.
 func TestJournalWriter_HonorsSuspectMarkerOfEarlierStart(t *testing.T) {
 	l, o, _ := withJournalWriter(t)
 	if err := l.EnterEpoch(9, "x"); err != nil {

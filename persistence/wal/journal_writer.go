@@ -19,11 +19,10 @@ import (
 	"troupe/wire"
 )
 
-// journalWriter writes the log's newest segment without running LevelDB. It appends batches to the
-// one journal of an empty database, in LevelDB's own format, so a closed segment is a LevelDB
-// database like any other. LevelDB itself would also keep every batch sorted in memory for readers,
-// which the newest segment hardly ever has; that is a sixth of what a write costs. Readers of the
-// newest segment get a journalCursor.
+// journalWriter writes the log's newest segment without running LevelDB. It appends batches to the only journal of an
+// empty database, in LevelDB's own format, so a closed segment is an ordinary LevelDB database. That avoids LevelDB's
+// memtable, which accounts for a sixth of the cost of a write, and only helps readers. The newest segment has few
+// readers, and they get a journalCursor.
 type journalWriter struct {
 	dir  string
 	disk *ldb.Disk
@@ -57,8 +56,8 @@ type removal struct {
 // blocksPerMark is the spacing of the sparse index, and so the most blocks that a reader scans before its first record.
 const blocksPerMark = 4
 
-// newJournalWriter creates a segment in a new directory. It fills the journal with zeros ahead of
-// the records, and stops doing so once wanted is closed.
+// newJournalWriter creates a segment in a new directory, and preallocates its journal. Preallocation stops early when
+// wanted is closed.
 func newJournalWriter(dir string, o ldb.Options, wanted <-chan struct{}) (*journalWriter, error) {
 	s, err := ldb.OpenStorage(dir, o)
 	if err != nil {
@@ -124,8 +123,8 @@ func (j *journalWriter) commit(b *leveldb.Batch, first wire.Zxid) error {
 	return nil
 }
 
-// mark adds an entry to the index for a batch that begins in a block, unless there is one close
-// before it.
+// mark adds a batch that begins in block to the sparse index, unless the previous entry is fewer than blocksPerMark
+// blocks away.
 func (j *journalWriter) mark(first wire.Zxid, block int64) {
 	if n := len(j.marks); n == 0 || block >= j.marks[n-1].block+blocksPerMark {
 		j.marks = append(j.marks, mark{first, block})
@@ -215,7 +214,7 @@ type journalCursor struct {
 	in      ldb.JournalReader
 	within  *util.Range
 	removed []removal
-	limit   []byte // the current batch's records from this key on are truncated or out of range
+	limit   []byte // exclusive bound: later keys of the current batch are truncated or out of range
 	batch   leveldb.Batch
 	bytes   []byte      // the current batch, encoded
 	at      int64       // offset in the file where the batch begins
@@ -282,8 +281,8 @@ func (p *journalCursor) Put(key, value []byte) {
 	}
 }
 
-// Delete implements leveldb.BatchReplay. There is nothing to do: the cursor knows all removals and
-// skips what they delete.
+// Delete implements leveldb.BatchReplay. It only notes that the journal has deletions: the cursor already skips the
+// deleted records, using p.removed.
 func (p *journalCursor) Delete([]byte) { p.deletes = true }
 
 func (p *journalCursor) Key() []byte   { return p.now[0] }

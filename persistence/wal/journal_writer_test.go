@@ -17,8 +17,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// withJournalWriter opens a log whose newest segment is written by a journalWriter. It has many
-// blocks, records longer than these, and the ends of two epochs.
+// withJournalWriter opens a log whose newest segment is written by a journalWriter. The segment has many blocks,
+// records that span blocks, and two epoch ends.
 func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry) {
 	t.Helper()
 	o = disktest.NoSyncOptions()
@@ -40,7 +40,7 @@ func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry)
 			from += wire.Zxid(n)
 		}
 		add(from, 1, 3*ldb.BlockSize)
-		add(from+1, 1, ldb.BlockSize-recordHeader-40) // about where a block ends
+		add(from+1, 1, ldb.BlockSize-recordHeader-40) // a record of about one block
 	}
 	if n := l.segments.newest(); n.journal == nil || len(n.journal.marks) < 3 {
 		t.Fatalf("got %d index marks, want at least 3", len(n.journal.marks))
@@ -60,7 +60,7 @@ func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
 		}
 	}
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
-		t.Errorf("got %d records of %d; want got equal to all", len(got), len(all))
+		t.Errorf("got %d records, want the %d appended ones", len(got), len(all))
 	}
 	want := []wire.Zxid{all[len(all)-1].Zxid}
 	for i := len(all) - 1; i > 0; i-- {
@@ -69,7 +69,7 @@ func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
 		}
 	}
 	if ends, err := l.EpochEnds(0); err != nil || !slices.Equal(ends, want) {
-		t.Errorf("epochs end at %v, not at %v: %v", ends, want, err)
+		t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
 	}
 	before := left()
 	add(100)
-	beside := before - left() - 100 // the record
+	beside := before - left() - 100 // the overhead of one record in the journal
 	add(left() - beside - ldb.FragmentHeader)
 	if left() != ldb.FragmentHeader {
 		t.Fatalf("%d bytes are left of the block", left())
@@ -98,7 +98,7 @@ func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
 	add(300)
 	add(300)
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
-		t.Errorf("got %d records of %d; want got equal to all", len(got), len(all))
+		t.Errorf("got %d records, want the %d appended ones", len(got), len(all))
 	}
 }
 
@@ -106,7 +106,7 @@ func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
 // journalWriter continues after each truncation.
 func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 	l, o, all := withJournalWriter(t)
-	l.o.SegmentBytes *= 2 // there is room for more
+	l.o.SegmentBytes *= 2 // leave room for more records in this segment
 	rnd, writer := rand.New(rand.NewSource(4)), l.segments.newest().journal
 	low := slices.IndexFunc(all, func(e schema.Entry) bool { return e.Zxid > l.segments.newest().low.zxid })
 	for i := range 12 {
@@ -144,11 +144,11 @@ func TestJournalWriter_ContinuesAfterTruncation(t *testing.T) {
 			want = addEnd(want, all[k].Zxid)
 		}
 		if ends, err := l.EpochEnds(0); err != nil || !slices.Equal(ends, want) {
-			t.Errorf("epochs end at %v, not at %v: %v", ends, want, err)
+			t.Errorf("epoch ends = %v, want %v; error: %v", ends, want, err)
 		}
 	}
 	if l.segments.newest().journal != writer {
-		t.Error("there is another journalWriter")
+		t.Error("the truncation replaced the journalWriter, want the same one")
 	}
 	l.Close()
 	l, r := mustOpenLog(t, l.db.Dir, o)
@@ -169,7 +169,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	disktest.MustAppend(t, l, more, 0)
 	all = append(all[:cut:cut], more...)
 	if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
-		t.Errorf("got %d records of %d; want got equal to all", len(got), len(all))
+		t.Errorf("got %d records, want the %d appended ones", len(got), len(all))
 	}
 	l.Close()
 	l, r := mustOpenLog(t, l.db.Dir, o)
@@ -189,7 +189,7 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	}
 }
 
-// byLevelDB reads the records of a segment that continue after low, and where they end.
+// byLevelDB reads with LevelDB the records of a segment that follow low, and returns them with the last one's position.
 func byLevelDB(t *testing.T, s storage.Storage, low position) (all []schema.Entry, last position) {
 	t.Helper()
 	defer s.Close()
@@ -228,7 +228,7 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // as any journal has
+	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // every journal gets a small preallocation
 		t.Errorf("%d bytes are used, %d counted", used, tp.disk.Size())
 	}
 	disk.SetQuota(2 * size)
@@ -240,8 +240,8 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestJournalWriter_StopsPreallocatingForWaitingWriter checks that a journal is not preallocated while somebody waits
-// for the segment.
+// TestJournalWriter_StopsPreallocatingForWaitingWriter checks that preallocation stops when an append waits for the
+// segment.
 func TestJournalWriter_StopsPreallocatingForWaitingWriter(t *testing.T) {
 	disk, wanted := faultfs.New(1, nil), make(chan struct{})
 	close(wanted)
@@ -250,7 +250,7 @@ func TestJournalWriter_StopsPreallocatingForWaitingWriter(t *testing.T) {
 		t.Fatal(err)
 	}
 	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes {
-		t.Errorf("%d bytes are used", used)
+		t.Errorf("disk usage = %d bytes, want no full preallocation", used)
 	}
 	b := new(leveldb.Batch)
 	b.Put(recordKey(1), make([]byte, 10*ldb.PreallocateBytes))
@@ -271,9 +271,9 @@ func TestJournalWriter_ReadFailsOnCrashedDisk(t *testing.T) {
 		t.Fatal("an append succeeds after the crash")
 	}
 	if es, err := l.Read(l.LastZxid(), 100); err == nil {
-		t.Errorf("%d records are read", len(es))
+		t.Errorf("read %d records from a crashed disk, want an error", len(es))
 	}
 	if err := l.Scan(0, func(schema.Entry) error { return nil }); err == nil {
-		t.Error("all records are read")
+		t.Error("read all records from a crashed disk, want an error")
 	}
 }

@@ -69,7 +69,7 @@ type extent struct {
 	committed wire.Zxid
 }
 
-// Recovery describes what opening a log found, for one log line.
+// Recovery describes what opening a log found, for the server's startup message.
 type Recovery struct {
 	Created       bool      // there was no log
 	Records       uint64    // records in the log
@@ -77,9 +77,9 @@ type Recovery struct {
 	CommittedZxid wire.Zxid // last zxid known committed
 	Bytes         int64     // size on disk
 	Tail          ldb.Tail  // how the last write ended
-	DroppedBytes  int64     // bytes of a torn or suspect tail that were dropped
-	// CopiedUpTo is set if the files are a copy of a running server's, and lack records that the original had: the last
-	// of those.
+	DroppedBytes  int64     // bytes of a torn or corrupt tail that were dropped
+	// CopiedUpTo is the last zxid of the original log, if the files were copied from a running server and lack some of
+	// its records. Otherwise it is 0.
 	CopiedUpTo wire.Zxid
 }
 
@@ -87,11 +87,11 @@ type Recovery struct {
 // start may add a small one.
 const logTables = 16
 
-// neverCompact is a number of tables that is never reached.
+// neverCompact is a table count that is never reached. As a LevelDB trigger, it disables compactions and write stalls.
 const neverCompact = 1 << 20
 
-// Open opens the log in dir, or creates it. If the log is damaged other than at the tail, as a
-// crash leaves it, Open returns ErrDamaged and leaves the files as they are.
+// Open opens or creates the log in dir. It drops a torn or corrupt tail. For any other damage, it returns ErrDamaged
+// and leaves the files unchanged.
 func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWatermarked(dir, o, nil) }
 
 // OpenWatermarked is like Open, and also verifies and maintains the log's high watermark.
@@ -141,8 +141,8 @@ func (l *Log) recovery() Recovery {
 	}
 }
 
-// written returns the databases that LevelDB writes to: the log's own, and that of the newest
-// segment.
+// written returns the databases that LevelDB writes to: the base database and, unless a journalWriter writes it, the
+// newest segment.
 func (l *Log) written() []*ldb.DB {
 	if newest := l.segments.newest().current(); newest != nil && newest != l.db {
 		return []*ldb.DB{l.db, newest}

@@ -9,9 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Read returns records in order, from the first whose zxid is from or more: at least one, if there
-// is any, and then as many as fit in about maxBytes. It checks what it returns, as Scan does. It
-// costs a seek and may run during an Append.
+// Read returns consecutive records, starting at the first with a zxid of at least from. It returns about maxBytes, but
+// at least one record if there is any. It verifies the records as Scan does, costs one seek, and may run during an
+// Append.
 func (l *Log) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if err := l.db.BeginOp(); err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 	"troupe/wire"
 )
 
-// MaxEpochEnds bounds what EpochEnds returns.
+// MaxEpochEnds is the maximum number of zxids that EpochEnds returns.
 const MaxEpochEnds = 64
 
-// EpochEnds returns the last zxid of each epoch among the records after above: newest first, and at most MaxEpochEnds.
-// Every election needs them, so they are cached in memory and stored with the segment list; otherwise every full
-// segment would must be read.
+// EpochEnds returns the last zxid of each epoch, for the records with zxids greater than above: newest first, and at
+// most MaxEpochEnds. Every election needs them, so they are cached in memory and stored with the segment list;
+// otherwise every full segment would have to be read.
 func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 	if err := l.db.BeginOp(); err != nil {
 		return nil, err
@@ -43,8 +43,8 @@ func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 	return ends, nil
 }
 
-// epochEnds appends this segment's epoch ends to ends, which has those of the later segments. Their oldest epoch may
-// have begun in this segment.
+// epochEnds appends the last zxid of each epoch in this segment to ends, which has those of the later segments. An
+// epoch that continues in the next segment is not added twice.
 func (p *segmentView) epochEnds(ends []wire.Zxid) ([]wire.Zxid, error) {
 	if p.low.zxid.Epoch() == p.end.zxid.Epoch() {
 		return addEnd(ends, p.end.zxid), nil
@@ -63,7 +63,7 @@ func (p *segmentView) epochEnds(ends []wire.Zxid) ([]wire.Zxid, error) {
 	return ends, nil
 }
 
-// findEpochs finds the epochs that end in this part by reading it.
+// findEpochs reads the segment to find the epochs that end in it.
 func (p *segmentView) findEpochs() error {
 	if err := p.open(); err != nil {
 		return err
@@ -139,9 +139,9 @@ func (s *store) findEpochs() error {
 	return nil
 }
 
-// keyEpochs: from(u64) to(u64), and in order the zxids (u64 each) of the last records of epochs
-// between them. It covers the full segments after from; to is the end of the last one. If a log's
-// last full segment ends elsewhere, the entry is out of date and is ignored.
+// keyEpochs caches the epoch ends of the full segments: from(u64) to(u64), then in order the last zxid (u64) of each
+// epoch that ends between them. to is the end of the last full segment. If that segment ends elsewhere now, the entry
+// is stale and is ignored.
 var keyEpochs = ldb.MetaKey("epochs")
 
 // encodeEpochs encodes the last zxid of each epoch that ends in a full segment. It covers the newest consecutive full

@@ -10,7 +10,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// History returns the epoch history: which leaderships the log's records come from, as far as that is known.
+// History returns the epoch history: the leader tenures that produced the log's records, as far as they are known.
 func (l *Log) History() peermsg.History {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -27,7 +27,7 @@ func (l *Log) SetHistory(h peermsg.History) error {
 	return l.set(keyHistory, encodeHistory(h), func() { l.history = h })
 }
 
-// keyHistory: first epoch(u32) and number(u64) of each term, in order.
+// keyHistory holds the epoch history: the first epoch (u32) and the random id (u64) of each leader's tenure, in order.
 var keyHistory = ldb.MetaKey("history")
 
 func encodeHistory(h peermsg.History) (b []byte) {

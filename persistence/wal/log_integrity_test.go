@@ -33,8 +33,8 @@ func TestLog_StandaloneLogWithRecordsIsIntact(t *testing.T) {
 	})
 }
 
-// TestLog_IsIntactOnlyAfterEnteringEpoch checks that a member that begins empty is not intact for the
-// records that its leader sends, until it has entered the epoch.
+// TestLog_IsIntactOnlyAfterEnteringEpoch checks that the log of a member that starts empty is not intact while it
+// receives the leader's records, but only once the member has entered the epoch.
 func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)
@@ -59,8 +59,8 @@ func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
 	})
 }
 
-// TestLog_ResetEpochsKeepsAcceptedEpoch: an empty log forgets the epochs that its server has entered, and keeps its
-// promise.
+// TestLog_ResetEpochsKeepsAcceptedEpoch checks that ResetEpochs clears the current epoch and the cluster id, but keeps
+// the accepted epoch.
 func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)
@@ -73,7 +73,7 @@ func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 		}
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 1)
 		if l.ResetEpochs() == nil {
-			t.Error("a log with records is disowned")
+			t.Error("ResetEpochs succeeded on a log with records, want an error")
 		}
 	})
 }
@@ -97,8 +97,8 @@ func suspect(t *testing.T, seed int64) *faultfs.Disk {
 	return disk
 }
 
-// TestLog_CorruptTailMarksLogNotIntact checks that a log with a damaged end is not intact for its
-// records until an epoch is entered, even if a crash interrupts the opening.
+// TestLog_CorruptTailMarksLogNotIntact checks that a log with a corrupt tail is not intact until an epoch is entered,
+// even if a crash interrupts the opening.
 func TestLog_CorruptTailMarksLogNotIntact(t *testing.T) {
 	t.Parallel()
 	step := 1

@@ -76,7 +76,7 @@ func (l *Log) ContainerAgeBase(now int64) (since int64, err error) {
 	return now, l.set(keySince, binary.BigEndian.AppendUint64(nil, uint64(now)), func() {})
 }
 
-// set writes one meta key. Once it is durable, update sets the field for it.
+// set durably writes one metadata key, and then calls update to set the corresponding field.
 func (l *Log) set(key, value []byte, update func()) error {
 	l.reset()
 	l.batch.Put(key, value)

@@ -9,10 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Scan passes the records from zxid from on (0: from the first) to fn, in order, as the log is when
-// Scan begins. fn may keep what it gets; its error ends the scan and is returned. Scan checks every
-// record, and that none is missing between from and the last. It returns ErrDamaged if one is, and
-// ErrTrimmed if Trim has removed records from from on.
+// Scan passes the records with zxids of at least from (0 means all) to fn, in order, as of the start of the scan. fn
+// may retain them; if it returns an error, Scan stops and returns it. Scan returns ErrDamaged if a record is corrupt or
+// missing, and ErrTrimmed if Trim has removed some of the requested records.
 func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	if err := l.db.BeginOp(); err != nil {
 		return err
@@ -52,8 +51,8 @@ func (r record) continues(at position) error {
 	return nil
 }
 
-// CheckSnapshotZxid checks that the log continues a snapshot at zxid applied: it must neither begin nor end before a
-// gap to the snapshot. Otherwise one of the two was rolled back, which is an ErrDamaged.
+// CheckSnapshotZxid checks that the log covers the snapshot's zxid, applied: the log must neither begin after it nor
+// end before it. Otherwise the log or the snapshot was rolled back, which is an ErrDamaged.
 func (l *Log) CheckSnapshotZxid(applied wire.Zxid) error {
 	e := l.bounds()
 	switch {
@@ -83,8 +82,8 @@ func (l *Log) LastZxid() wire.Zxid {
 // or 0.
 func (l *Log) TrimmedZxid() wire.Zxid { return l.bounds().low.zxid }
 
-// CommittedZxid returns the last zxid known committed, as stored. The leader may have announced a later
-// one since, and records appended last are usually not committed yet.
+// CommittedZxid returns the last zxid that the log has stored as committed. The leader may have committed a later one
+// since, and the newest records are usually not committed yet.
 func (l *Log) CommittedZxid() wire.Zxid { return l.bounds().committed }
 
 // RecordCount returns the number of records in the log.

@@ -41,7 +41,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 		}
 		for _, from := range []wire.Zxid{l.LastZxid() + 1, math.MaxUint64} {
 			if es, err := l.Read(from, 100); err != nil || len(es) != 0 {
-				t.Errorf("read behind the last: %d records, %v", len(es), err)
+				t.Errorf("read after the last record: %d records, %v", len(es), err)
 			}
 		}
 		if es, err := l.Read(wire.MakeZxid(2, 0), 1); err != nil || es[0].Zxid != wire.MakeZxid(3, 1) {
@@ -55,7 +55,7 @@ func TestLog_ReadReturnsRecordsUpToSizeLimit(t *testing.T) {
 		}
 		for _, from := range []wire.Zxid{0, all[99].Zxid} {
 			if _, err := l.Read(from, 100); !errors.Is(err, diskerr.ErrTrimmed) {
-				t.Errorf("read what was trimmed: %v", err)
+				t.Errorf("reading trimmed records: %v, want ErrTrimmed", err)
 			}
 		}
 		if es, err := l.Read(all[100].Zxid, 1); err != nil || es[0].Zxid != all[100].Zxid {
@@ -91,7 +91,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		rnd := rand.New(rand.NewSource(1))
 		l, _ := mustOpenLog(t, dir, o)
 		if ends, err := l.EpochEnds(0); err != nil || len(ends) != 0 {
-			t.Fatalf("of an empty log: %v, %v", ends, err)
+			t.Fatalf("epoch ends of an empty log: %v, %v", ends, err)
 		}
 		var all []schema.Entry
 		for e := wire.Epoch(1); e < 200; e += wire.Epoch(1 + rnd.Intn(3)) {
@@ -110,7 +110,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 			want := epochEnds(left[i:])
 			want = want[:min(len(want), MaxEpochEnds)]
 			if got, err := l.EpochEnds(above); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("above %s: %v, not %v: %v", above, got, want, err)
+				t.Fatalf("epoch ends above %s = %v, want %v; error: %v", above, got, want, err)
 			}
 		}
 		check(0, all)
@@ -127,7 +127,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		for all[0].Zxid <= l.TrimmedZxid() {
 			all = all[1:]
 		}
-		if len(all) > 30+60 { // a segment at most
+		if len(all) > 30+60 { // at most one more segment may remain
 			t.Errorf("%d records remain after the trim, want at most 90", len(all))
 		}
 		check(0, all)
@@ -245,7 +245,7 @@ func TestLog_AppendsAfterTruncation(t *testing.T) {
 		reopen()
 		err := l.TruncateAfter(old[18].Zxid)
 		if err == nil || !strings.Contains(err.Error(), old[18].Zxid.String()) || !strings.Contains(err.Error(), old[19].Zxid.String()) {
-			t.Fatalf("truncated what is committed: %v", err)
+			t.Fatalf("truncating committed records: %v", err)
 		}
 		for i, after := range []int{39, 29, 19} {
 			if err := l.TruncateAfter(old[after].Zxid); err != nil {

@@ -50,7 +50,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 		check := func() {
 			t.Helper()
 			if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
-				t.Fatalf("scan: %d records of %d; want got equal to all", len(got), len(all))
+				t.Fatalf("scanned %d records, want the %d appended ones", len(got), len(all))
 			}
 			if got := disktest.Scan(t, l, all[100].Zxid); !disktest.SameEntries(got, all[100:]) {
 				t.Fatalf("scan from the middle: %d records", len(got))
@@ -59,7 +59,7 @@ func TestLog_KeepsWhatWasAppended(t *testing.T) {
 				t.Fatalf("scan from between two records: %d records", len(got))
 			}
 			if got := disktest.Scan(t, l, l.LastZxid()+1); len(got) != 0 {
-				t.Fatalf("scan behind the end: %d records", len(got))
+				t.Fatalf("scan after the end: %d records", len(got))
 			}
 			if firstOf(l) != all[0].Zxid || l.LastZxid() != all[150].Zxid || l.CommittedZxid() != all[89].Zxid || l.RecordCount() != 151 {
 				t.Fatalf("first = %s, last = %s, committed = %s, records = %d; want %s, %s, %s, 151", firstOf(l), l.LastZxid(), l.CommittedZxid(), l.RecordCount(), all[0].Zxid, all[150].Zxid, all[89].Zxid)
@@ -82,11 +82,11 @@ func TestLog_RefusesEntriesOutOfOrder(t *testing.T) {
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: 5}}, 0)
 	for _, es := range [][]schema.Entry{{{Zxid: 5}}, {{Zxid: 4}}, {{Zxid: 0}}, {{Zxid: 7}, {Zxid: 6}}, {{Zxid: 7}, {Zxid: 7}}} {
 		if err := l.Append(es, 0); err == nil {
-			t.Errorf("appended %v behind 5; want an error", es)
+			t.Errorf("appended %v after zxid 5; want an error", es)
 		}
 	}
 	if err := l.Err(); err != nil {
-		t.Fatalf("a refused entry ended writing: %v", err)
+		t.Fatalf("append after a refused entry: %v", err)
 	}
 	disktest.MustAppend(t, l, []schema.Entry{{Zxid: 6}}, 0)
 	if l.LastZxid() != 6 || l.RecordCount() != 2 {
@@ -112,7 +112,7 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 			}
 		}
 		if err := l.Scan(2099, func(schema.Entry) error { return nil }); !errors.Is(err, diskerr.ErrTrimmed) {
-			t.Fatalf("scan of what was trimmed: %v", err)
+			t.Fatalf("scanning trimmed records: %v, want ErrTrimmed", err)
 		}
 		if err := l.Trim(5000); err != nil {
 			t.Fatal(err)
@@ -134,7 +134,7 @@ func TestLog_TrimRemovesOldRecords(t *testing.T) {
 		l.Close()
 		l, _ = mustOpenLog(t, dir, o)
 		if got := disktest.Scan(t, l, 2101); len(got) != 1 || firstOf(l) != 2101 || l.RecordCount() != 1 {
-			t.Fatalf("behind an emptied log: %v", got)
+			t.Fatalf("records appended to an emptied log: %v", got)
 		}
 	})
 }
@@ -165,7 +165,7 @@ func TestLog_TruncateRemovesOnlyUncommittedRecords(t *testing.T) {
 		if err := l.Trim(all[30].Zxid); err != nil {
 			t.Fatal(err)
 		}
-		// The records after an empty log's low are all there is to truncate.
+		// Truncating at the last trimmed zxid removes all remaining records.
 		if err := l.TruncateAfter(all[29].Zxid); err != nil || firstOf(l) != 0 || l.LastZxid() != 0 || l.RecordCount() != 0 {
 			t.Fatalf("after truncating all records: %v, first = %s, last = %s; want an empty log", err, firstOf(l), l.LastZxid())
 		}
@@ -201,7 +201,7 @@ func TestLog_RefusesSnapshotOutsideItsRange(t *testing.T) {
 	}
 	for applied, want := range map[wire.Zxid]error{48: diskerr.ErrDamaged, 49: nil, 50: nil, 100: nil, 101: diskerr.ErrDamaged} {
 		if err := l.CheckSnapshotZxid(applied); !errors.Is(err, want) {
-			t.Errorf("a state at %s: %v; want the expected error", applied, err)
+			t.Errorf("CheckSnapshotZxid(%s) = %v, want ErrDamaged only outside the log's range", applied, err)
 		}
 	}
 }
@@ -223,7 +223,7 @@ func TestLog_OperationsFailAfterClose(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, diskerr.ErrClosed) {
-		t.Errorf("a scan that Close overtook: %v; want ErrClosed", err)
+		t.Errorf("scan during Close: %v; want ErrClosed", err)
 	}
 	if err := <-closed; err != nil {
 		t.Errorf("close: %v", err)
@@ -243,9 +243,9 @@ func TestLog_OperationsFailAfterClose(t *testing.T) {
 	}
 }
 
-// TestLog_TrimAndScanRunDuringAppend runs Trim and Scan during Append. Segments are smaller than a
-// write buffer, so that none is closed while LevelDB flushes it: the race detector would
-// report LevelDB, which then closes a channel during an attempt to send on it.
+// TestLog_TrimAndScanRunDuringAppend runs Trim and Scan during Append. Segments are smaller than the write buffer, so
+// that none is closed while LevelDB flushes it. LevelDB would then close a channel during a send, which the race
+// detector reports.
 func TestLog_TrimAndScanRunDuringAppend(t *testing.T) {
 	t.Parallel()
 	disk := faultfs.New(1, nil)

@@ -10,12 +10,12 @@ import (
 	"troupe/wire"
 )
 
-// trimStep bounds the records that one step of Trim removes, and so how long
-// an Append may must wait for it.
+// trimStep is the maximum number of records that one step of Trim removes. It bounds how long an Append may have to
+// wait.
 const trimStep = 2048
 
-// Pin keeps Trim from removing records above z until release is called. A snapshot transfer at z needs
-// them. Pin does not bring back records that are already removed: compare TrimmedZxid.
+// Pin keeps Trim from removing records after z until release is called, for example during the transfer of a snapshot
+// at z. Records may have been trimmed already, so the caller must check TrimmedZxid.
 func (l *Log) Pin(z wire.Zxid) (release func()) {
 	l.cut.Lock()
 	defer l.cut.Unlock()
@@ -55,7 +55,7 @@ func (l *Log) Trim(below wire.Zxid) error {
 	if err != nil || !trimmed {
 		return err
 	}
-	// This comes after leave, so that Close interrupts the compaction instead of waiting for it.
+	// Compact after EndOp, so that Close interrupts the compaction instead of waiting for it.
 	return l.db.CompactRange(util.Range{Start: recordKey(0), Limit: recordKey(below)})
 }
 
@@ -110,7 +110,7 @@ func (l *Log) removeBelow(below wire.Zxid) (trimmed bool, err error) {
 	}
 }
 
-// trimStep removes up to trimStep records, and moves low, in one batch.
+// trimStep removes up to trimStep records from the base database, and advances l.low in the same batch.
 func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -139,8 +139,8 @@ func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	return n, nil
 }
 
-// deleteBelow adds the deletion of the next records to batch, and returns the place of the last one
-// deleted.
+// deleteBelow adds to batch the deletion of up to trimStep records between low and below. It returns the position of
+// the last deleted record, and their number.
 func (l *Log) deleteBelow(batch *leveldb.Batch, low position, below wire.Zxid) (position, int, error) {
 	it := l.db.Iterate(recordsAfter(low.zxid))
 	defer it.Release()

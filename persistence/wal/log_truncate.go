@@ -58,8 +58,8 @@ func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
 	return dropped, l.raiseWatermark()
 }
 
-// dropAfter removes segments from the list that have only records after z. The last committed
-// zxid, which records carry, is stored in the metadata first.
+// dropAfter unlists the segments that have only records after z. It also stores the committed zxid in the metadata,
+// because the records that carry it may be among those removed.
 func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 	if len(l.segments.list) == 1 {
 		return nil, nil
@@ -88,8 +88,8 @@ func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 	return dropped, nil
 }
 
-// deleteAfter adds the deletion of all records of s after z to the batch, and returns the place of
-// the last one that stays.
+// deleteAfter adds to l.batch the deletion of all records of s after z, and returns the position of the last remaining
+// record.
 func (l *Log) deleteAfter(s segment, z wire.Zxid) (position, error) {
 	last := l.bounds().last
 	it, err := s.read(recordsAfter(z))

@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// view reads the log once, from a zxid on to the last record acknowledged when the view began. It
-// checks each record, and that none is missing between them.
+// view is a single-pass reader of the log, from a zxid up to the last record that was acknowledged when the view was
+// created. It verifies each record, and that none is missing.
 type view struct {
 	extent
 	parts []*segmentView // the segments with records in the view, in order
@@ -28,7 +28,7 @@ type segmentView struct {
 	it     cursor // nil until reading begins
 }
 
-// open begins to read the segment, unless that has begun.
+// open creates the segment's cursor, unless it exists already.
 func (p *segmentView) open() (err error) {
 	if p.it == nil {
 		p.it, err = p.store.read(p.within)
@@ -43,9 +43,8 @@ func (p *segmentView) close() {
 	p.leave()
 }
 
-// view returns a view from a zxid on. It does not wait for Append, only for operations that remove
-// records. Those in turn wait for the view's release before they close a database. A full segment
-// that is closed is opened when the view reaches it.
+// view returns a view that starts at the zxid from. It waits only for trims and truncations, not for Append. They in
+// turn wait for the view's release before they close a database. A closed segment is opened when the view reaches it.
 func (l *Log) view(from wire.Zxid) (*view, error) {
 	l.cut.RLock()
 	defer l.cut.RUnlock()

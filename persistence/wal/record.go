@@ -24,7 +24,7 @@ type record struct {
 	data      []byte
 }
 
-// recordHeader: checksum (4), prev (8), committed (8), index (8).
+// recordHeader is the size of a stored record's header: checksum, prev, committed and index.
 const recordHeader = 4 + 8 + 8 + 8
 
 // prefixRecord is the first byte of a record's key.

@@ -21,13 +21,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// A damaged log can't be opened, but most of it can be read. This file reads every journal and table without regard
-// to manifests, and skips what fails a checksum. Records have checksums of their own and name their predecessors, so
-// the chain that results is a prefix of what the server has logged.
+// A damaged log cannot be opened, but most of it can be read. This file reads every journal and table, ignoring the
+// manifests, and skips whatever fails a checksum. Each record has its own checksum and names its predecessor, so the
+// resulting chain is a prefix of what the server has logged.
 
-// remains is what could be read of a log.
+// remains holds the records and metadata that could be read from a damaged log.
 type remains struct {
-	keep               bool                 // whether next is filled
+	keep               bool                 // whether to collect the records in next
 	next               map[wire.Zxid]record // by predecessor
 	metas              map[string]version
 	highest, committed wire.Zxid
@@ -60,13 +60,14 @@ func (r *remains) Put(key, value []byte) {
 		return
 	}
 	r.highest, r.committed = max(r.highest, rec.zxid), max(r.committed, rec.committed)
-	if r.keep && rec.zxid > max(rec.prev, r.next[rec.prev].zxid) { // of two successors, a leader has truncated the older
+	if r.keep && rec.zxid > max(rec.prev, r.next[rec.prev].zxid) { // if two records have the same predecessor, the older one was truncated
 		rec.data = bytes.Clone(rec.data)
 		r.next[rec.prev] = rec
 	}
 }
 
-// Delete implements leveldb.BatchReplay. Deleted records stay: those that were trimmed may replace a damaged checkpoint.
+// Delete implements leveldb.BatchReplay. Deleted records are kept, because replaying trimmed records can replace a
+// damaged snapshot.
 func (r *remains) Delete(key []byte) { r.Put(key, nil) }
 
 // readLog reads a log's base database and its segments. What can't be read is left out.
@@ -139,8 +140,8 @@ func (r *remains) chain(z wire.Zxid) (records []record, end wire.Zxid) {
 	return records, z
 }
 
-// ReadIdentity returns what the files of a damaged log in dir still tell: the cluster id, and the last zxid known
-// committed. w is the log's watermark, or nil.
+// ReadIdentity returns the cluster id and the last known committed zxid of the damaged log in dir. w is the log's
+// watermark, or nil.
 func ReadIdentity(dir string, w *Watermark) (ensemble string, committed wire.Zxid) {
 	if w != nil {
 		return w.ensemble(), w.Committed
@@ -153,7 +154,7 @@ func ReadIdentity(dir string, w *Watermark) (ensemble string, committed wire.Zxi
 
 // Salvage is the longest history that can be rebuilt from damaged files.
 type Salvage struct {
-	CheckpointZxid wire.Zxid // where it begins; 0 for the empty tree
+	CheckpointZxid wire.Zxid // zxid of the snapshot that the history starts from; 0 for the empty tree
 	EndZxid        wire.Zxid
 	LoggedZxid     wire.Zxid // the last zxid that the server is known to have logged
 	Complete       bool      // the watermark shows that no write follows EndZxid
@@ -194,7 +195,8 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 	return s
 }
 
-// Rebuild writes the salvaged records as a new log in dir. That of an ensemble member counts as intact.
+// Rebuild writes the salvaged records as a new log in dir. If the server is an ensemble member and records may be lost,
+// the new log is marked as intact, so that the server can vote.
 func (s *Salvage) Rebuild(dir string, member bool) error {
 	begin := s.begin
 	if member && !s.Complete {

@@ -22,7 +22,7 @@ import (
 // before LevelDB has made a table of its journal, which would write all records twice although they
 // are rarely read.
 //
-// A full segment is opened again when somebody reads it: as the journal that it was, or else by
+// A full segment is reopened for reading on demand: directly if it is a single journal, or else by
 // LevelDB, read-only, which holds it in memory and writes nothing.
 type store struct {
 	dir  string
@@ -102,6 +102,7 @@ func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error)
 	return nil
 }
 
+// errWrongEnd reports a segment that does not end where the next one begins.
 func errWrongEnd(found, due position) error {
 	return diskerr.BadBytes("the segment ends at zxid %s, but the next one begins after %s", found.zxid, due.zxid)
 }
@@ -153,16 +154,15 @@ func (s *store) leave() {
 	}
 }
 
-// endEpoch notes that z is the last record of its epoch. It is called before the first record of
-// the next epoch is written.
+// endEpoch records that z is the last record of its epoch. It is called before the first record of the next epoch is
+// written.
 func (s *store) endEpoch(z wire.Zxid) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ended = append(s.ended, z)
 }
 
-// epochsEnded returns the last record of each epoch that another epoch follows in this segment, and
-// whether these are all.
+// epochsEnded returns the last zxid of each epoch that ends in this segment, and whether that list is complete.
 func (s *store) epochsEnded() ([]wire.Zxid, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,8 +178,7 @@ type cursor interface {
 	Release()
 }
 
-// read returns a cursor over the records that are in a range now. It is called between enter and
-// leave.
+// read returns a cursor over the current records in a key range. Call it between enter and leave.
 func (s *store) read(r *util.Range) (cursor, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -210,7 +209,7 @@ func (s *store) current() *ldb.DB {
 	return s.db
 }
 
-// markFull notes that the segment is full and ends with the record at end.
+// markFull records that the segment is full and ends with the record at end, and closes it if it has no readers.
 func (s *store) markFull(end position) {
 	s.mu.Lock()
 	s.end = &end
@@ -273,7 +272,7 @@ func (s *store) retire() error {
 	return s.close()
 }
 
-// awaitReaders waits until nobody reads the segment. The caller holds mu, as for close.
+// awaitReaders waits until the segment has no readers. The caller holds mu.
 func (s *store) awaitReaders() {
 	for s.users > 0 {
 		s.free.Wait()
@@ -304,8 +303,8 @@ func (s *store) bytes() int64 {
 	return s.size
 }
 
-// checkFiles checks when the log is opened that the segment's files are there, in their sizes. The
-// content of a full segment is checked when it is read.
+// checkFiles checks that the segment's files exist and have the sizes in its manifest. It runs when the log is opened;
+// the content of a full segment is verified only when it is read.
 func (s *store) checkFiles() error {
 	files, err := ldb.OpenStorage(s.dir, s.o)
 	if err != nil {

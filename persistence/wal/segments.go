@@ -48,7 +48,7 @@ type segments struct {
 
 func (s segments) newest() segment { return s.list[len(s.list)-1] }
 
-// end returns the place of the last record of segment i, where last is that of the log.
+// end returns the position of the last record of segment i. last is the position of the log's last record.
 func (s segments) end(i int, last position) position {
 	if i+1 < len(s.list) {
 		return s.list[i+1].low
@@ -70,7 +70,8 @@ const (
 	segmentEntry = 4 + 8 + 8
 )
 
-// keySegments: next(u32), then number(u32) low zxid(u64) low index(u64) each.
+// keySegments holds the segment list: the next segment number (u32), then for each segment its number (u32), and the
+// zxid (u64) and index (u64) of the record before it.
 var keySegments = ldb.MetaKey("segments")
 
 func encodeSegments(s segments) []byte {
@@ -82,8 +83,7 @@ func encodeSegments(s segments) []byte {
 	return b
 }
 
-// decodeSegments reads the list. Only the first segment gets its store: own, the log's own
-// database.
+// decodeSegments decodes the segment list. Only the first entry, the base database, gets a store: own.
 func decodeSegments(v []byte, own *store) (segments, error) {
 	s := segments{next: 1, list: []segment{{store: own}}}
 	if v == nil {
@@ -351,8 +351,8 @@ func (l *Log) prepareSoon() {
 	}
 }
 
-// newestFor returns the store that the next records go to: the newest segment, or a new one if that
-// is full. The caller holds write.
+// newestFor returns the store for the next append: the newest segment, or a new segment if the newest is full. The
+// caller holds l.write.
 func (l *Log) newestFor() (*store, error) {
 	newest, e := l.segments.newest(), l.bounds()
 	l.prepareSoon()

@@ -61,11 +61,11 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 			all = append(all, entry)
 		}
 	}
-	check := func(opened bool) { // whether full segments are opened
+	check := func(opened bool) { // opened: whether EpochEnds should have opened full segments
 		t.Helper()
 		got, err := l.EpochEnds(0)
 		if want := epochEnds(all); err != nil || !slices.Equal(got, want) {
-			t.Fatalf("%v, not %v: %v", got, want, err)
+			t.Fatalf("epoch ends = %v, want %v; error: %v", got, want, err)
 		}
 		full := l.segments.list[1 : len(l.segments.list)-1]
 		if len(full) < 10 || opened != slices.ContainsFunc(full, func(s segment) bool { return s.isOpen() }) {
@@ -84,7 +84,7 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 	l, _ = mustOpenLog(t, dir, o)
 	check(true)
 	check(false)
-	last := all[len(all)/2].Zxid // other records follow it from now on
+	last := all[len(all)/2].Zxid // the log is truncated here, and continued with other records
 	all = all[:len(all)/2+1]
 	if err := l.TruncateAfter(last); err != nil {
 		t.Fatal(err)
@@ -167,7 +167,7 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 			c.release()
 		}
 		if err := l.Trim(400); err != nil || l.TrimmedZxid() < c.from || l.TrimmedZxid() > c.to || firstOf(l) != l.TrimmedZxid()+1 {
-			t.Fatalf("trimmed to %s, not from %s to %s: %v", l.TrimmedZxid(), c.from, c.to, err)
+			t.Fatalf("trimmed zxid = %s, want between %s and %s; error: %v", l.TrimmedZxid(), c.from, c.to, err)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all[l.TrimmedZxid():]) || l.RecordCount() != uint64(len(got)) {
 			t.Fatalf("got %d records, want all after the trimmed zxid", len(got))
@@ -186,8 +186,8 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 	}
 }
 
-// counts polls until the log's size is that of all files on the disk. When LevelDB
-// removes a file, the two do not change at the same moment.
+// counts polls until the log's size equals that of all files on the disk. The two differ briefly when LevelDB removes a
+// file.
 func counts(t *testing.T, disk *faultfs.Disk, l *Log) {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -204,8 +204,8 @@ func counts(t *testing.T, disk *faultfs.Disk, l *Log) {
 	}
 }
 
-// TestSegments_MissingOrTruncatedSegmentIsDetected checks that missing, cut and exchanged segments are noticed. Damage
-// within a full segment is only noticed when it is read.
+// TestSegments_MissingOrTruncatedSegmentIsDetected checks that missing, truncated and swapped segments are detected.
+// Damage within a full segment is detected only when it is read.
 func TestSegments_MissingOrTruncatedSegmentIsDetected(t *testing.T) {
 	t.Parallel()
 	for name, edit := range map[string]func(dir string) error{
@@ -234,14 +234,14 @@ func TestSegments_MissingOrTruncatedSegmentIsDetected(t *testing.T) {
 					err = errors.Join(l.Scan(0, func(schema.Entry) error { return nil }), l.Close())
 				}
 				if !errors.Is(err, diskerr.ErrDamaged) || !strings.Contains(err.Error(), dir) {
-					t.Errorf("got %v; want ErrDamaged, an error that mentions dir", err)
+					t.Errorf("got %v; want an ErrDamaged that names the directory", err)
 				}
 			}
 		})
 	}
 }
 
-// TestSegments_CorruptTailMarksLogNotIntact checks that a log is not intact after a suspect tail in a segment.
+// TestSegments_CorruptTailMarksLogNotIntact checks that a log is not intact after a corrupt tail in a segment.
 func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 	dir, o, all := inSegments(t)
 	newest := disktest.LastFile(t, dir, segmentName+"1[0-9]")
@@ -261,7 +261,7 @@ func TestSegments_CorruptTailMarksLogNotIntact(t *testing.T) {
 			t.Errorf("intact = %v, last zxid = %s, recovery = %+v; want 200 records, not intact, and a corrupt tail only at the first open", l.IsIntact(), l.LastZxid(), r)
 		}
 		if got := disktest.Scan(t, l, 0); !disktest.SameEntries(got, all) {
-			t.Errorf("got %d records; want got equal to all", len(got))
+			t.Errorf("got %d records; want all records before the corrupt tail", len(got))
 		}
 		l.Close()
 	}
@@ -279,7 +279,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 	}
 	l, _ := mustOpenLog(t, dir, o)
 	if got := segmentDirs(t, dir); strings.Join(got, " ") != strings.Join(there, " ") {
-		t.Errorf("there is %v, want %v", got, there)
+		t.Errorf("found %v, want %v", got, there)
 	}
 	if v, err := l.db.Get(ldb.KeyFormat); err != nil || v[4] != segmentFormat {
 		t.Errorf("format = %x, %v; want the segmented format", v, err)
@@ -328,7 +328,7 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 	l, _ := mustOpenLog(t, dir, o)
 	size := l.Size()
 	if n := open(l); n != 2 {
-		t.Errorf("%d are open, not the first and the newest", n)
+		t.Errorf("%d segments are open, want only the first and the newest", n)
 	}
 	if ends, err := l.EpochEnds(0); err != nil || len(ends) != 1 || open(l) != 2 {
 		t.Errorf("epoch ends = %v, %v, with %d open segments; want one end and 2 open segments", ends, err, open(l))
@@ -344,7 +344,7 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 		}
 		l.idle.hold(nil)
 		if n := open(l); n != 2 || l.Size() != size {
-			t.Errorf("%d are open, %d bytes and not %d", n, l.Size(), size)
+			t.Errorf("%d segments are open, size = %d bytes; want full segments closed, and %d bytes", n, l.Size(), size)
 		}
 	}
 	for _, s := range l.segments.list[1 : len(l.segments.list)-1] {
@@ -400,7 +400,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 		disktest.MustAppend(t, l, []schema.Entry{e}, 0)
 	}
 	if err := l.TruncateAfter(198); err == nil {
-		t.Error("truncated what is committed")
+		t.Error("truncated committed records, want an error")
 	}
 	scanning := make(chan error)
 	began := make(chan bool)
@@ -418,7 +418,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-scanning; err != nil {
-		t.Errorf("a scan beside it: %v", err)
+		t.Errorf("scan during the truncation: %v", err)
 	}
 	if l.next != nil {
 		<-l.next.done
@@ -441,8 +441,8 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 	}
 }
 
-// TestSegments_TruncationIntoDamagedSegmentIsRefused truncates within a damaged segment. That is refused, and no
-// segment is removed before: only the next segment tells where the damaged one must end.
+// TestSegments_TruncationIntoDamagedSegmentIsRefused checks that a truncation into a damaged segment fails before it
+// removes any segment: only the next segment records where the damaged one must end.
 func TestSegments_TruncationIntoDamagedSegmentIsRefused(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
@@ -470,10 +470,10 @@ func TestSegments_OneWriteFailureStopsAllSegments(t *testing.T) {
 	disktest.MustAppend(t, l, disktest.RandomEntries(rand.New(rand.NewSource(1)), 21, 2, 250), 0)
 	disk.FailNth(faultfs.Sync, 1, os.ErrDeadlineExceeded)
 	if err := l.Append([]schema.Entry{{Zxid: 50}}, 0); !errors.Is(err, diskerr.ErrWriteFailed) {
-		t.Errorf("append: %v; want ErrStopped", err)
+		t.Errorf("append: %v; want ErrWriteFailed", err)
 	}
 	if err := l.SetAcceptedEpoch(1); !errors.Is(err, diskerr.ErrWriteFailed) {
-		t.Errorf("epoch: %v; want ErrStopped", err)
+		t.Errorf("epoch: %v; want ErrWriteFailed", err)
 	}
 	if err := l.Err(); !errors.Is(err, diskerr.ErrWriteFailed) {
 		t.Error(err)

@@ -27,13 +27,14 @@ import (
 //
 // After a clean stop or kill -9 the watermark is exact. After a power loss it lags by the kernel's writeback delay.
 
-// Watermark is the content of the file.
+// Watermark is the content of the high-watermark file, which records how far the log has been synced.
 type Watermark struct {
 	Magic      [4]byte
 	Generation uint32 // generation of the snapshot and the log
-	// NextManifest is 1 + the number of the log's manifest, which every opening raises. A higher one on disk shows that a
-	// release without watermarks has had the log since, and may have truncated it. 0 binds whatever the manifest: it
-	// is stored until the log has been verified, so that a refused start is refused again.
+	// NextManifest is 1 + the number of the log's manifest, which increases at every opening. If the manifest on disk
+	// has reached it, a release without watermarks has opened the log since, and may have truncated it. 0 makes the
+	// watermark apply to any manifest. 0 is stored until the log has been verified, so that a refused start is refused
+	// again.
 	NextManifest                int64
 	File                        fileID // identity of the watermark file itself; a copy of the file has a different one
 	CleanShutdown               bool   // the log was closed, so the files could not change while they were copied
@@ -46,7 +47,7 @@ type Watermark struct {
 // fileID identifies a file. Inode numbers alone are reused.
 type fileID struct {
 	Inode uint64
-	Birth int64 // ns since 1970; 0 if the file system does not tell
+	Birth int64 // creation time in ns since 1970; 0 if the file system does not report it
 }
 
 var watermarkMagic = [4]byte{'H', 'W', 'M', 1}
@@ -66,7 +67,7 @@ func (w *Watermark) encode(b []byte) []byte {
 	return be.AppendUint32(b, crc32.Checksum(b, ldb.Castagnoli))
 }
 
-// DecodeWatermark returns nil for a file that is damaged, or of a later version.
+// DecodeWatermark decodes the high-watermark file. It returns nil if the file is damaged, or of a later version.
 func DecodeWatermark(b []byte) *Watermark {
 	w := new(Watermark)
 	if _, err := binary.Decode(b, binary.BigEndian, w); err != nil || !bytes.Equal(b, w.encode(nil)) {
@@ -77,7 +78,8 @@ func DecodeWatermark(b []byte) *Watermark {
 
 func (w *Watermark) ensemble() string { return string(bytes.TrimRight(w.ClusterID[:], "\x00")) }
 
-// SupersededBy reports whether a release without watermarks has opened the log, which has this manifest now.
+// SupersededBy reports whether the watermark is obsolete, because the log's current manifest shows that a release
+// without watermarks has opened the log since.
 func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
 	return w.NextManifest != 0 && manifest.Num >= w.NextManifest
 }
@@ -87,8 +89,8 @@ func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
 type Watermarker struct {
 	path     string
 	writable bool       // false in a read-only view, and with NoSync, where the log may fall behind any mark
-	remove   bool       // with NoSync
-	found    *Watermark // what the log must reach; nil if nothing is known
+	remove   bool       // delete the watermark file; set with NoSync
+	found    *Watermark // the stored watermark, which the log must reach; nil if there is none
 	copied   bool       // the files are an unmodified copy of a running server's
 	now      Watermark
 	file     *os.File
@@ -102,7 +104,8 @@ func NewWatermarker(path string, o ldb.Options, found *Watermark, next Watermark
 	return &Watermarker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
 }
 
-// begin is called when the log is locked, and before LevelDB changes its files.
+// begin checks whether the stored watermark still applies, and makes it apply to any manifest until the log is
+// verified. It is called once the log is locked, before LevelDB changes its files.
 func (m *Watermarker) begin(dir string, s storage.Storage) error {
 	if m == nil || m.found == nil {
 		return nil
@@ -170,8 +173,8 @@ func (l *Log) verifyWatermark() error {
 	return l.db.Commit(b)
 }
 
-// isLiveCopy reports whether the files were copied while the log was written, the watermark later than the log. Such a
-// log is an earlier version of the original, and ends with a whole write.
+// isLiveCopy reports whether the files were copied from a running server, the log before the watermark. Such a log is
+// an earlier version of the original, and ends with a complete write.
 func (l *Log) isLiveCopy() bool {
 	newest := l.segments.newest()
 	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.Tail == ldb.TailClean && newest.db.JournalTail.Size > 0)
@@ -217,7 +220,7 @@ func (l *Log) startWatermark() error {
 	return l.raiseWatermark()
 }
 
-// raiseWatermark stores the log's position, which is synced. The caller holds write.
+// raiseWatermark sets the watermark to the log's position, which must be synced already. The caller holds l.write.
 func (l *Log) raiseWatermark() error {
 	m := l.mark
 	if m == nil || !m.writable {
@@ -230,7 +233,8 @@ func (l *Log) raiseWatermark() error {
 	return l.storeWatermark(false)
 }
 
-// lowerWatermark must precede a write that takes records or an epoch back. The caller holds write.
+// lowerWatermark durably resets the watermark. It must precede a write that truncates records or lowers the current
+// epoch. The caller holds l.write.
 func (l *Log) lowerWatermark() error {
 	if l.mark == nil || !l.mark.writable {
 		return nil
@@ -247,7 +251,7 @@ func (l *Log) storeWatermark(sync bool) error {
 	return nil
 }
 
-// closeWatermark notes a clean shutdown, if the log was verified and has not failed.
+// closeWatermark records a clean shutdown in the watermark, if the log was verified and no write has failed.
 func (l *Log) closeWatermark() (err error) {
 	l.write.Lock()
 	defer l.write.Unlock()

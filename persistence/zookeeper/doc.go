@@ -1,6 +1,6 @@
 // Package zookeeper reads and writes the files of Apache ZooKeeper servers of versions 3.4 to 3.10: snapshots,
 // transaction logs and epochs. It also reads what the leader of a running ensemble sends to a server that follows it
-// (learner_stream.go). It does not use this program's own files. Start reading at load.go. In replay.go, transactions
+// (learner_stream.go). It does not use Troupe's own files. Start reading at load.go. In replay.go, transactions
 // are applied to a tree; in write.go, a snapshot is written.
 //
 // The caller of Load provides the tree to fill (Tree). Apart from that tree, one znode or transaction at a time is
@@ -40,7 +40,7 @@
 //
 // A server writes a snapshot while it executes transactions, so the snapshot may contain effects of transactions that are
 // later than its name says. Replaying the logs from the zxid in the name on brings the tree to the server's last state.
-// Load takes the newest snapshot whose seals are right. The transactions in the logs must have no gap. A log may end with
+// Load takes the newest snapshot with valid checksums. The logged transactions must have no gap. A log may end with
 // an incomplete transaction, which is ignored: no client was told that it succeeded. Any other damage is reported as a
 // FileError, with the file, the offset, and what an operator can do.
 package zookeeper

@@ -11,8 +11,8 @@ const (
 	// A TTL node has ttlOwner, with its time to live in the bits of ttlMask. The bits between are 0.
 	ttlOwner uint64 = 0xff << 56
 	ttlMask  uint64 = 1<<40 - 1
-	// Version 3.5.3 wrote earlyTTLOwner in place of ttlOwner. The ids of sessions that server 128 began
-	// have the same first byte, but also a time in the bits above ttlMask.
+	// ZooKeeper 3.5.3 wrote earlyTTLOwner in place of ttlOwner. Session ids that server 128 created have the same first
+	// byte, but also a timestamp in the bits above ttlMask.
 	earlyTTLOwner uint64 = 1 << 63
 )
 
@@ -37,7 +37,7 @@ func ownerOf(z *schema.Znode) int64 {
 		u := containerOwner
 		return int64(u)
 	case wire.TTL:
-		return int64(ttlOwner | uint64(min(z.Owner, int64(ttlMask)))) // 3.5.3 allowed longer lives
+		return int64(ttlOwner | uint64(min(z.Owner, int64(ttlMask)))) // 3.5.3 allowed longer TTLs
 	case wire.Ephemeral:
 		return z.Owner
 	}

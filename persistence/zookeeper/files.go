@@ -112,10 +112,11 @@ func (f *Files) list(dir string) error {
 	return nil
 }
 
-// exportedFile is the name of a file that lies next to a snapshot of WriteFiles and contains its zxid.
+// exportedFile is the name of the marker file that WriteFiles puts next to its snapshot. It contains the snapshot's
+// zxid.
 const exportedFile = "exported"
 
-// readNumbers reads the files that contain a single number each.
+// readNumbers reads the files acceptedEpoch, currentEpoch and exported.
 func (f *Files) readNumbers() error {
 	accepted, err := f.readNumber("acceptedEpoch", 10, 32)
 	current, err2 := f.readNumber("currentEpoch", 10, 32)

@@ -33,8 +33,8 @@ func FuzzSnapshot(f *testing.F) {
 	})
 }
 
-// FuzzTxn decodes arbitrary bytes as a transaction and applies it. The digest that is kept must remain that
-// of the tree.
+// FuzzTxn decodes arbitrary bytes as a transaction and applies it. The incrementally updated digest must equal the
+// tree's.
 func FuzzTxn(f *testing.F) {
 	for kind, body := range map[wire.OpCode]string{wire.OpCreateSession: "\x00\x00\x0f\xa0", wire.OpCloseSession: "\x00\x00\x00\x01\x00\x00\x00\x02/a",
 		wire.OpMulti:  "\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x06\x00\x00\x00\x02/a",

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// LearnerStream reads what the leader of a running ensemble sends to a server that follows it: packets, and after a packet
-// of kind SNAP the whole state.
+// LearnerStream reads what an Apache ZooKeeper leader sends to a learner: quorum packets, and a snapshot after a SNAP
+// packet.
 type LearnerStream struct{ s *stream }
 
 // NewLearnerStream returns a LearnerStream that reads from r. It reads ahead, so nothing else may read from r.
@@ -47,8 +47,8 @@ type FuzzySnapshot struct {
 	differs wire.Zxid // first zxid at which the tree's digest differed from the leader's; 0 if none
 }
 
-// ReadSnapshot reads the state that follows a packet SNAP, whose zxid is at, into the empty tree t. It calls progress
-// from time to time.
+// ReadSnapshot reads the snapshot that follows a SNAP packet into the empty tree t. at is the packet's zxid. It calls
+// progress periodically.
 func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes int64, nodes int)) (*FuzzySnapshot, error) {
 	c := &FuzzySnapshot{replay: newReplay(t), Zxid: at}
 	nodes, _ := c.replay.content(r.s, progress)
@@ -62,7 +62,7 @@ func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes i
 	return c, r.s.err
 }
 
-// Add applies a transaction that the leader has sent after the state. The state may contain its effects.
+// Add applies a transaction that the leader has sent after the snapshot. The snapshot may already contain its effects.
 func (c *FuzzySnapshot) Add(txn []byte) error {
 	t, err := decodeTxn(txn)
 	if err != nil {

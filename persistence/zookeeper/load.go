@@ -41,9 +41,8 @@ type LoadResult struct {
 // maxSnapshots bounds how many snapshots are tried, as in ZooKeeper servers.
 const maxSnapshots = 100
 
-// Load reads the newest whole snapshot and replays the later transactions of the logs. begin returns an empty
-// tree to fill. Load calls it again after a damaged snapshot: only the last tree is valid. Load calls progress
-// from time to time.
+// Load reads the newest valid snapshot, and replays the later transactions of the logs. begin returns an empty tree to
+// fill. Load calls it again after a damaged snapshot, so only the last tree is valid. Load calls progress periodically.
 func (f *Files) Load(begin func() Tree, progress func(Progress)) (*LoadResult, error) {
 	l := &loading{files: f, progress: progress, found: new(LoadResult)}
 	if err := l.snapshot(begin); err != nil {
@@ -72,10 +71,10 @@ type loading struct {
 	fuzzy  wire.Zxid // the snapshot may contain effects of transactions up to this zxid
 	summed uint64    // the tree's digest at fuzzy, as the snapshot has it
 	known  bool      // the snapshot has a digest, so fuzzy and summed are valid
-	before string    // path of the file that has brought the tree to found.Zxid, "" if there is none yet
+	before string    // path of the snapshot or log from which found.Zxid was read; "" if there is none yet
 }
 
-// snapshot loads the newest whole snapshot.
+// snapshot loads the newest valid snapshot.
 func (l *loading) snapshot(begin func() Tree) error {
 	if len(l.files.snapshots) == 0 {
 		l.replay = newReplay(begin())
@@ -105,8 +104,8 @@ func (l *loading) snapshot(begin func() Tree) error {
 	return l.found.SkippedSnapshots[0]
 }
 
-// checkLogless refuses snapshots without any log: the old server had its logs elsewhere. It accepts a single
-// snapshot that is complete without logs, as a copy or an export is.
+// checkLogless refuses snapshots without any transaction log, which usually means that dataLogDir is not set. It
+// accepts a single self-contained snapshot, such as a copy or an export.
 func (l *loading) checkLogless(s file) error {
 	if len(l.files.logs) > 0 {
 		return nil
@@ -224,8 +223,8 @@ func follows(last, next wire.Zxid) bool {
 	return next == last+1 || next.Epoch() > last.Epoch() && next.Counter() <= 1
 }
 
-// compare compares the tree's digest with that of the transaction which was just applied, unless the tree may
-// contain effects of later ones.
+// compare checks the tree's digest against the digest in the transaction that was just applied. It skips the check
+// while the fuzzy snapshot may still contain effects of later transactions.
 func (l *loading) compare(t *Txn) {
 	switch {
 	case l.known && t.Zxid < l.fuzzy:

@@ -64,7 +64,7 @@ func (a *apache) files(kind string) []string {
 	return names
 }
 
-// refused checks that loading fails with an error that names the file, says what to do, and contains some texts.
+// refused checks that loading fails with an error that names the file and a remedy, and contains each string in says.
 func (a *apache) refused(file string, says ...string) {
 	a.Helper()
 	_, _, err := a.load()
@@ -115,7 +115,8 @@ func TestLoad_IgnoresTornLastTransaction(t *testing.T) {
 	}
 }
 
-// TestLoad_IgnoresTornLogHeader cuts a log within its header, as a server leaves it that is killed when it begins a log.
+// TestLoad_IgnoresTornLogHeader truncates a log within its header, as happens when a server is killed while it starts a
+// new log.
 func TestLoad_IgnoresTornLogHeader(t *testing.T) {
 	a := newApache(t, 1, false)
 	a.steps(30)
@@ -184,7 +185,7 @@ func TestLoad_RefusesMissingLog(t *testing.T) {
 	}
 	logs := a.files("log")
 	require.NoError(a, os.Rename(logs[2], logs[2]+".away"))
-	if n := len(a.files("log")); n != len(logs) { // a log stays one when a suffix is added to its name
+	if n := len(a.files("log")); n != len(logs) { // a file still counts as a log with a suffix on its name
 		t.Fatalf("got %d logs, want %d", n, len(logs))
 	}
 	require.NoError(a, os.Remove(logs[2]+".away"))
@@ -253,8 +254,8 @@ func TestLoad_ReadsCompressedSnapshots(t *testing.T) {
 	}
 }
 
-// TestLoad_ReplaysLogsWithoutSnapshot loads logs without a snapshot, as a young server of version 3.4 has them. If the
-// first log is missing, loading fails.
+// TestLoad_ReplaysLogsWithoutSnapshot loads logs without a snapshot, as ZooKeeper 3.4 has them before its first
+// snapshot. If the first log is missing, loading fails.
 func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	a := newApache(t, 6, true)
 	a.restart(true)
@@ -305,7 +306,7 @@ func TestLoad_RefusesSnapshotsWithoutLogs(t *testing.T) {
 	sameTree(t, tree, a.tree, false)
 }
 
-// TestLoad_RefusesFilesOfRunningServer changes files while they are loaded, as a server does that was not stopped.
+// TestLoad_RefusesFilesOfRunningServer changes the files while they are loaded, as a running ZooKeeper server would.
 func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 	for _, change := range []func(a *apache){func(a *apache) { a.steps(3) }, func(a *apache) { a.last++; a.snapshot(0) }} {
 		a := newApache(t, 8, false)
@@ -319,7 +320,7 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 		require.NoError(a, err)
 		_, err = f.Load(func() Tree { change(a); return newPlainTree() }, func(Progress) {})
 		if !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "is still running") {
-			t.Errorf("got %v; want ErrUnusable, an error that mentions 'still runs'", err)
+			t.Errorf("got %v; want an ErrUnusable that mentions 'is still running'", err)
 		}
 	}
 }
@@ -327,7 +328,7 @@ func TestLoad_RefusesFilesOfRunningServer(t *testing.T) {
 func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	dir := t.TempDir()
 	if f, err := FindFiles(dir, ""); f != nil || err != nil {
-		t.Errorf("got %+v, %v; want f = nil, no error", f, err)
+		t.Errorf("got %+v, %v; want no files and no error", f, err)
 	}
 	a := newApache(t, 9, false)
 	a.steps(20)
@@ -339,7 +340,7 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 		t.Errorf("Find = %+v, %v; want accepted epoch 7, current epoch 6 and one log", f, err)
 	}
 	if later, err := f.LogAfter(a.last); later != "" || err != nil {
-		t.Errorf("got %q, %v; want later = '', no error", later, err)
+		t.Errorf("got %q, %v; want no later log and no error", later, err)
 	}
 	last := a.last
 	a.restart(false)
@@ -351,12 +352,12 @@ func TestFind_ListsFilesAndEpochs(t *testing.T) {
 	}
 	require.NoError(a, os.WriteFile(filepath.Join(a.dir, "currentEpoch"), nil, 0o600))
 	if _, err = FindFiles(base, ""); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "currentEpoch") {
-		t.Errorf("got %v; want ErrUnusable, an error that mentions 'currentEpoch'", err)
+		t.Errorf("got %v; want an ErrUnusable that mentions 'currentEpoch'", err)
 	}
 	require.NoError(a, os.Remove(filepath.Join(a.dir, "currentEpoch")))
 	require.NoError(a, os.Mkdir(filepath.Join(a.dir, "log.5"), 0o700))
 	if _, _, err := a.load(); !errors.Is(err, ErrUnusable) || !strings.Contains(err.Error(), "log.5") {
-		t.Errorf("got %v; want ErrUnusable, an error that mentions 'log.5'", err)
+		t.Errorf("got %v; want an ErrUnusable that mentions 'log.5'", err)
 	}
 }
 
@@ -387,14 +388,14 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	}
 	sameTree(t, tree, a.tree, false)
 	if _, err := WriteFiles(dir, 3, 2, c); err == nil {
-		t.Error("it has overwritten the data of an Apache ZooKeeper")
+		t.Error("WriteFiles overwrote existing Apache ZooKeeper data")
 	}
 	var b bytes.Buffer
 	if err := WriteSnapshot(&b, c); err != nil {
 		t.Fatal(err)
 	}
-	if last := b.Bytes()[b.Len()-sealBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // or a 3.9 that restores it by HTTP begins at 0
-		t.Errorf("it ends in % x, not in %v", last, a.last)
+	if last := b.Bytes()[b.Len()-sealBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // otherwise ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
+		t.Errorf("the snapshot ends in % x, want zxid %v", last, a.last)
 	}
 	if err := WriteSnapshot(failing{}, c); err == nil {
 		t.Error("all writes fail, but there is no error")

@@ -13,10 +13,10 @@ import (
 	"troupe/wire"
 )
 
-// recordEnd follows each transaction in a log.
+// recordEnd is the marker byte that follows each transaction in a ZooKeeper transaction log.
 const recordEnd = 'B'
 
-// logFile reads a log.
+// logFile reads a ZooKeeper transaction log.
 type logFile struct {
 	name   string
 	file   *os.File
@@ -46,7 +46,7 @@ func openLog(name string) (*logFile, error) {
 	return l, nil
 }
 
-// headBytes: magic, int version, long 0.
+// headBytes is the size of a transaction log's header: the magic, an int version and a long 0.
 const headBytes = 4 + 4 + 8
 
 // head reads the log's header. A server that is killed may leave only a part of it.
@@ -134,8 +134,9 @@ func (l *logFile) end(err error) error {
 // preallocated is a buffer of zeros, to compare with the padding after the last transaction.
 var preallocated [bufferBytes]byte
 
-// findLater looks for a whole transaction after the place where the log seems to end, and returns its offset
-// and zxid. A transaction begins with its checksum, which begins with four to seven zeros.
+// findLater searches for a valid transaction after the apparent end of the log, and returns its offset and zxid, or
+// zeros. Candidates are easy to find: a transaction begins with a 32-bit checksum stored as a long, so with four to
+// seven zero bytes.
 func (l *logFile) findLater() (at int64, z wire.Zxid, err error) {
 	buf, zeros := make([]byte, bufferBytes), 0
 	for from := l.offset; ; from += int64(len(buf)) {
@@ -183,7 +184,8 @@ func (l *logFile) recordAt(at int64) (wire.Zxid, bool) {
 	return z, record[n] == recordEnd && uint64(adler32.Checksum(record[:n])) == sum
 }
 
-// maxEpochs bounds the epochs between two transactions in a log. Bytes that claim more are no transaction.
+// maxEpochs is the largest plausible epoch gap between two transactions of a log. Bytes with a larger gap are treated
+// as garbage.
 const maxEpochs = 1 << 16
 
 func (l *logFile) close() { _ = l.file.Close() } // nothing was written

@@ -27,13 +27,13 @@ type Tree interface {
 	MissingOwners() []wire.SessionID
 }
 
-// replay applies transactions to a tree that may already contain their effects, since ZooKeeper servers
-// write snapshots while they execute transactions. To apply one again changes nothing.
+// replay applies transactions to a tree idempotently. The tree may already contain their effects, because ZooKeeper's
+// snapshots are fuzzy.
 type replay struct {
 	tree             Tree
 	digest           uint64
 	digestCalculator digestCalculator
-	early            map[string]int64    // by path, ephemeralOwners in the form of 3.5.3, which digests include as they are
+	early            map[string]int64    // ephemeralOwners in the encoding of 3.5.3, by path; digests use the raw value
 	lacking          map[string]struct{} // paths of znodes whose ACL is missing in the snapshot, until a transaction sets it
 	misfit           string              // first path whose state contradicted a transaction; without a snapshot, that means earlier logs are missing
 }
@@ -100,7 +100,7 @@ func (r *replay) do(op *Op, t *Txn) {
 	}
 	path := rooted(op.Path)
 	z := r.tree.Lookup(path)
-	if z == nil { // a later transaction deleted it, and the snapshot contains that
+	if z == nil { // a later transaction deleted the znode before the snapshot reached it
 		r.misfits(path)
 		return
 	}
@@ -184,7 +184,7 @@ func rooted(path string) string {
 	return path
 }
 
-// nobody is the ACL of a znode whose own is missing in the files: no client may access it.
+// nobody is an ACL that denies all access. It is given to znodes whose ACL is missing from the snapshot.
 var nobody = []wire.ACL{{Perms: 0, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 
 // withoutACL returns the paths of the znodes whose ACL is missing, in order.

@@ -15,7 +15,7 @@ const (
 	snapshotMagic = "ZKSN"
 	logMagic      = "ZKLG"
 	formatVersion = 2
-	// openACL is the number of the ACL that lets everybody do everything. The file does not contain that ACL.
+	// openACL is the ACL reference that stands for OPEN_ACL_UNSAFE, which the snapshot's ACL table does not list.
 	openACL = -1
 	// treeEnd follows the last znode, in place of another path.
 	treeEnd = "/"
@@ -139,8 +139,8 @@ func (s *stream) seal() {
 	}
 }
 
-// extras reads the parts that later versions append: the digest with its zxid, and the last zxid, which is
-// not needed. Either may be missing. Each ends with a seal.
+// extras reads the optional trailers of later ZooKeeper versions: the digest with its zxid, and the last zxid, which is
+// not needed. Each trailer ends with a checksum.
 func (s *stream) extras(found *snapshot) {
 	if s.err != nil || s.atEnd() {
 		return

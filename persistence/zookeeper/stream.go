@@ -14,9 +14,8 @@ import (
 // bufferBytes is how much is read from a file at once.
 const bufferBytes = 256 << 10
 
-// stream reads jute values, and computes the checksum of all that was read. After the first
-// error, every read returns a zero value. A stream takes no more memory than the file has
-// bytes, whatever lengths are in the file.
+// stream reads Jute values, and computes a checksum over all bytes read. After the first error, every read returns a
+// zero value. A corrupt length field cannot make it allocate more than the file's size.
 type stream struct {
 	r         io.Reader
 	buf       []byte
@@ -76,7 +75,7 @@ func (s *stream) fill(n int) {
 	}
 }
 
-// add adds to sum the bytes that were read since the last call.
+// add updates the checksum with the bytes that were read since the last call.
 func (s *stream) add() {
 	s.sum.Write(s.buf[s.summed:s.next]) // never fails
 	s.summed = s.next
@@ -143,8 +142,7 @@ func (s *stream) count() int {
 	return max(0, int(n))
 }
 
-// text converts bytes to a string as the decoder of clients' requests does, which replaces
-// those that are not UTF-8.
+// text converts bytes to a string, and replaces invalid UTF-8 as the decoder of client requests does.
 func text(b []byte) string {
 	if utf8.Valid(b) {
 		return string(b)

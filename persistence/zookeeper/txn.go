@@ -39,7 +39,7 @@ type Op struct {
 	Kind           OpKind
 	Path           string
 	Data           []byte
-	ACL            []wire.ACL // nil: everybody may do everything
+	ACL            []wire.ACL // nil means OPEN_ACL_UNSAFE
 	EphemeralOwner int64      // a new znode's ephemeralOwner
 	Version        int32      // after the change: the parent's cversion, the znode's version or aversion
 }
@@ -75,7 +75,7 @@ func (t *Txn) body(d *wire.Decoder) error {
 	case wire.OpCreateSession:
 		t.Timeout = d.Int32()
 	case wire.OpCloseSession:
-		if d.Left() > 0 && !onlyDigest(d) { // servers before 3.6, or so configured, do not list the removed znodes
+		if d.Left() > 0 && !onlyDigest(d) { // servers before 3.6, or with that feature disabled, do not list the removed ephemerals
 			for range d.Count(4) {
 				t.Ops = append(t.Ops, Op{Kind: Delete, Path: d.String()})
 			}

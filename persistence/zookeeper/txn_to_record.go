@@ -10,8 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TxnToRecord converts a transaction of an Apache ensemble into a record. Its leader has already checked permissions and
-// numbered sequential znodes, so the record only repeats the result. It shares no memory with b.
+// TxnToRecord converts an Apache ZooKeeper transaction into a Troupe log record. ZooKeeper's leader has already checked
+// permissions and numbered sequential znodes, so the record only repeats the result. It shares no memory with b.
 func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	t, err := decodeTxn(b)
 	if err != nil {
@@ -27,7 +27,7 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	switch t.Type {
 	case wire.OpError:
 		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.ErrorCode(d.Int32())}})
-	case wire.OpReconfig: // the tree does not change: this ensemble has its own list of servers
+	case wire.OpReconfig: // the tree does not change: the Troupe ensemble has its own membership
 		r.fail(schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}})
 		r.Servers = members(t.Ops[0].Data)
 	case wire.OpMulti:
@@ -125,9 +125,9 @@ func members(config []byte) (ids []wire.ServerID) {
 	return ids
 }
 
-// NextConfig returns the content of the znode that lists the servers, as it is after a takeover: only a version. That is
-// higher than last and than the version of the old list, so that clients that follow the list do not go back to the old
-// servers. Servers that copy the state at different zxids pass 0 as last, since all must have the same content.
+// NextConfig returns the content of /zookeeper/config after a takeover: only a version, which is higher than last and
+// than the version in old. Clients that track the configuration then do not return to the old servers. Servers that
+// copy the tree at different zxids pass 0 as last, since all must get the same content.
 func NextConfig(old []byte, last wire.Zxid) []byte {
 	version := uint64(last)
 	for line := range bytes.Lines(old) {

@@ -95,7 +95,7 @@ func TestTxnToRecord_HasSameEffectAsTransaction(t *testing.T) {
 			t.Errorf("%v: record = %+v, want session 7, cxid 3, zxid 9, time 1000 and digest 55", c.op, r)
 		}
 		if got := show(t, r); got != c.want {
-			t.Errorf("%s, not %s", got, c.want)
+			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
 	if _, err := TxnToRecord(transaction(99, func(*wire.Encoder) {}, false)); err == nil {
@@ -133,8 +133,8 @@ func show(t *testing.T, r *peermsg.ApacheTxn) string {
 	return fmt.Sprintf("%v %v", r.Op, fmt.Sprint(q)[1:])
 }
 
-// TestStream_ReadsPacketsAndFuzzySnapshot reads packets, and between them a state that already contains the transaction
-// after it.
+// TestStream_ReadsPacketsAndFuzzySnapshot reads a SNAP packet, a fuzzy snapshot, and a transaction whose effect the
+// snapshot already contains.
 func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 	var e wire.Encoder
 	peermsg.EncodePacket(&e, &peermsg.Packet{Kind: peermsg.PacketSnap, Zxid: 8, Auth: []wire.ID{{Scheme: "ip", ID: "::1"}}})
@@ -200,7 +200,7 @@ func TestNextConfig_RaisesVersion(t *testing.T) {
 		{"version=?", 0, "version=1"},
 	} {
 		if got := string(NextConfig([]byte(c.old), c.last)); got != c.want {
-			t.Errorf("%q after %v: %q, not %q", c.old, c.last, got, c.want)
+			t.Errorf("%q after %v: got %q, want %q", c.old, c.last, got, c.want)
 		}
 	}
 }

@@ -178,13 +178,13 @@ func WriteFiles(dataDir string, accepted, current wire.Epoch, c *SnapshotContent
 			return err
 		}))
 	}
-	if err == nil { // last, since the directory counts as empty without it
+	if err == nil { // write the snapshot last: without it, the directory counts as empty
 		err = writeFile(path, func(w io.Writer) error { return WriteSnapshot(w, c) })
 	}
 	return path, err
 }
 
-// writeFile writes a file and syncs it. After a crash, it is there whole or not at all.
+// writeFile writes a file atomically and durably.
 func writeFile(path string, write func(io.Writer) error) error {
 	dir, name := filepath.Split(path)
 	temp := filepath.Join(dir, "new."+name)

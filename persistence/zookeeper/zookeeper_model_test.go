@@ -316,7 +316,7 @@ func (a *apache) close() {
 	a.append(wire.OpCloseSession, id, e.Bytes())
 }
 
-// snapshot writes a snapshot as the server does, while clients send requests: up to busy steps between two znodes.
+// snapshot writes a fuzzy snapshot as ZooKeeper does: it executes up to busy random requests between two znodes.
 func (a *apache) snapshot(busy int) string {
 	name := filepath.Join(a.dir, fmt.Sprintf("snapshot.%x", uint64(a.last)))
 	f, err := os.Create(name)
@@ -353,7 +353,7 @@ func (a *apache) snapshot(busy int) string {
 	return name
 }
 
-// visit writes a znode, and then those of its present children that still exist when it comes to them.
+// visit writes a znode, and then each of its children that still exists when its turn comes.
 func (a *apache) visit(w *writer, path string, acls map[*[]wire.ACL]int64, busy int) {
 	z := a.tree.nodes[path]
 	if z == nil {
@@ -361,7 +361,7 @@ func (a *apache) visit(w *writer, path string, acls map[*[]wire.ACL]int64, busy 
 	}
 	number, known := acls[z.ACL]
 	if !known {
-		number = 1_000_000 // ACLs were written before: this one is missing
+		number = 1_000_000 // the ACL table was already written, and lacks this ACL
 	}
 	w.node(path, z, number, ownerOf(z))
 	below := strings.TrimSuffix(path, "/") + "/"
@@ -428,6 +428,6 @@ func sameTree(t *testing.T, got, want *plainTree, old bool) {
 		}
 	}
 	if !maps.Equal(got.sessions, want.sessions) {
-		t.Errorf("sessions %v, not %v", got.sessions, want.sessions)
+		t.Errorf("sessions = %v, want %v", got.sessions, want.sessions)
 	}
 }

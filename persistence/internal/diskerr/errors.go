@@ -1,5 +1,5 @@
-// Package diskerr words the errors of persistence and its subpackages for operators. Other packages match them by the
-// variables in package persistence.
+// Package diskerr builds the operator-facing errors of persistence and its subpackages. Other packages match them with
+// the sentinel errors in package persistence.
 package diskerr
 
 import (
@@ -78,13 +78,14 @@ func NewerFormat(dir, found string) error {
 		"run that version, or a later one", dir, found), []error{ErrNewerFormat}, nil}
 }
 
-// WriteFailed returns an ErrWriteFailed for dir, which is also an ErrFull or an ErrDamaged if cause says so.
+// WriteFailed returns an ErrWriteFailed for dir. It also matches ErrFull if cause is a full disk, and ErrDamaged if
+// cause is corruption.
 func WriteFailed(dir string, cause error) error {
 	if IsFull(cause) {
 		return &operatorError{fmt.Sprintf("no space is left for %s: free some and start again; "+
 			"nothing acknowledged is lost: %v", dir, cause), []error{ErrWriteFailed, ErrFull}, cause}
 	}
-	if IsCorrupted(cause) { // LevelDB stops when it meets damage while it compacts
+	if IsCorrupted(cause) { // LevelDB stops writing when a compaction finds corruption
 		return &operatorError{NewDamageError(dir, cause).Error(), []error{ErrWriteFailed}, NewDamageError(dir, cause)}
 	}
 	return &operatorError{fmt.Sprintf("writing to %s failed, so all writes are stopped until it is reopened; "+
@@ -115,13 +116,13 @@ func WrapRead(dir string, err error) error {
 	return fmt.Errorf("read data directory %s: %w", dir, err)
 }
 
-// IsFull reports whether err says that the disk is full, or a quota is spent.
+// IsFull reports whether err is ENOSPC or EDQUOT: the disk is full, or a quota is exceeded.
 func IsFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// IsCorrupted reports whether an error says that data is damaged. LevelDB has two types for that,
-// which errors.Is does not match. A sector that the disk can't read is damage, too.
+// IsCorrupted reports whether err indicates corrupt data: ErrBadBytes, a read that failed with EIO, or one of LevelDB's
+// two corruption types, which errors.Is does not match.
 func IsCorrupted(err error) bool {
 	var database *ldberrors.ErrCorrupted
 	var files *storage.ErrCorrupted

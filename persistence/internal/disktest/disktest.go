@@ -33,7 +33,7 @@ func InMemory(d *faultfs.Disk) ldb.Options {
 	return ldb.Options{Open: d.Open, Files: d, WriteBuffer: SmallBuffer}
 }
 
-// ReadDir returns the content of all files in dir but LevelDB's lock and message log.
+// ReadDir returns the content of all files in dir, except LevelDB's LOCK and LOG files.
 func ReadDir(t *testing.T, dir string) map[string][]byte {
 	t.Helper()
 	all := make(map[string][]byte)
@@ -57,7 +57,7 @@ func LastFile(t *testing.T, dir, pattern string) string {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, pattern))
 	if err != nil || len(names) == 0 {
-		t.Fatalf("no %s in %s: %v; want no error, len(names) != 0", pattern, dir, err)
+		t.Fatalf("no %s in %s: %v; want at least one file", pattern, dir, err)
 	}
 	return slices.Max(names)
 }
@@ -84,7 +84,7 @@ func TruncateBy(n int) func([]byte) []byte {
 	return func(b []byte) []byte { return b[:len(b)-n] }
 }
 
-// OnEachDisk runs a test on each kind of storage, with and without segments, and beside other tests.
+// OnEachDisk runs a parallel test on each kind of storage, with and without log segments.
 func OnEachDisk(t *testing.T, f func(t *testing.T, dir string, o ldb.Options)) {
 	t.Parallel()
 	t.Run("files", func(t *testing.T) { f(t, t.TempDir()+"/data/log", ldb.Options{}) })
@@ -131,7 +131,8 @@ func SameEntries(a, b []schema.Entry) bool {
 	return slices.EqualFunc(a, b, func(a, b schema.Entry) bool { return a.Zxid == b.Zxid && bytes.Equal(a.Data, b.Data) })
 }
 
-// appender and scanner stand for wal.Log, whose tests import this package.
+// appender and scanner are the methods of wal.Log that the helpers need. Importing wal would cause an import cycle in
+// its tests.
 type (
 	appender interface {
 		Append([]schema.Entry, wire.Zxid) error
@@ -158,7 +159,7 @@ func Load(t *testing.T, s loader) (nodes map[string]string, sessions map[int64]s
 	return nodes, sessions, paths
 }
 
-// loader stands for snapshot.Snapshot, whose tests import this package.
+// loader is the Load method of snapshot.Snapshot. Importing snapshot would cause an import cycle in its tests.
 type loader interface {
 	Load(func(string, []byte) error, func(int64, []byte) error) error
 }

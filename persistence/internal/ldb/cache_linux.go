@@ -8,5 +8,5 @@ import (
 
 // dropCache evicts a file from the page cache, so that the next read comes from the disk.
 func dropCache(f *os.File) {
-	_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) // only advice
+	_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) // best effort
 }

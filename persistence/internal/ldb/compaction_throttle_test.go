@@ -9,7 +9,7 @@ import (
 	"troupe/persistence/faultfs"
 )
 
-// TestDisk_ThrottlesCompactions checks that only tables for which nobody waits are written with pauses.
+// TestDisk_ThrottlesCompactions checks that writes to a table are throttled only while no operation waits for it.
 func TestDisk_ThrottlesCompactions(t *testing.T) {
 	s, err := faultfs.New(1, nil).Open("state")
 	if err != nil {
@@ -40,7 +40,7 @@ func TestDisk_ThrottlesCompactions(t *testing.T) {
 		if c.urgent {
 			done = d.WithoutPauses()
 		}
-		w.since = time.Now().Add(-time.Millisecond) // when it began to work
+		w.since = time.Now().Add(-time.Millisecond) // as if the writer had worked for a millisecond
 		began := w.since
 		if _, err := w.Write(make([]byte, syncEvery)); err != nil {
 			t.Fatal(err)

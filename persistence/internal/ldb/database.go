@@ -50,8 +50,8 @@ const (
 	MaxReusedBatchBytes = 1 << 20
 )
 
-// LevelDBOptions returns LevelDB's settings that the log and the snapshot share. A large batch
-// goes through the journal like any other, unless its writer begins a transaction.
+// LevelDBOptions returns the LevelDB settings that the log and the snapshot share. Large batches go through the
+// journal, too, instead of becoming implicit transactions.
 func (o Options) LevelDBOptions(buffer int) *opt.Options {
 	if o.WriteBuffer > 0 {
 		buffer = o.WriteBuffer
@@ -64,8 +64,8 @@ func (o Options) LevelDBOptions(buffer int) *opt.Options {
 		DisableLargeBatchTransaction: true,
 		DisableSeeksCompaction:       true,
 		NoWriteMerge:                 true,
-		// LevelDB must not replace its manifest by itself: it would lose the change that it was about to
-		// write. See renew.
+		// LevelDB must not rotate its manifest by itself: it would lose the change that it was about to write. See
+		// DB.RewriteManifest.
 		MaxManifestFileSize: math.MaxInt64,
 	}
 }
@@ -157,7 +157,7 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 		lo.Strict |= opt.StrictJournal
 	}
 	if len(d.Disk.journalSizes) > 1 {
-		lo.ReadOnly = false // LevelDB replays two journals only if it may make a table of them
+		lo.ReadOnly = false // LevelDB replays several journals only in writable mode
 	}
 	d.options = lo
 	if d.LevelDB, err = leveldb.Open(d.Disk, lo); err != nil && d.Disk.WriteFailure() != nil {
@@ -166,9 +166,9 @@ func (d *DB) start(s storage.Storage, kind byte, failed *WriteFailure, lo *opt.O
 	return err
 }
 
-// RewriteManifest reopens the database, which replaces the manifest; otherwise the manifest grows by a record with each table. It
-// does nothing while LevelDB snapshots are open, because they would become invalid. Only the writer may call it, and
-// not during a compaction.
+// RewriteManifest reopens the database, which replaces its manifest by a compact one: the manifest grows by a record
+// with each table. It does nothing while LevelDB snapshots are open, because they would become invalid. Only the writer
+// may call it, and not during a compaction.
 func (d *DB) RewriteManifest() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -233,8 +233,8 @@ func EncodeFormat(kind byte, version uint32) []byte {
 	return binary.BigEndian.AppendUint32([]byte{kind}, version)
 }
 
-// Commit writes a batch atomically. After one failure it refuses all batches, and the
-// disk refuses LevelDB's own writes.
+// Commit writes a batch atomically. After the first write error, it refuses all batches, and Disk also refuses
+// LevelDB's background writes.
 func (d *DB) Commit(b *leveldb.Batch) error {
 	if err := d.BeginOp(); err != nil {
 		return err
@@ -270,7 +270,7 @@ func (d *DB) Get(key []byte) ([]byte, error) {
 	return v, nil
 }
 
-// Iterate returns an iterator over a range, nil for all keys, as it is now.
+// Iterate returns an iterator over the current content of a key range; nil means all keys.
 func (d *DB) Iterate(r *util.Range) iterator.Iterator {
 	return d.LevelDB.NewIterator(r, &opt.ReadOptions{DontFillCache: true})
 }
@@ -291,9 +291,8 @@ func (d *DB) Snapshot() (snap *leveldb.Snapshot, release func(), err error) {
 	}), nil
 }
 
-// AllKeys is the range of all keys. A range without bounds would mean the same to LevelDB, except
-// when its memory table is empty: it would then remove the table's journal while the manifest still
-// names it.
+// AllKeys is the range of all keys, with explicit bounds. When LevelDB compacts an unbounded range with an empty
+// memtable, it removes the memtable's journal although the manifest still names it.
 var AllKeys = util.Range{Start: []byte{0}, Limit: []byte{0xff}}
 
 // CompactRange compacts a key range to free the space of deleted and overwritten values. A failure stops all writes, like
@@ -307,8 +306,8 @@ func (d *DB) CompactRange(r util.Range) error {
 	return d.WriteFailure()
 }
 
-// TableBytes is the size of the tables in use, without journals and without tables that are about
-// to be removed; 0 once the database is closed.
+// TableBytes returns the size of the live tables, excluding journals and obsolete tables. It returns 0 once the
+// database is closed.
 func (d *DB) TableBytes() int64 {
 	sizes, err := d.LevelDB.SizeOf([]util.Range{AllKeys})
 	if err != nil {

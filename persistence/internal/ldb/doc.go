@@ -12,8 +12,8 @@
 //
 // The first write, sync, or creation of a file that fails stops all writes, for
 // the database's background work too: ErrWriteFailed from then on, until it is
-// opened again. The batch that failed may be there then, whole, or not. Opening
-// writes the content of LevelDB's journals again: after a failed sync, data can be read that are not on the disk.
+// opened again. The failed batch is then either completely present or absent. Opening
+// rewrites the content of LevelDB's journals: after a failed sync, the page cache may show data that the disk lacks.
 //
 // Opening looks at the files before LevelDB may change them (inspect_journals.go):
 //
@@ -22,9 +22,9 @@
 //   - The last record is incomplete, or reads as zeros in a sector or more: what a
 //     crash leaves of a write that was not acknowledged, since each is synced
 //     before the next. It is dropped: TailTorn.
-//   - The last write is all there but fails its checksum: dropped too, but told
-//     apart as TailCorrupt, since a crash does not leave that.
-//   - A later write after unreadable bytes, a journal that ends badly with
+//   - The last write is complete but fails its checksum. It is dropped too, but
+//     reported as TailCorrupt, since a crash cannot cause that.
+//   - A later write after unreadable bytes, a journal with a bad tail and
 //     another after it, writes that do not follow each other by LevelDB's
 //     sequence numbers, a journal, table or manifest that is missing, a table of
 //     another size: ErrDamaged, and the files stay as they are.

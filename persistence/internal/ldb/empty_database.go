@@ -18,8 +18,8 @@ func (d *Disk) HasOnly(b emptyFiles) bool {
 	return err == nil && err2 == nil && meta == b.Manifest && len(data) == 1 && data[0] == b.Journal
 }
 
-// HasEmptyManifest reports whether the manifest is exactly the one that a journalWriter creates. Nothing else would
-// notice damage in it before LevelDB must open the segment.
+// HasEmptyManifest reports whether the manifest equals that of an empty database, which the log's journalWriter
+// creates. Without this check, a corrupt manifest would go unnoticed until LevelDB opens the segment.
 func (d *Disk) HasEmptyManifest() bool {
 	want, err := EmptyDatabase()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// walkAll collects the whole records of a journal.
+// walkAll returns the complete records of a journal, and how the journal ends.
 func walkAll(b []byte) (records [][]byte, e JournalTail, err error) {
 	var open []byte
 	e, err = WalkJournal(bytes.NewReader(b), func(c Fragment) error {
@@ -50,7 +50,7 @@ func FuzzJournal(f *testing.F) {
 				want, rerr = io.ReadAll(next)
 			}
 			if rerr != nil {
-				// LevelDB passes over an incomplete header, and records out of order.
+				// LevelDB silently skips an incomplete header, and fragments that are out of order.
 				if err == nil && i != len(got) || i > len(got) {
 					t.Fatalf("%d records, LevelDB reads %d (%v)", len(got), i, rerr)
 				}
@@ -94,7 +94,7 @@ func journalOf(t testing.TB, records ...[]byte) []byte {
 	return b.Bytes()
 }
 
-// FuzzJournalTail damages journals, see spoilJournal.
+// FuzzJournalTail checks how truncated and corrupt journals are classified; see spoilJournal.
 func FuzzJournalTail(f *testing.F) {
 	f.Add(10, 300, 33000, 100, uint32(50), byte(0))
 	f.Add(1, 0, 70000, 9, uint32(1000), byte(1))
@@ -151,7 +151,7 @@ func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 	case change == 0 && (err != nil || e.Tail == TailCorrupt):
 		t.Fatalf("cut at %d of %d: %+v, %v", i, len(whole), e, err)
 	case change != 0 && err == nil && e.Tail == TailClean && !padding(whole, i):
-		t.Fatalf("byte %d of %d changed by %x: not noticed", i, len(whole), change)
+		t.Fatalf("byte %d of %d changed by %x: the corruption was not detected", i, len(whole), change)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // Neither of LevelDB's recovery modes fits a WAL: strict mode refuses the torn tail that any crash leaves, and lenient
-// mode skips corruption in the middle and destroys the evidence. So inspect examines the files before LevelDB may
+// mode skips corruption in the middle and destroys the evidence. So Inspect examines the files before LevelDB may
 // change them, and lenient mode is used only for a torn tail.
 
 // Inspect reads the manifest, checks that the tables it names are there, and reads the journals
@@ -41,7 +41,8 @@ func Inspect(d *Disk) (JournalTail, error) {
 	return inspectJournals(d, m)
 }
 
-// errNoManifest replaces LevelDB's errors for this condition, which differ between its storage and a read-only view.
+// errNoManifest reports a missing or unusable CURRENT or MANIFEST file. It replaces LevelDB's own errors, which differ
+// between its file storage and a read-only view.
 var errNoManifest = diskerr.BadBytes("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
 
 // clearManifests removes the manifests of a database whose creation a crash interrupted before
@@ -67,8 +68,9 @@ func clearManifests(s storage.Storage) error {
 	return nil
 }
 
-// inspectJournals checks that the batches' sequence numbers continue the tables and each other. Only the last non-empty
-// journal may have a torn tail, because a journal is synced before the next one is created.
+// inspectJournals checks that the batches in the journals have consecutive sequence numbers, starting after the last
+// one in the tables. Only the last non-empty journal may have a torn tail, because a journal is synced before the next
+// one is created.
 func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 	journals, err := d.List(storage.TypeJournal)
 	if err != nil {
@@ -92,8 +94,8 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 			last, at = e, fd
 		}
 	}
-	// Without a batch to compare with the tables' last sequence number, only the manifest reveals a missing journal.
-	// LevelDB would not notice.
+	// If the journals have no batch, sequence numbers cannot reveal a missing journal, and LevelDB would not notice it.
+	// So check the journal number in the manifest.
 	if m.journal > 0 && !order.seen && (len(journals) == 0 || uint64(journals[0].Num) != m.journal) {
 		return JournalTail{}, diskerr.BadBytes("file %s is missing", storage.FileDesc{Type: storage.TypeJournal, Num: int64(m.journal)})
 	}

@@ -10,9 +10,9 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// LevelDB's journals and manifests are cut into blocks of 32 KiB, filled with
-// fragments: checksum (4, little endian), length (2, little endian), type (1),
-// payload. A record is one full fragment, or a first, middles and a last one.
+// LevelDB's journals and manifests consist of 32 KiB blocks, which hold fragments: checksum (4 bytes, little endian),
+// length (2, little endian), type (1), payload. A record is either one full fragment, or a first fragment, any number
+// of middle fragments, and a last one.
 const (
 	BlockSize      = 32 << 10
 	FragmentHeader = 7
@@ -30,8 +30,8 @@ type Tail int
 const (
 	// TailClean: the last write was complete.
 	TailClean Tail = iota
-	// TailTorn: the last write is incomplete, or parts of it read as zeros, as
-	// a crash leaves a write that was never acknowledged. It was dropped.
+	// TailTorn: the last write was dropped because it is incomplete or partly reads as zeros. A crash causes this, and
+	// the write was never acknowledged.
 	TailTorn
 	// TailCorrupt: the last write is complete but fails its checksum, and was dropped. Failing disks cause this,
 	// crashes do not, so acknowledged records may be lost: the log is no longer intact (Log.IsIntact).
@@ -61,14 +61,14 @@ func (c Fragment) IsLast() bool  { return c.kind == fragmentFull || c.kind == fr
 // JournalReader reads a journal's fragments up to the first bad one.
 type JournalReader struct {
 	R     io.Reader
-	block []byte // the current block, as far as the file has it
+	block []byte // the current block; shorter at the end of the file
 	pos   int    // where the next fragment starts in block
 	Start int64  // offset of block in the file
 	buf   [BlockSize]byte
 }
 
-// Next returns the next good fragment. It returns io.EOF where the file ends cleanly, and ErrBadBytes
-// where the bytes at block[pos:] are no fragment.
+// Next returns the next valid fragment. It returns io.EOF at a clean end of the file, and ErrBadBytes if the bytes at
+// block[pos:] are not a valid fragment.
 func (j *JournalReader) Next() (Fragment, error) {
 	for len(j.block)-j.pos < FragmentHeader {
 		if len(j.block) > 0 && len(j.block) < BlockSize {
@@ -124,15 +124,14 @@ func parseFragment(b []byte) (c Fragment, ok bool) {
 	return Fragment{kind: b[6], Payload: b[FragmentHeader:end]}, true
 }
 
-// WalkJournal passes each good fragment to visit and finds how the journal ends.
+// WalkJournal passes each valid fragment to visit, and returns how the journal ends.
 //
-// Writes go out one at a time, and each is synced before the next. So a crash can only cut the end
-// of the last record. A record that begins after bad bytes shows that acknowledged records are
-// lost, which is an ErrBadBytes. Bytes may look like the beginning of a record by chance; begins
-// reports whether a payload may be one at that place.
+// Each write is synced before the next, so a crash can tear only the last record. A record that begins after invalid
+// bytes shows that acknowledged records are lost, which is an ErrBadBytes. Garbage may look like a record by chance, so
+// begins reports whether a payload is plausible as the start of a later record.
 func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bool) (JournalTail, error) {
 	j := &JournalReader{R: r}
-	good, open := int64(0), false // offset after the last whole record; whether another has begun
+	good, open := int64(0), false // offset after the last complete record; whether a record is unfinished
 	for {
 		c, err := j.Next()
 		switch {
@@ -230,7 +229,7 @@ func announced(b []byte) int64 {
 	return FragmentHeader + int64(binary.LittleEndian.Uint16(b[4:]))
 }
 
-// zeros tracks all-zero sectors, which is how sectors read that a torn write never reached.
+// zeros tracks the all-zero sectors of a file. Sectors that a torn write never reached read as zeros.
 type zeros struct {
 	end    int64 // offset after the last non-zero sector
 	inside bool  // there are zero sectors before end

@@ -8,7 +8,7 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// manifest holds what LevelDB's manifest says of a database's files.
+// manifest is the parsed content of LevelDB's MANIFEST file, which lists a database's live files.
 type manifest struct {
 	journal uint64           // number of the oldest journal to replay; 0: none yet
 	last    uint64           // sequence number of the last operation in a table

@@ -45,7 +45,7 @@ func (f *files) Create(fd storage.FileDesc) (storage.Writer, error) {
 	return w, err
 }
 
-// Reopen implements reopener.
+// Reopen implements Reopener.
 func (f *files) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	w, err := os.OpenFile(filepath.Join(f.dir, fmt.Sprintf("%06d.log", fd.Num)), os.O_WRONLY, 0)
 	if err != nil {
@@ -66,9 +66,9 @@ type dataFile struct{ osFile }
 // SyncDir makes the entries of the directory durable.
 func (f *files) SyncDir() error { return durable.SyncDir(f.dir) }
 
-// removeHalfCreated removes the half-written CURRENT.<n> of a database whose creation a crash cut
-// short: LevelDB would refuse the directory forever. It removes nothing if there is a CURRENT, a
-// journal or a table, since there may be data then.
+// removeHalfCreated removes the half-written CURRENT.<n> that a crash during the creation of a database leaves: LevelDB
+// would refuse the directory forever. It removes nothing if there is a CURRENT, a journal or a table, since the
+// database may then have data.
 func (f *files) removeHalfCreated() error {
 	if _, err := f.GetMeta(); !diskerr.IsCorrupted(err) {
 		return nil

@@ -10,9 +10,9 @@ import (
 )
 
 // Syncing a file that has grown also writes its length and block map: two more disk round trips, and twice the latency.
-// So journals are preallocated with zeros. A segment's journal is preallocated in full before its first record. Other
-// journals are extended a little ahead of small writes only, because a large write takes longer than the two round
-// trips.
+// So journals are preallocated with zeros. A log segment's journal is preallocated in full before its first record.
+// Other journals are extended in small steps, and only after small writes: for a large write, the two round trips
+// matter little.
 const (
 	PreallocateBytes = 64 << 10 // maximum size of one preallocation
 	journalPart      = 16       // a preallocation is at most 1/journalPart of the journal's size
@@ -60,8 +60,8 @@ func (a *PreallocatedWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// fill writes zeros up to a size and syncs them. If the disk has no room for all of them, fill
-// removes them: the room may be needed for data.
+// fill preallocates the file with zeros up to size, and syncs it. If the disk is full, fill removes the zeros again, to
+// leave the space for data.
 func (a *PreallocatedWriter) fill(size int64) (err error) {
 	for a.filled < size && err == nil {
 		var n int
@@ -78,7 +78,7 @@ func (a *PreallocatedWriter) fill(size int64) (err error) {
 	return err
 }
 
-// Close implements storage.Writer. It cuts the zeros off.
+// Close implements storage.Writer. It truncates the preallocated zeros.
 func (a *PreallocatedWriter) Close() error {
 	var err error
 	if a.filled > a.end {

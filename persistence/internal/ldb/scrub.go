@@ -17,18 +17,19 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// ScrubTarget is a database, with what this process knows that its files must hold.
+// ScrubTarget is a database whose checksums a scrub verifies, with the file sizes and records that it is expected to
+// have.
 type ScrubTarget struct {
 	storage.Storage // nil: readManifest only calls Open
 
 	Dir  string
 	Pace func(bytes int) error
 
-	// Of a database that is not being written:
+	// These are set for a database that is not being written.
 	OnKey          func(key []byte)         // gets each key in the tables, with LevelDB's 8-byte trailer
 	VerifyJournals func(*ScrubTarget) error // runs after the tables are verified
 
-	// Of a database that is being written:
+	// These are set for a database that is being written.
 	sizes   map[storage.FileDesc]int64
 	journal journalEnd
 }
@@ -53,7 +54,7 @@ func CurrentManifest(dir string) (storage.FileDesc, error) {
 	return fd, nil
 }
 
-// Verify reads the files, and returns an ErrDamaged for the first damage.
+// Verify reads the database's files, checks their checksums, and returns an ErrDamaged for the first corruption.
 func (t *ScrubTarget) Verify() error {
 	if err := t.verifyFiles(); err != nil {
 		return diskerr.WrapRead(t.Dir, err)
@@ -83,7 +84,7 @@ func (t *ScrubTarget) verifyFiles() error {
 		}
 		err := t.verifyFragments(t.journal.fd, t.journal.size)
 		if _, now, unread := t.manifest(); errors.Is(err, fs.ErrNotExist) && unread == nil && now.journal > uint64(t.journal.fd.Num) {
-			return nil // LevelDB has made a table of it
+			return nil // LevelDB has flushed the journal to a table
 		}
 		return err
 	}
@@ -125,7 +126,7 @@ func (t *ScrubTarget) verifyTable(fd storage.FileDesc, size int64) error {
 	return it.Error()
 }
 
-// verifyFragments reads the first size bytes of a journal or manifest, all of which this process knows to be written.
+// verifyFragments verifies the checksums in the first size bytes of a journal or manifest. A shorter file is corrupt.
 func (t *ScrubTarget) verifyFragments(fd storage.FileDesc, size int64) error {
 	f, err := t.Open(fd)
 	if err != nil {
@@ -162,7 +163,7 @@ func (t *ScrubTarget) Open(fd storage.FileDesc) (storage.Reader, error) {
 	return r, nil
 }
 
-// pacedFile reports each read to pace.
+// pacedFile passes the size of each read to pace, which rate-limits the scrub.
 type pacedFile struct {
 	*os.File
 	pace     func(bytes int) error

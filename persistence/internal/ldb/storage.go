@@ -22,8 +22,8 @@ type dirSyncer interface {
 
 // Disk adds to a storage what LevelDB lacks:
 //
-//   - It syncs the entry of a new file when the file is created, so that a
-//     synced write cannot vanish together with its file's name.
+//   - It syncs the directory when a file is created, so that a
+//     synced write cannot vanish together with its file's directory entry.
 //   - After the first write, sync or creation that fails, it refuses all others.
 //     LevelDB would continue, reuse the failed batch's sequence numbers and lose what
 //     it acknowledged afterwards, or trust a sync repeated after a failed one.
@@ -36,7 +36,7 @@ type Disk struct {
 	failed              *WriteFailure
 	ahead               int64                      // bytes of zeros to preallocate ahead of journal writes
 	NoSync              bool                       // Options.NoSync
-	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless urgent > 0
+	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless TableWaiters > 0
 	TableWaiters        atomic.Int32               // number of operations that wait for a table to be written
 	journalSizes        map[storage.FileDesc]int64 // data size of each journal found at opening, without the preallocated zeros
 
@@ -86,7 +86,8 @@ func (f *WriteFailure) Record(err error) {
 	}
 }
 
-// NewDisk wraps a storage whose journals will have about journal bytes.
+// NewDisk wraps a storage. journal is the expected size of its journals in bytes, which determines the preallocation
+// step.
 func NewDisk(s storage.Storage, failed *WriteFailure, journal int) (*Disk, error) {
 	if failed == nil {
 		failed = new(WriteFailure)
@@ -188,9 +189,9 @@ func (d *Disk) SetMeta(fd storage.FileDesc) error {
 	return d.Fail(err)
 }
 
-// Remove implements storage.Storage. It works after a failure, too, since LevelDB only removes
-// files that it does not refer to any more. The exception is a failure to sync a manifest: LevelDB
-// then removes the files that this manifest names, and the next start may need them.
+// Remove implements storage.Storage. It still works after a write failure, since LevelDB removes only obsolete files.
+// The exception is a failed sync of a manifest: LevelDB then removes the files that this manifest names, although the
+// next start may need them.
 func (d *Disk) Remove(fd storage.FileDesc) error {
 	if err := d.WriteFailure(); err != nil && d.manifestUnsynced() {
 		return err
@@ -255,7 +256,7 @@ func (d *Disk) manifestUnsynced() bool {
 	return d.unsyncedManifest
 }
 
-// noteManifest notes whether a manifest has writes that are not synced.
+// noteManifest records whether a manifest has unsynced writes. It ignores other files.
 func (d *Disk) noteManifest(fd storage.FileDesc, unsynced bool) {
 	if fd.Type == storage.TypeManifest {
 		d.mu.Lock()
@@ -283,7 +284,7 @@ func (d *Disk) grow(fd storage.FileDesc, n int64) {
 	d.total += n
 }
 
-// wroteJournal notes that a journal is written up to end, and that its file has grown by n bytes.
+// wroteJournal records that a journal is written up to end, and that its file has grown by n bytes.
 func (d *Disk) wroteJournal(fd storage.FileDesc, end, n int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -2,8 +2,9 @@ package ldb
 
 import "github.com/syndtr/goleveldb/leveldb/storage"
 
-// SuspectMarker is an empty file that LevelDB ignores. It exists from before LevelDB drops a corrupt tail until the
-// metadata mark the log as not intact: a crash in between must not make the log look intact.
+// SuspectMarker is an empty file, ignored by LevelDB, that marks a log as possibly missing acknowledged records. It is
+// created before LevelDB drops a corrupt tail, and removed once the log's metadata record the loss. Without it, a crash
+// in between would make the log look intact.
 var SuspectMarker = storage.FileDesc{Type: storage.TypeTemp, Num: 0}
 
 // markSuspicion creates SuspectMarker if the tail is corrupt, and detects one left by an earlier start.

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Sync implements storage.Writer. It does not write the time of the file's last change, which would take
-// another trip to the disk.
+// Sync implements storage.Writer with fdatasync. Unlike fsync, that does not write the file's mtime, which saves a disk
+// round trip.
 func (f dataFile) Sync() error {
 	for {
 		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {

@@ -29,7 +29,7 @@ type source struct {
 	more []tableFile // the tables after the one that is being read
 }
 
-// NewMerge begins to read tables as PinTables lists them.
+// NewMerge returns a k-way merge over the tables that PinTables has listed.
 func NewMerge(d *DB, levels [][]tableFile) (*merge, error) {
 	m := &merge{db: d, buffers: util.NewBufferPool(tableBlock)}
 	for level, tables := range levels {
@@ -55,7 +55,7 @@ func NewMerge(d *DB, levels [][]tableFile) (*merge, error) {
 // tableBlock is about the size of a block in LevelDB's tables.
 const tableBlock = 4<<10 + 5
 
-// add opens tables that do not overlap.
+// add adds a run of non-overlapping tables to the merge, as one source.
 func (m *merge) add(tables []tableFile) error {
 	c := &source{more: tables}
 	there, err := m.advance(c)
@@ -65,7 +65,7 @@ func (m *merge) add(tables []tableFile) error {
 	return err
 }
 
-// advance goes to a source's next operation. It returns false at the end, and after an error.
+// advance moves a source to its next operation. It returns false at the end, and after an error.
 func (m *merge) advance(c *source) (there bool, err error) {
 	for {
 		if c.It != nil {

@@ -15,13 +15,13 @@ import (
 // tables for the smallest key at each step, although checkpoints mostly leave long runs of keys in one table.
 // table_merge.go exploits these runs.
 
-// tableFile is a table in use.
+// tableFile identifies a live LevelDB table.
 type tableFile struct {
 	num, size int64
 }
 
-// PinTables lists the tables in use by LevelDB's levels. On level 0 they may overlap; on others they are in
-// the order of their keys. LevelDB keeps the files until release is called.
+// PinTables lists the live tables of each level. On level 0 they may overlap; on other levels they are sorted by key.
+// LevelDB keeps the files until release is called.
 func (d *DB) PinTables() (levels [][]tableFile, release func(), err error) {
 	const list = "leveldb.sstables"
 	before, err := d.LevelDB.GetProperty(list)
@@ -38,7 +38,8 @@ func (d *DB) PinTables() (levels [][]tableFile, release func(), err error) {
 	return nil, nil, err
 }
 
-// parseTables reads LevelDB's list of tables: a title for each level, and lines that begin with number:size[
+// parseTables parses LevelDB's property "leveldb.sstables": a heading for each level, then one line per table that
+// begins with "number:size[".
 func parseTables(list string) (levels [][]tableFile, err error) {
 	for line := range strings.Lines(list) {
 		if strings.HasPrefix(line, "--- ") {

@@ -2,8 +2,8 @@ package ldb
 
 import "github.com/syndtr/goleveldb/leveldb"
 
-// transaction atomically writes more than fits into memory. It blocks all other writes to the database until commit or
-// discard.
+// transaction atomically writes data that may be too large for memory. It blocks all other writes to the database until
+// Commit or Discard.
 type transaction struct {
 	d    *DB
 	tr   *leveldb.Transaction
