@@ -11,21 +11,22 @@ import (
 type Change struct {
 	Time      time.Time `json:"time"`
 	Zxid      string    `json:"zxid"`
-	Session   string    `json:"session"`   // "" for the server itself
+	Session   string    `json:"session"`   // "" if the server itself made the request
 	Identity  []string  `json:"identity"`  // scheme:name of each identity of the client
 	Operation string    `json:"operation"` // ZooKeeper's name for the operation
 	Path      string    `json:"path"`
 	Result    string    `json:"result"`    // "ok", Unknown, RolledBack, or ZooKeeper's name of the error
 	Committed bool      `json:"committed"` // false if this server does not know yet whether the request was committed
-	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil if the znode did not
-	// exist, and for requests from before a server's last checkpoint.
+	// Old and New are the znode before and after a successful transaction, if Query.IncludeValues is set. They are nil
+	// if the znode did not exist, and for requests from before the server's last checkpoint.
 	Old *Value `json:"old,omitempty"`
 	New *Value `json:"new,omitempty"`
 
 	ephemeral bool
 }
 
-// Unknown is the result of a request from before the last checkpoint if the checkpoint does not show whether it succeeded.
+// Unknown is the Result of a request that is older than the last checkpoint, and whose outcome cannot be inferred from
+// it.
 const Unknown = "unknown"
 
 // RolledBack is the result of an operation of a multi that would have succeeded if a later one had not failed.
@@ -34,7 +35,8 @@ const RolledBack = "rolled back"
 // History lists the changes of a path that a WAL or a backup contains.
 type History struct {
 	Path string `json:"path"`
-	// FirstZxid and LastZxid are the zxids of the first and the last request in the log, for any path; "" if the log is empty.
+	// FirstZxid and LastZxid are the zxids of the first and the last request in the log, for any path. They are "" if
+	// the log is empty.
 	FirstZxid string    `json:"from"`
 	LastZxid  string    `json:"to"`
 	Since     time.Time `json:"since"` // the time of the first request in the log

@@ -41,7 +41,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 			continue
 		}
 		if q, ok := op.(*wire.Create); ok && q.Mode.Sequential() {
-			continue // the log lacks the sequence number of its name
+			continue // the log does not record the sequential suffix of the name
 		} else if ok && q.Mode.Ephemeral() {
 			j.owned[r.Session] = append(j.owned[r.Session], path)
 		}
@@ -50,8 +50,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 	return list
 }
 
-// resultFrom infers the result of the request with zxid at from z, the checkpoint's znode at that path, which may be
-// nil.
+// resultFrom infers the result of op, whose zxid is at. z is the checkpoint's znode at op's path, or nil.
 func resultFrom(op wire.Request, at wire.Zxid, z *schema.Znode) string {
 	_, creates := op.(*wire.Create)
 	_, sets := op.(*wire.SetData)

@@ -8,7 +8,7 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-// TestPrint_AlignsWideCharacters: the columns are aligned, although a Korean letter takes two columns of a terminal.
+// TestPrint_AlignsWideCharacters checks that columns stay aligned with double-width characters, such as Korean letters.
 func TestPrint_AlignsWideCharacters(t *testing.T) {
 	h := History{Path: "/", Complete: true, FirstZxid: "0x1"}
 	for _, path := range []string{"/a", "/앱", "/앱/두 단어"} {
@@ -22,14 +22,15 @@ func TestPrint_AlignsWideCharacters(t *testing.T) {
 	for line := range strings.Lines(out.String()) {
 		before, _, found := strings.Cut(strings.Replace(line, "IDENTITY", "digest:bob", 1), "digest:bob")
 		if at := displaywidth.String(before); !found || want >= 0 && at != want {
-			t.Errorf("column %d, not %d:\n%s", at, want, out.String())
+			t.Errorf("column = %d, want %d:\n%s", at, want, out.String())
 		} else {
 			want = at
 		}
 	}
 }
 
-// If nothing matches the queried time, the text does not claim that the log has nothing at all.
+// TestPrint_EmptyResultNamesTimeRange checks that an empty result for a time range does not claim that the whole log
+// has no match.
 func TestPrint_EmptyResultNamesTimeRange(t *testing.T) {
 	for want, asked := range map[string]Query{"no request for /a.": {Path: "/a"}, "no request for /a in that time.": {Path: "/a", Since: time.Unix(1, 0)}} {
 		h := newScan(asked).h
@@ -40,7 +41,7 @@ func TestPrint_EmptyResultNamesTimeRange(t *testing.T) {
 	}
 }
 
-// TestPrint_LongPathDoesNotWidenOtherRows: a very long path does not widen all other lines.
+// TestPrint_LongPathDoesNotWidenOtherRows checks that a very long path does not widen the other rows.
 func TestPrint_LongPathDoesNotWidenOtherRows(t *testing.T) {
 	h := History{Path: "/", Complete: true, FirstZxid: "0x1", Changes: []Change{{Path: "/" + strings.Repeat("a", 100_000), Committed: true}}}
 	for range 1000 {

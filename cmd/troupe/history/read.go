@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// attempts is how often Read tries again if a running server changes the files in the meantime.
+// attempts is the maximum number of times that Read reads the files, which a running server may change meanwhile.
 const attempts = 5
 
 // ReadBackup reads the changes that match a query from a backup.
@@ -34,7 +34,7 @@ func ReadBackup(store *backup.Store, q Query) (h *History, err error) {
 	return s.h, err
 }
 
-// Read reads the changes that match a query from a server's data directories. The server may run.
+// Read reads the changes that match a query from a server's data directories. The server may be running.
 func Read(dataDir, dataLogDir string, q Query) (h *History, err error) {
 	if backup.HasServerFiles(dataDir) {
 		parent, state, log, err := backup.LinkDataDirs(dataDir, dataLogDir)
@@ -87,7 +87,7 @@ func applied(s *snapshot.Snapshot) wire.Zxid {
 	return z
 }
 
-// load reads the state of the last checkpoint.
+// load builds the tree of the last checkpoint.
 func load(state *snapshot.Snapshot) (*znode.Tree, error) {
 	l := znode.NewLoader()
 	sessions := make(map[wire.SessionID]*schema.Session)
@@ -153,7 +153,8 @@ func (s *scan) entry(e schema.Entry) error {
 	return nil
 }
 
-// record adds the changes of a record. It performs the record, unless the tree has it already.
+// record adds a record's matching changes to the history. It applies the record to the tree, unless the checkpoint
+// already contains it.
 func (s *scan) record(r *schema.Record) {
 	r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 	if s.h.FirstZxid == "" {
@@ -184,7 +185,7 @@ func (s *scan) record(r *schema.Record) {
 	}
 	for _, c := range found {
 		s.deletions.add(s.Query, &c, s.previous)
-		above := !subtree.IsWithin(c.Path, s.Path) // a recursive removal
+		above := !subtree.IsWithin(c.Path, s.Path) // a recursive removal of an ancestor
 		if c.Committed = r.Zxid <= s.committed; s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
 			s.h.Changes = append(s.h.Changes, c)
 		}

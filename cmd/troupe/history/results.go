@@ -18,7 +18,7 @@ func identity(id wire.ID) string {
 	return id.Scheme + ":" + name
 }
 
-// results lists the changes of a performed record that match the query.
+// results lists the changes of an evaluated record that match the query.
 func (q Query) results(r *schema.Record, txn *znode.Txn, out *znode.Outcome) (list []Change) {
 	switch m := r.Request.(type) {
 	case *wire.Multi:
@@ -83,8 +83,8 @@ func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode
 	return list
 }
 
-// removedUpTo splits a multi's changes into the paths that its next operation removed, and the rest. An operation
-// removes its own path last.
+// removedUpTo splits a multi's changes into the paths that its next operation, a removal of path, has removed, and the
+// remaining changes. A recursive removal removes its own path last.
 func removedUpTo(changes []znode.Change, path string) (paths []string, rest []znode.Change) {
 	for i, c := range changes {
 		if c.Kind != znode.Remove {

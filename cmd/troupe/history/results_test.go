@@ -9,7 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestResults_AttributeEachChangeToItsOperation: each change is credited to the operation that made it, and one that was not made has no "ok".
+// TestResults_AttributeEachChangeToItsOperation checks that each change is attributed to the operation that made it,
+// and that an operation without effect is not listed as "ok".
 func TestResults_AttributeEachChangeToItsOperation(t *testing.T) {
 	create := func(path string) wire.Request {
 		return &wire.Create{Kind: wire.OpCreate, Path: path, ACL: wire.OpenACL}
@@ -41,7 +42,8 @@ func TestResults_AttributeEachChangeToItsOperation(t *testing.T) {
 	}
 }
 
-// TestInfer_RecursiveRemovalCoversDescendants: a recursive removal from before the checkpoint is listed for the znodes below it, too.
+// TestInfer_RecursiveRemovalCoversDescendants checks that a recursive removal from before the checkpoint is also listed
+// for the descendants of its path.
 func TestInfer_RecursiveRemovalCoversDescendants(t *testing.T) {
 	for path, want := range map[string][]string{"/a/x": {"removeRecursive /a: unknown"}, "/ab": nil} {
 		j := inferrer{Query: Query{Path: path}, node: func(string) *schema.Znode { return nil }}

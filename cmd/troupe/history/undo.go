@@ -8,9 +8,10 @@ import (
 	"troupe/wire"
 )
 
-// Undo is the latest deletion that a query has found, and the state from which it can be restored.
+// Undo describes how to restore the latest deletion that a query has found: the subtree, and the zxid to restore it
+// from.
 type Undo struct {
-	Path string `json:"path"` // the lowest znode that all deleted ones are at or below
+	Path string `json:"path"` // the deepest common ancestor of the deleted znodes
 	Zxid string `json:"zxid"` // zxid of the last transaction before the first delete
 	// Command restores the subtree. The caller sets it.
 	Command string `json:"command"`
@@ -19,21 +20,21 @@ type Undo struct {
 // maxPause is the longest time between two deletes of a session that count as one recursive deletion.
 const maxPause = time.Minute
 
-// deletion is a series of deletes by one session. Clients delete a subtree leaf by leaf, so the state before the delete of its
-// top has hardly any of it.
+// deletion is a series of deletes by one session. Clients delete a subtree leaf by leaf, so it must be restored from
+// before the first delete of the series, not from before the delete of its root.
 type deletion struct {
 	Undo
 	last time.Time
 }
 
-// deletions finds the Undo of a query.
+// deletions groups deletes into series, to find the latest deletion that a query can offer to undo.
 type deletions struct {
 	open   map[string]*deletion // by session
 	latest *Undo
 	whole  bool // latest includes the path of the query itself
 }
 
-// add notes a change at or below the path of a query. before is the transaction before it.
+// add records a change at or below the query's path. before is the zxid of the preceding transaction.
 func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 	operation := strings.TrimPrefix(c.Operation, "multi ")
 	if c.Result != "ok" && c.Result != Unknown || c.ephemeral || before == 0 {

@@ -12,8 +12,8 @@ import (
 
 // Value is the data and the ACL of a znode. Password hashes are masked.
 type Value struct {
-	Data    *string  `json:"data,omitempty"`   // if they are text
-	Base64  string   `json:"base64,omitempty"` // otherwise
+	Data    *string  `json:"data,omitempty"`   // the data, if they are text
+	Base64  string   `json:"base64,omitempty"` // the data, if they are binary
 	ACL     []string `json:"acl"`
 	Version int32    `json:"version"`
 }

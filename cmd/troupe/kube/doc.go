@@ -1,4 +1,4 @@
-// Package kube is what the Helm chart's pods do through the Kubernetes API:
+// Package kube implements the Kubernetes API calls of the Helm chart's pods:
 //
 //	start      read the expected ensemble size from the StatefulSet, and generate the quorum secret if the chart could not
 //	preStop    leave the ensemble after a scale-down, and otherwise wait until the quorum can spare the server

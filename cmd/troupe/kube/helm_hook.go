@@ -14,7 +14,8 @@ import (
 const (
 	// replicasAnnotation has the chart value "replicas" of the active revision.
 	replicasAnnotation = "troupe/replicas"
-	// keepAnnotation exists during a Helm rollback. It has the replicas to keep and the rollback's start, as in "5@1767225600".
+	// keepAnnotation is set on the StatefulSet during a Helm rollback. It has the replica count to preserve and the
+	// rollback's start as a Unix time, as in "5@1767225600".
 	keepAnnotation = "troupe/keep-replicas"
 	// rollbackTimeout limits how long pods obey keepAnnotation, since an interrupted rollback leaves it behind.
 	rollbackTimeout = 2 * time.Minute
@@ -23,8 +24,8 @@ const (
 // Revision describes the StatefulSet of the Helm revision that is being applied.
 type Revision struct {
 	Name          string
-	Replicas      int             // in its manifest
-	ReplicasValue int             // the chart value
+	Replicas      int             // spec.replicas in the revision's manifest
+	ReplicasValue int             // the chart value "replicas"
 	Claims        json.RawMessage // its volumeClaimTemplates
 }
 
@@ -44,7 +45,8 @@ func (c *Client) RunHelmHook(ctx context.Context, event string, r Revision, log 
 	return fmt.Errorf("unknown hook %q", event)
 }
 
-// keepsReplicas reports whether a rollback has to preserve the live number of replicas. It may undo only a change that Helm made.
+// keepsReplicas reports whether a rollback must preserve the live replica count. A rollback may undo a change of the
+// count only if Helm made it, and not, for example, kubectl scale.
 func keepsReplicas(live *StatefulSet, r Revision) bool {
 	value := live.Metadata.Annotations[replicasAnnotation]
 	setByHelm := value == strconv.Itoa(live.Spec.Replicas) && value != strconv.Itoa(r.ReplicasValue)
@@ -57,8 +59,9 @@ func keptReplicas(set *StatefulSet) (replicas int, since time.Time, ok bool) {
 	return replicas, time.Unix(seconds, 0), err == nil
 }
 
-// releaseReplicas takes spec.replicas away from field managers such as 'kubectl scale', with which Helm's server-side apply would
-// conflict. A rollback applies a stored manifest, so the replicas to keep are recorded, and restored right afterwards.
+// releaseReplicas removes spec.replicas from field managers such as 'kubectl scale', with which Helm's server-side
+// apply would conflict. A rollback applies a stored manifest, which resets the replica count, so the live count is
+// saved in keepAnnotation for restoreReplicas.
 func (c *Client) releaseReplicas(ctx context.Context, r Revision, rollback bool) error {
 	for {
 		set, err := c.StatefulSet(ctx, r.Name)
@@ -87,7 +90,7 @@ func (c *Client) releaseReplicas(ctx context.Context, r Revision, rollback bool)
 	}
 }
 
-// restoreReplicas ends a rollback that keeps the number of replicas.
+// restoreReplicas scales the StatefulSet back to the replica count that releaseReplicas saved before a rollback.
 func (c *Client) restoreReplicas(ctx context.Context, name string, log io.Writer) error {
 	set, err := c.StatefulSet(ctx, name)
 	if err != nil {
@@ -101,8 +104,8 @@ func (c *Client) restoreReplicas(ctx context.Context, name string, log io.Writer
 	if err := c.scale(ctx, name, keep); err != nil {
 		return err
 	}
-	// The pods that the rollback has deleted need the annotation to tell it from a deliberate restart of all servers. The controller
-	// deletes the highest ordinal first, and that one stops first.
+	// Keep the annotation while pods that the rollback deleted are terminating: they need it to tell the rollback from
+	// a deliberate restart of all servers. The controller deletes the highest ordinal first, and that pod stops first.
 	err = poll(ctx, func() (bool, error) {
 		p, err := c.pod(ctx, fmt.Sprintf("%s-%d", name, set.Spec.Ordinals.Start+max(keep, 1)-1))
 		return p == nil || !p.Metadata.terminating(), err

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// settleTime passes before the first decision. Deletion times have a resolution of one second, so after it every pod that may
-	// be ahead of this one in the queue is visible.
+	// settleTime is the delay before the preStop hook's first decision. Deletion timestamps have a resolution of one
+	// second, so after this delay every pod that is to stop before this one is visible as terminating.
 	settleTime = 1200 * time.Millisecond
-	// electionTimeout is how long a missing leader is taken for an election in progress, and not for an outage.
+	// electionTimeout is how long the absence of a leader counts as an election in progress rather than an outage.
 	electionTimeout = 15 * time.Second
 )
 
@@ -31,7 +31,7 @@ const (
 	transfer action = "transferring leadership" // then decide again, as a follower
 )
 
-// termination is what a terminating server knows.
+// termination is the state of the StatefulSet and the ensemble from which a terminating server decides its next action.
 type termination struct {
 	self string
 	set  *StatefulSet
@@ -46,9 +46,10 @@ type termination struct {
 
 // decide returns the next action and its reason.
 //
-// A disruption budget does not restrain a rolling update, and the StatefulSet controller deletes a pod even while one with a lower
-// ordinal is down. So the last word is here. Invariant: a voter stops only if the voters that stay are a quorum, or if the operator
-// stops the whole ensemble.
+// A PodDisruptionBudget does not restrain a rolling update, and the StatefulSet controller deletes a pod even while one
+// with a lower ordinal is down. So only this function protects the quorum.
+//
+// Invariant: a voter stops only if the voters that stay are a quorum, or if the operator stops the whole ensemble.
 func (t termination) decide() (action, string) {
 	own := t.pods[t.self]
 	switch {
@@ -75,8 +76,9 @@ func (t termination) decide() (action, string) {
 	case t.health.Status == health.Unavailable:
 		return stop, "the server is not part of a quorum"
 	case len(voters) > t.health.Voters/2 && self.Leader && !t.transferred:
-		// The report shows only that the followers reach this server. They may not reach each other, for example while one node's DNS
-		// cache still has a restarted pod's old address. The report of the next leader shows it.
+		// The report shows only that the followers reach this server. They may not reach each other, for example while
+		// one node's DNS cache still has a restarted pod's old address. So transfer leadership first: the next leader's
+		// report reveals that.
 		return transfer, "the server is the leader"
 	case len(voters) > t.health.Voters/2:
 		return stop, "the other voters are a quorum"
@@ -95,7 +97,8 @@ func (t termination) allTerminating() bool {
 	})
 }
 
-// staying returns the other voters that serve now and will not stop before this server has, and the number of such observers.
+// staying returns the other voters that are serving and will not stop before this server, and the number of such
+// observers.
 func (t termination) staying() (voters []health.Member, standbys int) {
 	for _, m := range t.health.Members {
 		switch {
@@ -135,7 +138,7 @@ func (t termination) stays(host string) bool {
 	case other == nil:
 		return false
 	case !other.Metadata.terminating():
-		return other.ready() // the leader's report may still be about the pod's predecessor
+		return other.ready() // the leader's report may still describe the previous pod of that name
 	case own == nil:
 		return false
 	}
@@ -152,7 +155,8 @@ type Server struct {
 	Log      io.Writer
 }
 
-// health returns the server's report, or nil if it repeatedly gives none. One timeout must not stop a voter that the quorum needs.
+// health returns the server's health report, or nil if several attempts fail. A single timeout must not stop a voter
+// that the quorum needs.
 func (s Server) health(ctx context.Context) *health.Report {
 	for range attempts {
 		if report, err := s.Health(ctx); err == nil {
@@ -164,7 +168,7 @@ func (s Server) health(ctx context.Context) *health.Report {
 	return nil
 }
 
-// PreStop returns when the pod's server may be stopped.
+// PreStop implements the pod's preStop hook. It blocks until the server can be stopped safely.
 func (c *Client) PreStop(ctx context.Context, s Server) error {
 	name, _, ok := splitPodName(s.Hostname)
 	if !ok {
@@ -229,7 +233,7 @@ func (c *Client) observe(ctx context.Context, name string, t *termination) error
 	}
 	t.set, t.pods = set, map[string]*pod{}
 	for _, name := range set.podNames() {
-		if p, err := c.pod(ctx, name); err == nil { // without it, the ensemble's own report counts
+		if p, err := c.pod(ctx, name); err == nil { // for an unreadable pod, rely on the ensemble's health report
 			t.pods[name] = p
 		}
 	}

@@ -9,8 +9,9 @@ import (
 	"troupe/wire"
 )
 
-// terminationOf returns what zk-1 knows while it terminates. members has a letter per ordinal: voter or observer, in upper case if the
-// server is down. pods has one, too: ready, unready, missing, or the second of its deletion.
+// terminationOf returns the state that the terminating pod zk-1 sees. members has one letter per ordinal: v for a voter
+// or o for an observer, in upper case if the server is down. pods has one character per ordinal: r (ready), u
+// (unready), m (missing), or a digit for the second of the pod's deletion.
 func terminationOf(replicas int, members, pods string) termination {
 	t := termination{self: "zk-1", set: &StatefulSet{}, pods: map[string]*pod{}, health: &health.Report{Status: health.Healthy, ReportedBy: 2}}
 	t.set.Metadata.Name, t.set.Spec.Replicas = "zk", replicas

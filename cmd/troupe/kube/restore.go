@@ -16,8 +16,9 @@ import (
 	"troupe/persistence/durable"
 )
 
-// RestoreAnnotation commits a staged restore: a pod that starts while its StatefulSet has the restore's id there carries it out.
-// It is outside the pods, so a restore can be cancelled while no container runs.
+// RestoreAnnotation commits a staged restore: a starting pod carries out its staged restore if this annotation of the
+// StatefulSet has the restore's id. The annotation is stored outside the pods, so a restore can be cancelled while no
+// container runs.
 const RestoreAnnotation = "troupe/restore"
 
 // RestorePlan is a restore that has been validated.
@@ -28,7 +29,9 @@ type RestorePlan struct {
 	Args []string `json:"args"`
 }
 
-// StagingDir is the directory with a pod's staged restore. Invariant: the plan exists only if its source is complete and validated.
+// StagingDir is the directory with a pod's staged restore.
+//
+// Invariant: the plan exists only if its source is complete and validated.
 type StagingDir string
 
 func (s StagingDir) planPath() string { return filepath.Join(string(s), "plan.json") }
@@ -63,7 +66,8 @@ func (s StagingDir) Save(p RestorePlan) error {
 	return durable.WriteFile(s.planPath(), text, 0o600)
 }
 
-// Clear removes the staged restore. The plan goes first, and durably: a crash must not repeat a restore.
+// Clear removes the staged restore. It durably removes the plan first, so that a crash cannot cause the restore to be
+// repeated.
 func (s StagingDir) Clear() error {
 	if err := os.Remove(s.planPath()); errors.Is(err, fs.ErrNotExist) {
 		return os.RemoveAll(string(s))

@@ -13,10 +13,11 @@ type secret struct {
 	Data     map[string][]byte
 }
 
-// QuorumSecret returns the quorum secret from a Secret, and generates it if the Secret has none. A chart that is rendered without
-// access to the cluster cannot do that: it would generate another value at every rendering.
+// QuorumSecret returns the quorum secret from a Kubernetes Secret, and generates it if the Secret has none. The chart
+// cannot generate it when it is rendered without access to the cluster, because every rendering would produce a new
+// value.
 //
-// The Secret named legacy is where earlier charts kept the value. If it still has one, that value is adopted.
+// legacy names the Secret in which earlier charts kept the value. If that Secret still has one, it is reused.
 func (c *Client) QuorumSecret(ctx context.Context, name, legacy string) ([]byte, error) {
 	for {
 		var current, old secret

@@ -121,11 +121,13 @@ func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 	}
 	set.Spec["volumeClaimTemplates"] = r.Claims
 	if _, kept := findClaim(want, optionalClaim); !kept && unmount(set.Spec, optionalClaim) {
-		// No pod is to restart for this temporary template. Helm applies the final one next, with the usual strategy.
+		// OnDelete keeps pods from restarting for this temporary template. Helm applies the final one next, with the
+		// usual strategy.
 		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
 	}
 	replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}
-	// The API server validates and admits the replacement before it finds that the name is taken.
+	// Validate the replacement with a dry run. The API server runs validation and admission before it reports the name
+	// conflict.
 	if err := c.call(ctx, http.MethodPost, "statefulsets?dryRun=All", replacement, nil); err != nil && statusOf(err) != http.StatusConflict {
 		return err
 	}
@@ -139,13 +141,13 @@ func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 		} else if statusOf(err) != http.StatusConflict {
 			return true, err
 		}
-		current, err := c.StatefulSet(ctx, r.Name) // either the old one is still releasing its pods, or a lost request has succeeded
+		current, err := c.StatefulSet(ctx, r.Name) // a conflict: the old StatefulSet is still orphaning its pods, or an earlier POST succeeded
 		return err == nil && !current.Metadata.terminating(), nil
 	})
 	if err != nil {
 		return fmt.Errorf("the pods run without a StatefulSet; repeat the Helm command to create it: %w", err)
 	}
-	// The fields belong to their earlier managers, or Helm's next apply would conflict.
+	// Restore the earlier field managers, or Helm's next apply would conflict.
 	return c.call(ctx, http.MethodPatch, resource, object{"metadata": object{"managedFields": managers}}, nil)
 }
 

@@ -10,7 +10,7 @@ import (
 	"io"
 )
 
-// project is the one place for this program's own licence and address.
+// project is Troupe's own licence and project address, which are stated nowhere else.
 //
 //go:embed project.txt
 var project string

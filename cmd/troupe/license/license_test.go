@@ -32,12 +32,13 @@ type linkedPackage struct {
 	}
 }
 
-// The binary contains the licence of every module that is linked into it on any platform.
+// TestText_CoversEveryLinkedModule checks that the binary has the licence of every module that is linked on any
+// platform.
 func TestText_CoversEveryLinkedModule(t *testing.T) {
 	want := collect(t)
 	if *update {
 		var b bytes.Buffer
-		z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // that level exists
+		z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // cannot fail: the level is valid
 		_, err := io.WriteString(z, want)
 		if err := errors.Join(err, z.Close(), os.WriteFile("modules.txt.gz", b.Bytes(), 0o644)); err != nil {
 			t.Fatal(err)
@@ -53,7 +54,8 @@ func TestText_CoversEveryLinkedModule(t *testing.T) {
 	}
 }
 
-// collect returns each text once, below the modules that have it.
+// collect returns the licence texts of the linked modules. Each distinct text appears once, under the names of its
+// modules.
 func collect(t *testing.T) string {
 	t.Helper()
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()

@@ -69,7 +69,7 @@ func (f *File) endLine() error {
 	return err
 }
 
-// Reopen opens the file that is at the path now. Call it after a rename.
+// Reopen reopens the log file by its path. Call it after the file was renamed, as by logrotate.
 func (f *File) Reopen() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

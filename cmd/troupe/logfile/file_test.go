@@ -87,7 +87,7 @@ func TestFile_RotatesAtMaxSize(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n%10 == 9 {
-			time.Sleep(time.Millisecond) // the names of older files have the time in milliseconds
+			time.Sleep(time.Millisecond) // rotated files are named by the time in milliseconds
 		}
 	}
 	if info, err := os.Stat(path); err != nil || info.Size() > 1000 || info.Mode().Perm() != permissions {
@@ -138,7 +138,7 @@ func unzipped(t *testing.T, path string) []byte {
 	return b
 }
 
-// lines returns the numbers in a log's lines, all of which have to be JSON.
+// lines returns the number in each line of a log. It fails the test if a line is not JSON.
 func lines(t *testing.T, log []byte) (numbers []int) {
 	t.Helper()
 	for line := range bytes.Lines(log) {
@@ -160,7 +160,7 @@ func TestFile_TerminatesPartialLastLine(t *testing.T) {
 	wantContent(t, path, "{\"n\":1}\n{\"n\"\n{\"n\":2}\n")
 }
 
-// TestFile_LogsNumberOfLostLines makes two writes fail.
+// TestFile_LogsNumberOfLostLines checks that, after two failed writes, the next write logs that two lines were lost.
 func TestFile_LogsNumberOfLostLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.log")
 	f := open(t, path)
@@ -172,7 +172,7 @@ func TestFile_LogsNumberOfLostLines(t *testing.T) {
 	f.file = broken
 	for range 2 {
 		if _, err := f.Write([]byte("{}\n")); err == nil {
-			t.Fatal("no error")
+			t.Fatal("writing to a read-only file succeeded, want an error")
 		}
 	}
 	if err := broken.Close(); err != nil {

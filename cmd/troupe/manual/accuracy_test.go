@@ -54,7 +54,7 @@ func TestTroubleshooting_QuotesRealMessages(t *testing.T) {
 	for _, row := range rows {
 		for part := range strings.SplitSeq(row[1], "…") {
 			if !strings.Contains(said, strings.TrimSpace(part)) {
-				t.Errorf("nothing says %q, which is a part of %q", part, row[1])
+				t.Errorf("the source lacks %q, which is part of the documented message %q", part, row[1])
 			}
 		}
 	}
@@ -116,13 +116,13 @@ func TestPages_ShowRealCommands(t *testing.T) {
 		text := p.Text()
 		for _, m := range shown.FindAllStringSubmatch(text, -1) {
 			if !regexp.MustCompile(`Use:\s+"` + m[1] + `\b`).MatchString(registered) {
-				t.Errorf("%s shows troupe %s, which is no command", p.Name, m[1])
+				t.Errorf("%s shows troupe %s, which is not a command", p.Name, m[1])
 			}
 		}
 	}
 }
 
-// private lists the variables that only pass instructions from a process to its child.
+// private lists the environment variables that need no documentation, because they only instruct a child process.
 var private = []string{"TROUPE_FAULTS", "TROUPE_HOSTILE_DISCARD", "TROUPE_HOSTILE_NEIGHBOUR", "TROUPE_PRIVATE_NETWORK",
 	"TROUPE_GENERATED_SECRET", "TROUPE_STATEFULSET", "TROUPE_STOCK_MODE", "TROUPE_STOCK_SPREAD"}
 
@@ -155,7 +155,7 @@ func TestPages_DocumentEveryEnvironmentVariable(t *testing.T) {
 	}
 	for name := range listed {
 		if !read[name] {
-			t.Errorf("nothing reads %s", name)
+			t.Errorf("the manual documents %s, but no code reads it", name)
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"troupe/actors/ensemble/reason"
 )
 
-// The test also fails for a log event at level info or above that has no code.
+// TestCodes_ListEveryReasonAndLogEvent checks that the manual lists every unavailability reason and log event. It also
+// fails for a log event at level info or above that has no code.
 func TestCodes_ListEveryReasonAndLogEvent(t *testing.T) {
 	var reasons []string
 	for _, r := range reason.AllTemplates() {
@@ -76,7 +77,7 @@ func logEvents(t *testing.T) (rows []string) {
 type logEvent struct {
 	pos                  token.Pos
 	level, code, message string
-	computedCode         bool // the code is no literal, as for an unavailability reason
+	computedCode         bool // the code is not a literal, as for an unavailability reason
 }
 
 var levels = map[string]string{"Info": "info", "Warn": "warn", "Error": "error"}

@@ -48,7 +48,7 @@ func pageNamed(t *testing.T, name string) Page {
 	return Pages[i]
 }
 
-// picture matches an HTML image, with the target in the same group as link has it.
+// picture matches an HTML image. As in the regexp link, the second group is the target.
 var picture = regexp.MustCompile(`<img (src)="([^"]+)"`)
 
 func TestPages_HaveNoBrokenLinks(t *testing.T) {
@@ -158,7 +158,8 @@ func together(b *strings.Builder, e config.KeySupport, intro, column string) {
 	}
 }
 
-// Only code and single words may exceed the width.
+// TestFormat_RemovesMarkupAndWraps checks that formatted pages have no markup, and that only code and single words
+// exceed the width.
 func TestFormat_RemovesMarkupAndWraps(t *testing.T) {
 	for _, p := range Pages {
 		text := Format(p.Text(), 80)

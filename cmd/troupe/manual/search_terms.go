@@ -14,7 +14,7 @@ var wordPattern = regexp.MustCompile(`[\p{L}\p{N}]+`)
 // because "no leader" is not "leader".
 var stopWords = setOf("a an and are as at be by can do does for from how i in into is it its me my of on or should that the this to what when where which why with you your")
 
-// synonyms maps the words of other systems, and common abbreviations, to the manual's own.
+// synonyms maps the terms of other systems, and common abbreviations, to the terms that the manual uses.
 var synonyms = map[string]string{
 	"cluster": "ensemble", "clusters": "ensemble", "node": "server", "nodes": "server", "ssl": "tls", "cert": "certificate",
 	"certs": "certificate", "config": "configuration", "k8s": "kubernetes", "auth": "authentication", "ram": "memory",

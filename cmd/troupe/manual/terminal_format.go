@@ -24,7 +24,7 @@ var (
 	rule     = regexp.MustCompile(`^\|[-:| ]+\|$`)
 )
 
-// explains is the name of a column whose cells need no label.
+// explains is the header of the table column whose cells are printed without the header as a label.
 const explains = "what it does"
 
 // hidden reports whether a line is an image or a comment, which a terminal does not show.

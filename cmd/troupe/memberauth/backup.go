@@ -65,7 +65,7 @@ func CatchUp(ctx context.Context, cfg *config.Config, own bool, auth string, id 
 	if !own && cfg.Secure.Only {
 		settings, err = tlsserver.PeerClientConfig(cfg.Secure.KeyStore, cfg.Secure.TrustStore, host)
 	}
-	if err != nil { // other users than the server's can't read its stores
+	if err != nil { // only the server's user can read its key and trust stores
 		if settings = UserTLS(id, cfg, own, host); settings == nil {
 			return "", nil, err
 		}

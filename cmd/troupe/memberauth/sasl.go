@@ -27,7 +27,7 @@ func SASLLogin(cfg *config.Config, own bool, auth string) (func(string) (client.
 	if !given {
 		user = slices.Min(slices.Collect(maps.Keys(l.Users))) // any user may sync
 		if i := slices.IndexFunc(l.SuperUsers, func(name string) bool { return len(l.Users[name]) > 0 }); i >= 0 {
-			user = l.SuperUsers[i] // a subtree may have any ACL
+			user = l.SuperUsers[i] // prefer a super user, who can read znodes with any ACL
 		}
 		password = string(l.Users[user])
 	}

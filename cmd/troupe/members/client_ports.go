@@ -50,8 +50,8 @@ func (e *Ensemble) serverIDAt(ctx context.Context, addrs []string) wire.ServerID
 	return wire.Nobody
 }
 
-// withClientPort returns a server with its client port, which its server.N line may lack. If findPorts has not found
-// the port, and the server has its machine to itself, it assumes the port of the first address in options.
+// withClientPort fills in a server's client port, which its server.N line may lack. If findPorts has not found the
+// port, and no other member has the same host, it assumes the port of the first address in e.options.
 func (e *Ensemble) withClientPort(s serverlist.Server) serverlist.Server {
 	if s.ClientPort != 0 || len(e.options.Servers) == 0 {
 		return s

@@ -31,7 +31,7 @@ func FetchHealth(ctx context.Context, settings func(host string) *tls.Config, ad
 	for i, addr := range addrs {
 		all.Go(func() {
 			if reports[i], errs[i] = askHealth(ctx, settings, addr); errs[i] == nil && reports[i].LeaderID == reports[i].ReportedBy {
-				cancel() // no answer can be better
+				cancel() // the leader has answered, so stop the other requests
 			}
 		})
 	}
@@ -74,8 +74,8 @@ func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
 	return &Ensemble{list: list, options: o}
 }
 
-// Health returns the ensemble's health. states are those that States has returned. If no server reports the health,
-// as before an upgrade from a release without hlth, it is derived from these states, and has no lag.
+// Health returns the ensemble's health. states is the result of States. If no server answers hlth, as in earlier
+// releases, the report is derived from states, and lacks the replication lag.
 func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 	addrs := append([]string{}, e.options.Servers...)
 	for _, s := range states {
@@ -113,7 +113,7 @@ func (e *Ensemble) derive(ctx context.Context, states []State) health.Report {
 			v.Self, v.Leader = s.ID, s.ID
 			answer, _ := e.askFirst(ctx, clientAddresses(s.Server), "mntr") // without an answer, the version stays unknown
 			if found := clusterVersionLine.FindStringSubmatch(answer); found != nil {
-				n, _ := strconv.ParseUint(found[1], 10, 8) // digits; too many give the maximum
+				n, _ := strconv.ParseUint(found[1], 10, 8) // the regexp matched digits; an overflow gives the maximum
 				v.ClusterVersion = uint8(n)
 			}
 		} else if s.serves() && s.Mode != "standalone" {

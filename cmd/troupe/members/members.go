@@ -216,8 +216,9 @@ func clientAddresses(s serverlist.Server) []string {
 	return slices.Compact(hosts)
 }
 
-// checkQuorum returns an error unless the running voters of a membership form a quorum, not counting the server
-// without. Servers that cannot be queried count as running: if they are not, the leader rejects the change.
+// checkQuorum returns an error unless the running voters of a membership form a quorum. The server whose id is in
+// without is not counted. Servers that cannot be queried count as running: if they are not, the leader rejects the
+// change.
 func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, without wire.ServerID) error {
 	voters, serving, missing := 0, make(map[wire.ServerID]bool), []string(nil)
 	for _, s := range e.ask(ctx, l.Servers) {

@@ -13,7 +13,8 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// TestMemberState_QueryFallsBackToSecondAddress: a server whose first address is silent answers at the second one.
+// TestMemberState_QueryFallsBackToSecondAddress checks that a server whose first address is silent is queried at its
+// second.
 func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -40,7 +41,7 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, want := clientAddresses(servers[0]), []string{silent.Addr().String(), speaks.Addr().String()}; !slices.Equal(got, want) {
-		t.Errorf("clients reach it at %v, not %v", got, want)
+		t.Errorf("client addresses = %v, want %v", got, want)
 	}
 	passed := wait.Clock(t)
 	if s := new(Ensemble).askOne(context.Background(), servers[0]); s.Err != nil || s.Mode != "follower" || s.Zxid != "0x7" || passed() > 2*time.Second {
@@ -51,8 +52,8 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	}
 }
 
-// TestCheckReplacement_AcceptsReadOnlyServer: a server that has moved to a new address may serve only reads, since it cannot follow the ensemble
-// before the list has that address.
+// TestCheckReplacement_AcceptsReadOnlyServer checks that a replacement at a new address may be read-only, since it
+// cannot follow the leader until the membership has that address.
 func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
 	speaks, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -77,6 +78,6 @@ func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
 		t.Error(err)
 	}
 	if err := new(Ensemble).checkQuorum(ctx, serverlist.Membership{Servers: []serverlist.Server{s}}, 1); err == nil {
-		t.Error("it counts as a running voter")
+		t.Error("a read-only server counts as a running voter")
 	}
 }

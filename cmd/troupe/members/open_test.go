@@ -9,7 +9,7 @@ import (
 	"troupe/wire/client"
 )
 
-// TestOpen_DoesNotRetryFailedAuthentication: a password that was refused is not tried again, while a server that is away is.
+// TestOpen_DoesNotRetryFailedAuthentication checks that Open retries an unreachable server, but not a refused password.
 func TestOpen_DoesNotRetryFailedAuthentication(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -1,8 +1,8 @@
-// Package migrate copies the whole tree of a ClickHouse Keeper without writers into an empty Troupe ensemble, over the client protocol.
+// Package migrate copies a quiesced ClickHouse Keeper's tree into an empty Troupe ensemble over the client protocol.
 //
 //	read Keeper -> check Troupe -> write (package subtree) -> read Troupe and compare -> read Keeper again and compare
 //
-// Keeper is only read, so it remains the way to roll back. A run that was interrupted can be repeated.
+// Keeper is only read, so it remains available for a rollback. A run that was interrupted can be repeated.
 package migrate
 
 import (
@@ -21,9 +21,9 @@ import (
 // Options are the options of a migration.
 type Options struct {
 	DryRun bool // check both sides, and write nothing
-	// SkipEphemeral goes on although Keeper has ephemeral znodes. They are never copied.
+	// SkipEphemeral allows the migration even if Keeper has ephemeral znodes. They are never copied.
 	SkipEphemeral bool
-	// Counters has, by path, the next sequence number of znodes whose cversion is of no use.
+	// Counters overrides, by path, the next sequence number of znodes whose cversion has overflowed or is about to.
 	Counters map[string]int32
 	Progress *progress.Meter
 }
@@ -37,7 +37,7 @@ type Result struct {
 	Verified  bool  `json:"verified"`
 }
 
-// tree is what has been read of a Keeper.
+// tree holds the znodes that were read from a ClickHouse Keeper.
 type tree struct {
 	nodes     []subtree.Node
 	stats     []wire.Stat    // the Stat of each element of nodes
@@ -45,7 +45,8 @@ type tree struct {
 	ephemeral []string
 }
 
-// Run migrates. An error with the code remote.PreconditionFailed means that nothing was written.
+// Run copies Keeper's tree into Troupe, and verifies the copy. An error with the code remote.PreconditionFailed means
+// that nothing was written.
 func Run(ctx context.Context, keeper, troupe *subtree.Conn, o Options) (r Result, err error) {
 	defer o.Progress.Stop()
 	source, err := read(ctx, keeper, "Reading Keeper", o.Progress)
@@ -91,7 +92,7 @@ const startOver = "do not use this copy: start Troupe with empty directories, an
 func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progress.Meter) (*tree, error) {
 	meter.Start(stage, 0, "znodes")
 	t := &tree{index: map[string]int{}}
-	invalid := "" // Walk would take such a znode for deleted, if the decoder has replaced bytes of its name
+	invalid := "" // a path that Troupe cannot store; Walk would take a znode with a non-UTF-8 name for deleted
 	skip := func(path string) bool {
 		if !wire.ValidKeeperPath(path) {
 			invalid = path
@@ -114,11 +115,12 @@ func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progre
 	return t, err
 }
 
-// maxCounter leaves a sequence counter, which has 31 bits here, room for a billion more children.
+// maxCounter is the highest sequence counter that is copied. It leaves a 31-bit counter room for a billion more
+// children.
 const maxCounter = 1 << 30
 
-// setCounters checks the sequence counters. Keeper does not show them, but it raises a znode's cversion with each of them, so cversion is an
-// upper bound until it overflows.
+// setCounters applies the given sequence counters, and checks the others. Keeper does not expose its counters, but
+// raises a znode's cversion with each increment, so cversion is an upper bound until it overflows.
 func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
@@ -141,7 +143,7 @@ func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.M
 	notEmpty := func(path string) error {
 		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.Printable(path))
 	}
-	if !troupe.SupportsGetKind() { // which only Troupe does; this also catches swapped arguments
+	if !troupe.SupportsGetKind() { // only Troupe supports getKind, so this also catches swapped arguments
 		return nil, remote.Errorf(remote.PreconditionFailed, "the target is not a Troupe ensemble of this version, or hides Keeper's features (keeper.features)")
 	}
 	err := troupe.Walk(ctx, "/", nil, func(n subtree.Node, _ wire.Stat) error {

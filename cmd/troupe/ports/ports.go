@@ -14,8 +14,8 @@ import (
 	"troupe/actors/config"
 )
 
-// ExplainInUse adds to an "address in use" error which process holds the port, if the OS tells, and how to choose
-// another port.
+// ExplainInUse extends an "address in use" error with the process that holds the port, if that is known, and with
+// advice on choosing another port.
 func ExplainInUse(err error, cfg *config.Config, path string) error {
 	var failed *net.OpError
 	if !errors.As(err, &failed) {
@@ -51,8 +51,9 @@ func nextFreePort(after *net.TCPAddr) int {
 	return port
 }
 
-// DescribeListener describes the process that listens on a port, as in "process 12 (java, Apache ZooKeeper)". It returns "" if
-// that is unknown: only Linux tells, and only to root and the process's own user.
+// DescribeListener describes the process that listens on a port, as in "process 12 (java, Apache ZooKeeper)". It
+// returns "" if that is unknown: it reads Linux's /proc, which shows a process's sockets only to root and to its own
+// user.
 func DescribeListener(port int) string {
 	sockets := map[string]bool{}
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {

@@ -14,7 +14,7 @@ import (
 // interval is the time between two updates, and before the first: a short command shows nothing.
 const interval = 250 * time.Millisecond
 
-// UnitBytes is the unit that is shown in MiB.
+// UnitBytes is the unit for stages that count bytes. Their progress is shown in MiB.
 const UnitBytes = "bytes"
 
 // Meter counts the work of one stage at a time. A nil Meter shows nothing. Its methods may be called from any goroutine.

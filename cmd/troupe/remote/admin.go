@@ -15,7 +15,7 @@ import (
 	"troupe/actors/config"
 )
 
-// maxAnswer bounds an answer that is decoded in memory.
+// maxAnswer is the maximum size of an admin API response that is read into memory.
 const maxAnswer = 16 << 20
 
 // Admin is a client of one server's admin API. The caller's context bounds each request.
@@ -23,7 +23,7 @@ type Admin struct {
 	id       *Identity
 	root     string // scheme and host
 	commands string // the path of the commands
-	verified bool   // the server has proved its identity
+	verified bool   // the server is authenticated, by TLS or by its local socket
 	client   http.Client
 }
 
@@ -153,8 +153,8 @@ func (a *Admin) send(ctx context.Context, method, path, authorization string) (*
 	return r, nil
 }
 
-// authorization returns the header Authorization: the first of --auth, or a Kerberos ticket over HTTPS, or else
-// the caller's address and certificate.
+// authorization returns the value of the Authorization header: the first credential of --auth, or a Kerberos ticket
+// over HTTPS, or else "ip", which makes the server identify the caller by its address and certificate.
 func (a *Admin) authorization() (string, error) {
 	if len(a.id.Auth) > 0 {
 		auth := a.id.Auth[0]

@@ -19,8 +19,8 @@ import (
 // AuthVariable is the environment variable with credentials.
 const AuthVariable = "TROUPE_AUTH"
 
-// AuthFlags are the credentials of a command, each as scheme:credential. Other users of the machine can see a password
-// on the command line, so there are other ways to give it.
+// AuthFlags are the flags --auth and --auth-file, which take credentials as scheme:credential. A password on the
+// command line is visible to other users, so it can also come from a file, the environment or a prompt.
 type AuthFlags struct {
 	Values []string
 	file   string
@@ -83,7 +83,7 @@ func readCredentials(path string) ([]string, error) {
 	return parseCredentials(text.Content)
 }
 
-// errNoScheme does not repeat the input, which may be a bare password.
+// errNoScheme reports a credential without a scheme. It does not quote the input, which may be a bare password.
 var errNoScheme = errors.New("want a scheme and a user before the password, as in digest:super:PASSWORD")
 
 // parseCredentials returns the lines of a text that are not blank. Blanks at the end of a line belong to its password.

@@ -16,7 +16,7 @@ import (
 // name of an error that a server has returned, such as NoNode. Codes never change; messages may.
 type Code string
 
-// The codes that are not ZooKeeper's, and those of its codes that commands produce themselves.
+// These are the codes that commands produce themselves. AuthFailed and NoAuth are also ZooKeeper's names.
 const (
 	Usage              Code = "Usage"         // the command line is wrong
 	InvalidConfig      Code = "InvalidConfig" // a configuration, certificate or credentials file is wrong or unreadable
@@ -60,7 +60,7 @@ var zooKeeperNames = map[wire.ErrorCode]Code{
 	wire.ReconfigDisabled: "ReconfigDisabled",
 }
 
-// CodeOf returns the code of an error: the outermost that was given by WithCode, or else one for its cause.
+// CodeOf returns the code of an error: the outermost one that WithCode attached, or else a code derived from its cause.
 func CodeOf(err error) Code {
 	if c, ok := errors.AsType[*coded](err); ok {
 		return c.code

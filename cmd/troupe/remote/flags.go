@@ -106,7 +106,8 @@ func (f *Flags) openTLS(java map[string]string) (func(host string) *tls.Config, 
 	return func(host string) *tls.Config { return withSystemCAs(base, host) }, nil
 }
 
-// withSystemCAs verifies the server in VerifyConnection, as the settings of a trust store do, so that callers can wrap either.
+// withSystemCAs returns TLS settings that verify host against the system's CAs. Like the settings for a trust store,
+// they verify in VerifyConnection, so that callers can wrap both kinds in the same way.
 func withSystemCAs(base *tls.Config, host string) *tls.Config {
 	c := base.Clone()
 	c.ServerName, c.InsecureSkipVerify = host, true

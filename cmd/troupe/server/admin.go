@@ -43,7 +43,7 @@ func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *ac
 		}
 	}
 	a := httpapi.New(o)
-	if err := a.ListenUnixSocket(); err != nil { // also without the admin server: 'troupe stop' and 'troupe ensemble finalize' use it
+	if err := a.ListenUnixSocket(); err != nil { // opened even if the admin server is disabled: 'troupe stop' and 'troupe ensemble finalize' use it
 		log.Warn().Str("code", "local_socket_unavailable").Err(err).Msg("cannot open the local admin socket: commands on this machine must use the admin port, and 'troupe backup' sends a password only over HTTPS")
 	}
 	if f.Config.Admin.Enabled {

@@ -81,7 +81,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) error {
 	cfg, warnings, err := p.LoadConfig()
 	if p.NotifyFD == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
-		serverlog.PrintWarnings(errs, warnings) // otherwise the user sees them in the log
+		serverlog.PrintWarnings(errs, warnings) // in the other cases, the log on the terminal shows them
 	}
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	if err := backup.RemoveStaging(cfg); err != nil {
 		p.log.Warn().Str("code", "restore_cleanup_failed").Err(err).Msg("cannot remove the staging files of an interrupted restore")
 	}
-	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // the server finds damage itself
+	if err := takeover.CheckNoWritesSinceExport(cfg, persistence.Options{}); err != nil && !errors.Is(err, persistence.ErrDamaged) { // damage is detected and handled when the server starts
 		return errors.Join(err, pid.Release())
 	}
 	for {

@@ -22,32 +22,33 @@ import (
 )
 
 const (
-	// watchEvery is how often the files with credentials are checked for changes, and certificates for expiry.
+	// watchEvery is how often the credential files are checked for changes, and the certificates for expiry.
 	watchEvery = time.Second
-	// repeatExpiry is how often the log repeats that a certificate expires.
+	// repeatExpiry is how often the warning about an expiring certificate is logged again.
 	repeatExpiry = 24 * time.Hour
 )
 
-// reloader applies changes of the configuration to a running server: on SIGHUP all that need no restart, and
-// credentials also when their files change. A configuration with an error changes nothing.
+// reloader applies configuration changes to a running server. SIGHUP reloads all settings that need no restart;
+// credentials are also reloaded when their files change. An invalid configuration changes nothing.
 type reloader struct {
 	path     string
 	facts    *monitor.ServerInfo
 	server   *actors.Server
-	slowSync *atomic.Int64 // the time from which on a write to the transaction log is reported as slow
+	slowSync *atomic.Int64 // threshold above which a WAL write is logged as slow
 	log      zerolog.Logger
 
 	mu       sync.Mutex        // held during a reload
 	active   config.Config     // as loaded, with all changes that have been applied
-	atStart  map[string]string // the values in the zoo.cfg
-	files    []string          // with credentials
+	atStart  map[string]string // the values in the zoo.cfg when the server started
+	files    []string          // the credential files to watch
 	loaded   string            // the state of these files when they were last loaded
 	seen     string            // their state at the last check
 	refused  error             // why the last reload failed
 	reported map[string]time.Time
 }
 
-// start reloads until the returned function is called. loaded is the configuration as it was read.
+// start watches for SIGHUP and for changed credential files until the returned function is called. loaded is the
+// configuration that the server started with.
 func (r *reloader) start(loaded *config.Config) (end func()) {
 	r.active, r.atStart, r.files = *loaded, valuesIn(r.path), loaded.CredentialFiles
 	asked, over := make(chan os.Signal, 1), make(chan struct{})
@@ -73,7 +74,8 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 	return func() { signal.Stop(asked); close(over) }
 }
 
-// load reads the configuration, and applies its credentials. cause says why, for the log. If ok is false, refused says why.
+// load reads the configuration, and applies its credentials. cause names the trigger, for the log. If ok is false,
+// r.refused has the error.
 func (r *reloader) load(cause string) (next config.Config, changed []string, ok bool) {
 	next, warnings, err := config.Load(r.path)
 	if err == nil && r.active.Secure.Login.SASL() && !next.Secure.Login.SASL() {
@@ -99,7 +101,8 @@ func (r *reloader) load(cause string) (next config.Config, changed []string, ok 
 	return next, changed, true
 }
 
-// reload applies all that needs no restart. It returns the credentials that have changed, and the settings that need a restart.
+// reload applies all settings that need no restart. It returns the credentials that have changed, and the changed
+// settings that need a restart.
 func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -109,7 +112,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 		return nil, nil, r.refused
 	}
 	f := r.facts
-	if l := f.Metrics.Ensemble.Membership.Load(); l != nil && l.Servers == next.List().String() { // the server has written it itself
+	if l := f.Metrics.Ensemble.Membership.Load(); l != nil && l.Servers == next.List().String() { // the server itself wrote this membership, after a reconfig
 		next.Servers, next.Groups = r.active.Servers, r.active.Groups
 	}
 	if next.Gather.Enabled() { // the membership and the server id are state, not configuration
@@ -143,7 +146,8 @@ func (r *reloader) watchFiles() {
 	}
 }
 
-// fileStates returns a text that changes with the files. After a refusal that includes the zoo.cfg, where the error may be.
+// fileStates returns a fingerprint of the credential files' sizes and modification times. After a failed reload it also
+// covers the zoo.cfg, because the error may be in that file.
 func (r *reloader) fileStates() string {
 	files := r.files
 	if r.refused != nil {
@@ -160,7 +164,7 @@ func (r *reloader) fileStates() string {
 	return b.String()
 }
 
-// checkCertificates publishes the state of the credentials, and logs certificates that expire.
+// checkCertificates publishes the status of the credentials, and logs the certificates that have expired or will soon.
 func (r *reloader) checkCertificates(now time.Time) {
 	all, refused := r.facts.Config.Certificates().LoadedCertificates()
 	state := monitor.CheckExpiry(all, now)
@@ -189,8 +193,8 @@ func isReloaded(key string) bool {
 	return slices.Contains(reloadedKeys, key) || strings.HasPrefix(key, "fairness.") || config.IsCredentialKey(key)
 }
 
-// needRestart names the changed settings that take effect only after a restart. active is the configuration with all
-// that has been applied; before and after are the values in the zoo.cfg at the start and now.
+// needRestart names the changed settings that take effect only after a restart. active is the running configuration,
+// including reloaded settings. before and after are the values in the zoo.cfg at the start and now.
 func needRestart(active, next config.Config, before, after map[string]string) (names []string) {
 	if reflect.DeepEqual(active, next) {
 		return nil
@@ -208,7 +212,7 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 			names = append(names, key)
 		}
 	}
-	// These can change without a line in the zoo.cfg, or by a key whose other changes are applied.
+	// These settings can change without a change of the zoo.cfg, or through a key that is otherwise reloadable.
 	a, n := active.Secure.Login, next.Secure.Login
 	for name, differs := range map[string]bool{
 		"java.security.auth.login.config": a.SASL() != n.SASL() || (a.Kerberos == nil) != (n.Kerberos == nil),
@@ -226,8 +230,8 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 	return names
 }
 
-// valuesIn returns the values in a configuration file that reload does not apply, by their keys. It returns none if the
-// file can't be read.
+// valuesIn returns, by key, the values in a configuration file that cannot be reloaded. The map is empty if the file is
+// unreadable.
 func valuesIn(path string) map[string]string {
 	values := make(map[string]string)
 	all, err := config.FileValues(path)

@@ -10,7 +10,8 @@ import (
 	"troupe/actors/config"
 )
 
-// TestNeedRestart_NamesSettingsThatCannotBeReloaded: the warning after a SIGHUP names the keys that the operator has changed, and not those that need no restart.
+// TestNeedRestart_NamesSettingsThatCannotBeReloaded checks that the warning after a SIGHUP names exactly the changed
+// keys that need a restart.
 func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 	dir := t.TempDir()
 	load := func(lines ...string) (config.Config, map[string]string) {

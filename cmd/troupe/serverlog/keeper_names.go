@@ -10,8 +10,9 @@ import (
 	"troupe/actors/config"
 )
 
-// keeperNames makes log messages name Keeper's keys, once the server is known to have a Keeper configuration. It changes only the field
-// "message", which is the last of a line and has no text of clients.
+// keeperNames is a log writer that replaces zoo.cfg keys by the equivalent ClickHouse Keeper keys, if the server has a
+// Keeper configuration. It rewrites only the field "message", which is the last in a line and never has text from
+// clients.
 type keeperNames struct {
 	w   io.Writer
 	cfg atomic.Pointer[config.Config] // nil with a zoo.cfg
@@ -58,7 +59,8 @@ type rewordedError struct {
 func (e rewordedError) Error() string { return e.text }
 func (e rewordedError) Unwrap() error { return e.error }
 
-// WithConfigKeyNames returns an error in the terms of a configuration, which may be nil. Problems of the file itself are in these terms already.
+// WithConfigKeyNames rewords err to use ClickHouse Keeper's key names, if cfg is a Keeper configuration. cfg may be
+// nil. A config.Problems error is returned unchanged, because it already uses the file's own names.
 func WithConfigKeyNames(cfg *config.Config, err error) error {
 	if _, ofFile := errors.AsType[config.Problems](err); ofFile || err == nil || cfg == nil || !cfg.Keeper.File {
 		return err

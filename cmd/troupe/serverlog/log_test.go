@@ -10,7 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestLog_EscapesControlCharacters: text from clients is escaped in the log, so that it can't control the terminal on which somebody reads it.
+// TestLog_EscapesControlCharacters checks that text from clients is escaped in the log, so that it cannot control a
+// reader's terminal.
 func TestLog_EscapesControlCharacters(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	j, err := Open(path, nil, zerolog.InfoLevel)

@@ -15,11 +15,12 @@ const (
 	maxBatchSteps = readBatch
 )
 
-// Result counts what Apply has done, also if it has failed.
+// Result counts the writes that Apply has made, even if it then failed.
 type Result struct {
 	Created     int `json:"created"`
 	Overwritten int `json:"overwritten"`
-	// Conflicts are the paths that were left alone because a client has changed them, or deleted their parent, since the plan.
+	// Conflicts are the paths that were skipped because a client has changed them, or deleted their parent, since
+	// planning.
 	Conflicts []string `json:"conflicts"`
 }
 
@@ -95,7 +96,8 @@ func (a *applier) batchLength(steps []*step) int {
 	for n < len(steps) && n < maxBatchSteps && !steps[0].oversized && !steps[n].oversized && size+steps[n].size() <= maxBatchBytes {
 		n, size = n+1, size+steps[n].size()
 	}
-	// The server deletes an empty container whose counter is above 0, so a container stays with its first child.
+	// The server deletes an empty container whose sequence counter is above 0, so a container must be in the same multi
+	// as its first child.
 	splitsContainer := func(n int) bool {
 		return n < len(steps) && steps[n-1].Kind == wire.Container && steps[n-1].Path == parentOf(steps[n].Path)
 	}
@@ -112,7 +114,7 @@ func (a *applier) batchLength(steps []*step) int {
 func (a *applier) commit(ctx context.Context, batch []*step) (err error) {
 	replyLost := false // a multi whose reply was lost may have been committed
 	if !a.CanRaiseCounters && slices.ContainsFunc(batch, func(s *step) bool { return s.kind != createNode }) {
-		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // in place of guard
+		if batch, err = a.recheck(ctx, batch, nil, false); err != nil { // without the guard operation, check for conflicts by reading
 			return err
 		}
 	}
@@ -217,7 +219,8 @@ func (a *applier) send(ctx context.Context, batch []*step) (failed *step, err er
 	return nil, nil
 }
 
-// recheck reads the znodes of a batch again, and returns the steps that are still to be sent. It always settles failed.
+// recheck reads the znodes of a batch again, and returns the steps that still have to be sent. The step failed is never
+// among them: it counts as done or as a conflict.
 func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, replyLost bool) (rest []*step, err error) {
 	paths := make([]string, len(batch))
 	for i, s := range batch {

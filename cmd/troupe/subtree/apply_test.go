@@ -63,7 +63,7 @@ func sample() []Node {
 	return append(nodes, Node{Path: "/app/ttl", Data: []byte{}, ACL: wire.ReadACL, Kind: wire.TTL, TTL: 3600000})
 }
 
-// withoutAversions hides the one counter that replacing a staging ACL changes.
+// withoutAversions clears the ACL versions of nodes, which change when a staging ACL is replaced.
 func withoutAversions(nodes []Node) []Node {
 	for i := range nodes {
 		nodes[i].Aversion = 0
@@ -114,7 +114,7 @@ func TestApply_KeepsWritesMadeAfterThePlan(t *testing.T) {
 	}
 }
 
-// cutConn calls cut after each large write, which is a batch.
+// cutConn is a connection that calls cut after each large write, that is, after each multi of a plan.
 type cutConn struct {
 	net.Conn
 	cut func(net.Conn)

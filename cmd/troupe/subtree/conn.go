@@ -17,13 +17,14 @@ import (
 const (
 	// reconnectTimeout is how long an ensemble may be unavailable, for example during an election.
 	reconnectTimeout = time.Minute
-	// maxAttempts limits how often the same requests may lose their connection.
+	// maxAttempts is how many times the same requests are sent if the connection keeps being lost.
 	maxAttempts = 5
 	// readBatch is the number of znodes that are read at a time.
 	readBatch = 256
 )
 
-// Conn is a connection that survives the loss of its server and of its session. It is for one goroutine.
+// Conn is a client connection that reconnects after the loss of its server or its session. It is not safe for
+// concurrent use.
 type Conn struct {
 	opts client.Options
 	auth []string
@@ -46,8 +47,8 @@ func Dial(ctx context.Context, opts client.Options, auth []string) (*Conn, error
 	return c, nil
 }
 
-// connect opens a connection that sees everything that was committed before. It resumes the session, which fences the requests
-// of the previous connection.
+// connect opens a connection, and syncs it so that it sees all earlier commits. It resumes the session, which fences
+// the requests of the previous connection.
 func (c *Conn) connect(ctx context.Context) error {
 	conn, err := client.Dial(ctx, c.opts)
 	if errors.Is(err, client.ErrSessionExpired) {
@@ -96,7 +97,8 @@ func (c *Conn) reconnect(ctx context.Context) error {
 	}
 }
 
-// identify finds out what kind of server answers. It sends nothing that other servers would take for an error.
+// identify detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that the
+// last two would treat as an error.
 func (c *Conn) identify(ctx context.Context) error {
 	features, err := c.conn.Features(ctx)
 	if err != nil {
@@ -105,7 +107,7 @@ func (c *Conn) identify(ctx context.Context) error {
 	if c.troupe = features != 0; c.troupe {
 		_, err := c.conn.Do(ctx, &wire.GetKind{Path: "/"})
 		if c.kinds = !errors.Is(err, wire.Unimplemented) && !lost(err); !c.kinds {
-			return c.reconnect(ctx) // an earlier release has closed the connection
+			return c.reconnect(ctx) // an earlier release closes the connection on getKind
 		}
 		return nil
 	}
@@ -131,14 +133,14 @@ func (c *Conn) SupportsGetKind() bool { return c.kinds }
 
 // CanRaiseCounters reports whether the ensemble accepts wire.RaiseCounters. It asks with a multi that changes nothing.
 func (c *Conn) CanRaiseCounters(ctx context.Context) (bool, error) {
-	if c.keeper { // it closes the connection for an unknown operation
+	if c.keeper { // Keeper closes the connection on an unknown operation
 		return false, nil
 	}
 	code, err := c.probe(ctx, &wire.RaiseCounters{Path: "/"})
 	return code == wire.OK || code == wire.NoAuth || code == wire.NoNode, err
 }
 
-// operator returns the ACL id that stands for this client.
+// operator returns the ACL id that matches this client: "auth" if it is authenticated, and otherwise its IP address.
 func (c *Conn) operator(ctx context.Context) (wire.ID, error) {
 	self := wire.ID{Scheme: "auth"}
 	code, err := c.probe(ctx, &wire.Create{Kind: wire.OpCreate, Path: missingParent, ACL: []wire.ACL{{Perms: wire.PermAll, ID: self}}})
@@ -177,7 +179,7 @@ func lost(err error) bool {
 		errors.Is(err, wire.SessionExpired) || errors.Is(err, wire.SessionMoved)
 }
 
-// read pipelines requests that can be repeated.
+// read pipelines idempotent requests, and sends them again after a lost connection.
 func (c *Conn) read(ctx context.Context, requests []wire.Request) ([]reply, error) {
 	for attempt := 1; ; attempt++ {
 		replies, err := c.pipeline(ctx, requests)
@@ -219,7 +221,7 @@ func (c *Conn) pipeline(ctx context.Context, requests []wire.Request) ([]reply, 
 	return replies, failed
 }
 
-// state is what a server shows of a znode.
+// state is a znode's current data, ACL and Stat on the server, or the error from reading them.
 type state struct {
 	code wire.ErrorCode // OK, NoNode or NoAuth
 	data []byte
@@ -250,7 +252,7 @@ func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
 			s.code = replies[2*i].code
 		case !hasACL:
 			s.code = replies[2*i+1].code
-		default: // the earlier Stat, so that a write between the two reads fails the conditions
+		default: // keep the first read's Stat, so that a write between the two reads causes a conflict later
 			s.data, s.stat, s.acl = data.Data, data.Stat, acl.ACL
 		}
 		if s.code != wire.OK && s.code != wire.NoNode && s.code != wire.NoAuth {
@@ -268,7 +270,7 @@ func (c *Conn) sequence(s wire.Stat) int32 {
 	return int32((uint32(s.Cversion) + uint32(s.NumChildren)) / 2) // cversion counts creates and deletes
 }
 
-// reserved reports whether a path belongs to this server.
+// reserved reports whether a path is one of the server's system znodes, which are never copied.
 func (c *Conn) reserved(path string) bool {
 	if c.opts.Chroot != "" {
 		path = Rebase(path, "/", c.opts.Chroot)

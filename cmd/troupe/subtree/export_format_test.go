@@ -27,7 +27,7 @@ func export(t testing.TB, nodes ...Node) []byte {
 	return out.Bytes()
 }
 
-// FuzzText_RoundTrips also saves the export as an editor on Windows may.
+// FuzzText_RoundTrips checks that an export is read back unchanged, also after an editor on Windows has saved it.
 func FuzzText_RoundTrips(f *testing.F) {
 	for _, data := range []string{"", "null", "~", "007", "yes", "a: b", "a #b", `{"a":'b'}`, "a\nb", "a\n\nb\n", "a\n\n", "\n", " a\nb", "a \nb", "a\r\nb",
 		"a\n\tb\n  c\n", "a\n---\n/b:\n# End of export", "\x00\xff", "\u0085\u2028\ufeff\ufffd\x7f", "백업 😀", "“a”", "a:", strings.Repeat("long ", 300)} {

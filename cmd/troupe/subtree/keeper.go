@@ -16,8 +16,8 @@ func DialKeeper(ctx context.Context, opts client.Options, auth []string) (*Conn,
 	return c, nil
 }
 
-// keeperACL returns the ACL in Keeper's reply to getACL. Keeper stores an open ACL as an empty one, which ZooKeeper's rules refuse. A
-// server without getACL has no ACLs.
+// keeperACL returns the ACL in ClickHouse Keeper's reply to getACL. Keeper stores the open ACL as an empty list, which
+// is invalid in ZooKeeper, so it is converted. A Keeper that does not implement getACL has only open znodes.
 func keeperACL(r reply) (*wire.ACLReply, bool) {
 	acl, ok := r.body.(*wire.ACLReply)
 	if ok && len(acl.ACL) == 0 || r.code == wire.Unimplemented {

@@ -26,11 +26,12 @@ type Node struct {
 	// Version and Aversion are the lowest versions that the copy may have, and NextSequence the lowest number of its next
 	// sequential child.
 	Version, Aversion, NextSequence int32
-	// Czxid, unless 0, identifies the znode that this is an earlier state of. If that still exists, its counters are left alone.
+	// Czxid, unless 0, is the czxid of the original znode. If that znode still exists on the server, its counters are
+	// not raised.
 	Czxid wire.Zxid
 	// IsAncestor marks a znode above the subtree. It is created if it is missing, and never overwritten.
 	IsAncestor bool
-	Line       int // in the file that Read has read, for errors; otherwise 0
+	Line       int // the line in the export file, for errors; 0 if the node is not from a file
 }
 
 func (n *Node) isEarlierStateOf(live wire.Stat) bool { return n.Czxid != 0 && n.Czxid == live.Czxid }
@@ -41,7 +42,7 @@ func IsWithin(path, root string) bool {
 	return ok && (rest == "" || rest[0] == '/' || root == "/")
 }
 
-// Rebase returns the path that a znode below from has when from is moved to to.
+// Rebase returns the new path of a znode when its subtree is moved from the root from to the root to.
 func Rebase(path, from, to string) string {
 	if path == from {
 		return to
@@ -49,7 +50,7 @@ func Rebase(path, from, to string) string {
 	return strings.TrimSuffix(to, "/") + path[len(strings.TrimSuffix(from, "/")):]
 }
 
-// IsReserved reports whether a path belongs to the server, and is never copied.
+// IsReserved reports whether a path is a system znode, such as /zookeeper, which is never copied.
 func IsReserved(path string) bool { return IsWithin(path, "/zookeeper") || znode.IsVirtual(path) }
 
 // ChildPath returns the path of a znode's child.
@@ -76,7 +77,7 @@ func comparePaths(a, b string) int {
 	return len(a) - len(b)
 }
 
-// Printable returns a path for a terminal.
+// Printable returns a path that is safe to print: quoted if it has non-printing characters.
 func Printable(path string) string {
 	if strings.ContainsFunc(path, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(path)
@@ -87,7 +88,8 @@ func Printable(path string) string {
 // masked reports whether a server has hidden the password hash of an entry, as it does from users without the ADMIN permission.
 func masked(a wire.ACL) bool { return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") }
 
-// sameACL reports whether a server's ACL is the wanted one, as far as the server shows it.
+// sameACL reports whether the live ACL equals the wanted one, ignoring order and any password hashes that the server
+// has masked.
 func sameACL(live, want []wire.ACL) bool {
 	if slices.ContainsFunc(live, masked) {
 		want = znode.MaskACL(want)

@@ -21,8 +21,9 @@ type Options struct {
 	UnchangedSince wire.Zxid
 	// Protected, which may be nil, reports further znodes that must be neither created nor overwritten.
 	Protected func(path string) bool
-	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence, by raising it only as far as the creates of the children leave
-	// room. Otherwise it is raised to Node.NextSequence first, so that clients may add sequential children meanwhile.
+	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence: it is raised to that value minus
+	// the number of children to be created. Otherwise it is raised to Node.NextSequence first, so that clients may add
+	// sequential children meanwhile.
 	ExactSequenceCounters bool
 	// Verbose makes Print list every znode.
 	Verbose  bool
@@ -48,9 +49,9 @@ type Change struct {
 	Detail string `json:"detail,omitempty"`
 }
 
-// Plan is the difference between some nodes and a server's znodes, with the writes that remove it.
+// Plan is the difference between the wanted nodes and a server's znodes, with the writes that make the server match.
 type Plan struct {
-	// Zxid is a transaction up to which the plan has seen all writes.
+	// Zxid is the server's zxid when planning began. The plan reflects all writes up to it.
 	Zxid           wire.Zxid
 	Changes        []Change
 	UnchangedCount int
@@ -60,7 +61,7 @@ type Plan struct {
 	conn    *Conn
 	opts    Options
 	writes  []*step // parents first
-	aclLast []*step // after all creates, which a new ACL may forbid
+	aclLast []*step // ACL changes, which run last because a new ACL may forbid creates
 }
 
 // NewPlan compares nodes with the server's znodes, and changes nothing. It sorts the nodes. Ancestors that neither side has are
@@ -107,7 +108,7 @@ func NewPlan(ctx context.Context, conn *Conn, nodes []Node, o Options) (*Plan, e
 // order returns the nodes depth first, with all their ancestors.
 func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 	slices.SortFunc(nodes, func(a, b Node) int { return comparePaths(a.Path, b.Path) })
-	last := "" // the ancestors of the last node are in all, and no later node is below another earlier one
+	last := "" // the previous node's path; in depth-first order, only its ancestors can be shared with later nodes
 	for i := range nodes {
 		n := &nodes[i]
 		switch {
@@ -127,7 +128,7 @@ func (p *Plan) order(nodes []Node) (all []*Node, err error) {
 	return all, nil
 }
 
-// parent is what the plan of a znode means for its children.
+// parent is the result of planning a znode, as far as the planning of its children needs it.
 type parent struct {
 	step    *step // the step that creates the znode or raises its counter; may be nil
 	missing bool
@@ -165,14 +166,15 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	return &parent{missing: missing, blocked: true}
 }
 
-// protected reports whether a write would undo one that was made after an earlier plan. Data that are as wanted do not count: an
-// interrupted run has written them, and may have left the ACL.
+// protected reports whether writing a node would undo a client's write after Options.UnchangedSince, or
+// Options.Protected forbids it. A later write of the wanted data does not count: an interrupted run made it, and may
+// not have set the ACL yet.
 func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
 	since := p.opts.UnchangedSince
 	return since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since) || p.opts.Protected != nil && p.opts.Protected(n.Path)
 }
 
-// compare plans a znode that exists.
+// compare plans the writes for a znode that already exists on the server.
 func (p *Plan) compare(n *Node, live *state, note func(Action, string)) (self *parent) {
 	before := len(p.Changes)
 	staged := isStaging(live.acl, n.ACL)
@@ -229,7 +231,7 @@ func (p *Plan) Empty() bool { return len(p.writes)+len(p.aclLast) == 0 }
 // maxListed is how many znodes Print lists for each action, unless Options.Verbose is set.
 const maxListed = 20
 
-// Print writes the plan for a person.
+// Print writes the plan in human-readable form.
 func (p *Plan) Print(w io.Writer) {
 	for _, a := range []Action{Create, Overwrite, Adjust, Differs, Skip} {
 		n := 0

@@ -14,8 +14,8 @@ import (
 // missingParent is a path whose create always fails, after the server has checked the request's mode and ACL.
 const missingParent = "/zookeeper/none/none"
 
-// preflight returns an error if the server would refuse a write of the plan for the znode's own sake: for its size, its kind or its
-// ACL. That is better known before the first write. Permissions and quotas are not checked.
+// preflight returns an error, before anything is written, if the server would refuse a znode of the plan because of its
+// size, kind or ACL. Permissions and quotas are not checked.
 func (p *Plan) preflight(ctx context.Context) error {
 	const maxProbes = readBatch // each is a failed write in the server's log
 	if p.conn.keeper || p.Empty() {
@@ -56,7 +56,8 @@ const (
 	multiMargin = 4 << 10
 )
 
-// checkSizes marks the oversized steps, and returns an error if the server would refuse the data of one in any request.
+// checkSizes marks the steps whose data are too large for a multi. It returns an error if some data are too large even
+// for a plain setData.
 func (p *Plan) checkSizes(ctx context.Context) error {
 	limit, err := p.conn.maxRequest(ctx)
 	if err != nil {
@@ -93,7 +94,7 @@ func (s *step) refused(why error) error {
 	return errors.New(text)
 }
 
-// maxRequest returns the size of the largest request that the server accepts, or 0 if it does not tell.
+// maxRequest returns the size of the largest request that the server accepts, or 0 if the server does not publish it.
 func (c *Conn) maxRequest(ctx context.Context) (int, error) {
 	if !c.troupe || c.opts.Chroot != "" {
 		return 0, nil

@@ -22,7 +22,7 @@ import (
 // chunkBytes is about how much of a large file is parsed at a time. YAML's syntax tree takes many times the text's size.
 const chunkBytes = 4 << 20
 
-// LineError is a mistake in an export.
+// LineError is an error in an export file, with its line number.
 type LineError struct {
 	Line int
 	Text string
@@ -119,7 +119,8 @@ func (r *reader) chunk(text string) error {
 	}
 }
 
-// pasteHint names what copying from a web page or a chat may have added to a text.
+// pasteHint returns advice for a YAML error if the text has artifacts of copy and paste: code fences or no-break
+// spaces.
 func pasteHint(text string) string {
 	switch {
 	case strings.Contains("\n"+text, "\n```"):

@@ -21,8 +21,8 @@ const (
 type step struct {
 	*Node
 	kind     stepKind
-	seen     wire.Stat // of the existing znode, when it was planned
-	children int32     // that the plan creates
+	seen     wire.Stat // the existing znode's Stat at planning time
+	children int32     // number of children that the plan creates
 	// oversized means that the data fit a plain setData, but perhaps not a create or a multi. They are written after the
 	// step's other operations.
 	oversized bool
@@ -70,7 +70,7 @@ func (a *applier) requests(s *step) (ops []wire.Request, after *wire.SetData) {
 			ops = append(ops, &wire.SetData{Path: s.Path, Data: s.Data, Version: s.seen.Version})
 		}
 		raise.Version = max(s.Version, 0)
-		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // which saves needing the ADMIN permission
+		if raise.Version <= s.seen.Version+1 || s.isEarlierStateOf(s.seen) { // skip the raise, which needs the ADMIN permission
 			raise.Version = 0
 		}
 	case setACL, finishACL:
@@ -102,7 +102,8 @@ func (s *step) createRequest(path string) *wire.Create {
 
 const anyZxid = ^wire.Zxid(0)
 
-// guard fails a multi if the znode was deleted and created again since the plan, which its version may not show.
+// guard returns a check that fails the multi if the znode was deleted and recreated since planning, which its version
+// may not show. It returns nil if the server does not support the check.
 func (a *applier) guard(s *step, mzxid wire.Zxid) []wire.Request {
 	if !a.CanRaiseCounters {
 		return nil

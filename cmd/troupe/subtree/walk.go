@@ -19,9 +19,9 @@ type entry struct {
 	children      []*entry
 }
 
-// Walk visits root and its descendants depth first, children in the order of their names. It leaves out the server's own znodes,
-// and subtrees for which skip, which may be nil, reports true. It fails if a znode or its ACL cannot be read. The result is no
-// snapshot: it may contain writes that are made meanwhile.
+// Walk visits root and its descendants depth first, with children sorted by name. It skips system znodes, and subtrees
+// for which the optional skip returns true. It fails if a znode or its ACL cannot be read. The result is not a
+// consistent snapshot: it may contain concurrent writes.
 func (c *Conn) Walk(ctx context.Context, root string, skip func(path string) bool, visit func(Node, wire.Stat) error) error {
 	if c.reserved(root) {
 		return fmt.Errorf("%s is reserved for the server and cannot be copied", Printable(root))

@@ -36,7 +36,7 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{out: out}
 }
 
-// Write adds a znode that has a number of children.
+// Write adds a znode to the export. children is its number of children.
 func (w *Writer) Write(n Node, children int32) error {
 	const maxImplicitKey = 1000 // YAML limits a key without "? " to 1,024 characters
 	if key := scalar(n.Path); len(key) > maxImplicitKey {
@@ -67,7 +67,7 @@ func (w *Writer) Write(n Node, children int32) error {
 	if w.IncludeVersions && n.Aversion > 0 {
 		fmt.Fprintf(w.out, "  aversion: %d\n", n.Aversion)
 	}
-	_, err := w.out.WriteString(formatData(n.Data)) // the first error sticks
+	_, err := w.out.WriteString(formatData(n.Data)) // bufio.Writer also returns any earlier write error
 	return err
 }
 

@@ -1,6 +1,6 @@
-// Package testserver implements "troupe test-server", which runs servers for tests that are not written in
-// Go. Such a test gets the functions of package zktest as commands, which it writes to the standard input. The
-// servers end when that closes.
+// Package testserver implements "troupe test-server", which runs servers for tests that are not written in Go. Such a
+// test controls the servers by writing commands, which mirror the functions of package zktest, to standard input. The
+// servers stop when standard input is closed.
 package testserver
 
 import (
@@ -23,7 +23,7 @@ type Options struct {
 	Log     bool     // write the servers' logs to errs
 }
 
-// Run runs servers until in ends.
+// Run starts the servers, prints their ports to out, and executes the commands from in until EOF.
 func Run(o Options, in io.Reader, out, errs io.Writer) (err error) {
 	t := &test{errs: errs}
 	defer func() { err = errors.Join(err, t.end()) }()

@@ -11,7 +11,8 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// TestRun_PrintsPortsAndAnswersCommands does what a test in another language would: it reads the ports, sends commands, and closes the input.
+// TestRun_PrintsPortsAndAnswersCommands acts like a test in another language: it reads the ports, sends commands, and
+// closes the input.
 func TestRun_PrintsPortsAndAnswersCommands(t *testing.T) {
 	in, hold := io.Pipe()
 	lines, out := io.Pipe()
@@ -51,7 +52,7 @@ func TestRun_PrintsPortsAndAnswersCommands(t *testing.T) {
 	}
 	ask("advance 1h", "ok")
 	if there, _, err := connect(ports[1]).Exists("/e"); there || err != nil {
-		t.Errorf("the session lives on: %v, %v", there, err)
+		t.Errorf("the session still exists after end-session: %v, %v", there, err)
 	}
 	for line, want := range map[string]string{
 		"leader": "ok ", "kill 4": "error there is no server 4, but 1 to 3", "kill": "error kill wants the number of a server",
@@ -69,7 +70,7 @@ func TestRun_PrintsPortsAndAnswersCommands(t *testing.T) {
 	}
 	if c, err := net.Dial("tcp", "127.0.0.1:"+ports[0]); err == nil {
 		c.Close()
-		t.Error("a server is left")
+		t.Error("a server still runs after the input was closed")
 	}
 }
 

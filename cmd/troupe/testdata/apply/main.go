@@ -1,6 +1,6 @@
-// Apply reads records, and performs them on a tree, with the rules of the source tree in which it is built. For each
-// record it prints the digest of the tree after it, the error code, and whether there was a panic. In the input,
-// each record has its length before it, in four bytes.
+// Apply reads log records from standard input, each prefixed by a four-byte length, and applies them to a tree by the
+// rules of the release in which it is built. After each record it prints the tree's digest, the error code, and whether
+// there was a panic.
 package main
 
 import (
