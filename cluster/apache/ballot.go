@@ -10,13 +10,14 @@ type Candidate struct {
 	Epoch  int64     // the proposed leader's epoch (peerEpoch)
 }
 
-// Ballot is this server's vote in the old ensemble's elections. Once the old servers have logged the cutover
-// reconfiguration, they cannot elect a leader without the new servers, which therefore echo the best vote that they
-// receive. That candidate has every committed transaction, because a quorum of the old servers must vote for it too. It
-// then either commits the reconfiguration or does not have it.
+// Ballot is this server's vote in the elections of the old (Apache ZooKeeper) ensemble during a migration. Once the old
+// servers have logged the cutover reconfiguration, they cannot elect a leader without the new servers' votes, so each
+// new server echoes the best vote that it receives. That candidate has every committed transaction, because a quorum of
+// the old servers must vote for it too. The new leader either commits the reconfiguration or does not have it in its
+// log.
 type Ballot struct{ vote Candidate }
 
-// Received handles the vote of an old server that is looking, and reports whether this server's vote has changed.
+// Received handles a vote from an old server in the LOOKING state, and reports whether this server's vote has changed.
 func (b *Ballot) Received(v Candidate) bool {
 	if b.vote == v || !v.better(b.vote) {
 		return false

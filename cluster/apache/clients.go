@@ -12,7 +12,7 @@ import (
 // noZxid is the placeholder zxid in a REQUEST packet, whose request the leader has not ordered yet.
 const noZxid = ^wire.Zxid(0)
 
-// clients contains the sessions, and the requests of this server's clients to the leader.
+// clients tracks the ensemble's sessions, and the client requests that this server has forwarded to the Apache leader.
 type clients struct {
 	sessions map[wire.SessionID]int32                    // all sessions of the ensemble, with their timeouts
 	attached map[wire.SessionID]schema.SessionGeneration // sessions with a connection to this server
@@ -27,7 +27,7 @@ type clients struct {
 type request struct {
 	record *schema.Record
 	admit  *sessions.Admit
-	id     wire.SessionID // the session that begins, or is resumed
+	id     wire.SessionID // the session being created or resumed
 	ask    any
 	claim  bool // revalidates the session of a connection that stayed open without a leader
 }
@@ -45,8 +45,8 @@ func newClients(o *Options) clients {
 	return c
 }
 
-// generation returns a higher generation than all before. Its low half comes from the clock, so that
-// other servers of this ensemble order a client's connections in the same way.
+// generation returns a session generation (a connection's fencing token) that is higher than all earlier ones. Its low
+// 32 bits are seeded from the clock, so that the other new servers order a client's connections in the same way.
 func (l *Learner) generation() schema.SessionGeneration {
 	l.next++
 	return schema.SessionGeneration(l.epoch)<<32 | l.next&(1<<32-1)
@@ -148,7 +148,8 @@ func (l *Learner) take(fits func(*request) bool) *request {
 	return r
 }
 
-// revalidated handles the answer whether a session may be resumed, and attaches its connection.
+// revalidated handles the leader's REVALIDATE reply. It attaches the connection if the session is still valid, and
+// otherwise refuses or closes the connection.
 func (l *Learner) revalidated(data []byte) {
 	d := wire.NewDecoder(data)
 	id, valid := wire.SessionID(d.Int64()), d.Bool()
@@ -174,7 +175,8 @@ func (l *Learner) attach(r *request, fresh bool) schema.SessionGeneration {
 	return g
 }
 
-// closeMoved closes the connection of a session that has moved to another server. The session's pending writes get no reply.
+// closeMoved closes the connection of a session that has moved to another server. The session's pending writes get no
+// reply.
 func (l *Learner) closeMoved(id wire.SessionID) {
 	if _, here := l.attached[id]; here {
 		delete(l.attached, id)
@@ -203,8 +205,8 @@ func (l *Learner) activeSessions() []byte {
 	return b.Bytes()
 }
 
-// apply passes a transaction to the tree. If a connection of this server has asked for it, the tree
-// sends the answer.
+// apply passes a committed transaction to the tree. If the request came from a client of this server, the tree also
+// sends the reply.
 func (l *Learner) apply(t *peermsg.ApacheTxn) {
 	switch t.Op {
 	case wire.OpCreateSession:
@@ -233,8 +235,8 @@ func (l *Learner) forget(id wire.SessionID) {
 	l.waiting = slices.DeleteFunc(l.waiting, func(r *request) bool { return r.record != nil && r.record.Session == id })
 }
 
-// answer finds the request to which a transaction belongs. The leader may also close a session without
-// a request.
+// answer matches a committed transaction with the pending request of this server's client, if there is one. A session
+// close may have no request, because the leader also closes expired sessions.
 func (l *Learner) answer(t *peermsg.ApacheTxn) {
 	if _, here := l.attached[t.Session]; !here {
 		return

@@ -23,11 +23,13 @@ type (
 	Submit struct{ Requests []schema.Record }
 	// Admit asks to attach a connection to its session.
 	Admit struct{ *sessions.Admit }
-	// Sync is a sync: it is answered by a sessions.AwaitZxid that carries Request and the zxid to wait for.
+	// Sync is a client's sync request. It is answered by a sessions.AwaitZxid that carries Request and the zxid to wait
+	// for.
 	Sync struct{ Request any }
 	// Touch says that a session's client has sent something.
 	Touch struct{ Session wire.SessionID }
-	// CreateMarker creates a marker session.
+	// CreateMarker asks the leader to create a marker session, which signals a migration step to all learners: see
+	// MarkerSessionID.
 	CreateMarker struct{ MarkerKind MarkerKind }
 	// Reconfigure asks the leader to replace the membership with Members, in Apache's server list format. It is sent by
 	// a follower that has created its vote marker session. Answered by Cutover or ReconfigDenied.
@@ -64,11 +66,12 @@ type (
 	Answer struct{ sessions.Answer }
 	// Serve says that clients can be served, in this epoch.
 	Serve struct{ Epoch wire.Epoch }
-	// OldMembership contains the old ensemble's membership, in the form of /zookeeper/config. Version 3.4 does not send it.
+	// OldMembership contains the old ensemble's membership, in the form of /zookeeper/config. Version 3.4 does not send
+	// it.
 	OldMembership struct{ Config string }
-	// Cutover reports the cutover at Zxid. UnansweredRequests holds the client requests that the old ensemble did not execute,
-	// in order: a *schema.PackRecord for a write, a *sessions.Admit for a connection, or the Request of a Sync. Sessions
-	// maps every session to its timeout.
+	// Cutover reports the cutover at Zxid. UnansweredRequests holds the client requests that the old ensemble did not
+	// execute, in order: a *schema.Record for a write, a *sessions.Admit for a connection, or the Request of a Sync.
+	// Sessions maps every session to its timeout.
 	Cutover struct {
 		Zxid               wire.Zxid
 		UnansweredRequests []any
@@ -76,13 +79,13 @@ type (
 	}
 	// RejoinAsVoter asks the driver to reconnect as a follower instead of an observer.
 	RejoinAsVoter struct{}
-	// VoteMarkerCreated says that this server's Vote marker session has been created, and that the server is connected as a
-	// follower.
+	// VoteMarkerCreated says that this server's Vote marker session has been created, and that the server is connected
+	// as a follower.
 	VoteMarkerCreated struct{}
 	// ReconfigDenied says that the old ensemble refuses to be reconfigured.
 	ReconfigDenied struct{ Err wire.ErrorCode }
-	// RoleEnded ends the learner. NeedSnapshot means that this server needs a snapshot, because the leader's log cannot bring
-	// it up to date.
+	// RoleEnded ends the learner. NeedSnapshot means that this server needs a snapshot, because the leader's log cannot
+	// bring it up to date.
 	RoleEnded struct {
 		Reason       string
 		NeedSnapshot bool

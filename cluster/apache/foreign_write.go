@@ -9,9 +9,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// forwardedBit is a bit set in the xid of every write that a Troupe server forwards to the old leader. The leader copies
-// the xid into the transaction, so every learner can tell forwarded writes from those made at an old server. Clients do
-// not set the bit: they count xids from 1, or from the Unix time in seconds.
+// forwardedBit is a bit set in the xid of every write that a Troupe server forwards to the old leader. The leader
+// copies the xid into the transaction, so every learner can tell forwarded writes from those made at an old server.
+// Clients do not set the bit: they count xids from 1, or from the Unix time in seconds.
 const forwardedBit = wire.Xid(-1 << 31)
 
 // ForeignWrite is a write or a session creation by a client that is connected to an old server. The zero value means
@@ -49,5 +49,5 @@ func (l *Learner) origin(t *peermsg.ApacheTxn) {
 	}
 }
 
-// ForeignWrite returns the last foreign write seen.
+// ForeignWrite returns the most recent write or session creation by a client that is still connected to an old server.
 func (l *Learner) ForeignWrite() ForeignWrite { return l.foreignWrite }

@@ -11,8 +11,8 @@ import (
 
 // Options configure a Learner.
 type Options struct {
-	// Self is this server's id in the old ensemble, which no voter there may have. It is the first byte of its session
-	// ids.
+	// Self is this server's id in the old ensemble. It must differ from the ids of all old voters, and is the first
+	// byte of the session ids that this server generates.
 	Self byte
 	// NewServerIDs are the ids, in the old ensemble, of all servers that take over.
 	NewServerIDs []wire.ServerID
@@ -21,14 +21,15 @@ type Options struct {
 	// AcceptedEpoch and CurrentEpoch are the epochs on this server's disk, and LastZxid is the end of its log.
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	LastZxid                    wire.Zxid
-	// CommittedZxid is the last transaction applied to the tree, and UnappliedTxns holds the logged transactions after it.
+	// CommittedZxid is the last transaction applied to the tree, and UnappliedTxns holds the logged transactions after
+	// it.
 	CommittedZxid wire.Zxid
 	UnappliedTxns []*peermsg.ApacheTxn
 	// Sessions are all sessions with their timeouts in milliseconds, and AttachedSessions those with a
 	// connection to this server.
 	Sessions         map[wire.SessionID]int32
 	AttachedSessions []peermsg.AttachedSession
-	// ForeignWrite is carried over from the previous Learner.
+	// ForeignWrite is the last write by a client of an old server, as seen by the previous Learner.
 	ForeignWrite ForeignWrite
 	// NowMillis is the Unix time in milliseconds. It seeds session ids and generations.
 	NowMillis int64
@@ -39,8 +40,8 @@ func (o *Options) EndsWithCutoverMarker() bool {
 	return len(o.UnappliedTxns) > 0 && isLast(o.UnappliedTxns[len(o.UnappliedTxns)-1])
 }
 
-// CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it need not ask
-// the old leader again. cut is the persisted zxid of the cutover, or 0.
+// CutoverCommitted reports whether the server knew before a crash that the cutover marker was committed, so that it
+// need not ask the old leader again. cut is the persisted zxid of the cutover, or 0.
 func (o *Options) CutoverCommitted(cut wire.Zxid) bool {
 	return cut != 0 && o.LastZxid == cut && o.EndsWithCutoverMarker()
 }
@@ -69,14 +70,14 @@ type Learner struct {
 	acked        wire.Zxid // last proposal that was acknowledged
 	committed    wire.Zxid
 	applied      wire.Zxid // last transaction that was applied
-	common       wire.Zxid // last transaction in this server's log that the leader has, too
-	entered      wire.Zxid // zxid of NEWLEADER until that is acknowledged, then 0
+	common       wire.Zxid // last transaction that this server's log shares with the leader's
+	entered      wire.Zxid // zxid of the NEWLEADER packet; 0 once it is acknowledged
 	foreignWrite ForeignWrite
 	effects      []Effect
 	clients
 }
 
-// New returns a Learner. Send the effect of Start first.
+// New returns a Learner. The driver must first perform the effect that Start returns.
 func New(o Options) *Learner {
 	return &Learner{o: o, queue: o.UnappliedTxns, last: o.LastZxid, logged: o.LastZxid, committed: o.CommittedZxid, applied: o.CommittedZxid, foreignWrite: o.ForeignWrite, clients: newClients(&o)}
 }
@@ -194,7 +195,7 @@ func (l *Learner) greeted(epoch wire.Epoch) {
 	if epoch > l.o.AcceptedEpoch {
 		e.Int32(int32(l.o.CurrentEpoch))
 	} else {
-		e.Int32(-1) // this server has accepted the epoch before, so this is no new promise
+		e.Int32(-1) // -1 tells the leader that this epoch had already been accepted
 	}
 	l.write(peermsg.Packet{Kind: peermsg.PacketAckEpoch, Zxid: l.last, Data: e.Bytes()})
 }
@@ -299,7 +300,7 @@ func (l *Learner) upToDate() {
 	l.phase = claiming
 	l.acknowledge()
 	l.claim()
-	l.committed = max(l.committed, l.common) // everything that a leader has is committed before it serves
+	l.committed = max(l.committed, l.common) // the leader's whole log is committed before it sends UPTODATE
 	l.advance()
 }
 

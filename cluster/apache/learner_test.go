@@ -85,7 +85,7 @@ func sets(z wire.Zxid, id wire.SessionID, cxid wire.Xid) schema.Record {
 
 const z = wire.Zxid(2 << 32)
 
-// serves returns a learner that has begun to serve at 0x200000005.
+// serves returns a learner that is synchronized and serving at zxid 0x200000005.
 func serves(t *testing.T, o Options) *stage {
 	t.Helper()
 	o.LastZxid, o.CommittedZxid = z+5, z+5
@@ -98,7 +98,8 @@ func serves(t *testing.T, o Options) *stage {
 	return s
 }
 
-// TestLearner_ServesOnceSynchronized: a learner serves clients once it has logged and applied everything that the leader had when it joined.
+// TestLearner_ServesOnceSynchronized: a learner serves clients once it has logged and applied everything that the
+// leader had when it joined.
 func TestLearner_ServesOnceSynchronized(t *testing.T) {
 	s := begin(t, Options{AcceptedEpoch: 1, CurrentEpoch: 1, LastZxid: 1<<32 + 7, CommittedZxid: 1<<32 + 7})
 	s.want("send 16 0x100000000")
@@ -144,14 +145,14 @@ func TestLearner_RefusesDivergedHistory(t *testing.T) {
 	s.want("over false")
 }
 
-// TestLearner_ServesClients: each answer goes to the connection that has asked.
+// TestLearner_ServesClients: each reply goes to the connection that sent the request.
 func TestLearner_ServesClients(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.tell(Admit{&sessions.Admit{Conn: 1, TimeoutMillis: 4000}}, Admit{&sessions.Admit{Conn: 2, Session: 7, TimeoutMillis: 4000}})
 	fresh := s.waiting[0].id
 	s.want("send 1 0xffffffffffffffff", "send 6 0x0")
 	if uint64(fresh)>>56 != me {
-		t.Errorf("the session %v does not say which server it is of", fresh)
+		t.Errorf("session id %v does not start with this server's id", fresh)
 	}
 	s.tell(txn(peermsg.PacketInform, opens(z+6, fresh)), Logged{z + 6})
 	s.want("append 0x200000006/0x200000006", "Attach", "commit 0x200000006 "+fresh.String()+" 11")
@@ -192,7 +193,8 @@ func TestLearner_RevalidatesOpenSessions(t *testing.T) {
 	}
 }
 
-// TestLearner_CutoverHandsOverUnansweredRequests: transactions after the last one are ignored, and requests without an answer are handed over.
+// TestLearner_CutoverHandsOverUnansweredRequests: transactions after the cutover are ignored, and unanswered requests
+// are passed on to the new leader.
 func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}, AttachedSessions: nil})
 	s.attached[7] = 1
@@ -207,7 +209,8 @@ func TestLearner_CutoverHandsOverUnansweredRequests(t *testing.T) {
 	s.want()
 }
 
-// TestLearner_CutoverByReconfiguration: a reconfiguration that leaves only the servers that take over ends the old ensemble.
+// TestLearner_CutoverByReconfiguration: a reconfiguration that leaves only the servers that take over ends the old
+// ensemble.
 func TestLearner_CutoverByReconfiguration(t *testing.T) {
 	s := serves(t, Options{IsVoter: true})
 	reconfigures := func(at wire.Zxid, servers ...wire.ServerID) Received {
@@ -237,7 +240,8 @@ func TestLearner_CutoverWaitsForAQuorum(t *testing.T) {
 	s.want("send 3 0x200000000", "send 3 0x100000008", "commit 0x100000008 "+MarkerSessionID(me, MarkerCutover).String()+" 0", "cut 0x100000008 0")
 }
 
-// TestLearner_RejoinsAsVoterOnVoteMarker: every learner that gets the marker Vote joins again as a follower, and then asks for the reconfiguration.
+// TestLearner_RejoinsAsVoterOnVoteMarker: a learner that receives a Vote marker session reconnects as a follower, and
+// then requests the reconfiguration.
 func TestLearner_RejoinsAsVoterOnVoteMarker(t *testing.T) {
 	s := serves(t, Options{})
 	s.tell(CreateMarker{Vote}, txn(peermsg.PacketInform, opens(z+6, MarkerSessionID(202, Vote))), Logged{z + 6})
@@ -265,8 +269,8 @@ func TestMarkerSessionID_EncodesServerAndKind(t *testing.T) {
 	}
 }
 
-// TestLearner_DetectsWritesAtOldServers: a learner distinguishes a client's write at an old server from a write that a new
-// server has forwarded, and from the old ensemble's own transactions.
+// TestLearner_DetectsWritesAtOldServers: a learner distinguishes a client's write at an old server from a write that a
+// new server has forwarded, and from the old ensemble's own transactions.
 func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 	const client = 0x100005295a90000
 	const own = wire.SessionID((202 - 256) << 56)
@@ -295,7 +299,8 @@ func TestLearner_DetectsWritesAtOldServers(t *testing.T) {
 	}
 }
 
-// TestLearner_FlagsForwardedWrites: a forwarded write carries forwardedBit, and its record has the client's original xid again.
+// TestLearner_FlagsForwardedWrites: a forwarded write carries forwardedBit, and its record has the client's original
+// xid again.
 func TestLearner_FlagsForwardedWrites(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
@@ -313,11 +318,12 @@ func TestLearner_FlagsForwardedWrites(t *testing.T) {
 		}
 	}
 	if !s.Idle() {
-		t.Error("the write still waits")
+		t.Error("the write is still pending after its commit")
 	}
 }
 
-// TestLearner_IsIdleAfterASessionMoves: writes of a session that has moved to another server have no answer, and a takeover must not wait for one.
+// TestLearner_IsIdleAfterASessionMoves: writes of a session that has moved to another server have no answer, and a
+// takeover must not wait for one.
 func TestLearner_IsIdleAfterASessionMoves(t *testing.T) {
 	s := serves(t, Options{Sessions: map[wire.SessionID]int32{7: 4000}})
 	s.attached[7] = 1
@@ -326,16 +332,16 @@ func TestLearner_IsIdleAfterASessionMoves(t *testing.T) {
 		txn(peermsg.PacketInform, schema.Record{Zxid: z + 7, Op: wire.OpError, Session: 7, Cxid: 6 | forwardedBit, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.SessionMoved}}.Bytes()}),
 		Logged{z + 7})
 	if !s.Idle() {
-		t.Error("a write still waits")
+		t.Error("a write is still pending after its session moved")
 	}
 }
 
-// TestBallot_FollowsServerWithLatestWrites: old servers vote for themselves first, then for the most recent log. The ballot follows the best vote,
-// and starts over in a later round.
+// TestBallot_FollowsServerWithLatestWrites: old servers vote for themselves first, then for the most recent log. The
+// ballot follows the best vote, and starts over in a later round.
 func TestBallot_FollowsServerWithLatestWrites(t *testing.T) {
 	var b Ballot
 	if v := b.Vote(); v.Round != 0 || v.Zxid != noZxid {
-		t.Errorf("before any vote: %+v", v)
+		t.Errorf("vote before any was received = %+v, want the round 0 placeholder", v)
 	}
 	first, later, again := Candidate{Leader: 2, Zxid: 5, Round: 1, Epoch: 1}, Candidate{Leader: 1, Zxid: 6, Round: 1, Epoch: 1}, Candidate{Leader: 3, Zxid: 4, Round: 2, Epoch: 1}
 	for i, c := range []struct {

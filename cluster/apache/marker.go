@@ -2,8 +2,8 @@ package apache
 
 import "troupe/wire"
 
-// marker replaces the timestamp bits of a session id. Read as a timestamp it lies in April 2016, so no new session has
-// it.
+// marker is the bit pattern that identifies a marker session. It takes the place of the timestamp in a session id. Read
+// as a timestamp it lies in April 2016, so no real session can have it.
 const marker = uint64('T')<<48 | uint64('R')<<40 | uint64('O')<<32 | uint64('U')<<24 | uint64('P')<<16 | uint64('E')<<8
 
 // MarkerKind is what a marker session signals to the servers that follow the old ensemble.
@@ -13,21 +13,21 @@ type MarkerKind byte
 const (
 	// MarkerCutover marks the last transaction of the old ensemble.
 	MarkerCutover MarkerKind = iota
-	// Vote makes every learner join the leader again as a follower, so that a reconfiguration can make
-	// it a voter.
+	// Vote makes every learner reconnect to the old leader as a follower, so that a reconfiguration can make it a
+	// voter.
 	Vote
 )
 
-// MarkerSessionID returns the id of a marker session. Creating that session broadcasts m to all learners at one point in the
-// transaction order. Clients cannot forge it, because servers choose session ids.
+// MarkerSessionID returns the id of a marker session. Creating that session broadcasts m to all learners at one point
+// in the transaction order. Clients cannot forge it, because servers choose session ids.
 func MarkerSessionID(self byte, m MarkerKind) wire.SessionID {
 	return wire.SessionID(uint64(self)<<56 | marker | uint64(m))
 }
 
-// IsMarker reports whether a session is a marker with this mark.
+// IsMarker reports whether id is the id of a marker session of kind m.
 func IsMarker(id wire.SessionID, m MarkerKind) bool {
 	return uint64(id)&(1<<56-1) == marker|uint64(m)
 }
 
-// MarkerTimeout is the timeout of a marker's session, in milliseconds.
+// MarkerTimeout is the session timeout of a marker session, in milliseconds.
 const MarkerTimeout = 60_000

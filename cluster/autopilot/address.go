@@ -43,9 +43,10 @@ func (a *Autopilot) relocate(v LeaderView) *MembershipChange {
 	return nil
 }
 
-// reassignAddresses adds moves for unreachable members whose addresses other members have taken, and returns their indexes.
-// Addresses must be unique, so each gets a vacated one. If such a member returns, it is found by its id; if an empty
-// server appears at that address, it replaces the member.
+// reassignAddresses adds address changes for unreachable members whose addresses other members have taken, and returns
+// their indexes. Addresses must be unique, so each such member is listed at an address that another member has vacated.
+// If the member returns, it is recognized by its id. If an empty server appears at that address, it replaces the
+// member.
 func (a *Autopilot) reassignAddresses(v LeaderView, moves map[int]string) (evicted []int) {
 	var taken []int
 	movers := slices.Sorted(maps.Keys(moves))

@@ -1,5 +1,6 @@
-// Package autopilot reconciles the membership of a self-managed ensemble on its leader: it adds servers that join, removes those that
-// leave, and promotes and demotes so that an odd number of healthy servers votes. It does no I/O and reads no clock.
+// Package autopilot reconciles the membership of a self-managed ensemble on its leader: it adds servers that join,
+// removes those that leave, and promotes and demotes so that an odd number of healthy servers votes. It does no I/O and
+// reads no clock.
 package autopilot
 
 import (
@@ -22,10 +23,10 @@ type Autopilot struct {
 	now      time.Duration
 	health   map[wire.ServerID]*health
 	requests []request
-	since    time.Duration            // when the oldest request in asked arrived
+	since    time.Duration            // when the oldest entry of requests arrived
 	assigned map[joiner]wire.ServerID // ids assigned to joining servers
 	pending  time.Duration            // when the last change was proposed; 0 if none is in flight
-	version  string                   // the membership on which that change is based
+	version  string                   // the membership on which the pending change is based
 	why      string                   // why a request to leave cannot be granted yet
 }
 
@@ -42,10 +43,10 @@ const RetryTimeout = 5 * time.Second
 
 type request struct {
 	membership.Request
-	indexByAddress time.Duration // when it was last repeated
+	indexByAddress time.Duration // when the server last repeated the request
 }
 
-// joiner is a new server: its disk id, and the address under which it has asked.
+// joiner identifies a joining server by its disk id and the address in its join request.
 type joiner struct{ disk, address string }
 
 func joinerOf(q membership.Request) joiner {
@@ -57,15 +58,15 @@ type LeaderView struct {
 	Now            time.Duration
 	Members        []membership.Member        // sorted by id
 	LastID         wire.ServerID              // the highest id ever assigned
-	NotFinal       bool                       // the membership is not final yet: see membership.ConfigIsFinal
-	Paused         bool                       // by 'troupe ensemble hold'
+	NotFinal       bool                       // removed servers may still be needed: see membership.ConfigIsFinal
+	Paused         bool                       // an operator has run 'troupe ensemble hold'
 	BlockedReason  string                     // why no reconfiguration is possible now; "" if one is
 	AddressChanges []membership.AddressChange // members that have been found at other addresses
-	// MembershipNotLogged says that the data were restored, and that the log has no membership yet.
+	// MembershipNotLogged is true if the data were restored from a backup and the log has no membership record yet.
 	MembershipNotLogged bool
 }
 
-// MembershipChange is a new membership.
+// MembershipChange is a reconfiguration that the autopilot wants to propose.
 type MembershipChange struct {
 	Members []membership.Member
 	LastID  wire.ServerID
@@ -234,8 +235,8 @@ func (a *Autopilot) stable(m membership.Member) bool {
 	return m.CaughtUp && h != nil && h.upToDateSince != 0 && a.now-h.upToDateSince >= a.o.StabilizationTime
 }
 
-// catchingUp reports whether a member may soon be eligible for promotion. One that is receiving a snapshot is not serving
-// yet, and cannot be told from an unreachable one.
+// catchingUp reports whether a member may soon be eligible for promotion. That includes members that are not serving
+// but not dead yet, because a member that is receiving a snapshot looks the same as an unreachable one.
 func (a *Autopilot) catchingUp(m membership.Member) bool {
 	return !a.stable(m) && !a.dead(m)
 }
@@ -308,9 +309,9 @@ func (a *Autopilot) addObserver(c *MembershipChange, q membership.Request) (why 
 	return fmt.Sprintf("server %d joins at %s%s", m.ID, membership.QuorumAddress(q.ServerLine), why)
 }
 
-// dropDuplicateJoin removes the observer entry that the same disk was given under another address, if the server never
-// learned of it: one disk joins once. The id is not reused, because the earlier request may have come from a clone of
-// the disk.
+// dropDuplicateJoin removes the observer that was added for an earlier join request of the same disk from another
+// address, if that observer is not serving. Each disk thus joins only once. The observer's id is not reused, because
+// the earlier request may have come from a clone of the disk.
 func (a *Autopilot) dropDuplicateJoin(c *MembershipChange, j joiner) {
 	for earlier, id := range a.assigned {
 		if earlier.disk == j.disk && earlier != j {
@@ -352,8 +353,8 @@ func (a *Autopilot) replaceDeadVoter(v LeaderView) *MembershipChange {
 	return &c
 }
 
-// rebalanceVoters adjusts the number of voters while all of them are healthy. It demotes none while a server is
-// catching up that could be promoted instead.
+// rebalanceVoters keeps the number of voters odd, and acts only while all voters are healthy. It demotes no voter while
+// an observer that could be promoted instead is still catching up.
 func (a *Autopilot) rebalanceVoters(v LeaderView) *MembershipChange {
 	if slices.ContainsFunc(v.Members, func(m membership.Member) bool { return m.Voter && !a.stable(m) }) {
 		return nil

@@ -100,7 +100,7 @@ func (e *ensemble) String() string {
 func (e *ensemble) is(want string) {
 	e.t.Helper()
 	if got := e.String(); got != want {
-		e.t.Errorf("the servers are %s, want %s: %s", got, want, strings.Join(e.why, "; "))
+		e.t.Errorf("membership = %s, want %s: %s", got, want, strings.Join(e.why, "; "))
 	}
 }
 
@@ -114,13 +114,13 @@ func (e *ensemble) leave(n wire.ServerID) bool {
 	return got == n
 }
 
-// TestAutopilot_PromotesNewServersToAnOddCount: new servers observe first, and then get votes in pairs.
+// TestAutopilot_PromotesNewServersToAnOddCount: new servers join as observers, and are promoted to voters in pairs.
 func TestAutopilot_PromotesNewServersToAnOddCount(t *testing.T) {
 	e := begin(t, 1, 0)
 	for n := wire.ServerID(2); n <= 9; n++ {
 		disk := fmt.Sprint("disk", n)
 		if e.join(disk, n) != 0 {
-			t.Fatal("it is a member at once")
+			t.Fatal("the join request was fulfilled before any reconfiguration")
 		}
 		e.pass(5 * time.Second)
 		if got := e.join(disk, n); got != n {
@@ -137,12 +137,12 @@ func TestAutopilot_RemovesLeavingServers(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
 	if e.leave(1) || e.leave(3) {
-		t.Fatal("they have left at once")
+		t.Fatal("a leave request was fulfilled before any reconfiguration")
 	}
 	e.pass(2 * time.Second)
 	e.is("2")
 	if e.v.NotFinal = true; e.leave(1) {
-		t.Error("it has left, and the others may still need its vote")
+		t.Error("the leave was confirmed before the configuration was final")
 	}
 	if e.v.NotFinal = false; len(e.why) != 1 || !e.leave(1) || !e.leave(3) {
 		t.Errorf("membership changes = %q, want one, after which servers 1 and 3 have left", e.why)
@@ -190,7 +190,7 @@ func TestAutopilot_GivesWipedServerANewID(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.pass(time.Minute)
 	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: "new", ServerLine: lineOf(2)}, e.v); !strings.Contains(why, "server 2 has this address") {
-		t.Errorf("a server that serves is replaced: %q", why)
+		t.Errorf("a join at a serving member's address was not refused: %q", why)
 	}
 	e.away[2] = true
 	e.pass(time.Second)
@@ -231,7 +231,7 @@ func TestAutopilot_RepeatedRequestIsIdempotent(t *testing.T) {
 	e.is("1 2 3 / 4")
 }
 
-// TestAutopilot_DropsExpiredRequests: a server that has stopped asking to leave stays.
+// TestAutopilot_DropsExpiredRequests: a server that stops repeating its leave request remains a member.
 func TestAutopilot_DropsExpiredRequests(t *testing.T) {
 	e := begin(t, 3, 0)
 	e.v.Paused = true
@@ -281,7 +281,7 @@ func TestAutopilot_RefusesLeaveThatLosesQuorum(t *testing.T) {
 	e.pass(time.Minute)
 	e.is("1 2 3")
 	if _, why := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestLeave, ID: 1}, e.v); !strings.Contains(why, "too few of the other servers") {
-		t.Errorf("it is told %q", why)
+		t.Errorf("reason = %q, want too few of the other servers", why)
 	}
 }
 
@@ -304,7 +304,7 @@ func TestAutopilot_ConvergesAfterRandomEvents(t *testing.T) {
 				for range 20 {
 					if n := e.join(disk, indexByAddress); n != 0 {
 						if disks[n] != "" {
-							t.Fatalf("seed %d: number %d is given twice", seed, n)
+							t.Fatalf("seed %d: server id %d was assigned twice", seed, n)
 						}
 						disks[n] = disk
 						break
@@ -320,7 +320,7 @@ func TestAutopilot_ConvergesAfterRandomEvents(t *testing.T) {
 				ids = append(ids, m.ID)
 			}
 			if !slices.IsSorted(ids) || len(slices.Compact(slices.Clone(ids))) != len(ids) {
-				t.Fatalf("seed %d: the list is %v", seed, ids)
+				t.Fatalf("seed %d: server ids = %v, want them sorted and unique", seed, ids)
 			}
 		}
 	}

@@ -1,5 +1,6 @@
-// Package bootstrap decides how a self-managed server that is in no ensemble gets into one: it bootstraps an ensemble together with
-// the other expected servers, or joins theirs. It does no I/O and reads no clock.
+// Package bootstrap decides how a self-managed server (one configured with ensemble.servers instead of server.N lines)
+// becomes a member. The server either bootstraps a new ensemble with the other expected servers, or joins an existing
+// one. The package does no I/O and reads no clock.
 package bootstrap
 
 import (
@@ -58,8 +59,9 @@ type DiscoveryRound struct {
 	DiscoveryError string // why ensemble.servers did not resolve; "" if it did
 	ServerLine     string // this server's server.N line without id and role; "" while its address is unknown
 	Answers        []Answer
-	// AwaitingProbes says that members which know this server's address may not have probed it yet: see node.ListenTime. Those that have are
-	// among the Answers, whether discovery names them or not.
+	// AwaitingProbes is true while members of an existing ensemble that know this server's address may not have probed
+	// it yet: see node.ListenTime. Members that have probed it are among the Answers, even if discovery does not list
+	// them.
 	AwaitingProbes bool
 }
 
@@ -68,7 +70,8 @@ type Step interface{ perform(*Bootstrapper, Host) }
 
 // The actions of a Bootstrapper.
 type (
-	// PromiseInitialCluster persists the initial cluster before it is announced. The next round starts at once.
+	// PromiseInitialCluster persists the initial membership that this server agrees to, before it tells its peers. The
+	// next discovery round starts at once.
 	PromiseInitialCluster struct{ InitialCluster InitialCluster }
 	// MarkEnsembleSeen persists that an ensemble exists, so that this server never bootstraps one. The next round
 	// starts at once.
@@ -106,13 +109,13 @@ const (
 	Leaderless                            // there is an ensemble, and it has no leader
 	JoinPending                           // the leader has not admitted this server yet
 	PromisedPeersMissing                  // most servers of the promised initial cluster are missing
-	HasStandaloneData                     // there is an ensemble, and this server has data of its own
-	AwaitingProbes                        // all servers agree so far, and this one still listens for members of an existing ensemble
-	OnlyObserverHasData                   // this server has the address of the only voter, without its data
+	HasStandaloneData                     // an ensemble exists, and this server has standalone data
+	AwaitingProbes                        // all servers agree, but an existing ensemble may still probe this server
+	OnlyObserverHasData                   // this empty server has the address of the ensemble's only voter
 	RestoreConflict                       // this server was restored from a backup, and the ensemble has other data
 )
 
-// Step decides what to do after a round.
+// Step returns the next action, given the results of a discovery round.
 func (f *Bootstrapper) Step(r DiscoveryRound) Step {
 	f.info.ServerLine = r.ServerLine
 	servers := f.others(r)
@@ -179,13 +182,14 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		} else if conflict != "" {
 			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
-		// A server that has left keeps its id, but must ask to rejoin: this member's configuration may be out of date.
+		// A server that has left keeps its id, but must ask to rejoin, because the answering member's configuration may
+		// be out of date.
 		if number, ok := InitialCluster(s.NodeInfo.InitialCluster).IDOf(f.info.DiskID); ok && f.info.ID == 0 && membership.HasMemberAt(s.NodeInfo.Membership, number, f.info.ServerLine) {
 			return BecomeMember{number, s.NodeInfo.Membership, InitialCluster(s.NodeInfo.InitialCluster)}
 		}
 		number, listed := membership.ServerIDAtAddress(s.NodeInfo.Membership, f.info.ServerLine)
 		owner := memberWithID(servers, number)
-		if listed && owner != nil { // that member has moved: the missing id is the one listed at its new address
+		if listed && owner != nil { // the id's owner has moved, so try the id listed at its new address
 			number, listed = membership.ServerIDAtAddress(s.NodeInfo.Membership, owner.ServerLine)
 			listed = listed && memberWithID(servers, number) == nil
 		}
@@ -216,9 +220,10 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 	return RequestJoin{leader}
 }
 
-// replaceMovedVoter picks the id that a trusted empty server takes if the ensemble has no leader, and lists nobody at its
-// address: the lost voters were elsewhere. Servers in that position take the missing voters' ids in the order of their
-// addresses of the servers concerned, so no two take the same one, provided that every discovery address has answered.
+// replaceMovedVoter picks the server id that an empty server with TrustEmpty takes if the ensemble has no leader and
+// lists no member at this server's address, because the lost voters had other addresses. Such servers take the missing
+// voters' ids in the order of their own addresses. No two take the same id, provided that every discovery address has
+// answered.
 func (f *Bootstrapper) replaceMovedVoter(servers []Answer) (BecomeMember, bool) {
 	if !f.trustEmpty || f.info.ID != 0 || f.info.ServerLine == "" || slices.ContainsFunc(servers, func(s Answer) bool { return s.NodeInfo.ServerLine == "" }) {
 		return BecomeMember{}, false
@@ -255,7 +260,8 @@ func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 	return nil
 }
 
-// JoinAnswered decides on the leader's answer to RequestJoin. If answer is nil, why is the error.
+// JoinAnswered returns the next action, given the leader's answer to RequestJoin. If answer is nil, firstError says why
+// the request failed.
 func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, firstError string) Step {
 	if answer != nil && answer.AssignedID != 0 {
 		return BecomeMember{ID: answer.AssignedID, Membership: answer.Membership}
@@ -266,8 +272,8 @@ func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, fir
 	return Wait{Cause: JoinPending, Addresses: []string{leader}, Detail: firstError}
 }
 
-// seedFromStandalone makes a server with standalone data the first member of a new ensemble, once all expected servers have answered
-// that they are in none. If another server has data too, only the operator can choose between them.
+// seedFromStandalone makes a server with standalone data the first member of a new ensemble, once all expected servers
+// have answered that they are in none. If another server has data too, only the operator can choose between them.
 func (f *Bootstrapper) seedFromStandalone(servers []Answer, listening bool) Step {
 	for _, s := range servers {
 		switch {
@@ -300,7 +306,8 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	}
 	slices.Sort(sees)
 	f.info.SeenDisks = sees
-	// If all have restored the same backup, their sizes are those from before the ensemble grew: only the largest counts, as a minimum.
+	// If all servers were restored from the same backup, their ensemble.size settings may date from before the ensemble
+	// grew. Then only the largest setting counts, and it is a minimum.
 	for _, s := range servers {
 		switch {
 		case s.NodeInfo.HasData:
@@ -325,14 +332,14 @@ func (f *Bootstrapper) agree(servers []Answer, listening bool) Step {
 	if listening {
 		return Wait{Cause: AwaitingProbes}
 	}
-	if len(importers) > 0 { // the empty servers join afterwards: as voters, they could keep the imported data from a quorum
+	if len(importers) > 0 { // empty servers join later: as initial voters, they could outvote the imported data
 		members = importers
 	}
 	return f.promise(newInitialCluster(members), servers)
 }
 
-// promise runs the second phase: it promises the initial cluster, and becomes a member once all others have promised
-// the same.
+// promise runs the second phase of a bootstrap. This server promises to form the given initial cluster, and becomes a
+// member once all others have made the same promise.
 func (f *Bootstrapper) promise(all InitialCluster, servers []Answer) Step {
 	if f.promised != all {
 		if f.promised != "" && !f.promised.mayBecome(all) && !f.trustEmpty {

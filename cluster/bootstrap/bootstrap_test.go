@@ -12,7 +12,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// server is a server in a simulated bootstrap, with what its disk has.
+// server is a server in a simulated bootstrap, including its persistent state.
 type server struct {
 	name string // the server's address
 	f    *Bootstrapper
@@ -59,7 +59,7 @@ func (w *world) wipe(s *server) {
 	w.start(s)
 }
 
-// info returns what a server answers, nil if it does not run.
+// info returns a server's answer to probes, or nil if it is not running.
 func (s *server) info() *peermsg.NodeInfo {
 	if s.f == nil {
 		return nil
@@ -106,7 +106,7 @@ func (w *world) rounds(n int) {
 	}
 }
 
-// begun returns the initial clusters that a majority of their voters has bootstrapped.
+// begun returns the initial clusters for which a majority of the voters has completed the bootstrap.
 func (w *world) begun() (all []InitialCluster) {
 	count := map[InitialCluster]int{}
 	for _, s := range w.servers {
@@ -164,7 +164,7 @@ func TestBootstrapper_ReportsWhyItWaits(t *testing.T) {
 	w.start(w.servers[3])
 	w.rounds(300)
 	if len(w.begun()) != 1 {
-		t.Error("they did not begin")
+		t.Error("the servers did not bootstrap exactly one ensemble")
 	}
 }
 
@@ -194,7 +194,7 @@ func TestBootstrapper_SurvivesCrashesAndLostAnswers(t *testing.T) {
 				w.names = all
 			}
 			if len(w.begun()) > 1 {
-				t.Fatalf("seed %d: two ensembles have begun:\n%s", seed, w.begun())
+				t.Fatalf("seed %d: two ensembles were bootstrapped:\n%s", seed, w.begun())
 			}
 		}
 		w.names = all
@@ -214,7 +214,7 @@ func TestBootstrapper_SurvivesCrashesAndLostAnswers(t *testing.T) {
 	}
 }
 
-// TestInitialCluster_SortsNamesNumerically: zk-10 follows zk-9, and addresses are in the order of their numbers.
+// TestInitialCluster_SortsNamesNumerically: zk-10 sorts after zk-9, and IP addresses sort numerically.
 func TestInitialCluster_SortsNamesNumerically(t *testing.T) {
 	names := []string{"10.0.0.2:1", "10.0.0.10:1", "zk-1", "zk-9", "zk-10", "zk-10a"}
 	shuffled := slices.Clone(names)
@@ -225,7 +225,8 @@ func TestInitialCluster_SortsNamesNumerically(t *testing.T) {
 	}
 }
 
-// TestBootstrapper_DepartedServerAsksToJoin: a server that has left asks to join, although the first member that answers still lists it.
+// TestBootstrapper_DepartedServerAsksToJoin: a server that has left asks to join, although the first member that
+// answers still lists it.
 func TestBootstrapper_DepartedServerAsksToJoin(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}, {"c", lineOf(3)}})
 	left := MemberState{DiskID: "b", ServerID: 2, InitialCluster: string(f), HasLeft: true}
@@ -247,17 +248,18 @@ func TestBootstrapper_StandaloneDataStayOutOfAnotherEnsemble(t *testing.T) {
 		for _, trustEmpty := range []bool{false, true} {
 			lone := (&MemberState{DiskID: "d"}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true}, trustEmpty)
 			if wait, _ := lone.Step(round(leader)).(Wait); wait.Cause != HasStandaloneData {
-				t.Errorf("with leader %q and trustEmpty %t: %+v", leader, trustEmpty, wait)
+				t.Errorf("leader %q, trustEmpty %t: got %+v, want a wait for HasStandaloneData", leader, trustEmpty, wait)
 			}
 		}
 	}
 	restored := (&MemberState{DiskID: "d", SeenEnsemble: true}).Bootstrapper(peermsg.NodeInfo{ProcessID: 2, EnsembleSize: 3, HasData: true, Imported: true}, false)
 	if step := restored.Step(round("zk-1:2888")); step != (RequestJoin{"zk-1:2888"}) {
-		t.Errorf("with imported data: %+v", step)
+		t.Errorf("step with imported data = %+v, want RequestJoin", step)
 	}
 }
 
-// TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter: an empty server does not take the place of the only voter, where it would serve an empty tree at once.
+// TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter: an empty server does not take the id of the only voter, because
+// it would then serve an empty tree at once.
 func TestBootstrapper_EmptyServerDoesNotReplaceSoleVoter(t *testing.T) {
 	f := newInitialCluster([]initialMember{{"a", lineOf(1)}, {"b", lineOf(2)}})
 	observer := &peermsg.NodeInfo{ProcessID: 2, IsMember: true, InitialCluster: string(f), Membership: f.Membership()}

@@ -9,7 +9,7 @@ import (
 // RoundInterval is the pause between two rounds while a server waits.
 const RoundInterval = 250 * time.Millisecond
 
-// Host is the environment of a Bootstrapper. The server and the simulator both implement it.
+// Host performs the I/O for a Bootstrapper. The real server and the simulator both implement it.
 type Host interface {
 	// PersistState makes the MemberState durable.
 	PersistState()
@@ -25,7 +25,7 @@ type Host interface {
 	NextRound(pause time.Duration)
 }
 
-// Perform performs a step of a Bootstrapper.
+// Perform records a Bootstrapper's step in state, and carries it out on the host.
 func Perform(f *Bootstrapper, state *MemberState, h Host, s Step) {
 	state.RecordStep(s)
 	s.perform(f, h)

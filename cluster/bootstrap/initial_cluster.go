@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// InitialCluster is the initial membership on which empty servers agree. Each line has a server's disk id, a space, and its
-// server.N line without the id. Server ids follow the order of the lines, starting at 1.
+// InitialCluster is the initial membership on which empty servers agree. Each line has a server's disk id, a space, and
+// its server.N line without the id. Server ids follow the order of the lines, starting at 1.
 type InitialCluster string
 
 type initialMember struct{ disk, server string }
@@ -50,8 +50,8 @@ func (f InitialCluster) Membership() string {
 	return b.String()
 }
 
-// mayBecome reports whether a server that has promised f may promise other instead. The servers of f that other lacks
-// may have completed the bootstrap of f. If they are a majority of its voters, they may have acknowledged writes.
+// mayBecome reports whether a server that has promised the initial cluster f may promise other instead. It may not if
+// other lacks a majority of f's voters: those servers may have completed the bootstrap of f and acknowledged writes.
 func (f InitialCluster) mayBecome(other InitialCluster) bool {
 	members := f.members()
 	voters, missing := membership.VoterCount(len(members)), 0

@@ -30,7 +30,7 @@ func (p *MemberState) RecordStep(s Step) {
 		p.InitialCluster = string(s.InitialCluster)
 	case MarkEnsembleSeen:
 		p.SeenEnsemble = true
-	case BecomeMember: // a deposed leader may still list a server that has left, so that stays Leaving until LeaveExpiry
+	case BecomeMember: // Leaving stays set until LeaveExpiry, since a deposed leader may still list a departed server
 		p.ServerID, p.Config, p.InitialCluster, p.Leaving, p.HasLeft = s.ID, s.Membership, string(s.InitialCluster), p.HasLeft, false
 	}
 }
@@ -38,34 +38,34 @@ func (p *MemberState) RecordStep(s Step) {
 // LeaveExpiry is how long a server must serve before its earlier request to leave has expired on every leader.
 const LeaveExpiry = 2 * membership.RequestTTL
 
-// Observation is what a member sees of its own place in the ensemble.
+// Observation is a member's current view of its own membership status.
 type Observation struct {
 	Servers      string // the active configuration
-	InMembership bool   // it has this server
-	// Final says that the server is serving, and that membership.ConfigIsFinal. A server that is catching up also sees
-	// outdated configurations.
+	InMembership bool   // the configuration includes this server
+	// Final is true if the server is serving and membership.ConfigIsFinal holds for the configuration. A server that is
+	// still catching up also sees outdated configurations, which are not final.
 	Final     bool
-	ServedFor time.Duration // in the present term
-	Leaving   bool          // this process, not just an earlier one, has asked to leave
+	ServedFor time.Duration // time spent serving under the current leader
+	Leaving   bool          // the current process, not only one before a restart, has asked to leave
 }
 
 // Observe updates the state after a configuration has become active, or while the server is serving. It reports whether
-// the server must restart and rejoin: only an earlier process wanted to leave. A server that an operator has removed
-// stays out.
+// the server must restart and rejoin, which is the case if it was removed on a leave request that it made before its
+// last restart. A server that an operator has removed does not rejoin.
 //
 // Invariant: Leaving stays set while any leader may still carry out a request to leave.
 func (p *MemberState) Observe(o Observation) (rejoin bool) {
 	switch {
 	case o.InMembership:
 		p.Config, p.Leaving = o.Servers, o.Leaving || p.Leaving && o.ServedFor < LeaveExpiry
-	case o.Final: // Servers remains the last configuration with this server
+	case o.Final: // Config keeps the last configuration that included this server
 		p.HasLeft = p.HasLeft || p.Leaving
 		return p.Leaving && !o.Leaving
 	}
 	return false
 }
 
-// RequestLeave must be persisted before the server asks the leader to remove it.
+// RequestLeave marks the server as leaving. The state must be persisted before the server asks the leader to remove it.
 func (p *MemberState) RequestLeave() { p.Leaving = true }
 
 // ConfirmLeave records the leader's answer that the removal is final.

@@ -20,8 +20,8 @@ type AddressSelector struct {
 	Port              string // the quorum port
 }
 
-// AmongSeeds returns the seed address at which the server's probe has reached the server itself, or "". It prefers previous,
-// then names, then IPv4.
+// AmongSeeds returns the seed address that leads to this server itself, or "" if none does. If several do, it prefers
+// previous, then host names, then IPv4 addresses.
 func (s AddressSelector) AmongSeeds(seeds []Probe, previous string) (best string) {
 	rank := func(address string) int {
 		switch ip := ipOf(address); {
@@ -48,10 +48,10 @@ func (s AddressSelector) AmongSeeds(seeds []Probe, previous string) (best string
 	return best
 }
 
-// NonSeedAddress returns the address to advertise for a new server that is not among the seeds: the IP address from which a
-// member sees it. It returns "" while a seed name may still turn out to be this server's, because an IP address stored
-// in place of a name goes stale at the next restart. SRV records must list every server. waited is the time since the
-// server started.
+// NonSeedAddress returns the address to advertise for a new server that is not among the seeds: the IP address from
+// which a member sees it. It returns "" while a seed name may still turn out to be this server's, because an IP address
+// stored in place of a name goes stale at the next restart. SRV records must list every server. waited is the time
+// since the server started.
 func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) string {
 	i := slices.IndexFunc(seeds, func(p Probe) bool { return p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" })
 	if i < 0 || s.SRV {
@@ -68,7 +68,8 @@ func (s AddressSelector) NonSeedAddress(seeds []Probe, waited time.Duration) str
 	return s.ObservedAddress(seeds)
 }
 
-// ObservedAddress returns the IP address from which a member sees this server, with the server's port; "" if none has answered.
+// ObservedAddress returns the IP address from which a member sees this server, with the server's port; "" if none has
+// answered.
 func (s AddressSelector) ObservedAddress(probes []Probe) string {
 	for _, p := range probes {
 		if p.Info != nil && p.Info.IsMember && p.Info.CallerHost != "" && p.Info.ProcessID != s.ProcessID {
@@ -81,14 +82,15 @@ func (s AddressSelector) ObservedAddress(probes []Probe) string {
 	return ""
 }
 
-// IsOwnAddress reports whether the server's probe has reached the server itself at an address that is not a wildcard.
+// IsOwnAddress reports whether a probe of address was answered by this server itself. Wildcard addresses do not count.
 func (s AddressSelector) IsOwnAddress(address string, probes []Probe) bool {
 	return !ipOf(address).IsUnspecified() && slices.ContainsFunc(probes, func(p Probe) bool { return p.Address == address && p.answeredBy(s.ProcessID) })
 }
 
-// MemberAddress returns the address that a member advertises. listed is its address in the membership, and others are the probes of addresses
-// that are no seeds. A member keeps its listed address while that works, except that a name replaces an IP address. A name is never
-// replaced by an IP address that no seed has.
+// MemberAddress returns the address that a member advertises. listed is its address in the membership, and others are
+// the probes of addresses that are not seeds. A member keeps its listed address while that address still leads to it,
+// except that a seed's host name replaces an IP address. A host name is never replaced by an IP address that is not a
+// seed.
 func (s AddressSelector) MemberAddress(listed string, seeds, others []Probe) string {
 	if s.ConfiguredAddress != "" {
 		return s.ConfiguredAddress

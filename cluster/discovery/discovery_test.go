@@ -13,7 +13,7 @@ import (
 
 const list = "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant;2181\n"
 
-// member returns the NodeInfo of a member whose process has the number of its id.
+// member returns the NodeInfo of a member whose ProcessID equals its server id.
 func member(id wire.ServerID, advertised string) *peermsg.NodeInfo {
 	c := &peermsg.NodeInfo{ProcessID: uint64(id), IsMember: true, ID: id, ClusterID: "a", Membership: list, CallerHost: "10.0.0.9"}
 	if advertised != "" {
@@ -87,7 +87,7 @@ func TestNewServer_WaitsForDNSBeforeAdvertisingAnIP(t *testing.T) {
 		"member is gone":         {other: Probe{Address: "zk2:2888", Unresolved: true}, waited: DNSGrace, want: "10.0.0.9:2888"},
 	} {
 		if got := (AddressSelector{ProcessID: 9, SRV: c.srv, Port: "2888"}).NonSeedAddress([]Probe{first, c.other}, c.waited); got != c.want {
-			t.Errorf("%s: Unlisted = %q, want %q", name, got, c.want)
+			t.Errorf("%s: NonSeedAddress = %q, want %q", name, got, c.want)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func TestMemberAddress_KeepsWorkingAddressAndPrefersNames(t *testing.T) {
 		"wildcard line":       {"0.0.0.0:1", []Probe{answer("10.0.0.1:1", self)}, []Probe{answer("0.0.0.0:1", self)}, "10.0.0.1:1"},
 	} {
 		if got := (AddressSelector{ProcessID: 1, Port: "1"}).MemberAddress(c.listed, c.seeds, c.others); got != c.want {
-			t.Errorf("%s: Member = %q, want %q", name, got, c.want)
+			t.Errorf("%s: MemberAddress = %q, want %q", name, got, c.want)
 		}
 	}
 }
@@ -137,7 +137,8 @@ func TestUsableProbes_DropOnlyTheUnreachableIPFamily(t *testing.T) {
 	}
 }
 
-// A restored server whose first leader failed keeps a cluster id that no other server has.
+// TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember: a restored server whose first leader failed keeps a
+// cluster id that no other server has. It must still be found.
 func TestLocate_ProvisionalClusterIDOfARestoreDoesNotHideAMember(t *testing.T) {
 	const config = "server.1=a:1:2:participant;3\nserver.2=b:1:2:participant;3\n"
 	own := peermsg.NodeInfo{ProcessID: 1, IsMember: true, ID: 1, ClusterID: "zookeeper-final", Membership: config}

@@ -2,8 +2,9 @@ package discovery
 
 import "troupe/wire/peermsg"
 
-// LegacyLeader returns the probe that the leader of own's ensemble has answered, if that leader does not look for members that have
-// moved. Members of such a release leave their own address out of their responses.
+// LegacyLeader returns the probe answered by the leader of own's ensemble, if that leader runs an older release that
+// does not search for members whose address has changed. Such a release is recognized by the empty ServerLine in its
+// response.
 func LegacyLeader(own peermsg.NodeInfo, probes []Probe) (Probe, bool) {
 	for _, p := range probes {
 		if i := p.Info; i != nil && i.IsMember && i.ServerLine == "" && i.Leader == p.Address && i.ClusterID != "" && i.ClusterID == own.ClusterID {

@@ -22,8 +22,8 @@ type Peer struct {
 type Location struct {
 	ID      wire.ServerID
 	Address string
-	// Move is the address change to commit. It is nil unless the member advertises Address and is listed at another
-	// one.
+	// Move is the address change to commit. It is nil unless the member advertises Address and the membership lists a
+	// different address for it.
 	Move *membership.AddressChange
 }
 
@@ -64,8 +64,9 @@ func Locate(own peermsg.NodeInfo, peers []Peer, probes []Probe) (all []Location)
 	return all
 }
 
-// isFellowMember reports whether a NodeInfo is that of another member of the same ensemble. A server has no cluster id until the first election
-// after a bootstrap, a restore or a snapshot transfer. Until then, both memberships must list one of the two servers at the same address.
+// isFellowMember reports whether a NodeInfo is that of another member of the same ensemble. A server has no cluster id
+// until the first election after a bootstrap, a restore or a snapshot transfer. Until then, both memberships must list
+// one of the two servers at the same address.
 func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 	switch {
 	case c == nil || !c.IsMember || c.ProcessID == own.ProcessID || c.ID == own.ID:
@@ -76,7 +77,8 @@ func isFellowMember(own peermsg.NodeInfo, c *peermsg.NodeInfo) bool {
 		return false
 	}
 	ids := []wire.ServerID{own.ID, c.ID}
-	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID { // both may have moved since, so any voter will do
+	if own.Restore.ID != "" && own.Restore.ID == c.Restore.ID {
+		// restored from the same backup: both may have moved, so any voter's address may match
 		ids = append(ids, membership.Voters(own.Membership)...)
 	}
 	return slices.ContainsFunc(ids, func(id wire.ServerID) bool {

@@ -40,7 +40,8 @@ func (e *Elector) mayBootstrap(out []Effect) (bool, []Effect) {
 		n, up := e.peers[id]
 		o := e.probed[id]
 		switch hasData := o.HasData || n != nil && n.LastZxid != 0; {
-		case id == e.self || hasData && begun(candidate) && !o.HasOlderData: // its data was written by the candidate's own ensemble
+		case id == e.self || hasData && begun(candidate) && !o.HasOlderData:
+			// the candidate's own ensemble wrote the data
 		case hasData:
 			return false, out
 		case n != nil && n.State != peermsg.Observing: // an Observing voter is still loading its data, or has just stepped down
@@ -79,8 +80,8 @@ func (e *Elector) bootstraps(candidate peermsg.LogPosition) bool {
 	return candidate.LastZxid == 0 && !(e.served && begun(e.mine.LogPosition))
 }
 
-// begun reports whether an empty server has entered an epoch and has not had it reset (zab.DiskState.ResetEpochs), which
-// means that no data older than its ensemble is known.
+// begun reports whether an empty server has entered an epoch that it has not had to reset (zab.DiskState.ResetEpochs).
+// If so, the server knows of no data that predate its ensemble.
 func begun(c peermsg.LogPosition) bool { return !c.LostLog && (c.LogIntact || c.CurrentEpoch != 0) }
 
 // onProbeResult records a probe of a server that is not connected.

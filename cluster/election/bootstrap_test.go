@@ -10,7 +10,8 @@ import (
 
 var nothing = peermsg.LogPosition{LostLog: true}
 
-// empty is server 2 of three. It has no data, and neither has server 1, which votes like it. Server 3 can't be reached.
+// empty returns the elector of server 2 of three, waiting for the unreachable server 3. Servers 1 and 2 have no data
+// and vote alike.
 func empty(t *testing.T, l StartElection) (e *Elector, await uint64) {
 	t.Helper()
 	e, l.Config = New(2, three), three
@@ -19,7 +20,7 @@ func empty(t *testing.T, l StartElection) (e *Elector, await uint64) {
 	out := e.Step(Received{1, looking(2, l.LogPosition)}, nil)
 	f, waits := find[AwaitAbsentVoters](out)
 	if got := elected(out); got != wire.Nobody || !waits {
-		t.Fatalf("elected %d without server 3: %v", got, out)
+		t.Fatalf("elected %d, want to wait for server 3: %v", got, out)
 	}
 	return e, f.TimerID
 }
@@ -28,13 +29,13 @@ func empty(t *testing.T, l StartElection) (e *Elector, await uint64) {
 func TestBootstrap_WaitsForAbsentVoter(t *testing.T) {
 	e, await := empty(t, StartElection{LogPosition: nothing})
 	if got := elected(e.Step(TimerExpired{await - 1}, nil)); got != wire.Nobody {
-		t.Fatalf("another wait is over, and %d is elected", got)
+		t.Fatalf("a stale timer elected server %d, want none", got)
 	}
 	if got := elected(e.Step(TimerExpired{await}, nil)); got != 2 {
 		t.Fatalf("elected server %d, want 2", got)
 	}
 	if got := elected(e.Step(StartElection{Config: three, LogPosition: nothing}, nil)); got != 2 {
-		t.Errorf("elected %d after a term that did not begin", got)
+		t.Errorf("elected %d after a role that never served, want 2", got)
 	}
 }
 
@@ -57,8 +58,8 @@ func TestBootstrap_ProceedsOnceAllVotersAnswer(t *testing.T) {
 	}
 }
 
-// TestBootstrap_WaitsForVoterWithData: a server that is known to have data is waited for without a limit, also by servers that may vote without
-// their data (trustEmptyServers), and also once it is gone again.
+// TestBootstrap_WaitsForVoterWithData: empty servers wait indefinitely for a voter that is known to have data, even
+// with trustEmptyServers, and even after that voter has become unreachable again.
 func TestBootstrap_WaitsForVoterWithData(t *testing.T) {
 	for name, learn := range map[string]func(*Elector){
 		"from its Hello, or as its client": func(e *Elector) {
@@ -81,7 +82,8 @@ func TestBootstrap_WaitsForVoterWithData(t *testing.T) {
 	}
 }
 
-// TestBootstrap_WaitsLongerForListeningVoter: a server whose quorum port answers may still read its data, which takes longer than initLimit.
+// TestBootstrap_WaitsLongerForListeningVoter: a voter whose quorum port accepts connections may still be loading its
+// data, which can take longer than initLimit.
 func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
 	e, await := empty(t, StartElection{LogPosition: nothing})
 	e.Step(PeerProbeResult{Peer: 3, Listening: true}, nil)
@@ -89,7 +91,7 @@ func TestBootstrap_WaitsLongerForListeningVoter(t *testing.T) {
 		out := e.Step(TimerExpired{await}, nil)
 		if elected(out) == 2 {
 			if n != maxAwaits {
-				t.Errorf("elected after %d times", n)
+				t.Errorf("elected after %d periods, want maxAwaits", n)
 			}
 			return
 		}
@@ -107,7 +109,7 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 	for name, c := range map[string]struct {
 		reads   int // number of times that its port is open for one period and closes during the next
 		refuses bool
-		want    int // when server 2 is elected
+		want    int // the period after which server 2 is elected
 	}{
 		"refuses links":   {0, true, 1},
 		"reads once":      {1, false, 3},
@@ -123,12 +125,12 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 				e.Step(PeerProbeResult{Peer: 3, Listening: true}, nil)
 			}
 			if n > c.reads && elected(e.Step(PeerProbeResult{Peer: 3}, nil)) != wire.Nobody {
-				t.Fatalf("%s: elected when its port ceases to answer", name)
+				t.Fatalf("%s: elected as soon as the voter's port closed, want another period", name)
 			}
 			out := e.Step(TimerExpired{await}, nil)
 			if elected(out) == 2 {
 				if n != c.want {
-					t.Errorf("%s: elected after %d times, want %d", name, n, c.want)
+					t.Errorf("%s: elected after %d periods, want %d", name, n, c.want)
 				}
 				break
 			}
@@ -138,7 +140,8 @@ func TestBootstrap_WaitsAgainForRestartedVoter(t *testing.T) {
 	}
 }
 
-// TestBootstrap_DoesNotWaitAgainAfterServing: an ensemble that has begun without data elects its next leader at once.
+// TestBootstrap_DoesNotWaitAgainAfterServing: an ensemble that has bootstrapped empty elects its next leader without
+// waiting for absent voters again.
 func TestBootstrap_DoesNotWaitAgainAfterServing(t *testing.T) {
 	served := peermsg.LogPosition{CurrentEpoch: 1, LogIntact: true}
 	e := New(2, three)
@@ -147,11 +150,11 @@ func TestBootstrap_DoesNotWaitAgainAfterServing(t *testing.T) {
 	if got := elected(e.Step(Received{1, looking(2, served)}, nil)); got != 2 {
 		t.Errorf("elected server %d, want 2", got)
 	}
-	empty(t, StartElection{LogPosition: served}) // but not after a restart of all
+	empty(t, StartElection{LogPosition: served}) // after a restart of all servers, they wait again
 }
 
-// TestBootstrap_AbortsIfAPeerHasOlderData: a server that knows of data older than its ensemble does not bootstrap, even if it
-// has served, or is already followed by a server that does not know of that data.
+// TestBootstrap_AbortsIfAPeerHasOlderData: a server that knows of data older than its ensemble does not bootstrap, even
+// if it has served, or is already followed by a server that does not know of that data.
 func TestBootstrap_AbortsIfAPeerHasOlderData(t *testing.T) {
 	follows := looking(2, nothing)
 	follows.State = peermsg.Following
@@ -181,12 +184,13 @@ func TestBootstrap_WithholdsVoteFromEmptyCandidate(t *testing.T) {
 		e.Step(Received{3 - self, looking(2, nothing)}, nil)
 		e.Step(PeerProbeResult{Peer: 3, Listening: true, HasData: true, HasOlderData: true}, nil)
 		if vote := e.State().Leader; vote != wire.Nobody {
-			t.Errorf("server %d votes for %d", self, vote)
+			t.Errorf("server %d votes for %d, want no vote", self, vote)
 		}
 	}
 }
 
-// TestBootstrap_WaitsIfObserverHasData: the last copy may be an observer's. The voters don't begin an empty tree beside it.
+// TestBootstrap_WaitsIfObserverHasData: an observer may hold the last copy of the data, so the voters must not
+// bootstrap an empty tree.
 func TestBootstrap_WaitsIfObserverHasData(t *testing.T) {
 	c := quorum.Config{Voters: []wire.ServerID{1}, Observers: []wire.ServerID{2}}
 	for want, its := range map[wire.ServerID]peermsg.LogPosition{1: nothing, wire.Nobody: has(1, 5)} {

@@ -41,13 +41,13 @@ type (
 	}
 	// PeerProbeResult reports what is known about a server that sends no notifications. Listening means that its quorum
 	// port accepts connections, so it may be loading its data. HasData means that its Hello or its client port revealed
-	// data, and HasOlderData that the data predates this server's ensemble. HasData and HasOlderData stay set until the peer
-	// connects.
+	// data, and HasOlderData that the data predates this server's ensemble. HasData and HasOlderData stay set until the
+	// peer connects.
 	PeerProbeResult struct {
 		Peer                             wire.ServerID
 		Listening, HasData, HasOlderData bool
 	}
-	// ConfigChanged says that another membership is in effect while this server follows or leads.
+	// ConfigChanged says that the membership has changed while this server follows or leads.
 	ConfigChanged struct{ Config quorum.Config }
 	// PositionChanged updates this server's log position while it follows or leads.
 	PositionChanged struct{ LogPosition peermsg.LogPosition }
@@ -66,13 +66,13 @@ type (
 	}
 	// Elected ends an election: this server leads if it is Leader, and otherwise joins Leader.
 	Elected struct{ Leader wire.ServerID }
-	// LeaderLost says that this server must start a new election: its chosen leader ReportedBy has stopped leading, or will not
-	// lead after all. If ReportedBy is this server, a quorum follows another leader.
+	// LeaderLost says that this server must start a new election, because its chosen leader, ReportedBy, has stopped
+	// leading or will not lead after all. If ReportedBy is this server, a quorum follows another leader.
 	LeaderLost struct{ ReportedBy wire.ServerID }
-	// StartFinalizeTimer asks for a TimerExpired with the same number after FinalizeWait.
+	// StartFinalizeTimer asks for a TimerExpired with the same TimerID after FinalizeWait.
 	StartFinalizeTimer struct{ TimerID uint64 }
-	// AwaitAbsentVoters asks for a TimerExpired with the same number after one period of waiting for absent voters, before
-	// an empty quorum bootstraps without them: see maxAwaits.
+	// AwaitAbsentVoters asks for a TimerExpired with the same TimerID after one period of waiting for unreachable
+	// voters. A quorum of empty servers waits like this before it bootstraps without them: see maxAwaits.
 	AwaitAbsentVoters struct{ TimerID uint64 }
 )
 
@@ -91,7 +91,7 @@ func (LeaderLost) effect()         {}
 func (StartFinalizeTimer) effect() {}
 func (AwaitAbsentVoters) effect()  {}
 
-// Elector is one server's part in elections.
+// Elector is the state machine that runs fast leader election on one server.
 type Elector struct {
 	self       wire.ServerID
 	voter      bool
@@ -103,9 +103,9 @@ type Elector struct {
 	peers      map[wire.ServerID]*peermsg.Notification // latest notification of each connected peer; nil until the first
 	order      []wire.ServerID                         // keys of peers; iterating over it keeps simulations deterministic
 	waits      uint64                                  // id of the last timer of either kind
-	wait       uint64                                  // id of the last Wait
-	asked      bool                                    // a Wait was started for the current votes
-	waited     bool                                    // that Wait has expired
+	wait       uint64                                  // id of the last StartFinalizeTimer
+	asked      bool                                    // a finalize timer was started for the current votes
+	waited     bool                                    // the finalize timer has expired
 	bootstrapState
 }
 
@@ -122,7 +122,7 @@ func (e *Elector) configure(c quorum.Config) {
 	e.mine.Voter = e.voter
 }
 
-// State returns this server's notification as of now.
+// State returns this server's current election notification: its state, vote and log position.
 func (e *Elector) State() peermsg.Notification { return e.mine }
 
 // Step handles an event, and appends the resulting effects to out.
@@ -284,10 +284,11 @@ func (e *Elector) reachesQuorum() bool {
 	return e.quorum.IsQuorum(reached)
 }
 
-// reachesVerified reports whether there is a candidate whose tree has been served to clients, which should win over
-// this server's imported tree. Otherwise the higher id would win between logs that end at the same zxid. A candidate
-// with a shorter log is ignored: it could not lead this server, which may be needed for the quorum. So is one that is
-// neither looking nor following this server, since it may be waiting for an operator.
+// reachesVerified reports whether a reachable candidate has a tree that has been served to clients. Such a candidate
+// should win over this server's imported tree; otherwise the higher id would win between logs that end at the same
+// zxid. A candidate with a shorter log is ignored, because it could not lead this server, which may be needed for the
+// quorum. A candidate that is neither looking nor following this server is ignored too, because it may be waiting for
+// an operator.
 func (e *Elector) reachesVerified() bool {
 	for _, n := range e.peers {
 		if n == nil || !n.Electable || !n.LogIntact || n.LastZxid == 0 || quorum.ComparePositions(n.LogPosition, e.mine.LogPosition) < 0 {

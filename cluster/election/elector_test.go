@@ -14,7 +14,7 @@ func has(e wire.Epoch, counter uint32) peermsg.LogPosition {
 	return peermsg.LogPosition{CurrentEpoch: e, LastZxid: wire.MakeZxid(e, counter), LogIntact: true}
 }
 
-// candidate is server 2 of three. It reaches the others, and runs an election.
+// candidate returns the elector of server 2 of three, connected to both peers and in an election.
 func candidate(c peermsg.LogPosition) *Elector {
 	e := New(2, three)
 	e.Step(PeerConnected{1}, nil)
@@ -23,7 +23,7 @@ func candidate(c peermsg.LogPosition) *Elector {
 	return e
 }
 
-// looking is the notification of a server that runs an election.
+// looking returns the notification of a server in the Looking state.
 func looking(vote wire.ServerID, c peermsg.LogPosition) *peermsg.Notification {
 	return &peermsg.Notification{State: peermsg.Looking, Voter: true, Leader: vote, LogPosition: c, Electable: true}
 }
@@ -46,7 +46,8 @@ func find[E Effect](out []Effect) (e E, ok bool) {
 	return e, false
 }
 
-// TestElector_UnverifiedImportVotesForVerifiedPeer: a server with an unverified import leads only if no other server has a verified tree.
+// TestElector_UnverifiedImportVotesForVerifiedPeer: a server with an unverified import leads only if no other server
+// has a verified tree.
 func TestElector_UnverifiedImportVotesForVerifiedPeer(t *testing.T) {
 	restored := has(1, 5)
 	restored.LogIntact = false
@@ -54,24 +55,24 @@ func TestElector_UnverifiedImportVotesForVerifiedPeer(t *testing.T) {
 	e.Step(PeerConnected{2}, nil)
 	e.Step(StartElection{Config: three, LogPosition: restored, UnverifiedImport: true}, nil)
 	if !e.State().Electable {
-		t.Error("nobody can lead servers that were all restored")
+		t.Error("not electable, so an ensemble of only restored servers would have no leader")
 	}
 	if got := elected(e.Step(Received{2, looking(2, has(1, 5))}, nil)); got != 2 {
 		t.Errorf("elected server %d, want 2", got)
 	}
 	if e.State().Electable {
-		t.Error("it still stands for election")
+		t.Error("still electable although a peer has a verified tree")
 	}
 	e.Step(StartElection{Config: three, LogPosition: restored, UnverifiedImport: true}, nil)
 	joins := looking(3, has(1, 5))
 	joins.State = peermsg.Following
 	if got := elected(e.Step(Received{2, joins}, nil)); got != wire.Nobody || e.State().Electable {
-		t.Errorf("server 2 already joins this one, and %d is elected; electable: %v", got, e.State().Electable)
+		t.Errorf("server 2 already follows this server: elected %d, electable = %v; want none, false", got, e.State().Electable)
 	}
 }
 
-// TestElector_UnverifiedImportLeadsIfNoPeerCan: a server with an unverified import leads if the other server has fewer records, or waits for
-// its operator. Otherwise nobody would lead.
+// TestElector_UnverifiedImportLeadsIfNoPeerCan: a server with an unverified import leads if its peer has fewer records
+// or is waiting for an operator. Otherwise no server would lead.
 func TestElector_UnverifiedImportLeadsIfNoPeerCan(t *testing.T) {
 	stopped := looking(wire.Nobody, has(1, 7))
 	stopped.State = peermsg.Observing
@@ -83,7 +84,7 @@ func TestElector_UnverifiedImportLeadsIfNoPeerCan(t *testing.T) {
 		e.Step(StartElection{Config: three, LogPosition: restored, UnverifiedImport: true}, nil)
 		e.Step(Received{2, other}, nil)
 		if got := e.State(); !got.Electable || got.Leader != 3 {
-			t.Errorf("%s: it votes for %d", name, got.Leader)
+			t.Errorf("%s: vote = %d, want 3 and electable", name, got.Leader)
 		}
 	}
 }
@@ -94,7 +95,7 @@ func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
 	e := candidate(has(1, 6))
 	e.Step(Received{3, looking(2, has(1, 5))}, nil)
 	if elected(e.Step(Received{1, looking(2, has(1, 5))}, nil)) != 2 {
-		t.Fatal("it is not the leader")
+		t.Fatal("server 2 was not elected")
 	}
 	said, ok := find[Send](e.Step(SteppedDown{}, nil))
 	if !ok || said.Notification.State == peermsg.Leading {
@@ -105,7 +106,7 @@ func TestElector_NobodyJoinsAfterStepDown(t *testing.T) {
 	other.Step(PeerConnected{1}, nil)
 	other.Step(StartElection{Config: three, LogPosition: has(1, 4)}, nil)
 	if l := elected(other.Step(Received{2, said.Notification}, nil)); l != wire.Nobody || other.State().Leader != 3 {
-		t.Fatalf("another joins %d, and votes for %d", l, other.State().Leader)
+		t.Fatalf("a peer elected %d and votes for %d, want none and a vote for 3", l, other.State().Leader)
 	}
 }
 
@@ -130,10 +131,10 @@ func TestElector_DecidesAtOnceWhenAllHaveVoted(t *testing.T) {
 	out := e.Step(Received{3, looking(3, has(1, 5))}, nil)
 	wait, waits := find[StartFinalizeTimer](out)
 	if elected(out) != wire.Nobody || !waits {
-		t.Fatalf("server 1 has not voted: %v", out)
+		t.Fatalf("effects before server 1 has voted = %v, want a finalize timer and no decision", out)
 	}
 	if out = e.Step(Received{1, looking(3, has(1, 5))}, nil); elected(out) != 3 {
-		t.Fatalf("all have voted: %v", out)
+		t.Fatalf("effects after all have voted = %v, want server 3 elected", out)
 	}
 	if out = e.Step(TimerExpired(wait), nil); len(out) != 0 {
 		t.Fatalf("the election was decided a second time: %v", out)
@@ -166,7 +167,8 @@ func TestElector_JoinsTheLeader(t *testing.T) {
 	}
 }
 
-// TestElector_FormerLeaderVotesForLongerLog: its learners still say that they follow it. It votes for the one that has more records.
+// TestElector_FormerLeaderVotesForLongerLog: a former leader votes for a peer with a longer log, even while that peer
+// still claims to follow it.
 func TestElector_FormerLeaderVotesForLongerLog(t *testing.T) {
 	e := candidate(has(1, 5))
 	for id, c := range map[wire.ServerID]peermsg.LogPosition{1: has(1, 5), 3: has(2, 1)} {
@@ -177,13 +179,13 @@ func TestElector_FormerLeaderVotesForLongerLog(t *testing.T) {
 	}
 }
 
-// TestElector_ReportsCandidateThatDoesNotLead: the elected server votes for another one.
+// TestElector_ReportsCandidateThatDoesNotLead: LeaderLost is reported if the elected server votes for another one.
 func TestElector_ReportsCandidateThatDoesNotLead(t *testing.T) {
 	e := candidate(has(1, 5))
 	e.Step(Received{1, looking(3, has(1, 5))}, nil)
 	e.Step(Received{3, looking(3, has(1, 5))}, nil) // this vote elects server 3
 	if out := e.Step(Received{3, looking(3, has(1, 5))}, nil); len(out) != 0 {
-		t.Fatalf("it may still lead, since it only has not decided yet: %v", out)
+		t.Fatalf("effects = %v, want none while the chosen leader is still deciding", out)
 	}
 	out := e.Step(Received{3, looking(1, has(1, 5))}, nil)
 	if f, ok := find[LeaderLost](out); !ok || f.ReportedBy != 3 {
@@ -200,15 +202,15 @@ func TestElector_ReportsLeaderThatStepsDown(t *testing.T) {
 		t.Fatalf("elected server %d, want 3", got)
 	}
 	if out := e.Step(Received{3, leads}, nil); len(out) != 0 {
-		t.Fatalf("it still leads: %v", out)
+		t.Fatalf("effects = %v, want none while server 3 still leads", out)
 	}
 	if f, ok := find[LeaderLost](e.Step(Received{3, looking(3, has(1, 5))}, nil)); !ok || f.ReportedBy != 3 {
-		t.Fatal("it follows on")
+		t.Fatal("no LeaderLost after server 3 stepped down")
 	}
 }
 
-// TestElector_LeaderYieldsWhenOutvoted: a leader notices that a quorum follows another server. Both had the votes of a quorum, at different
-// moments.
+// TestElector_LeaderYieldsWhenOutvoted: a leader gives up when it sees that a quorum follows another server. Both can
+// have had a quorum of votes, at different moments.
 func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 	e := candidate(has(1, 6))
 	e.Step(Received{1, looking(2, has(1, 5))}, nil)
@@ -220,11 +222,11 @@ func TestElector_LeaderYieldsWhenOutvoted(t *testing.T) {
 	}
 	for _, out := range [][]Effect{tells(1, 2, peermsg.Following), tells(3, 3, peermsg.Leading)} {
 		if len(out) != 0 {
-			t.Fatalf("no quorum is with another: %v", out)
+			t.Fatalf("effects = %v, want none while no quorum follows another leader", out)
 		}
 	}
 	if f, ok := find[LeaderLost](tells(1, 3, peermsg.Following)); !ok || f.ReportedBy != 2 {
-		t.Fatal("it does not notice that a quorum follows another")
+		t.Fatal("no LeaderLost although a quorum follows another leader")
 	}
 }
 
@@ -258,7 +260,7 @@ func TestElector_IneligibleServerVotesForOther(t *testing.T) {
 	e.Step(StartElection{Config: three, LogPosition: has(9, 9), Ineligible: true}, nil)
 	e.Step(Received{1, looking(1, has(1, 1))}, nil)
 	if s := e.State(); s.Leader != 1 || s.Electable {
-		t.Fatalf("state = %+v, want promote server 1, and not electable", s)
+		t.Fatalf("state = %+v, want a vote for server 1, and not electable", s)
 	}
 }
 
@@ -270,7 +272,7 @@ func TestElector_ElectsNobodyWithoutAQuorum(t *testing.T) {
 	}
 	e.Step(PeerConnected{3}, nil)
 	if s := e.State(); s.Leader != 2 || !s.Electable {
-		t.Fatalf("state = %+v, want promote server 2, and electable", s)
+		t.Fatalf("state = %+v, want a vote for server 2, and electable", s)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // Tracker tracks the timeout and expiry time of each session.
 type Tracker struct {
 	tick     time.Duration
-	now      time.Duration // at the last tick
+	now      time.Duration // time of the last Tick
 	paused   time.Duration // total time for which this server was stalled; it does not count against sessions
 	sessions map[wire.SessionID]*entry
 	// Invariant: each tracked session is in exactly one bucket, and no bucket is below next.
@@ -41,7 +41,7 @@ func NewTracker(tick, now time.Duration) *Tracker {
 // bucket returns the number of the first tick at or after a time.
 func (t *Tracker) bucket(at time.Duration) int64 { return int64((at + t.tick - 1) / t.tick) }
 
-// Add starts a session's timeout, or restarts it with another one. now may lie between two ticks.
+// Add starts tracking a session, or restarts a tracked session with a new timeout. now may lie between two ticks.
 func (t *Tracker) Add(id wire.SessionID, timeout, now time.Duration) {
 	e := t.sessions[id]
 	if e == nil {
@@ -145,7 +145,7 @@ func (t *Tracker) Advance(by, grace time.Duration) []wire.SessionID {
 	return t.expire(t.now - t.paused + grace)
 }
 
-// expire returns the sessions whose timeouts end at or before a time, and forgets them.
+// expire removes and returns the sessions whose timeouts end at or before until.
 func (t *Tracker) expire(until time.Duration) []wire.SessionID {
 	var expired []wire.SessionID
 	for last := int64(until / t.tick); t.next <= last; t.next++ {

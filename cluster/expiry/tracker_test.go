@@ -34,7 +34,7 @@ func TestTracker_ExpiresInTime(t *testing.T) {
 		tr.Add(1, timeout, start)
 		at, ok := run(tr, start, start+timeout+3*tick, nil)[1]
 		if !ok || at < start+timeout || at > start+timeout+2*tick {
-			t.Fatalf("added at %v for %v: over at %v (%v)", start, timeout, at, ok)
+			t.Fatalf("session added at %v with timeout %v expired at %v (%v), want within two ticks of its timeout", start, timeout, at, ok)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestTracker_ReportsRemainingTime(t *testing.T) {
 	}
 	for id, at := range over {
 		if at < told[id] || at > told[id]+tick {
-			t.Errorf("session %v is over at %v, and was to be at %v", id, at, told[id])
+			t.Errorf("session %v expired at %v, want within a tick after %v", id, at, told[id])
 		}
 	}
 }
@@ -67,13 +67,13 @@ func TestTracker_TouchKeepsAlive(t *testing.T) {
 	tr.Add(2, 300*time.Millisecond, 0)
 	over := run(tr, 0, 5*time.Second, func(now time.Duration) { tr.Touch(1, now) })
 	if _, ok := over[1]; ok {
-		t.Error("a live session is over")
+		t.Error("an active session expired")
 	}
 	if _, ok := over[2]; !ok {
-		t.Error("a dead session lives")
+		t.Error("a silent session did not expire")
 	}
 	if tr.Touch(2, 6*time.Second) || tr.Len() != 1 {
-		t.Error("a session that is over is still known")
+		t.Error("an expired session is still tracked")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestTracker_Pause_ExpiresNoSession(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	tr.Add(1, 300*time.Millisecond, 0)
 	if over := tr.Tick(time.Minute); len(over) != 0 {
-		t.Fatalf("over after a pause: %v", over)
+		t.Fatalf("sessions %v expired right after a pause, want none", over)
 	}
 	at, ok := run(tr, time.Minute, time.Minute+time.Second, nil)[1]
 	if !ok || at < time.Minute+300*time.Millisecond {
@@ -89,7 +89,7 @@ func TestTracker_Pause_ExpiresNoSession(t *testing.T) {
 	}
 }
 
-// TestTracker_TimeoutCountsFromTouchNotTick: a timeout counts from when the client was heard of, not from the last tick.
+// TestTracker_TimeoutCountsFromTouchNotTick: a timeout counts from the client's last activity, not from the last tick.
 func TestTracker_TimeoutCountsFromTouchNotTick(t *testing.T) {
 	for _, at := range []time.Duration{1, tick / 2, tick - 1} {
 		tr := NewTracker(tick, 0)
@@ -98,21 +98,21 @@ func TestTracker_TimeoutCountsFromTouchNotTick(t *testing.T) {
 		tr.Touch(1, at)
 		over := run(tr, 0, 10*tick, nil)
 		if over[1] < at+tick || over[2] < at+3*tick || over[1] > at+3*tick || over[2] > at+5*tick {
-			t.Errorf("heard of at %v: over at %v and %v", at, over[1], over[2])
+			t.Errorf("sessions touched at %v expired at %v and %v, want their timeouts to count from the touch", at, over[1], over[2])
 		}
 	}
 }
 
-// TestTracker_LateTickExpiresNothing: a late tick expires nothing, so that messages which came meanwhile can be handled first.
+// TestTracker_LateTickExpiresNothing: a late tick expires nothing, so that queued heartbeats are handled first.
 func TestTracker_LateTickExpiresNothing(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	tr.Add(1, tick, 0)
 	if over := tr.Tick(tick + tick/2); len(over) != 0 {
-		t.Fatalf("over at a tick that is late: %v", over)
+		t.Fatalf("sessions %v expired at a late tick, want none", over)
 	}
 	tr.Touch(1, tick+tick/2)
 	if over := tr.Tick(2*tick + tick/2); len(over) != 0 {
-		t.Fatalf("it was heard of, and is over: %v", over)
+		t.Fatalf("sessions %v expired although they were touched", over)
 	}
 	if over := append(tr.Tick(3*tick+tick/2), tr.Tick(4*tick+tick/2)...); len(over) != 1 {
 		t.Fatalf("expired sessions = %v, want one", over)
@@ -128,13 +128,13 @@ func TestTracker_ExpiresEvenIfEveryTickIsLate(t *testing.T) {
 	for clock := time.Duration(0); tr.Len() > 0; clock += 3 * tick {
 		tr.Tick(clock)
 		if ticks++; ticks > int(timeout/tick)+3 {
-			t.Fatalf("still there after %d ticks, %v", ticks, clock)
+			t.Fatalf("the session has not expired after %d ticks, %v", ticks, clock)
 		}
 	}
 }
 
-// TestTracker_ExpiresDespiteRepeatedPauses: a pause restarts the timeout only of sessions whose clients were heard of since the last
-// pause. So a server with many pauses still expires the sessions of clients that are gone.
+// TestTracker_ExpiresDespiteRepeatedPauses: a server pause restarts a session's timeout only if its client has been
+// active since the last pause. So a server that pauses often still expires the sessions of dead clients.
 func TestTracker_ExpiresDespiteRepeatedPauses(t *testing.T) {
 	const timeout = 50 * tick
 	tr := NewTracker(tick, 0)
@@ -148,11 +148,12 @@ func TestTracker_ExpiresDespiteRepeatedPauses(t *testing.T) {
 		tr.Tick(clock)
 	}
 	if tr.Has(1) || !tr.Has(2) {
-		t.Errorf("the dead one is there: %v, the live one: %v", tr.Has(1), tr.Has(2))
+		t.Errorf("silent session tracked = %v, active session tracked = %v; want false, true", tr.Has(1), tr.Has(2))
 	}
 }
 
-// TestTracker_ShortPauseDelaysExpiryByItsLength: a pause that is short beside a session's timeout delays the expiry only by its own length.
+// TestTracker_ShortPauseDelaysExpiryByItsLength: a pause that is short compared with a session's timeout delays the
+// expiry only by its own length.
 func TestTracker_ShortPauseDelaysExpiryByItsLength(t *testing.T) {
 	const timeout, pause = 15 * time.Second, 3 * longPause / 2
 	tr := NewTracker(tick, 0)
@@ -160,11 +161,12 @@ func TestTracker_ShortPauseDelaysExpiryByItsLength(t *testing.T) {
 	run(tr, 0, timeout-2*time.Second, nil)
 	at, ok := run(tr, timeout-2*time.Second+pause, 3*timeout, nil)[1]
 	if !ok || at < timeout || at > timeout+pause+3*tick {
-		t.Errorf("after a pause of %v a session of %v is over at %v (%v)", pause, timeout, at, ok)
+		t.Errorf("after a pause of %v, a session with timeout %v expired at %v (%v), want a delay of at most the pause", pause, timeout, at, ok)
 	}
 }
 
-// TestTracker_ResumeMayShortenTheTimeout: a session that is resumed with a shorter timeout expires by that one.
+// TestTracker_ResumeMayShortenTheTimeout: a session that is resumed with a shorter timeout expires after the new
+// timeout.
 func TestTracker_ResumeMayShortenTheTimeout(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	tr.Add(1, time.Hour, 0)
@@ -173,12 +175,12 @@ func TestTracker_ResumeMayShortenTheTimeout(t *testing.T) {
 		t.Errorf("the session expired at %v, want after 4 to 6 ticks", at)
 	}
 	if tr.Len() != 0 || len(tr.buckets) != 0 {
-		t.Errorf("%d sessions, %d buckets are left", tr.Len(), len(tr.buckets))
+		t.Errorf("%d sessions and %d buckets are left, want none", tr.Len(), len(tr.buckets))
 	}
 }
 
-// TestTracker_AdvanceAccumulates: several calls add up, a session that is touched in between gets its whole timeout again, and
-// ticks expire sessions as usual afterwards.
+// TestTracker_AdvanceAccumulates: calls of Advance add up, a session that is touched in between gets its full timeout
+// again, and later ticks expire sessions as usual.
 func TestTracker_AdvanceAccumulates(t *testing.T) {
 	tr := NewTracker(tick, 0)
 	for id, timeout := range map[wire.SessionID]time.Duration{1: time.Minute, 2: time.Hour, 3: time.Minute, 4: 2 * time.Hour} {
@@ -192,11 +194,11 @@ func TestTracker_AdvanceAccumulates(t *testing.T) {
 		t.Errorf("sessions %v expired after 80 s, want session 1", over)
 	}
 	if over := tr.Advance(58*time.Minute, time.Minute); !slices.Equal(over, []wire.SessionID{2, 3}) {
-		t.Errorf("over within a minute of 59 minutes: %v", over)
+		t.Errorf("sessions %v expired within a minute of 59 minutes, want 2 and 3", over)
 	}
 	tr.Add(5, 300*time.Millisecond, 0)
 	over := run(tr, tick, 3*time.Minute, nil)
 	if at, ok := over[5]; !ok || at < 300*time.Millisecond || tr.Len() != 1 {
-		t.Errorf("afterwards over: %v, %d are left", over, tr.Len())
+		t.Errorf("later ticks expired %v and left %d sessions, want session 5 expired and 1 left", over, tr.Len())
 	}
 }

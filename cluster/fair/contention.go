@@ -6,12 +6,13 @@ import (
 )
 
 const (
-	// contentionMemory is how long a client counts as active after its last request. It is long, so that a client that
-	// sends a request every few seconds finds the queues already short.
+	// contentionMemory is how long a client counts as active after its last request. It is long so that scheduling
+	// stays on, and the queues stay short, for a client that sends a request only every few seconds.
 	contentionMemory = 10 * time.Second
 
-	// The connections of one client contend if a request of one arrives while another is busy that has recently used at
-	// least minHeavy cost units, and imbalance times as much. That then holds for imbalanceMemory.
+	// Two connections of the same client contend if a request arrives on one while the other is busy and heavy. Heavy
+	// means a recent usage of at least minHeavy cost units, and more than imbalance times the first connection's. The
+	// contention then lasts for imbalanceMemory.
 	minHeavy, imbalance, imbalanceMemory = 2000, 8, 2 * time.Second
 	// heavyIdleAfter is the pause after which a heavy connection no longer counts as busy.
 	heavyIdleAfter = 250 * time.Millisecond
@@ -19,15 +20,15 @@ const (
 	usageHalfLife = time.Second
 )
 
-// ContentionDetector detects whether work has to be scheduled: when several clients are active, or when a light connection is
-// active beside a heavy one. Applications that share an address, and do not authenticate, differ only in the second way.
-// The zero value is ready for use.
+// ContentionDetector detects whether requests need fair scheduling: when several clients are active, or when a light
+// connection is active beside a heavy one. The second rule covers unauthenticated applications that share an IP
+// address, and so count as one client. The zero value is ready for use.
 type ContentionDetector struct {
 	last      Client
-	lastUntil time.Duration // last is active until then
-	until     time.Duration // there is contention until then
-	heavy     Usage         // of the heaviest connection
-	heavyAt   time.Duration // when a connection about that heavy last made a request
+	lastUntil time.Duration // the client in last counts as active until this time
+	until     time.Duration // the contention lasts until this time
+	heavy     Usage         // usage of the heaviest connection
+	heavyAt   time.Duration // last request of a connection with at least half that usage
 }
 
 // ObserveClient records that a client is active.
@@ -52,13 +53,13 @@ func (c *ContentionDetector) Observe(client Client, conn *Usage, cost float64, n
 	}
 }
 
-// Contended reports whether work has to be scheduled.
+// Contended reports whether clients currently compete, so that their requests need fair scheduling.
 func (c *ContentionDetector) Contended(now time.Duration) bool { return now < c.until }
 
-// Usage is the cost that a connection has recently used. The zero value is ready for use.
+// Usage is the exponentially decaying cost of a connection's recent requests. The zero value is ready for use.
 type Usage struct {
 	cost   float64
-	period time.Duration // number of half-lives at which cost was last halved
+	period time.Duration // time of the last decay, in units of usageHalfLife
 }
 
 // Add adds cost that becomes known after its request was observed.

@@ -8,7 +8,7 @@ import (
 func TestContention_ArisesBetweenUnequalConnectionsOfOneClient(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		costs []float64 // of each connection, per millisecond
+		costs []float64 // each connection's cost per millisecond
 		want  bool
 	}{
 		{"one heavy", []float64{500}, false},

@@ -29,8 +29,8 @@ type Policy struct {
 	Limits   Rules // cost units per second and server; 0 is unlimited
 }
 
-// Rules assign numbers to clients. A key is a user with or without scheme, the common name of a certificate, an IP
-// address or CIDR range in canonical form, or DefaultRuleKey.
+// Rules map clients to their weights or rate limits. A key is a user name with or without scheme, the common name of a
+// certificate, an IP address or CIDR range in canonical form, or DefaultRuleKey.
 type Rules map[string]int
 
 // ClientOf returns the client that a connection with these identities belongs to.
@@ -90,7 +90,8 @@ func (r Rules) user(c Client) (int, bool) {
 		return 0, false
 	}
 	for _, key := range [...]string{c.String(), c.Name, commonName(c)} {
-		if n, ok := r[key]; ok && key != DefaultRuleKey && !isAddress(key) { // a user can't borrow a rule by its choice of name
+		if n, ok := r[key]; ok && key != DefaultRuleKey && !isAddress(key) {
+			// a user named like an address or * must not match that rule
 			return n, true
 		}
 	}

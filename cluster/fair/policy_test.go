@@ -52,7 +52,7 @@ func TestBucket_HoldsTheRateAfterAnIdleHour(t *testing.T) {
 	}
 	b.Spend(1e6, 2*time.Hour)
 	if b.SetRate(0, 2*time.Hour); b.Delay(2*time.Hour) != 0 {
-		t.Error("the debt outlasts the limit")
+		t.Error("the bucket still delays requests after its limit was removed")
 	}
 }
 

@@ -2,44 +2,44 @@ package fair
 
 import "container/heap"
 
-// Discipline says what a Queue divides equally.
+// Discipline selects the quantity that a Queue shares fairly between clients.
 type Discipline int
 
 const (
 	// ByService equalizes the cost that clients are served over time (start-time fair queuing). It suits CPU time.
 	ByService Discipline = iota
-	// ByOccupancy equalizes what clients hold at any moment. It suits slots and memory, and does not slow a client
-	// down to the pace of one whose requests wait in a later queue.
+	// ByOccupancy equalizes the cost that clients have in flight at any moment. It suits slots and memory, and does not
+	// slow a client down to the pace of another client whose requests wait in a downstream queue.
 	ByOccupancy
 )
 
-// maxOvercommitted is the number of active flows above which a full Queue makes no exceptions. It bounds the excess
-// over the limit.
+// maxOvercommitted is the number of active flows above which Options.Overcommit has no effect. It bounds how far a
+// Queue can exceed its limit.
 const maxOvercommitted = 64
 
 // Options configure a Queue.
 type Options struct {
 	Discipline Discipline
-	// Limit is the cost that may be held. A request is admitted while less than that is held, even if it exceeds the
-	// rest, so that no request is too large to pass.
+	// Limit is the maximum cost in flight. A request is admitted whenever the cost in flight is below Limit, even if
+	// the request then exceeds it, so that no request is too large to be admitted.
 	Limit int
 	// Overcommit lets a flow that uses less than its share pass a full queue. Without it, a light client would wait
 	// for one of the heavy client's requests to finish.
 	Overcommit bool
-	// Burst is the largest lead, in cost units, that a flow can save up by being idle (ByService only). It keeps a client
-	// from losing its share in the gaps between a reply and its next request.
+	// Burst is the maximum credit, in cost units, that a flow can accumulate while idle (ByService only). It keeps a
+	// client from losing its share in the gaps between a reply and its next request.
 	Burst int
 }
 
-// Queue admits the requests of flows to a resource of limited size. The connections of a flow share it equally by cost:
-// see Enqueue. T identifies a waiting request to the caller, who has to call Next until it returns false after every
-// other call except TryAcquire.
+// Queue is a weighted fair queue that admits requests to a limited resource. Each client has one Flow, which its
+// connections share equally by cost: see Enqueue. T is the caller's handle for a waiting request. After every call
+// except TryAcquire, the caller must call Next until it returns false.
 type Queue[T any] struct {
 	o       Options
 	held    int     // Invariant: the sum of held over all flows
 	clock   float64 // virtual time: the highest start tag that has been served
 	served  uint64  // number of admissions
-	active  int     // flows that hold or wait
+	active  int     // number of flows with requests in flight or waiting
 	weights int     // sum of the weights of active flows
 	backlog backlog[T]
 }
@@ -57,14 +57,14 @@ type Flow[T any] struct {
 	active   bool
 }
 
-// Turn is a request's place among the waiting requests of its flow: the cost that each connection has been
-// served when the request is due, as in weighted fair queuing.
+// Turn is a request's virtual finish time, as in weighted fair queuing. It orders the waiting requests of one flow, and
+// is measured in the cost served to each of the flow's connections.
 type Turn float64
 
 // InFlight returns the cost that the flow has been granted and has not released.
 func (f *Flow[T]) InFlight() int { return f.held }
 
-// Idle reports whether the flow neither holds nor waits, so that it may be discarded.
+// Idle reports whether the flow has no request in flight or waiting, so that it may be discarded.
 func (f *Flow[T]) Idle() bool { return !f.active }
 
 // Weight returns the flow's weight.
@@ -75,7 +75,7 @@ func NewQueue[T any](o Options) *Queue[T] {
 	return &Queue[T]{o: o, backlog: backlog[T]{discipline: o.Discipline}}
 }
 
-// InFlight returns the cost that all flows hold.
+// InFlight returns the total cost that has been admitted and not released.
 func (q *Queue[T]) InFlight() int { return q.held }
 
 // Backlogged reports whether any request waits.
@@ -106,12 +106,12 @@ func (q *Queue[T]) TryAcquire(f *Flow[T], cost int) bool {
 	return true
 }
 
-// Enqueue adds a request that TryAcquire has not admitted. Next returns its item when it is admitted. A small request
-// overtakes larger ones of the same flow, but never the one whose Turn is after: that is the previous waiting request of
-// its connection, or 0 if there is none.
+// Enqueue queues a request that TryAcquire has not admitted; Next returns its item once it is admitted. after is the
+// Turn of the connection's previous waiting request, or 0 if there is none. A small request may overtake larger ones of
+// the same flow, but never that previous request.
 func (q *Queue[T]) Enqueue(f *Flow[T], cost int, after Turn, item T) Turn {
 	others := Turn(len(f.waiting))
-	turn := max(f.clock, after) + Turn(cost)*others/(others+1) // its own service advances the clock by the rest
+	turn := max(f.clock, after) + Turn(cost)*others/(others+1) // Next adds the rest of the cost to f.clock
 	f.arrivals++
 	if f.waiting.push(waiting[T]{turn, f.arrivals, cost, item}); len(f.waiting) == 1 {
 		heap.Push(&q.backlog, f)
@@ -139,7 +139,7 @@ func (q *Queue[T]) Next() (item T, ok bool) {
 	return w.item, true
 }
 
-// Release returns cost that a flow holds.
+// Release frees the cost of a flow's finished request.
 func (q *Queue[T]) Release(f *Flow[T], cost int) {
 	q.held -= cost
 	f.held -= cost
@@ -188,7 +188,7 @@ func (q *Queue[T]) update(f *Flow[T]) {
 	}
 }
 
-// backlog is a heap of the flows that wait, with the most deserving one first.
+// backlog is a heap of the flows with waiting requests. The flow to be served next comes first.
 type backlog[T any] struct {
 	discipline Discipline
 	flows      []*Flow[T]

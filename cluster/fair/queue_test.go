@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// app is a closed-loop client: each of its connections asks again as soon as it has been served.
+// app is a closed-loop client: each of its connections sends its next request as soon as the last one is served.
 type app struct {
 	flow                      Flow[*app]
 	connections, cost, weight int
@@ -46,7 +46,7 @@ func TestQueue_SharesFollowWeightsNotConnectionsOrRequestSizes(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		o := Options{Discipline: Discipline(seed % 2), Limit: 128, Overcommit: seed%4 < 2, Burst: 512}
 		maxCost := 300
-		if o.Discipline == ByOccupancy { // it can be no finer than a request
+		if o.Discipline == ByOccupancy { // occupancy is only as fine-grained as one request
 			o.Limit, maxCost = 1000, 8
 		}
 		apps, weights := make([]*app, 2+rnd.IntN(4)), 0
@@ -95,8 +95,8 @@ func TestQueue_IdleClientAccumulatesAtMostTheBurst(t *testing.T) {
 	}
 }
 
-// TestQueue_InvariantsHoldUnderRandomOperations checks order within a connection, work conservation, the bound on what is
-// held, and that every request is admitted in the end.
+// TestQueue_InvariantsHoldUnderRandomOperations checks order within a connection, work conservation, the bound on what
+// is held, and that every request is admitted in the end.
 func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 	type request struct{ flow, number, cost int }
 	const limit, maxCost = 64, 40
@@ -141,7 +141,7 @@ func TestQueue_InvariantsHoldUnderRandomOperations(t *testing.T) {
 				admit(r)
 			}
 			if q.InFlight() != held || q.Backlogged() && held < limit {
-				t.Fatalf("seed %d: Held() = %d, want %d; backlogged: %v", seed, q.InFlight(), held, q.Backlogged())
+				t.Fatalf("seed %d: InFlight() = %d, want %d; backlogged: %v", seed, q.InFlight(), held, q.Backlogged())
 			}
 		}
 		if asked != admitted || q.active != 0 || q.weights != 0 {
@@ -166,7 +166,7 @@ func TestQueue_ConnectionsOfOneClientShareItEqually(t *testing.T) {
 			c, _ := q.Next()
 			c.served, c.maxWait, total = c.served+c.cost, max(c.maxWait, total-c.since), total+c.cost
 			if c.since = total; total < 3*128*len(conns) {
-				c.maxWait = 0 // at first it saturates the flow alone, and then all others are due at once
+				c.maxWait = 0 // ignore the start, when one connection has the flow to itself
 			}
 			q.Enqueue(&flow, c.cost, 0, c)
 			q.Release(&flow, c.cost)

@@ -2,11 +2,11 @@ package fair
 
 import "time"
 
-// burstTime is how much unused rate a TokenBucket saves up.
+// burstTime sets a TokenBucket's capacity: it holds at most the tokens that accrue in this time.
 const burstTime = 100 * time.Millisecond
 
-// TokenBucket is a token bucket that may go into debt, because the cost of a reply is known only afterwards. The zero value
-// has no limit.
+// TokenBucket is a token bucket that may go into debt, because the cost of a reply is known only afterwards. The zero
+// value has no limit.
 type TokenBucket struct {
 	rate    float64 // cost units per second; 0 is unlimited
 	tokens  float64 // Invariant: tokens <= rate * burstTime

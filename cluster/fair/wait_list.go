@@ -8,7 +8,8 @@ type waiting[T any] struct {
 	item    T
 }
 
-// waitList is a binary heap of a flow's waiting requests, with the next one first. Package heap would allocate for each.
+// waitList is a binary min-heap of a flow's waiting requests. It does not use container/heap, which would allocate for
+// each request.
 type waitList[T any] []waiting[T]
 
 func (l waitList[T]) less(i, j int) bool {

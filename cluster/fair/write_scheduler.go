@@ -8,15 +8,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// WriteScheduler decides in which order the leader proposes the writes of all servers' clients. Each server divides only its
-// own capacity; without a WriteScheduler, a client connected to three servers would get three times the share of a client
-// connected to one.
+// WriteScheduler decides in which order the leader proposes the writes of all servers' clients. Each server divides
+// only its own capacity; without a WriteScheduler, a client connected to three servers would get three times the share
+// of a client connected to one.
 //
 // It guarantees:
 //
 //   - The writes of a session keep their order, even if the session authenticates as another client meanwhile.
 //   - A barrier (a sync) follows all writes that arrived earlier from the same server. Syncs do not name their session.
-//   - Without ContentionDetector, nothing waits and no write is tracked.
+//   - Without contention, nothing waits and no write is tracked.
 //
 // After a write has been admitted, by Submit or Next, the caller proposes it and calls Proposed. After Applied and
 // Flush it calls Next until that returns false.
@@ -27,17 +27,18 @@ type WriteScheduler[T any] struct {
 	clients    map[Client]*writer[T]
 	sessions   map[wire.SessionID]*writingSession[T]
 	origins    map[wire.ServerID][]*queued[T] // queued writes and barriers, in order of arrival
-	barriers   []T                            // those that wait no longer
-	admitted   proposal[T]                    // awaits Proposed; the flow is nil if nothing does
+	barriers   []T                            // barriers that are ready for Next
+	admitted   proposal[T]                    // the write that awaits Proposed; its flow is nil if there is none
 	pipeline   []proposal[T]                  // proposed and not applied, in zxid order
-	resting    proposal[T]                    // a heavy write that is applied and still counts; the flow is nil if there is none
+	resting    proposal[T]                    // an applied heavy write still in the window; flow is nil if none
 	restUntil  time.Duration
 	flushing   bool
 }
 
-// No window can be smaller than one write. While others are waiting, a slow write of at least heavyWrite cost units
-// therefore keeps its place for 1/restFraction of its latency after the leader has applied it. Followers that apply it
-// more slowly catch up meanwhile; otherwise their lag would grow with each such write, and delay all of their clients.
+// The window cannot throttle a single large write. So while other writes are waiting, a slow write of at least
+// heavyWrite cost units keeps occupying the window after the leader has applied it, for 1/restFraction of its latency
+// and at most maxRest. Followers that apply it more slowly catch up meanwhile. Otherwise their lag would grow with each
+// such write, and delay all of their clients.
 const heavyWrite, restFraction, maxRest = 1024, 4, 50 * time.Millisecond
 
 // Write describes consecutive writes of one session.
@@ -52,16 +53,16 @@ type Write struct {
 
 type writer[T any] struct {
 	flow   Flow[*queued[T]]
-	policy *Policy // that the flow's weight is from
+	policy *Policy // the policy that set the flow's weight
 	seen   time.Duration
 }
 
 // writingSession is a session that has written recently.
 type writingSession[T any] struct {
 	usage  Usage
-	queued int               // number of its waiting writes
-	flow   *Flow[*queued[T]] // in which they wait; nil if there are none
-	last   Turn              // of the last of them; 0 if there are none
+	queued int               // number of the session's waiting writes
+	flow   *Flow[*queued[T]] // the flow in which those writes wait; nil if there are none
+	last   Turn              // Turn of the last waiting write; 0 if there are none
 }
 
 type queued[T any] struct {
@@ -94,7 +95,7 @@ func WriteCost(records []schema.Record) (cost int) {
 	bytes := 0
 	for i := range records {
 		switch r := &records[i]; {
-		case r.Op == wire.OpMulti: // forwarded ones are not decoded, and all servers' clients must be charged alike
+		case r.Op == wire.OpMulti: // forwarded multis are not decoded, so all multis are charged by size
 			cost += 1 + len(r.Body)/multiOpBytes
 		default:
 			cost, bytes = cost+1, bytes+len(r.Body)
@@ -189,8 +190,8 @@ func (s *WriteScheduler[T]) releaseBarriers(origin wire.ServerID) {
 	}
 }
 
-// Proposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after a
-// barrier, or after a write that is not tracked.
+// Proposed records the last zxid of the write that has just been admitted, or 0 if it got none. It has no effect after
+// a barrier, or after a write that is not tracked.
 func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 	p := s.admitted
 	s.admitted = proposal[T]{}
@@ -207,8 +208,8 @@ func (s *WriteScheduler[T]) Proposed(zxid wire.Zxid) {
 // Tracking reports whether the scheduler needs calls of Applied.
 func (s *WriteScheduler[T]) Tracking() bool { return len(s.pipeline) > 0 || s.resting.flow != nil }
 
-// Applied records that the leader's tree has applied all records up to a zxid. If the result is positive, the caller has to
-// call Applied again after that time.
+// Applied records that the leader's tree has applied all records up to zxid. If it returns a positive duration, the
+// caller must call Applied again after that time.
 func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again time.Duration) {
 	if s.resting.flow != nil && now >= s.restUntil {
 		s.queue.Release(s.resting.flow, s.resting.cost)
@@ -234,7 +235,8 @@ func (s *WriteScheduler[T]) Applied(zxid wire.Zxid, now time.Duration) (again ti
 	return again
 }
 
-// Flush lifts the limit permanently. A leader that steps down calls it, so that it proposes all writes that it has accepted.
+// Flush lifts the limit permanently. A leader that steps down calls it, so that it proposes all writes that it has
+// accepted.
 func (s *WriteScheduler[T]) Flush() {
 	s.flushing = true
 	s.queue.SetLimit(math.MaxInt32)

@@ -67,7 +67,7 @@ func TestWrites_KeepSessionOrderAndBarriers(t *testing.T) {
 		s.Applied(zxid, time.Minute)
 		s.Tick(time.Hour)
 		if left := len(pending) + len(s.clients) + len(s.sessions) + len(s.origins) + s.queue.InFlight(); left != 0 || s.Tracking() {
-			t.Errorf("seed %d: %d things are left after Flush, want none", seed, left)
+			t.Errorf("seed %d: %d entries are left after Flush, want none", seed, left)
 		}
 	}
 }
@@ -78,7 +78,8 @@ type ensemble struct {
 	sessions        map[string]int // by client; each has one write of cost 10 outstanding
 }
 
-// run returns each client's share of the writes, the throughput in cost units per second, and the duration of the last batch.
+// run returns each client's share of the writes, the throughput in cost units per second, and the duration of the last
+// batch.
 func (e ensemble) run(p *Policy) (share map[string]float64, throughput float64, batch time.Duration) {
 	const cost = 10
 	type session struct {

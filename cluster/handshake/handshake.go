@@ -18,15 +18,15 @@ import (
 
 // LocalState describes the server that checks a Hello.
 type LocalState struct {
-	// Hello is its own. Stored.Ensemble must be set even if its log is empty.
+	// Hello is this server's own Hello. Its StoredData.ClusterID must be set even if the log is empty.
 	Hello peermsg.Hello
-	// RetiredClusters are the ids of the ensembles whose data a restore has replaced on it.
+	// RetiredClusters are the cluster ids of the data that restores have replaced on this server.
 	RetiredClusters []string
-	// MayInclude is node.MayIncludeStandaloneLog for its log.
+	// MayInclude is node.MayIncludeStandaloneLog, bound to this server's log.
 	MayInclude func(wire.Zxid) bool
 }
 
-// Verdict says whether a server's data fit this server's.
+// Verdict says whether a peer's data are compatible with this server's.
 type Verdict int
 
 // The verdicts.
@@ -51,7 +51,7 @@ func CheckData(own LocalState, peer peermsg.Hello) (Verdict, error) {
 	return Accepted, nil
 }
 
-// CheckClusterID rejects a server whose cluster id does not fit own. The error names the remedy.
+// CheckClusterID returns an error, including the remedy, if the peer's cluster id is incompatible with own.
 func CheckClusterID(own string, peer peermsg.Hello) error {
 	theirs := peer.ClusterID
 	switch {

@@ -40,7 +40,7 @@ const (
 const (
 	// MaxLag is how long a healthy member may be missing a committed write.
 	MaxLag = 5 * time.Second
-	// maxReportAge is how long the leader's report counts. The leader sends one every second.
+	// maxReportAge is how long the leader's progress report stays valid. The leader sends one every second.
 	maxReportAge = 5 * time.Second
 )
 
@@ -56,15 +56,16 @@ type Member struct {
 	ID            wire.ServerID `json:"id"`
 	Host          string        `json:"host"`
 	ClientAddress string        `json:"client_address,omitempty"`
-	// AdminURL is where its admin server listens, without a host if on all addresses; "" if it is off.
+	// AdminURL is the URL of the member's admin server, or "" if that is disabled. The host is empty if it listens on
+	// all addresses.
 	AdminURL string `json:"admin_url,omitempty"`
 	Voter    bool   `json:"voter"`
 	Leader   bool   `json:"leader"`
 	State    State  `json:"state"`
-	// LagWrites is the number of committed writes that it has not stored, -1 if some are of an earlier epoch.
+	// LagWrites is the number of committed writes that the member has not logged, or -1 if the lag spans epochs.
 	LagWrites int64 `json:"lag_writes"`
 	LagMillis int64 `json:"lag_ms"`
-	// SafeToStop reports whether the other members that are serving are a quorum.
+	// SafeToStop is true if the other serving members form a quorum without this one.
 	SafeToStop bool `json:"safe_to_stop"`
 	Release
 }
@@ -91,12 +92,12 @@ type Report struct {
 	Members            []Member `json:"members"`
 }
 
-// View is what one server knows.
+// View is one server's knowledge of the ensemble, which is the input of Assess.
 type View struct {
 	Self             wire.ServerID
 	Leader           wire.ServerID // wire.Nobody unless this server serves clients under a leader
 	LeaderlessReason string        // why there is no leader
-	// Members have their identity, vote and release filled in.
+	// Members need only their identity, Voter and Release fields set. Assess computes the rest.
 	Members []Member
 	Quorum  quorum.Quorum
 	// Progress is the leader's last report on its learners. HasProgressReport is false if there is none.
@@ -135,7 +136,7 @@ func Assess(v View) Report {
 		r.Status, r.Problems = Unavailable, []string{v.LeaderlessReason}
 		return r
 	}
-	if r.Voters < v.WantVoters { // no problem, since an operator may have removed servers
+	if r.Voters < v.WantVoters { // only a warning, since an operator may have removed servers
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the ensemble has %d of the %d voters that ensemble.size asks for", r.Voters, v.WantVoters))
 	}
 	for i := range r.Members {
@@ -143,7 +144,8 @@ func Assess(v View) Report {
 	}
 	r.FailureTolerance = tolerance(v.Quorum, healthy)
 	switch {
-	case v.fresh() && !v.Quorum.IsQuorum(r.votersIn(Serving, Lagging)): // the leader is still sending a snapshot to the voter that it needs
+	case v.fresh() && !v.Quorum.IsQuorum(r.votersIn(Serving, Lagging)):
+		// a voter needed for the quorum is still receiving a snapshot
 		r.Status = Unavailable
 	case len(r.Problems) > 0:
 		r.Status = Degraded
@@ -166,7 +168,8 @@ func (v View) observe(m *Member) {
 		m.State = Unknown
 	case m.Leader:
 		m.State = Serving
-	case m.ID == v.Self && (i < 0 || !v.fresh() || !v.Progress[i].Serving): // it knows better than a report from before it joined
+	case m.ID == v.Self && (i < 0 || !v.fresh() || !v.Progress[i].Serving):
+		// this server is serving, so ignore a report from before it joined
 		m.State = Serving
 	case !v.fresh():
 		m.State = Unknown
@@ -212,7 +215,7 @@ func (r Report) Member(id wire.ServerID) (Member, bool) {
 	return r.Members[i], true
 }
 
-// CanStop returns nil if the ensemble keeps its quorum without a member, and otherwise the reason.
+// CanStop returns nil if the ensemble keeps its quorum when member id stops. Otherwise the error says why it does not.
 func (r Report) CanStop(id wire.ServerID) error {
 	m, found := r.Member(id)
 	switch {

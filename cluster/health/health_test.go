@@ -12,7 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// view returns what leader 1 knows of an ensemble in which the given learners serve. Ids after the voters are observers.
+// view returns leader 1's View of an ensemble in which the given learners are serving. Ids above the voters' are
+// observers.
 func view(voters, observers int, serving ...wire.ServerID) View {
 	v := View{Self: 1, Leader: 1, HasProgressReport: true, LeaderlessReason: "no leader"}
 	var majority quorum.Majority
@@ -109,7 +110,7 @@ func TestTransferTarget_IsAHealthyVoter(t *testing.T) {
 	r := Assess(view(3, 1, 3, 4))
 	for asked, want := range map[wire.ServerID]wire.ServerID{wire.Nobody: 3, 1: 1, 2: wire.Nobody, 3: 3, 4: wire.Nobody, 5: wire.Nobody} {
 		if got, err := r.TransferTarget(asked); got != want || (err != nil) != (want == wire.Nobody) {
-			t.Errorf("Successor(%d) = %d, %v; want %d", asked, got, err, want)
+			t.Errorf("TransferTarget(%d) = %d, %v; want %d", asked, got, err, want)
 		}
 	}
 }

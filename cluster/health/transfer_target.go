@@ -17,7 +17,7 @@ func (r Report) TransferTarget(want wire.ServerID) (wire.ServerID, error) {
 	}
 	leader, _ := r.Member(r.LeaderID)
 	if leader.MaxClusterVersion < schema.ClusterVersionTransferTo && want == wire.Nobody {
-		want = r.ReportedBy // the only successor that this leader accepts
+		want = r.ReportedBy // older leaders transfer only to the server that asks
 	}
 	if want == wire.Nobody {
 		return r.leastLagging()

@@ -10,7 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// HasMemberAt reports whether a configuration, in the format of /zookeeper/config, has the given server id at that address.
+// HasMemberAt reports whether a configuration, in the format of /zookeeper/config, has the given server id at that
+// address.
 func HasMemberAt(list string, number wire.ServerID, server string) bool {
 	at, ok := ServerIDAtAddress(list, server)
 	return ok && at == number
@@ -45,8 +46,8 @@ func ServerIDAtAddress(list, server string) (wire.ServerID, bool) {
 	return 0, false
 }
 
-// QuorumAddress returns host:port of a server line, which has host:port:port. An IPv6 address gets its canonical form, so
-// that results can be compared.
+// QuorumAddress returns host:port of a server line, which has host:port:port. An IPv6 address gets its canonical form,
+// so that results can be compared.
 func QuorumAddress(server string) string {
 	address, _, _ := strings.Cut(server, ";")
 	host, rest := address, ""

@@ -1,3 +1,3 @@
-// Package membership has the types that packages bootstrap and autopilot share: members, membership requests, and the text form of a
-// configuration.
+// Package membership has the types that packages bootstrap and autopilot share: members, membership requests, and the
+// text form of a configuration.
 package membership

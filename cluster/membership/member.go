@@ -10,7 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// MaxVoters is the most voters that a self-managed ensemble chooses, since every write waits for a majority of them.
+// MaxVoters is the maximum number of voters in a self-managed ensemble. It is limited because every write waits for a
+// majority of them.
 const MaxVoters = 7
 
 // VoterCount returns how many of n servers should vote. The count is odd, because one more voter would enlarge the
@@ -62,9 +63,9 @@ type Request struct {
 	ID         wire.ServerID             // id of a server that leaves or rejoins
 }
 
-// ConfigIsFinal reports whether the servers that a configuration removed are no longer needed. That is so once a record
-// after the configuration's own, whose zxid is version, is committed. Until then its members may not know that it is
-// active, and would still need a quorum of the previous configuration.
+// ConfigIsFinal reports whether the servers that a reconfiguration removed are no longer needed. version is the zxid of
+// the reconfiguration, which is final once a later record is committed. Until then, the remaining members may not know
+// that the new configuration is active, and would still need a quorum of the previous one.
 func ConfigIsFinal(version, committed wire.Zxid) bool { return version == 0 || committed > version }
 
 // Health summarizes the membership for operators.

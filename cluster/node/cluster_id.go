@@ -8,8 +8,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// ImportedID is the cluster id of a server that has only data from a backup or an Apache ZooKeeper. It is also the prefix of the id of
-// every cluster that began with such data.
+// ImportedID is the cluster id of a server that has only data from a backup or an Apache ZooKeeper. It is also the
+// prefix of the id of every cluster that began with such data.
 const ImportedID = "zookeeper"
 
 // ClusterID returns the cluster id, or "" while the id on disk is provisional: if the first leader fails before a
@@ -45,8 +45,9 @@ func HaveUnrelatedData(cluster string, h peermsg.Hello, includes func(wire.Zxid)
 	return h.StoredData.LastZxid != 0 && h.StoredData.ClusterID == "" && !includes(h.StoredData.LastZxid)
 }
 
-// MayIncludeStandaloneLog reports whether a log may have begun with a copy of a standalone server's, which ends at last. low is the last record that
-// was trimmed, and ends has the last record of each epoch. If the log is too short to tell, the leader decides.
+// MayIncludeStandaloneLog reports whether this server's log may have begun as a copy of a standalone server's log that
+// ends at last. low is the last record trimmed from this log, and ends has its last record of each epoch. If too much
+// has been trimmed to tell, it returns true, and the leader decides.
 func MayIncludeStandaloneLog(low wire.Zxid, ends []wire.Zxid, last wire.Zxid) bool {
 	reaches := func(end wire.Zxid) bool { return end.Epoch() == last.Epoch() && end >= last }
 	return low.Epoch() > last.Epoch() || reaches(low) || slices.ContainsFunc(ends, reaches)

@@ -7,18 +7,19 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// LineageVerdict is the outcome, for this server, of comparing its lineage with another server's.
+// LineageVerdict is the outcome, for this server, of comparing its lineage (cluster id, history and configuration) with
+// a peer's.
 type LineageVerdict int
 
 // The outcomes of a lineage comparison.
 const (
-	// Compatible: the lineages do not conflict. Package handshake may still reject the link.
+	// Compatible means that the lineages do not conflict. Package handshake may still reject the link.
 	Compatible LineageVerdict = iota
 	// Superseded means that this server must not lead until it has the peer's newer configuration.
 	Superseded
-	// Mismatched: both servers have data from running standalone, and the data differ.
+	// Mismatched means that both servers have data from running standalone, and that the data differ.
 	Mismatched
-	// SplitBrainWon: there is a split brain, and this server is not fenced.
+	// SplitBrainWon means that there is a split brain, and that this server is not fenced.
 	SplitBrainWon
 	// SplitBrainLost means that there is a split brain, and that this server is fenced.
 	SplitBrainLost
@@ -28,8 +29,9 @@ const (
 // other.
 func (v LineageVerdict) RefusesLink() bool { return v >= Mismatched }
 
-// CompareLineage compares this server's lineage with a peer's. The two are related by having met: one has the other's
-// address in its configuration or among its discovery addresses.
+// CompareLineage compares this server's lineage with a peer's, to detect a split brain or a stale configuration. The
+// two servers are assumed to belong together, because one has the other's address in its configuration or among its
+// discovery addresses.
 //
 // Invariant: CompareLineage(a, b) and CompareLineage(b, a) are never both SplitBrainLost.
 func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
@@ -53,7 +55,7 @@ func CompareLineage(self, peer peermsg.Lineage) LineageVerdict {
 	case writable(self) && writable(peer):
 		return contest(comparePrecedence(self, peer), peer)
 	case (writable(self) || writable(peer)) && !(slices.Contains(self.Members, peer.Address) && slices.Contains(peer.Members, self.Address)):
-		return SplitBrainWon // no rejected link would alert the operators of both groups, so report it here
+		return SplitBrainWon // the two groups never try to link, so only this verdict alerts their operators
 	}
 	return Compatible
 }
@@ -86,7 +88,7 @@ func compareSameCluster(self, peer peermsg.Lineage) LineageVerdict {
 	return Compatible // a quorum decides, and the other history is moved aside: see zab.LogDiverged
 }
 
-// contest decides a split brain. order is positive if this server's group takes precedence.
+// contest decides which side of a split brain is fenced. order is positive if this server's group takes precedence.
 func contest(order int, peer peermsg.Lineage) LineageVerdict {
 	if order < 0 && writable(peer) {
 		return SplitBrainLost
@@ -114,8 +116,9 @@ func meantToJoin(a, b peermsg.Lineage) bool {
 	return len(a.Members) == 1 && overlap(a.Seeds, b.LinkedMembers)
 }
 
-// yields reports whether a is an empty single-member ensemble, and b another ensemble with data, even without a quorum.
-// Most likely a has lost its disk, and would serve its clients an empty tree.
+// yields reports whether a must be fenced in favor of b, even if b has no quorum. That is so if a is an empty
+// single-member ensemble and b is another ensemble with data. Most likely a has lost its disk, and would serve its
+// clients an empty tree.
 func yields(a, b peermsg.Lineage) bool {
 	return a.IsSoleVoter && len(a.Members) == 1 && unused(a) && b.ClusterID != "" && b.ConfigVersion != 0 && b.Znodes > 0 && !b.Fenced
 }

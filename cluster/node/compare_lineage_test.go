@@ -20,7 +20,7 @@ func grownLineage() peermsg.Lineage {
 		Znodes: 5, ConfigVersion: z(1, 30), Voters: 3, Members: []string{"a", "b", "c"}, LinkedMembers: []string{"b", "c"}, Serving: true}
 }
 
-// snapshotLineage is server 1 with a snapshot from (1, 20).
+// snapshotLineage is server 1, restored from a volume snapshot taken at zxid (1, 20).
 func snapshotLineage() peermsg.Lineage {
 	l := grownLineage()
 	l.Server, l.Address, l.AppliedZxid, l.LastZxid, l.ConfigVersion, l.Voters = 1, "a", z(1, 20), z(1, 20), 0, 1
@@ -151,7 +151,7 @@ func TestStandaloneData_AreReplacedUnlessTheyMatchTheLeader(t *testing.T) {
 		}
 		m.Flushed(zab.DiskState{LastZxid: 3, LogIntact: true})
 		if m.Elected(1, other); m.NeedSnapshot() == identical {
-			t.Errorf("identical data: %t; NeedState = %t, want %t", identical, identical, !identical)
+			t.Errorf("identical data: %t; NeedSnapshot = %t, want %t", identical, identical, !identical)
 		}
 	}
 }

@@ -9,21 +9,22 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// UnavailableCause is why a member is unavailable. Each has a reason with a remedy, which the simulator's operator carries out.
+// UnavailableCause is why a member is unavailable. For each cause, package reason has a message with a remedy, which
+// the simulator's operator also follows.
 type UnavailableCause int
 
 // The causes of unavailability.
 const (
 	Electing           UnavailableCause = iota // a quorum is reachable, and has not elected a leader yet
 	Syncing                                    // the leader has not brought this server up to date yet
-	ProbingForEnsemble                         // this server is a quorum by itself, and first waits for probes from other members
+	ProbingForEnsemble                         // this server is a quorum by itself, but first waits to be probed
 	NoQuorum                                   // too few voters are reachable
 	NotMember                                  // too few voters are reachable, and this server is not in its own configuration
 	QuorumDataLost                             // too few of the reachable voters have their data
-	FormerQuorumLost                           // the reachable voters are a quorum of the new configuration file, but not of the previous one
+	FormerQuorumLost                           // the voters are a quorum of the edited zoo.cfg, but not of the old one
 	LeaderUnreachable                          // the others have a leader, to which this server has no link
-	Removed                                    // the serving ensemble does not have this server
-	LogsDiverged                               // there is no quorum without one of two servers that have committed different writes
+	Removed                                    // the serving ensemble does not list this server
+	LogsDiverged                               // a quorum would need servers that have committed different writes
 	TreesDiffer                                // digest mismatch: no quorum has the same tree
 	StandaloneDiffers                          // a voter has different standalone data
 	StandaloneRejected                         // the leader does not accept this server's standalone data
@@ -32,14 +33,15 @@ const (
 	Fenced                                     // this server has lost a split brain
 )
 
-// maxRejections is how many consecutive terms may fail before the diagnosis blames this server's data.
+// maxRejections is how many consecutive attempts to lead or follow may fail before the diagnosis blames this server's
+// data.
 const maxRejections = 4
 
 // Diagnosis says why a member is unavailable.
 type Diagnosis struct {
 	UnavailableCause                       UnavailableCause
 	Unreachable, EmptyVoters, IntactVoters []wire.ServerID // the voters, by whether they are reachable and have their data
-	QuorumSize                             int             // size of a quorum; 0 if that differs by groups, weights or former configurations
+	QuorumSize                             int             // 0 if groups, weights or former configurations apply
 	Missing                                []wire.ServerID // with FormerQuorumLost: the voters that the previous configuration needs
 	Leader                                 wire.ServerID
 	Peer                                   wire.ServerID // the conflicting peer, for StandaloneDiffers and StandaloneRejected
@@ -101,7 +103,8 @@ func (m *Machine) diagnoseElection(d *Diagnosis) {
 	switch {
 	case m.rejections >= maxRejections:
 		d.UnavailableCause, d.Peer, d.Leader = StandaloneRejected, m.rejectedBy, wire.Nobody
-	// Imported data that the leader cannot match with its log are replaced only by a quorum that has formed without this server.
+	// If the leader cannot match imported data with its log, only a quorum that has formed without this server may
+	// replace them.
 	case m.disk.Imported && m.failed >= maxRejections && len(d.Unreachable) > 0:
 		d.UnavailableCause, d.Leader = NoQuorum, wire.Nobody
 	case m.disk.Imported && m.failed >= maxRejections && len(d.EmptyVoters) > 0:

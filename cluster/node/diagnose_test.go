@@ -10,7 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// An empty server has joined a group that was then fenced and emptied. Starting "the others" cannot help it.
+// TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin: an empty server has joined a group that was then fenced and
+// wiped. The usual advice to start the other members cannot help it.
 func TestDiagnose_EmptyServerOfAVanishedGroupIsToldToRejoin(t *testing.T) {
 	config := quorum.Config{Voters: []wire.ServerID{other}, Observers: []wire.ServerID{self}}
 	facts := LocalState{Config: config, Addresses: map[wire.ServerID]string{self: "self:1", other: "gone:1"}}

@@ -5,11 +5,11 @@
 //	start -> probing -> electing -> leading or following -> serving -> electing ...
 //	any state -> fenced, halted (the trees differ) or retired
 //
-// Each method of Machine is an event, and returns effects. Perform is the only driver: it turns effects into calls on a Host, which the
-// peer actor and the simulator both implement. An effect that a host does not handle does not compile.
+// Each method of Machine is an event, and returns effects. Perform is the only driver: it turns effects into calls on a
+// Host, which the peer actor and the simulator both implement. An effect that a host does not handle does not compile.
 //
-// Members compare their lineages (peermsg.Lineage) in every link handshake, and by probing the members that they have no link to and
-// their discovery addresses. CompareLineage decides what follows:
+// Members compare their lineages (peermsg.Lineage) in every link handshake, and by probing the members that they have
+// no link to and their discovery addresses. CompareLineage decides what follows:
 //
 //   - A server whose log lacks a committed configuration does not lead. This stops an old snapshot of a former sole voter.
 //   - Of two groups with different histories that both accept writes, one is fenced. Both compute the same winner.

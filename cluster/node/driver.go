@@ -8,9 +8,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Host is the environment of a Machine. No method blocks: results arrive as later events.
+// Host performs the I/O for a Machine. No method blocks: results arrive as later events.
 type Host interface {
-	// LocalState describes the disk and the configuration as of now.
+	// LocalState returns the current state of the disk and the configuration.
 	LocalState() LocalState
 	// After performs the effects of an event after a delay.
 	After(delay time.Duration, event func() []Effect)
@@ -59,7 +59,7 @@ type Effect interface{ perform(*Machine, Host) }
 type (
 	// AwaitLog waits until the log is durable; answered by Flushed.
 	AwaitLog struct{}
-	// DelayElection is an AwaitLog after a delay.
+	// DelayElection performs AwaitLog after Delay, which postpones the next election.
 	DelayElection struct{ Delay time.Duration }
 	// ResetEpochs clears the current epoch and the epoch history on disk, so that this server counts as empty again.
 	ResetEpochs struct{}
@@ -81,38 +81,39 @@ type (
 	ResignLeadership struct{}
 	// Serve lets the leader or follower serve clients.
 	Serve struct {
-		FirstOfLeadership bool // this is the first Serve of the term
+		FirstOfLeadership bool // first Serve since this role started
 		FirstOfProcess    bool // the process has not served before, or has reset its epochs since
 	}
 	// Suspend tells clients that there is no leader.
 	Suspend struct{}
-	// StopReadOnlyRole stops the read-only role, so that a leader or follower can take over the local sessions; answered by
-	// ReaderStopped.
+	// StopReadOnlyRole stops the read-only role, so that a leader or follower can take over the local sessions. The
+	// host then calls ReaderStopped.
 	StopReadOnlyRole struct{}
 	// EndReadOnlyMode stops the read-only role, if there is one, without a successor.
 	EndReadOnlyMode struct{}
 	// StopRole shuts the leader or follower down gracefully; answered by RoleEnded.
 	StopRole struct{}
-	// SuspendCandidacy calls ResumeCandidacy after a delay.
+	// SuspendCandidacy asks the host to call ResumeCandidacy after Duration. Until then, this server cannot be elected.
 	SuspendCandidacy struct{ Duration time.Duration }
 	// NextTick calls Tick after a delay.
 	NextTick struct{ After time.Duration }
-	// Probe exchanges lineages with the server at an address; answered by OnProbeResult, also if that fails.
+	// Probe exchanges lineages with the server at Address. The host then calls OnProbeResult, even if the probe fails.
 	Probe struct{ Address string }
-	// Discover resolves the discovery addresses; answered by Discovered, also if that fails.
+	// Discover resolves the discovery addresses. The host then calls Discovered, even if the lookup fails.
 	Discover struct{}
 	// NeedsOperator reports a digest mismatch that no majority resolves.
 	NeedsOperator struct{ Reason string }
-	// Halt reports that this server is fenced. Answers reject the queued join requests.
+	// Halt reports that this server is fenced. JoinRejections are the replies to the queued join requests.
 	Halt struct {
 		Fence
 		JoinRejections []zab.Send
 	}
-	// ReportSplitBrain reports a split brain in which this server is not fenced. Peer is nil once it has ended.
+	// ReportSplitBrain reports a split brain in which this server is not fenced. Peer is nil once the split brain has
+	// ended.
 	ReportSplitBrain struct{ Peer *peermsg.Lineage }
 	// BootstrappedWithout reports the voters that were unreachable when the ensemble bootstrapped empty.
 	BootstrappedWithout struct{ Voters []wire.ServerID }
-	// Leave closes all links, and ends the server.
+	// Leave closes all peer links and stops the server.
 	Leave struct{}
 )
 

@@ -17,14 +17,16 @@ type emptyState struct {
 	served                 bool                   // this process has served clients, and has not reset its epochs since
 	peerClusters           map[string]bool        // cluster ids of the data that other servers have
 	answered               map[wire.ServerID]bool // servers that have reported their log position
-	unreachableAtBootstrap []wire.ServerID        // voters that had not done so at an empty bootstrap; cleared once reported
+	unreachableAtBootstrap []wire.ServerID        // voters absent at an empty bootstrap; cleared once reported
 }
 
-// MayBootstrap reports whether this server runs an election, has no data, and has not served.
+// MayBootstrap reports whether this server could bootstrap a new ensemble: it is in an election, has no data, and has
+// not served clients.
 func (m *Machine) MayBootstrap() bool { return m.looking && !m.served && m.disk.LastZxid == 0 }
 
-// PeerHasData records that another server has data with a cluster id. older is true if those data predate this server's
-// bootstrap, so that it may have lost its own. The host must tell the elector before it performs the effects.
+// PeerHasData records that a peer has data with the given cluster id. older is true if those data predate this server's
+// bootstrap, which suggests that this server has lost its own data. The host must tell the elector before it performs
+// the effects.
 func (m *Machine) PeerHasData(ensemble string) (older bool, out []Effect) {
 	older, m.peerClusters[ensemble] = m.disk.PredatedBy(ensemble), true
 	if !older || !m.looking {
@@ -34,8 +36,8 @@ func (m *Machine) PeerHasData(ensemble string) (older bool, out []Effect) {
 	return true, append(out, ReloadDiskState{m.disk})
 }
 
-// checkAgainstPeers resets the epochs if another server's data predate this server's empty bootstrap, and decides whether reads may
-// be served.
+// checkAgainstPeers resets the epochs if another server's data predate this server's empty bootstrap, and decides
+// whether reads may be served.
 func (m *Machine) checkAgainstPeers() (out []Effect) {
 	for ensemble := range m.peerClusters {
 		if m.disk.PredatedBy(ensemble) && (m.disk.LogIntact || m.disk.CurrentEpoch != 0) {
@@ -49,8 +51,8 @@ func (m *Machine) checkAgainstPeers() (out []Effect) {
 	return out
 }
 
-// recordEmptyBootstrap records the voters that were unreachable, if this server starts serving with an empty log. A self-managed
-// bootstrap has reached all voters.
+// recordEmptyBootstrap records the voters that were unreachable, if this server starts serving with an empty log. A
+// self-managed bootstrap has reached all voters.
 func (m *Machine) recordEmptyBootstrap(f LocalState) []Effect {
 	if f.LastZxid == 0 && !m.o.SelfManaged && m.o.ProbeInterval != 0 {
 		m.unreachableAtBootstrap = slices.Clone(f.Config.AllVoters())
@@ -58,8 +60,8 @@ func (m *Machine) recordEmptyBootstrap(f LocalState) []Effect {
 	return m.reportUnreachable()
 }
 
-// reportUnreachable reports those voters once InitTimeout has passed. Before that, a follower may merely lack a link to
-// a voter that its leader has reached.
+// reportUnreachable reports the voters that were unreachable at an empty bootstrap, once InitTimeout has passed. Before
+// that, a follower may merely lack a link to a voter that its leader has reached.
 func (m *Machine) reportUnreachable() []Effect {
 	m.unreachableAtBootstrap = slices.DeleteFunc(m.unreachableAtBootstrap, func(id wire.ServerID) bool { return id == m.o.Self || m.answered[id] })
 	if len(m.unreachableAtBootstrap) == 0 || m.uptime+2*m.o.ProbeInterval < m.o.InitTimeout {

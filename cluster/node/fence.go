@@ -5,14 +5,15 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Fence says why a server must not serve: it has lost a split brain against Winner or, if that is nil, for the given Reason.
+// Fence says why a server must not serve: it has lost a split brain against Winner or, if that is nil, for the given
+// Reason.
 type Fence struct {
 	Self   peermsg.Lineage
 	Winner *peermsg.Lineage
 	Reason string
 }
 
-// Fence ends this server's term, and prevents further terms. The data stay untouched.
+// Fence stops this server's leader or follower role, and prevents it from starting another. The data stay untouched.
 func (m *Machine) Fence(f Fence) []Effect {
 	if m.fence != nil || m.shuttingDown {
 		return nil

@@ -16,7 +16,7 @@ type LocalState struct {
 	History               peermsg.History
 	StoredClusterID       string // the cluster id on disk
 	LogIntact             bool
-	Imported              bool  // no record follows the data of a backup or an import
+	Imported              bool  // the data come from a backup or an import, with no write since
 	Znodes                int64 // number of znodes that clients have created
 	StandaloneLog         peermsg.LogFingerprint
 
@@ -25,7 +25,8 @@ type LocalState struct {
 	Addresses     map[wire.ServerID]string // addresses of the configuration's members, and of this server
 }
 
-// Status is the part of a lineage that the Machine knows. It is immutable, so a host may pass it to other goroutines.
+// Status is the part of a server's lineage (see peermsg.Lineage) that comes from the Machine and not from the disk. It
+// is immutable, so a host may pass it to other goroutines.
 type Status struct {
 	self                     wire.ServerID
 	serving, leading, fenced bool
@@ -33,7 +34,7 @@ type Status struct {
 	seeds                    []string
 }
 
-// Status returns the status as of now.
+// Status returns a snapshot of the Machine's current status.
 func (m *Machine) Status() Status {
 	s := Status{self: m.o.Self, serving: m.serving, leading: m.serving && m.leader == m.o.Self, fenced: m.fence != nil, seeds: m.seeds}
 	for id := range m.peers {
@@ -67,8 +68,8 @@ func alone(self wire.ServerID, c quorum.Config) bool {
 	return len(c.Voters) > 0 && c.Quorum().IsQuorum(map[wire.ServerID]bool{self: true})
 }
 
-// historyUpTo returns the prefix of a history up to the term of z. Later terms may have been abandoned without committing
-// anything.
+// historyUpTo returns the prefix of h that ends with the leader tenure in which z was written. Later tenures may have
+// been abandoned without committing anything.
 func historyUpTo(h peermsg.History, z wire.Zxid) peermsg.History {
 	for len(h) > 0 && h[len(h)-1].First > z.Epoch() {
 		h = h[:len(h)-1]
@@ -76,8 +77,8 @@ func historyUpTo(h peermsg.History, z wire.Zxid) peermsg.History {
 	return h
 }
 
-// contains reports whether a log with history h that ends at last may contain entry z of the history other. In doubt,
-// it returns true.
+// contains reports whether a log with history h that ends at last may contain the entry z of a log with history other.
+// If that cannot be decided, it returns true.
 func contains(h peermsg.History, last wire.Zxid, other peermsg.History, z wire.Zxid) bool {
 	return z == 0 || z <= last && !h.DivergesAt(other, z.Epoch()) && !historyUpTo(h, last).IsAbandoned(z)
 }
@@ -101,8 +102,8 @@ func lacksConfig(a, b peermsg.Lineage) bool {
 	return contains(b.History, b.AppliedZxid, b.History, b.ConfigVersion) && !contains(a.History, last, b.History, b.ConfigVersion)
 }
 
-// lastSharedZxid returns the last zxid that a has of the last term that it shares with b, or 0 if no such term is known. A copy
-// of a disk never has more of that term than the original, which identifies the original.
+// lastSharedZxid returns a's last zxid in the last leader tenure that a and b share, or 0 if no such tenure is known.
+// This tells an original disk from its copy, which never has more records of that tenure.
 func lastSharedZxid(a, b peermsg.Lineage) wire.Zxid {
 	mine, theirs := historyUpTo(a.History, a.AppliedZxid), historyUpTo(b.History, b.AppliedZxid)
 	for i, t := range slices.Backward(mine) {
@@ -119,5 +120,6 @@ func lastSharedZxid(a, b peermsg.Lineage) wire.Zxid {
 	return 0
 }
 
-// isMark reports whether an entry of a history is a mark rather than a tenure: see peermsg.History.
+// isMark reports whether entry i of a history only marks the last zxid of the previous tenure, instead of starting a
+// tenure: see peermsg.History.
 func isMark(h peermsg.History, i int) bool { return i+1 < len(h) && h[i+1].First == h[i].First }

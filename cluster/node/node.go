@@ -11,7 +11,8 @@ import (
 // Options are the settings of a Machine.
 type Options struct {
 	Self wire.ServerID
-	// ReadOnlyDelay is the time without a leader after which the server serves reads. If it is 0, the server never does.
+	// ReadOnlyDelay is the time without a leader after which the server serves reads. If it is 0, the server never
+	// does.
 	ReadOnlyDelay time.Duration
 	// ProbeInterval is the interval of Tick. It is 0 for a standalone server, which has no quorum port.
 	ProbeInterval time.Duration
@@ -23,22 +24,23 @@ type Options struct {
 	CompareLineage func(self, peer peermsg.Lineage) LineageVerdict
 }
 
-// Machine is the part of a server's state that outlives its terms.
+// Machine is the state machine of a server's life cycle. It holds the state that outlives the individual leader and
+// follower roles.
 type Machine struct {
 	o         Options
-	leader    wire.ServerID // of this term; Nobody between terms
-	elections uint64        // Number of the last StartElection
-	looking   bool          // an election is running, based on disk
+	leader    wire.ServerID // the current leader; wire.Nobody during an election
+	elections uint64        // ElectionID of the last StartElection
+	looking   bool          // an election is running, with the log position in disk
 	serving   bool
-	failed    int // consecutive terms that ended before serving
+	failed    int // consecutive roles that ended before serving
 
 	rejections int // roles that ended before a leader accepted this server's standalone data
 	rejectedBy wire.ServerID
 
 	needSnapshot bool   // the tree may be wrong
-	halted       bool   // no term begins until an operator has intervened
+	halted       bool   // no role starts until an operator intervenes
 	yielding     bool   // ineligible for now, so that another server becomes the leader
-	diverged     bool   // it has stepped down, since its log and a voter's have diverged
+	diverged     bool   // stepped down because this log and a voter's have diverged
 	fence        *Fence // why this server must not serve; nil if it may
 	shuttingDown bool
 	stopped      bool
@@ -71,7 +73,7 @@ func (m *Machine) IsServing() bool { return m.serving }
 // NeedSnapshot reports whether this server's tree must be replaced by the leader's snapshot.
 func (m *Machine) NeedSnapshot() bool { return m.needSnapshot }
 
-// Halted reports whether this server starts no further term until an operator intervenes.
+// Halted reports whether this server refuses to lead or follow until an operator intervenes.
 func (m *Machine) Halted() bool { return m.halted }
 
 // ShuttingDown reports whether Shutdown has been called.
@@ -100,13 +102,14 @@ func (m *Machine) Flushed(d zab.DiskState) []Effect {
 // joinsOnly reports whether this server is empty and must not bootstrap an ensemble by becoming its leader.
 func (m *Machine) joinsOnly() bool { return m.o.JoinOnly && m.disk.LastZxid == 0 && !m.disk.LogIntact }
 
-// unverified reports whether this server's tree may differ from a leader's at equal zxids. Every standalone server counts from zxid 1.
+// unverified reports whether this server's standalone data may differ from the leader's even at equal zxids. That is
+// possible because all standalone servers number their writes from zxid 1.
 func (m *Machine) unverified(leader wire.ServerID) bool {
 	d := &m.disk
 	return leader != m.o.Self && d.ClusterID == "" && d.LogIntact && !d.Imported && d.LastZxid != 0 && d.LastZxid.Epoch() == 0 && !m.identical[leader]
 }
 
-// Elected starts a term, unless a later election has been started since.
+// Elected starts the leader or follower role, unless the result is stale because a later election has started.
 func (m *Machine) Elected(look uint64, leader wire.ServerID) []Effect {
 	switch {
 	case look != m.elections:
@@ -133,7 +136,7 @@ func (m *Machine) OnRoleServing() []Effect {
 		return []Effect{StopReadOnlyRole{}}
 	}
 	s := Serve{FirstOfLeadership: !m.serving, FirstOfProcess: !m.served}
-	m.needSnapshot, m.yielding = false, false // not earlier: the others may still regard a leader that has stepped down as theirs
+	m.needSnapshot, m.yielding = false, false // only now, since peers may still follow a leader that has stepped down
 	m.serving, m.served, m.diverged = true, true, false
 	m.superseded, m.listening, m.rejections = nil, false, 0
 	return []Effect{s}
@@ -167,14 +170,14 @@ func (m *Machine) RoleEnded(o zab.RoleEnded) (out []Effect) {
 	return append(out, m.restartElection())
 }
 
-// Backoff between terms that end before serving.
+// Bounds of the election backoff after roles that end before serving.
 const (
 	minPause = 20 * time.Millisecond
 	maxPause = 500 * time.Millisecond
 )
 
-// restartElection starts the next election, with exponential backoff after consecutive terms that never served.
-// Otherwise a server that cannot succeed would start terms as fast as its disk allows.
+// restartElection starts the next election, with exponential backoff after consecutive roles that never served.
+// Otherwise a server that cannot succeed would start roles as fast as its disk allows.
 func (m *Machine) restartElection() Effect {
 	if m.failed++; m.failed < 2 {
 		return AwaitLog{}

@@ -25,11 +25,11 @@ func start(t *testing.T, readsAfter time.Duration) server {
 	return server{New(Options{Self: self, ReadOnlyDelay: readsAfter}), t}
 }
 
-// does checks the effects of an event.
+// does checks that an event's effects are the wanted ones.
 func (s server) does(got []Effect, want ...Effect) {
 	s.t.Helper()
 	if len(got)+len(want) > 0 && !reflect.DeepEqual(got, want) {
-		s.t.Errorf("it does %#v, want %#v", got, want)
+		s.t.Errorf("effects = %#v, want %#v", got, want)
 	}
 }
 
@@ -72,7 +72,8 @@ func TestMachine_BacksOffAfterFailedRoles(t *testing.T) {
 	s.does(s.RoleEnded(zab.RoleEnded{}), Suspend{}, AwaitLog{})
 }
 
-// TestStepDown_ResumesCandidacyIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is elected.
+// TestStepDown_ResumesCandidacyIfNobodyTookOver: a leader that steps down becomes eligible again if no other server is
+// elected.
 func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
@@ -117,13 +118,14 @@ func TestFence_EndsReadOnlyMode(t *testing.T) {
 	s.does(s.Fence(Fence{}), ResignLeadership{}, EndReadOnlyMode{}, Halt{})
 }
 
-// TestEmptyServer_ResetsEpochsForOlderData: a server without records forgets its epochs when it hears of older data, at once or when it runs an election next.
+// TestEmptyServer_ResetsEpochsForOlderData: a server with an empty log resets its epochs when it learns that a peer has
+// older data, either at once or at its next election.
 func TestEmptyServer_ResetsEpochsForOlderData(t *testing.T) {
 	begun := zab.DiskState{AcceptedEpoch: 1, CurrentEpoch: 1, ClusterID: "new", LogIntact: true}
 	s := start(t, 0)
 	s.Flushed(begun)
 	if older, effects := s.PeerHasData("new"); older || effects != nil {
-		t.Errorf("its own ensemble is older: %v", effects)
+		t.Errorf("data of the server's own ensemble counted as older: %v", effects)
 	}
 	_, effects := s.PeerHasData("old")
 	s.does(effects, ResetEpochs{}, ReloadDiskState{zab.DiskState{AcceptedEpoch: 1}})
@@ -133,8 +135,8 @@ func TestEmptyServer_ResetsEpochsForOlderData(t *testing.T) {
 	s.does(s.Flushed(begun), ResetEpochs{}, StartElection{ElectionID: 2, Disk: zab.DiskState{AcceptedEpoch: 1}})
 }
 
-// TestJoinRequests_AreQueuedUntilALeaderIsElected: join requests are queued until there is a leader, unless their senders
-// withdraw them or disconnect.
+// TestJoinRequests_AreQueuedUntilALeaderIsElected: join requests are queued until there is a leader, unless their
+// senders withdraw them or disconnect.
 func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 	s := start(t, 0)
 	hears := func(from wire.ServerID, m peermsg.PeerMessage, pass, answer bool) {
@@ -167,8 +169,8 @@ func TestJoinRequests_AreQueuedUntilALeaderIsElected(t *testing.T) {
 	hears(2, &peermsg.FollowerInfo{JoinID: 50}, false, true)
 }
 
-// TestReadOnlyMode_NeedsCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost and all
-// of them are committed.
+// TestReadOnlyMode_NeedsCompleteCommittedData: read-only mode starts once the disk has been read, if no data were lost
+// and all of them are committed.
 func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(s server)
@@ -195,8 +197,8 @@ func TestReadOnlyMode_NeedsCompleteCommittedData(t *testing.T) {
 	}
 }
 
-// TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes: read-only mode outlasts a role that fails before serving, unless the tree may be
-// wrong. It ends before a leader or follower serves.
+// TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes: read-only mode outlasts a role that fails before serving, unless
+// the tree may be wrong. It ends before a leader or follower serves.
 func TestReadOnlyMode_EndsBeforeLeaderOrFollowerServes(t *testing.T) {
 	reading := func() server {
 		s := start(t, time.Second)

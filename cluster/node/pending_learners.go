@@ -20,8 +20,8 @@ type PendingLearner struct {
 	Info *peermsg.FollowerInfo
 }
 
-// NextJoinID returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because they
-// derive from wall, the Unix time in nanoseconds.
+// NextJoinID returns the id of this server's next attempt to follow a leader. The ids increase across restarts, because
+// they derive from wall, the Unix time in nanoseconds.
 func (m *Machine) NextJoinID(leader wire.ServerID, wall int64) peermsg.JoinID {
 	m.join = peermsg.NewJoinID(m.o.Self, leader, max(m.join+1<<8, peermsg.JoinID(wall)))
 	return m.join
@@ -35,7 +35,8 @@ func (m *Machine) Received(from wire.ServerID, message peermsg.PeerMessage) (pas
 		m.peers[from], m.answered[from] = q, true
 		return false, nil
 	case *peermsg.Leave:
-		if q.JoinID.MatchesDirection(from, m.o.Self) { // otherwise it refers to this server's own attempt to follow the sender
+		if q.JoinID.MatchesDirection(from, m.o.Self) {
+			// otherwise the Leave ends this server's own attempt to follow the sender
 			m.held = slices.DeleteFunc(m.held, func(j PendingLearner) bool { return j.From == from && j.Info.JoinID <= q.JoinID })
 		}
 	case *peermsg.FollowerInfo:

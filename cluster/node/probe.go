@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// discoverEvery is the interval between two probes of the discovery addresses. With the time for a probe, it bounds how long a split
-	// brain lasts once its groups can reach each other.
+	// discoverEvery is the interval between two probes of the discovery addresses. With the time for a probe, it bounds
+	// how long a split brain lasts once its groups can reach each other.
 	discoverEvery = 4 * time.Second
 	// conflictTimeout is how long a conflict is reported after it was last observed.
 	conflictTimeout = 3 * discoverEvery
-	// linkTimeout is how long a serving ensemble may take to link to a member that it answers.
+	// linkTimeout is how long a serving ensemble that answers this server's probes may take to link to it: see
+	// excluded.
 	linkTimeout = 2 * discoverEvery
 	// maxAddresses bounds the discovery addresses, and the addresses learned from other servers, that are probed.
 	maxAddresses = 64
@@ -35,18 +36,19 @@ type prober struct {
 	uptime       time.Duration // the server's uptime at the last Tick
 	nextDiscover time.Duration
 	discovering  bool
-	listening    bool                     // this server is a quorum by itself, and still waits out ListenTime
+	listening    bool                     // this server is a quorum by itself, and ListenTime has not passed
 	seeds        []string                 // the discovery addresses
-	suspects     map[string]time.Duration // addresses of a conflicting group's members, and until when they are probed
+	suspects     map[string]time.Duration // members of a conflicting group, by address, with when to stop probing
 	inFlight     map[string]bool
 
 	conflict      *peermsg.Lineage // the peer lineage of the reported split brain; nil if there is none
 	conflictUntil time.Duration
-	// excludedSince and excludedUntil span the time in which a serving ensemble has answered without linking: see excluded.
+	// excludedSince and excludedUntil span the time in which a serving ensemble has answered probes without linking to
+	// this server: see excluded.
 	excludedSince, excludedUntil time.Duration
 
-	superseded *peermsg.Lineage       // a server with a configuration that this one's log lacks
-	mismatched map[wire.ServerID]bool // servers with other standalone data
+	superseded *peermsg.Lineage       // a peer whose committed configuration this server's log lacks
+	mismatched map[wire.ServerID]bool // peers whose standalone data differ from this server's
 	identical  map[wire.ServerID]bool // servers with the same standalone data
 }
 
@@ -77,9 +79,9 @@ func (m *Machine) Tick(f LocalState) (out []Effect) {
 	return slices.Concat(out, m.reportUnreachable(), m.probe(f))
 }
 
-// probe probes the unlinked members and the suspects, and starts a discovery every discoverEvery. While a member is
-// missing, it starts one on every tick: the member may be back at another address without its data, where it waits only
-// ListenTime before it bootstraps.
+// probe probes the unlinked members and the members of conflicting groups, and resolves the discovery addresses every
+// discoverEvery. While a member is missing, it resolves them on every tick: the member may be back at another address
+// without its data, where it waits only ListenTime before it bootstraps.
 func (m *Machine) probe(f LocalState) []Effect {
 	self := m.Status().Lineage(f)
 	out := m.probeAll(self, slices.Concat(self.Members, slices.Sorted(maps.Keys(m.suspects))))
@@ -99,7 +101,8 @@ func (m *Machine) probeAll(self peermsg.Lineage, addresses []string) (out []Effe
 	return out
 }
 
-// Discovered probes the discovery addresses. If there are none, as after a failed lookup, it probes the last known ones.
+// Discovered probes the discovery addresses. If there are none, as after a failed lookup, it probes the last known
+// ones.
 func (m *Machine) Discovered(f LocalState, addresses []string) []Effect {
 	if m.discovering = false; len(addresses) > 0 {
 		m.seeds = slices.Clone(addresses[:min(len(addresses), maxAddresses)])
@@ -115,8 +118,8 @@ func (m *Machine) OnProbeResult(f LocalState, address string, peer *peermsg.Line
 	return m.OnPeerLineage(f, *peer, true)
 }
 
-// OnPeerLineage handles the lineage of another server, from a handshake or a probe. trusted says that the server has authenticated, or was
-// dialed by this one: nobody else may make this server dial further addresses.
+// OnPeerLineage handles a peer's lineage, from a handshake or a probe. trusted is true if the peer has authenticated or
+// was dialed by this server. Only a trusted peer can make this server dial further addresses.
 func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool) []Effect {
 	self := m.Status().Lineage(f)
 	verdict := m.o.CompareLineage(self, peer)
@@ -126,7 +129,7 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool
 			m.identical[peer.Server] = true
 		}
 	}
-	// An outdated self-managed member may be listed at its address, under a later id.
+	// In a self-managed ensemble, the peer may list this server's address for a newer member with another id.
 	unlisted := m.o.SelfManaged || !slices.Contains(peer.Members, self.Address)
 	if trusted && peer.Serving && unlisted && !m.hasRole() && (f.LastZxid == 0 || f.Imported || verdict == Superseded) {
 		if m.uptime >= m.excludedUntil {
@@ -134,7 +137,7 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool
 		}
 		m.excludedUntil = m.uptime + conflictTimeout
 	}
-	if verdict >= SplitBrainWon && trusted { // the rest of its group may know nothing of this one
+	if verdict >= SplitBrainWon && trusted { // probe the peer's whole group, which may not know of this server
 		for _, address := range peer.Members {
 			if _, known := m.suspects[address]; known || len(m.suspects) < maxAddresses {
 				m.suspects[address] = m.uptime + conflictTimeout
@@ -152,15 +155,15 @@ func (m *Machine) OnPeerLineage(f LocalState, peer peermsg.Lineage, trusted bool
 	return nil
 }
 
-// excluded reports whether an ensemble has been serving without this server for linkTimeout, although the two reach each
-// other, and although this server has no history that conflicts with it. Its own configuration is then of a group that
-// no longer exists, and waiting for that group would never end.
+// excluded reports whether a reachable ensemble has been serving without this server for linkTimeout, although their
+// histories do not conflict. This server's configuration then describes a group that no longer exists, so it would wait
+// forever.
 func (m *Machine) excluded() bool {
 	return m.uptime < m.excludedUntil && m.uptime >= m.excludedSince+linkTimeout
 }
 
-// supersede makes this server ineligible. The elector must resign before the link to the peer is up, or the peer could
-// follow this server.
+// supersede makes this server ineligible to lead, because peer has a newer configuration. The elector must resign
+// before the link to the peer is up, or the peer could follow this server.
 func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	known := m.superseded != nil
 	switch m.superseded = &peer; {
@@ -169,7 +172,7 @@ func (m *Machine) supersede(peer peermsg.Lineage) []Effect {
 	case known || !m.looking || m.halted:
 		return nil
 	}
-	m.elections++ // an election that has already ended does not count
+	m.elections++ // invalidates any election result that is still in flight
 	return []Effect{ResignLeadership{}, AwaitLog{}}
 }
 

@@ -15,9 +15,9 @@ type readOnlyState struct {
 	ready    bool // a leader or follower is waiting for the read-only role to stop
 }
 
-// EnterReadOnly reports whether this server must enter read-only mode now, after waited without a leader. It then serves only
-// committed data. It may have missed writes, and rejects clients that have seen later ones. A server whose data may be
-// incomplete or wrong never enters the mode.
+// EnterReadOnly reports whether this server must enter read-only mode now. waited is how long it has had no leader. In
+// that mode the server serves only committed data. It may have missed writes, so it rejects clients that have seen
+// later zxids. A server whose data may be incomplete or wrong never enters the mode.
 func (m *Machine) EnterReadOnly(waited time.Duration) bool {
 	if m.after == 0 || waited < m.after || m.reading || m.reader || m.hasRole() || m.halted || !m.readable {
 		return false
@@ -26,7 +26,8 @@ func (m *Machine) EnterReadOnly(waited time.Duration) bool {
 	return true
 }
 
-// ReaderStopped lets a waiting leader or follower serve. Until now, the read-only role could use the local sessions.
+// ReaderStopped handles the end of the read-only role. A waiting leader or follower may now serve, since the read-only
+// role no longer uses the local sessions.
 func (m *Machine) ReaderStopped() []Effect {
 	ready := m.ready
 	if m.reader, m.ready = false, false; !ready {
@@ -35,7 +36,8 @@ func (m *Machine) ReaderStopped() []Effect {
 	return m.OnRoleServing()
 }
 
-// onRoleEnded handles the end of a term. It reports whether read-only mode must end, because the tree may be wrong.
+// onRoleEnded handles the end of a leader or follower role. It reports whether read-only mode must end, because the
+// tree may be wrong.
 func (r *readOnlyState) onRoleEnded(o zab.RoleEnded) (stop bool) {
 	if r.readable = false; o.NeedSnapshot || o.Halt {
 		stop, r.reading = r.reading, false

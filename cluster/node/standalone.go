@@ -10,12 +10,13 @@ import (
 // StoredIdentity is what a server's disk says about the ensemble that its data belong to.
 type StoredIdentity struct {
 	ClusterID string          // "" if the server has only ever run standalone
-	Members   []wire.ServerID // of the last dynamic configuration in the tree or the log, committed or not
+	Members   []wire.ServerID // members of the last dynamic configuration in the tree or log, committed or not
 	Rules     []string        // the persisted quorum rules of its static configurations
 }
 
 // MayRunStandalone reports whether a server may serve its data without peers. It must not if other members may still be
-// running, since that would be a split brain. It then also returns the members, or the voters, as far as they are known.
+// running, since that would be a split brain. It then also returns the members, or the voters, as far as they are
+// known.
 func (s StoredIdentity) MayRunStandalone(self wire.ServerID) (ok bool, members []wire.ServerID, err error) {
 	switch {
 	case slices.ContainsFunc(s.Members, func(id wire.ServerID) bool { return id != self }):
@@ -34,12 +35,12 @@ type StoredLog struct {
 	Accepted  wire.Epoch
 	Trimmed   wire.Zxid // the last entry that was trimmed
 	LogIntact bool
-	Imported  bool // it began with a backup or an import
+	Imported  bool // the log began with a backup or an import
 }
 
-// MayBeUnused reports whether the log is the complete history of a standalone server. If no entry in it IsClientWrite,
-// the server moves its data aside and starts empty: installing a package often starts the service before it is
-// configured, and such data would otherwise keep the server out of its ensemble.
+// MayBeUnused reports whether the log is the complete history of a standalone server. If such a log has no client write
+// (see IsClientWrite), the server moves its data aside and starts empty. Installing a package often starts the service
+// before it is configured, and the resulting data would otherwise keep the server out of its ensemble.
 func (l StoredLog) MayBeUnused() bool {
 	return l.ClusterID == "" && len(l.Rules) == 0 && l.Accepted == 0 && l.Trimmed == 0 && l.LogIntact && !l.Imported
 }

@@ -27,7 +27,8 @@ func (m *Machine) suspendCandidacy() Effect {
 	return SuspendCandidacy{yieldTime}
 }
 
-// ResumeCandidacy lets this server stand for election again, if no other has been elected.
+// ResumeCandidacy makes this server eligible again after a step-down, and restarts the election if there is no leader
+// yet.
 func (m *Machine) ResumeCandidacy() []Effect {
 	if !m.yielding {
 		return nil
@@ -36,7 +37,8 @@ func (m *Machine) ResumeCandidacy() []Effect {
 	return m.restartIfIdle()
 }
 
-// Shutdown ends the term gracefully, so that another server can take over, and then stops this server.
+// Shutdown ends the leader or follower role gracefully, so that another server can take over, and then stops this
+// server.
 func (m *Machine) Shutdown() []Effect {
 	if m.shuttingDown = true; m.hasRole() {
 		return []Effect{StopRole{}}

@@ -24,9 +24,9 @@ func (c Config) WithFormer(former []Config) Config {
 	return c
 }
 
-// CountBy returns the configuration by which a server counts votes when its configuration file says c. used holds the
-// persisted rules that the server has used since it last served clients. If c's rule is new, it is appended in store,
-// which the server must persist before it votes.
+// CountBy returns the configuration by which a server counts votes, given the configuration c from its zoo.cfg. used
+// holds the persisted quorum rules that the server has used since it last served clients. store is used, plus c's rule
+// if that is new; the server must persist store before it votes.
 func (c Config) CountBy(used []string) (counted Config, store []string, err error) {
 	var former []Config
 	for _, rule := range used {
@@ -42,8 +42,9 @@ func (c Config) CountBy(used []string) (counted Config, store []string, err erro
 	return c.WithFormer(former), used, nil
 }
 
-// OtherVoters returns the voters of the most recent rule in used that has a voter other than self, or nil if there is
-// none. Such a server must not run standalone: the other voters may still be running (split brain).
+// OtherVoters returns the voters of the most recent quorum rule in used that has a voter other than self, or nil if
+// there is none. If there is one, the server must not run standalone, because the other voters may still be running
+// (split brain).
 func OtherVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
 	for _, rule := range slices.Backward(used) {
 		c, err := ParseConfig(rule)
@@ -57,8 +58,8 @@ func OtherVoters(self wire.ServerID, used []string) ([]wire.ServerID, error) {
 	return nil, nil
 }
 
-// WithoutFormer returns c without Former. The former rules can be dropped once a quorum under each of them has the leader's
-// history.
+// WithoutFormer returns c without Former. The former rules can be dropped once a quorum under each of them has the
+// leader's history.
 func (c Config) WithoutFormer() Config {
 	c.Former = nil
 	return c
@@ -67,8 +68,8 @@ func (c Config) WithoutFormer() Config {
 // maxCompared is the largest number of voters for which QuorumsIntersect enumerates all subsets.
 const maxCompared = 12
 
-// QuorumsIntersect reports whether every quorum of a intersects every quorum of b. With groups and more than maxCompared
-// voters, it conservatively reports true only for identical rules.
+// QuorumsIntersect reports whether every quorum of a intersects every quorum of b. With groups and more than
+// maxCompared voters, it conservatively reports true only for identical rules.
 func QuorumsIntersect(a, b Config) bool {
 	if !a.Groups.IsHierarchical() && !b.Groups.IsHierarchical() {
 		return intersectByCount(a.Voters, b.Voters)
@@ -90,8 +91,8 @@ func QuorumsIntersect(a, b Config) bool {
 	return true
 }
 
-// intersectByCount is QuorumsIntersect for majorities. Each majority needs a minimum number of the voters common to both sets.
-// If the two minimums add up to more than there are common voters, the majorities must overlap.
+// intersectByCount is QuorumsIntersect for majorities. Each majority needs a minimum number of the voters common to
+// both sets. If the two minimums add up to more than there are common voters, the majorities must overlap.
 func intersectByCount(a, b []wire.ServerID) bool {
 	common := 0
 	for _, id := range a {
@@ -103,8 +104,8 @@ func intersectByCount(a, b []wire.ServerID) bool {
 	return missing(a)+missing(b) > common
 }
 
-// QuorumRuleText returns what quorums depend on: the voters, the groups and the weights, a line for each. ParseConfig
-// reads it.
+// QuorumRuleText serializes everything that determines a quorum: the voters, groups and weights, one per line.
+// ParseConfig reads the result.
 func (c Config) QuorumRuleText() string {
 	var b strings.Builder
 	for _, id := range c.Voters {

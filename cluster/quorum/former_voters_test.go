@@ -29,7 +29,7 @@ func TestIntersect_MatchesBruteForce(t *testing.T) {
 		}
 	}
 	if meet == 0 || meet == 100 {
-		t.Errorf("%d of 100 pairs meet", meet)
+		t.Errorf("%d of 100 pairs intersect, want some but not all", meet)
 	}
 }
 
@@ -66,8 +66,8 @@ func TestIntersect_HandlesManyVoters(t *testing.T) {
 	}
 }
 
-// TestConfig_OldQuorumIsRequiredUntilItAgrees: a server that weighs more than the others together decides alone only once a quorum by the former
-// rule agrees.
+// TestConfig_OldQuorumIsRequiredUntilItAgrees: a server that outweighs all others is a quorum by itself only after the
+// former quorum rule has been dropped.
 func TestConfig_OldQuorumIsRequiredUntilItAgrees(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
@@ -78,15 +78,15 @@ func TestConfig_OldQuorumIsRequiredUntilItAgrees(t *testing.T) {
 		t.Errorf("config = %+v, want the former quorum rule to count besides the new one", c)
 	}
 	if !c.WithoutFormer().Quorum().IsQuorum(alone) {
-		t.Error("the former rule counts for ever")
+		t.Error("the former rule still applies after WithoutFormer")
 	}
 	if one := same.WithFormer([]Config{{Voters: []wire.ServerID{1, 2, 3, 4}}}); one.Former != nil {
-		t.Errorf("any two majorities meet: %+v", one)
+		t.Errorf("Former = %+v, want none, since all majorities intersect", one)
 	}
 }
 
-// TestConfig_EditedZooCfgNeedsOldAndNewQuorum: after the configuration file changes, a server persists both rules. A server with no persisted
-// rule has never served.
+// TestConfig_EditedZooCfgNeedsOldAndNewQuorum: after the configuration file changes, a server persists both rules. A
+// server with no persisted rule has never served.
 func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 	same := Config{Voters: []wire.ServerID{1, 2, 3}}
 	heavy := same
@@ -105,7 +105,7 @@ func TestConfig_EditedZooCfgNeedsOldAndNewQuorum(t *testing.T) {
 		}
 	}
 	if _, _, err := heavy.CountBy([]string{"group.1=x"}); err == nil {
-		t.Error("a damaged rule is ignored")
+		t.Error("CountBy accepted a malformed rule")
 	}
 }
 
@@ -115,7 +115,7 @@ func TestConfig_RuleRoundTrips(t *testing.T) {
 		c := grouped(rnd)
 		got, err := ParseConfig(c.QuorumRuleText())
 		if err != nil || !slices.Equal(got.Voters, c.Voters) || got.QuorumRuleText() != c.QuorumRuleText() || !reflect.DeepEqual(got.Groups.Of, c.Groups.Of) {
-			t.Fatalf("%+v came back as %+v, %v", c, got, err)
+			t.Fatalf("%+v was parsed back as %+v, %v", c, got, err)
 		}
 	}
 }

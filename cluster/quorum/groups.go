@@ -125,12 +125,13 @@ func (g Groups) String(voters []wire.ServerID) string {
 	return b.String()
 }
 
-// Hierarchy is the rule for groups: a quorum has more than half of the weight in more than half of the groups.
+// Hierarchy is ZooKeeper's hierarchical quorum rule: a quorum has more than half of the weight in more than half of the
+// groups.
 type Hierarchy struct{ groups []group }
 
 type group struct {
-	total   int64      // weight of all its members, also of those without a vote
-	members []weighted // those with a vote and a weight
+	total   int64      // total weight of the group, including non-voters
+	members []weighted // the voters with a nonzero weight
 }
 
 type weighted struct {

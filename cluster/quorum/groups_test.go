@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// grouped draws an ensemble with groups, some of whose members have no vote or no weight.
+// grouped returns a random configuration with groups, in which some members have no vote or no weight.
 func grouped(rnd *rand.Rand) Config {
 	c := Config{Groups: Groups{Of: map[wire.ServerID]int64{}, Weights: map[wire.ServerID]int64{}}}
 	for id := wire.ServerID(1); id <= wire.ServerID(3+rnd.Intn(7)); id++ {
@@ -39,7 +39,7 @@ func TestHierarchy_MatchesBruteForce(t *testing.T) {
 			if have := reached(acked, z); wins(c, have) {
 				want = z
 			} else if c.Quorum().IsQuorum(have) {
-				t.Fatalf("%+v: %v win", c, have)
+				t.Fatalf("%+v: %v count as a quorum, want no quorum", c, have)
 			}
 		}
 		if got := c.Quorum().Committed(acked); got != want {
@@ -56,7 +56,8 @@ func reached(acked map[wire.ServerID]wire.Zxid, z wire.Zxid) map[wire.ServerID]b
 	return have
 }
 
-// wins is Apache's rule: more than half of the groups with a weight, each by more than half of its weight.
+// wins implements Apache ZooKeeper's rule: a quorum has more than half of the weight in more than half of the groups
+// with nonzero weight.
 func wins(c Config, votes map[wire.ServerID]bool) bool {
 	total, sum := map[int64]int64{}, map[int64]int64{}
 	for id, g := range c.Groups.Of {
@@ -87,7 +88,7 @@ func TestHierarchy_AnyTwoQuorumsIntersect(t *testing.T) {
 			other[id] = !one[id]
 		}
 		if q := c.Quorum(); q.IsQuorum(one) && q.IsQuorum(other) {
-			t.Fatalf("%+v: both %v and all others win", c, one)
+			t.Fatalf("%+v: both %v and its complement are quorums", c, one)
 		}
 	}
 }
@@ -132,6 +133,6 @@ func TestConfig_OnlyVotersWithWeightMayLead(t *testing.T) {
 		t.Errorf("config = %+v, %v; want only server 1 eligible to lead, and server 2 a voter", c, err)
 	}
 	if !(Config{Next: &c}).MayLead(1) {
-		t.Error("a voter of the next list may not lead")
+		t.Error("MayLead = false for a voter of the next configuration")
 	}
 }

@@ -1,5 +1,5 @@
-// Package quorum decides which sets of servers are a quorum: by majority, or by groups and weights. It has
-// only data and functions without side effects.
+// Package quorum decides which sets of servers are a quorum: by majority, or by groups and weights. It has only data
+// types and pure functions.
 package quorum
 
 import (
@@ -44,8 +44,9 @@ func MayBootstrap(all bool, servers ...peermsg.LogPosition) bool {
 	return true
 }
 
-// ComparePositions orders two log positions by current epoch, then by last zxid. An empty log sorts before any other, even if
-// its epoch is later: either nothing was committed in that epoch, or another server that entered it has the records.
+// ComparePositions orders two log positions by current epoch, then by last zxid. An empty log sorts before any other,
+// even if its epoch is later: either nothing was committed in that epoch, or another server that entered it has the
+// records.
 func ComparePositions(a, b peermsg.LogPosition) int {
 	if (a.LastZxid == 0) != (b.LastZxid == 0) {
 		return cmp.Compare(a.LastZxid, b.LastZxid)

@@ -9,8 +9,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestMajority_MatchesBruteForce compares with the definition: the highest zxid that
-// more than half have reached.
+// TestMajority_MatchesBruteForce compares Committed with its definition: the highest zxid that more than half of the
+// voters have acknowledged.
 func TestMajority_MatchesBruteForce(t *testing.T) {
 	rnd := rand.New(rand.NewSource(1))
 	for range 2000 {
@@ -36,7 +36,7 @@ func TestMajority_MatchesBruteForce(t *testing.T) {
 			}
 		}
 		if got := m.IsQuorum(votes); got != (2*yes > n) {
-			t.Fatalf("Won with %d of %d votes = %v", yes, n, got)
+			t.Fatalf("IsQuorum with %d of %d votes = %v", yes, n, got)
 		}
 	}
 }
@@ -56,7 +56,8 @@ func brute(voters []wire.ServerID, acked map[wire.ServerID]wire.Zxid) (best wire
 	return best
 }
 
-// TestMayBootstrap_OnlyIfNoServerHasServed: a server that may have lost its log counts only where it can have lost nothing.
+// TestMayBootstrap_OnlyIfNoServerHasServed: a server without an intact log counts towards a quorum only if no record
+// can have been lost.
 func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 	lostLog, empty := peermsg.LogPosition{LostLog: true}, peermsg.LogPosition{CurrentEpoch: 2, LogIntact: true}
 	data, imported := peermsg.LogPosition{CurrentEpoch: 2, LastZxid: 7, LogIntact: true}, peermsg.LogPosition{LastZxid: 7}
@@ -69,18 +70,18 @@ func TestMayBootstrap_OnlyIfNoServerHasServed(t *testing.T) {
 		{[]peermsg.LogPosition{copied, imported, lostLog}, false, true}, {[]peermsg.LogPosition{damaged, damaged, damaged}, false, false},
 		{[]peermsg.LogPosition{damaged, lostLog}, false, false}, {[]peermsg.LogPosition{damaged, imported}, false, false}} {
 		if some, all := MayBootstrap(false, c.servers...), MayBootstrap(true, c.servers...); some != c.some || all != c.allThere {
-			t.Errorf("%+v: %v, and %v if these are all voters", c.servers, some, all)
+			t.Errorf("%+v: MayBootstrap = %v, and %v if all voters are present", c.servers, some, all)
 		}
 	}
 }
 
-// TestCompare_OrdersByEpochThenZxid: a server with a record comes after one without, whatever epochs they have entered.
+// TestCompare_OrdersByEpochThenZxid: a log with a record ranks above an empty log, whatever their epochs.
 func TestCompare_OrdersByEpochThenZxid(t *testing.T) {
 	order := []peermsg.LogPosition{{}, {CurrentEpoch: 9}, {CurrentEpoch: 1, LastZxid: 8}, {CurrentEpoch: 1, LastZxid: 9}, {CurrentEpoch: 2, LastZxid: 3}}
 	for i, a := range order {
 		for j, b := range order {
 			if got := ComparePositions(a, b); got != cmp.Compare(i, j) {
-				t.Errorf("Compare(%+v, %+v) = %d, want %d", a, b, got, cmp.Compare(i, j))
+				t.Errorf("ComparePositions(%+v, %+v) = %d, want %d", a, b, got, cmp.Compare(i, j))
 			}
 		}
 	}

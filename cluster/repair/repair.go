@@ -1,11 +1,11 @@
-// Package repair decides whether a server with damaged files may discard them and copy the data from its peers. It follows
-// protocol-aware recovery (Alagappan et al., FAST 2018): a server whose log may be incomplete does not vote, and local data are
-// given up only when they are known to be redundant.
+// Package repair decides whether a server with damaged files may discard them and copy the data from its peers. It
+// follows protocol-aware recovery (Alagappan et al., FAST 2018): a server whose log may be incomplete does not vote,
+// and local data are given up only when they are known to be redundant.
 //
-// Invariant: a repair never discards the last copy of an acknowledged write. Such a write is on a quorum, and any two quorums
-// intersect. So if a quorum of intact, synchronized servers exists without the damaged one, one of them has the write. The argument
-// needs no fresh answers. It does need that two damaged servers never count each other: a server reports its damage to others before
-// it asks them.
+// Invariant: a repair never discards the last copy of an acknowledged write. Such a write is on a quorum, and any two
+// quorums intersect. So if a quorum of intact, synchronized servers exists without the damaged one, one of them has the
+// write. The argument needs no fresh answers. It does need that two damaged servers never count each other: a server
+// reports its damage to others before it asks them.
 //
 // The package does no I/O, reads no clock and starts no goroutine.
 package repair
@@ -25,11 +25,11 @@ const (
 	RepairWindow = 24 * time.Hour
 )
 
-// Policy has what decides whether a server may repair itself at all.
+// Policy holds the settings and history that decide whether a server may repair itself at all.
 type Policy struct {
 	Enabled        bool
 	HasPeers       bool
-	TrustEmpty     bool            // the emptied server would vote at once
+	TrustEmpty     bool            // trustEmptyServers is set, so the emptied server would vote at once
 	PastRepairAges []time.Duration // how long ago each earlier repair was
 }
 
@@ -66,7 +66,7 @@ func (p Policy) Refusal() Refusal {
 	return NotRefused
 }
 
-// LocalData is what a damaged server still knows about its data.
+// LocalData is what a server with corrupt files still knows about its data.
 type LocalData struct {
 	Self          wire.ServerID
 	ClusterID     string    // the cluster id; "" if it is not known
@@ -74,36 +74,38 @@ type LocalData struct {
 	Empty         bool      // the log is known to have had no records
 }
 
-// Peer is another server's answer, with the configuration in it parsed.
+// Peer is a peer's answer to a health probe, with its configuration parsed.
 type Peer struct {
 	peermsg.Health
 	Config quorum.Config
 }
 
-// Verdict is the outcome of one round of questions.
+// Verdict is the outcome of probing the peers once.
 type Verdict int
 
-// The verdicts. All but SafeToRepair mean that the server asks again later.
+// The verdicts. After any but SafeToRepair, the server probes its peers again later.
 const (
-	// NoQuorum says that the intact peers that serve are no quorum.
+	// NoQuorum means that the intact, serving peers do not form a quorum.
 	NoQuorum Verdict = iota
 	// SafeToRepair says that the damaged data are redundant.
 	SafeToRepair
-	// UnknownCluster says that the damaged files do not tell which cluster they are from.
+	// UnknownCluster means that the cluster id cannot be read from the damaged files.
 	UnknownCluster
-	// OtherCluster says that only servers of another cluster serve.
+	// OtherCluster means that all serving peers belong to another cluster.
 	OtherCluster
-	// PeersLackWrites says that the quorum lacks a record that this server knows to be committed. Its disks were rolled back.
+	// PeersLackWrites means that the quorum lacks a record that this server knows to be committed, so the peers' disks
+	// must have been rolled back.
 	PeersLackWrites
 )
 
-// Decide returns whether the answers allow a repair, and the healthy servers that count, in order.
+// Decide returns whether the peers' answers allow a repair, and the sorted ids of the healthy peers that count towards
+// the quorum.
 func Decide(l LocalData, peers []Peer) (v Verdict, healthy []wire.ServerID) {
 	if l.ClusterID == "" && !l.Empty {
 		return UnknownCluster, nil
 	}
 	votes, foreign, complete := make(map[wire.ServerID]bool), false, false
-	var newest *Peer // it has the latest configuration
+	var newest *Peer // the peer with the latest log, and so the latest configuration
 	for i := range peers {
 		p := &peers[i]
 		switch {

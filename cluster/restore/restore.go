@@ -1,8 +1,8 @@
-// Package restore decides whether a server that was restored from a backup may work with another server, and tells operators what each
-// of the two has. It does no I/O.
+// Package restore decides whether a server that was restored from a backup may work with another server, and tells
+// operators what each of the two has. It does no I/O.
 //
-// Invariant: no election decides between a backup and live data, or between two backups. Servers that disagree refuse each other and
-// keep their data, so the outcome does not depend on the order in which they start.
+// Invariant: no election decides between a backup and live data, or between two backups. Servers that disagree refuse
+// each other and keep their data, so the outcome does not depend on the order in which they start.
 package restore
 
 import (
@@ -17,14 +17,16 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// CheckCompatible returns why two servers must not link, or nil if no restore stands between them. replaced has the ids of the ensembles whose
-// data a restore has replaced on this server. Two servers that both serve are a split brain, which CheckCompatible leaves to fencing.
+// CheckCompatible returns an error if a restore from backup prevents two servers from linking. replaced has the cluster
+// ids of the data that restores have replaced on this server. If both servers are serving, there is a split brain,
+// which CheckCompatible leaves to fencing.
 func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
 	if !own.Leaderless && !other.Leaderless || own.ClusterID == other.ClusterID && own.ClusterID != node.ImportedID {
 		return nil
 	}
 	ownRestored, otherRestored := own.Restore.ID != "", other.Restore.ID != ""
-	// A restore by commit a337e7b8 left no record. Such a server rejoins the ensemble that it replaced, if that has a quorum.
+	// Older releases (commit a337e7b8) did not record a restore. A server that they restored rejoins the ensemble that
+	// it replaced, if that ensemble has a quorum.
 	wasReplaced := slices.Contains(replaced, other.ClusterID) && other.ClusterID != own.StoredData.ClusterID && (ownRestored || other.Leaderless)
 	switch {
 	case wasReplaced:
@@ -41,15 +43,16 @@ func CheckCompatible(own, other peermsg.Hello, replaced []string) error {
 	return nil
 }
 
-// conflict explains the refusal between a restored server and one with live data. Neither remedy discards the live data.
+// conflict returns the error for a restored server that meets a server with live data. Neither of the remedies that it
+// names discards the live data.
 func conflict(restored, live peermsg.Hello, liveHas string) error {
 	return fmt.Errorf("server %d %s; %s. Nothing is replaced. To keep the data of server %d, undo the restore on server %[1]d; "+
 		"to go back to the backup, stop every server that was left out, and restore the same backup there. See 'troupe help recovery'",
 		restored.Server, restoredFrom(restored), liveHas, live.Server)
 }
 
-// differentBackups explains the refusal between two restored servers. One that serves may have taken writes since, which the first
-// remedy keeps.
+// differentBackups returns the error for two servers that were restored from different backups. If one of them is
+// serving, it may have accepted writes since, so the first remedy keeps its data.
 func differentBackups(a, b peermsg.Hello) error {
 	if !b.Leaderless || a.Leaderless && b.Server < a.Server {
 		a, b = b, a
@@ -62,7 +65,8 @@ func differentBackups(a, b peermsg.Hello) error {
 	return fmt.Errorf("different backups were restored: %s; %s. Nothing is replaced. %s. See 'troupe help recovery'", DescribeData(a), DescribeData(b), remedy)
 }
 
-// DescribeData says what data a server has. It ranks nothing: the time of the last write does not tell which data an operator wants.
+// DescribeData describes a server's data for an operator. It recommends nothing, because the time of the last write
+// does not show which data the operator wants.
 func DescribeData(h peermsg.Hello) string {
 	if h.Restore.ID != "" {
 		return fmt.Sprintf("server %d %s", h.Server, restoredFrom(h))
@@ -77,7 +81,7 @@ func restoredFrom(h peermsg.Hello) string {
 	return "was " + DescribeRestorePoint(h.Restore) + serving(!h.Leaderless)
 }
 
-// DescribeRestorePoint returns the words by which every message names a restore.
+// DescribeRestorePoint returns the phrase that all messages use for a restore.
 func DescribeRestorePoint(p peermsg.RestorePoint) string {
 	return "restored from a backup of " + utc(p.Time)
 }
@@ -98,12 +102,13 @@ func serving(is bool) string {
 
 func utc(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// DecideJoin decides for a self-managed server that has no id yet, when it finds a member of an ensemble. Both results are zero if the
-// ordinary rules for joining apply.
+// DecideJoin applies the restore rules when a self-managed server without an id finds a member of an ensemble. Both
+// results are zero if the ordinary rules for joining apply.
 //
-// A server that was restored onto an empty disk takes the id that its address has, if the member was restored from the same backup
-// and nothing has been written since: no disk has acknowledged anything under that id which this one lacks. It does not ask to join an
-// ensemble with other data, because the leader would replace a member by a server that it then refuses.
+// A server that was restored onto an empty disk takes the id listed for its address, if the member was restored from
+// the same backup and nothing has been written since. That is safe because nothing that this server lacks was
+// acknowledged under that id. The server does not ask to join an ensemble with other data, because the leader would
+// replace a member with it and then refuse its link.
 func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict string) {
 	if own.Restore.ID == "" || own.ID != 0 {
 		return 0, ""
@@ -117,7 +122,8 @@ func DecideJoin(own, member peermsg.NodeInfo) (memberID wire.ServerID, conflict 
 		return 0, ""
 	case member.Restore.ID != "":
 		has = "was " + DescribeRestorePoint(member.Restore)
-	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedID): // it may have received the same backup from its leader
+	case member.ClusterID == "" || strings.HasPrefix(member.ClusterID, node.ImportedID):
+		// the member may have received the same backup from its leader
 		return 0, ""
 	}
 	return 0, fmt.Sprintf("this server was %s; server %d %s%s. Nothing is replaced. To keep the data of server %[2]d, empty this server's dataDir and dataLogDir and start it again; "+

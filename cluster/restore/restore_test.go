@@ -37,7 +37,7 @@ func TestRestoredServer_RefusesPeersWithOtherData(t *testing.T) {
 	} {
 		err := CheckCompatible(c.own, c.other, c.replaced)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: Check = %v, want %q", name, err, c.want)
+			t.Errorf("%s: CheckCompatible = %v, want %q", name, err, c.want)
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 // rest to the leader. It lives as long as one leader or follower role. After End it does nothing; connections close, or
 // retry with the next role.
 //
-// A role starts without the server's local sessions, because read-only mode may still be using them. OwnLocalSessions hands them
-// over before the first client request. Until then, committed records may upgrade some of them, so Clients collects the
-// ids of created sessions for OwnLocalSessions. If the role ends first, End returns these ids.
+// A role starts without the server's local sessions, because read-only mode may still be using them. OwnLocalSessions
+// hands them over before the first client request. Until then, committed records may upgrade some of them, so Clients
+// collects the ids of created sessions for OwnLocalSessions. If the role ends first, End returns these ids.
 type Clients struct {
 	*Forwarder
 	local   *Local           // nil unless this role owns the server's local sessions
@@ -29,8 +29,8 @@ func NewClients(join peermsg.JoinID, keepsLocal bool) *Clients {
 	return &Clients{Forwarder: NewForwarder(join), awaits: keepsLocal}
 }
 
-// OwnLocalSessions takes over the server's local sessions when the server starts serving. It returns false and does nothing if this
-// role already owns them or has ended.
+// OwnLocalSessions takes over the server's local sessions when the server starts serving. It returns false and does
+// nothing if this role already owns them or has ended.
 func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
 	if !c.awaits {
 		return false
@@ -41,8 +41,8 @@ func (c *Clients) OwnLocalSessions(local *Local, now time.Duration) bool {
 	return true
 }
 
-// End releases the local sessions and drops the pending requests. If OwnLocalSessions was never called, it returns the sessions
-// created meanwhile, which must be passed to Local.MarkGlobal before the next OwnLocalSessions.
+// End releases the local sessions and drops the pending requests. If OwnLocalSessions was never called, it returns the
+// sessions created meanwhile, which must be passed to Local.MarkGlobal before the next OwnLocalSessions.
 func (c *Clients) End() (created []wire.SessionID) {
 	c.Forwarder.End()
 	created = c.created
@@ -51,8 +51,8 @@ func (c *Clients) End() (created []wire.SessionID) {
 }
 
 // Admit attaches a connection to a session. It returns either the answer or a request for the leader. inForce is the
-// cluster version of the last record applied here. If local sessions are enabled, new sessions are local from
-// schema.ClusterVersionLocalSessions on, when all members can read their writes.
+// cluster version of the last record applied here. If local sessions are enabled, new sessions are local only from
+// schema.ClusterVersionLocalSessions on, because only then can all members read their writes.
 func (c *Clients) Admit(q *Admit, inForce uint8, now time.Duration) (Answer, *peermsg.OpenSessionRequest) {
 	switch {
 	case c.over:

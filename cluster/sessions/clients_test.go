@@ -8,8 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestClients_RouteLocalAndGlobalSessions: local sessions are handled here, and all others by the leader. After End there is no answer, since the
-// session may continue under the next leader.
+// TestClients_RouteLocalAndGlobalSessions: the server handles its local sessions itself, and forwards all others to the
+// leader. After End it answers nothing, since the session may continue under the next leader.
 func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 	const inForce = schema.ClusterVersionLocalSessions
 	local := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
@@ -18,7 +18,7 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 	a, ask := c.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, inForce, 0)
 	mine, ok := a.(Attach)
 	if !ok || ask != nil {
-		t.Fatalf("a new session: %+v, the leader is asked %+v", a, ask)
+		t.Fatalf("new session: answer = %+v, forwarded = %+v; want a local Attach", a, ask)
 	}
 	write := schema.Record{Op: wire.OpSetData, Session: mine.Session, SessionGeneration: mine.Generation, Flags: schema.FlagLocal}
 	for name, x := range map[string]struct {
@@ -35,25 +35,25 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 		"unknown, without local sessions":         {NewClients(7, false), Admit{Conn: 4, Session: 8, PasswordUnverified: true}, inForce, false, RefuseSession{4}},
 	} {
 		if a, ask := x.clients.Admit(&x.q, x.inForce, 0); a != x.answer || (ask != nil) != x.asks || ask != nil && ask.JoinID != 7 {
-			t.Errorf("%s: %+v, the leader is asked %+v", name, a, ask)
+			t.Errorf("%s: unexpected answer %+v or forwarded request %+v", name, a, ask)
 		}
 	}
 	if n := len(c.FilterWrites([]schema.Record{write})); n != 1 || !c.Touch(mine.Session, 0) || c.Touch(8, 0) {
-		t.Errorf("%d writes go to the leader, or it is told of the wrong clients", n)
+		t.Errorf("%d writes were forwarded, want 1; or Touch confused local and global sessions", n)
 	}
 	c.End()
 	for _, unchecked := range []bool{false, true} {
 		q := &Admit{Session: mine.Session, Password: []byte("a"), PasswordUnverified: unchecked}
 		if a, ask := c.Admit(q, inForce, 0); a != nil || ask != nil {
-			t.Errorf("when the term is over: %+v, the leader is asked %+v", a, ask)
+			t.Errorf("after End: answer = %+v, forwarded = %+v; want neither", a, ask)
 		}
 	}
 	if n := len(c.FilterWrites([]schema.Record{write})); n != 0 || !c.Touch(8, 0) {
-		t.Errorf("when the term is over, %d writes go to the leader, or it is told of clients", n)
+		t.Errorf("after End: %d writes were forwarded, want 0; or Touch returned false", n)
 	}
 	next := NewClients(8, true)
 	if over := next.Tick(time.Hour); len(over) != 0 {
-		t.Errorf("%v have expired, and their clients could not come back", over)
+		t.Errorf("sessions %v expired before the server was serving", over)
 	}
 	next.OwnLocalSessions(local, 0)
 	over := 0
@@ -61,12 +61,13 @@ func TestClients_RouteLocalAndGlobalSessions(t *testing.T) {
 		over += len(next.Tick(now))
 	}
 	if over != 1 {
-		t.Errorf("%d sessions are over", over)
+		t.Errorf("%d sessions expired, want 1", over)
 	}
 }
 
-// TestClients_UpgradedSessionDoesNotBecomeLocalAgain: the leader fails during the upgrade of a local session. If the upgrade has committed by the time
-// this server serves again, under whichever leader, the session must not become local again.
+// TestClients_UpgradedSessionDoesNotBecomeLocalAgain: the leader fails during the upgrade of a local session. If the
+// upgrade has committed by the time this server serves again, under whichever leader, the session must not become local
+// again.
 func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 	const inForce = schema.ClusterVersionLocalSessions
 	for name, x := range map[string]struct{ earlier, present bool }{
@@ -81,10 +82,10 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		s := answer.(Attach)
 		ephemeral := schema.Record{Op: wire.OpCreate, Session: s.Session, SessionGeneration: s.Generation}
 		if passed := first.FilterWrites([]schema.Record{ephemeral}); len(passed) != 2 || passed[0].Op != wire.OpCreateSession {
-			t.Fatalf("%s: the leader gets %+v", name, passed)
+			t.Fatalf("%s: forwarded %+v, want a CreateSession and the write", name, passed)
 		}
 		if rest := first.End(); len(rest) != 0 {
-			t.Errorf("%s: a term that had the local sessions gives back %v", name, rest)
+			t.Errorf("%s: End returned %v, want nothing from a role that owned the local sessions", name, rest)
 		}
 
 		created := []schema.Record{{Op: wire.OpSetData, Session: 8}, {Op: wire.OpCreateSession, Session: s.Session}}
@@ -94,23 +95,23 @@ func TestClients_UpgradedSessionDoesNotBecomeLocalAgain(t *testing.T) {
 		}
 		local.MarkGlobal(short.End())
 		if short.OwnLocalSessions(local, 0) {
-			t.Errorf("%s: a term that is over takes the local sessions", name)
+			t.Errorf("%s: OwnLocalSessions succeeded after End", name)
 		}
 		if x.present {
 			next.Committed(created)
 		}
 		if !next.OwnLocalSessions(local, 0) || next.OwnLocalSessions(local, 0) {
-			t.Errorf("%s: the next term does not take the local sessions, or takes them twice", name)
+			t.Errorf("%s: OwnLocalSessions of the next role did not succeed exactly once", name)
 		}
 		back := &Admit{Session: s.Session, TimeoutMillis: 60_000, Password: []byte("a"), PasswordUnverified: true, MissingAfterSync: true}
 		answer, _ = next.Admit(back, inForce, 0)
 		if _, attached := answer.(Attach); attached == (x.earlier || x.present) {
-			t.Errorf("%s: the client gets %+v", name, answer)
+			t.Errorf("%s: unexpected answer %+v", name, answer)
 		}
 	}
 }
 
-// versions are learners that support supportedVersion, and have applied records of version inForce.
+// versions is a fake Learners that supports supportedVersion, and has applied records of cluster version inForce.
 type versions struct {
 	learners
 	supportedVersion, inForce *uint8
@@ -121,7 +122,8 @@ func (v versions) ProposalClusterVersion() (uint8, []wire.ServerID, []wire.Serve
 }
 func (v versions) AppliedClusterVersion() uint8 { return *v.inForce }
 
-// TestLeader_RaisesClusterVersionWhenIdle: a single no-op record activates the cluster version for local sessions once all members support it.
+// TestLeader_RaisesClusterVersionWhenIdle: a single no-op record activates the cluster version for local sessions once
+// all members support it.
 func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 	supportedVersion, inForce := uint8(schema.ClusterVersionLocalSessions-1), uint8(schema.ClusterVersionLocalSessions-1)
 	servers := versions{supportedVersion: &supportedVersion, inForce: &inForce}
@@ -129,13 +131,13 @@ func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 		l := NewLeader(1, servers)
 		l.LocalSessions = local
 		if early := l.RaiseClusterVersion(nil); len(early) != 0 {
-			t.Errorf("before the sessions are known: %+v", early)
+			t.Errorf("effects before Begin = %+v, want none", early)
 		}
 		return l, l.Begin(SessionList{Epoch: 1, TickInterval: time.Second}, 0, nil)
 	}
 	l, out := begin(true)
 	if out = l.RaiseClusterVersion(out); len(out) != 0 {
-		t.Errorf("before all servers support it: %+v", out)
+		t.Errorf("effects before all servers support the version = %+v, want none", out)
 	}
 	supportedVersion++
 	out = l.RaiseClusterVersion(l.RaiseClusterVersion(nil))
@@ -143,13 +145,13 @@ func TestLeader_RaisesClusterVersionWhenIdle(t *testing.T) {
 		t.Errorf("effects = %+v, want the proposal of one no-op record", out)
 	}
 	if _, out := begin(false); len(out) != 0 {
-		t.Errorf("without local sessions: %+v", out)
+		t.Errorf("effects without local sessions = %+v, want none", out)
 	}
 	if _, out := begin(true); len(out) != 1 {
-		t.Errorf("in the next term: %+v", out)
+		t.Errorf("effects under the next leader = %+v, want one proposal", out)
 	}
 	inForce++
 	if _, out := begin(true); len(out) != 0 {
-		t.Errorf("when they are in force: %+v", out)
+		t.Errorf("effects once the version is active = %+v, want none", out)
 	}
 }

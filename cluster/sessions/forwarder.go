@@ -9,7 +9,7 @@ import (
 // Forwarder forwards the session requests of one server's clients to the leader, and matches each reply to its client.
 type Forwarder struct {
 	join    peermsg.JoinID
-	ticket  uint64            // number of the last request
+	ticket  uint64            // id of the last request
 	admits  map[uint64]*Admit // pending requests, by ticket
 	syncs   map[uint64]any    // pending syncs, by ticket
 	touched map[wire.SessionID]struct{}
@@ -23,14 +23,14 @@ type Admit struct {
 	TimeoutMillis int32     // session timeout, in milliseconds
 	Password      []byte    // the password for a new session, or the unverified one that the client has sent
 	Auth          []wire.ID // the client's identities
-	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a local
-	// session.
+	// PasswordUnverified is true if the session is not in the tree, so Password has not been verified. It can only be a
+	// local session.
 	PasswordUnverified bool
 	// MissingAfterSync is true if the session is still not in the tree after a sync.
 	MissingAfterSync bool
 }
 
-// Other messages of a server's connections to the leader.
+// Further requests that a server's connections make of the leader.
 type (
 	// Submit asks the leader to propose the writes of one connection.
 	Submit struct{ Requests []schema.Record }
@@ -53,8 +53,8 @@ type (
 	}
 	// RefuseSession tells a connection that its session is closed or closing.
 	RefuseSession struct{ Conn uint64 }
-	// Redirect makes a client try another server. This one has no leader, and the last leader may have upgraded the
-	// session to a global one.
+	// Redirect makes a client try another server. This server has no leader, and the last leader may have upgraded the
+	// client's local session to a global one.
 	Redirect struct{ Conn uint64 }
 	// SessionMoved closes the session's connection if its generation is lower than Generation.
 	SessionMoved struct {
@@ -86,14 +86,15 @@ func (a *Forwarder) Admit(q *Admit) *peermsg.OpenSessionRequest {
 	return &peermsg.OpenSessionRequest{JoinID: a.join, RequestID: a.ticket, Session: q.Session, Timeout: q.TimeoutMillis, Password: q.Password}
 }
 
-// Sync asks for the last proposed zxid; answered by an AwaitZxid that carries waiting.
+// Sync returns a request for the leader's last proposed zxid. The reply becomes an AwaitZxid that carries waiting.
 func (a *Forwarder) Sync(waiting any) *peermsg.SyncRequest {
 	a.ticket++
 	a.syncs[a.ticket] = waiting
 	return &peermsg.SyncRequest{JoinID: a.join, RequestID: a.ticket}
 }
 
-// independent is a ticket bit that marks a sync whose connection has no write in flight. Older leaders just echo it.
+// independent is a bit in a sync's request id, set if the connection has no write in flight. Older leaders just echo
+// it.
 const independent = 1 << 63
 
 // IndependentSync is like Sync, for a connection that has no write in flight.
@@ -114,8 +115,8 @@ func (a *Forwarder) Touch(id wire.SessionID) {
 	}
 }
 
-// TakeTouched returns the message that reports the sessions active since the last call, or nil if there are none. It must
-// be called every ForwardInterval.
+// TakeTouched returns the message that reports the sessions active since the last call, or nil if there are none. It
+// must be called every ForwardInterval.
 func (a *Forwarder) TakeTouched() *peermsg.TouchSessions {
 	if len(a.order) == 0 {
 		return nil
@@ -154,7 +155,8 @@ func (a *Forwarder) Received(m peermsg.PeerMessage) Answer {
 		delete(a.syncs, m.RequestID)
 		return AwaitZxid{waiting, m.Zxid}
 	case *peermsg.SessionMovedNotice:
-		return SessionMoved{m.Session, m.Generation} // valid from an earlier leader too: the generation shows whether it is stale
+		// even from an earlier leader, since the generation shows staleness
+		return SessionMoved{m.Session, m.Generation}
 	}
 	return nil
 }

@@ -32,14 +32,15 @@ type Leader struct {
 
 // Learners are the servers that follow a leader. Package zab's Leader implements this.
 type Learners interface {
-	// Serves reports whether a learner serves clients, in the given attempt to join.
+	// Serves reports whether learner id is serving clients, and join identifies its current attempt to follow the
+	// leader.
 	Serves(id wire.ServerID, join peermsg.JoinID) bool
 	// Each calls f for the learners that serve clients.
 	Each(f func(id wire.ServerID, join peermsg.JoinID))
 	// QuorumServes reports whether a quorum of voters is serving.
 	QuorumServes() bool
-	// ProposalClusterVersion returns the cluster version of new records, and the members that keep it from being raised: those that run
-	// an older binary, and those that are not serving.
+	// ProposalClusterVersion returns the cluster version of new records, and the members that keep it from being
+	// raised: those that run an older binary, and those that are not serving.
 	ProposalClusterVersion() (supportedVersion uint8, earlier, absent []wire.ServerID)
 	// AppliedClusterVersion returns the cluster version of the last record that has been applied.
 	AppliedClusterVersion() uint8
@@ -52,7 +53,8 @@ type held struct {
 	joined  zab.LearnerJoined
 }
 
-// PendingRequest is a sync or a request to open a session. Syncs and resumptions wait until a quorum has verified the leader.
+// PendingRequest is a sync or a request to open a session. Syncs and resumptions wait until a quorum has verified the
+// leader.
 type PendingRequest struct {
 	from  wire.ServerID
 	join  peermsg.JoinID
@@ -60,7 +62,7 @@ type PendingRequest struct {
 	admit *peermsg.OpenSessionRequest // nil for a sync
 }
 
-// ResumedSession returns the session that the ticket resumes, and its timeout. Both are 0 for a sync.
+// ResumedSession returns the session that the request resumes, and its timeout. Both are 0 for a sync.
 func (t *PendingRequest) ResumedSession() (id wire.SessionID, timeout int32) {
 	if t.admit == nil {
 		return 0, 0
@@ -75,7 +77,8 @@ type Effect interface{ effect() }
 type (
 	// Propose submits the writes to Zab.
 	Propose struct{ *peermsg.SubmitRequest }
-	// VerifyLeader asks a quorum to confirm that this server still leads. Once it has, the driver calls OnLeaderVerified.
+	// VerifyLeader asks a quorum to confirm that this server still leads. Once it has, the driver calls
+	// OnLeaderVerified.
 	VerifyLeader struct{ *PendingRequest }
 	// Send sends a message to a server, which may be this one.
 	Send struct {
@@ -105,8 +108,8 @@ type SessionList struct {
 	WallMillis       int64                     // wall-clock time in milliseconds since 1970
 }
 
-// Begin builds the session table from the existing sessions, and handles the queued events: first the learners'
-// connections, so that stale writes among the messages are dropped.
+// Begin builds the session table from the existing sessions, and handles the queued events. It registers the learners'
+// connections before it handles their messages, so that writes from stale connections are dropped.
 func (l *Leader) Begin(p SessionList, now time.Duration, effects []Effect) []Effect {
 	l.table = New(p.Epoch, p.Sessions, p.TickInterval, now, TimeoutSlack)
 	l.wall = p.WallMillis - now.Milliseconds()
@@ -198,8 +201,8 @@ func (l *Leader) OnLeaderVerified(t *PendingRequest, z wire.Zxid, now time.Durat
 	return append(effects, Send{t.from, &peermsg.SyncReply{JoinID: t.join, RequestID: t.sync, Zxid: z}})
 }
 
-// admit attaches a connection to a new session, which it creates, or to an existing one. The other servers are told
-// to close the connection that the session may have there.
+// admit attaches a connection to a new or an existing session. For an existing session, it tells the other servers to
+// close any connection that they have for it.
 func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) []Effect {
 	q := t.admit
 	if !l.serves(t.from, t.join) {
@@ -229,9 +232,9 @@ func (l *Leader) admit(t *PendingRequest, now time.Duration, effects []Effect) [
 	return effects
 }
 
-// RaiseClusterVersion enables local sessions in an idle ensemble. Servers learn the cluster version from the last record, and create
-// local sessions only if that version supports them. So once all members do, RaiseClusterVersion proposes a no-op record. It must be
-// called with each Tick.
+// RaiseClusterVersion enables local sessions in an idle ensemble. Servers learn the cluster version from the last
+// record, and create local sessions only if that version supports them. So once all members do, RaiseClusterVersion
+// proposes a no-op record. It must be called with each Tick.
 func (l *Leader) RaiseClusterVersion(effects []Effect) []Effect {
 	if !l.LocalSessions || l.raised || l.table == nil || l.learners.AppliedClusterVersion() >= schema.ClusterVersionLocalSessions {
 		return effects
@@ -260,8 +263,8 @@ func (l *Leader) Tick(now time.Duration) []wire.SessionID {
 	return l.table.Tick(now)
 }
 
-// ExpiryTimes returns when the sessions expire if their clients stay silent, in milliseconds since 1970. It returns nil before
-// Begin.
+// ExpiryTimes returns when the sessions expire if their clients stay silent, in milliseconds since 1970. It returns nil
+// before Begin.
 func (l *Leader) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]int64 {
 	if l.table == nil {
 		return nil
@@ -305,8 +308,8 @@ func TouchInterval(timeout time.Duration) time.Duration { return min(timeout/8, 
 // ForwardInterval is how often a follower sends the leader its list of active sessions.
 const ForwardInterval = 100 * time.Millisecond
 
-// TimeoutSlack returns the grace period that the leader adds to a session's timeout, because reports of client activity reach
-// it with a delay.
+// TimeoutSlack returns the grace period that the leader adds to a session's timeout, because reports of client activity
+// reach it with a delay.
 func TimeoutSlack(timeout time.Duration) time.Duration {
 	return TouchInterval(timeout) + 2*ForwardInterval
 }

@@ -11,7 +11,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// learners are the servers that serve clients, with the number of their attempt to join.
+// learners is a fake Learners that holds the serving learners and their join ids.
 type learners struct {
 	joins  map[wire.ServerID]peermsg.JoinID
 	backed bool
@@ -31,27 +31,28 @@ func (l learners) Each(f func(wire.ServerID, peermsg.JoinID)) {
 	}
 }
 
-// begun returns server 1, which leads 2 and 3.
+// begun returns the session manager of server 1, which leads servers 2 and 3, after Begin.
 func begun(backed bool, existing map[wire.SessionID]int32) *Leader {
 	l := NewLeader(1, learners{map[wire.ServerID]peermsg.JoinID{2: 20, 3: 30}, backed})
 	l.Begin(SessionList{Epoch: 1, Sessions: existing, TickInterval: 100 * time.Millisecond}, 0, nil)
 	return l
 }
 
-// check compares effects, and what they point to.
+// check compares effects with the wanted ones, including the values behind pointers.
 func check(t *testing.T, what string, got []Effect, want ...Effect) {
 	t.Helper()
 	if len(got) != len(want) {
-		t.Fatalf("%s: %d effects %+v, not %d", what, len(got), got, len(want))
+		t.Fatalf("%s: got %d effects %+v, want %d", what, len(got), got, len(want))
 	}
 	for i := range got {
 		if !reflect.DeepEqual(got[i], want[i]) {
-			t.Errorf("%s: %d is %+v, not %+v", what, i, got[i], want[i])
+			t.Errorf("%s: effect %d = %+v, want %+v", what, i, got[i], want[i])
 		}
 	}
 }
 
-// TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came before Begin keep their order, and the learners' connections are noted first.
+// TestLeader_KeepsOrderOfRequestsQueuedDuringStartup: requests that came before Begin keep their order, and the
+// learners' connections are noted first.
 func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	l := NewLeader(1, learners{joins: map[wire.ServerID]peermsg.JoinID{2: 20}})
 	first := &peermsg.SubmitRequest{JoinID: 20, Requests: []schema.Record{{Session: 7, SessionGeneration: 5, Cxid: 1}}}
@@ -63,11 +64,12 @@ func TestLeader_KeepsOrderOfRequestsQueuedDuringStartup(t *testing.T) {
 	check(t, "then", l.Begin(SessionList{Epoch: 1, Sessions: map[wire.SessionID]int32{7: 4000}, TickInterval: time.Second}, 0, nil),
 		Propose{first}, VerifyLeader{&PendingRequest{from: 2, join: 20, sync: 9}}, Propose{left})
 	if len(first.Requests) != 1 || len(left.Requests) != 0 {
-		t.Errorf("%d writes of the present connection pass, and %d of an earlier one", len(first.Requests), len(left.Requests))
+		t.Errorf("%d writes of the current connection and %d of an earlier one passed, want 1 and 0", len(first.Requests), len(left.Requests))
 	}
 }
 
-// TestLeader_ResumingASessionNeedsAQuorum: without one, the client may come from a later leader.
+// TestLeader_ResumingASessionNeedsAQuorum: a quorum must verify the leader before it resumes a session, because the
+// client may come from a newer leader.
 func TestLeader_ResumingASessionNeedsAQuorum(t *testing.T) {
 	l := begun(true, map[wire.SessionID]int32{7: 4000})
 	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7, Timeout: 4000}
@@ -87,11 +89,12 @@ func TestLeader_IgnoresEarlierJoinAttempt(t *testing.T) {
 	check(t, "an admission", l.Received(2, &peermsg.OpenSessionRequest{JoinID: 19, Timeout: 4000}, 0, nil))
 	check(t, "a write", l.Received(2, &peermsg.SubmitRequest{JoinID: 19, Requests: make([]schema.Record, 1)}, 0, nil))
 	if got := l.Received(1, &peermsg.OpenSessionRequest{Timeout: 4000}, 0, nil); len(got) != 2 {
-		t.Errorf("the leader's own client gets %+v", got)
+		t.Errorf("effects for the leader's own client = %+v, want two", got)
 	}
 }
 
-// TestLeader_RefusesToResumeEndedSession: the leader knows that a session has ended, even if the server that asks does not.
+// TestLeader_RefusesToResumeEndedSession: the leader knows that a session has ended, even if the server that asks does
+// not.
 func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
 	l := begun(true, map[wire.SessionID]int32{7: 4000})
 	ask := &peermsg.OpenSessionRequest{JoinID: 20, RequestID: 5, Session: 7}
@@ -99,7 +102,8 @@ func TestLeader_RefusesToResumeEndedSession(t *testing.T) {
 	check(t, "a session that has ended", l.OnLeaderVerified(&PendingRequest{from: 2, join: 20, admit: ask}, 0, 0, nil), Send{2, &peermsg.OpenSessionReply{JoinID: 20, RequestID: 5}})
 }
 
-// TestLeader_ExpiresNothingWithoutAQuorum expires no session: clients may be trying to come back.
+// TestLeader_ExpiresNothingWithoutAQuorum: no session expires while no quorum is serving, because its client may be
+// unable to reconnect.
 func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 	for _, backed := range []bool{true, false} {
 		l, over := begun(backed, map[wire.SessionID]int32{7: 4000}), 0
@@ -107,7 +111,7 @@ func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 			over += len(l.Tick(now))
 		}
 		if (over == 1) != backed || over > 1 {
-			t.Errorf("a quorum serves: %t, %d sessions are over", backed, over)
+			t.Errorf("quorum serving = %t: %d sessions expired, want 1 only with a quorum", backed, over)
 		}
 	}
 }
@@ -115,7 +119,7 @@ func TestLeader_ExpiresNothingWithoutAQuorum(t *testing.T) {
 func TestTouchInterval_ScalesWithSessionTimeout(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{time.Second: 125 * time.Millisecond, time.Hour: 500 * time.Millisecond} {
 		if got := TouchInterval(timeout); got != want {
-			t.Errorf("TouchEvery(%v) = %v, want %v", timeout, got, want)
+			t.Errorf("TouchInterval(%v) = %v, want %v", timeout, got, want)
 		}
 	}
 }
@@ -141,20 +145,20 @@ func TestForwarder_MatchesRepliesToRequests(t *testing.T) {
 		}
 	}
 	if a.End(); a.Received(&peermsg.SyncReply{JoinID: 20, RequestID: later.RequestID}) != nil {
-		t.Error("an answer is taken after the term")
+		t.Error("a reply was accepted after End")
 	}
 	a.Touch(8)
 	a.Touch(6)
 	a.Touch(8)
 	if m := a.TakeTouched(); !reflect.DeepEqual(m, &peermsg.TouchSessions{JoinID: 20, Sessions: []wire.SessionID{8, 6}}) || a.TakeTouched() != nil {
-		t.Errorf("Touched() = %+v, want sessions 8 and 6, and nil on the next call", m)
+		t.Errorf("TakeTouched() = %+v, want sessions 8 and 6, and nil on the next call", m)
 	}
 }
 
 // TestLeader_ExpiryTimesCountFromLastTouch: expiry times are wall-clock times, counted from the client's last activity.
 func TestLeader_ExpiryTimesCountFromLastTouch(t *testing.T) {
 	if ends := NewLeader(1, learners{}).ExpiryTimes(0, 0); ends != nil {
-		t.Errorf("before the term has begun: %v", ends)
+		t.Errorf("ExpiryTimes before Begin = %v, want nil", ends)
 	}
 	l := begun(true, map[wire.SessionID]int32{7: 4000, 8: 4000})
 	l.Touch(8, time.Second)

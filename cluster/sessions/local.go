@@ -38,7 +38,7 @@ func NewLocal(self wire.ServerID, tick, now time.Duration, wall int64) *Local {
 // It returns nil if the request must go to the leader.
 func (l *Local) Admit(q *Admit, keep bool, now time.Duration) Answer {
 	if s, upgrading := l.upgrading[q.Session]; upgrading && !q.PasswordUnverified {
-		l.forget(q.Session) // the tree has it, so it is global
+		l.forget(q.Session) // the session is in the tree, so the upgrade has committed
 	} else if upgrading && q.MissingAfterSync && bytes.Equal(s.Password, q.Password) {
 		delete(l.upgrading, q.Session)
 		l.known[q.Session] = s
@@ -81,7 +81,7 @@ func (l *Local) FilterWrites(requests []schema.Record) []schema.Record {
 		case !known && local: // the session has ended, or another connection has made it global
 		case known && d.SessionGeneration < l.table.present[d.Session]: // a newer connection owns the session
 		case known && !local:
-			rest := requests[i:] // all are of one connection
+			rest := requests[i:] // all requests come from one connection
 			if closes := func(r schema.Record) bool { return r.Op == wire.OpCloseSession }; slices.ContainsFunc(rest, closes) {
 				l.forget(d.Session)
 			} else {
@@ -133,8 +133,8 @@ func (l *Local) forget(id wire.SessionID) {
 	delete(l.upgrading, id)
 }
 
-// ExpiryTimes returns when each local session expires if its client stays silent, in Unix milliseconds. A paused session has
-// its full timeout left.
+// ExpiryTimes returns when each local session expires if its client stays silent, in Unix milliseconds. A paused
+// session has its full timeout left.
 func (l *Local) ExpiryTimes(now time.Duration, wall int64) map[wire.SessionID]int64 {
 	ends := l.table.ends(now, wall)
 	for id, s := range l.known {

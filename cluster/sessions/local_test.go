@@ -9,7 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLocalSessions_AreCreatedResumedAndExpired: which of a local session's writes go to the leader, and for which sessions the leader is asked.
+// TestLocalSessions_AreCreatedResumedAndExpired checks which writes of a local session, and which session requests, are
+// forwarded to the leader.
 func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	l := NewLocal(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	admit := func(q *Admit, keep bool) Attach {
@@ -22,13 +23,13 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 		return a
 	}
 	if a := l.Admit(&Admit{TimeoutMillis: 1000, Password: []byte("a")}, false, 0); a != nil {
-		t.Errorf("a new session that is not to be local: %+v", a)
+		t.Errorf("answer for a new global session = %+v, want nil", a)
 	}
 	if a := l.Admit(&Admit{Session: 7, TimeoutMillis: 1000}, true, 0); a != nil {
-		t.Errorf("a session of the ensemble: %+v", a)
+		t.Errorf("answer for an existing global session = %+v, want nil", a)
 	}
 	if a := l.Admit(&Admit{Conn: 5, Session: 7, PasswordUnverified: true}, true, 0); a != (RefuseSession{5}) {
-		t.Errorf("a session that nobody has: %+v", a)
+		t.Errorf("answer for an unknown session = %+v, want RefuseSession", a)
 	}
 	first := admit(&Admit{Password: []byte("a")}, true)
 	second := admit(&Admit{Session: first.Session, Password: []byte("a"), PasswordUnverified: true}, true)
@@ -47,7 +48,7 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 	pass("a write of an earlier connection", nil, local(first, 1))
 	pass("an ephemeral of an earlier connection", nil, request(first, 2, wire.OpCreate, 0))
 	if l.Len() != 1 || !l.Touch(id, 0) {
-		t.Fatal("the session is gone")
+		t.Fatal("the local session no longer exists")
 	}
 	create := NewRequest(id, second.Generation, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
 	ephemeral := request(second, 3, wire.OpCreate, 0)
@@ -66,32 +67,33 @@ func TestLocalSessions_AreCreatedResumedAndExpired(t *testing.T) {
 		l.Tick(now)
 	}
 	if l.Len() != 0 || len(l.table.present) != 0 {
-		t.Errorf("%d sessions are left, %d connections", l.Len(), len(l.table.present))
+		t.Errorf("%d sessions and %d connections are left, want none", l.Len(), len(l.table.present))
 	}
 }
 
-// TestLeader_LocalSessionBecomesGlobal: the leader expires it from then on, and other servers can resume it.
+// TestLeader_LocalSessionBecomesGlobal: once a local session is upgraded, the leader expires it, and other servers can
+// resume it.
 func TestLeader_LocalSessionBecomesGlobal(t *testing.T) {
 	l := begun(true, map[wire.SessionID]int32{8: 4000})
 	upgrade := func(id wire.SessionID) int {
 		create := NewRequest(id, 2, &wire.CreateSession{Timeout: 1000, Password: []byte("a")})
-		create.Request = nil // it comes from another server
+		create.Request = nil // a forwarded record is not decoded
 		return len(l.FilterWrites([]schema.Record{create, {Op: wire.OpCreate, Session: id, SessionGeneration: 2}}, 0))
 	}
 	if n := upgrade(7); n != 2 {
-		t.Errorf("%d records are ordered", n)
+		t.Errorf("%d records passed, want 2", n)
 	}
 	if n := upgrade(8); n != 1 {
-		t.Errorf("%d records are ordered, of a session that is there", n)
+		t.Errorf("%d records passed for a session that already exists, want 1", n)
 	}
 	if id, g := l.table.Admit(2, 7, 1000, 0, 0); id != 7 || g <= 2 {
-		t.Errorf("it is resumed as session %v, generation %d", id, g)
+		t.Errorf("resumed as session %v with generation %d, want session 7 and a generation above 2", id, g)
 	}
 	over := 0
 	for now := time.Duration(0); now < 3*time.Second; now += 100 * time.Millisecond {
 		over += len(l.Tick(now))
 	}
 	if over != 1 {
-		t.Errorf("%d sessions are over", over)
+		t.Errorf("%d sessions expired, want 1", over)
 	}
 }

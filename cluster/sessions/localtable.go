@@ -11,7 +11,7 @@ import (
 // LocalTable contains sessions that only one server knows. It decides which connection each of them is attached to,
 // and when it has expired. No record creates or closes these sessions, and they end with the server.
 type LocalTable struct {
-	// Password returns the password for a new session. If it is nil, the connection's actor has chosen one.
+	// Password returns the password for a new session. If it is nil, the password in the Admit request is used.
 	Password func(wire.SessionID) []byte
 
 	self  wire.ServerID

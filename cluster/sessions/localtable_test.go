@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLocalTable_ResumesUntilClosedOrExpired: sessions can be resumed with their password until they are closed or have expired.
+// TestLocalTable_ResumesUntilClosedOrExpired: sessions can be resumed with their password until they are closed or have
+// expired.
 func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 	a := NewLocalTable(3, 100*time.Millisecond, 0, 1_700_000_000_000)
 	admit := func(id wire.SessionID, password string, now time.Duration) wire.SessionID {
@@ -39,7 +40,7 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 		{"nobody's session", third + 1, "", 0},
 	} {
 		if got := admit(c.id, c.password, 0); got != c.want {
-			t.Errorf("%s: session %v, not %v", c.what, got, c.want)
+			t.Errorf("%s: session = %v, want %v", c.what, got, c.want)
 		}
 	}
 	a.Submit(&Submit{Requests: []schema.Record{{Op: wire.OpCloseSession, Session: second, SessionGeneration: 1 << 40}, {Op: wire.OpSetData, Session: first}}})
@@ -54,12 +55,12 @@ func TestLocalTable_ResumesUntilClosedOrExpired(t *testing.T) {
 		}
 	}
 	if len(over) != 1 || over[0] != third {
-		t.Errorf("%v are over, not %v", over, third)
+		t.Errorf("expired sessions = %v, want only %v", over, third)
 	}
 	if got := admit(third, "", 1500*time.Millisecond); got != 0 {
-		t.Errorf("a session that is over is resumed: %v", got)
+		t.Errorf("an expired session was resumed: %v", got)
 	}
 	if got := admit(first, "a", 1500*time.Millisecond); got != first {
-		t.Errorf("its client was heard of, and it is %v", got)
+		t.Errorf("an active session was resumed as %v, want its own id", got)
 	}
 }

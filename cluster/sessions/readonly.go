@@ -8,15 +8,15 @@ import (
 	"troupe/wire/schema"
 )
 
-// ReadOnlySessions holds the sessions of a server in read-only mode. If local sessions are enabled, the existing ones continue and
-// new sessions are local too. Otherwise the sessions end as soon as there is a leader.
+// ReadOnlySessions holds the sessions of a server in read-only mode. If local sessions are enabled, the existing ones
+// continue and new sessions are local too. Otherwise the sessions end as soon as there is a leader.
 type ReadOnlySessions struct {
 	*LocalTable
 	local *Local // owner of LocalTable; nil if the sessions end with read-only mode
 }
 
-// NewReadOnlySessions returns the sessions for read-only mode. local holds the server's local sessions and may be nil. inForce is
-// the cluster version of the last record applied. The other parameters are those of NewLocalTable.
+// NewReadOnlySessions returns the sessions for read-only mode. local holds the server's local sessions and may be nil.
+// inForce is the cluster version of the last record applied. The other parameters are those of NewLocalTable.
 func NewReadOnlySessions(self wire.ServerID, local *Local, inForce uint8, tick, now time.Duration, wall int64) *ReadOnlySessions {
 	if local == nil || inForce < schema.ClusterVersionLocalSessions { // some member may be unable to read a local session's later writes
 		return &ReadOnlySessions{LocalTable: NewLocalTable(self, tick, now, wall)}

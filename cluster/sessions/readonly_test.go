@@ -8,7 +8,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestReadOnlySessions_AreCreatedResumedAndExpired: local sessions go on while their server has no leader and serves only reads, and new ones are local.
+// TestReadOnlySessions_AreCreatedResumedAndExpired: existing local sessions continue in read-only mode, and new
+// sessions are local too.
 func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	const start = 1_700_000_000_000
 	local := NewLocal(3, 200*time.Millisecond, 0, start)
@@ -21,7 +22,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 		return a.Session
 	}
 	returns, silent, absent, upgrading := open("a"), open("b"), open("c"), open("d")
-	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}}) // for a leader that is lost then
+	local.FilterWrites([]schema.Record{{Op: wire.OpCreate, Session: upgrading, SessionGeneration: 1 << 40}}) // never commits
 
 	now := 10 * time.Second // no client activity meanwhile, since no server accepted connections
 	r := NewReadOnlySessions(3, local, schema.ClusterVersionLocalSessions, time.Second, now, 0)
@@ -45,7 +46,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	}
 	for id, password := range map[wire.SessionID]string{returns: "a", silent: "b"} {
 		if a, ok := admit(id, password).(Attach); !ok || a.Session != id || a.IsNew {
-			t.Errorf("its client does not get session %v: %+v", id, a)
+			t.Errorf("session %v was not resumed: %+v", id, a)
 		}
 	}
 	fresh := admit(0, "e").(Attach)
@@ -57,10 +58,10 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 		over = append(over, r.Tick(now)...)
 	}
 	if len(over) != 1 || over[0] != silent {
-		t.Errorf("%v have expired, not %v, whose client came back and went silent", over, silent)
+		t.Errorf("expired sessions = %v, want only %v, whose client reconnected and went silent", over, silent)
 	}
 	if ends := local.ExpiryTimes(now, start); len(ends) != 3 || ends[absent] != start+1000 {
-		t.Errorf("the sessions end at %v", ends)
+		t.Errorf("expiry times = %v, want three, with a full timeout for the paused session", ends)
 	}
 
 	c := NewClients(7, true) // there is a leader again
@@ -68,7 +69,7 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 	for id, password := range map[wire.SessionID]string{returns: "a", absent: "c", fresh.Session: "e"} {
 		a, _ := c.Admit(&Admit{Session: id, TimeoutMillis: 1000, Password: []byte(password), PasswordUnverified: true}, schema.ClusterVersionLocalSessions, now)
 		if a, ok := a.(Attach); !ok || a.Session != id {
-			t.Errorf("session %v is lost now that there is a leader: %+v", id, a)
+			t.Errorf("session %v was lost when read-only mode ended: %+v", id, a)
 		}
 	}
 	for range 10 {
@@ -76,11 +77,12 @@ func TestReadOnlySessions_AreCreatedResumedAndExpired(t *testing.T) {
 		over = append(over, c.Tick(now)...)
 	}
 	if len(over) != 4 || local.Len() != 0 || len(local.upgrading) != 0 {
-		t.Errorf("%v are over, %d live, %d are remembered", over, local.Len(), len(local.upgrading))
+		t.Errorf("%v expired, %d are live and %d upgrading; want 4 expired and none left", over, local.Len(), len(local.upgrading))
 	}
 }
 
-// TestReadOnly_SessionsEndWithTheModeUnlessLocal: where the server has none, or other servers could not read their writes, sessions end with the reads.
+// TestReadOnly_SessionsEndWithTheModeUnlessLocal: sessions end with read-only mode if local sessions are disabled, or
+// if the cluster version does not support them.
 func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
 	local := NewLocal(3, 200*time.Millisecond, 0, 0)
 	for what, r := range map[string]*ReadOnlySessions{
@@ -92,7 +94,7 @@ func TestReadOnly_SessionsEndWithTheModeUnlessLocal(t *testing.T) {
 			t.Errorf("%s: got %+v and %d local sessions, want an Attach and no local session", what, a, local.Len())
 		}
 		if over := append(r.Tick(time.Second), r.Tick(2*time.Second)...); len(over) != 1 || over[0] != a.Session {
-			t.Errorf("%s: %v are over, not %v", what, over, a.Session)
+			t.Errorf("%s: expired sessions = %v, want only %v", what, over, a.Session)
 		}
 	}
 }

@@ -7,10 +7,10 @@
 //
 // The main types, driven by actors and by the simulator, are:
 //
-//	Leader   answers the session requests of all servers
-//	Clients  handles a server's own clients, locally or through its Forwarder to the leader
-//	Local    holds the local sessions, which only their own server knows
-//	Reads    holds the sessions of a server in read-only mode
+//	Leader            answers the session requests of all servers
+//	Clients           handles a server's own clients, locally or through its Forwarder to the leader
+//	Local             holds the local sessions, which only their own server knows
+//	ReadOnlySessions  holds the sessions of a server in read-only mode
 //
 // The package reads no clock: the caller passes the time as a monotonic duration and, for new session ids, also as
 // wall-clock time.
@@ -35,7 +35,7 @@ type Table struct {
 	// Invariant: a session's entry in present never decreases, and FilterWrites rejects writes with a lower generation.
 	present map[wire.SessionID]schema.SessionGeneration // generation of the connection that owns each session
 	last    schema.SessionGeneration                    // the last generation issued; the epoch is in the high 32 bits
-	next    map[uint8]wire.SessionID                    // Invariant: FilterWrites passes no write whose generation is below its session's entry in present.
+	next    map[uint8]wire.SessionID                    // the next session id for each first byte: see fresh
 }
 
 // New returns a Table for an epoch, holding the existing sessions with their timeouts in milliseconds. Tick must be
@@ -60,14 +60,14 @@ func (t *Table) track(id wire.SessionID, ms int32, now time.Duration) {
 	t.tracker.Add(id, timeout+t.slack(timeout), now)
 }
 
-// RecordAttachment records a connection that a server already has. If a newer connection owns the session, it returns that
-// connection's generation and false.
+// RecordAttachment records a connection that a server already has. If a newer connection owns the session, it returns
+// that connection's generation and false.
 func (t *Table) RecordAttachment(a peermsg.AttachedSession, now time.Duration) (schema.SessionGeneration, bool) {
 	switch have := t.present[a.Session]; {
 	case have > a.Generation:
 		return have, false
 	case !t.tracker.Has(a.Session):
-		return a.Generation, true // the session has ended, as that server will learn from the log
+		return a.Generation, true // the session has ended; the server will learn that from the log
 	}
 	t.present[a.Session] = a.Generation
 	if a.Timeout > 0 {
@@ -107,8 +107,8 @@ func (t *Table) fresh(at wire.ServerID, wall int64) wire.SessionID {
 	return id
 }
 
-// topByte returns the first byte of a server's session ids. 255 is reserved for the owners of TTL nodes: clients
-// would take an ephemeral node for a TTL node if its session's id began with it.
+// topByte returns the first byte of a server's session ids. It is never 255, because clients take a znode whose
+// ephemeralOwner begins with that byte for a TTL node.
 func topByte(at wire.ServerID) uint8 { return min(uint8(at), 254) }
 
 // FilterWrites reports whether a write may be proposed, which is so unless a newer connection owns its session. If the

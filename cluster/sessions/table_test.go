@@ -17,15 +17,16 @@ func newTable(existing map[wire.SessionID]int32) *Table {
 func TestTable_NewIDs_AreUnused(t *testing.T) {
 	first, _ := newTable(nil).Admit(2, 0, 4000, 0, 1000)
 	table := newTable(map[wire.SessionID]int32{first: 4000, first + 1: 4000, first + 3: 4000})
-	for _, want := range []wire.SessionID{first + 2, first + 4, first + 5} { // as when the clock has gone back
+	for _, want := range []wire.SessionID{first + 2, first + 4, first + 5} {
+		// skips ids in use, as after a clock step back
 		if id, _ := table.Admit(2, 0, 4000, 0, 1000); id != want || uint64(id)>>56 != 2 {
-			t.Errorf("%v, not %v", id, want)
+			t.Errorf("session id = %v, want %v", id, want)
 		}
 	}
 }
 
-// TestTable_IDsAreUniqueAcrossServersWithSameLowByte: servers whose numbers end in the same byte get ids with the same first byte. No id is given
-// twice, even after its session has ended.
+// TestTable_IDsAreUniqueAcrossServersWithSameLowByte: servers whose ids have the same low byte get session ids with the
+// same first byte. Even so, no session id is issued twice, not even after its session has ended.
 func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 	for _, servers := range [][]wire.ServerID{{1, 257, 1<<56 + 1, -255}, {0, 256, -256}, {254, 255, 510, 511}, {128, -128}} {
 		for _, wall := range []int64{0, 1000, 1 << 40} {
@@ -52,13 +53,13 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 		t.Fatalf("generations = %x, %x; want increasing ones of epoch 3", first, second)
 	}
 	if table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: first}) || !table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: second}) {
-		t.Error("an earlier connection may write, or the present one may not")
+		t.Error("FilterWrites passed an earlier connection's write, or dropped the current one's")
 	}
 	if g, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
-		t.Errorf("Report of an old generation = %x, %v; want %x, false", g, ok, second)
+		t.Errorf("RecordAttachment of an old generation = %x, %v; want %x, false", g, ok, second)
 	}
 	if _, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 8, Generation: 1}, 0); !ok || len(table.present) != 1 {
-		t.Errorf("a connection whose session has ended: %v, %d sessions have connections", ok, len(table.present))
+		t.Errorf("RecordAttachment of an ended session = %v with %d attached sessions, want true and 1", ok, len(table.present))
 	}
 	table.EnterEpoch(9)
 	if _, g := table.Admit(1, 7, 4000, 0, 0); uint64(g)>>32 != 9 {
@@ -66,14 +67,15 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 	}
 }
 
-// TestTable_ResumedTimeoutSurvivesLeaderChange: a session keeps the timeout that it was resumed with under the next leader.
+// TestTable_ResumedTimeoutSurvivesLeaderChange: a session keeps the timeout that it was resumed with under the next
+// leader.
 func TestTable_ResumedTimeoutSurvivesLeaderChange(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{5: 50, 6: 50})
 	table.RecordAttachment(peermsg.AttachedSession{Session: 5, Generation: 1, Timeout: 500}, 0)
 	for now := time.Duration(0); now < 400*time.Millisecond; now += 10 * time.Millisecond {
 		for _, id := range table.Tick(now) {
 			if id != 6 {
-				t.Errorf("%v is over after %v", id, now)
+				t.Errorf("session %v expired after %v, want only session 6 to expire", id, now)
 			}
 		}
 	}
@@ -93,23 +95,23 @@ func TestTable_RefusesEndedSessions(t *testing.T) {
 	}
 	for _, id := range []wire.SessionID{5, 6, 7} {
 		if got, g := table.Admit(1, id, 50, 200*time.Millisecond, 0); got != 0 || g != 0 {
-			t.Errorf("%v is resumed as %v, %x", id, got, g)
+			t.Errorf("ended session %v was resumed as %v, %x", id, got, g)
 		}
 	}
 	if over = table.Tick(time.Second); len(over) != 0 {
-		t.Errorf("over once more: %v", over)
+		t.Errorf("sessions %v expired a second time", over)
 	}
 }
 
 func TestTable_EndedSessionCannotResume(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{5: 4000, 6: 4000})
 	if !table.End(5) || table.End(5) || table.End(7) {
-		t.Error("a session is not ended, or is ended twice")
+		t.Error("End must return true only for a live session")
 	}
 	if id, _ := table.Admit(1, 5, 4000, 0, 0); id != 0 {
 		t.Error("a session that was ended is resumed")
 	}
 	if id, _ := table.Admit(1, 6, 4000, 0, 0); id != 6 {
-		t.Error("another one was ended, too")
+		t.Error("End also ended another session")
 	}
 }

@@ -29,14 +29,14 @@ type Position struct {
 	CommittedZxid wire.Zxid  // the last record known to be committed, and applied
 	// EpochEnds contains the last record of each epoch in the log, newest first.
 	EpochEnds      []wire.Zxid
-	History        peermsg.History // the tenures that wrote the log
+	History        peermsg.History // which leader wrote each epoch of the log
 	Tail           []*Batch        // the records after CommittedZxid
 	ClusterVersion uint8           // the cluster version of the last record applied; 0 if there is none
 	// Config is the membership as of the last record applied.
 	Config  quorum.Config
-	LostLog bool // it may have lost records that it had acknowledged
-	// LogIntact is true once this server has been part of an established quorum, so that its log holds every record that
-	// it ever acknowledged.
+	LostLog bool // this server may have lost records that it had acknowledged
+	// LogIntact is true once this server has been part of an established quorum, so that its log holds every record
+	// that it ever acknowledged.
 	LogIntact bool
 	ClusterID string // the cluster id; "" if it has none yet
 	// NeedSnapshot says that this server's tree may be wrong, and has to be replaced.
@@ -44,8 +44,8 @@ type Position struct {
 	// Imported is true if all data was imported from another implementation and no leader has served it yet, so it is
 	// unknown which records were committed.
 	Imported bool
-	// UnverifiedImport is true if the tree was imported, so that another server may have a different tree at the same zxid. The
-	// leader's tree wins.
+	// UnverifiedImport is true if the tree was imported, so that another server may have a different tree at the same
+	// zxid. The leader's tree wins.
 	UnverifiedImport bool
 }
 
@@ -92,8 +92,8 @@ func (p *Position) Resume(r CarryOver) {
 // LatestConfig returns the membership according to the whole log, including uncommitted records.
 func (p *Position) LatestConfig() quorum.Config { return config(p.Config, p.Tail) }
 
-// EnteredEpochEmpty reports whether a server has entered an epoch but logged nothing. Such a server cannot have lost a record, even
-// if its log is not marked as intact.
+// EnteredEpochEmpty reports whether a server has entered an epoch but logged nothing. Such a server cannot have lost a
+// record, even if its log is not marked as intact.
 func EnteredEpochEmpty(current wire.Epoch, last wire.Zxid) bool { return current > 0 && last == 0 }
 
 // less reports whether the history of a is older than that of b.

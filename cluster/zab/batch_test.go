@@ -15,9 +15,9 @@ type written struct {
 	id   int
 }
 
-// TestCommonZxid_IsTheLongestCommonLogPrefix: the last zxid of each epoch determines exactly which records two logs share. The
-// logs are generated as successive leaders would leave them: a leader appends, and a follower truncates and then
-// receives part of the rest.
+// TestCommonZxid_IsTheLongestCommonLogPrefix: the last zxid of each epoch determines exactly which records two logs
+// share. The logs are generated as successive leaders would leave them: a leader appends, and a follower truncates and
+// then receives part of the rest.
 func TestCommonZxid_IsTheLongestCommonLogPrefix(t *testing.T) {
 	for seed := range 300 {
 		rnd := rand.New(rand.NewSource(int64(seed)))
@@ -72,7 +72,7 @@ func endsOf(log []written) (ends []wire.Zxid) {
 	return ends
 }
 
-// TestQueue_TakesAndDropsByZxid, also within a batch.
+// TestQueue_TakesAndDropsByZxid: take and drop split the queue at any zxid, even within a batch.
 func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
 	q := queue{records(first, 3), records(first+3, 3)}
@@ -87,7 +87,8 @@ func TestQueue_TakesAndDropsByZxid(t *testing.T) {
 	}
 }
 
-// TestWindow_ShrinkKeepsUnappliedBatches keeps records that are not applied, since they cannot be read from the log yet.
+// TestWindow_ShrinkKeepsUnappliedBatches: shrink keeps records that are not applied, since they cannot be read from the
+// log yet.
 func TestWindow_ShrinkKeepsUnappliedBatches(t *testing.T) {
 	first := wire.MakeZxid(1, 1)
 	w := window{low: first - 1}
@@ -105,7 +106,7 @@ func TestWindow_ShrinkKeepsUnappliedBatches(t *testing.T) {
 	}
 }
 
-// TestLeader_BatchFitsTheMaxMessageSize, however much is submitted at once.
+// TestLeader_BatchFitsTheMaxMessageSize: no proposal exceeds the batch size limit, however much is submitted at once.
 func TestLeader_BatchFitsTheMaxMessageSize(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p)
@@ -121,12 +122,12 @@ func TestLeader_BatchFitsTheMaxMessageSize(t *testing.T) {
 			if m, is := f.Message.(*peermsg.Propose); is {
 				n += len(m.Entries)
 				if size := len(peermsg.NewPacker().PackPeer(nil, m)); size > batchBytes+60_000+100 {
-					t.Fatalf("a message of %d bytes", size)
+					t.Fatalf("message size = %d bytes, want about batchBytes at most", size)
 				}
 			}
 		}
 	}
 	if n != 1500 {
-		t.Errorf("%d records are proposed", n)
+		t.Errorf("%d records were proposed, want 1500", n)
 	}
 }

@@ -91,8 +91,8 @@ func (p *pipeline) waitForGroupCommit(out *[]Effect) bool {
 }
 
 const (
-	// someRecords and manyRecords are the sizes at which the pending batch is sent although one batch, or more than
-	// one, is in flight.
+	// The pending batch is sent early once it has someRecords records if one batch is in flight, or manyRecords if
+	// several are.
 	someRecords = 256
 	manyRecords = 1024
 	// batchBytes is the approximate size limit of a batch, which a learner receives as one message.
@@ -182,7 +182,7 @@ func (p *pipeline) apply(out []Effect) []Effect {
 	return out
 }
 
-// release handles the requests that had to wait.
+// release handles the requests and syncs that were queued in stalled.
 func (p *pipeline) release(out []Effect) []Effect {
 	stalled := p.stalled
 	p.stalled = nil

@@ -15,18 +15,18 @@ func TestLeader_Sync_WaitsForEarlierRequests(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
 	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	if p := said[SyncPoint](r.step(Sync{}).out); p == nil || p.Zxid != last {
-		t.Fatalf("it is not answered at once: %v", r.out)
+		t.Fatalf("the sync was not answered at once: %v", r.out)
 	}
 	r.step(submit(1)).step(submit(9))
 	if r.step(Sync{}); said[SyncPoint](r.out) != nil {
-		t.Fatalf("it is answered before the stalled requests have their zxids: %v", r.out)
+		t.Fatalf("the sync was answered before the stalled requests had their zxids: %v", r.out)
 	}
 	if p := said[SyncPoint](r.step(AcceptedEpochStored{2}).out); p == nil || p.Zxid != wire.MakeZxid(2, 9) {
 		t.Fatalf("effects = %v, want a sync point at 0x200000009", r.out)
 	}
 	r.step(Shutdown{}).step(submit(1))
 	if r.step(Sync{}); said[SyncPoint](r.out) != nil {
-		t.Errorf("it is answered although a request before it was not proposed: %v", r.out)
+		t.Errorf("the sync was answered although an earlier request was not proposed: %v", r.out)
 	}
 }
 
@@ -40,7 +40,7 @@ func TestLeader_Submit_KeepsTheOrder(t *testing.T) {
 		t.Fatalf("%v is proposed before the nine requests that came earlier", r.l.pipeline.proposed)
 	}
 	if r.step(AcceptedEpochStored{2}); r.l.pipeline.proposed != wire.MakeZxid(2, 10) {
-		t.Errorf("proposed up to %v in the next epoch", r.l.pipeline.proposed)
+		t.Errorf("proposed up to %v in the next epoch, want 0x20000000a", r.l.pipeline.proposed)
 	}
 }
 
@@ -54,15 +54,15 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 		t.Fatalf("committed %v with effects %v, want %v committed and applied", r.l.LastCommitted(), r.out, z)
 	}
 	if r.step(Flush{}); func() bool { c, ok := told[*peermsg.Commit](r.out, 2); return !ok || c.Zxid != z }() {
-		t.Fatalf("the others are not told: %v", r.out)
+		t.Fatalf("the follower was sent no Commit: %v", r.out)
 	}
 	if r.step(Logged{z}); said[Commit](r.out) != nil {
 		t.Fatalf("the record was committed twice: %v", r.out)
 	}
 }
 
-// TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing: a learner is told that a record is committed once only its own copy is missing from a quorum,
-// and not earlier.
+// TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing: a learner is told that a record is committed once only its
+// own copy is missing from a quorum, and not earlier.
 func TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing(t *testing.T) {
 	p, z := history(5, 5), wire.MakeZxid(2, 1)
 	for _, voters := range []int{3, 5} {
@@ -81,25 +81,25 @@ func TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing(t *testing.T) {
 			return ok && m.Zxid == z
 		}
 		if r.step(Logged{z}); knows(2) != (voters == 3) {
-			t.Fatalf("%d servers, the leader has a record: %v", voters, r.out)
+			t.Fatalf("%d voters, record logged only by the leader: %v; want an early Commit only with 3 voters", voters, r.out)
 		}
 		if voters == 5 {
 			r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: z}).step(Flush{})
 			if _, ok := told[*peermsg.Commit](r.out, 2); !ok {
-				t.Fatalf("two of five have it, a third is not told: %v", r.out)
+				t.Fatalf("two of five have the record, but a third server got no early Commit: %v", r.out)
 			}
 			if _, ok := told[*peermsg.Commit](r.out, 3); ok {
-				t.Fatalf("two of five have it, one of them is told: %v", r.out)
+				t.Fatalf("two of five have the record, and one of the two got a Commit: %v", r.out)
 			}
 		}
 		if r.l.LastCommitted() >= z {
-			t.Fatal("the leader takes it for committed")
+			t.Fatal("the leader committed the record without a quorum")
 		}
 	}
 }
 
-// TestLeader_BatchesRequestsWhileOneIsInFlight: a lone request is proposed at once. Requests that come before it is committed go together in the next
-// batch, unless there are very many.
+// TestLeader_BatchesRequestsWhileOneIsInFlight: a lone request is proposed at once. Requests that come before it is
+// committed go together in the next batch, unless there are very many.
 func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p)
@@ -111,26 +111,26 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		return 0
 	}
 	if r.step(submit(1)); proposed() != 1 {
-		t.Fatal("a lone request waits")
+		t.Fatal("a request at an idle leader was not proposed at once")
 	}
 	for range 3 {
 		if r.step(submit(2)); proposed() != 0 {
-			t.Fatal("a few records do not wait for the batch under way")
+			t.Fatal("a small batch did not wait for the batch in flight")
 		}
 	}
 	z := wire.MakeZxid(2, 1)
 	r.step(Logged{z}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: z})
 	if n := proposed(); n != 6 {
-		t.Fatalf("%d records go together once the first is committed", n)
+		t.Fatalf("%d records were proposed after the first commit, want 6", n)
 	}
 	if r.step(submit(someRecords)); proposed() != someRecords {
-		t.Fatal("many records wait for one batch")
+		t.Fatal("someRecords records waited for one batch in flight")
 	}
 	if r.step(submit(manyRecords - 1)); proposed() != 0 {
-		t.Fatal("many records do not wait for two batches")
+		t.Fatal("fewer than manyRecords records did not wait for two batches in flight")
 	}
 	if r.step(submit(1)); proposed() != manyRecords {
-		t.Fatal("very many records wait")
+		t.Fatal("manyRecords records were not proposed at once")
 	}
 	r.step(submit(1)).step(Shutdown{})
 	z = r.l.LastProposed()
@@ -139,7 +139,7 @@ func TestLeader_BatchesRequestsWhileOneIsInFlight(t *testing.T) {
 		t.Fatal("the pending batch was not proposed before the leader shut down")
 	}
 	if r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {
-		t.Fatalf("it does not end: %v", r.out)
+		t.Fatalf("the role did not end: %v", r.out)
 	}
 }
 
@@ -147,13 +147,13 @@ func TestLeader_SyncVerifiesWithARejoinedLearner(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p).step(Sync{"ticket"})
 	if said[SyncPoint](r.out) != nil {
-		t.Fatal("answered without a round")
+		t.Fatal("the sync was answered without a VerifyLeader round")
 	}
 	p.AcceptedEpoch, p.CurrentEpoch = 2, 2
 	r.heard(2, info(2, p)).heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: r.l.pipeline.proposed})
 	c, ok := told[*peermsg.VerifyLeader](r.out, 2)
 	if !ok {
-		t.Fatalf("not asked again: %v", r.out)
+		t.Fatalf("no new VerifyLeader was sent: %v", r.out)
 	}
 	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: c.Round}); said[SyncPoint](r.out) == nil {
 		t.Fatalf("the sync was not answered after a quorum confirmed the leader: %v", r.out)
@@ -167,10 +167,10 @@ func TestLeader_ShutdownEndsWithoutLearners(t *testing.T) {
 	r.step(Flush{})
 	z := wire.MakeZxid(2, 1)
 	if r.step(Logged{z}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: z}).step(Flush{}); said[RoleEnded](r.out) == nil {
-		t.Fatalf("what was proposed is committed, the term goes on: %v", r.out)
+		t.Fatalf("the role did not end after all proposals were committed: %v", r.out)
 	}
 	if _, ok := told[*peermsg.Leave](r.out, 3); !ok {
-		t.Fatalf("server 3 is not told: %v", r.out)
+		t.Fatalf("server 3 was sent no Leave: %v", r.out)
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// The cluster version (schema.MaxClusterVersion) selects the rules and formats of new records. No record or epoch of
-// its own marks a change: the next request is the first of the new version, so the log and the snapshot tell
-// a later leader all it has to know.
+// The cluster version (schema.MaxClusterVersion) selects the rules and formats of new records. A version change needs
+// no special record or epoch. Each record carries its version, so a later leader learns the active version from its log
+// and snapshot.
 //
 // Invariant: while a member holds the cluster version, only a FinalizeRequest raises it above heldAt.
 
@@ -21,15 +21,16 @@ type versionGate struct {
 	active uint8
 }
 
-// raise raises the cluster version to the highest one that all members support, unless it is held.
+// raise raises the cluster version to the highest one that all members support, unless a member pins it with
+// upgrade.autoFinalize=false.
 func (v *versionGate) raise() {
 	if v.active < v.o.ClusterVersion {
 		v.active = max(v.active, min(v.supportedByAll(), v.ceiling()))
 	}
 }
 
-// supportedByAll returns the latest cluster version that all members support, observers too. It is 0 while a
-// member does not serve.
+// supportedByAll returns the highest cluster version that all members support, including observers. It is 0 while any
+// member is not serving.
 func (v *versionGate) supportedByAll() uint8 {
 	to := v.o.ClusterVersion
 	for _, id := range v.config.AllServers() {
@@ -48,8 +49,8 @@ func (v *versionGate) ceiling() uint8 {
 	return v.o.ClusterVersion
 }
 
-// heldAt returns the version at which a hold pins the ensemble: the version of its data. Empty or freshly imported data
-// has none, and starts at the previous release's version.
+// heldAt returns the cluster version at which upgrade.autoFinalize=false pins the ensemble, which is the version of its
+// data. Empty or freshly imported data has no version, and starts at the previous release's.
 func (v *versionGate) heldAt() uint8 {
 	if v.pos.LastZxid == 0 || v.pos.Imported && v.pos.clusterVersion() == schema.ClusterVersionFirst {
 		return schema.ClusterVersionPrevious
@@ -57,12 +58,14 @@ func (v *versionGate) heldAt() uint8 {
 	return v.pos.clusterVersion()
 }
 
-// finalizeXid marks a FinalizeRequest. No client can send one, since the record has no session.
+// finalizeXid is the xid that marks a FinalizeRequest. A client cannot forge one, because the record also has no
+// session.
 const finalizeXid = -7
 
-// FinalizeRequest returns the request that finalizes an upgrade in spite of a hold. It is submitted like a
-// client's write, on any server. Its record changes no data, and is the first of the new cluster version. If a
-// member does not serve or runs an earlier release, or if the leader does, the cluster version stays.
+// FinalizeRequest returns the request that finalizes an upgrade while upgrade.autoFinalize=false pins the cluster
+// version. It is submitted like a client's write, on any server. Its record changes no data, and is the first of the
+// new cluster version. The version stays unchanged if any member is not serving, or if any member, including the
+// leader, runs an earlier release.
 func FinalizeRequest() schema.Record {
 	return schema.Record{Op: wire.OpError, Cxid: finalizeXid, Body: schema.FailedWrite{Codes: []wire.ErrorCode{wire.OK}}.Bytes()}
 }
@@ -77,9 +80,9 @@ func (v *versionGate) finalize() {
 	}
 }
 
-// supportedByConnected returns the highest cluster version that all connected members support, serving or not, and that no
-// hold prevents. A reconfiguration that needs this version activates it once the request has been authorized. From then
-// on, members that were down and return with an older release are rejected.
+// supportedByConnected returns the highest cluster version that all connected members support, serving or not, and that
+// no hold prevents. A reconfiguration that needs this version activates it once the request has been authorized. From
+// then on, members that were down and return with an older release are rejected.
 func (v *versionGate) supportedByConnected() uint8 {
 	to := v.ceiling()
 	for _, id := range v.config.AllServers() {
@@ -113,8 +116,8 @@ func (s *state) commit(b *Batch, out []Effect) []Effect {
 	return out
 }
 
-// ProposalClusterVersion returns the cluster version of new records. If that is lower than this server supports, earlier lists the
-// members that run an older binary, and absent those that are not serving.
+// ProposalClusterVersion returns the cluster version of new records. If that is lower than this server supports,
+// earlier lists the members that run an older binary, and absent those that are not serving.
 func (l *Leader) ProposalClusterVersion() (clusterVersion uint8, earlier, absent []wire.ServerID) {
 	if l.version.active >= l.o.ClusterVersion {
 		return l.version.active, nil, nil
@@ -131,8 +134,9 @@ func (l *Leader) ProposalClusterVersion() (clusterVersion uint8, earlier, absent
 	return l.version.active, earlier, absent
 }
 
-// OutdatedReason returns the reason for rejecting a server that supports cluster versions up to reads, when the ensemble is
-// at clusterVersion, or "" if the server may join. An outdated server would apply records by different rules.
+// OutdatedReason returns the reason for rejecting a server that supports cluster versions up to reads, when the
+// ensemble is at clusterVersion, or "" if the server may join. An outdated server would apply records by different
+// rules.
 func OutdatedReason(id wire.ServerID, reads, clusterVersion uint8) string {
 	if clusterVersion <= max(reads, schema.ClusterVersionFirst) {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// holding returns the join request of a voter that runs this release and holds the cluster version.
+// holding returns the FollowerInfo of a voter that runs this release with upgrade.autoFinalize=false.
 func holding(id wire.ServerID, p Position) *peermsg.FollowerInfo {
 	m := reads(id, p, true, schema.MaxClusterVersion)
 	m.HoldsClusterVersion = true

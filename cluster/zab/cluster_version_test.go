@@ -35,7 +35,8 @@ func (r *term) logged() {
 	r.step(Logged{r.l.pipeline.proposed})
 }
 
-// TestVersion_IsRaisedWhenAllMembersSupportIt: the leader uses a later version once all servers in the membership serve and can read it.
+// TestVersion_IsRaisedWhenAllMembersSupportIt: the leader raises the cluster version once all members are serving and
+// support the new version.
 func TestVersion_IsRaisedWhenAllMembersSupportIt(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p)
@@ -62,7 +63,7 @@ func TestVersion_IsRaisedWhenAllMembersSupportIt(t *testing.T) {
 	}
 	r.heard(3, reads(3, p, true, 1))
 	if m, refused := told[*peermsg.Leave](r.out, 3); !refused || !strings.Contains(m.Reason, "server 3 runs an earlier release of Troupe") || r.l.learners[3] != nil {
-		t.Errorf("an earlier program is taken: %v", r.out)
+		t.Errorf("a server with an earlier release was not rejected: %v", r.out)
 	}
 }
 
@@ -71,11 +72,12 @@ func TestLeader_ReportsClusterVersionAndOutdatedMembers(t *testing.T) {
 	r := lead(t, 3, p)
 	r.joins(reads(2, p, true, 1), p)
 	if v, earlier, absent := r.l.ProposalClusterVersion(); v != 1 || len(earlier) != 1 || earlier[0] != 2 || len(absent) != 1 || absent[0] != 3 {
-		t.Errorf("version %d, earlier %v, absent %v", v, earlier, absent)
+		t.Errorf("cluster version = %d, earlier = %v, absent = %v; want 1, [2], [3]", v, earlier, absent)
 	}
 }
 
-// TestClusterVersion_IsRecoveredFromTheLog: a new leader finds the version in the last record of its log, or in its state if the log is empty.
+// TestClusterVersion_IsRecoveredFromTheLog: a new leader takes the cluster version from the last record of its log, or
+// from its snapshot if the log is empty.
 func TestClusterVersion_IsRecoveredFromTheLog(t *testing.T) {
 	inLog := history(5, 2)
 	inLog.Tail[0].Records[2].ClusterVersion = 2
@@ -85,16 +87,17 @@ func TestClusterVersion_IsRecoveredFromTheLog(t *testing.T) {
 		r := lead(t, 3, p)
 		r.joins(reads(2, p, true, 1), p)
 		if _, refused := told[*peermsg.Leave](r.out, 2); refused || len(r.l.learners) > 0 {
-			t.Errorf("%s: an earlier program is taken: %v", name, r.out)
+			t.Errorf("%s: a server with an earlier release was not rejected: %v", name, r.out)
 		}
 		r.joins(reads(3, p, true, 2), p)
 		if got := r.proposes(); got != 2 {
-			t.Errorf("%s: records are of version %d", name, got)
+			t.Errorf("%s: cluster version = %d, want 2", name, got)
 		}
 	}
 }
 
-// TestVersion_IsRaisedWithoutARequest: it is enough that all servers have served at the same time.
+// TestVersion_IsRaisedWithoutARequest: the cluster version rises once all members have been serving at the same time,
+// even without a write.
 func TestVersion_IsRaisedWithoutARequest(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p)
@@ -103,12 +106,12 @@ func TestVersion_IsRaisedWithoutARequest(t *testing.T) {
 	r.step(Flush{})
 	r.step(PeerDisconnected{3})
 	if got := r.proposes(); got != 2 {
-		t.Errorf("records are of version %d", got)
+		t.Errorf("cluster version = %d, want 2", got)
 	}
 }
 
-// TestVersion_DoesNotWaitForNonMembers: the version does not wait for a server that is not in the membership. That server gets no record that it can't
-// read.
+// TestVersion_DoesNotWaitForNonMembers: an outdated learner that is not a member does not hold back the cluster
+// version, and is sent no record that it cannot read.
 func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p)
@@ -116,14 +119,14 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 	r.joins(reads(4, p, false, 1), p)
 	r.proposes()
 	if r.logged(); r.l.learners[4].stage != serving {
-		t.Fatal("it may follow while it can read all")
+		t.Fatal("server 4 is not serving although it can read all records")
 	}
 	r.joins(reads(3, p, true, 2), p)
 	if got := r.proposes(); got != 2 {
-		t.Errorf("records are of version %d", got)
+		t.Errorf("cluster version = %d, want 2", got)
 	}
 	if m, dismissed := told[*peermsg.Leave](r.out, 4); !dismissed || !strings.Contains(m.Reason, "earlier release") {
-		t.Errorf("it is not told to leave: %v", r.out)
+		t.Errorf("the outdated server was sent no Leave: %v", r.out)
 	}
 	r.step(Logged{r.l.pipeline.proposed}).acks(r.l.pipeline.proposed, 2, 3).step(Flush{})
 	if m, got := told[*peermsg.Propose](r.out, 4); got {
@@ -135,7 +138,7 @@ func TestVersion_DoesNotWaitForNonMembers(t *testing.T) {
 func TestVersion_IsRaisedOnStandaloneServer(t *testing.T) {
 	r := lead(t, 1, history(5, 5))
 	if got := r.proposes(); got != schema.MaxClusterVersion {
-		t.Errorf("records are of version %d", got)
+		t.Errorf("cluster version = %d, want the latest", got)
 	}
 	r.step(Logged{r.l.pipeline.proposed})
 	if m := said[ClusterVersionChanged](r.out); m == nil || m.To != schema.MaxClusterVersion || r.l.CarryOver().ClusterVersion != schema.MaxClusterVersion {

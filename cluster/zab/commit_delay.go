@@ -25,8 +25,8 @@ const (
 	fewWriters, manyWriters = 16, someRecords
 	// A delay is capped at maxWait, and at timesTook times the last commit latency.
 	maxWait, timesTook = 2 * time.Millisecond, 3
-	// A useless delay adds notPaid to doubt, up to maxDoubt, and a useful one subtracts 1. From someDoubt on, the next
-	// 2^(doubt-someDoubt) batches are not delayed.
+	// A useless delay adds notPaid to the backoff score (doubt), up to maxDoubt, and a useful one subtracts 1. Once the
+	// score reaches someDoubt, each useless delay disables delays for the next 2^(doubt-someDoubt) batches.
 	notPaid, someDoubt, maxDoubt = 3, 6, 16
 	// faster is the factor by which the arrival rate must rise during a delay for the delay to count as useful.
 	faster = 4

@@ -7,8 +7,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// TestCommitDelay_AppliesOnlyWhileItRaisesThroughput has fifty clients write for a second, while a batch takes a millisecond. It counts the records and the
-// size of batches, with commitDelay and without.
+// TestCommitDelay_AppliesOnlyWhileItRaisesThroughput simulates fifty clients that write for a second, with a commit
+// latency of a millisecond. It compares the number of records and the batch size with and without commitDelay.
 func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 	for _, c := range []struct {
 		name         string
@@ -25,16 +25,16 @@ func TestCommitDelay_AppliesOnlyWhileItRaisesThroughput(t *testing.T) {
 		records, with := c.clients.run(&commitDelay{fewest: fewWriters})
 		before, without := c.clients.run(nil)
 		if with < c.fewest || with > c.most || c.helps != (2*with > 3*without) || 10*records < 9*before {
-			t.Errorf("%s: %d records, %d a batch; %d and %d without waiting", c.name, records, with, before, without)
+			t.Errorf("%s: %d records, %d per batch; without the delay %d and %d", c.name, records, with, before, without)
 		}
 	}
 }
 
 // load describes how clients write: synchronously, shortly after each reply, or at a fixed rate.
 type load struct {
-	back, every time.Duration // the longest time after an answer, and the time between writes at a fixed rate
+	back, every time.Duration // maximum delay after a reply, and the interval of fixed-rate writes
 	steady      int           // number of clients that write at the fixed rate; 0: all, if every is set
-	stay        int           // number of clients that go on after a tenth of the time; 0: all
+	stay        int           // number of clients that continue after the first tenth of the run; 0: all
 }
 
 // run returns the number of records, and the average number in a batch.
@@ -101,12 +101,12 @@ func TestLeader_DelaysFlushForGroupCommit(t *testing.T) {
 	r.step(submit(1)).step(Flush{now})
 	e := said[FlushWithin](r.out)
 	if e == nil || said[Append](r.out) != nil {
-		t.Fatalf("the first of many does not wait for the others: %v", r.out)
+		t.Fatalf("the first write was not delayed for the other writers: %v", r.out)
 	}
 	if r.step(submit(1)).step(Flush{now + e.Delay/2}); said[FlushWithin](r.out) != nil || said[Append](r.out) != nil {
 		t.Fatalf("the second write caused %v, want it to wait for the pending flush", r.out)
 	}
 	if r.step(Flush{now + e.Delay}); said[Append](r.out) == nil {
-		t.Fatalf("it waits for longer than it has said: %v", r.out)
+		t.Fatalf("the batch was not sent when FlushWithin expired: %v", r.out)
 	}
 }

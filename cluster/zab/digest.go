@@ -9,7 +9,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// digestChecker compares the servers' trees, and expels those that differ from the quorum's.
+// digestChecker compares the digests of the servers' trees, and disconnects the servers whose digest differs from the
+// quorum's.
 type digestChecker struct {
 	*tenure
 
@@ -45,8 +46,8 @@ func (d *digestChecker) onDigest(n *learner, m *peermsg.Digest, out []Effect) []
 	return d.compare(out)
 }
 
-// compare finds the digest that a quorum has. Servers with another one have to replace their tree. If
-// no digest has a quorum, no server may serve, and none replaces its tree.
+// compare finds the digest on which a quorum agrees. Servers with a different digest must replace their tree with a
+// snapshot. If no digest has a quorum, all servers stop serving and keep their trees.
 func (d *digestChecker) compare(out []Effect) []Effect {
 	equals := map[uint64]map[wire.ServerID]bool{d.probe.value: {d.o.Self: true}}
 	missing := false

@@ -50,11 +50,13 @@ func (d *discovery) onFollowerInfo(from wire.ServerID, m *peermsg.FollowerInfo, 
 	case d.phase == awaitingQuorum:
 		return d.proposeEpochIfQuorum(out)
 	case d.phase == discovering && n.voter && m.AcceptedEpoch >= d.epoch:
-		return d.proposeEpoch(m.AcceptedEpoch+1, out) // it can no longer give a fresh promise for d.epoch, so restart discovery
+		// the voter has already accepted d.epoch, so restart discovery with a higher one
+		return d.proposeEpoch(m.AcceptedEpoch+1, out)
 	case d.phase < broadcasting && !d.hasQuorum(true, everyone):
 		return d.keepQuorum(out) // some server has data, so this is no bootstrap and voters without a log no longer count
 	case m.AcceptedEpoch > d.epoch && (n.voter || m.AcceptedEpoch > d.rollover.nextEpoch || m.CurrentEpoch > d.epoch):
-		// A voter's promise of the rollover epoch also ends the tenure: it may have been made to another leader.
+		// A voter that has accepted the rollover epoch also ends the tenure, because it may have accepted that epoch
+		// from another leader.
 		return d.end(RoleEnded{Reason: fmt.Sprintf("server %d has accepted epoch %d, and this leader's epoch is %d", from, m.AcceptedEpoch, d.epoch)}, out)
 	}
 	return append(out, Send{from, &peermsg.NewEpoch{JoinID: n.join, Epoch: d.epochToAccept()}})
@@ -78,7 +80,8 @@ func (d *discovery) isForeign(m *peermsg.FollowerInfo) bool {
 	return i < 0 || d.pipeline.ends[i] < m.LastZxid
 }
 
-// epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the current one.
+// epochToAccept returns the epoch that a joining learner must accept: the next epoch during a rollover, else the
+// current one.
 func (d *discovery) epochToAccept() wire.Epoch { return max(d.epoch, d.rollover.nextEpoch) }
 
 // proposeEpochIfQuorum proposes an epoch once a quorum has joined.
@@ -117,9 +120,9 @@ func (d *discovery) onAcceptedEpochStored(e wire.Epoch, out []Effect) []Effect {
 	return d.finishIfQuorum(out)
 }
 
-// onAckEpoch counts a learner's promise, unless the learner's history is more recent than the leader's. If no quorum is
-// possible without such a learner, the leader steps down. If one is, the learner's extra records cannot have been
-// committed.
+// onAckEpoch counts a learner's acceptance of the new epoch, unless the learner's history is more recent than the
+// leader's. If there is no quorum without such learners, the leader steps down. If there is one, their extra records
+// cannot have been committed.
 func (d *discovery) onAckEpoch(n *learner, m *peermsg.AckEpoch, out []Effect) []Effect {
 	if d.phase == awaitingQuorum {
 		return out // no NewEpoch has been sent yet

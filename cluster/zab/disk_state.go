@@ -12,8 +12,8 @@ type DiskState struct {
 	EpochEnds                   []wire.Zxid // the last zxid of each epoch in the log, as in Position
 	History                     peermsg.History
 	ClusterID                   string
-	// LogIntact is true if the server has been part of an established quorum since its disk was empty, so that its log is
-	// intact.
+	// LogIntact is true if the server has been part of an established quorum since its disk was empty, so that its log
+	// is intact.
 	LogIntact                  bool
 	Imported, UnverifiedImport bool // whether the data were imported; see Position
 	// TrustEmpty is the operator's assertion that this server has lost no records.

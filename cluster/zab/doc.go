@@ -30,9 +30,10 @@
 //	Leave               both ways                           the sender ends the relationship, with a reason
 //
 // The leader finds the last record that it shares with a learner by comparing the last zxid of each epoch in both logs
-// (FollowerInfo.Ends), not only the last zxids. It then sends the missing records: recent ones from a bounded cache
-// (window), older ones from its log. If the log does not reach back far enough, it sends a snapshot. Unacknowledged
-// bytes per learner are limited (backpressure), so a slow learner falls back to log reads instead of pinning memory.
+// (FollowerInfo.EpochEnds), not only the last zxids. It then sends the missing records: recent ones from a bounded
+// cache (window), older ones from its log. If the log does not reach back far enough, it sends a snapshot.
+// Unacknowledged bytes per learner are limited (backpressure), so a slow learner falls back to log reads instead of
+// pinning memory.
 //
 // A request that arrives at an idle leader is proposed at once. Requests that arrive while a batch is in flight form
 // the next batch, so that many clients share messages and fsyncs. If many synchronous clients write in lockstep, the

@@ -13,7 +13,7 @@ type rollover struct {
 	*tenure
 	pipeline *pipeline
 
-	firstZxid      wire.Zxid  // of the record that began this epoch after a rollover
+	firstZxid      wire.Zxid  // zxid of the first record of this epoch, if a rollover began it
 	nextEpoch      wire.Epoch // the next epoch during a rollover, otherwise 0
 	acceptedStored bool       // this server has durably accepted the rollover epoch
 }
@@ -44,8 +44,8 @@ func (r *rollover) onAck(n *learner, m *peermsg.AckEpochRollover, out []Effect) 
 	return r.finishIfQuorum(out)
 }
 
-// finishIfQuorum begins the next epoch once a quorum has promised it. The epoch's first record only
-// marks its beginning; no client sees its zxid.
+// finishIfQuorum begins the next epoch once a quorum has accepted it. The epoch's first record is only a marker, and no
+// client sees its zxid.
 func (r *rollover) finishIfQuorum(out []Effect) []Effect {
 	if r.phase != broadcasting || r.nextEpoch == 0 || r.config.Next != nil || !r.hasQuorum(r.acceptedStored, func(n *learner) bool { return n.acceptedNext }) {
 		return out

@@ -50,7 +50,8 @@ type (
 		Requests  []schema.Record
 		NowMillis int64 // wall clock, milliseconds since 1970
 	}
-	// Forwarded says that a learner's clients wait for the requests just submitted. It only affects latency.
+	// Forwarded says that the requests just submitted came from a learner's clients. It is a hint that only affects
+	// latency.
 	Forwarded struct{ From wire.ServerID }
 	// Flush sends what was submitted since the last Flush. The driver issues it whenever its event queue is empty,
 	// which batches requests under load without delaying a single one, and when a FlushWithin expires.
@@ -74,7 +75,7 @@ type (
 	SetRecordFlags struct{ Flags schema.RecordFlags }
 	// Shutdown makes the leader step down once everything proposed is committed.
 	Shutdown struct{}
-	// RequestLeadership has a follower ask its leader for leadership.
+	// RequestLeadership makes a follower ask the leader to transfer leadership to it.
 	RequestLeadership struct{}
 )
 
@@ -120,8 +121,8 @@ type (
 
 // Effects of a leader.
 type (
-	// SyncPoint answers a Sync: a server that has applied Zxid has all writes that were ordered before
-	// the Sync came.
+	// SyncPoint answers a Sync. A server that has applied Zxid has all writes that were ordered before the Sync
+	// arrived.
 	SyncPoint struct {
 		Ticket any
 		Zxid   wire.Zxid
@@ -164,7 +165,7 @@ const (
 type (
 	// TruncateLog removes the records after a zxid from this server's log. Later appends are ordered after it.
 	TruncateLog struct{ After wire.Zxid }
-	// SendDigest asks for the digest of this server's tree at a zxid, for a Digest message.
+	// SendDigest asks the driver to send the leader the digest of this server's tree at Zxid.
 	SendDigest struct{ Zxid wire.Zxid }
 	// ProgressReport reports the replication progress of all learners, as received from the leader.
 	ProgressReport struct{ Learners []peermsg.LearnerProgress }

@@ -14,7 +14,7 @@ import (
 type FollowerOptions struct {
 	Self, Leader  wire.ServerID
 	Voter         bool
-	JoinID        peermsg.JoinID // id of this attempt to join: see node.Machine.Join
+	JoinID        peermsg.JoinID // id of this attempt to join: see node.Machine.NextJoinID
 	LeaderVersion uint8          // the highest cluster version that the leader supports
 	// InitTimeout is how long the leader may take for each step of discovery and synchronization.
 	InitTimeout time.Duration
@@ -38,11 +38,12 @@ type Follower struct {
 	asked     time.Duration // when FollowerInfo was last sent
 	ended     bool
 
-	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is durable.
+	// Invariant: applied <= max(min(committed, logged), onQuorum) <= last. A record is acknowledged only once it is
+	// durable.
 	last      wire.Zxid // last record appended
 	logged    wire.Zxid // last record that is durable
-	committed wire.Zxid // the records up to here are committed once they are durable here
-	onQuorum  wire.Zxid // the records up to here are committed, whether or not they are durable here
+	committed wire.Zxid // records up to this zxid are committed once they are durable locally
+	onQuorum  wire.Zxid // records up to this zxid are committed, even if not durable locally
 	applied   wire.Zxid
 	state     state     // as of the last record applied
 	told      wire.Zxid // last zxid acknowledged to the leader
@@ -341,8 +342,9 @@ func (f *Follower) ack(out []Effect) []Effect {
 	return append(out, Send{f.m.Leader, &peermsg.Ack{JoinID: f.m.JoinID, Zxid: f.logged}})
 }
 
-// onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable, and again
-// if UpToDate made this server mark its log as intact. Records that arrived after NewLeader may not be durable yet.
+// onCurrentEpochStored handles CurrentEpochStored by sending AckNewLeader: first when the leader's history is durable,
+// and again if UpToDate made this server mark its log as intact. Records that arrived after NewLeader may not be
+// durable yet.
 func (f *Follower) onCurrentEpochStored(e wire.Epoch, out []Effect) []Effect {
 	if f.newLeader == nil || e != f.newLeader.Epoch {
 		return out

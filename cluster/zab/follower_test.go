@@ -8,7 +8,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// learn returns a follower under test, whose leader is server 1 and whose attempt to join is number 9.
+// learn returns a follower under test, with server 1 as its leader and JoinID 9.
 func learn(p Position, voter bool) (*Follower, func(Event) []Effect) {
 	f := NewFollower(FollowerOptions{Self: 2, Leader: 1, Voter: voter, JoinID: 9, InitTimeout: time.Second}, p, nil)
 	step := func(e Event) []Effect { return f.Step(e, nil) }
@@ -33,7 +33,7 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 			}
 			if c.promise {
 				if _, early := told[*peermsg.AckEpoch](out, 1); early {
-					t.Fatal("acknowledged before it is on disk")
+					t.Fatal("the epoch was acknowledged before it was durable")
 				}
 				out = step(AcceptedEpochStored{c.epoch})
 			}
@@ -48,11 +48,11 @@ func TestFollower_AcceptsOnlyNewerEpochs(t *testing.T) {
 func TestFollower_AsksAgainToJoin(t *testing.T) {
 	_, step := learn(history(5, 5), true)
 	if _, again := told[*peermsg.FollowerInfo](step(Tick{Now: joinRetryInterval}), 1); !again {
-		t.Error("it does not ask again")
+		t.Error("FollowerInfo was not resent")
 	}
 	step(fromLeader(&peermsg.NewEpoch{JoinID: 9, Epoch: 2}))
 	if _, again := told[*peermsg.FollowerInfo](step(Tick{Now: 3 * joinRetryInterval}), 1); again {
-		t.Error("it asks again although the leader has answered")
+		t.Error("FollowerInfo was resent although the leader had answered")
 	}
 }
 
@@ -84,7 +84,7 @@ func TestFollower_TruncatesOnlyUncommittedRecords(t *testing.T) {
 		t.Fatalf("unapplied batches = %v, want one that ends at 0x100000007", tail)
 	}
 	if out := step(fromLeader(&peermsg.Truncate{JoinID: 9, After: wire.MakeZxid(1, 4)})); said[RoleEnded](out) == nil || !said[RoleEnded](out).NeedSnapshot {
-		t.Fatalf("an applied record is removed: %v", out)
+		t.Fatalf("effects = %v, want the role to end with NeedSnapshot when an applied record is truncated", out)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestFollower_Observer_DoesNotAck(t *testing.T) {
 	step(fromLeader(&peermsg.Propose{JoinID: 9, Committed: z, Entries: records(z, 1).Entries}))
 	out := step(Logged{z})
 	if _, acks := told[*peermsg.Ack](out, 1); acks {
-		t.Fatal("it acks")
+		t.Fatal("the observer sent an Ack")
 	}
 	if _, ok := told[*peermsg.ObserverAck](out, 1); !ok || said[Commit](out) == nil {
 		t.Fatalf("effects = %v, want an ObserverAck and a Commit", out)
@@ -146,10 +146,10 @@ func TestFollower_AcceptsRolloverEpochOnce(t *testing.T) {
 		t.Fatalf("effects = %v, want the rollover epoch to be accepted", out)
 	}
 	if ack, ok := told[*peermsg.AckEpochRollover](step(AcceptedEpochStored{3}), 1); !ok || !ack.OK {
-		t.Fatal("not promised")
+		t.Fatal("the rollover epoch was not accepted")
 	}
 	if ack, ok := told[*peermsg.AckEpochRollover](step(fromLeader(&peermsg.EpochRollover{JoinID: 9, Epoch: 3})), 1); !ok || ack.OK {
-		t.Fatal("promised twice")
+		t.Fatal("the rollover epoch was accepted twice")
 	}
 }
 
@@ -161,7 +161,7 @@ func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
 	step(AcceptedEpochStored{1})
 	step(fromLeader(&peermsg.NewLeader{JoinID: 9, Epoch: 1}))
 	if m, ok := told[*peermsg.AckNewLeader](step(CurrentEpochStored{1}), 1); !ok || m.LogIntact {
-		t.Fatalf("says %+v before it serves", m)
+		t.Fatalf("AckNewLeader before UpToDate = %+v, want LogIntact to be false", m)
 	}
 	if e := said[SetCurrentEpoch](step(fromLeader(&peermsg.UpToDate{JoinID: 9}))); e == nil || !e.LogIntact {
 		t.Fatalf("effect after UpToDate = %v, want the log to be marked intact", e)
@@ -174,13 +174,13 @@ func TestFollower_MarksLogIntactWhenUpToDate(t *testing.T) {
 func TestFollower_IgnoresOtherMessages(t *testing.T) {
 	_, step := learn(history(5, 5), true)
 	if out := step(fromLeader(&peermsg.Leave{JoinID: 8})); len(out) != 0 {
-		t.Fatalf("it handles a message for another attempt to join: %v", out)
+		t.Fatalf("a message for another join attempt was handled: %v", out)
 	}
 	if out := step(Received{From: 3, Message: &peermsg.Leave{JoinID: 9}}); len(out) != 0 {
-		t.Fatalf("it handles a message that is not from its leader: %v", out)
+		t.Fatalf("a message from a server other than the leader was handled: %v", out)
 	}
 	if out := step(Tick{2 * time.Second}); said[RoleEnded](out) == nil {
-		t.Fatalf("such messages keep it waiting: %v", out)
+		t.Fatalf("ignored messages postponed the timeout: %v", out)
 	}
 }
 

@@ -21,8 +21,9 @@ type Options struct {
 	// Standalone is set if reconfiguration is enabled but the server is standalone. Reconfig requests then fail with
 	// Unimplemented.
 	Standalone bool
-	// MembershipChanged is set if the membership differs from the configuration file, or if a standalone server runs on a former
-	// member's data. Other servers may then hold records that this one lacks, so even a sole voter needs a new epoch.
+	// MembershipChanged is set if the membership differs from the configuration file, or if a standalone server runs on
+	// a former member's data. Other servers may then hold records that this one lacks, so even a sole voter needs a new
+	// epoch.
 	MembershipChanged bool
 	// ClusterVersion is the highest cluster version that this server supports; 0 means schema.MaxClusterVersion.
 	ClusterVersion uint8
@@ -43,17 +44,18 @@ type Options struct {
 	CacheBytes int
 	// RolloverCounter is the zxid counter at which the leader starts an epoch rollover; 0 selects the default.
 	RolloverCounter uint32
-	// CommitDelayMinWriters is the minimum number of concurrent writers at which the leader may delay a commit to batch their writes
-	// (group commit).
+	// CommitDelayMinWriters is the minimum number of concurrent writers at which the leader may delay a commit to batch
+	// their writes (group commit).
 	CommitDelayMinWriters int
 }
 
-// lastCounter is the default of Options.RolloverCounter. It leaves 2^20 zxids for requests that arrive during the rollover.
+// lastCounter is the default of Options.RolloverCounter. It leaves 2^20 zxids for requests that arrive during the
+// rollover.
 const lastCounter = 1<<32 - 1<<20
 
-// Leader is the Zab state machine of the leading server, from its election until it steps down. It routes events to
-// its parts, and enforces the timeouts. Each part has one job, shares the tenure, and lists the parts that it uses in
-// its first fields.
+// Leader is the Zab state machine of the leading server, from its election until it steps down. It routes events to its
+// components and enforces the timeouts. Each component has one job, embeds the shared tenure, and lists the components
+// that it uses in its first fields.
 type Leader struct {
 	*tenure
 	discovery  *discovery
@@ -192,7 +194,7 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	case SetRecordFlags:
 		l.o.Flags = e.Flags
 		return out
-	case RequestLeadership: // it leads already
+	case RequestLeadership: // this server is already the leader
 		return out
 	case TransferLeadership:
 		return l.transferTo(e.To, out)
@@ -314,7 +316,7 @@ func (l *Leader) onTick(now time.Duration, out []Effect) []Effect {
 // onFlush sends what was proposed since the last Flush to this server's log and to the learners,
 // and tells the learners what is committed.
 func (l *Leader) onFlush(out []Effect) []Effect {
-	l.version.raise() // do not wait for a request: by then, a member that is serving now may be down again
+	l.version.raise() // raise now, because a member may be down again by the next request
 	if !l.pipeline.full() && !l.pipeline.applyBacklogFull() && !l.pipeline.waitForGroupCommit(&out) {
 		out = l.pipeline.seal(out)
 	}
@@ -331,8 +333,8 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 	return out
 }
 
-// drainTimeout is how long a leader that shuts down waits for learners to receive its last records, so that their clients
-// get their replies.
+// drainTimeout is how long a leader that shuts down waits for learners to receive its last records, so that their
+// clients get their replies.
 const drainTimeout = 500 * time.Millisecond
 
 func (l *Leader) onShutdown(out []Effect) []Effect {

@@ -57,7 +57,7 @@ func (r *term) step(e Event) *term {
 
 func (r *term) heard(from wire.ServerID, m peermsg.PeerMessage) *term {
 	if _, joins := m.(*peermsg.FollowerInfo); joins {
-		delete(r.l.joins, from) // here, a server that joins again has the same number
+		delete(r.l.joins, from) // in these tests, a rejoining server reuses its JoinID
 	}
 	return r.step(Received{From: from, Message: m})
 }
@@ -104,7 +104,7 @@ func TestLeader_IgnoresEarlierJoinAttempts(t *testing.T) {
 	hears(&peermsg.Leave{JoinID: peermsg.NewJoinID(r.l.o.Self, 2, 9<<8)}, 0) // an answer to this server
 	hears(joins(6), at(6))
 	r.step(PeerDisconnected{2})
-	hears(joins(1), at(1)) // its clock has been set back
+	hears(joins(1), at(1)) // server 2's clock has been set back
 }
 
 // follow has a server join and go through all steps until it serves.
@@ -162,10 +162,10 @@ func submit(n int) Submit {
 func TestLeader_StepsDownWhenOutvoted(t *testing.T) {
 	outvoted := PeerDisconnected{Peer: 1} // the leader's own id
 	if r := lead(t, 3, Position{}).step(outvoted); said[RoleEnded](r.out) == nil {
-		t.Fatalf("it goes on gathering: %v", r.out)
+		t.Fatalf("the leader kept waiting for learners: %v", r.out)
 	}
 	if r := lead(t, 3, Position{}).follow(2, Position{}).step(outvoted); len(r.out) != 0 {
-		t.Fatalf("it gives up although it has a quorum: %v", r.out)
+		t.Fatalf("the leader stepped down although it has a quorum: %v", r.out)
 	}
 }
 
@@ -173,10 +173,10 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 	last := wire.MakeZxid(1, math.MaxUint32-3)
 	r := lead(t, 1, Position{CurrentEpoch: 1, LastZxid: last, CommittedZxid: last, LogIntact: true})
 	if said[Serve](r.out) == nil {
-		t.Fatalf("it does not serve: %v", r.out)
+		t.Fatalf("the leader is not serving: %v", r.out)
 	}
 	if r.step(submit(1)); said[SetAcceptedEpoch](r.out) == nil {
-		t.Fatalf("the counter is nearly spent, and nothing is promised: %v", r.out)
+		t.Fatalf("no rollover started although the zxid counter is nearly exhausted: %v", r.out)
 	}
 	r.step(submit(9)) // epoch 1 has too few zxids left for these
 	if r.l.pipeline.proposed != last+1 {
@@ -187,7 +187,7 @@ func TestLeader_StandaloneServesAtOnceAndRollsOverTheEpoch(t *testing.T) {
 		t.Fatalf("proposed %v, want %v: %v", r.l.pipeline.proposed, want, r.out)
 	}
 	if r.step(Logged{last + 1}).step(Flush{}); r.l.pipeline.pendingBatch != nil || said[Append](r.out).Batch.Records[0].Op != wire.OpNewEpoch {
-		t.Fatalf("the epoch does not begin with its record: %v", r.out)
+		t.Fatalf("the new epoch does not begin with OpNewEpoch: %v", r.out)
 	}
 }
 
@@ -204,11 +204,11 @@ func TestLeader_AckEpochCountsOnlyIfNewlyAccepted(t *testing.T) {
 	r := lead(t, 3, history(5, 5)).heard(2, info(2, history(5, 5))).step(AcceptedEpochStored{2})
 	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 5)}})
 	if r.l.phase != discovering {
-		t.Fatal("a promise has counted that may have been given to another leader")
+		t.Fatal("the leader counted an epoch acceptance that may have been for another leader")
 	}
 }
 
-// TestLeader_DoesNotCountLearnerWithLongerLog: a learner with a longer history can't help a leader to a quorum.
+// TestLeader_DoesNotCountLearnerWithLongerLog: a learner with a longer log does not count towards the leader's quorum.
 func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters int
@@ -228,24 +228,25 @@ func TestLeader_DoesNotCountLearnerWithLongerLog(t *testing.T) {
 			}
 			r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: c.has})
 			if over := said[RoleEnded](r.out) != nil; over != c.over {
-				t.Fatalf("over: %v, want %v", over, c.over)
+				t.Fatalf("role ended = %v, want %v", over, c.over)
 			}
 		})
 	}
 }
 
-// TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded: the leader gives up at once if it loses the quorum without that learner.
+// TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded: the leader gives up at once if it loses the quorum without that
+// learner.
 func TestLeader_StepsDownIfLearnerWithLongerLogIsNeeded(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(2, info(2, p)).heard(3, info(3, p))
 	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, 6)}})
 	if r.step(PeerDisconnected{Peer: 3}); said[RoleEnded](r.out) == nil {
-		t.Fatalf("it waits for server 2: %v", r.out)
+		t.Fatalf("the leader did not step down for server 2: %v", r.out)
 	}
 }
 
-// TestLeader_StepsDownWhenItsDiskHangs: the leader gives up. The others could commit without its disk, and the records that wait for
-// the disk would take more and more memory.
+// TestLeader_StepsDownWhenItsDiskHangs: the leader steps down if its disk hangs. The others could keep committing, and
+// the records that wait for the disk would use ever more memory.
 func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
@@ -264,14 +265,14 @@ func TestLeader_StepsDownWhenItsDiskHangs(t *testing.T) {
 	}
 }
 
-// TestLeader_ToleratesItsSlowDisk: the others commit without it, and the records that wait for it take limited memory.
+// TestLeader_ToleratesItsSlowDisk: the followers commit without the leader's slow disk, and its backlog stays bounded.
 func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
 	r.l.o.CacheBytes, r.l.o.WindowBytes = 2000, 2000
 	own, most := wire.MakeZxid(2, 0), 0
 	for range 500 {
-		if r.l.pipeline.proposed == r.l.pipeline.committed { // clients of the others have their answers, and go on
+		if r.l.pipeline.proposed == r.l.pipeline.committed { // the followers' clients got replies and write again
 			r.step(submit(5)).step(Flush{})
 		}
 		r.heard(2, &peermsg.Ack{JoinID: 2, Zxid: r.l.pipeline.sealed()}).heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.pipeline.sealed()})
@@ -280,7 +281,7 @@ func TestLeader_ToleratesItsSlowDisk(t *testing.T) {
 		most = max(most, r.l.pipeline.window.bytes)
 	}
 	if most > 6000 {
-		t.Errorf("%d bytes wait for the own disk", most)
+		t.Errorf("%d bytes wait for the leader's disk, want at most 6000", most)
 	}
 	for r.l.pipeline.applied < r.l.pipeline.proposed {
 		before := r.l.pipeline.applied
@@ -299,16 +300,16 @@ func TestLeader_HandlesLearnerWithLaterAcceptedEpoch(t *testing.T) {
 	r.follow(2, p).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: p.LastZxid, LogIntact: true})
 	r.l.o.RolloverCounter = 1
 	if r.step(submit(1)); said[SetAcceptedEpoch](r.out) == nil {
-		t.Fatalf("it does not step to epoch 3: %v", r.out)
+		t.Fatalf("no rollover to epoch 3 started: %v", r.out)
 	}
 	p.AcceptedEpoch = 3
 	observer := info(9, p)
 	observer.Voter = false
 	if r.heard(9, observer); said[RoleEnded](r.out) != nil {
-		t.Fatalf("observer 9 has promised the epoch of the rollover: %v", r.out)
+		t.Fatalf("the role ended because observer 9 had accepted the rollover epoch: %v", r.out)
 	}
 	if r.heard(4, info(4, p)); said[RoleEnded](r.out) == nil {
-		t.Fatalf("server 4 may have promised epoch 3 to another: %v", r.out)
+		t.Fatalf("the role continued although server 4 may have accepted epoch 3 from another leader: %v", r.out)
 	}
 }
 
@@ -322,7 +323,7 @@ func TestLeader_StepsDownForLearnerOfLaterEpoch(t *testing.T) {
 	observer := info(9, p)
 	observer.Voter = false
 	if r.heard(9, observer); said[RoleEnded](r.out) == nil {
-		t.Fatalf("observer 9 has entered epoch 3 with another leader: %v", r.out)
+		t.Fatalf("the role continued although observer 9 had entered epoch 3 with another leader: %v", r.out)
 	}
 }
 
@@ -330,10 +331,10 @@ func TestLeader_IgnoresAckNewLeaderBeforeTheSyncPoint(t *testing.T) {
 	r := lead(t, 3, history(5, 3)).heard(2, info(2, history(3, 3))).step(AcceptedEpochStored{2})
 	r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true}).step(CurrentEpochStored{2})
 	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: wire.MakeZxid(1, 3)}); r.l.Serving() {
-		t.Fatal("it serves before a quorum has its history")
+		t.Fatal("the leader is serving before a quorum has its history")
 	}
 	if r.heard(2, &peermsg.AckNewLeader{JoinID: 2, Zxid: wire.MakeZxid(1, 5)}); !r.l.Serving() {
-		t.Fatal("it does not serve")
+		t.Fatal("the leader is not serving")
 	}
 }
 
@@ -341,7 +342,7 @@ func TestLeader_IgnoresAckNewLeaderBeforeTheSyncPoint(t *testing.T) {
 func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 	empty, full := Position{LostLog: true}, history(5, 0)
 	if r := lead(t, 3, empty).follow(2, empty); !r.l.Serving() {
-		t.Error("at a first start, two of three are not enough")
+		t.Error("two of three empty servers did not bootstrap")
 	}
 	if r := lead(t, 3, empty).heard(2, info(2, full)); said[RoleEnded](r.out) == nil {
 		t.Error("an empty server leads one with data")
@@ -354,17 +355,17 @@ func TestLeader_DoesNotCountLearnerWithLostLog(t *testing.T) {
 		t.Error("a server that has lost its log does not serve although a quorum has confirmed the leader")
 	}
 	if r := lead(t, 3, Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}).heard(2, info(2, empty)); r.l.phase != awaitingQuorum {
-		t.Error("an empty server is part of a quorum beside one that has been part of a term")
+		t.Error("an empty server formed a quorum with one that has an intact log")
 	}
-	begun := Position{AcceptedEpoch: 1, CurrentEpoch: 1} // entered, before there was a quorum
+	begun := Position{AcceptedEpoch: 1, CurrentEpoch: 1} // entered an epoch, but no quorum was established
 	if r := lead(t, 3, begun).follow(2, empty); !r.l.Serving() {
-		t.Error("a first start can't go on after its first leader was lost")
+		t.Error("the bootstrap did not resume after its first leader failed")
 	}
 }
 
-// TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed: a partitioned leader may not know that it has been replaced. Nor does a
-// server that followed the new leader and has since lost its disk. So that server must neither serve nor count until a
-// quorum has verified the leader.
+// TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed: a partitioned leader may not know that it has been replaced.
+// Nor does a server that followed the new leader and has since lost its disk. So that server must neither serve nor
+// count until a quorum has verified the leader.
 func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	empty, full := Position{LostLog: true}, history(5, 0)
 	for name, joined := range map[string]func() *term{
@@ -377,22 +378,22 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	} {
 		r := joined()
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); serves {
-			t.Errorf("%s: it serves, and may have followed a later leader", name)
+			t.Errorf("%s: the wiped server is serving, although it may have followed a later leader", name)
 		}
 		if n := r.l.Stats().PendingSyncs; n != 0 {
 			t.Errorf("%s: %d syncs are pending, and no client asked for one", name, n)
 		}
 		r.step(submit(1)).step(Flush{}).step(Logged{r.l.LastProposed()})
 		if r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: r.l.LastProposed()}); r.l.LastCommitted() == r.l.LastProposed() {
-			t.Errorf("%s: committed with such a server", name)
+			t.Errorf("%s: a record was committed with the wiped server's Ack", name)
 		}
 		if r.step(PeerDisconnected{2}); said[RoleEnded](r.out) == nil {
-			t.Errorf("%s: the term goes on with such a server", name)
+			t.Errorf("%s: the leader kept its role with only the wiped server", name)
 		}
 		r = joined()
 		r.confirm(2).heard(3, &peermsg.AckNewLeader{JoinID: 3, Zxid: r.l.pipeline.proposed})
 		if _, serves := told[*peermsg.UpToDate](r.out, 3); !serves {
-			t.Errorf("%s: it does not serve: %v", name, r.out)
+			t.Errorf("%s: the wiped server is not serving: %v", name, r.out)
 		}
 		if r.step(PeerDisconnected{2}); said[RoleEnded](r.out) != nil {
 			t.Errorf("%s: the server does not count although a quorum has confirmed the leader: %v", name, r.out)
@@ -400,33 +401,34 @@ func TestLeader_WipedLearnerServesOnceLeadershipIsConfirmed(t *testing.T) {
 	}
 }
 
-// TestLeader_SyncsLostLogDuringEpochRollover: the server's promise of the next epoch counts as soon as the server does.
+// TestLeader_SyncsLostLogDuringEpochRollover: a wiped voter's acceptance of the rollover epoch counts only once that
+// voter counts towards quorums.
 func TestLeader_SyncsLostLogDuringEpochRollover(t *testing.T) {
 	full := history(5, 0)
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
 	r.step(submit(1)).step(AcceptedEpochStored{3}).follow(3, Position{LostLog: true})
 	if r.l.Epoch() != 2 {
-		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
+		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
 	if r.heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round}); r.l.Epoch() != 3 || said[RoleEnded](r.out) != nil {
 		t.Errorf("got epoch %d and %v, want the leader to continue in epoch 3", r.l.Epoch(), r.out)
 	}
 }
 
-// TestLeader_SurvivesLostLogLearnerLeavingDuringRollover: the promise does not count once the server has gone.
+// TestLeader_SurvivesLostLogLearnerLeavingDuringRollover: a disconnected voter's acceptance does not count.
 func TestLeader_SurvivesLostLogLearnerLeavingDuringRollover(t *testing.T) {
 	full, empty := history(5, 0), Position{LostLog: true}
 	r := lead(t, 3, full).heard(3, info(3, full)).follow(2, full)
 	r.l.o.RolloverCounter = 1
 	r.step(submit(1)).heard(3, info(3, empty)).heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true})
 	if r.step(PeerDisconnected{3}).step(AcceptedEpochStored{3}); r.l.Epoch() != 2 {
-		t.Errorf("epoch %d, promised by a quorum of which one may have forgotten", r.l.Epoch())
+		t.Errorf("epoch = %d, want 2: a wiped server was counted for the rollover", r.l.Epoch())
 	}
 }
 
-// TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed: a server with an empty log must not enter the epoch before a quorum has
-// verified the leader, because from then on it counts as having lost nothing (EnteredEpochEmpty).
+// TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed: a server with an empty log must not enter the epoch
+// before a quorum has verified the leader, because from then on it counts as having lost nothing (EnteredEpochEmpty).
 func TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed(t *testing.T) {
 	intact, empty := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}, Position{LostLog: true}
 	for name, joined := range map[string]func() *term{
@@ -438,22 +440,22 @@ func TestLeader_WipedLearnerEntersEpochOnceLeadershipIsConfirmed(t *testing.T) {
 		r := joined()
 		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: r.l.Epoch(), NewlyAccepted: true, LogPosition: empty.LogPosition()})
 		if _, enters := told[*peermsg.NewLeader](r.out, 3); enters {
-			t.Errorf("%s: it enters the epoch, and may have followed a later leader", name)
+			t.Errorf("%s: the wiped server got NewLeader, although it may have followed a later leader", name)
 		}
 		if _, enters := told[*peermsg.NewLeader](r.confirm(2).out, 3); !enters {
-			t.Errorf("%s: it does not enter the epoch: %v", name, r.out)
+			t.Errorf("%s: the wiped server got no NewLeader: %v", name, r.out)
 		}
 	}
 }
 
-// TestLeader_BootstrapWaitsForQuorumOfIntactLogs: nothing is proposed earlier. Otherwise, after a crash, too few of the servers that
-// have an acknowledged write might count towards a quorum.
+// TestLeader_BootstrapWaitsForQuorumOfIntactLogs: nothing is proposed until a quorum has marked its logs as intact.
+// Otherwise, after a crash, too few of the servers with an acknowledged write might count towards a quorum.
 func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 	empty := Position{}
 	r := lead(t, 3, empty).heard(3, info(3, empty)).follow(2, empty)
 	enter := said[SetCurrentEpoch](r.out)
 	if enter == nil || !enter.LogIntact || said[Serve](r.out) == nil {
-		t.Fatalf("the term does not begin: %v", r.out)
+		t.Fatalf("the leader did not mark its log as intact and serve: %v", r.out)
 	}
 	proposed := func() bool {
 		r.step(Flush{})
@@ -471,17 +473,17 @@ func TestLeader_BootstrapWaitsForQuorumOfIntactLogs(t *testing.T) {
 	}
 }
 
-// TestLeader_BootstrapsWithTwoOfThree can commit records and answer syncs, while the third server has not started yet.
+// TestLeader_BootstrapsWithTwoOfThree: two servers commit records and answer syncs before the third has started.
 func TestLeader_BootstrapsWithTwoOfThree(t *testing.T) {
 	r := lead(t, 3, Position{LostLog: true}).follow(2, Position{LostLog: true}).step(CurrentEpochStored{1})
 	r.heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
 	r.step(submit(1)).step(Flush{}).step(Logged{wire.MakeZxid(1, 1)}).heard(2, &peermsg.Ack{JoinID: 2, Zxid: wire.MakeZxid(1, 1)})
 	if r.l.LastCommitted() != wire.MakeZxid(1, 1) {
-		t.Errorf("committed up to %v", r.l.LastCommitted())
+		t.Errorf("committed up to %v, want 0x100000001", r.l.LastCommitted())
 	}
 	r.step(Sync{Ticket: "sync"}).heard(2, &peermsg.VerifyLeaderAck{JoinID: 2, Round: r.l.readIndex.round})
 	if said[SyncPoint](r.out) == nil {
-		t.Errorf("no quorum for a sync: %v", r.out)
+		t.Errorf("the sync was not answered: %v", r.out)
 	}
 }
 

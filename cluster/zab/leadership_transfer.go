@@ -15,8 +15,8 @@ type StepDown struct{ To wire.ServerID }
 
 func (StepDown) effect() {}
 
-// TransferLeadership asks that a voter lead next. A follower passes it on to its leader. Nothing happens
-// unless that voter serves clients.
+// TransferLeadership asks for leadership to move to the voter To. A follower forwards the request to its leader. It is
+// ignored unless To is serving clients.
 type TransferLeadership struct{ To wire.ServerID }
 
 func (TransferLeadership) event() {}

@@ -14,12 +14,12 @@ func TestTransferLeadership_AsksOthersToStepDown(t *testing.T) {
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
 	r.heard(2, &peermsg.TransferLeadership{JoinID: 2, Server: 2})
 	if m, ok := told[*peermsg.TransferLeadership](r.out, 3); !ok || m.Server != 2 {
-		t.Errorf("server 3 is told %+v", m)
+		t.Errorf("server 3 was sent %+v, want a transfer to server 2", m)
 	}
 	if _, ok := told[*peermsg.TransferLeadership](r.out, 2); ok {
-		t.Error("the next leader has to give way")
+		t.Error("the transfer's target was told to step down")
 	}
 	if g := said[StepDown](r.out); g == nil || g.To != 2 {
-		t.Errorf("the leader gives way to %+v", g)
+		t.Errorf("StepDown = %+v, want one for server 2", g)
 	}
 }

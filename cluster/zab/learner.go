@@ -61,17 +61,17 @@ type learner struct {
 	excess       bool       // its log has records that the leader's does not have, and has to be truncated
 	told         wire.Zxid  // the highest commit zxid sent to it
 	toldQuorum   wire.Zxid  // the zxid of the last QuorumCommit sent to it
-	awaited      wire.Zxid  // the last record that one of its clients has asked for
+	awaited      wire.Zxid  // the last record that one of its clients is waiting for
 	source       source
 	flight       []flight      // proposals sent and not acknowledged
 	bytes        int           // bytes in flight
 	answered     time.Duration // when it last acknowledged a proposal, or the first one in flight was sent
 	heard        time.Duration
-	due          wire.Zxid // lag check: it must acknowledge due within SyncTimeout of since; see late
+	due          wire.Zxid // lag check: must be acknowledged within SyncTimeout of since; see late
 	since        time.Duration
 	// confirmed is the last VerifyLeader round that it has acknowledged.
 	confirmed uint64
-	digest    *uint64     // its answer to the current probe, or nil
+	digest    *uint64     // its answer to the current digest request, or nil
 	filled    MemoryUsage // its last reported memory usage
 }
 
@@ -100,8 +100,8 @@ func (n *learner) silent(now, limit time.Duration) bool {
 	return len(n.flight) > 0 && now-n.answered > limit
 }
 
-// late reports whether a serving learner lacks a record that was committed more than limit ago. Its
-// clients would see ever older data.
+// late reports whether a serving learner still lacks a record that was committed more than limit ago. Such a learner
+// would serve increasingly stale reads.
 func (n *learner) late(committed wire.Zxid, now, limit time.Duration) bool {
 	if n.stage != serving {
 		return false

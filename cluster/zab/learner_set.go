@@ -27,7 +27,7 @@ func (s *learnerSet) Each(f func(wire.ServerID, peermsg.JoinID)) {
 	}
 }
 
-// Serves reports whether a learner serves clients, in the given attempt to join.
+// Serves reports whether learner id is serving clients, and join identifies its current attempt to follow the leader.
 func (s *learnerSet) Serves(id wire.ServerID, join peermsg.JoinID) bool {
 	n := s.learners[id]
 	return n != nil && n.join == join && n.stage == serving

@@ -9,7 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLeader_CatchesUpLearnerInLargeMessages gets their records in few messages, and each record once.
+// TestLeader_CatchesUpLearnerInLargeMessages: a lagging learner receives the missing records in few messages, and each
+// record once.
 func TestLeader_CatchesUpLearnerInLargeMessages(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).follow(2, p)
@@ -50,7 +51,8 @@ func TestLeader_SendsSnapshotToLearnerFarBehind(t *testing.T) {
 	}
 }
 
-// TestLeader_TruncatesLearnerWithExtraRecords has to remove the records that the leader lacks before it gets others.
+// TestLeader_TruncatesLearnerWithExtraRecords: a learner must truncate the records that the leader lacks before it
+// receives new ones.
 func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	p := Position{AcceptedEpoch: 3, CurrentEpoch: 3, LastZxid: wire.MakeZxid(3, 1), CommittedZxid: wire.MakeZxid(1, 4),
 		EpochEnds: []wire.Zxid{wire.MakeZxid(3, 1), wire.MakeZxid(1, 5)}, Tail: []*Batch{records(wire.MakeZxid(1, 5), 1), records(wire.MakeZxid(3, 1), 1)}}
@@ -66,7 +68,8 @@ func TestLeader_TruncatesLearnerWithExtraRecords(t *testing.T) {
 	}
 }
 
-// TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot: a learner with a wrong tree counts for the quorum by its log, and gets a snapshot before it serves.
+// TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot: a learner with a wrong tree counts for the quorum by its
+// log, and gets a snapshot before it serves.
 func TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot(t *testing.T) {
 	p := history(5, 4)
 	p.NeedSnapshot = true
@@ -75,12 +78,13 @@ func TestLeader_LearnerWithDigestMismatchVotesButGetsSnapshot(t *testing.T) {
 		t.Fatalf("effects = %v, want a serving leader that sends a snapshot", r.out)
 	}
 	if _, ok := told[*peermsg.UpToDate](r.out, 2); ok {
-		t.Fatal("it may serve with a wrong tree")
+		t.Fatal("a learner with a wrong tree was sent UpToDate")
 	}
 }
 
-// TestLeader_SendsSnapshotToDivergedLearner: a server has applied records that the others lack, since these were restored from a backup or came back
-// with old disks. It gets a snapshot at once: with the records of later epochs behind its own, its tree would differ from the others'.
+// TestLeader_SendsSnapshotToDivergedLearner: a learner has applied records that the other servers lack, because they
+// were restored from a backup or from old disks. It gets a snapshot at once, since appending later epochs to its log
+// would leave its tree different from theirs.
 func TestLeader_SendsSnapshotToDivergedLearner(t *testing.T) {
 	begun := peermsg.History{{First: 1, Number: 10}}
 	for name, c := range map[string]struct {
@@ -123,14 +127,14 @@ func TestLeader_StepsDownIfDivergedLearnerIsNeeded(t *testing.T) {
 		}
 		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 3, NewlyAccepted: true, LogPosition: former.LogPosition()})
 		if over := said[RoleEnded](r.out); (over == nil) != third || over != nil && !over.SuspendCandidacy {
-			t.Fatalf("with a third server: %v; %v", third, r.out)
+			t.Fatalf("third server present = %v: effects = %v, want a step-down only without it", third, r.out)
 		}
 		if !third {
 			continue
 		}
 		r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 3, NewlyAccepted: true, LogPosition: restored.LogPosition()})
 		if enter := said[SetCurrentEpoch](r.out); enter == nil || enter.ClusterID != "e" {
-			t.Errorf("the restored ensemble: %+v", enter)
+			t.Errorf("SetCurrentEpoch = %+v, want the restored ensemble's cluster id", enter)
 		}
 	}
 }
@@ -148,7 +152,7 @@ func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
 		id := wire.ServerID(m.JoinID)
 		if r.heard(id, m); voter {
 			if said[RoleEnded](r.out) == nil {
-				t.Errorf("the term goes on without the data: %v", r.out)
+				t.Errorf("the empty leader did not step down: %v", r.out)
 			}
 			continue
 		}
@@ -156,12 +160,12 @@ func TestLeader_EmptyLeaderRefusesDivergedLearner(t *testing.T) {
 		r.heard(2, &peermsg.AckEpoch{JoinID: 2, Epoch: 2, NewlyAccepted: true, LogPosition: empty.LogPosition()})
 		r.step(CurrentEpochStored{2}).heard(2, &peermsg.AckNewLeader{JoinID: 2, LogIntact: true})
 		if _, leaves := told[*peermsg.Leave](r.out, id); !leaves || !r.l.Serving() || said[SendSnapshot](r.out) != nil {
-			t.Errorf("an observer with data: %v", r.out)
+			t.Errorf("effects = %v, want an observer with data to be rejected", r.out)
 		}
 	}
 }
 
-// TestLeader_DropsLearnerThatFallsBehind: a learner that answers, but falls further and further behind, has to leave.
+// TestLeader_DropsLearnerThatFallsBehind: the leader drops a learner that still acknowledges, but lags more and more.
 func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
@@ -173,7 +177,7 @@ func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 		r.step(Received{From: 3, Message: &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now})
 		r.step(Tick{Now: now})
 		if _, leaves := told[*peermsg.Leave](r.out, 2); leaves {
-			t.Fatalf("server 2 has all, and is sent away after %v", now)
+			t.Fatalf("server 2 is up to date, but was dropped after %v", now)
 		}
 		if _, leaves := told[*peermsg.Leave](r.out, 3); leaves {
 			if now < time.Second {
@@ -182,10 +186,10 @@ func TestLeader_DropsLearnerThatFallsBehind(t *testing.T) {
 			return
 		}
 	}
-	t.Error("it still serves, with half of the records")
+	t.Error("the learner is still serving with half of the records")
 }
 
-// TestLeader_KeepsLaggingLearnerNeededForQuorum: a late learner may stay if there is no quorum without it.
+// TestLeader_KeepsLaggingLearnerNeededForQuorum: the leader keeps a lagging learner if there is no quorum without it.
 func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p).follow(3, p)
@@ -197,13 +201,13 @@ func TestLeader_KeepsLaggingLearnerNeededForQuorum(t *testing.T) {
 		now := time.Duration(i) * 500 * time.Millisecond
 		r.step(Received{From: 3, Message: &peermsg.Ack{JoinID: 3, Zxid: wire.MakeZxid(2, i)}, Now: now}).step(Tick{Now: now})
 		if said[RoleEnded](r.out) != nil {
-			t.Fatalf("the term ends after %v: %v", now, r.out)
+			t.Fatalf("the role ended after %v: %v", now, r.out)
 		}
 	}
 }
 
-// TestLeader_LearnerServesOnceWithinTheWindow: a learner enters the epoch once all records that it lacks are in memory. The next checkpoint
-// may remove older ones from the log.
+// TestLeader_LearnerServesOnceWithinTheWindow: a learner enters the epoch once all records that it lacks are in memory.
+// The next checkpoint may remove older ones from the log.
 func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 	p, old := history(5, 5), history(3, 2)
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
@@ -214,12 +218,12 @@ func TestLeader_LearnerServesOnceWithinTheWindow(t *testing.T) {
 	}
 	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(1, 4), 2).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); ok {
-		t.Fatal("it enters the epoch with nine records missing")
+		t.Fatal("NewLeader was sent with nine records missing")
 	}
 	r.heard(3, &peermsg.Ack{JoinID: 3, Zxid: p.LastZxid}).step(Flush{})
 	r.step(LogRead{Peer: 3, JoinID: 3, Entries: records(wire.MakeZxid(2, 1), 9).Entries})
 	if _, ok := told[*peermsg.NewLeader](r.out, 3); !ok {
-		t.Fatalf("it has all records, and does not enter the epoch: %v", r.out)
+		t.Fatalf("no NewLeader was sent although the learner has all records: %v", r.out)
 	}
 }
 
@@ -230,9 +234,9 @@ func TestLeader_ReportsWhetherAQuorumBacksIt(t *testing.T) {
 	r := lead(t, 3, p).follow(2, p).heard(3, info(3, old))
 	r.heard(3, &peermsg.AckEpoch{JoinID: 3, Epoch: 2, NewlyAccepted: true, LogPosition: old.LogPosition()})
 	if r.step(LogRead{Peer: 3, JoinID: 3, Trimmed: true}); said[SendSnapshot](r.out) == nil || !r.l.QuorumServes() {
-		t.Fatalf("server 3 gets no state, or server 2 does not count: %v", r.out)
+		t.Fatalf("server 3 got no snapshot, or server 2 was not counted: %v", r.out)
 	}
 	if r.step(PeerDisconnected{Peer: 2}); said[RoleEnded](r.out) != nil || r.l.QuorumServes() {
-		t.Fatalf("it counts on server 3, or gives up: %v", r.out)
+		t.Fatalf("the leader counted server 3 as serving, or stepped down: %v", r.out)
 	}
 }

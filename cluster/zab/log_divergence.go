@@ -13,11 +13,12 @@ import (
 // records that the others lack: its log has diverged. The quorum's history wins. A diverged server does not count
 // towards the leader's quorum, and receives a snapshot. Its driver keeps a copy of the replaced data.
 
-// SetEpochHistory persists which tenures wrote this server's records, including the records that it is about to append.
+// SetEpochHistory persists which leader tenure wrote each epoch of this server's log, including the epochs of records
+// that it is about to append.
 type SetEpochHistory struct{ History peermsg.History }
 
-// LogDiverged reports that this server has committed records up to LearnerZxid that the leader's history, which ends at LeaderZxid,
-// lacks. The leader's snapshot is about to replace this server's data.
+// LogDiverged reports that this server has committed records, up to LearnerZxid, that the leader's history lacks. That
+// history ends at LeaderZxid. The leader's snapshot is about to replace this server's data.
 type LogDiverged struct{ LearnerZxid, LeaderZxid wire.Zxid }
 
 func (SetEpochHistory) effect() {}
@@ -42,7 +43,8 @@ func (d *discovery) stepDownDiverged(n *learner, out []Effect) []Effect {
 	return d.end(RoleEnded{SuspendCandidacy: true, Reason: fmt.Sprintf("server %d has committed records that server %d lacks, up to %v, and there is no quorum without it", n.id, d.o.Self, n.info.CommittedZxid)}, out)
 }
 
-// replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its data.
+// replaceDiverged sends a snapshot to a diverged learner. An empty leader rejects the learner instead of erasing its
+// data.
 func (s *synchronizer) replaceDiverged(n *learner, out []Effect) []Effect {
 	if s.pipeline.proposed == 0 {
 		why := fmt.Sprintf("the follower has committed %v, and no server of this quorum has any data", n.info.CommittedZxid)

@@ -6,7 +6,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// memoryPressure is what a leader has concluded from the servers' memory usage.
+// memoryPressure tracks the servers' memory usage on the leader, and decides which memory flags new records get.
 type memoryPressure struct {
 	*tenure
 	version *versionGate
@@ -20,9 +20,9 @@ type memoryPressure struct {
 // that, the leader sets schema.FlagMemoryFull on its records, and every server rejects the flagged writes that would
 // add data, like etcd's NOSPACE alarm.
 
-// lowFromPercent is the memory usage, in percent on any server, from which records get schema.FlagMemoryLow. A recursive
-// delete needs up to four times the memory of the subtree, and a server that was OOM-killed by one would be killed
-// again each time it replayed the record.
+// lowFromPercent is the memory usage, in percent on any server, from which records get schema.FlagMemoryLow. A
+// recursive delete needs up to four times the memory of the subtree, and a server that was OOM-killed by one would be
+// killed again each time it replayed the record.
 const lowFromPercent = 20
 
 // update recomputes the memory flags. Writes that add data are refused while some voter is full and the serving
@@ -37,7 +37,7 @@ func (m *memoryPressure) update() {
 	m.low = most >= lowFromPercent
 }
 
-// IsMemoryFull reports whether new records may not add data, and lists the voters that are full.
+// IsMemoryFull reports whether writes that add data are refused for lack of memory, and lists the voters that are full.
 func (l *Leader) IsMemoryFull() (refuses bool, full []wire.ServerID) {
 	if l.memory.usage.Full {
 		full = append(full, l.o.Self)

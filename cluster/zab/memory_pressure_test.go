@@ -37,17 +37,18 @@ func TestLeader_RefusesGrowthWhenMemoryIsFull(t *testing.T) {
 		{func() { full(2, false) }, false},
 		{func() { full(3, true) }, true},
 		{func() { own = MemoryUsage{70, false} }, false},
-		{func() { r.step(PeerDisconnected{2}) }, true}, // of three voters one is full, and one away
+		{func() { r.step(PeerDisconnected{2}) }, true}, // of three voters, one is full and one is unreachable
 	} {
 		c.change()
 		r.step(own)
 		if got := marked(); got != c.want {
-			t.Errorf("change %d: marked %v, want %v", i, got, c.want)
+			t.Errorf("change %d: flagged = %v, want %v", i, got, c.want)
 		}
 	}
 }
 
-// TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade: servers with an earlier binary would carry out what the others refuse.
+// TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade: records are not flagged during an upgrade, because servers with
+// an older binary would apply the writes that the others reject.
 func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.ClusterVersionMemory-1), p).joins(reads(3, p, true, schema.MaxClusterVersion), p)
@@ -56,7 +57,7 @@ func TestLeader_DoesNotEnforceMemoryLimitDuringAnUpgrade(t *testing.T) {
 		t.Errorf("append = %+v, want a record without FlagMemoryFull", a)
 	}
 	if refuses, _ := r.l.IsMemoryFull(); refuses {
-		t.Error("the leader says that it refuses data")
+		t.Error("IsMemoryFull = true during an upgrade, want false")
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// pipeline holds a leader's records on their way from proposal to commit, and the recent ones that learners may still need.
+// pipeline holds a leader's records on their way from proposal to commit, and the recent ones that learners may still
+// need.
 type pipeline struct {
 	*tenure
 	sync      *synchronizer
@@ -20,8 +21,8 @@ type pipeline struct {
 	memory    *memoryPressure
 	version   *versionGate
 
-	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so durable may be
-	// behind applied.
+	// Invariant: applied <= committed <= proposed. A record is committed once a quorum has it durably, so durable may
+	// be behind applied.
 	proposed     wire.Zxid
 	committed    wire.Zxid
 	applied      wire.Zxid     // last record handed out in a Commit
@@ -53,7 +54,7 @@ func newPipeline(t *tenure) *pipeline {
 	return p
 }
 
-// noteEnd updates ends after a record was added.
+// noteEnd records z as the last zxid of its epoch in p.ends.
 func (p *pipeline) noteEnd(z wire.Zxid) {
 	if len(p.ends) == 0 || p.ends[0].Epoch() != z.Epoch() {
 		p.ends = slices.Insert(p.ends, 0, z)
@@ -110,8 +111,8 @@ func (p *pipeline) hasDiverged(n *learner) bool {
 	return p.ends[i] < applied
 }
 
-// lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of the
-// learner are uncommitted.
+// lastCommon returns the last zxid that the leader shares with a learner that has not diverged. Any later records of
+// the learner are uncommitted.
 func (p *pipeline) lastCommon(n *learner) wire.Zxid {
 	ends := slices.DeleteFunc(slices.Clone(n.info.EpochEnds), func(end wire.Zxid) bool { return p.history.DivergesAt(n.history, end.Epoch()) })
 	return common(p.ends, ends, n.info.CommittedZxid)

@@ -17,7 +17,7 @@ type progressReporter struct {
 	sentAt time.Duration // when the last ProgressReport was sent
 }
 
-// of returns a learner's replication lag. Missing is -1 if the lag spans epochs and cannot be counted.
+// of returns a learner's replication lag. MissingRecords is -1 if the lag spans epochs and cannot be counted.
 func (p *progressReporter) of(n *learner) peermsg.LearnerProgress {
 	s := peermsg.LearnerProgress{Server: n.id, Serving: n.stage == serving, AckedZxid: n.acked}
 	switch {

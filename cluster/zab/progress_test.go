@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestLeader_StatsReportLearnerProgress: how many records each learner lacks, and for how long it has lacked them.
+// TestLeader_StatsReportLearnerProgress: Stats reports how many records each learner lacks, and for how long.
 func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).heard(3, info(3, p)).follow(2, p)
@@ -21,14 +21,15 @@ func TestLeader_StatsReportLearnerProgress(t *testing.T) {
 		by[s.Server] = s
 	}
 	if got, want := by[2], (peermsg.LearnerProgress{Server: 2, Serving: true, AckedZxid: last}); got != want {
-		t.Errorf("%+v, want %+v", got, want)
+		t.Errorf("progress = %+v, want %+v", got, want)
 	}
 	if got, want := by[3], (peermsg.LearnerProgress{Server: 3, Serving: true, AckedZxid: wire.MakeZxid(2, 1), MissingRecords: 2, LagNanos: 3}); got != want {
-		t.Errorf("%+v, want %+v", got, want)
+		t.Errorf("progress = %+v, want %+v", got, want)
 	}
 }
 
-// TestProgress_IsReportedToLearners: the leader sends them to the learners that can read them, and a follower hands them to its driver.
+// TestProgress_IsReportedToLearners: the leader sends progress reports to the learners whose release can read them, and
+// a follower passes them to its driver.
 func TestProgress_IsReportedToLearners(t *testing.T) {
 	p := history(5, 5)
 	r := lead(t, 3, p).joins(reads(2, p, true, schema.MaxClusterVersion), p).joins(reads(3, p, true, 4), p)
@@ -38,10 +39,10 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 		t.Fatalf("progress report = %+v, want two learners, with server 2 serving and up to date", m)
 	}
 	if _, ok := told[*peermsg.ProgressReport](r.out, 3); ok {
-		t.Error("a server with an earlier program gets a message that it can't read")
+		t.Error("a server with an earlier release was sent a message that it cannot read")
 	}
 	if _, again := told[*peermsg.ProgressReport](r.step(Tick{Now: progressInterval + 1}).out, 2); again {
-		t.Error("they are told with each tick")
+		t.Error("a progress report was sent again before progressInterval had passed")
 	}
 	_, step := learn(p, true)
 	if s := said[ProgressReport](step(fromLeader(m))); s != nil {
@@ -49,6 +50,6 @@ func TestProgress_IsReportedToLearners(t *testing.T) {
 	}
 	m.JoinID = 9
 	if s := said[ProgressReport](step(fromLeader(m))); s == nil || len(s.Learners) != 2 {
-		t.Errorf("the follower says %+v", s)
+		t.Errorf("the follower reported %+v, want two learners", s)
 	}
 }

@@ -20,8 +20,8 @@ type readIndex struct {
 	waiting []ask // answered by the next round
 }
 
-// ask is a request that waits for a round: a client's sync with the zxid that it must observe, or, if ticket is a
-// *learner, the admission of a voter that may have lost its log.
+// ask is a request that waits for a VerifyLeader round. It is either a client's sync, with the zxid that it must
+// observe, or, if ticket is a *learner, the admission of a voter that may have lost its log.
 type ask struct {
 	ticket any
 	zxid   wire.Zxid

@@ -17,15 +17,16 @@ import (
 // answers the client. When the client sees the answer, a quorum of the new membership has logged it, and the removed
 // servers can be shut down.
 //
-//	Submit{reconfig}  -> ValidateReconfig   once all earlier records are applied; later requests are queued
-//	ReconfigValidated    -> VerifyLeader   is a quorum of the new membership reachable?
-//	VerifyLeaderAck   -> Append         OpChangeServers
-//	joint commit      -> Append         OpReconfigured, then the queued requests
-//	answer committed  -> RoleEnded      if the leader is no longer a voter
+//	Submit{reconfig}   -> ValidateReconfig  once all earlier records are applied; later requests are queued
+//	ReconfigValidated  -> VerifyLeader      is a quorum of the new membership reachable?
+//	VerifyLeaderAck    -> Append            OpChangeServers
+//	joint commit       -> Append            OpReconfigured, then the queued requests
+//	answer committed   -> RoleEnded         if the leader is no longer a voter
 
 // Events and effects of a reconfiguration.
 type (
-	// ValidateReconfig asks the driver to evaluate a reconfig request against the current tree; answered by ReconfigValidated.
+	// ValidateReconfig asks the driver to evaluate a reconfig request against the current tree; answered by
+	// ReconfigValidated.
 	ValidateReconfig struct{ Request schema.Record }
 	// ReconfigValidated is the result of ValidateReconfig: the old and new membership, or an error.
 	ReconfigValidated struct {
@@ -34,11 +35,11 @@ type (
 		// Denied is true if the client lacks permission to reconfigure.
 		Denied bool
 	}
-	// ConfigChanged says that another membership is in effect. It follows the Commit of its record.
+	// ConfigChanged says that a new membership is active. It follows the Commit of the reconfiguration's record.
 	ConfigChanged struct {
 		Config quorum.Config
-		Text   string    // as /zookeeper/config has it, without the version
-		Zxid   wire.Zxid // its version
+		Text   string    // in the format of /zookeeper/config, without the version
+		Zxid   wire.Zxid // the configuration's version
 	}
 )
 
@@ -150,7 +151,7 @@ func (r *reconfigurer) requestCheck(out []Effect) []Effect {
 		record := r.change.request
 		r.change = nil
 		r.pipeline.openBatch()
-		r.pipeline.assign(record) // it is refused when it is applied
+		r.pipeline.assign(record) // the tree rejects the request when it applies the record
 		return r.pipeline.release(out)
 	}
 	if r.pipeline.applied != r.pipeline.proposed {

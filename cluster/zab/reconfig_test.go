@@ -14,8 +14,8 @@ const (
 	newList = "server.1=a:1:2:participant\nserver.4=d:1:2:participant\nserver.5=e:1:2:participant\n"
 )
 
-// changing returns the leader of servers 1 to 3, which a client has asked for the new membership. Servers 4 and 5 serve, too, without a
-// vote.
+// changing returns the leader of voters 1 to 3, with a reconfig request in progress. Servers 4 and 5 are serving as
+// non-voters.
 func changing(t *testing.T) *term {
 	p := Position{AcceptedEpoch: 1, CurrentEpoch: 1, LogIntact: true}
 	r := lead(t, 3, p)
@@ -28,12 +28,12 @@ func changing(t *testing.T) *term {
 	r.step(Flush{})
 	r.step(Submit{Requests: []schema.Record{{Op: wire.OpReconfig, Session: 7, Cxid: 9}}})
 	if said[ValidateReconfig](r.out) == nil {
-		t.Fatalf("there is no CheckServers: %v", r.out)
+		t.Fatalf("no ValidateReconfig among the effects: %v", r.out)
 	}
 	return r
 }
 
-// answers has servers confirm that they can be reached.
+// answers makes the given servers acknowledge the current VerifyLeader round.
 func (r *term) answers(ids ...wire.ServerID) *term {
 	for _, id := range ids {
 		r.heard(id, &peermsg.VerifyLeaderAck{JoinID: peermsg.JoinID(id), Round: r.l.readIndex.round})
@@ -48,8 +48,8 @@ func (r *term) acks(z wire.Zxid, ids ...wire.ServerID) *term {
 	return r
 }
 
-// TestReconfig_NeedsOldAndNewMajority: the change needs a majority of both lists, and the answer one of the new membership. Other requests
-// wait until the change is committed.
+// TestReconfig_NeedsOldAndNewMajority: the change needs a majority of both the old and the new voters, and its reply
+// record needs only one of the new voters. Other requests wait until the change is committed.
 func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	r := changing(t).step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: newList}})
 	if r.l.config.Next != nil {
@@ -58,15 +58,15 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	r.answers(4)
 	z := r.l.pipeline.proposed
 	if r.l.config.Next == nil {
-		t.Fatal("not proposed although a quorum of the new list can be reached")
+		t.Fatal("the change was not proposed although a quorum of the new voters is reachable")
 	}
 	r.step(submit(1))
 	if r.l.pipeline.proposed != z {
-		t.Fatal("a request goes on before the change is committed")
+		t.Fatal("a request was proposed before the change was committed")
 	}
 	r.step(Logged{z}).acks(z, 2)
 	if r.l.pipeline.committed == z {
-		t.Fatal("committed by the old list alone")
+		t.Fatal("the change was committed by the old voters alone")
 	}
 	r.acks(z, 4)
 	if r.l.pipeline.committed != z || r.l.config.Next != nil || r.l.isVoter(2) || !r.l.isVoter(5) || r.l.pipeline.proposed != z+2 {
@@ -74,10 +74,10 @@ func TestReconfig_NeedsOldAndNewMajority(t *testing.T) {
 	}
 	r.step(Flush{}).step(Logged{z + 2}).acks(z+2, 2, 3)
 	if r.l.pipeline.committed != z {
-		t.Fatal("servers that have left still count")
+		t.Fatal("removed servers still count towards the quorum")
 	}
 	if r.acks(z+2, 5); r.l.pipeline.committed != z+2 {
-		t.Fatal("the new list does not count")
+		t.Fatal("a quorum of the new voters did not commit the records")
 	}
 }
 
@@ -95,8 +95,8 @@ func TestReconfig_WaitsUntilNewLogsAreIntact(t *testing.T) {
 	}
 }
 
-// TestReconfig_WaitsBrieflyForServerThatNeverServed: a change waits for a server that has never served, but not for long. It is refused if a server joins
-// with an earlier binary, which can't read the change.
+// TestReconfig_WaitsBrieflyForServerThatNeverServed: a reconfiguration waits briefly for a member that has never
+// served. It is refused if that member joins with an older binary, which cannot read the change.
 func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 	for name, c := range map[string]struct {
 		last                  wire.Zxid
@@ -141,7 +141,7 @@ func TestReconfig_WaitsBrieflyForServerThatNeverServed(t *testing.T) {
 		}
 		r.step(ReconfigValidated{ChangeServers: schema.ChangeServers{OldMembership: oldList, NewMembership: oldList}, Denied: true})
 		if r.l.reconfig.change != nil || r.l.version.active != before || before >= schema.ClusterVersionReconfig {
-			t.Errorf("%s: a client without rights puts version %d in force, and %d before", name, r.l.version.active, before)
+			t.Errorf("%s: an unauthorized client left the cluster version at %d, from %d; want no change", name, r.l.version.active, before)
 		}
 	}
 }
@@ -173,15 +173,15 @@ func TestConfig_FollowsLoggedReconfigurations(t *testing.T) {
 	answer := schema.Record{Op: wire.OpReconfigured, Body: schema.ReconfigResult{}.Encode()}
 	base := quorum.Config{Voters: []wire.ServerID{1, 2, 3}}
 	if c := config(base, []*Batch{{Records: []schema.Record{change}}}); !c.IsVoter(2) || !c.IsVoter(4) || c.Next == nil {
-		t.Errorf("a change at the end: %+v", c)
+		t.Errorf("config with the change as the last record = %+v, want a joint configuration", c)
 	}
 	if c := config(base, []*Batch{{Records: []schema.Record{change}}, {Records: []schema.Record{answer}}}); c.IsVoter(2) || !c.IsVoter(4) || !c.Unconfirmed {
-		t.Errorf("a change with its answer: %+v", c)
+		t.Errorf("config after the reply record = %+v, want the new configuration, unconfirmed", c)
 	}
 }
 
-// TestLeader_SoleVoterAfterReconfigStartsNewEpoch: the leader begins a new epoch. Servers that have left may have one more record of the last epoch,
-// and its zxid must not be used again.
+// TestLeader_SoleVoterAfterReconfigStartsNewEpoch: a sole voter starts a new epoch after a reconfiguration. Removed
+// servers may have one more record of the last epoch, whose zxid must not be reused.
 func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 	for _, changed := range []bool{false, true} {
 		p := history(3, 3)
@@ -194,8 +194,8 @@ func TestLeader_SoleVoterAfterReconfigStartsNewEpoch(t *testing.T) {
 	}
 }
 
-// TestLeader_ThatIsAQuorumByWeightStartsNewEpoch: a leader that is a quorum alone begins a new epoch, too. The other voters may have one more record of the
-// last one.
+// TestLeader_ThatIsAQuorumByWeightStartsNewEpoch: a leader that is a quorum by its own weight still starts a new epoch,
+// because the other voters may have one more record of the last epoch.
 func TestLeader_ThatIsAQuorumByWeightStartsNewEpoch(t *testing.T) {
 	p, err := history(3, 3), error(nil)
 	if p.Config, err = quorum.ParseConfig(oldList + "group.1=1:2:3\nweight.1=3"); err != nil {
@@ -208,8 +208,8 @@ func TestLeader_ThatIsAQuorumByWeightStartsNewEpoch(t *testing.T) {
 	}
 }
 
-// TestReconfig_PendingSyncAsksNewVoters: the membership changes during a VerifyLeader round, so the leader must ask the new voters
-// too.
+// TestReconfig_PendingSyncAsksNewVoters: the membership changes during a VerifyLeader round, so the leader must ask the
+// new voters too.
 func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 	r := changing(t)
 	r.l.readIndex.inProgress, r.l.readIndex.current, r.l.readIndex.waiting = true, []ask{{ticket: "first"}}, []ask{{ticket: "second"}}
@@ -226,7 +226,7 @@ func TestReconfig_PendingSyncAsksNewVoters(t *testing.T) {
 		}
 	}
 	if r.l.config.Next != nil || r.l.readIndex.round == round || !r.l.readIndex.inProgress || !asked[4] || !asked[5] {
-		t.Fatalf("asked %v in round %d, which is under way: %v", asked, r.l.readIndex.round, r.l.readIndex.inProgress)
+		t.Fatalf("asked %v in round %d (in progress: %v), want a new round that asks servers 4 and 5", asked, r.l.readIndex.round, r.l.readIndex.inProgress)
 	}
 	if r.answers(5); r.l.readIndex.inProgress {
 		t.Error("two of the three voters have confirmed the leader, and the sync still waits")

@@ -22,10 +22,10 @@ type replicator struct {
 // per message exceeds the cost of their records.
 const catchUpChunkBytes = 256 << 10
 
-// earlyCommit returns the zxid up to which everything is committed as soon as this learner has it. A
-// Commit applies only to what is durable in the learner's log, so it can be sent in advance. In an ensemble
-// of three, a follower then needs only the leader's log and its own, and does not wait for its ack
-// to reach the leader and for a commit to come back.
+// earlyCommit returns the commit point that can be sent to a learner in advance: records up to it are committed as soon
+// as this learner has logged them. That is safe because a Commit applies only to records that are durable in the
+// learner's log. In an ensemble of three, a follower then waits only for the leader's log and its own, and not for the
+// round trip of its Ack.
 func (r *replicator) earlyCommit(n *learner) wire.Zxid {
 	if !n.voter || n.stage != serving {
 		return r.pipeline.committed
@@ -35,8 +35,8 @@ func (r *replicator) earlyCommit(n *learner) wire.Zxid {
 	return max(r.pipeline.committed, min(r.quorum.Committed(acks), n.cursor))
 }
 
-// replicate sends a learner the records that it lacks, as far as flow control allows, followed by NewLeader or Commit when
-// one is due.
+// replicate sends a learner the records that it lacks, as far as flow control allows, followed by NewLeader or Commit
+// when one is due.
 func (r *replicator) replicate(n *learner, out []Effect) []Effect {
 	if n.stage < syncing || n.source == fromSnapshot {
 		return out
@@ -136,7 +136,7 @@ func (r *replicator) onLogRead(e LogRead, out []Effect) []Effect {
 	}
 	n.source = fromMemory
 	if e.Trimmed {
-		if n.stage == serving { // it has to join again
+		if n.stage == serving { // a serving learner must rejoin to get a snapshot
 			out = append(out, Send{n.id, &peermsg.Leave{JoinID: n.join, Reason: "the follower is too far behind"}})
 			return r.onDisconnected(n.id, out)
 		}

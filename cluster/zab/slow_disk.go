@@ -21,8 +21,8 @@ import (
 // in time by Options.SyncTimeout.
 
 const (
-	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit that no
-	// write waits for. A healthy learner is faster, and costs no extra message.
+	// slowAck is how long the leader waits for a learner's acknowledgement before it sends a QuorumCommit, if none of
+	// the learner's clients is waiting. A healthy learner acknowledges sooner, and so costs no extra message.
 	slowAck = 5 * time.Millisecond
 
 	// A write to the leader's log is slow if it takes longer than slowWrite, and slowFactor times as long as the quorum
@@ -34,8 +34,8 @@ const (
 	slowDiskTimeout = 5 * time.Second
 )
 
-// SlowDisk reports that the leader transfers leadership because its disk is slow. Its log has been writing a batch for
-// Latency, which a quorum of the others committed in QuorumLatency.
+// SlowDisk reports that the leader is transferring leadership to To because its own disk is slow. Latency is how long
+// its log has been writing a batch that a quorum of the other servers committed in QuorumLatency.
 type SlowDisk struct {
 	To                     wire.ServerID
 	Latency, QuorumLatency time.Duration
@@ -77,8 +77,8 @@ func (m *diskMonitor) observe(appended, durable, committed wire.Zxid, now time.D
 	return false
 }
 
-// watchDisk transfers leadership to the most up-to-date voter if this server's disk stays slow. Otherwise the disk would
-// limit the whole ensemble's throughput, through applyBacklogFull.
+// watchDisk transfers leadership to the most up-to-date voter if this server's disk stays slow. Otherwise the disk
+// would limit the whole ensemble's throughput, through applyBacklogFull.
 func (l *Leader) watchDisk(out []Effect) []Effect {
 	if !l.disk.observe(l.pipeline.sealed(), l.pipeline.durable, l.pipeline.committed, l.now) || l.phase != broadcasting || l.reconfig.change != nil {
 		return out
@@ -97,8 +97,9 @@ func (l *Leader) watchDisk(out []Effect) []Effect {
 	return l.transferTo(best.id, out)
 }
 
-// commitAhead sends a QuorumCommit to a learner that has not acknowledged committed records: at once if its clients wait
-// for them, and otherwise when its Ack is overdue, for which it asks for a Flush.
+// commitAhead sends a QuorumCommit to a learner that has not acknowledged records that are already committed, so that
+// it applies them without waiting for its disk. It does so at once if the learner's clients are waiting for the
+// records. Otherwise it waits until the Ack is overdue, and sets a flush timer for that time.
 func (r *replicator) commitAhead(n *learner, out []Effect) []Effect {
 	z := min(r.pipeline.committed, n.cursor)
 	if n.stage != serving || len(n.flight) == 0 || z <= max(n.acked, n.toldQuorum) {

@@ -95,8 +95,8 @@ func TestQueue_ReconfigurationIsNotApplicableAheadOfTheLog(t *testing.T) {
 	}
 }
 
-// TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower runs a lone writer for 30 s. Each disk syncs all waiting records
-// at once.
+// TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower runs a lone writer for 30 s. Each disk syncs all waiting
+// records at once.
 func TestLeader_TransfersLeadershipOnlyIfItsDiskStaysSlower(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {

@@ -120,8 +120,8 @@ func (s *synchronizer) establish(out []Effect) []Effect {
 	return s.retireIfRemoved(out)
 }
 
-// onCurrentEpochStored handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the log as
-// intact.
+// onCurrentEpochStored handles CurrentEpochStored: first for the current epoch, and again if establish had to mark the
+// log as intact.
 func (s *synchronizer) onCurrentEpochStored(out []Effect) []Effect {
 	if s.phase < broadcasting {
 		s.currentStored = true
@@ -170,8 +170,8 @@ func (s *synchronizer) admit(n *learner, out []Effect) []Effect {
 	return out
 }
 
-// onLeadershipConfirmed is called when a quorum has verified this server's leadership on behalf of a learner that may have lost its
-// log.
+// onLeadershipConfirmed is called when a quorum has verified this server's leadership on behalf of a learner that may
+// have lost its log.
 func (s *synchronizer) onLeadershipConfirmed(n *learner, out []Effect) []Effect {
 	if s.learners[n.id] != n {
 		return out

@@ -43,7 +43,8 @@ type tenure struct {
 func everyone(*learner) bool   { return true }
 func notAhead(n *learner) bool { return n.promise != ahead }
 
-// learnersCaughtUp reports whether every serving learner has acknowledged all committed records and has been sent their commit.
+// learnersCaughtUp reports whether every serving learner has acknowledged all committed records and has been sent their
+// commit.
 func (t *tenure) learnersCaughtUp(committed wire.Zxid) bool {
 	for _, n := range t.learners {
 		if n.stage == serving && (n.acked < committed || n.told < committed) {
@@ -57,8 +58,9 @@ func (t *tenure) learnersCaughtUp(committed wire.Zxid) bool {
 // from this one's memory.
 func (t *tenure) standalone() bool { return len(t.config.AllVoters()) == 1 && len(t.learners) == 0 }
 
-// ClusterVersionHeld reports whether this server or a connected member holds the cluster version. One server is enough, so that
-// forgetting the setting on another server does not finalize the upgrade.
+// ClusterVersionHeld reports whether this server or a connected member pins the cluster version
+// (upgrade.autoFinalize=false). One server is enough, so that forgetting the setting on another server does not
+// finalize the upgrade.
 func (t *tenure) ClusterVersionHeld() bool {
 	if t.o.HoldClusterVersion {
 		return true
@@ -71,8 +73,8 @@ func (t *tenure) ClusterVersionHeld() bool {
 	return false
 }
 
-// supportedVersion returns the latest cluster version that a server supports, and 0 if it does not serve:
-// it may come back with an earlier binary.
+// supportedVersion returns the highest cluster version that a learner supports. It returns 0 if the learner is not
+// serving, because it may come back with an older binary.
 func (t *tenure) supportedVersion(id wire.ServerID) uint8 {
 	if n := t.learners[id]; n != nil && n.stage == serving {
 		return max(n.info.ClusterVersion, schema.ClusterVersionFirst)
@@ -101,8 +103,8 @@ func (t *tenure) hasQuorum(self bool, test func(*learner) bool) bool {
 	return t.quorum.IsQuorum(votes)
 }
 
-// QuorumServes reports whether a quorum of voters is serving. It can be false for a live leader, which keeps its role while
-// it sends a snapshot to a learner that is needed for the quorum.
+// QuorumServes reports whether a quorum of voters is serving. It can be false for a live leader, which keeps its role
+// while it sends a snapshot to a learner that is needed for the quorum.
 func (t *tenure) QuorumServes() bool { return t.quorumServesWithout(nil) }
 
 // quorumServesWithout is like QuorumServes, but ignores the given learner.
@@ -168,8 +170,8 @@ func (t *tenure) configure(c quorum.Config) {
 	}
 }
 
-// retireIfRemoved starts stepping down if the configuration no longer allows this server to lead. The role ends once everything
-// proposed is committed.
+// retireIfRemoved starts stepping down if the configuration no longer allows this server to lead. The role ends once
+// everything proposed is committed.
 func (t *tenure) retireIfRemoved(out []Effect) []Effect {
 	if t.phase == broadcasting && !t.config.MayLead(t.o.Self) {
 		t.phase, t.retiredAt = retiring, t.now
