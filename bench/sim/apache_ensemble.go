@@ -11,8 +11,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// apacheEnsemble models the Apache ZooKeeper ensemble that the servers follow before the takeover. It either has a leader or not:
-// replication among its own servers is not simulated.
+// apacheEnsemble models the Apache ZooKeeper ensemble that the servers follow before the takeover. Only its leader is
+// modelled; replication among the Apache servers is not simulated.
 type apacheEnsemble struct {
 	w         *world
 	log       []peermsg.ApacheTxn // the records that the Apache leaders have proposed
@@ -75,7 +75,7 @@ func (o *apacheEnsemble) committed() wire.Zxid {
 	return o.log[o.done-1].Zxid
 }
 
-// count returns the number of live servers' connections that fit.
+// count returns the number of open connections to running servers for which fits returns true.
 func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
 	for _, l := range o.lines {
 		if !l.closed && l.n.acceptsConnections() && fits(l) {
@@ -110,7 +110,7 @@ func (o *apacheEnsemble) elect() {
 	if o.backed {
 		o.done = len(o.log)
 	}
-	if !o.over() { // records of a leader before the cutover count as broadcast
+	if !o.over() { // before the cutover, the checks treat an old leader as a Zab primary
 		o.w.chain.primaries = append(o.w.chain.primaries, primary{name: "an old leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
 	}
 	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pending())
@@ -145,7 +145,7 @@ func (o *apacheEnsemble) tick() {
 	}
 }
 
-// propose proposes a record with this request.
+// propose proposes record r with request q. servers is the new membership if the record is a reconfiguration.
 func (o *apacheEnsemble) propose(r schema.Record, q wire.Request, servers []wire.ServerID) {
 	last := wire.Zxid(0)
 	if k := len(o.log); k > 0 {
@@ -278,7 +278,7 @@ func (o *apacheEnsemble) asked(session wire.SessionID, cxid wire.Xid, op wire.Op
 	}
 }
 
-// carry calls f at one end of the connection, after everything that was sent earlier.
+// carry schedules f at one end of the connection (0 is the leader, 1 the server), after all packets sent earlier.
 func (l *apacheConn) carry(side int, f func()) {
 	w := l.n.w
 	l.free[side] = max(l.free[side], w.now+w.randUpTo(w.params.lag))

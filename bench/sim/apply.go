@@ -12,7 +12,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// apply applies a record, and answers the clients and probes that wait for it.
+// apply applies a record, and answers the client requests and digest requests that wait for it.
 func (n *node) apply(r *schema.Record) {
 	r = n.asSeenByBinary(r)
 	out := n.applyInSlices(n.w.o.Mutation.applied(n, r))
@@ -28,7 +28,7 @@ func (n *node) apply(r *schema.Record) {
 	}
 }
 
-// reads are the opcodes with which the simulated clients read.
+// reads are the opcodes of the simulated clients' read requests.
 var reads = []wire.OpCode{wire.OpGetData, wire.OpFilteredList, wire.OpListWithData, wire.OpListRecursive, wire.OpMultiRead}
 
 // applyInSlices applies every second record in minimal chunks, and answers waiting reads between the chunks. A real
@@ -69,7 +69,7 @@ func (n *node) probe() {
 	}
 }
 
-// corruptTree changes the tree without a record.
+// corruptTree modifies the server's tree outside the log, so that its digest differs from the other servers'.
 func (n *node) corruptTree() {
 	n.tracef("has a damaged tree")
 	n.corrupt = true
@@ -126,7 +126,7 @@ func (n *node) checkpoint() {
 // clone returns a copy of a tree.
 func clone(t *znode.Tree) *znode.Tree { return copyAt(t, t.AppliedZxid()) }
 
-// copyAt returns a copy of a tree with another last zxid.
+// copyAt returns a copy of t whose last applied zxid is z.
 func copyAt(t *znode.Tree, z wire.Zxid) *znode.Tree {
 	l := znode.NewLoader()
 	copyInto(l, t, "/")

@@ -21,13 +21,13 @@ import (
 // memberRuntime is the in-memory state of a self-managed member.
 type memberRuntime struct {
 	autopilot     *autopilot.Autopilot
-	autopilotTerm int                   // the term for which the autopilot was created
+	autopilotTerm int                   // the roleID for which the autopilot was created
 	wanted        serverlist.Membership // the last membership that the autopilot proposed
 	leaving       bool                  // this process has asked to leave
 	locating
 }
 
-// list returns the server's membership and its version: see config.
+// list returns the server's membership configuration and its version.
 func (n *node) list() (serverlist.Membership, wire.Zxid) {
 	c, version := n.config()
 	return c.list, version
@@ -107,7 +107,8 @@ func (n *node) storeMemberState(serves bool, servedFor time.Duration) {
 	})
 }
 
-// trackPendingLeave is called when the server starts serving. It keeps the membership file current while a request to leave is open.
+// trackPendingLeave is called when the server starts serving. It keeps the membership file current while a request to
+// leave is open.
 func (n *node) trackPendingLeave() {
 	term, since := n.roleID, n.now()
 	var again func()

@@ -26,9 +26,9 @@ const (
 type bootstrapState struct {
 	size         int                     // its ensemble.size
 	bootstrapper *bootstrap.Bootstrapper // nil once it is in an ensemble
-	info         peermsg.NodeInfo        // its answer to probes until then
+	info         peermsg.NodeInfo        // its answer to probes while it is not a member
 
-	callers     []string       // the members that have probed it
+	callers     []string       // addresses of the members that have probed this server
 	waiting     bootstrap.Wait // the last reason for waiting
 	listenUntil time.Duration
 }
@@ -109,13 +109,14 @@ func (n *node) round() {
 	}
 }
 
-// decide performs a step of the bootstrap, by the same driver as a real server.
+// decide performs a step of the bootstrap, with the same driver that a real server uses.
 func (n *node) decide(step bootstrap.Step) {
 	n.tracef("at %s: %T%+v", n.address(), step, step)
 	bootstrap.Perform(n.bootstrapper, &n.disk.memberState, n, step)
 }
 
-// PersistState implements bootstrap.Host. The state is durable at once, but the server may crash before it announces it.
+// PersistState implements bootstrap.Host. The state is durable at once, but the server may crash before it announces
+// it.
 func (n *node) PersistState() { n.w.maybeCrash(n) }
 
 // Join implements bootstrap.Host.
@@ -170,8 +171,8 @@ func (n *node) exchangeNodeInfo(address string, info peermsg.NodeInfo, answered 
 	})
 }
 
-// answer returns this server's answer to a NodeInfo. confirmed is true if the sender would answer the leader's call
-// back.
+// answer returns this server's answer to a NodeInfo. confirmed is true if the sender is still running, so that the
+// leader could verify the request by calling it back.
 func (n *node) answer(q peermsg.NodeInfo, confirmed bool) peermsg.NodeInfo {
 	if n.bootstrapper != nil {
 		return n.info
@@ -192,8 +193,8 @@ func (n *node) leaderAddress() string {
 	return ""
 }
 
-// checkServerID checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does not
-// count.
+// checkServerID checks that no two disks ever get the same id. A bootstrap that was abandoned before any commit does
+// not count.
 func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 	if w.operating != nil {
 		w.checkBootstrap(n, b)

@@ -77,8 +77,8 @@ var Invariants = []struct {
 // Failure is the error of a run that violates an invariant.
 type Failure struct {
 	At      time.Duration
-	Checks  []Check // those that have failed in the same event
-	Message string  // the message of the first one
+	Checks  []Check // all invariants that were violated in the same event
+	Message string  // the message of the first violation
 }
 
 func (f *Failure) Error() string { return fmt.Sprintf("at %v: %s %q", f.At, f.Message, f.Checks) }

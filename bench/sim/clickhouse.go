@@ -16,7 +16,7 @@ import (
 
 const subtree = "/t"
 
-// subtreeAt is the subtree's value from a record on.
+// subtreeAt records that the model subtree has the given value from zxid on.
 type subtreeAt struct {
 	zxid  wire.Zxid
 	value string
@@ -39,8 +39,8 @@ const (
 	announced
 )
 
-// askKeeper sends one of Keeper's operations. ClickHouse does so only if the server announces them. This client also
-// tries servers that implement them but do not announce them yet.
+// askKeeper sends a random ClickHouse Keeper operation. ClickHouse sends those only if the server's feature flags
+// announce them, but this client also sends them to servers that implement them and do not announce them yet.
 func (c *client) askKeeper() {
 	w := c.w
 	if c.features == notQueried || c.features == absent && (c.conn.n.maxVersion < schema.ClusterVersionKeeper || w.oneIn(2)) {
@@ -75,10 +75,12 @@ func (c *client) askKeeper() {
 var anyStat = wire.Stat{Czxid: ^wire.Zxid(0), Mzxid: ^wire.Zxid(0), Pzxid: ^wire.Zxid(0), Ctime: -1, Mtime: -1, EphemeralOwner: -1,
 	Version: -1, Cversion: -1, Aversion: -1, DataLength: -1}
 
-// ofKeeper reports whether a record has one of Keeper's requests. Clients here send no other multis.
+// ofKeeper reports whether a record holds a ClickHouse Keeper request. Every multi counts, because the simulated
+// clients use multis only for those requests.
 func ofKeeper(r *schema.Record) bool { return r.Op.OfKeeper() || r.Op == wire.OpMulti }
 
-// outcome is the model: it returns the result of a Keeper write, and the subtree's value after it.
+// outcome is the reference model of a ClickHouse Keeper write. It returns the expected result and the subtree's new
+// value.
 func outcome(q wire.Request, value string) (wire.ErrorCode, string) {
 	switch q := q.(type) {
 	case *wire.Multi:

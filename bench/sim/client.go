@@ -73,7 +73,7 @@ type client struct {
 	readOnly        bool           // is connected to a read-only server
 	session         wire.SessionID // 0 if it has none
 	seen            wire.Zxid      // the last zxid that it has seen
-	xid             wire.Xid       // of its last request
+	xid             wire.Xid       // xid of its last request
 	counter         int            // makes values and paths unique
 
 	conn      *conn
@@ -83,7 +83,7 @@ type client struct {
 	lastHeard time.Duration
 	lastSent  time.Duration
 	open      []op                // outstanding requests
-	watched   map[*register]int32 // by register with a watch on this connection: its version when the watch was set
+	watched   map[*register]int32 // the version at which each watch on this connection was set
 	saw       map[*register]int32 // the highest version that this session has seen, plus 1; see version
 	silent    time.Duration       // the client sends nothing until this time
 
@@ -130,8 +130,8 @@ func (c *client) wake() {
 	}
 }
 
-// connect connects to a server, and resumes the client's session if there is one. It does nothing if the server takes no
-// connections.
+// connect connects to a server, and resumes the client's session if there is one. It does nothing if the server takes
+// no connections.
 func (c *client) connect(n *node) {
 	w := c.w
 	if !n.acceptsConnections() {
@@ -267,7 +267,7 @@ func (c *client) syncedRead() {
 	c.read(r, knownBug)
 }
 
-// read reads a register, and expects at least the version known.
+// read reads a register, and records the lowest version that the reply may show.
 func (c *client) read(r *register, knownBug int32) {
 	watch := c.w.oneIn(2)
 	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, knownBug: knownBug, request: &wire.GetData{Path: r.path, Watch: watch}})
@@ -374,7 +374,8 @@ func (c *client) checkError(o *op, a *answer) {
 	}
 }
 
-// gotData checks the answer to a read, and notes the watch that the read has set. A register that does not exist gets none.
+// gotData checks the reply to a read, and records the watch that the read has set. Reading a missing register sets no
+// watch.
 func (c *client) gotData(o *op, a *answer) {
 	o.reg.seen(c.w, o, a.version, a.value)
 	c.sawVersion(o.reg, a.version)
@@ -383,7 +384,8 @@ func (c *client) gotData(o *op, a *answer) {
 	}
 }
 
-// sawVersion notes that the session has seen a version of a register, which a watch must have announced.
+// sawVersion records that the session has seen a version of a register, and checks that no watch event for it is still
+// missing.
 func (c *client) sawVersion(r *register, version int32) {
 	c.checkWatch(r, version)
 	c.saw[r] = max(c.saw[r], version+1)

@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// parsedConfig holds the forms of a membership configuration. It is shared, and must not be modified. Every tick and
-// probe needs one of them, and parsing each time would dominate the cost of a run.
+// parsedConfig caches the parsed forms of a membership configuration. It is shared, and must not be modified. Every
+// tick and probe needs one of these forms, and parsing each time would dominate the cost of a run.
 type parsedConfig struct {
 	list      serverlist.Membership
 	text      string // list.String()
@@ -54,7 +54,8 @@ func (n *node) treeMembership() (text string, version wire.Zxid) {
 	return c.text, c.version
 }
 
-// config returns a self-managed server's membership: that in its tree, or else that in its membership file.
+// config returns a self-managed server's membership: the one in its tree or, if there is none, the one in its
+// membership file.
 func (n *node) config() (*parsedConfig, wire.Zxid) {
 	text, version := n.treeMembership()
 	if text == "" {

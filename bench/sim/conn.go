@@ -24,15 +24,15 @@ type conn struct {
 	session    wire.SessionID           // 0 until the client is attached
 	generation schema.SessionGeneration // the connection's generation; 0 until the client is attached
 	floor      schema.SessionGeneration // the highest generation that the session had when the client connected
-	unread     []connection.Frame       // requests that are handled together
-	roleID     int                      // the leadership whose leader or follower handles the connection's requests
+	unread     []connection.Frame       // received requests that will be handled as one batch
+	roleID     int                      // the role (leader or follower) that handles the connection's requests
 	asks       *sessions.Clients        // the session handler of that leader or follower
 	sent       uint64                   // number of requests to the leader; for mutations
 	closed     bool
 	readOnly   bool // the server was in read-only mode when the client connected
 	local      bool // the session was local when it was attached
 
-	toServer, toClient   time.Duration // when the last message arrives: later ones do not overtake it
+	toServer, toClient   time.Duration // delivery time of the last message, which later ones must not overtake
 	fromTree, fromServer time.Duration // the same for messages between the server's actors
 	slow                 time.Duration // extra latency of messages to the server
 }
@@ -73,7 +73,7 @@ func (c *conn) toServerDo(f func()) {
 	c.in(&c.toServer, w.randBetween(100*time.Microsecond, time.Millisecond)+w.randUpTo(c.slow), f)
 }
 
-// toClientDo calls f at the client, unless that has abandoned the connection.
+// toClientDo calls f at the client after a network delay, unless the client has abandoned the connection.
 func (c *conn) toClientDo(f func()) {
 	w := c.n.w
 	c.toClient = max(c.toClient, w.now+w.randBetween(100*time.Microsecond, time.Millisecond))
@@ -171,7 +171,7 @@ func (c *conn) do(effects []connection.Effect) {
 	}
 }
 
-// fromResponder delivers a message from the tree's actor, after a hop.
+// fromResponder delivers a message from the responder to the connection, after a simulated delay between actors.
 func (c *conn) fromResponder(m any) {
 	if m, ok := m.(*responder.Attached); ok {
 		c.session, c.generation, c.local = m.Session, m.Generation, m.IsLocalSession && !c.n.w.readers[m.Session]
@@ -203,7 +203,8 @@ func (c *conn) fromResponder(m any) {
 	})
 }
 
-// leaderLost and leaderFound tell the connection, after a hop, that the server has lost or found a leader.
+// leaderLost and leaderFound tell the connection, after a simulated delay between actors, that the server has lost or
+// found a leader.
 func (c *conn) leaderLost() {
 	c.in(&c.fromServer, c.n.w.randUpTo(maxActorDelay), func() { c.do(c.LeaderLost(nil)) })
 }

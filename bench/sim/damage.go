@@ -16,7 +16,7 @@ import (
 // damage describes the corruption of a disk.
 type damage struct {
 	unreadable bool // recovery fails on a checksum
-	latent     bool // the scrub has found damage in a file that a start does not read
+	latent     bool // the scrub has found damage in a file that is not read at startup
 	watermark  struct {
 		last, committed wire.Zxid
 		ensemble        string
@@ -98,7 +98,8 @@ func (n *node) awaitsRepair() bool {
 	return n.disk.damage != nil && (n.disk.damage.unreadable || last < n.disk.damage.watermark.last)
 }
 
-// askForRepair asks the peers until they confirm the repair. Their answers are out of date when they arrive.
+// askForRepair probes the peers until their answers allow a repair. As in a real server, the answers are already out of
+// date when the repair starts.
 func (n *node) askForRepair() {
 	w, mark := n.w, n.disk.damage.watermark
 	var peers []repair.Peer
@@ -116,7 +117,7 @@ func (n *node) askForRepair() {
 	w.after(w.randUpTo(2*w.params.lag), n.quarantine)
 }
 
-// quarantine empties the disk, which must not have the last copy of a committed record.
+// quarantine empties a damaged disk, and fails the run if that discards the last copy of a committed record.
 func (n *node) quarantine() {
 	w := n.w
 	w.stop(n)

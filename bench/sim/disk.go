@@ -15,8 +15,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// entry is a record in a log. Its sum covers all earlier records, too, so that two logs with
-// the same sum at a zxid are equal up to there.
+// entry is a record in a simulated log. Its sum is a hash chain over all records so far, so two logs with the same sum
+// at a zxid are equal up to that zxid.
 type entry struct {
 	zxid   wire.Zxid
 	hash   uint64 // hash of the record's data
@@ -100,8 +100,8 @@ type state struct {
 type disk struct {
 	w       *world
 	n       *node
-	slow    time.Duration // how much longer each sync may take
-	latency time.Duration // how much longer each sync takes at least
+	slow    time.Duration // maximum random extra latency of each fsync
+	latency time.Duration // fixed extra latency of each fsync
 
 	log               journal
 	committed         wire.Zxid // the last zxid known to be committed, as of the last append
@@ -109,7 +109,7 @@ type disk struct {
 	ensemble          string
 	history           peermsg.History
 	logIntact         bool
-	rules             []string // the rules by which this server has counted votes: see quorum.Config.CountBy
+	rules             []string // the persisted quorum rules: see quorum.Config.CountBy
 	state             *state
 	memberState       bootstrap.MemberState // the stored identity and membership of a self-managed server
 	damage            *damage               // nil while the disk is intact
@@ -269,8 +269,8 @@ func (d *disk) crash() {
 // wipe replaces the disk by an empty one.
 func (d *disk) wipe() { *d = *newDisk(d.w, d.n) }
 
-// checkpoint stores the present tree, and trims a random part of the log before it. It does nothing unless the log has
-// all that the tree has.
+// checkpoint stores the current tree, and trims a random part of the log before it. It does nothing unless every record
+// that the tree has applied is durable in the log.
 func (d *disk) checkpoint(t *znode.Tree, index int, last link) {
 	z := t.AppliedZxid()
 	_, ok := d.log.sumAt(z)
@@ -302,7 +302,7 @@ func (d *disk) ends() (ends []wire.Zxid) {
 	return ends
 }
 
-// read returns some records after a zxid, or true if they have been trimmed.
+// read returns a random number of records after a zxid, or reports that they have been trimmed from the log.
 func (d *disk) read(after wire.Zxid) (entries []schema.Entry, trimmed bool) {
 	if after < d.log.low {
 		return nil, true

@@ -1,11 +1,12 @@
-// Package sim is a deterministic simulator of an ensemble: servers, clients and faults on a simulated network, disks and
-// clocks. The servers run the production state machines of packages cluster/..., responder and connection; this package
-// only replaces the actors that drive them. Every random choice derives from a seed, so any run can be replayed.
+// Package sim is a deterministic simulator of an ensemble: servers, clients and faults on a simulated network, disks
+// and clocks. The servers run the production state machines of packages cluster/..., responder and connection; this
+// package only replaces the actors that drive them. Every random choice derives from a seed, so any run can be
+// replayed.
 //
 // The model:
 //
 //	sim.go, net.go, disk.go            clock and event queue, links, disks with unsynced writes
-//	node.go, node_host.go, role.go          a server, and the drivers of its state machines
+//	node.go, node_host.go, role.go     a server, and the drivers of its state machines
 //	apply.go, sessions.go, ...         its tree, sessions, local sessions and read-only mode
 //	bootstrap.go, autopilot.go, ...    its discovery, probes and membership
 //	client.go, conn.go                 client applications and their connections
@@ -14,8 +15,8 @@
 //
 //	faults.go                          random crashes, pauses and partitions
 //	scenario.go                        special scenarios, most with a file of their own
-//	operator.go, operator_mistakes.go           an operator's mistakes
-//	operator_remedies.go                        the remedies that waiting servers name
+//	operator.go, operator_mistakes.go  an operator's mistakes
+//	operator_remedies.go               the remedies that unavailable servers recommend
 //	mutate*.go                         planted bugs, which show that the checks find bugs
 //
 // What is checked:

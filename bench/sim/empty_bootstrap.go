@@ -9,11 +9,11 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// initTimeout is the servers' initLimit, for which empty servers wait for unreachable voters.
+// initTimeout is the servers' initLimit: how long empty servers wait for unreachable voters before they bootstrap.
 const initTimeout = 3 * time.Second
 
-// learnPeerData tells the state machine whether a peer has data. A real server learns that from the Hello, just before the link
-// is up.
+// learnPeerData tells the state machine whether a peer has data. A real server learns that from the Hello, just before
+// the link is up.
 func (n *node) learnPeerData(other *node, peer wire.ServerID) {
 	d := other.disk
 	if last, _ := d.log.last(); last != 0 && d.logIntact {
@@ -23,9 +23,9 @@ func (n *node) learnPeerData(other *node, peer wire.ServerID) {
 	}
 }
 
-// wipeMajority stops all servers, and wipes all but the one with the longest log. That one starts late, or is partitioned,
-// for up to two seconds. No server may serve without its data. Later the operator restarts the empty ones with
-// trustEmptyServers.
+// wipeMajority stops all servers, and wipes all but the one with the longest log. The remaining server starts late, or
+// is partitioned, for up to two seconds, and no server may serve without its data. Later the operator restarts the
+// empty servers with trustEmptyServers.
 func (w *world) wipeMajority() {
 	var full *node
 	var has peermsg.LogPosition

@@ -17,7 +17,7 @@ type fault struct {
 	begin   func(w *world, n *node, d time.Duration)
 }
 
-// stall is a pause that is too short for the other servers to notice.
+// stall is a process pause that is too short for the other servers to notice.
 var stall = fault{"stall", 950 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }}
 
 // faults are the kinds of random faults. Listing a kind twice doubles its frequency.
@@ -125,8 +125,8 @@ func isolation(w *world, n *node, d time.Duration) {
 	})
 }
 
-// partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices as late
-// as possible.
+// partitionUnnoticed partitions a server. The others notice in time and elect another leader, while this server notices
+// as late as possible.
 func partitionUnnoticed(w *world, n *node, d time.Duration) {
 	w.eachLink(n, func(p *pair) {
 		s, late := p.stream, w.params.peerTimeout
@@ -175,7 +175,7 @@ func slowDisk(w *world, n *node, d time.Duration) {
 	w.after(d, func() { n.disk.slow = 0 })
 }
 
-// gracefulRestart is a graceful restart.
+// gracefulRestart shuts a server down gracefully, and starts it again after d plus one second.
 func gracefulRestart(w *world, n *node, d time.Duration) {
 	if !n.alive || n.paused > 0 || n.machine.ShuttingDown() {
 		return
@@ -190,8 +190,8 @@ func gracefulRestart(w *world, n *node, d time.Duration) {
 	})
 }
 
-// abandonPendingWrite moves a client to the leader right after it has sent a write to a follower that is partitioned from the
-// leader. Then the leader crashes.
+// abandonPendingWrite moves a client to the leader right after it has sent a write to a follower that is partitioned
+// from the leader. Then the leader crashes.
 func abandonPendingWrite(w *world, n *node, d time.Duration) {
 	c := pick(w, w.clients)
 	if n.leader == nil || c.conn == nil || c.conn.n == n || !c.ready || c.onlyReads {
@@ -244,7 +244,7 @@ func (w *world) heal() {
 	w.after(2*time.Second, w.endWorkload)
 }
 
-// recoveryTimeout is how long it may take until all servers serve, once all faults are over.
+// recoveryTimeout is the maximum time from the end of the last fault until all servers are serving.
 const recoveryTimeout = 6 * time.Second
 
 // ready waits until all servers serve.

@@ -22,15 +22,15 @@ type chain struct {
 	sessions   map[wire.SessionID]*sessionState
 	discovered map[wire.Epoch]string // the leader that proposed each epoch
 	terms      map[wire.Epoch]string
-	origins    map[wire.Epoch]link       // the history that each begins with
+	origins    map[wire.Epoch]link       // the last record of the history with which each epoch begins
 	states     map[peermsg.JoinID]*state // snapshots in transfer
 	synced     map[uint64]uint64         // by an entry's sum: a bit for each server that has ever synced the entry
 	registers  []*register
 	subtree    []subtreeAt // see clickhouse.go
 }
 
-// sessionState is the checks' model of a global session. The slices are indexed by server, and hold what that server
-// knew as the leader.
+// sessionState is the checker's model of a global session. Each slice is indexed by server, and holds what that server
+// knew about the session while it was the leader.
 type sessionState struct {
 	timeout time.Duration // the timeout with which the session was created
 	alive   bool
@@ -168,21 +168,21 @@ func (c *chain) arrived(id wire.SessionID, n *node) {
 	}
 }
 
-// restarted notes that a leader restarts the timeouts of all sessions.
+// restarted records that a new leader has restarted the timeouts of all sessions.
 func (c *chain) restarted(n *node) {
 	for _, l := range c.sessions {
 		l.heard[n.slot] = n.w.now
 	}
 }
 
-// elected notes that a new leader knows only the timeouts with which sessions were created.
+// elected resets a new leader's knowledge of each session to the timeout with which the session was created.
 func (c *chain) elected(n *node) {
 	for _, l := range c.sessions {
 		l.granted[n.slot], l.holder[n.slot] = l.timeout, 0
 	}
 }
 
-// granted notes the timeout with which a session is resumed.
+// granted records the timeout that a leader has granted to a session.
 func (c *chain) granted(n *node, id wire.SessionID, timeout int32) {
 	if l := c.sessions[id]; l != nil {
 		l.granted[n.slot] = time.Duration(timeout) * time.Millisecond
@@ -265,7 +265,8 @@ func (w *world) checkEnter(n *node, e wire.Epoch) {
 	}
 }
 
-// checkLogged is called when a record is appended to a log. It may be the first of an epoch.
+// checkLogged is called when a record is appended to a log. On the leader, it records the broadcast and, after an epoch
+// rollover, the start of the new epoch.
 func (w *world) checkLogged(n *node, e *entry) {
 	if n.leader == nil {
 		return
@@ -287,8 +288,8 @@ func (w *world) claim(epochs map[wire.Epoch]string, n *node, e wire.Epoch) {
 	epochs[e] = name
 }
 
-// checkServe is called when a server begins to serve clients. A leader's history has to have everything that was committed
-// in earlier epochs. If the leader is late, there may already be records of later epochs.
+// checkServe is called when a server begins to serve clients. It checks that a leader has every record committed in
+// earlier epochs. Records of later epochs may already exist if the leader has been deposed meanwhile.
 func (w *world) checkServe(n *node, e wire.Epoch) {
 	n.w.joined = n.w.now
 	n.tracef("serves in epoch %d", e)
@@ -305,7 +306,8 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 	}
 }
 
-// checkAcked is called when a leader gets an acknowledgement. The learner's log has to be equal to the leader's up to there.
+// checkAcked is called when a leader gets an acknowledgement. It checks that the learner's durable log equals the
+// leader's log up to the acknowledged zxid.
 func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z wire.Zxid) {
 	if w.operating != nil { // server ids are not unique in the operator scenario
 		return
@@ -353,8 +355,8 @@ func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 	}
 }
 
-// wrote checks the answer to a write. Its version must be new, and higher than all versions that were known when the write was
-// sent.
+// wrote checks the answer to a write. Its version must be new, and higher than all versions that were known when the
+// write was sent.
 func (r *register) wrote(w *world, o *op, version int32) {
 	if version <= o.knownBug {
 		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.knownBug)
@@ -372,7 +374,7 @@ func (r *register) seen(w *world, o *op, version int32, value string) {
 	}
 }
 
-// note records the value of a version, and checks that it is the only one.
+// note records the value of a register's version, and checks that no client has seen a different value for it.
 func (r *register) note(w *world, version int32, value string) {
 	if other, knownBug := r.values[version]; knownBug && other != value {
 		w.fail(Linearizability, "%s: version %d is %q, and %q", r.path, version, other, value)

@@ -16,7 +16,7 @@ import (
 // fenceTime is how long two groups may both accept writes once they can reach each other.
 const fenceTime = 10 * time.Second
 
-// operatorChecks are the checks that hold however many histories an operator has made.
+// operatorChecks are the invariants that must hold even after an operator's mistakes have created several histories.
 var operatorChecks = []Check{OneWritableGroup, Bootstrap, LastCopyKept, IntactMajority, RemediesWork, SameTree, Soundness}
 
 // ledger records the acknowledged writes of the scenario OperatorMistakes. Each creates a znode below the root.
@@ -75,7 +75,8 @@ func (w *world) leaders(withStandalone bool) []*node {
 	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.serving || n.leader == nil || n.standalone && !withStandalone })
 }
 
-// twoGroups reports whether two groups accept writes, of which one knows an address of the other.
+// twoGroups reports whether two groups both accept writes although one knows an address of the other, which is a split
+// brain that fencing should end.
 func (w *world) twoGroups() bool {
 	leaders := w.leaders(false)
 	for _, a := range leaders {
@@ -114,7 +115,7 @@ func (n *node) leaderNode() *node {
 	return nil
 }
 
-// names returns the names of the ledger's znodes in a server's tree.
+// names returns the names of the znodes below the root of a server's tree. Each of the scenario's writes creates one.
 func (n *node) names() []string {
 	names, _ := n.tree.Children("/")
 	return names
@@ -148,8 +149,9 @@ func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
 	w.separated = w.separated || w.unknownToMembers(n)
 }
 
-// unknownToMembers reports whether there are members, none of which has n's address, nor n theirs. Nothing can then keep n from
-// bootstrapping a second ensemble. Once a third server relates the two, they have fenceTime, as after a partition.
+// unknownToMembers reports whether members exist, but none of them knows n's address and n knows none of theirs.
+// Nothing can then keep n from bootstrapping a second ensemble. Once a third server connects the two ensembles, they
+// have fenceTime to resolve the split brain, as after a partition.
 func (w *world) unknownToMembers(n *node) (some bool) {
 	for _, o := range w.nodes {
 		if o == n || o.disk.memberState.ServerID == 0 || o.disk.memberState.HasLeft {
@@ -184,7 +186,8 @@ func (d *disk) writes(upTo wire.Zxid) map[string]bool {
 	return all
 }
 
-// copies returns the writes of which any disk has a copy. committed leaves out records that their server does not know to be committed.
+// copies returns the writes that exist on any disk, including data that were moved aside. If committed is true, it
+// omits records that their server does not know to be committed.
 func (w *world) copies(committed bool) map[string]bool {
 	all := make(map[string]bool)
 	disks := slices.Clone(w.setAside)
@@ -201,15 +204,16 @@ func (w *world) copies(committed bool) map[string]bool {
 	return all
 }
 
-// forgetDestroyedWrites exempts the writes that the operator has just destroyed from the durability check. A copy that its server
-// does not know to be committed looks like any abandoned proposal, so nothing can protect it once the rest of its
-// quorum is gone.
+// forgetDestroyedWrites exempts the writes that the operator has just destroyed from the durability check. A copy that
+// its server does not know to be committed looks like any abandoned proposal, so nothing can protect it once the rest
+// of its quorum is gone.
 func (w *world) forgetDestroyedWrites() {
 	copies := w.copies(true)
 	maps.DeleteFunc(w.acked, func(name string, _ time.Duration) bool { return !copies[name] })
 }
 
-// saveReplacedData saves a server's data before the leader's snapshot replaces them, where a real server would.
+// saveReplacedData keeps a copy of a server's data before the leader's snapshot replaces them, in the cases in which a
+// real server does.
 func (n *node) saveReplacedData() {
 	if p := n.position(); n.w.operating != nil && (n.forked || p.MayHoldOnlyCopy()) && n.w.o.Mutation != DiscardDivergedData {
 		n.w.setAside = append(n.w.setAside, *n.disk)
@@ -251,11 +255,12 @@ func (w *world) lacksOriginal(leader *node) string {
 	return ""
 }
 
-// settleTime is how long one group must have served on all running servers before a run ends early. It covers a round of
-// discovery probes and the autopilot's timeouts, the last things that could still disturb it.
+// settleTime is how long one group must have served on all running servers before a run ends early. It is long enough
+// for a round of discovery probes and for the autopilot's timeouts, which could still disturb the group.
 const settleTime = 5 * time.Second
 
-// awaitHealing calls checkHealed at the deadline, or once the ensemble has been whole for settleTime.
+// awaitHealing calls checkHealed at the deadline, or earlier once all running servers have served under one leader for
+// settleTime.
 func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
 	const step = 500 * time.Millisecond
 	if w.now < w.healed || len(w.leaders(true)) != 1 || slices.ContainsFunc(w.nodes, func(n *node) bool { return n.alive && !n.serving }) {
@@ -282,7 +287,7 @@ func (w *world) checkHealed() {
 	w.remedy(maxRemedies)
 }
 
-// checkRemedied is called when every running server serves.
+// checkRemedied runs the final checks, once every running server is serving after the remedies.
 func (w *world) checkRemedied() {
 	w.finish = done
 	w.checkLastCopies()

@@ -62,8 +62,8 @@ var knownBugs = []knownBug{
 		"the leader's tree is compared like all others, and if it is wrong, another server leads", NeverCompareDigests, CorruptLeader},
 }
 
-// seedsIn is the number of seeds that CI runs for each scenario with a test of its own. TestSim runs a thousand over
-// the others.
+// seedsIn is the number of seeds that CI runs for each scenario that has its own test. TestSim spreads a thousand seeds
+// over the other scenarios.
 var seedsIn = map[Scenario]int{InterruptedBootstrap: 60, AllWiped: 20, MajorityWiped: 20, StaleDisk: 40, Upgrading: 40, Reconfiguring: 40, ChangedQuorumWeights: 40, LogGaps: 20}
 
 // inCI returns the seeds that CI runs in a scenario.
@@ -108,7 +108,7 @@ func TestKnown(t *testing.T) {
 	}
 	for _, b := range knownBugs {
 		if !strings.Contains(string(text), fmt.Sprintf("| %s | %s | %s |", b.name, b.happened, b.here)) {
-			t.Errorf("%s lacks %s, or tells it differently: go test ./bench/sim -run TestKnown -update", page, b.name)
+			t.Errorf("%s has no entry for %s, or an outdated one: go test ./bench/sim -run TestKnown -update", page, b.name)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (b *knownBug) find(t *testing.T) (runs int, f *Failure, summary string) {
 		}
 		return i + 1, f, summary
 	}
-	t.Fatalf("CI's seeds do not find it: %v", b.put)
+	t.Fatalf("no seed of CI detects the planted bug: %v", b.put)
 	return 0, nil, ""
 }
 

@@ -36,7 +36,7 @@ func (n *node) startServing() {
 		}
 		n.serving = true
 		if n.w.checkSameTree(n); n.w.operating != nil {
-			n.trusted = false // it was for one start
+			n.trusted = false // trustEmptyServers applies to one start only
 			n.w.restoring = slices.DeleteFunc(n.w.restoring, func(o *node) bool { return o == n })
 		}
 		n.trackPendingLeave()
@@ -106,7 +106,7 @@ func (n *node) tickLocal() {
 	}
 }
 
-// locals is the checks' model of all sessions that were created as local ones.
+// locals is the checker's model of all sessions that were created as local sessions.
 type locals map[wire.SessionID]*local
 
 type local struct {
@@ -140,7 +140,8 @@ func (l locals) heard(c *conn) {
 	}
 }
 
-// expired checks that a session's client has been silent for its timeout.
+// expired is called when a server expires a local session. It checks that the client has been silent for the session's
+// timeout.
 func (l locals) expired(n *node, id wire.SessionID) {
 	s := l[id]
 	if s == nil {
@@ -154,7 +155,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 	}
 }
 
-// committed checks that a session's writes are committed in their order, also over several connections.
+// committed checks that a local session's writes are committed in the order sent, even across connections.
 func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
 	s := l[r.Session]
 	if s == nil || r.Cxid <= s.cxid || w.chain.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
@@ -180,7 +181,8 @@ func (l locals) upgraded(w *world, r *schema.Record) {
 	}
 }
 
-// checkGone is called when a client is told that its session has ended.
+// checkGone is called when a client is told that its session has ended. It checks that a live local session was not
+// expired early.
 func (l locals) checkGone(c *client) {
 	s := l[c.session]
 	if s == nil || s.over || c.conn == nil || s.n != c.conn.n || s.inc != c.conn.inc {

@@ -11,20 +11,21 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// This file drives package discovery for the members of a self-managed ensemble. Its probes take no time and draw no random numbers, so
-// that they do not change what else happens in a run.
+// This file drives package discovery for the members of a self-managed ensemble. Its probes take no time and draw no
+// random numbers, so that they do not change what else happens in a run.
 
 const locateInterval = 500 * time.Millisecond
 
-// locating is a member's state of address discovery.
+// locating is a member's state for finding peers whose addresses have changed.
 type locating struct {
 	located map[wire.ServerID]relocation
 	hints   map[wire.ServerID]string
 	moves   []membership.AddressChange
-	woken   bool // a hint is new, so the next round is due even if all links are up
+	woken   bool // a peer has advertised a new address, so search even if all links are up
 }
 
-// relocation overrides a peer's configured address, as long as the membership has that address.
+// relocation overrides a peer's listed address with the one at which it was found. It applies only while the membership
+// still has the listed address.
 type relocation struct{ listed, address string }
 
 // addressOf returns the address at which the server dials a member.

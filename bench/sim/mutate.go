@@ -226,8 +226,8 @@ func (m Mutation) final(version, committed wire.Zxid) bool {
 	return m == LeaverStopsVotingEarly || membership.ConfigIsFinal(version, committed)
 }
 
-// booted is called when a server has started, and its disk has not been read yet. ServeReadsEarly tells the server that its data is
-// complete.
+// booted is called when a server has started but has not read its disk yet. With ServeReadsEarly, it makes the server
+// believe that its data is complete.
 func (m Mutation) booted(n *node) {
 	if m == ServeReadsEarly {
 		n.machine.Flushed(zab.DiskState{LogIntact: true})
@@ -259,8 +259,8 @@ func (m Mutation) logPosition(p *zab.Position) peermsg.LogPosition {
 	return c
 }
 
-// reads returns the highest cluster version that a server announces. With RaiseClusterVersionEarly, all announce the latest, so that
-// the leader activates it.
+// reads returns the highest cluster version that a server claims to support. With RaiseClusterVersionEarly, all servers
+// claim the latest, so that the leader activates it too early.
 func (m Mutation) reads(n *node) uint8 {
 	if m == RaiseClusterVersionEarly {
 		return schema.MaxClusterVersion
@@ -318,8 +318,9 @@ func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
 	})
 }
 
-// leading is called after a leader's step. Until the leader serves, CommitOldEpochByMajority counts which records each server has: those that it
-// acknowledges, and those that it has when it joins.
+// leading is called after each step of a leader. With CommitOldEpochByMajority, a leader that is not serving yet
+// commits the records that a majority has, counting both acknowledged records and those that a server has when it
+// joins.
 func (m Mutation) leading(n *node, e zab.Event) {
 	h, heard := e.(zab.Received)
 	if m != CommitOldEpochByMajority || !heard || n.leader.Serving() {
@@ -344,7 +345,8 @@ func (n *node) shared(o *node) wire.Zxid {
 	return 0
 }
 
-// commitByCount notes that a server has the records up to z. It applies them if a majority has them, whatever their epochs.
+// commitByCount notes that a server has the records up to z. It applies them if a majority has them, whatever their
+// epochs.
 func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 	if n.counted.term != n.roleID {
 		n.counted.term, n.counted.has = n.roleID, make(map[wire.ServerID]wire.Zxid)
@@ -368,8 +370,8 @@ func (m Mutation) repeats(n *node, r *schema.Record) bool {
 	return m == CommitOldEpochByMajority && r.Zxid <= n.tree.AppliedZxid()
 }
 
-// confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session. Two
-// mutations skip that, one for each purpose.
+// confirm makes the leader verify its leadership with a quorum before it answers a sync or resumes a session.
+// SyncWithoutQuorumCheck skips that for syncs; ResumeWithoutQuorumCheck and IgnoreLastZxidSeen skip it for sessions.
 func (m Mutation) confirm(n *node, t *sessions.PendingRequest) {
 	id, _ := t.ResumedSession()
 	switch {
@@ -401,7 +403,7 @@ func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSess
 	return all
 }
 
-// reached is called with each answer of package sessions. ReuseStaleSyncReply notes the answers to syncs.
+// reached is called with each answer of package sessions. With ReuseStaleSyncReply, it stores sync replies for reuse.
 func (m Mutation) reached(n *node, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok && m == ReuseStaleSyncReply {
 		if n.synced == nil {
@@ -411,8 +413,8 @@ func (m Mutation) reached(n *node, a sessions.Answer) {
 	}
 }
 
-// wanted is called with each effect of a connection, before it is performed. It counts the connection's requests to the leader for
-// IgnoreUnansweredWrites.
+// wanted is called with each effect of a connection, before it is performed. It counts the connection's requests to the
+// leader for IgnoreUnansweredWrites.
 func (m Mutation) wanted(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
@@ -433,8 +435,7 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 	}
 }
 
-// applied mutates a record before it is applied. A record has the generation of its session, which grows with each
-// reconnect.
+// applied lets a planted bug alter a record just before a server applies it.
 func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	if m == TrustOldConnections && r.Op != wire.OpCreateSession {
 		for _, c := range n.conns {

@@ -9,7 +9,8 @@ import (
 
 // These mutations are published etcd and ClickHouse Keeper bugs. The table bugs has their issue numbers.
 
-// stored returns the tree that a checkpoint gets. With CheckpointZxidAheadOfTree, it may be that of the last checkpoint.
+// stored returns the tree to store in a checkpoint. With CheckpointZxidAheadOfTree, it is sometimes the previous
+// checkpoint's tree, labelled with the current zxid.
 func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
 	if m == CheckpointZxidAheadOfTree && d.w.oneIn(2) {
 		return copyAt(d.state.tree, t.AppliedZxid())
@@ -17,7 +18,8 @@ func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
 	return clone(t)
 }
 
-// connecting mutates a client's connect request. With IgnoreLastZxidSeen, the server ignores the client's last seen zxid.
+// connecting mutates a client's connect request. With IgnoreLastZxidSeen, the server ignores the client's last seen
+// zxid.
 func (m Mutation) connecting(q *wire.ConnectRequest) {
 	if m == IgnoreLastZxidSeen {
 		q.LastZxidSeen = 0

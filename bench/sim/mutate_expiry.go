@@ -7,8 +7,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// expired advances the session clock, and returns the expired sessions. If a pause of the server shows as one long
-// clock step, sessions get time for their clients to be heard again.
+// expired advances the leader's session clock, and returns the expired sessions. Normally a server pause shows as one
+// long clock step, which extends the timeouts. ExpireSessionsAfterPause hides the pause, and KeepSilentSessions
+// restarts all timeouts after it.
 func (m Mutation) expired(n *node) []wire.SessionID {
 	switch m {
 	case ExpireSessionsAfterPause:

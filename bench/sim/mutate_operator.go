@@ -8,9 +8,10 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// Most of these mutations reproduce the behavior of commit a337e7b8.
+// The mutations in this file are bugs that only an operator's mistake exposes. Most of them reproduce the behavior of
+// commit a337e7b8.
 
-// compareLineage compares the lineages of two servers.
+// compareLineage wraps node.CompareLineage, and alters its verdict for the planted fencing bugs.
 func (m Mutation) compareLineage(self, peer peermsg.Lineage) lifecycle.LineageVerdict {
 	switch v := lifecycle.CompareLineage(self, peer); {
 	case m == NeverFence && v == lifecycle.SplitBrainLost:
@@ -36,7 +37,7 @@ func (m Mutation) bootstraps(n *node, r bootstrap.DiscoveryRound) bootstrap.Disc
 	return r
 }
 
-// facts alters a server's description of its disk.
+// facts alters a server's description of its disk. With TrustEqualZxids, all standalone logs have the same hashes.
 func (m Mutation) facts(f lifecycle.LocalState) lifecycle.LocalState {
 	if m == TrustEqualZxids && f.StandaloneLog.Zxid != 0 {
 		f.StandaloneLog.FirstRecordHash, f.StandaloneLog.LastRecordHash = 1, 1

@@ -39,7 +39,8 @@ func (m Mutation) remembers(n *node, p *zab.Position) {
 	}
 }
 
-// entering is called when a server has the leader's history, and stores the epoch.
+// entering is called when a server has the leader's history and persists its current epoch. It plants
+// ApplyUncommittedDuringSync and AckNewLeaderBeforeFsync.
 func (m Mutation) entering(n *node, f zab.SetCurrentEpoch) {
 	n.stale, n.joined = remembered{}, remembered{}
 	if m == ApplyUncommittedDuringSync && n.follower != nil && !n.serving {
@@ -52,7 +53,8 @@ func (m Mutation) entering(n *node, f zab.SetCurrentEpoch) {
 	}
 }
 
-// promising is called when a server promises an epoch.
+// promising is called when a server accepts a new epoch. With SetCurrentEpochBeforeSync, a follower also stores it as
+// its current epoch, too early.
 func (m Mutation) promising(n *node, e wire.Epoch) {
 	if m == SetCurrentEpochBeforeSync && n.follower != nil && !n.serving {
 		n.disk.ask(operation{kind: entering, epoch: e, ensemble: n.disk.ensemble, markIntact: n.disk.logIntact})
@@ -76,12 +78,12 @@ func (m Mutation) joins(n *node, to wire.ServerID, p *peermsg.Propose) *peermsg.
 	return &q
 }
 
-// ignores reports whether a server ignores a record that is committed.
+// ignores reports whether a planted bug makes a server skip a committed record.
 func (m Mutation) ignores(n *node, r *schema.Record) bool {
 	return m == SkipCommitsDuringSync && n.follower != nil && !n.serving || m == ApplyUncommittedDuringSync && r.Zxid <= n.tree.AppliedZxid()
 }
 
-// truncates reports whether the end of a log is removed. With IgnoreTruncateFailure, one in three attempts fails.
+// truncates reports whether a log truncation succeeds. With IgnoreTruncateFailure, one in three attempts fails.
 func (m Mutation) truncates(d *disk) bool { return m != IgnoreTruncateFailure || !d.w.oneIn(3) }
 
 // claims mutates the log position that a server reports after it lost its leader during synchronization. With
@@ -92,7 +94,8 @@ func (m Mutation) claims(n *node, p *zab.Position) {
 	}
 }
 
-// joining is called when a server that joins gets records.
+// joining is called when a follower receives proposals. With VoteWithLeadersZxid, a synchronizing follower remembers
+// the leader's log position.
 func (m Mutation) joining(n *node) {
 	if m != VoteWithLeadersZxid {
 		return
@@ -113,7 +116,8 @@ func (m Mutation) partial(n *node, s *state) {
 	}
 }
 
-// blockInbound reports whether a server drops another server's vote. With IgnoreVotesAfterBadMessage, one in a hundred votes is corrupt.
+// blockInbound reports whether a server drops another server's vote. With IgnoreVotesAfterBadMessage, one in a hundred
+// votes is corrupt, and the server drops all later ones until it restarts.
 func (m Mutation) blockInbound(n *node) bool {
 	if m == IgnoreVotesAfterBadMessage && n.w.oneIn(100) {
 		n.deafSince = n.inc
@@ -121,8 +125,8 @@ func (m Mutation) blockInbound(n *node) bool {
 	return m == IgnoreVotesAfterBadMessage && n.deafSince == n.inc
 }
 
-// submitted mutates the clients' writes. With ApplyRequestTwice, every fifth write is proposed twice, and the client gets
-// the reply to the first.
+// submitted mutates the clients' writes. With ApplyRequestTwice, every fifth write is proposed twice, and the client
+// gets the reply to the first.
 func (m Mutation) submitted(requests []schema.Record) []schema.Record {
 	if m != ApplyRequestTwice {
 		return requests
@@ -138,7 +142,7 @@ func (m Mutation) submitted(requests []schema.Record) []schema.Record {
 	return all
 }
 
-// ends turns a session's close into a no-op. With KeepEphemeralsDuringSync, a synchronizing follower does so, and keeps the
+// ends plants KeepEphemeralsDuringSync: a synchronizing follower treats a session's close as a no-op, and so keeps the
 // ephemerals.
 func (m Mutation) ends(n *node, r *schema.Record) *schema.Record {
 	if m != KeepEphemeralsDuringSync || r.Op != wire.OpCloseSession || n.follower == nil || n.serving {

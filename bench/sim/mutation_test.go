@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// shownBy has a run that finds each mutation. Seed 0 finds those that are not listed.
+// shownBy maps each mutation to the options of a run that detects it. Seed 0 detects the mutations that are not listed.
 var shownBy = map[Mutation]Options{
 	VoteByCommitted:             {Seed: 79, Scenario: CrashPoints},
 	LearnerMissesFirstProposal:  {Seed: 1},
@@ -62,7 +62,7 @@ func mistake(setup Setup, mistakes ...Mistake) Options {
 	return Options{Scenario: OperatorMistakes, Plan: &Plan{setup, 3, mistakes}}
 }
 
-// scenarioFor has the scenario in which a mutation is found soonest, if that is not the ordinary one.
+// scenarioFor maps a mutation to the scenario that detects it soonest, if that is not Ordinary.
 var scenarioFor = map[Mutation]Scenario{
 	BootstrapWithoutWaiting:     MajorityWiped,
 	WipedServerVotes:            OneDiskWiped,
@@ -99,8 +99,8 @@ var scenarioFor = map[Mutation]Scenario{
 	VoteBeforeWALFlush:          SlowDisks,
 }
 
-// TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must pass without it.
-// TestKnown covers the bugs of other projects.
+// TestMutation_EveryPlantedBugIsDetected plants one bug at a time. The run that is known to find it must fail, and must
+// pass without it. TestKnown covers the bugs of other projects.
 func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
 	for m := NoMutation + 1; m < NumMutations; m++ {
 		if slices.ContainsFunc(knownBugs, func(b knownBug) bool { return b.put == m }) {
@@ -116,7 +116,7 @@ func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
 			t.Logf("%.300s", err)
 			o.Mutation = NoMutation
 			if _, err := Run(o); err != nil {
-				t.Errorf("seed %d fails without it, too: %v", o.Seed, err)
+				t.Errorf("seed %d also fails without the planted bug: %v", o.Seed, err)
 			}
 		})
 	}
@@ -167,7 +167,7 @@ func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("it never finds that %v", m)
+			t.Errorf("no planted bug violates the invariant: %v", m)
 		})
 	}
 }
@@ -200,6 +200,6 @@ func search(t *testing.T, m Mutation) (Options, error) {
 			return o, err
 		}
 	}
-	t.Fatalf("three thousand seeds do not find it: %v", m)
+	t.Fatalf("none of 3,000 seeds detects the planted bug: %v", m)
 	return Options{}, nil
 }

@@ -112,8 +112,8 @@ func (p *pair) reconnect() {
 	p.w.at(max(p.w.now, p.free[0], p.free[1])+p.w.randBetween(time.Millisecond, 30*time.Millisecond), p.connect)
 }
 
-// connect opens a stream if the servers can reach and accept each other. Otherwise kick is called again when that may
-// have changed.
+// connect opens a stream if the servers can reach and accept each other. Otherwise reconnect is called again when that
+// may have changed.
 func (p *pair) connect() {
 	w := p.w
 	p.trying = false
@@ -165,7 +165,8 @@ func (p *pair) block(side int, d, late time.Duration) {
 	})
 }
 
-// timeOutLinks breaks the streams of a paused or powered-off server after peerTimeout, if still returns true then.
+// timeOutLinks breaks the streams of a paused or powered-off server after peerTimeout, provided that the callback still
+// returns true at that time.
 func (w *world) timeOutLinks(n *node, still func() bool) {
 	w.eachLink(n, func(p *pair) {
 		s, other := p.stream, 1-p.side(n)
@@ -182,7 +183,7 @@ func (w *world) timeOutLinks(n *node, still func() bool) {
 	})
 }
 
-// eachLink calls f for a server's pairs.
+// eachLink calls f for the link between n and each other server.
 func (w *world) eachLink(n *node, f func(*pair)) {
 	for _, p := range w.pairs {
 		if p.n[0] == n || p.n[1] == n {

@@ -50,7 +50,7 @@ type node struct {
 	streams          map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine          *lifecycle.Machine
 	started          bool                // machine.Start has been called
-	elections        uint64              // Number of the last StartElection
+	elections        uint64              // ElectionID of the last StartElection
 	has              peermsg.LogPosition // log position when the role became ready to serve
 	tail             []*zab.Batch
 	diverged         bool // the disk has committed records that the other servers have lost: see planStaleDisk
@@ -68,7 +68,7 @@ type node struct {
 
 	localEnabled, upgradingEnabled bool             // localSessionsEnabled, localSessionsUpgradingEnabled
 	local                          *sessions.Local  // nil without local sessions
-	created                        []wire.SessionID // sessions upgraded under roles that never served
+	created                        []wire.SessionID // sessions upgraded to global while no role was serving
 
 	since  time.Duration              // when the server last had a leader
 	reader *sessions.ReadOnlySessions // nil unless the server serves only reads
@@ -85,11 +85,11 @@ type node struct {
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}
-	ticked    time.Duration     // ExpireSessionsAfterPause, KeepSilentSessions: up to when time has passed for the sessions
+	ticked    time.Duration     // ExpireSessionsAfterPause, KeepSilentSessions: time of the last session tick
 	synced    map[any]wire.Zxid // ReuseStaleSyncReply: the answers to syncs
-	stale     remembered        // what the log had before its end was removed
-	joined    remembered        // VoteWithLeadersZxid: what the leader had when this server began to join
-	deafSince int               // IgnoreVotesAfterBadMessage: the incarnation that hears no votes
+	stale     remembered        // the log's state before its last truncation
+	joined    remembered        // VoteWithLeadersZxid: the leader's log position when this server joined
+	deafSince int               // IgnoreVotesAfterBadMessage: the incarnation that drops all votes
 
 	treeConfig treeConfig
 
@@ -111,9 +111,9 @@ type node struct {
 type machineConfig struct {
 	host       int           // its address: see addressOf
 	managed    bool          // it has ensemble.servers in place of server.N lines
-	standalone bool          // it has neither
+	standalone bool          // it has neither ensemble.servers nor server.N lines
 	idle       bool          // while it is standalone, only health checks connect
-	discarded  bool          // the operator has stopped it for good, as its status advised
+	discarded  bool          // the operator has stopped it permanently, as its status advised
 	isClone    bool          // it was started from a snapshot of another machine
 	staleUntil time.Duration // until then, DNS returns only this server's own address
 	seeds      []string      // its ensemble.servers; nil for the DNS name of all servers
@@ -253,7 +253,7 @@ func (d *disk) String() string {
 		d.accepted, d.current, d.logIntact, d.state.zxid)
 }
 
-// endIncarnation ends the incarnation. Only what is on disk survives.
+// endIncarnation discards the state of the server's process. Only what is on disk survives.
 func (n *node) endIncarnation() {
 	n.tracef("dies")
 	n.disk.crash()
@@ -301,7 +301,7 @@ func (n *node) rebuild() {
 	n.boot()
 }
 
-// up and down say that the link to another server is up, or down.
+// up and down handle the opening and closing of the link to a peer.
 func (n *node) up(peer wire.ServerID, s *stream) {
 	n.tracef("up %d", peer)
 	n.streams[peer] = s

@@ -165,7 +165,7 @@ func (n *node) endRole(o zab.RoleEnded) {
 		rest = n.follower.CarryOver()
 	}
 	n.tail = rest.Tail
-	// A limit that the manual states: live data and their backup at the same zxid are told apart only by the next digest.
+	// A documented limitation: only the next digest check can tell live data from their backup at the same zxid.
 	mixed := n.w.operating != nil && n.w.backup != nil && (o.Halt || o.NeedSnapshot)
 	if (rest.AppliedZxid != n.tree.AppliedZxid() || rest.ClusterVersion != n.tree.ClusterVersion() && !mixed) && n.w.o.Mutation == 0 {
 		n.w.fail(Soundness, "%v: the role has applied %v of version %d, the tree %v of %d", n, rest.AppliedZxid, rest.ClusterVersion, n.tree.AppliedZxid(), n.tree.ClusterVersion())

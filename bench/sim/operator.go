@@ -10,8 +10,9 @@ import (
 	"troupe/wire"
 )
 
-// In the scenario OperatorMistakes, an operator makes mistakes, and then follows the remedies that waiting servers name.
-// Several histories may exist at once, so the checks in invariants.go replace those that assume a single one.
+// In the scenario OperatorMistakes, an operator makes mistakes, and then follows the remedies that unavailable servers
+// recommend. Several histories may exist at once, so the checks in invariants.go replace those that assume a single
+// one.
 //
 //	form the ensemble -> mistakes -> the network heals -> 10 s -> check -> remedies, one at a time -> check
 
@@ -62,7 +63,8 @@ func (w *world) drawPlan() Plan {
 	return p
 }
 
-// configureOperating sets the parameters of the scenario. The only faults are the operator's, and the only client is the ledger's writer.
+// configureOperating sets the parameters of the scenario OperatorMistakes. It disables random faults and ordinary
+// clients; the only writes come from world.write.
 func (w *world) configureOperating(voters, observers *int) {
 	w.operating = &operating{snapshots: make(map[*node][]disk), damaged: make(map[*node]bool), ledger: ledger{acked: make(map[string]time.Duration)}}
 	if w.o.Plan != nil {
@@ -110,7 +112,7 @@ func (w *world) planOperating() {
 	w.awaitEnsemble()
 }
 
-// configure gives a server the ensemble's proper configuration.
+// configure gives a server the correct configuration for the ensemble, undoing any mistake.
 func (w *world) configure(n *node) {
 	n.managed, n.standalone = w.plan.Setup == SelfManaged || w.plan.Setup == GrownFromOne, false
 	n.seeds, n.size, n.file = nil, w.plan.Servers, quorum.Config{Voters: w.voters}
@@ -143,7 +145,7 @@ func (w *world) snapshotAll() {
 	}
 }
 
-// makeMistakes makes mistakes one after the other, and then lets the network heal.
+// makeMistakes makes the remaining mistakes in sequence, and then lets the network heal.
 func (w *world) makeMistakes(rest []Mistake) {
 	if len(rest) == 0 {
 		w.awaitHealing(max(w.now, w.healed)+fenceTime, 0)
@@ -157,8 +159,8 @@ func (w *world) makeMistakes(rest []Mistake) {
 	w.after(w.randUpTo(pick(w, []time.Duration{100 * time.Millisecond, 6 * time.Second})), func() { w.makeMistakes(rest[1:]) })
 }
 
-// mayLink reports whether two servers can connect. Each dials the other at the address that its configuration has for that id or, if
-// it accepts unknown servers, at the address in the other's Hello.
+// mayLink reports whether two servers can connect. Each dials the address that its configuration has for the other's
+// id. A server that accepts unlisted peers dials the address in the peer's Hello instead.
 func (w *world) mayLink(a, b *node) bool {
 	if w.operating == nil {
 		return true

@@ -12,12 +12,12 @@ import (
 // MistakeKind is an operator action that can harm an ensemble.
 type MistakeKind int
 
-// The kinds of mistakes. Those that need discovery restart a static server instead.
+// The kinds of mistakes. In a static ensemble, those that concern discovery only restart the server.
 const (
 	WipeDisk                    MistakeKind = iota
 	RestoreOldestVolumeSnapshot             // restore the server's first volume snapshot
 	RestoreAnyVolumeSnapshot                // restore a volume snapshot of any age
-	CloneServer                             // start a volume snapshot on another machine, too
+	CloneServer                             // also start a volume snapshot on a second machine
 	RunStandalone                           // replace the server by a machine that runs standalone first
 	SetSizeToOne                            // set ensemble.size=1
 	SetSelfAsOnlySeed                       // configure the server as the only seed
@@ -31,7 +31,7 @@ const (
 	RestoreOneServer                        // restore a backup on this server only
 	RestoreAllServers                       // restore a backup on all servers, in place
 	RestoreOnEmptyDisks                     // restore a backup on all servers, on empty disks
-	NumMistakeKinds                         // how many there are
+	NumMistakeKinds                         // the number of kinds
 )
 
 func (k MistakeKind) String() string {
@@ -108,8 +108,9 @@ func (w *world) makeMistake(m Mistake) {
 	}
 }
 
-// interruptRestore applies a limit that the manual states: a restored server counts towards a majority only once it has
-// served as a voter. So a mistake that takes a server out or adds one before then also takes out those that have not served yet.
+// interruptRestore models a documented limitation: a restored server counts towards a majority only once it has served
+// as a voter. So if a mistake removes or adds a server before then, all restored servers that have not served yet count
+// as damaged too.
 func (w *world) interruptRestore(kind MistakeKind) {
 	switch kind {
 	case SetSizeToOne, StaleDNS, MoveServer, SwapAddresses, MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
@@ -162,7 +163,8 @@ func (w *world) clone(n *node) *node {
 	return c
 }
 
-// runStandalone runs a server without an ensemble for a while, and then with the configuration that it had.
+// runStandalone restarts a server in standalone mode, and after standaloneTime restarts it with its previous
+// configuration.
 func (w *world) runStandalone(n *node) {
 	if n.standalone {
 		return

@@ -17,7 +17,8 @@ const (
 	remedyTime  = 6 * time.Second // how long the operator waits after each remedy
 )
 
-// remedy carries out the next remedy, until every running server serves.
+// remedy carries out one remedy at a time until every running server is serving. It fails the run after left more
+// attempts.
 func (w *world) remedy(left int) {
 	waiting := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.alive || n.serving })
 	switch {
@@ -28,7 +29,7 @@ func (w *world) remedy(left int) {
 		w.fail(RemediesWork, "the remedies do not lead to a serving ensemble: %s", w.describeAll())
 		return
 	}
-	for i := range waiting { // a remedy that is for another server does nothing here
+	for i := range waiting { // skip servers whose remedy has to be applied to another server
 		n := waiting[(i+left)%len(waiting)]
 		if state := n.state(); n.followRemedy() {
 			w.result.Remedies++
@@ -84,7 +85,8 @@ func (n *node) followRemedy() bool {
 			w.rejoin(n, true)
 		}
 	default:
-		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal() // a split brain is reported beside any cause
+		// a split brain can be reported in addition to any cause
+		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal()
 	}
 	return true
 }
@@ -137,7 +139,8 @@ func (w *world) startOthers() (some bool) {
 	return some
 }
 
-// forgetStopped removes the stopped servers from discovery, and restarts this server, which forgets its callers.
+// forgetStopped removes the stopped servers from DNS, and restarts this server so that it forgets which members have
+// probed it. It reports whether the server was waiting for a stopped one.
 func (n *node) forgetStopped() bool {
 	stopped := func(address string) bool { o := n.w.nodeAt(address); return o == nil || !o.alive }
 	if !slices.ContainsFunc(n.waiting.Addresses, stopped) {
@@ -169,7 +172,7 @@ func (w *world) publishMembers() (some bool) {
 	return some
 }
 
-// restartIfLost restarts a superseded server if the one with the later configuration is gone.
+// restartIfLost restarts a server with a stale configuration if the peer at address, which had the newer one, is gone.
 func (n *node) restartIfLost(address string) bool {
 	if o := n.w.nodeAt(address); o != nil && o.alive {
 		return false
@@ -226,7 +229,7 @@ func (n *node) resolveRefusal() bool {
 		w.stop(w.nodes[clone])
 	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.member():
 		w.rejoin(n, false)
-	case n.refusedAsDuplicate(): // the refusal says to empty the directories, not to move them
+	case n.refusedAsDuplicate(): // this error's advice is to empty the directories, not to move them
 		w.stop(n)
 		n.disk.wipe()
 		w.configure(n)
@@ -237,8 +240,8 @@ func (n *node) resolveRefusal() bool {
 	return true
 }
 
-// refusedAsDuplicate reports whether a member that this server dials is linked to another process with this server's id. A leader that
-// was restored from a volume snapshot assigns ids a second time.
+// refusedAsDuplicate reports whether a member that this server dials is already linked to another process with this
+// server's id. That happens when a leader restored from a volume snapshot assigns an id a second time.
 func (n *node) refusedAsDuplicate() bool {
 	for id, address := range n.addresses() {
 		if o := n.w.nodeAt(address); n.managed && o != nil && o != n && o.member() && o.id == id && o.streams[n.id] != nil && n.streams[id] == nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// operate runs a plan, or the plan that a seed draws if that is nil.
+// operate simulates an operator's plan. If plan is nil, the seed chooses a random one.
 func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 	t.Helper()
 	if only := number(t, "TROUPE_SIM_SEED", seed); only != seed {
@@ -47,12 +47,13 @@ func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
 	}
 }
 
-// distinct reports whether a mistake differs from every other one in a setup.
+// distinct reports whether a mistake is worth testing in a setup, because no other mistake has the same effect there.
 func distinct(setup Setup, m Mistake) bool {
 	switch m.Kind {
 	case ScaleUp: // partitions the new server, not m.Server
 		return setup != Static && m.Server == 0
-	case StaleDNS, SetSizeToOne, ScaleDown: // without discovery: nothing, a restart like MoveServer, and ScaleDownAbrupt
+	case StaleDNS, SetSizeToOne, ScaleDown:
+		// in a static ensemble, these do nothing or duplicate MoveServer or ScaleDownAbrupt
 		return setup != Static
 	case MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
 		return m.Partitioned || m.Server == 0
@@ -60,9 +61,9 @@ func distinct(setup Setup, m Mistake) bool {
 	return true
 }
 
-// TestOperator_EveryPairOfMistakesIsSurvived makes the mistakes on the first server, from which an ensemble grows, and
-// on the last, which usually leads otherwise. TROUPE_SIM_PAIRS=1 runs all pairs, and n every nth, starting at
-// TROUPE_SIM_FIRST.
+// TestOperator_EveryPairOfMistakesIsSurvived makes pairs of mistakes on the first server, from which a grown ensemble
+// starts, and on the last server, which usually leads in other setups. TROUPE_SIM_PAIRS=n runs every nth pair, starting
+// at TROUPE_SIM_FIRST.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 	every := number(t, "TROUPE_SIM_PAIRS", 29)
 	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)

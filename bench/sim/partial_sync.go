@@ -2,8 +2,8 @@ package sim
 
 import "time"
 
-// planPartialSync restarts all servers at about the same time. Only the last leader has its latest records, so it is elected
-// again.
+// planPartialSync restarts all servers at about the same time, after the leader n has logged records that no other
+// server has. n is therefore elected again, and interruptSync then interrupts its synchronization.
 func (w *world) planPartialSync(_ *world, n *node, d time.Duration) {
 	blockOutbound(w, n, 200*time.Millisecond)
 	w.after(150*time.Millisecond, func() {
@@ -14,8 +14,9 @@ func (w *world) planPartialSync(_ *world, n *node, d time.Duration) {
 	})
 }
 
-// interruptSync is called when a leader starts synchronizing followers. After planPartialSync, only one follower gets its history.
-// Then both are down for a while, and the others continue without them.
+// interruptSync is called when a leader starts synchronizing followers. After planPartialSync, it lets only one
+// follower receive the leader's history. It then crashes the leader and partitions that follower, so that the others
+// continue without them.
 func (w *world) interruptSync(n *node) {
 	if n != w.interruptedLeader || n.leader == nil {
 		return

@@ -10,7 +10,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// service returns which requests the server serves.
+// service returns whether the server currently serves all requests, only reads, or nothing.
 func (n *node) service() connection.ServiceLevel {
 	switch {
 	case n.serving:
@@ -42,7 +42,7 @@ func (n *node) tickReader() {
 	}
 }
 
-// StopReadOnlyRole implements node.Host. It stops the read-only role, after a short delay.
+// StopReadOnlyRole implements lifecycle.Host. It stops the read-only role, after a short delay.
 func (n *node) StopReadOnlyRole() {
 	reader := n.reader
 	n.after(n.actorDelay(), func() {

@@ -12,7 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// servers returns the server's membership: that in its tree, or else that in its configuration file.
+// servers returns the server's membership: the dynamic configuration in its tree or, if there is none, the one in its
+// configuration file.
 func (n *node) servers() quorum.Config {
 	text, _ := n.treeMembership()
 	if text == "" {
@@ -88,7 +89,7 @@ func (w *world) randomGroups(voters []wire.ServerID) (g quorum.Groups) {
 	return g
 }
 
-// validateReconfig answers CheckServers. It accepts the request or, rarely, denies it as if by an ACL.
+// validateReconfig answers zab.ValidateReconfig. It accepts the request or, rarely, denies it as if by an ACL.
 func (n *node) validateReconfig(request schema.Record) {
 	term := n.roleID
 	n.after(n.w.randUpTo(time.Millisecond), func() {

@@ -12,7 +12,7 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// restored is a disk's record of the restore that its data descend from.
+// restored is a disk's metadata about the backup from which its data were restored.
 type restored struct {
 	restore  peermsg.RestorePoint
 	replaced []string // ids of the ensembles whose data a restore has replaced
@@ -71,7 +71,8 @@ func (n *node) onlyRestored() bool {
 	return n.fromBackup() && last == n.w.backup.zxid
 }
 
-// fromBackup reports whether the server's checkpoint descends from a restore, by the version that this leaves in the tree.
+// fromBackup reports whether the server's checkpoint descends from a restored backup. A restore is recognized by the
+// version that it leaves in /zookeeper/config.
 func (n *node) fromBackup() bool {
 	if n.w.operating == nil || n.w.backup == nil {
 		return false

@@ -200,7 +200,8 @@ func (n *node) leaderReceived(from wire.ServerID, m peermsg.PeerMessage) {
 	switch q := m.(type) {
 	case *peermsg.SubmitRequest, *peermsg.OpenSessionRequest, *peermsg.TouchSessions, *peermsg.SyncRequest:
 		n.asked(from, q)
-		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks { // it only saves waiting for a disk
+		if _, write := q.(*peermsg.SubmitRequest); write && n.w.o.Scenario == SlowDisks {
+			// Forwarded only helps learners with slow disks
 			n.step(zab.Forwarded{From: from})
 		}
 	case *peermsg.Ack:

@@ -90,8 +90,8 @@ func (w *world) scaleDown() {
 	}
 }
 
-// crashRemainingVoters is called when a membership becomes active on a server. If it removes that server, the remaining voters may
-// crash before they learn of it.
+// crashRemainingVoters is called when a membership becomes active on a server. If the membership removes that server,
+// it sometimes crashes the remaining voters, before they learn that the change is committed.
 func (w *world) crashRemainingVoters(n *node, list quorum.Config) {
 	if w.o.Scenario != SelfManagedScaling || w.now > w.params.faultsUntil || slices.Contains(list.AllServers(), n.id) || w.oneIn(2) {
 		return

@@ -34,7 +34,7 @@ const (
 	Reconfiguring                       // servers are added and removed
 	AllWiped                            // all servers lose their disks at once, and clients come back
 	OneVoterPaused                      // the only voter is paused repeatedly
-	MajorityWiped                       // all servers stop, all but one lose their disks, and that one comes back late
+	MajorityWiped                       // all servers stop and all but one are wiped; the intact one returns late
 	ChangedQuorumWeights                // a rolling change of voters, groups and weights in the configuration files
 	StaleDisk                           // a server comes back with an old copy of its disk
 	SelfManagedScaling                  // self-managed servers bootstrap an ensemble, which grows, shrinks and heals by itself
@@ -199,7 +199,7 @@ func (s Scenario) sent(n *node, to wire.ServerID, m peermsg.PeerMessage) peermsg
 	}
 	q, at := *p, n.w.rnd.IntN(len(p.Entries)-1)
 	if z := p.Entries[at].Zxid; z.Counter() == 0 || z.Epoch() != p.Entries[at+1].Zxid.Epoch() {
-		return m // zxids don't show that a record is missing between two epochs
+		return m // zxids cannot reveal a missing record at an epoch boundary
 	}
 	n.w.summarize("the records that server %d sends to server %d lack %v", n.id, to, p.Entries[at].Zxid)
 	q.Entries = slices.Delete(slices.Clone(p.Entries), at, at+1)

@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// heardOf notes that a leader restarts a session's timeout.
+// heardOf records that the leader has restarted a session's timeout.
 func (n *node) heardOf(id wire.SessionID) { delete(n.silent, id) }
 
 // checkOverdue checks at each leader tick that the sessions of vanished clients expire in time. A pause of the leader

@@ -38,7 +38,7 @@ func (n *node) lead(e wire.Epoch) {
 	n.after(time.Second, again)
 }
 
-// inOrder sorts connections by session, so that a run can be repeated.
+// inOrder sorts connections by session id, which keeps runs deterministic.
 func inOrder(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	slices.SortFunc(all, func(a, b peermsg.AttachedSession) int { return cmp.Compare(a.Session, b.Session) })
 	return all

@@ -23,7 +23,7 @@ type Options struct {
 	Plan     *Plan // for the scenario OperatorMistakes; nil for a random plan
 	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
 	ScheduleWrites bool
-	// Trace is called with each line of the trace; nil for none.
+	// Trace is called with each line of the trace; nil disables tracing.
 	Trace   func(apacheConn string)
 	Summary *Summary // receives the events that led to a failure; may be nil
 }
@@ -38,7 +38,7 @@ type Result struct {
 	SimulatedTime                         time.Duration // simulated time
 	RecoveryTime                          time.Duration // from the end of all faults until all servers serve
 	Halted                                int           // 1 if the ensemble has halted on a digest mismatch
-	Queued                                int           // writes and syncs that have waited for their turn at the leader
+	Queued                                int           // writes and syncs that the leader's fair scheduler queued
 	WatchEvents                           int           // watch events that clients got
 	Reconfigs                             int           // changes of the membership
 	KeeperWrites, EarlyKeeperWrites       int           // ClickHouse Keeper writes: applied, and rejected because their cluster version was not active yet
@@ -107,10 +107,10 @@ type params struct {
 	think                         time.Duration // average time between a client's actions
 	trims                         bool          // logs are trimmed now and then
 	keeper                        bool          // clients also send the requests of ClickHouse Keeper
-	moving                        bool          // see ReconnectingClients
+	moving                        bool          // clients often change servers: see ReconnectingClients
 	reads                         time.Duration // time without a leader after which servers serve reads; 0: they never do
 	localOdds                     int           // one in localOdds servers has local sessions; 0: none has
-	upgrades                      bool          // most of those servers have localSessionsUpgradingEnabled
+	upgrades                      bool          // most servers with local sessions have localSessionsUpgradingEnabled
 	crashOdds                     int           // a server crashes at one in crashOdds crash points; 0: never
 	registers, clients, pipelined int           // pipelined is how many requests a client sends without waiting
 	writers                       int           // maximum number of clients that write

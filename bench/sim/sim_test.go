@@ -14,7 +14,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// number returns the number in an environment variable.
+// number returns the integer in an environment variable, or otherwise if the variable is not set.
 func number(t *testing.T, name string, otherwise int) int {
 	t.Helper()
 	v := os.Getenv(name)
@@ -83,7 +83,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 	all.Wait()
 	t.Logf("%d seeds in %v: %+v", seeds, time.Since(begun).Round(time.Millisecond), sum)
 	if seeds >= 100 && (sum.SnapshotTransfers == 0 || sum.EpochRollovers == 0 || sum.ExpiredSessions == 0 || sum.AbandonedConnections == 0 || sum.WatchEvents == 0 || sum.LocalSessions == 0 || sum.UpgradedSessions == 0 || sum.ReadOnlySessions == 0) {
-		t.Errorf("something never happens in these seeds: %+v", sum)
+		t.Errorf("some kinds of events never occurred in these seeds: %+v", sum)
 	}
 }
 
@@ -117,7 +117,7 @@ func (r *Result) add(o Result) {
 	r.RecoveryTime = max(r.RecoveryTime, o.RecoveryTime)
 }
 
-// TestSim_SameSeedGivesSameRun: a seed always gives the same run, so that a failure can be looked into.
+// TestSim_SameSeedGivesSameRun checks that runs are deterministic, so that any failure can be replayed.
 func TestSim_SameSeedGivesSameRun(t *testing.T) {
 	seeds := 3
 	if servertest.LongEnabled() {
@@ -149,8 +149,8 @@ func TestSim_InterruptedBootstrapCompletes(t *testing.T) {
 	}
 }
 
-// TestSim_SessionsExpireAfterAllDisksAreWiped: clients of an ensemble that has lost all its disks are told that their sessions
-// have expired, although they have seen later zxids than the ensemble has.
+// TestSim_SessionsExpireAfterAllDisksAreWiped: clients of an ensemble that has lost all its disks are told that their
+// sessions have expired, although they have seen later zxids than the ensemble has.
 func TestSim_SessionsExpireAfterAllDisksAreWiped(t *testing.T) {
 	for seed := range number(t, "TROUPE_SIM_EMPTIED", 5) {
 		if _, err := Run(Options{Seed: uint64(seed), Scenario: AllWiped}); err != nil {
@@ -159,7 +159,8 @@ func TestSim_SessionsExpireAfterAllDisksAreWiped(t *testing.T) {
 	}
 }
 
-// TestSim_DivergedServerRejoins: a server comes back with an old copy of its disk, and another one has the only copy of what was committed since.
+// TestSim_DivergedServerRejoins: one server returns with an old copy of its disk and forms a quorum, so the only server
+// with the later commits has diverged. That server must be able to rejoin.
 func TestSim_DivergedServerRejoins(t *testing.T) {
 	var sum Result
 	for seed := range number(t, "TROUPE_SIM_DISKS", 8) {
@@ -170,7 +171,7 @@ func TestSim_DivergedServerRejoins(t *testing.T) {
 		sum.add(r)
 	}
 	if sum.Diverged == 0 {
-		t.Errorf("no history has forked: %+v", sum)
+		t.Errorf("no server's log diverged: %+v", sum)
 	}
 }
 
@@ -208,7 +209,8 @@ func TestSim_LeadershipTransfersSurviveCrashes(t *testing.T) {
 	}
 }
 
-// TestSim_WipedMajorityWaitsForTheServerWithData: servers that have lost their disks wait for the one that has all data.
+// TestSim_WipedMajorityWaitsForTheServerWithData: servers that have lost their disks wait for the one that has all
+// data.
 func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 	first := number(t, "TROUPE_SIM_FIRST", 0)
 	for seed := first; seed < first+number(t, "TROUPE_SIM_EMPTIED", 5); seed++ {
@@ -226,21 +228,22 @@ func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 // ClickHouse Keeper requests arrive both before and after their cluster version is active.
 func TestSim_UpgradesKeepMixedVersionsConsistent(t *testing.T) {
 	if sum := runScenario(t, Upgrading, "TROUPE_SIM_UPGRADES"); sum.EarlyKeeperWrites == 0 || sum.KeeperWrites == 0 {
-		t.Errorf("something never happens: %+v", sum)
+		t.Errorf("some kinds of events never occurred: %+v", sum)
 	}
 }
 
 // TestSim_RecordsWithGapsAreRefused: a server that gets records with a gap refuses them, and joins again.
 func TestSim_RecordsWithGapsAreRefused(t *testing.T) {
 	if sum := runScenario(t, LogGaps, "TROUPE_SIM_EMPTIED"); sum.DetectedGaps == 0 {
-		t.Errorf("no gap was noticed: %+v", sum)
+		t.Errorf("no follower detected a gap: %+v", sum)
 	}
 }
 
-// TestSim_KeeperRequestsMatchTheModel: ClickHouse Keeper's requests give the same results as a model, alone and in multis.
+// TestSim_KeeperRequestsMatchTheModel: ClickHouse Keeper's requests give the same results as a model, alone and in
+// multis.
 func TestSim_KeeperRequestsMatchTheModel(t *testing.T) {
 	if sum := runScenario(t, ClickHouse, "TROUPE_SIM_UPGRADES"); sum.KeeperWrites == 0 {
-		t.Errorf("none was carried out: %+v", sum)
+		t.Errorf("no Keeper write was applied: %+v", sum)
 	}
 }
 
@@ -270,7 +273,7 @@ func TestSim_ReconfigSurvivesCrashes(t *testing.T) {
 // unreliable DNS and lost disks.
 func TestSim_SelfManagedEnsembleConverges(t *testing.T) {
 	if sum := runScenario(t, SelfManagedScaling, "TROUPE_SIM_CHANGES"); sum.Reconfigs == 0 || sum.LostDisks == 0 {
-		t.Errorf("something never happens: %+v", sum)
+		t.Errorf("some kinds of events never occurred: %+v", sum)
 	}
 }
 

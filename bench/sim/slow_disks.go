@@ -29,11 +29,12 @@ func verySlowDisk(w *world, n *node, d time.Duration) {
 	}
 }
 
-// The scenario SlowLeader has no other faults until slowLeaderUntil.
+// The scenario SlowLeader slows disks down from slowLeaderFrom to slowLeaderUntil, and injects no other faults before
+// that ends.
 const slowLeaderFrom, slowLeaderUntil = 3 * time.Second, 14 * time.Second
 
-// planSlowLeader slows down the leader's disk, and then leadership has to move. Or it slows down all disks, and then
-// leadership has to stay.
+// planSlowLeader slows down either the leader's disk or all disks. It checks that leadership moves in the first case,
+// and stays in the second.
 func (w *world) planSlowLeader() {
 	w.at(slowLeaderFrom, func() {
 		all, latency := w.oneIn(2), w.randBetween(400*time.Millisecond, 700*time.Millisecond)
@@ -83,7 +84,7 @@ func (w *world) checkAhead(n *node, r *schema.Record) {
 	}
 }
 
-// checkStored is called with what a crash has left on a disk.
+// checkStored checks after a crash that neither the checkpoint nor the commit point on a disk is ahead of its log.
 func (w *world) checkStored(d *disk) {
 	if last, _ := d.log.last(); d.damage == nil && max(d.state.zxid, d.committed) > last {
 		w.fail(Durability, "%v has a checkpoint at %v and a commit point of %v, but its log ends at %v", d.n, d.state.zxid, d.committed, last)
@@ -101,8 +102,8 @@ func (m Mutation) heard(e zab.Event) zab.Event {
 	return e
 }
 
-// flushesFirst reports whether a server waits for its log before an election. With VoteBeforeWALFlush, one that has applied
-// records ahead of its log does not.
+// flushesFirst reports whether a server flushes its log before an election. With VoteBeforeWALFlush, a server that has
+// applied records ahead of its log skips the flush.
 func (m Mutation) flushesFirst(n *node) bool {
 	last, _ := n.disk.log.last()
 	return m != VoteBeforeWALFlush || n.tree.AppliedZxid() <= last

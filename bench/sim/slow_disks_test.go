@@ -6,8 +6,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestSim_SlowDisksKeepEveryInvariant: servers that apply records ahead of their logs keep every invariant, and leadership leaves a slow
-// disk only for a faster one.
+// TestSim_SlowDisksKeepEveryInvariant: all invariants hold while servers apply records ahead of their logs, and
+// leadership moves only from a slow disk to a faster one.
 func TestSim_SlowDisksKeepEveryInvariant(t *testing.T) {
 	seeds := 10
 	if servertest.LongEnabled() {

@@ -68,10 +68,10 @@ func (n *node) addresses() map[wire.ServerID]string {
 
 func (n *node) lineage() peermsg.Lineage { return n.machine.Status().Lineage(n.LocalState()) }
 
-// member reports whether the server runs the state machine, and has a quorum port.
+// member reports whether the server is running as a member of an ensemble, and so has a quorum port.
 func (n *node) member() bool { return n.alive && n.started && !n.standalone }
 
-// Probe implements node.Host. It draws no random numbers, so that probes do not change the rest of a run.
+// Probe implements lifecycle.Host. It draws no random numbers, so that probes do not change the rest of a run.
 func (n *node) Probe(address string) {
 	w, own := n.w, n.lineage()
 	end := func(after time.Duration, answer *peermsg.Lineage) {

@@ -50,7 +50,8 @@ func (d *disk) copied() disk {
 	return c
 }
 
-// resetChecksTo resets the checks to the records that a or b has. All later records are lost.
+// resetChecksTo rolls the checker's committed history back to the records that a or b has. All later records count as
+// lost.
 func (w *world) resetChecksTo(a, b *node) {
 	links, trees, kept := w.chain.links, w.chain.trees, 0
 	primaries, broadcast := w.chain.primaries, w.chain.broadcast
@@ -77,8 +78,8 @@ func has(n *node, l link) bool {
 	return ok && sum == l.sum || l.zxid <= n.disk.state.zxid
 }
 
-// checkDiverged is called when a leader tells a server that its log has diverged, which must not happen unless a disk was
-// rolled back.
+// checkDiverged is called when a leader tells a server that its log has diverged, which must not happen unless a disk
+// was rolled back.
 func (w *world) checkDiverged(n *node, f zab.LogDiverged) {
 	w.result.Diverged++
 	if !n.diverged {

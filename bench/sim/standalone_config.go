@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// planLoneConfig restarts a member with a configuration file that lists no other server, as an empty template variable would
-// cause. It must not serve, because the others continue. Later the operator restores the file.
+// planLoneConfig restarts a member with a configuration file that lists no other server, as an empty template variable
+// would cause. The member must not serve, because the others continue without it. Later the operator restores the file.
 func (w *world) planLoneConfig() {
 	n, at := pick(w, w.nodes), w.randBetween(w.params.faultsFrom, w.params.faultsUntil)
 	back := at + w.randUpTo(3*time.Second)

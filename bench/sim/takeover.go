@@ -14,8 +14,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// In the scenario ApacheTakeover, the servers first follow an Apache ZooKeeper ensemble, as package actors/ensemble/apache
-// does. An operator requests the takeover until it has happened. Meanwhile servers are killed, often all at once.
+// In the scenario ApacheTakeover, the servers first follow an Apache ZooKeeper ensemble, as package
+// actors/ensemble/apache does. An operator requests the takeover until it has happened. Meanwhile servers are killed,
+// often all at once.
 
 // following is a server's in-memory state while it follows the old ensemble.
 type following struct {
@@ -23,7 +24,7 @@ type following struct {
 	apacheConn *apacheConn // nil while there is no leader
 	seeks      bool        // it is searching for the old leader, and votes in its election if necessary
 	asks       bool        // it was asked to take over by a reconfiguration
-	early      bool        // follow has been removed from its configuration
+	early      bool        // the setting follow was removed before the takeover
 }
 
 // followed is the migration state on a server's disk.
@@ -60,7 +61,8 @@ func (w *world) planTakeover() {
 	w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() { w.takeOver(mark) })
 }
 
-// unfollow restarts all servers without follow in their configuration, or with it again.
+// unfollow restarts all servers. If early is true, their configuration lacks the setting follow; otherwise it is
+// restored.
 func (w *world) unfollow(early bool) {
 	for _, n := range w.nodes {
 		w.stop(n)
@@ -69,7 +71,7 @@ func (w *world) unfollow(early bool) {
 	}
 }
 
-// takeOver asks a server to take over, unless one has.
+// takeOver repeatedly asks a random server to take over from the Apache ensemble, until the takeover has happened.
 func (w *world) takeOver(mark apache.MarkerKind) {
 	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.isCopy }) || w.result.Leaderships > 0 {
 		return
@@ -85,8 +87,8 @@ func (w *world) takeOver(mark apache.MarkerKind) {
 	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })
 }
 
-// hasTakenOver reports, at a start, whether the server belongs to the new ensemble. If not, it starts following the old
-// one.
+// hasTakenOver is called when a server starts, and reports whether it can continue to start as a member of the new
+// ensemble. Otherwise the server follows the old ensemble or, if its disk has the cutover, restarts as a member.
 func (n *node) hasTakenOver() bool {
 	if n.w.apache == nil || !n.disk.isCopy {
 		return true
@@ -120,8 +122,8 @@ func (n *node) learnerOptions() apache.Options {
 	return o
 }
 
-// endsMarked reports whether the log ends with the cutover. Until a record follows it, the new ensemble's cluster id is
-// provisional: see replica.ensemble.id.
+// endsMarked reports whether the log ends with the cutover marker. Until a record follows the marker, the new
+// ensemble's cluster id is provisional.
 func (d *disk) endsMarked() bool {
 	k := len(d.log.entries)
 	return k > 0 && apache.IsMarker(d.log.entries[k-1].record.Session, apache.MarkerCutover)
@@ -156,7 +158,8 @@ func (n *node) findOldLeader(since time.Duration) {
 	}
 }
 
-// joinNewEnsemble handles the news that the other new servers have taken over.
+// joinNewEnsemble makes a server join the other new servers after they have taken over. It keeps its data only if its
+// log ends with the cutover marker.
 func (n *node) joinNewEnsemble() {
 	if o := n.learnerOptions(); o.EndsWithCutoverMarker() {
 		n.startAsMember()
@@ -270,13 +273,14 @@ func (c *chain) relayed(hash uint64, z wire.Zxid) {
 	c.broadcast[hash] = origin{k, int(z.Counter())}
 }
 
-// followsOld reports whether the server still follows the old ensemble, and so has no links to its peers.
+// followsOld reports whether the server has no links to its peers: it still follows the old ensemble, is not a member
+// yet, or has a configuration file that lists no other server.
 func (n *node) followsOld() bool {
 	return n.hasLoneConfig() || n.bootstrapper != nil || n.w.apache != nil && n.disk.isCopy
 }
 
-// isMarkerSession reports whether a session is a marker, by which a new server signals the others through the old ensemble's
-// log.
+// isMarkerSession reports whether a session is a marker, by which a new server signals the others through the old
+// ensemble's log.
 func isMarkerSession(id wire.SessionID) bool {
 	return apache.IsMarker(id, apache.MarkerCutover) || apache.IsMarker(id, apache.Vote)
 }

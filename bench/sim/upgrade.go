@@ -10,7 +10,8 @@ import (
 // In some runs, servers temporarily run a model of release 838eb4d. It supports only schema.ClusterVersionFirst,
 // applies every record by the rules of that version, and refuses to start if its disk has records of a later one.
 
-// newerACL is an ACL that cluster version 1 refuses. So the tree shows by which version's rules a record was evaluated.
+// newerACL is an ACL that cluster version 1 rejects and later versions accept. The tree therefore shows under which
+// version's rules a record was applied.
 var newerACL = []wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}
 
 // planUpgrades starts all servers with the old binary, and upgrades each at a random time. Some are rolled back for a
@@ -65,7 +66,8 @@ func (w *world) upgradeAll() bool {
 	return missing
 }
 
-// refuses reports whether a binary refuses to start on this disk. The operator then reinstalls the new one.
+// refuses reports whether a binary that supports cluster versions up to program refuses to start on this disk. The
+// operator then reinstalls the newer binary.
 func (d *disk) refuses(program uint8) bool {
 	newest := d.state.tree.ClusterVersion()
 	for _, e := range d.log.entries[d.log.behind(d.state.zxid):] {

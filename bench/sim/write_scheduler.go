@@ -21,8 +21,8 @@ type forwarded struct {
 	message peermsg.PeerMessage
 }
 
-// schedule passes a request for a server's clients to package sessions, now or when it is its turn. The simulated clients
-// write little, so their writes get random costs that fill the window, and random identities.
+// schedule passes a client's request to package sessions, either at once or when the fair scheduler admits it. The
+// simulated clients write little, so their writes get random costs that fill the window, and random identities.
 func (n *node) schedule(r forwarded) {
 	if !n.w.o.ScheduleWrites {
 		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))
@@ -57,7 +57,8 @@ func (n *node) proceed(s *scheduledWrites, r forwarded) {
 	}
 }
 
-// proceedQueued proposes the writes whose turn it is, and has the tree report its progress a moment later.
+// proceedQueued proposes the writes that the scheduler admits, and reports the applied zxid to the scheduler after a
+// short delay.
 func (n *node) proceedQueued(s *scheduledWrites) {
 	for n.roleID == s.term {
 		r, ok := s.Next(n.now())

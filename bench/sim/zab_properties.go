@@ -51,8 +51,8 @@ func (w *world) checkBroadcast(n *node, e *entry) {
 	c.broadcast[e.hash] = origin{k, c.primaries[k].sent}
 }
 
-// checkDelivered checks the rules of Zab when a server delivers a record. They can break only then, or when a leader broadcasts its first
-// record. Up to n.index, the server has delivered the same records as all others.
+// checkDelivered checks Zab's properties when a server delivers a record. They can be violated only then, or when a
+// leader broadcasts its first record. Up to n.index, the server has delivered the same records as all others.
 func (w *world) checkDelivered(n *node, l link) {
 	c, last := &w.chain, n.delivered
 	from, knownBug := c.broadcast[l.record]
@@ -79,7 +79,8 @@ func (w *world) checkDelivered(n *node, l link) {
 	}
 }
 
-// checkOrder compares a record with the last one that the same server has delivered.
+// checkOrder checks local and global primary order, by comparing a record with the last one that the same server has
+// delivered.
 func (w *world) checkOrder(n *node, l link, from origin) {
 	c, last := &w.chain, n.delivered
 	before, any := c.broadcast[last.record]
@@ -105,7 +106,8 @@ func (c *chain) place(l link) int {
 	return -1
 }
 
-// endAllPrimaries ends all primaries after their disks are lost, together with the broadcast records that no server has kept.
+// endAllPrimaries exempts all existing primaries from the primary integrity check. It is called after a disk rollback,
+// which loses broadcast records that no server has kept.
 func (c *chain) endAllPrimaries() {
 	for i := range c.primaries {
 		c.primaries[i].began = math.MaxInt
