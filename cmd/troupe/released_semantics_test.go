@@ -25,9 +25,9 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The release has these packages at other paths.
+	// The release has these packages at other paths, and other names for a field and a method.
 	source = []byte(strings.NewReplacer(`"troupe/actors/data/tree/znode"`, `"troupe/actors/tree/znode"`,
-		`"troupe/wire/schema"`, `schema "troupe/wire"`).Replace(string(source)))
+		`"troupe/wire/schema"`, `schema "troupe/wire"`, "r.DecodeErr", "r.Malformed", "t.ApplyTxn", "t.Perform").Replace(string(source)))
 	dir := filepath.Join(old, "cmd", "apply")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)

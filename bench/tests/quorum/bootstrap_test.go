@@ -148,7 +148,7 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 }
 
 // clusterIDMismatch matches the message about two ensembles that both have data.
-const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quorum, \d+ znodes, zxid .*, last write .*\), and server \d \(not serving, \d+ znodes`
+const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quorum, \d+ znodes, zxid .*, last write .*\) and server \d \(not serving, \d+ znodes`
 
 // TestBootstrap_LateServerKeepsItsData: two of three servers have lost their disks. The third is unreachable for initLimit, so they
 // bootstrap again, and a client writes. When the third comes back, both sides keep their data and give advice.

@@ -139,7 +139,7 @@ func TestClusterID_OtherEnsemblesServerIsRejected(t *testing.T) {
 	e.up(0, 1)
 	e.never("the server with foreign data serves", time.Second, func() bool { return e.serves(2) })
 	e.says(2, "ensemble")
-	e.says(0, "refused")
+	e.says(0, "cluster id mismatch")
 	if tree := e.agree(0, 1); tree[mark].Data != mark {
 		t.Errorf("the acknowledged write of %s is lost: got %+v", mark, tree[mark])
 	}

@@ -41,9 +41,9 @@ func apply(in io.Reader, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		r.Request, r.Malformed = wire.DecodeRequest(r.Op, r.Body)
+		r.Request, r.DecodeErr = wire.DecodeRequest(r.Op, r.Body)
 		txn, o := znode.Evaluate(t, r)
-		t.Perform(r, &txn, nil)
+		t.ApplyTxn(r, &txn, nil)
 		if _, err := fmt.Fprintf(out, "%x %d %t\n", t.Digest(), o.Err, o.Panic != nil); err != nil {
 			return err
 		}
