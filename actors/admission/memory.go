@@ -108,11 +108,14 @@ func (h *ResourceUsage) evictable() int64 {
 	return h[Watches].Bytes + h[Replies].Bytes + h[Connections].Bytes
 }
 
+// largestSuspect returns the client that holds the most by size, among those that hold or have gained enough to be the
+// cause of the memory pressure. A client's longest list of children does not count: when znodes have filled the memory,
+// an operator must still be able to list them in order to delete them.
 func (c *Controller) largestSuspect(gain, percent int64, size func(*ResourceUsage) int64) (largest *client) {
-	atLeast := minHolding * percent
+	atLeast, exempt := minHolding*percent, c.longestLists()
 	for _, cl := range c.clients {
-		all := cl.held.bytes()
-		if n := size(&cl.held); n >= atLeast && (n >= largeHolding*percent || all-cl.usual >= gain) {
+		all := cl.held.bytes() - exempt[cl]
+		if n := size(&cl.held) - exempt[cl]; n >= atLeast && (n >= largeHolding*percent || all-cl.usual >= gain) {
 			largest, atLeast = cl, n
 		}
 	}

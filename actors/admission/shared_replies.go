@@ -76,3 +76,15 @@ func (n *Conn) chargeShared(bytes int64) {
 	h[Replies].Bytes += bytes
 	n.setHoldings(h, time.Since(n.c.started))
 }
+
+// longestLists returns the size of the largest shared reply that is charged to each client.
+func (c *Controller) longestLists() map[*client]int64 {
+	longest := make(map[*client]int64)
+	for _, r := range c.guard.shared {
+		if charged := r.holders[0]; !charged.evicted {
+			cl := charged.client.Load()
+			longest[cl] = max(longest[cl], r.bytes)
+		}
+	}
+	return longest
+}

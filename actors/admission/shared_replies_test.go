@@ -52,3 +52,19 @@ func TestSharedReply_OnlyDistinctListsLeadToAnEviction(t *testing.T) {
 		})
 	}
 }
+
+func TestSharedReply_OneListIsAllowedWhileZnodesFillTheMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, evicted := pressured(90, new(bytes.Buffer)), false
+		n := open(c, "10.0.0.1")
+		n.SetHooks(Hooks{Evict: func(error) { evicted = true }})
+		time.Sleep(checkInterval)
+		if n.HoldShared("first", 12e6); evicted {
+			t.Fatal("evicted for one list, want the client to be able to read it")
+		}
+		time.Sleep(checkInterval)
+		if n.HoldShared("second", 12e6); !evicted {
+			t.Error("not evicted for a second unread list, want an eviction")
+		}
+	})
+}

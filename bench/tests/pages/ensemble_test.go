@@ -51,7 +51,15 @@ func startUnderLoad(binary, port string) string {
 
 // restart returns a script that restarts one server, which makes its peers and its client authenticate again.
 func restart(host string) string {
-	return on("troupe restart zoo.cfg --keep-quorum\n"+awaitHealthy, host) + "load check " + host + "\n"
+	return restartWith("troupe restart zoo.cfg --keep-quorum\n"+awaitHealthy, host)
+}
+
+// restartWith returns a script that runs commands that restart a server, and checks that only its own client lost its
+// connection. If the server was the leader, the other clients may also lose theirs with a write in flight.
+func restartWith(commands, host string) string {
+	return "affected=" + host + "\n" +
+		"if ssh root@" + host + " troupe status /etc/troupe/zoo.cfg | grep 'Mode: leader'; then affected='" + strings.Join(hosts, " ") + "'; fi\n" +
+		on(commands, host) + "load check $affected\n"
 }
 
 // finishLoad ends a script that began with startUnderLoad.

@@ -17,7 +17,7 @@ func previousRelease(t *testing.T) map[string]string {
 // rolling returns a script that runs commands that restart a server on each machine in turn.
 func rolling(commands string) (script string) {
 	for _, host := range hosts {
-		script += on(commands, host) + "load check " + host + "\n"
+		script += restartWith(commands, host)
 	}
 	return script
 }
