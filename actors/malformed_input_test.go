@@ -284,11 +284,11 @@ func TestSession_TimeoutsAreClamped(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.MinSessionTimeout = 20 * time.Second
 	s, _ := startWith(t, cfg, persistence.Options{})
-	for queryTree, want := range map[int32]int32{0: 20_000, 1: 20_000, -5: 20_000, -1 << 31: 20_000, 25_000: 25_000, 1<<31 - 1: 60_000} {
+	for requested, want := range map[int32]int32{0: 20_000, 1: 20_000, -5: 20_000, -1 << 31: 20_000, 25_000: 25_000, 1<<31 - 1: 60_000} {
 		r := dialRaw(t, s)
-		r.send(connectBytes(wire.ConnectRequest{Timeout: queryTree}))
+		r.send(connectBytes(wire.ConnectRequest{Timeout: requested}))
 		if h := r.readConnectResponse(); h == nil || h.Timeout != want {
-			t.Errorf("%d became %+v", queryTree, h)
+			t.Errorf("%d became %+v", requested, h)
 		}
 	}
 }

@@ -75,15 +75,15 @@ func (e *Encoder) Strings(v []string) {
 }
 
 // BeginFrame reserves the length prefix of a frame. It returns the prefix's offset, to be passed to EndFrame.
-func (e *Encoder) BeginFrame() (directionByte int) {
-	directionByte = len(e.buf)
+func (e *Encoder) BeginFrame() (offset int) {
+	offset = len(e.buf)
 	e.Int32(0)
-	return directionByte
+	return offset
 }
 
 // EndFrame writes the length of everything that was appended since BeginFrame.
-func (e *Encoder) EndFrame(directionByte int) {
-	binary.BigEndian.PutUint32(e.buf[directionByte:], uint32(len(e.buf)-directionByte-4))
+func (e *Encoder) EndFrame(offset int) {
+	binary.BigEndian.PutUint32(e.buf[offset:], uint32(len(e.buf)-offset-4))
 }
 
 // Decoder reads jute values from one frame. After the first error every read returns a zero value, so

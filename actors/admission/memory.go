@@ -181,7 +181,7 @@ func (c *Controller) evict(cl *client, bytes int64, now time.Duration) {
 		n.held.add(freed, -1)
 		cl.held.add(freed, -1)
 		c.guard.total -= freed.bytes()
-		c.totals.ReasonEvicted++
+		c.totals.Evicted++
 		bytes -= freed.bytes()
 	}
 	c.guard.evictedAt, c.guard.evictedDown = now, c.guard.total

@@ -14,8 +14,8 @@ import (
 
 // Totals are the Controller's counters since the server started, and gauges as of the last tick.
 type Totals struct {
-	Queued, Throttled      time.Duration // total time that connections have waited for a lane, and for a rate limit
-	Refused, ReasonEvicted int64         // requests refused and connections evicted under memory pressure
+	Queued, Throttled time.Duration // total time that connections have waited for a lane, and for a rate limit
+	Refused, Evicted  int64         // requests refused and connections evicted under memory pressure
 
 	Clients, MaxCost, MaxMemory int64 // number of clients, and the highest cost and memory of any one client
 }

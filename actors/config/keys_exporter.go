@@ -68,12 +68,12 @@ func (p *parser) checkExporter() {
 		return
 	}
 	_, m.Plain = p.entries[exporterPrefix+"httpPort"]
-	s, prerequisite := p.tls.exporter, !p.tls.exporterOpen
-	if why := p.storeError(s, prerequisite); why != "" {
+	s, needCert := p.tls.exporter, !p.tls.exporterOpen
+	if why := p.storeError(s, needCert); why != "" {
 		p.warn(e, "this port stays closed: "+why)
 		return
 	}
-	m.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: prerequisite, KeyStore: s.key, TrustStore: s.trust}
+	m.HTTPS = &tlsserver.HTTPS{Only: true, NeedCert: needCert, KeyStore: s.key, TrustStore: s.trust}
 }
 
 // storeError returns why the HTTPS metrics port cannot use its key and trust stores, or "".

@@ -20,16 +20,16 @@ import (
 
 // Report is the results of a run.
 type Report struct {
-	Target         string             `json:"target"`
-	Servers        int                `json:"servers"`
-	Seed           uint64             `json:"seed"`
-	Duration       time.Duration      `json:"lasted"` // nanoseconds
-	Operations     map[string]int     `json:"operations"`
-	Rows           []FaultStats       `json:"rows"`
-	Events         []FaultEvent       `json:"events"`
-	Leaders        []checks.LeaderAt  `json:"-"` // for the timeline
-	ResourceSample []ResourceSample   `json:"usage"`
-	Violations     []checks.Violation `json:"violations"`
+	Target          string             `json:"target"`
+	Servers         int                `json:"servers"`
+	Seed            uint64             `json:"seed"`
+	Duration        time.Duration      `json:"lasted"` // nanoseconds
+	Operations      map[string]int     `json:"operations"`
+	Rows            []FaultStats       `json:"rows"`
+	Events          []FaultEvent       `json:"events"`
+	Leaders         []checks.LeaderAt  `json:"-"` // for the timeline
+	ResourceSamples []ResourceSample   `json:"usage"`
+	Violations      []checks.Violation `json:"violations"`
 
 	ops   []history.Op
 	ended bool // all servers served at the end, so that their trees could be read
@@ -50,7 +50,7 @@ type FaultStats struct {
 
 // newReport checks the evidence, and sums up the events.
 func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
-	r := &Report{Leaders: e.Leaders, ResourceSample: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
+	r := &Report{Leaders: e.Leaders, ResourceSamples: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
 		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.Trees != nil}
 	for i := range e.Ops {
 		r.Operations[string(e.Ops[i].Outcome)]++

@@ -52,12 +52,12 @@ var resources = []resource{
 func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) chart {
 	highest := 1.0
 	lines := make([]strings.Builder, r.Servers)
-	for _, u := range r.ResourceSample {
+	for _, u := range r.ResourceSamples {
 		for _, s := range u.Servers {
 			highest = max(highest, w.of(s))
 		}
 	}
-	for _, u := range r.ResourceSample {
+	for _, u := range r.ResourceSamples {
 		for i, s := range u.Servers {
 			fmt.Fprintf(&lines[i], "%.1f,%.1f ", x(u.At), top+chartHigh*(1-w.of(s)/highest))
 		}
@@ -74,7 +74,7 @@ const sixth = 6
 
 // writeUsage writes medians of the first and of the last sixth of the run, which show whether anything grows.
 func (r *Report) writeUsage(w io.Writer) error {
-	n := len(r.ResourceSample) / sixth
+	n := len(r.ResourceSamples) / sixth
 	if n == 0 {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (r *Report) writeUsage(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString("first and last sixth of the run:")
 	for _, x := range resources {
-		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSample[:n], x.of), median(r.ResourceSample[len(r.ResourceSample)-n:], x.of))
+		fmt.Fprintf(&b, " %s %.0f, %.0f;", x.name, median(r.ResourceSamples[:n], x.of), median(r.ResourceSamples[len(r.ResourceSamples)-n:], x.of))
 	}
 	first := r.latency(func(at time.Duration) bool { return at < r.Duration/sixth })
 	last := r.latency(func(at time.Duration) bool { return at >= r.Duration-r.Duration/sixth })

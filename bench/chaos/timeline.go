@@ -74,7 +74,7 @@ func newTimeline(r *Report) *timeline {
 	t.Charts = append(t.Charts, plot("99 % within, ms", top+chartHigh+30, late))
 	top += 2 * (chartHigh + 30)
 	for _, w := range resources {
-		if len(r.ResourceSample) > 1 {
+		if len(r.ResourceSamples) > 1 {
 			t.Charts = append(t.Charts, r.draw(w, top, x))
 			top += chartHigh + 30
 		}

@@ -32,7 +32,7 @@ func byVoters(all []model.Costs, percent int) Chart {
 	for i := range all {
 		l := Line{Name: names[all[i].Target], Color: colors[all[i].Target], LineStyle: kinds[all[i].Target]}
 		for _, n := range model.VoterCounts {
-			l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{VoterCounts: n, ReadFraction: float64(percent) / 100}))
+			l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: n, ReadFraction: float64(percent) / 100}))
 		}
 		c.add(l)
 	}
@@ -59,7 +59,7 @@ func byObservers(all []model.Costs) Chart {
 		for j, percent := range []int{100, 0} {
 			l := Line{Name: fmt.Sprintf("%s, %s", names[all[i].Target], share(percent)), Color: palette[j], LineStyle: kinds[all[i].Target]}
 			for _, n := range model.ObserverCounts {
-				l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{VoterCounts: model.VotersWithObservers, ObserverCounts: n, ReadFraction: float64(percent) / 100}))
+				l.Points = append(l.Points, predicted(&all[i], n, model.Ensemble{Voters: model.VotersWithObservers, Observers: n, ReadFraction: float64(percent) / 100}))
 			}
 			c.add(l)
 		}

@@ -75,15 +75,15 @@ func checkSequenceNumbers(e *RunRecord) (found []Violation) {
 	}
 	for path, all := range by {
 		slices.SortFunc(all, func(a, b given) int { return cmp.Compare(a.number, b.number) })
-		maxLateApply := time.Duration(-1) // when the last of the creates with lower numbers began
+		latestStart := time.Duration(-1) // when the last of the creates with lower numbers began
 		for i, g := range all {
 			if i > 0 && all[i-1].number == g.number {
 				found = append(found, Violation{Description: fmt.Sprintf("%s: two znodes have number %d", path, g.number)})
 			}
-			if g.op.End < maxLateApply {
+			if g.op.End < latestStart {
 				found = append(found, Violation{Description: fmt.Sprintf("%s: number %d was given at %v, and a create that began later got a lower one", path, g.number, g.op.End)})
 			}
-			maxLateApply = max(maxLateApply, g.op.Start)
+			latestStart = max(latestStart, g.op.Start)
 		}
 	}
 	return found

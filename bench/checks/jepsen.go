@@ -57,8 +57,8 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 			next++
 			process[o.Session] = p
 		}
-		sortedByStart, was := max(o.Start, last[p]+1), values[state{o.Path, o.ExpectedVersion}]
-		all = append(all, event{sortedByStart, false, o, p, was}, event{max(o.End, sortedByStart+1), true, o, p, was})
+		start, was := max(o.Start, last[p]+1), values[state{o.Path, o.ExpectedVersion}]
+		all = append(all, event{start, false, o, p, was}, event{max(o.End, start+1), true, o, p, was})
 		last[p] = all[len(all)-1].at
 		if o.Outcome == history.Unknown {
 			delete(process, o.Session)

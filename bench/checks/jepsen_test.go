@@ -104,25 +104,25 @@ var listAppend = porcupine.Model{
 	Init:  func() any { return map[string]string{} },
 	Equal: func(a, b any) bool { return maps.Equal(a.(map[string]string), b.(map[string]string)) },
 	Step: func(state, input, _ any) (bool, any) {
-		e, checkChildLists := input.(map[string]any), maps.Clone(state.(map[string]string))
+		e, lists := input.(map[string]any), maps.Clone(state.(map[string]string))
 		for _, part := range e[":value"].([]any) {
 			p := part.([]any)
 			name := p[1].(string)
 			if p[0] == ":append" {
-				checkChildLists[name] += fmt.Sprint(p[2])
-			} else if read, known := p[2].([]any); known && fmt.Sprint(read...) != checkChildLists[name] {
+				lists[name] += fmt.Sprint(p[2])
+			} else if read, known := p[2].([]any); known && fmt.Sprint(read...) != lists[name] {
 				return false, state
 			}
 		}
-		return true, checkChildLists
+		return true, lists
 	},
 }
 
 // TestJepsenFiles_AreReadableAndAgreeWithChecks: other checkers get histories that they can read, and that are as right or wrong as this run was.
 func TestJepsenFiles_AreReadableAndAgreeWithChecks(t *testing.T) {
 	for _, c := range []struct {
-		spoil                      func(*RunRecord)
-		registers, checkChildLists bool
+		spoil            func(*RunRecord)
+		registers, lists bool
 	}{
 		{func(*RunRecord) {}, true, true},
 		{func(e *RunRecord) { e.Ops[6].Result = "x" }, false, true},
@@ -135,8 +135,8 @@ func TestJepsenFiles_AreReadableAndAgreeWithChecks(t *testing.T) {
 		if r := operations(t, e, "registers/r.edn"); len(r) < 6 || porcupine.CheckOperations(casRegister, r) != c.registers {
 			t.Errorf("%d operations on the register, want them to be right: %t\n%v", len(r), c.registers, r)
 		}
-		if l := operations(t, e, "lists.edn"); len(l) != 5 || porcupine.CheckOperations(listAppend, l) != c.checkChildLists {
-			t.Errorf("%d transactions, want them to be right: %t\n%v", len(l), c.checkChildLists, l)
+		if l := operations(t, e, "lists.edn"); len(l) != 5 || porcupine.CheckOperations(listAppend, l) != c.lists {
+			t.Errorf("%d transactions, want them to be right: %t\n%v", len(l), c.lists, l)
 		}
 	}
 }

@@ -19,9 +19,9 @@ const maxLateApply = MaxPause + 5*time.Second
 
 // change is a create or a delete of a znode.
 type change struct {
-	zxid                 wire.Zxid // 0 if the outcome is unknown
-	there                bool
-	sortedByStart, ended time.Duration
+	zxid           wire.Zxid // 0 if the outcome is unknown
+	there          bool
+	started, ended time.Duration
 }
 
 // checkChildLists compares each listing of the quota's children with the preceding creates and deletes. A name is
@@ -38,7 +38,7 @@ func checkChildLists(e *RunRecord) (found []Violation) {
 		case history.Done:
 			changes[name] = append(changes[name], change{o.ReplyZxid, o.Kind == history.QuotaCreate, o.Start, o.End})
 		case history.Unknown:
-			changes[name] = append(changes[name], change{sortedByStart: o.Start, ended: o.End})
+			changes[name] = append(changes[name], change{started: o.Start, ended: o.End})
 		}
 	}
 	for _, all := range changes {
@@ -71,7 +71,7 @@ func wasThere(all []change, list *history.Op) (there, known bool) {
 		if c.zxid != 0 {
 			break
 		}
-		if c.sortedByStart < list.End && (last.zxid == 0 || last.sortedByStart < c.ended+maxLateApply) {
+		if c.started < list.End && (last.zxid == 0 || last.started < c.ended+maxLateApply) {
 			return false, false
 		}
 	}

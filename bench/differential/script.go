@@ -12,8 +12,8 @@ import (
 
 // Markers of recorded lines: a standalone server's reply, and an ensemble's where that differs.
 const (
-	answer            = "< "
-	differsInEnsemble = "<< "
+	answer         = "< "
+	ensembleAnswer = "<< "
 )
 
 // confirmed starts a script's last line, a checksum of the others that is written once Apache has given these replies.
@@ -109,7 +109,7 @@ func ParseScript(text string) (*Script, error) {
 			last.WantReplies = append(last.WantReplies, want)
 			continue
 		}
-		if want, ok := strings.CutPrefix(line.Text, differsInEnsemble); ok && len(s.Lines) > 0 {
+		if want, ok := strings.CutPrefix(line.Text, ensembleAnswer); ok && len(s.Lines) > 0 {
 			last := &s.Lines[len(s.Lines)-1]
 			last.WantEnsembleReplies = append(last.WantEnsembleReplies, want)
 			continue
@@ -234,7 +234,7 @@ func (s *Script) text() string {
 			b.WriteString(answer + want + "\n")
 		}
 		for _, want := range line.WantEnsembleReplies {
-			b.WriteString(differsInEnsemble + want + "\n")
+			b.WriteString(ensembleAnswer + want + "\n")
 		}
 	}
 	return b.String()

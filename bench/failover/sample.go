@@ -32,7 +32,7 @@ type Sample struct {
 
 // measure computes a round's results from its writes in order of completion, the time of the fault, and the faulty
 // server's address.
-func measure(writes []clients.Entry, fault time.Time, inject string, window time.Duration) Sample {
+func measure(writes []clients.Entry, fault time.Time, victim string, window time.Duration) Sample {
 	s := Sample{}
 	var before, after []float64
 	var last time.Time
@@ -40,7 +40,7 @@ func measure(writes []clients.Entry, fault time.Time, inject string, window time
 		late := !w.EndedAt.Before(fault)
 		if !w.Acknowledged() {
 			switch {
-			case late && w.Server == inject:
+			case late && w.Server == victim:
 				s.UnknownWrites++
 			case late:
 				s.FailedWrites++

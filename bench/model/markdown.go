@@ -116,8 +116,8 @@ func voters(b *report.Markdown, all []Costs, m Machine, outstanding int) {
 	for _, n := range VoterCounts {
 		cells := []string{strconv.Itoa(n)}
 		for i := range all {
-			reads, _ := all[i].Predict(Ensemble{VoterCounts: n, ReadFraction: 1, Outstanding: outstanding}, m)
-			writes, by := all[i].Predict(Ensemble{VoterCounts: n, Outstanding: outstanding}, m)
+			reads, _ := all[i].Predict(Ensemble{Voters: n, ReadFraction: 1, Outstanding: outstanding}, m)
+			writes, by := all[i].Predict(Ensemble{Voters: n, Outstanding: outstanding}, m)
 			cells = append(cells, rate(reads), rate(writes), string(by))
 		}
 		b.Row(append(cells, published(n)...)...)
@@ -147,7 +147,7 @@ func observers(b *report.Markdown, all, mixed []Costs, percent int, m Machine, o
 	for _, n := range ObserverCounts {
 		cells := []string{strconv.Itoa(n)}
 		for i := range all {
-			e := Ensemble{VoterCounts: VotersWithObservers, ObserverCounts: n, Outstanding: outstanding}
+			e := Ensemble{Voters: VotersWithObservers, Observers: n, Outstanding: outstanding}
 			writes, _ := all[i].Predict(e, m)
 			e.ReadFraction = float64(percent) / 100
 			both, _ := mixed[i].Predict(e, m)

@@ -93,13 +93,13 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 		rate float64
 		by   Bottleneck
 	}{
-		"a server alone":        {Ensemble{VoterCounts: 1, Outstanding: 1e6}, fast, 2e6 / 40, LeaderBound},
-		"writes":                {Ensemble{VoterCounts: 3, Outstanding: 1e6}, fast, 2e6 / 56, LeaderBound},
-		"observers weigh alike": {Ensemble{VoterCounts: 3, ObserverCounts: 10, Outstanding: 1e6}, fast, 2e6 / (40 + 8*12), LeaderBound},
-		"reads":                 {Ensemble{VoterCounts: 5, ReadFraction: 1, Outstanding: 1}, fast, 5 * 2e6 / 10, LeaderBound},
-		"network":               {Ensemble{VoterCounts: 3, Outstanding: 1e6}, Machine{Cores: 2, BytesPerSecond: 1e6}, 1e6 / (1300.0/3 + 3000), NetworkBound},
-		"few outstanding":       {Ensemble{VoterCounts: 3, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Millisecond / 2}, 4 / 2e-3, LatencyBound},
-		"alone, a sync":         {Ensemble{VoterCounts: 1, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Second}, 4 / 1e-3, LatencyBound},
+		"a server alone":        {Ensemble{Voters: 1, Outstanding: 1e6}, fast, 2e6 / 40, LeaderBound},
+		"writes":                {Ensemble{Voters: 3, Outstanding: 1e6}, fast, 2e6 / 56, LeaderBound},
+		"observers weigh alike": {Ensemble{Voters: 3, Observers: 10, Outstanding: 1e6}, fast, 2e6 / (40 + 8*12), LeaderBound},
+		"reads":                 {Ensemble{Voters: 5, ReadFraction: 1, Outstanding: 1}, fast, 5 * 2e6 / 10, LeaderBound},
+		"network":               {Ensemble{Voters: 3, Outstanding: 1e6}, Machine{Cores: 2, BytesPerSecond: 1e6}, 1e6 / (1300.0/3 + 3000), NetworkBound},
+		"few outstanding":       {Ensemble{Voters: 3, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Millisecond / 2}, 4 / 2e-3, LatencyBound},
+		"alone, a sync":         {Ensemble{Voters: 1, Outstanding: 4}, Machine{2, 1e12, time.Millisecond, time.Second}, 4 / 1e-3, LatencyBound},
 	} {
 		if rate, by := truth.Predict(x.e, x.m); !near(rate, x.rate) || by != x.by {
 			t.Errorf("%s: %v by %s, want %v by %s", name, rate, by, x.rate, x.by)
@@ -107,7 +107,7 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 	}
 	heavy := truth
 	heavy.FollowerWriteCPU = 500
-	if rate, by := heavy.Predict(Ensemble{VoterCounts: 3, Outstanding: 1e6}, fast); by != FollowerBound || !near(rate, 2e6/505) {
+	if rate, by := heavy.Predict(Ensemble{Voters: 3, Outstanding: 1e6}, fast); by != FollowerBound || !near(rate, 2e6/505) {
 		t.Errorf("followers that do most: %v by %s", rate, by)
 	}
 }

@@ -20,9 +20,9 @@ const ReferenceOutstanding = 25_000
 
 // Ensemble is an ensemble and its load, for a prediction.
 type Ensemble struct {
-	VoterCounts, ObserverCounts int
-	ReadFraction                float64 // share of all operations, 0 to 1
-	Outstanding                 int     // requests that all clients together keep outstanding
+	Voters, Observers int
+	ReadFraction      float64 // share of all operations, 0 to 1
+	Outstanding       int     // requests that all clients together keep outstanding
 }
 
 // Bottleneck is the resource that limits the throughput.
@@ -38,7 +38,7 @@ const (
 
 // Predict is the highest rate of an ensemble in operations per second, and what limits it.
 func (c *Costs) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
-	servers := float64(e.VoterCounts + e.ObserverCounts)
+	servers := float64(e.Voters + e.Observers)
 	others := servers - 1
 	w, r := 1-e.ReadFraction, e.ReadFraction/servers // writes of the ensemble and reads of one server, per operation
 	const micros = 1e6

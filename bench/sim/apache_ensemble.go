@@ -27,15 +27,15 @@ type apacheEnsemble struct {
 
 // apacheConn is a server's connection to the old leader.
 type apacheConn struct {
-	n                *node
-	inc              int
-	votes            bool // the server acknowledges proposals
-	synced           bool // it receives the leader's proposals
-	ready            bool // it has acknowledged the leader's history
-	maxSummaryEvents bool // it has received UPTODATE
-	acked            wire.Zxid
-	closed           bool
-	free             [2]time.Duration // delivery time of the last packet, to the leader and to the server
+	n        *node
+	inc      int
+	votes    bool // the server acknowledges proposals
+	synced   bool // it receives the leader's proposals
+	ready    bool // it has acknowledged the leader's history
+	upToDate bool // it has received UPTODATE
+	acked    wire.Zxid
+	closed   bool
+	free     [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
 // newServerQuorum is how many of the three new servers must acknowledge the reconfiguration that removes all old ones.
@@ -224,8 +224,8 @@ func (o *apacheEnsemble) heard(l *apacheConn, p *peermsg.Packet) {
 // bring synchronizes a server: it truncates uncommitted records and sends the missing ones. As in ZooKeeper, a leader
 // treats its initial history as committed, although others may lack it.
 func (o *apacheEnsemble) bring(l *apacheConn, last wire.Zxid) {
-	from, common, knownBug := 0, wire.Zxid(0), max(o.done, o.inherited)
-	for ; from < knownBug && o.log[from].Zxid <= last; from++ {
+	from, common, committed := 0, wire.Zxid(0), max(o.done, o.inherited)
+	for ; from < committed && o.log[from].Zxid <= last; from++ {
 		common = o.log[from].Zxid
 	}
 	if common == last {
@@ -234,10 +234,10 @@ func (o *apacheEnsemble) bring(l *apacheConn, last wire.Zxid) {
 		l.tell(peermsg.PacketTrunc, common, nil)
 	}
 	for i := from; i < len(o.log); i++ {
-		if i < knownBug || l.votes {
+		if i < committed || l.votes {
 			l.tell(peermsg.PacketProposal, o.log[i].Zxid, &o.log[i])
 		}
-		if i < knownBug {
+		if i < committed {
 			l.tell(peermsg.PacketCommit, o.log[i].Zxid, nil)
 		}
 	}
@@ -251,8 +251,8 @@ func (o *apacheEnsemble) admit() {
 		o.backed, o.done = true, o.inherited
 	}
 	for _, l := range o.lines {
-		if o.backed && l.ready && !l.maxSummaryEvents {
-			l.maxSummaryEvents = true
+		if o.backed && l.ready && !l.upToDate {
+			l.upToDate = true
 			l.tell(peermsg.PacketUpToDate, 0, nil)
 		}
 	}
@@ -270,7 +270,7 @@ func (o *apacheEnsemble) asked(session wire.SessionID, cxid wire.Xid, op wire.Op
 		o.propose(r, &wire.CreateSession{Timeout: apache.MarkerTimeout, Password: make([]byte, wire.PasswordSize)}, nil)
 	case op == wire.OpReconfig:
 		f, servers := schema.FailedWrite{Codes: []wire.ErrorCode{wire.NewConfigNoQuorum}}, []wire.ServerID(nil)
-		if o.count(func(l *apacheConn) bool { return l.votes && l.maxSummaryEvents }) >= newServerQuorum {
+		if o.count(func(l *apacheConn) bool { return l.votes && l.upToDate }) >= newServerQuorum {
 			f.Codes[0], servers = wire.OK, o.w.successors()
 		}
 		r.Op, r.Body = wire.OpError, f.Bytes()

@@ -11,15 +11,15 @@ import (
 
 // op is a request of a client.
 type op struct {
-	xid       wire.Xid
-	kind      kind
-	reg       *register
-	path      string
-	value     string
-	request   wire.Request
-	watch     bool  // a read that sets a watch
-	announced bool  // the server's feature flags include Keeper's operations
-	knownBug  int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
+	xid          wire.Xid
+	kind         kind
+	reg          *register
+	path         string
+	value        string
+	request      wire.Request
+	watch        bool  // a read that sets a watch
+	announced    bool  // the server's feature flags include Keeper's operations
+	knownVersion int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
 }
 
 func (o op) String() string { return fmt.Sprintf("%d: %v %s", o.xid, o.kind, o.path) }
@@ -259,24 +259,24 @@ func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
 // syncedRead sends a sync and a read, which has to see the latest version that any client knows.
 func (c *client) syncedRead() {
 	r := pick(c.w, c.w.chain.registers)
-	knownBug := max(r.done, c.version(r))
+	knownVersion := max(r.done, c.version(r))
 	if c.readOnly { // a read-only server may lack other clients' writes
-		knownBug = c.version(r)
+		knownVersion = c.version(r)
 	}
 	c.ask(op{kind: syncing, path: r.path, request: &wire.Sync{Path: r.path}})
-	c.read(r, knownBug)
+	c.read(r, knownVersion)
 }
 
 // read reads a register, and records the lowest version that the reply may show.
-func (c *client) read(r *register, knownBug int32) {
+func (c *client) read(r *register, knownVersion int32) {
 	watch := c.w.oneIn(2)
-	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, knownBug: knownBug, request: &wire.GetData{Path: r.path, Watch: watch}})
+	c.ask(op{kind: getting, reg: r, path: r.path, watch: watch, knownVersion: knownVersion, request: &wire.GetData{Path: r.path, Watch: watch}})
 }
 
 // write writes a value that no other request writes.
 func (c *client) write(r *register) {
 	c.counter++
-	o := op{kind: setting, reg: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownBug: r.done}
+	o := op{kind: setting, reg: r, path: r.path, value: strconv.Itoa(c.id) + "." + strconv.Itoa(c.counter), knownVersion: r.done}
 	if r.done < 0 {
 		o.kind = creating
 		o.request = &wire.Create{Kind: wire.OpCreate2, Path: r.path, Data: []byte(o.value), ACL: wire.OpenACL}

@@ -182,9 +182,9 @@ func (d *disk) work() {
 		d.work()
 		d.tell(&done[k-1])
 		if len(d.queue) == 0 {
-			maxSummaryEvents := d.drained
+			callbacks := d.drained
 			d.drained = nil
-			for _, f := range maxSummaryEvents {
+			for _, f := range callbacks {
 				f()
 			}
 		}

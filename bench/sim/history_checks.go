@@ -259,8 +259,8 @@ func (w *world) checkEnter(n *node, e wire.Epoch) {
 		last, sum := j.last()
 		w.chain.origins[e] = link{zxid: last, sum: sum}
 	}
-	o, knownBug := w.chain.origins[e]
-	if sum, ok := j.sumAt(o.zxid); knownBug && o.zxid >= j.low && (!ok || sum != o.sum) {
+	o, known := w.chain.origins[e]
+	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.low && (!ok || sum != o.sum) {
 		w.fail(Synchronization, "%v enters epoch %d without %v, with which it began", n, e, o.zxid)
 	}
 }
@@ -358,16 +358,16 @@ func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 // wrote checks the answer to a write. Its version must be new, and higher than all versions that were known when the
 // write was sent.
 func (r *register) wrote(w *world, o *op, version int32) {
-	if version <= o.knownBug {
-		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.knownBug)
+	if version <= o.knownVersion {
+		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.knownVersion)
 	}
 	r.note(w, version, o.value)
 }
 
 // seen checks the answer to a read. Its version must be at least the one that the read has to see.
 func (r *register) seen(w *world, o *op, version int32, value string) {
-	if version < o.knownBug {
-		w.fail(Linearizability, "%s: read at version %d, and version %d was known before", r.path, version, o.knownBug)
+	if version < o.knownVersion {
+		w.fail(Linearizability, "%s: read at version %d, and version %d was known before", r.path, version, o.knownVersion)
 	}
 	if version >= 0 {
 		r.note(w, version, value)
@@ -376,7 +376,7 @@ func (r *register) seen(w *world, o *op, version int32, value string) {
 
 // note records the value of a register's version, and checks that no client has seen a different value for it.
 func (r *register) note(w *world, version int32, value string) {
-	if other, knownBug := r.values[version]; knownBug && other != value {
+	if other, known := r.values[version]; known && other != value {
 		w.fail(Linearizability, "%s: version %d is %q, and %q", r.path, version, other, value)
 	}
 	r.values[version] = value

@@ -91,11 +91,11 @@ func (w *world) twoGroups() bool {
 
 func knows(a, b *node) bool {
 	for _, n := range a.group() {
-		knownBug := slices.Collect(maps.Values(n.addresses()))
+		known := slices.Collect(maps.Values(n.addresses()))
 		if n.managed {
-			knownBug = append(knownBug, n.discoveryAddresses()...)
+			known = append(known, n.discoveryAddresses()...)
 		}
-		if slices.ContainsFunc(b.group(), func(o *node) bool { return slices.Contains(knownBug, o.address()) }) {
+		if slices.ContainsFunc(b.group(), func(o *node) bool { return slices.Contains(known, o.address()) }) {
 			return true
 		}
 	}

@@ -85,14 +85,14 @@ const (
 
 // TestKnown plants each known bug, and checks that CI's seeds find it. With -v it prints each summary.
 func TestKnown(t *testing.T) {
-	rows, maxSummaryEvents := "", ""
+	rows, exampleSummary := "", ""
 	for _, b := range knownBugs {
 		t.Run(b.name, func(t *testing.T) {
 			runs, f, summary := b.find(t)
 			t.Log("\n" + summary)
 			rows += fmt.Sprintf("| %s | %s | %s | %s | %d |\n", b.name, b.happened, b.here, f.Checks[0], runs)
 			if b.name == example {
-				maxSummaryEvents = summary
+				exampleSummary = summary
 			}
 		})
 	}
@@ -101,7 +101,7 @@ func TestKnown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *update && strings.Count(rows, "\n") == len(knownBugs) { // update the manual only if every bug was run and found
-		text = rewrite(string(text), maxSummaryEvents, rows)
+		text = rewrite(string(text), exampleSummary, rows)
 		if err := os.WriteFile(page, text, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -133,11 +133,11 @@ func (b *knownBug) find(t *testing.T) (runs int, f *Failure, summary string) {
 }
 
 // rewrite replaces the example and the tables in the manual's page on planted bugs.
-func rewrite(text, maxSummaryEvents, rows string) []byte {
+func rewrite(text, exampleSummary, rows string) []byte {
 	head, rest, _ := strings.Cut(text, "```text\n")
 	_, rest, _ = strings.Cut(rest, "```\n")
 	middle, _, _ := strings.Cut(rest, "\n| bug |")
-	text = head + "```text\n" + maxSummaryEvents + "```\n" + strings.TrimRight(middle, "\n") + "\n\n| bug | what happened there | why it can't happen here | found by | runs |\n|---|---|---|---|---|\n" + rows +
+	text = head + "```text\n" + exampleSummary + "```\n" + strings.TrimRight(middle, "\n") + "\n\n| bug | what happened there | why it can't happen here | found by | runs |\n|---|---|---|---|---|\n" + rows +
 		"\n`go test ./persistence/wal -run TestKnown -v` puts in ZOOKEEPER-4882: after a passing error of the disk, a server went on with records that the disk had lost. Here, a server writes its last records again after such an error.\n" +
 		"\n## The checks\n\nThe first seven are the rules of Zab, ZooKeeper's protocol. To deliver a record is to apply it to the tree.\n\n| check | what has to hold |\n|---|---|\n"
 	for _, h := range Invariants {

@@ -440,9 +440,9 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	if m == TrustOldConnections && r.Op != wire.OpCreateSession {
 		for _, c := range n.conns {
 			if c.session == r.Session && c.generation < r.SessionGeneration {
-				apacheEnsemble := *r
-				apacheEnsemble.SessionGeneration = 0 // the responder now takes the old connection for the current one
-				return &apacheEnsemble
+				stale := *r
+				stale.SessionGeneration = 0 // the responder now takes the old connection for the current one
+				return &stale
 			}
 		}
 	}

@@ -116,9 +116,9 @@ func (m Mutation) partial(n *node, s *state) {
 	}
 }
 
-// blockInbound reports whether a server drops another server's vote. With IgnoreVotesAfterBadMessage, one in a hundred
+// dropsVote reports whether a server drops another server's vote. With IgnoreVotesAfterBadMessage, one in a hundred
 // votes is corrupt, and the server drops all later ones until it restarts.
-func (m Mutation) blockInbound(n *node) bool {
+func (m Mutation) dropsVote(n *node) bool {
 	if m == IgnoreVotesAfterBadMessage && n.w.oneIn(100) {
 		n.deafSince = n.inc
 	}

@@ -45,9 +45,9 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 		m = w.roundTrip(m)
 	}
 	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link gets these fields from the Hello
-		maxSummaryEvents := *info
-		maxSummaryEvents.ClusterVersion = w.o.Mutation.reads(from)
-		m = &maxSummaryEvents
+		stamped := *info
+		stamped.ClusterVersion = w.o.Mutation.reads(from)
+		m = &stamped
 	}
 	side := 1 - s.p.side(from)
 	if s.p.blocked[side] > 0 || len(s.stuck[side]) > 0 {

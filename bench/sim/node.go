@@ -45,16 +45,16 @@ type node struct {
 	responder *responder.Responder // the responder for the server's tree
 	corrupt   bool
 
-	elector          *election.Elector
-	maxSummaryEvents time.Duration             // when the elector's last message arrives
-	streams          map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
-	machine          *lifecycle.Machine
-	started          bool                // machine.Start has been called
-	elections        uint64              // ElectionID of the last StartElection
-	has              peermsg.LogPosition // log position when the role became ready to serve
-	tail             []*zab.Batch
-	diverged         bool // the disk has committed records that the other servers have lost: see planStaleDisk
-	trusted          bool // the server was started with trustEmptyServers
+	elector              *election.Elector
+	lastElectorMessageAt time.Duration             // when the elector's last message arrives
+	streams              map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
+	machine              *lifecycle.Machine
+	started              bool                // machine.Start has been called
+	elections            uint64              // ElectionID of the last StartElection
+	has                  peermsg.LogPosition // log position when the role became ready to serve
+	tail                 []*zab.Batch
+	diverged             bool // the disk has committed records that the other servers have lost: see planStaleDisk
+	trusted              bool // the server was started with trustEmptyServers
 
 	roleID    int // incremented with each role; events for an earlier role are dropped
 	leaderID  wire.ServerID
@@ -340,7 +340,7 @@ func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 			s.sever([2]time.Duration{})
 			return
 		}
-		if n.w.o.Mutation.blockInbound(n) {
+		if n.w.o.Mutation.dropsVote(n) {
 			return
 		}
 		n.elect(election.Received{From: from, Notification: m})

@@ -14,7 +14,7 @@ func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 	}
 	o := Options{Seed: uint64(seed), Scenario: OperatorMistakes, Plan: plan}
 	if os.Getenv("TROUPE_SIM_TRACE") != "" {
-		o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+		o.Trace = func(line string) { fmt.Println(line) }
 	}
 	r, err := Run(o)
 	if err != nil {

@@ -53,7 +53,7 @@ func (w *world) replaceFiles() (some bool) {
 
 // quorumsIntersect reports whether two servers' quorum rules allow a link.
 func (w *world) quorumsIntersect(a, b *node) bool {
-	if a.followsOld() || b.followsOld() {
+	if a.hasNoPeerLinks() || b.hasNoPeerLinks() {
 		return false
 	}
 	return w.o.Scenario != ChangedQuorumWeights || w.o.Mutation == LinkDespiteDisjointQuorums || handshake.CheckQuorumRule(a.quorumHello(), b.quorumHello()) == nil

@@ -26,7 +26,7 @@ func (w *world) takeBackup() {
 	}
 	r, at := znode.NewRestorer(zookeeper.SessionPassword), n.tree.AppliedZxid()
 	for path, z := range n.tree.All() {
-		r.ChangeInsert(path, z)
+		r.Insert(path, z)
 	}
 	w.backup = &state{tree: r.Tree(at, fmt.Appendf(nil, "version=%x", uint64(at+1))), zxid: at, last: link{zxid: at}}
 }
@@ -43,18 +43,18 @@ func (w *world) restoreBackup(nodes []*node, empty bool) {
 			w.stop(n)
 			w.after(w.randUpTo(500*time.Millisecond), n.boot)
 		}
-		at, apacheEnsemble, d := w.backup.zxid, n.disk, newDisk(w, n)
+		at, oldDisk, d := w.backup.zxid, n.disk, newDisk(w, n)
 		d.state, d.log, d.accepted, d.current = w.backup, journal{low: at}, highest+1, at.Epoch()
 		d.logIntact, d.isCopy, d.restore = true, true, peermsg.RestorePoint{ID: at.String()}
-		if !empty && apacheEnsemble.ensemble != "" {
-			d.replaced = append(slices.Clone(apacheEnsemble.replaced), apacheEnsemble.ensemble)
+		if !empty && oldDisk.ensemble != "" {
+			d.replaced = append(slices.Clone(oldDisk.replaced), oldDisk.ensemble)
 		}
-		if p := apacheEnsemble.memberState; !empty && p.ServerID != 0 && !p.HasLeft && w.o.Mutation != RestoreDropsID {
+		if p := oldDisk.memberState; !empty && p.ServerID != 0 && !p.HasLeft && w.o.Mutation != RestoreDropsID {
 			d.memberState = bootstrap.MemberState{DiskID: p.DiskID, ServerID: p.ServerID, Config: p.Config, InitialCluster: p.InitialCluster, SeenEnsemble: p.SeenEnsemble}
 		} else if w.o.Mutation == RestoreDropsID && n.managed {
 			d.memberState = bootstrap.MemberState{ServerID: 1, Config: fmt.Sprintf("server.1=%s:3888:participant;2181\n", n.address())}
 		}
-		w.setAside = append(w.setAside, *apacheEnsemble)
+		w.setAside = append(w.setAside, *oldDisk)
 		n.standalone = false
 		n.install(*d)
 	}

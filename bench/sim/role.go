@@ -53,8 +53,8 @@ func (n *node) elect(e election.Event) {
 
 // tell delivers a message of the elector, in order and after a short delay.
 func (n *node) tell(f func()) {
-	n.maxSummaryEvents = max(n.maxSummaryEvents, n.w.now+n.w.randUpTo(time.Millisecond))
-	n.after(n.maxSummaryEvents-n.w.now, f)
+	n.lastElectorMessageAt = max(n.lastElectorMessageAt, n.w.now+n.w.randUpTo(time.Millisecond))
+	n.after(n.lastElectorMessageAt-n.w.now, f)
 }
 
 // leaderLost ends the role if the elector reports that the server's leader has stepped down or is outvoted.

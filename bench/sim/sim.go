@@ -24,14 +24,14 @@ type Options struct {
 	// ScheduleWrites has the leader queue writes fairly, as it does under contention.
 	ScheduleWrites bool
 	// Trace is called with each line of the trace; nil disables tracing.
-	Trace   func(apacheConn string)
+	Trace   func(line string)
 	Summary *Summary // receives the events that led to a failure; may be nil
 }
 
 // Result has the statistics of a run.
 type Result struct {
 	Servers, Observers                    int
-	WatchSemantics, Faults, Leaderships   int
+	Events, Faults, Leaderships           int
 	Commits, Replies                      int
 	SnapshotTransfers, EpochRollovers     int
 	ExpiredSessions, AbandonedConnections int
@@ -133,7 +133,7 @@ func Run(o Options) (r Result, err error) {
 	for w.failed == nil && w.finish != done && len(w.heap) > 0 {
 		e := w.pop()
 		w.now = e.at
-		w.result.WatchSemantics++
+		w.result.Events++
 		e.do()
 		if w.operating != nil && w.now > 4*deadline {
 			w.fail(RemediesWork, "the run is not over in time: %s", w.describeAll())

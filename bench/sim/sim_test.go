@@ -42,7 +42,7 @@ func TestSim(t *testing.T) {
 	if one := number(t, "TROUPE_SIM_SEED", -1); one >= 0 {
 		o := seeded(one)
 		if testing.Verbose() {
-			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+			o.Trace = func(line string) { fmt.Println(line) }
 		}
 		r, err := Run(o)
 		t.Logf("%+v", r)
@@ -71,8 +71,8 @@ func runSeeds(t *testing.T, first, seeds int) {
 				r, err := Run(seeded(seed))
 				if err != nil {
 					t.Errorf("seed %d: %v\nreplay: TROUPE_SIM_SEED=%d go test ./bench/sim -run 'TestSim$' -v", seed, err, seed)
-				} else if r.WatchSemantics < 2000 || r.Faults < 5 {
-					t.Errorf("seed %d has had only %d events and %d faults", seed, r.WatchSemantics, r.Faults)
+				} else if r.Events < 2000 || r.Faults < 5 {
+					t.Errorf("seed %d has had only %d events and %d faults", seed, r.Events, r.Faults)
 				}
 				lock.Lock()
 				sum.add(r)
@@ -89,7 +89,7 @@ func runSeeds(t *testing.T, first, seeds int) {
 
 // add adds the statistics of another run. For RecoveryTime it keeps the maximum.
 func (r *Result) add(o Result) {
-	r.WatchSemantics += o.WatchSemantics
+	r.Events += o.Events
 	r.Faults += o.Faults
 	r.Leaderships += o.Leaderships
 	r.Commits += o.Commits
@@ -128,7 +128,7 @@ func TestSim_SameSeedGivesSameRun(t *testing.T) {
 		for i := range hashes {
 			h := fnv.New64a()
 			o := seeded(seed)
-			o.Trace = func(apacheConn string) { h.Write([]byte(apacheConn)) }
+			o.Trace = func(line string) { h.Write([]byte(line)) }
 			if _, err := Run(o); err != nil {
 				t.Fatal(err)
 			}
@@ -192,7 +192,7 @@ func TestSim_TakeoverSurvivesCrashes(t *testing.T) {
 	for seed := first; seed < first+number(t, "TROUPE_SIM_DISKS", 8); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: ApacheTakeover}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+			o.Trace = func(line string) { fmt.Println(line) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -216,7 +216,7 @@ func TestSim_WipedMajorityWaitsForTheServerWithData(t *testing.T) {
 	for seed := first; seed < first+number(t, "TROUPE_SIM_EMPTIED", 5); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: MajorityWiped}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+			o.Trace = func(line string) { fmt.Println(line) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -254,7 +254,7 @@ func TestSim_RollingQuorumChangesAreSafe(t *testing.T) {
 	for seed := first; seed < first+number(t, "TROUPE_SIM_FILES", 8); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: ChangedQuorumWeights}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+			o.Trace = func(line string) { fmt.Println(line) }
 		}
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -284,7 +284,7 @@ func runScenario(t *testing.T, s Scenario, variable string) (sum Result) {
 	for seed := first; seed < first+number(t, variable, 8); seed++ {
 		o := Options{Seed: uint64(seed), Scenario: s}
 		if os.Getenv("TROUPE_SIM_TRACE") != "" {
-			o.Trace = func(apacheConn string) { fmt.Println(apacheConn) }
+			o.Trace = func(line string) { fmt.Println(line) }
 		}
 		r, err := Run(o)
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 // down, so the ensemble continues without the latest records. The third server has them, and returns later with a
 // diverged log.
 func (w *world) planStaleDisk() {
-	apacheEnsemble := w.rnd.IntN(3)
-	v, away, forked := w.nodes[apacheEnsemble], w.nodes[(apacheEnsemble+1)%3], w.nodes[(apacheEnsemble+2)%3]
+	first := w.rnd.IntN(3)
+	v, away, forked := w.nodes[first], w.nodes[(first+1)%3], w.nodes[(first+2)%3]
 	at := w.params.faultsUntil + 3*time.Second
 	var saved disk
 	w.at(at, func() {

@@ -273,9 +273,9 @@ func (c *chain) relayed(hash uint64, z wire.Zxid) {
 	c.broadcast[hash] = origin{k, int(z.Counter())}
 }
 
-// followsOld reports whether the server has no links to its peers: it still follows the old ensemble, is not a member
+// hasNoPeerLinks reports whether the server has no links to its peers: it still follows the old ensemble, is not a member
 // yet, or has a configuration file that lists no other server.
-func (n *node) followsOld() bool {
+func (n *node) hasNoPeerLinks() bool {
 	return n.hasLoneConfig() || n.bootstrapper != nil || n.w.apache != nil && n.disk.isCopy
 }
 

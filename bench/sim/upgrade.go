@@ -89,9 +89,9 @@ func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
 	if n.w.o.Mutation != RaiseClusterVersionEarly { // this mutation must be detected by the comparison of trees
 		n.w.fail(ClusterVersions, "%v applies %v of cluster version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
 	}
-	apacheEnsemble := *r
-	apacheEnsemble.ClusterVersion = n.maxVersion
-	return &apacheEnsemble
+	seen := *r
+	seen.ClusterVersion = n.maxVersion
+	return &seen
 }
 
 // checkVersion checks at the end of a run that the new cluster version is active if and only if all servers support it.

@@ -55,8 +55,8 @@ func (w *world) checkBroadcast(n *node, e *entry) {
 // leader broadcasts its first record. Up to n.index, the server has delivered the same records as all others.
 func (w *world) checkDelivered(n *node, l link) {
 	c, last := &w.chain, n.delivered
-	from, knownBug := c.broadcast[l.record]
-	if !knownBug {
+	from, known := c.broadcast[l.record]
+	if !known {
 		w.fail(Integrity, "%v delivers %v, which no leader has broadcast", n, l.zxid)
 		return
 	}

@@ -44,8 +44,8 @@ func TestRelocate_CommitsOnlyMovesThatKeepAddressesUnique(t *testing.T) {
 	}
 }
 
-func (e *ensemble) askToJoin(disk string, indexByAddress wire.ServerID) {
-	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(indexByAddress)}, e.v)
+func (e *ensemble) askToJoin(disk string, host wire.ServerID) {
+	e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(host)}, e.v)
 	e.pass(3 * time.Second)
 }
 

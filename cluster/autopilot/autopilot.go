@@ -43,7 +43,7 @@ const RetryTimeout = 5 * time.Second
 
 type request struct {
 	membership.Request
-	indexByAddress time.Duration // when the server last repeated the request
+	repeatedAt time.Duration // when the server last repeated the request
 }
 
 // joiner identifies a joining server by its disk id and the address in its join request.
@@ -111,7 +111,7 @@ func (a *Autopilot) HandleRequest(q membership.Request, v LeaderView) (number wi
 		a.since = v.Now
 	}
 	if i := slices.IndexFunc(a.requests, func(r request) bool { return r.Request == q }); i >= 0 {
-		a.requests[i].indexByAddress = v.Now
+		a.requests[i].repeatedAt = v.Now
 	} else {
 		a.requests = append(a.requests, request{q, v.Now})
 	}
@@ -167,7 +167,7 @@ func indexByAddress(members []membership.Member, server string) int {
 func (a *Autopilot) Reconcile(v LeaderView) *MembershipChange {
 	a.now = max(v.Now, 1)
 	a.updateHealth(v)
-	a.requests = slices.DeleteFunc(a.requests, func(r request) bool { return a.now-r.indexByAddress > membership.RequestTTL })
+	a.requests = slices.DeleteFunc(a.requests, func(r request) bool { return a.now-r.repeatedAt > membership.RequestTTL })
 	version := roles(v.Members)
 	if a.pending != 0 && version == a.version && a.now-a.pending < RetryTimeout {
 		return nil

@@ -104,8 +104,8 @@ func (e *ensemble) is(want string) {
 	}
 }
 
-func (e *ensemble) join(disk string, indexByAddress wire.ServerID) wire.ServerID {
-	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(indexByAddress)}, e.v)
+func (e *ensemble) join(disk string, host wire.ServerID) wire.ServerID {
+	n, _ := e.k.HandleRequest(membership.Request{Kind: peermsg.RequestJoin, DiskID: disk, ServerLine: lineOf(host)}, e.v)
 	return n
 }
 
@@ -300,9 +300,9 @@ func TestAutopilot_ConvergesAfterRandomEvents(t *testing.T) {
 				e.leave(m.ID)
 			case 2:
 				disk := fmt.Sprint("disk", i)
-				indexByAddress := wire.ServerID(rnd.IntN(12) + 1)
+				host := wire.ServerID(rnd.IntN(12) + 1)
 				for range 20 {
-					if n := e.join(disk, indexByAddress); n != 0 {
+					if n := e.join(disk, host); n != 0 {
 						if disks[n] != "" {
 							t.Fatalf("seed %d: server id %d was assigned twice", seed, n)
 						}

@@ -177,8 +177,8 @@ func (f *Bootstrapper) joinExisting(servers []Answer, allAnswered bool) Step {
 		if f.info.HasData && !f.info.Imported { // standalone data have no cluster id, so the leader could mistake them for a prefix of its log
 			return Wait{Cause: HasStandaloneData, Addresses: []string{s.Address}}
 		}
-		if initialMember, conflict := restore.DecideJoin(f.info, *s.NodeInfo); initialMember != 0 {
-			return BecomeMember{initialMember, s.NodeInfo.Membership, ""}
+		if id, conflict := restore.DecideJoin(f.info, *s.NodeInfo); id != 0 {
+			return BecomeMember{id, s.NodeInfo.Membership, ""}
 		} else if conflict != "" {
 			return Wait{Cause: RestoreConflict, Addresses: []string{s.Address}, Detail: conflict}
 		}
@@ -260,16 +260,16 @@ func memberWithID(servers []Answer, id wire.ServerID) *peermsg.NodeInfo {
 	return nil
 }
 
-// JoinAnswered returns the next action, given the leader's answer to RequestJoin. If answer is nil, firstError says why
+// JoinAnswered returns the next action, given the leader's answer to RequestJoin. If answer is nil, detail says why
 // the request failed.
-func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, firstError string) Step {
+func (f *Bootstrapper) JoinAnswered(leader string, answer *peermsg.NodeInfo, detail string) Step {
 	if answer != nil && answer.AssignedID != 0 {
 		return BecomeMember{ID: answer.AssignedID, Membership: answer.Membership}
 	}
 	if answer != nil {
-		firstError = answer.PendingReason
+		detail = answer.PendingReason
 	}
-	return Wait{Cause: JoinPending, Addresses: []string{leader}, Detail: firstError}
+	return Wait{Cause: JoinPending, Addresses: []string{leader}, Detail: detail}
 }
 
 // seedFromStandalone makes a server with standalone data the first member of a new ensemble, once all expected servers

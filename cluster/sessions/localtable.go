@@ -49,7 +49,7 @@ func (a *LocalTable) Touch(id wire.SessionID, now time.Duration) { a.table.Touch
 // Submit ends the sessions that their clients close. Without a leader, connections send no other writes.
 func (a *LocalTable) Submit(q *Submit) {
 	for i := range q.Requests {
-		if d := &q.Requests[i]; d.Op == wire.OpCloseSession && a.table.FilterWrites(d) {
+		if d := &q.Requests[i]; d.Op == wire.OpCloseSession && a.table.AllowWrite(d) {
 			delete(a.known, d.Session)
 		}
 	}

@@ -111,9 +111,9 @@ func (t *Table) fresh(at wire.ServerID, wall int64) wire.SessionID {
 // ephemeralOwner begins with that byte for a TTL node.
 func topByte(at wire.ServerID) uint8 { return min(uint8(at), 254) }
 
-// FilterWrites reports whether a write may be proposed, which is so unless a newer connection owns its session. If the
+// AllowWrite reports whether a write may be proposed, which is so unless a newer connection owns its session. If the
 // write closes the session, the session is removed from the table.
-func (t *Table) FilterWrites(d *schema.Record) bool {
+func (t *Table) AllowWrite(d *schema.Record) bool {
 	if d.SessionGeneration < t.present[d.Session] {
 		return false
 	}

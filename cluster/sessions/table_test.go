@@ -38,7 +38,7 @@ func TestTable_IDsAreUniqueAcrossServersWithSameLowByte(t *testing.T) {
 						t.Fatalf("servers %v at time %d: session id %v is a duplicate or reserved", servers, at, id)
 					}
 					given[id] = true
-					table.FilterWrites(&schema.Record{Op: wire.OpCloseSession, Session: id, SessionGeneration: generation})
+					table.AllowWrite(&schema.Record{Op: wire.OpCloseSession, Session: id, SessionGeneration: generation})
 				}
 			}
 		}
@@ -52,7 +52,7 @@ func TestTable_GenerationsGrowWithEachConnection(t *testing.T) {
 	if first >= second || uint64(first)>>32 != 3 {
 		t.Fatalf("generations = %x, %x; want increasing ones of epoch 3", first, second)
 	}
-	if table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: first}) || !table.FilterWrites(&schema.Record{Session: 7, SessionGeneration: second}) {
+	if table.AllowWrite(&schema.Record{Session: 7, SessionGeneration: first}) || !table.AllowWrite(&schema.Record{Session: 7, SessionGeneration: second}) {
 		t.Error("FilterWrites passed an earlier connection's write, or dropped the current one's")
 	}
 	if g, ok := table.RecordAttachment(peermsg.AttachedSession{Session: 7, Generation: first}, 0); ok || g != second {
@@ -83,7 +83,7 @@ func TestTable_ResumedTimeoutSurvivesLeaderChange(t *testing.T) {
 
 func TestTable_RefusesEndedSessions(t *testing.T) {
 	table := newTable(map[wire.SessionID]int32{5: 50, 6: 50})
-	if !table.FilterWrites(&schema.Record{Session: 6, Op: wire.OpCloseSession}) {
+	if !table.AllowWrite(&schema.Record{Session: 6, Op: wire.OpCloseSession}) {
 		t.Error("a close is refused")
 	}
 	var over []wire.SessionID

@@ -47,7 +47,7 @@ func (l load) run(wait *commitDelay) (records, size int) {
 	for i := range due { // half of them begin while a batch of the others is in progress
 		due[i] = time.Duration(i) * each / clients
 	}
-	var request, inFlight []int
+	var queued, inFlight []int
 	var sent time.Duration
 	batches := 0
 	for now := time.Duration(0); now < time.Second; now += step {
@@ -60,7 +60,7 @@ func (l load) run(wait *commitDelay) (records, size int) {
 			default:
 				due[i] = never
 			}
-			request = append(request, i)
+			queued = append(queued, i)
 		}
 		if len(inFlight) > 0 && now >= sent+each {
 			for _, i := range inFlight {
@@ -70,13 +70,13 @@ func (l load) run(wait *commitDelay) (records, size int) {
 			}
 			inFlight = nil
 		}
-		if len(inFlight) > 0 || wait != nil && wait.wait(len(request), now) > 0 || len(request) == 0 {
+		if len(inFlight) > 0 || wait != nil && wait.wait(len(queued), now) > 0 || len(queued) == 0 {
 			continue
 		}
 		if wait != nil {
-			wait.went(len(request), now)
+			wait.went(len(queued), now)
 		}
-		inFlight, request, sent = request, nil, now
+		inFlight, queued, sent = queued, nil, now
 		batches, records = batches+1, records+len(inFlight)
 	}
 	return records, records / batches

@@ -167,7 +167,7 @@ func (f *backupFlags) take(ctx context.Context, id *remote.Identity) (*backup.Re
 		}
 		o.OtherServers, unread = append(o.OtherServers, other), errors.Join(unread, more)
 	}
-	memberauth.ConfigureBackup(&o, cfg, id, o.Scheduler)
+	memberauth.ConfigureBackup(&o, cfg, id, o.Continuous)
 	done, err := backup.TakeBackup(ctx, cfg, o)
 	if backup.IsAuthError(err) {
 		err = remote.WithCode(remote.NoAuth, err)

@@ -48,7 +48,7 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 			}
 		}()
 	}
-	f.options.Scheduler = true
+	f.options.Continuous = true
 	c.Run(ctx, f.options.Store, func(ctx context.Context) (*backup.Result, error) {
 		if len(f.login.Values) == 0 { // files may have been rotated; a prompt is not repeated
 			if id, err = f.login.Resolve(io.Discard); err != nil {

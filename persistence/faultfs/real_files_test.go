@@ -49,8 +49,8 @@ func TestLosePower_DropsUnsyncedDataOfRealFiles(t *testing.T) {
 	}
 }
 
-// TestLosePower_AffectsClosedDirectories checks that a power loss does not change the files of a closed directory.
-func TestLosePower_AffectsClosedDirectories(t *testing.T) {
+// TestLosePower_DoesNotAffectClosedDirectories checks that a power loss does not change the files of a closed directory.
+func TestLosePower_DoesNotAffectClosedDirectories(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, persistence.OpenFiles)
 	s, err := d.Open(dir)

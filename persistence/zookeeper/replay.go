@@ -11,8 +11,8 @@ import (
 type Tree interface {
 	// Lookup returns a znode, nil if it does not exist. The root is "/".
 	Lookup(path string) *schema.Znode
-	// ChangeInsert adds a znode, or replaces it. It returns false if the parent does not exist.
-	ChangeInsert(path string, z *schema.Znode) bool
+	// Insert adds a znode, or replaces it. It returns false if the parent does not exist.
+	Insert(path string, z *schema.Znode) bool
 	// Replace changes an existing znode.
 	Replace(path string, z *schema.Znode)
 	// Remove removes a znode and all znodes below it, and calls gone for each.
@@ -53,7 +53,7 @@ func (r *replay) znodeDigest(path string, z *schema.Znode) uint64 {
 
 func (r *replay) insert(path string, z *schema.Znode) bool {
 	r.digest += r.znodeDigest(path, z)
-	return r.tree.ChangeInsert(path, z)
+	return r.tree.Insert(path, z)
 }
 
 // change replaces a znode by a copy that f has changed.

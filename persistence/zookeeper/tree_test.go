@@ -26,7 +26,7 @@ func newPlainTree() *plainTree {
 
 func (t *plainTree) Lookup(path string) *schema.Znode { return t.nodes[path] }
 
-func (t *plainTree) ChangeInsert(path string, z *schema.Znode) bool {
+func (t *plainTree) Insert(path string, z *schema.Znode) bool {
 	parent, _ := wire.SplitPath(path)
 	if parent != "" && t.nodes[parent] == nil {
 		return false

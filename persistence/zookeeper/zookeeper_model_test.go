@@ -221,7 +221,7 @@ func (a *apache) create() (wire.OpCode, wire.SessionID, []byte) {
 		e.Bool(z.Kind == wire.Ephemeral)
 		e.Int32(p.ChildrenCreated)
 	}
-	a.tree.ChangeInsert(path, z)
+	a.tree.Insert(path, z)
 	return kind, session, e.Bytes()
 }
 

@@ -179,7 +179,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 	w, d := fixture(t)
 	w.Config.FourLetterWords = map[string]bool{"ruok": true}
 	for _, name := range append([]string{"stmk"}, everyWord...) {
-		treeStats, lists := w.NeedsTreeStats(name)
+		needsStats, lists := w.NeedsTreeStats(name)
 		got := string(w.Answer(name, make([]byte, 8), d))
 		switch want := name + " is not executed because it is not in the whitelist.\n"; {
 		case name == "ruok":
@@ -188,7 +188,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 			}
 		case got != want:
 			t.Errorf("%s answers %q, want %q", name, got, want)
-		case treeStats || lists:
+		case needsStats || lists:
 			t.Errorf("%s is refused, and still asks the tree for its description", name)
 		}
 	}

@@ -121,7 +121,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 	if right == access.Reset {
 		q.resets = name
 	}
-	if treeStats, lists := fourletter.TreeStatsNeeded(name); treeStats || lists || right.IsAudited() {
+	if needsStats, lists := fourletter.TreeStatsNeeded(name); needsStats || lists || right.IsAudited() {
 		var err error
 		if q.tree, err = s.tree.describe(lists); err != nil {
 			return http.StatusServiceUnavailable, err.Error()

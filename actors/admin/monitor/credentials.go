@@ -17,9 +17,9 @@ const (
 
 // CredentialStatus is the state of a server's certificates and of its last reload.
 type CredentialStatus struct {
-	FirstExpiry         time.Time // zero without certificates
-	ExpiringCertificate []ExpiringCertificate
-	ReloadErr           error // why the last reload of the configuration or of a store was refused
+	FirstExpiry time.Time // zero without certificates
+	Expiring    []ExpiringCertificate
+	ReloadErr   error // why the last reload of the configuration or of a store was refused
 }
 
 // ExpiringCertificate is a certificate in use that has expired, or soon will.
@@ -46,16 +46,16 @@ func CheckExpiry(all []tlsstore.Certificate, now time.Time) (c CredentialStatus)
 			c.FirstExpiry = one.NotAfter
 		}
 		if left := one.NotAfter.Sub(now); left <= min(expiryNotice, one.NotAfter.Sub(one.NotBefore)/4) {
-			c.ExpiringCertificate = append(c.ExpiringCertificate, ExpiringCertificate{one, left < 0})
+			c.Expiring = append(c.Expiring, ExpiringCertificate{one, left < 0})
 		}
 	}
-	slices.SortStableFunc(c.ExpiringCertificate, func(a, b ExpiringCertificate) int { // sort the server's own certificates before the CAs
+	slices.SortStableFunc(c.Expiring, func(a, b ExpiringCertificate) int { // sort the server's own certificates before the CAs
 		if a.InTrustStore != b.InTrustStore {
 			return number(a.InTrustStore) - number(b.InTrustStore)
 		}
 		return a.NotAfter.Compare(b.NotAfter)
 	})
-	c.ExpiringCertificate = c.ExpiringCertificate[:min(len(c.ExpiringCertificate), maxExpiring)]
+	c.Expiring = c.Expiring[:min(len(c.Expiring), maxExpiring)]
 	return c
 }
 
@@ -65,7 +65,7 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 	if c == nil {
 		return nil
 	}
-	for _, e := range c.ExpiringCertificate {
+	for _, e := range c.Expiring {
 		all = append(all, e.String())
 	}
 	if c.ReloadErr != nil { // the reason may quote a line of a file, so it is only in the log

@@ -37,7 +37,7 @@ var clientMetrics = []Metric{
 	ofClients(Counter, "client_memory_refusals", "watches, ephemerals and sessions refused to the largest holder while memory was short",
 		func(t admission.Totals) int64 { return t.Refused }),
 	ofClients(Counter, "client_memory_evictions", "connections of the largest holder that were closed because memory was nearly full",
-		func(t admission.Totals) int64 { return t.ReasonEvicted }),
+		func(t admission.Totals) int64 { return t.Evicted }),
 }
 
 func ofClients(kind Kind, name, help string, read func(admission.Totals) int64) Metric {

@@ -41,7 +41,7 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 		p := connection.AuthResult{IDs: ids, Reply: &responder.PresetReply{}}
 		if auth.IsWrongSuperPassword(ids) {
 			s.o.Disconnects.Add(s.o.Stats.Remote, disconnects.NewError(wrongSuper))
-			p.DelayAuthReply = s.delay()
+			p.Delay = s.delay()
 		}
 		return p
 	case authn.Disconnect:

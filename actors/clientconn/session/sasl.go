@@ -55,10 +55,10 @@ func (s *Session) failedSASL(why error) connection.AuthResult {
 	required := slices.Contains(s.o.Limits.RequiredSchemes, "sasl")
 	if s.o.Auth.AllowFailedSASL && !required {
 		s.o.Metrics.AuthFailed.Add(1)
-		return connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{}}, DelayAuthReply: s.delay()}
+		return connection.AuthResult{Reply: &responder.PresetReply{Body: saslToken{}}, Delay: s.delay()}
 	}
 	p := s.rejectAuth(saslToken{}, authFailed, "scheme", "sasl", "error", truncate(why.Error()))
-	if p.DelayAuthReply = s.delay(); required {
+	if p.Delay = s.delay(); required {
 		p.Reply.Err = wire.SessionClosedSasl
 	}
 	return p

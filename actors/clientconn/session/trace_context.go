@@ -63,14 +63,14 @@ func (t *tracer) behind() (*wire.TraceParent, error) {
 	}
 	var lines [wire.TraceLines]string
 	for i := range lines {
-		testConn, err := t.in.ReadSlice('\n')
+		line, err := t.in.ReadSlice('\n')
 		if err == bufio.ErrBufferFull {
 			err = disconnects.NewError(badRequest, "error", "an endless trace")
 		}
 		if err != nil {
 			return nil, err
 		}
-		lines[i] = strings.TrimSuffix(string(testConn), "\n")
+		lines[i] = strings.TrimSuffix(string(line), "\n")
 	}
 	return wire.ParseTrace(lines), nil
 }

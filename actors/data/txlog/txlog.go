@@ -27,7 +27,7 @@ type Disk interface {
 	ResetEpochs() error
 	TruncateAfter(wire.Zxid) error
 	Trim(below wire.Zxid) error
-	ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry, error)
+	ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error)
 	EpochEnds(above wire.Zxid) ([]wire.Zxid, error)
 	Epochs() (accepted, current wire.Epoch)
 	ClusterID() string
@@ -171,7 +171,7 @@ func (l *Log) position() *Flushed {
 func (l *Log) onRead(c actor.Context, m *ReadEntries) {
 	sender, root := c.Sender(), c.ActorSystem().Root
 	l.busy.Go(func() {
-		entries, err := l.disk.ReadOffline(m.After+1, readBytes)
+		entries, err := l.disk.ReadEntries(m.After+1, readBytes)
 		e := &Entries{Peer: m.Peer, JoinID: m.JoinID, Entries: entries, Trimmed: err != nil}
 		if err != nil && !errors.Is(err, persistence.ErrTrimmed) {
 			e.Err = fmt.Errorf("transaction log: %w", err)

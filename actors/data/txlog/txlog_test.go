@@ -67,7 +67,7 @@ func (d *fakeDisk) End() wire.Zxid                           { return 7 }
 
 var errCorrupt = fmt.Errorf("block 7: %w", persistence.ErrDamaged)
 
-func (d *fakeDisk) ReadOffline(from wire.Zxid, _ int) ([]schema.Entry, error) {
+func (d *fakeDisk) ReadEntries(from wire.Zxid, _ int) ([]schema.Entry, error) {
 	switch {
 	case from < 4:
 		return nil, persistence.ErrTrimmed

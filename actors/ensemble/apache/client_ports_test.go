@@ -13,7 +13,7 @@ import (
 )
 
 // answers starts a fake server on a free port that replies to srvr with the given text.
-func answers(t *testing.T, atomicString string) int {
+func answers(t *testing.T, text string) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -27,7 +27,7 @@ func answers(t *testing.T, atomicString string) int {
 				return
 			}
 			if _, err := io.ReadFull(conn, make([]byte, len("srvr"))); err == nil {
-				_, _ = io.WriteString(conn, atomicString)
+				_, _ = io.WriteString(conn, text)
 			}
 			_ = conn.Close()
 		}

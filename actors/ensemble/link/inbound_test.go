@@ -170,7 +170,7 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 		"an empty request": {MessageType: &remote.RemoteMessage_ConnectRequest{}},
 	} {
 		for _, first := range []bool{true, false} {
-			splitAtField := a.net.Counters().BadFrames.Load()
+			before := a.net.Counters().BadFrames.Load()
 			x := openStream(t, a.net.Addr().String(), insecure.NewCredentials())
 			messages := []*remote.RemoteMessage{m}
 			if !first {
@@ -179,8 +179,8 @@ func TestInboundStream_AcceptsOnlyPeerFrames(t *testing.T) {
 			if st := x.refused(messages...); st.Code() != codes.FailedPrecondition {
 				t.Errorf("%s: status = %v, want FailedPrecondition", name, st)
 			}
-			if n := a.net.Counters().BadFrames.Load(); n != splitAtField+1 {
-				t.Errorf("%s: counted %d times, want 1", name, n-splitAtField)
+			if n := a.net.Counters().BadFrames.Load(); n != before+1 {
+				t.Errorf("%s: counted %d times, want 1", name, n-before)
 			}
 		}
 	}

@@ -358,11 +358,11 @@ func TestLink_OnePeerFailureLeavesOthersUp(t *testing.T) {
 func TestLink_LogsUpAndDown(t *testing.T) {
 	t.Parallel()
 	_, a, b := pair(t, setup{})
-	splitAtField := a.log.String()
+	before := a.log.String()
 	for range 100 {
 		exchange(t, a, b)
 	}
-	if s := strings.TrimPrefix(a.log.String(), splitAtField); s != "" {
+	if s := strings.TrimPrefix(a.log.String(), before); s != "" {
 		t.Errorf("while the link was up, this was logged:\n%s", s)
 	}
 	b.close()

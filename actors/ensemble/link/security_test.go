@@ -178,14 +178,14 @@ func TestSecurity_RefusesClientsWithoutTheSecret(t *testing.T) {
 		"its own certificate": credentials.NewTLS(&tls.Config{InsecureSkipVerify: true, Certificates: foreign.stores.Current().Keys}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			splitAtField := a.net.Counters().RejectedConns.Load()
+			before := a.net.Counters().RejectedConns.Load()
 			x := openStream(t, a.net.Addr().String(), how)
 			if x.stream != nil {
 				if st := x.refused(connectRequest(), framed(validHello(), nil)); strings.Contains(st.Message(), "in use") {
 					t.Error("the Hello of an unauthenticated client reached the link actor")
 				}
 			}
-			wait.Until(t, "the connection is counted", func() bool { return a.net.Counters().RejectedConns.Load() > splitAtField })
+			wait.Until(t, "the connection is counted", func() bool { return a.net.Counters().RejectedConns.Load() > before })
 			exchange(t, a, b)
 		})
 	}

@@ -79,14 +79,14 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 		t.Run(fmt.Sprint("server 2 runs: ", runs), func(t *testing.T) {
 			t.Parallel()
 			var mu sync.Mutex
-			outboundConn := map[string]bool{}
+			dialed := map[string]bool{}
 			f, o := newTestNetwork(), setup{}
 			o.change = func(o *NetworkOptions) {
 				dial := o.Dial
 				o.helloTimeout = 2 * time.Second
 				o.Dial = func(ctx context.Context, to wire.ServerID, address string) (net.Conn, error) {
 					mu.Lock()
-					outboundConn[address] = true
+					dialed[address] = true
 					mu.Unlock()
 					return dial(ctx, to, address)
 				}
@@ -110,11 +110,11 @@ func TestSourceVerification_ClosesImpostorStreams(t *testing.T) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			delete(outboundConn, f.address(1))
-			delete(outboundConn, f.address(2))
-			delete(outboundConn, closed)
-			if len(outboundConn) > 0 {
-				t.Errorf("other addresses were dialed: %v", outboundConn)
+			delete(dialed, f.address(1))
+			delete(dialed, f.address(2))
+			delete(dialed, closed)
+			if len(dialed) > 0 {
+				t.Errorf("other addresses were dialed: %v", dialed)
 			}
 		})
 	}

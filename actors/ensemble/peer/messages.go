@@ -93,8 +93,8 @@ type (
 	discovered struct{ addresses []string }
 	// silent says that unknownPeerTimeout has expired for a non-member's link.
 	silent struct{ id wire.ServerID }
-	// scheduleStatusReport triggers the periodic report of why this server is unavailable.
-	scheduleStatusReport struct {
+	// statusReportDue triggers the periodic report of why this server is unavailable.
+	statusReportDue struct {
 		since    time.Time     // when this period of unavailability began
 		logAfter time.Duration // the reason is also logged once the period has lasted this long
 	}

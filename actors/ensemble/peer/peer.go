@@ -133,7 +133,7 @@ func (p *Peer) Receive(c actor.Context) {
 		c.Send(c.Parent(), &RestartFromSnapshot{Finish: m.Finish})
 	case *timer, *probed, *discovered, *observed, *actor.Stopping:
 		p.receiveNode(c)
-	case *scheduleStatusReport:
+	case *statusReportDue:
 		p.onStatusReport(c, m)
 	case *StepDown, *RequestLeadership, *role.StepDown, *leader.MembershipRequest:
 		p.receiveLead(c)

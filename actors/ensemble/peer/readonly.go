@@ -12,7 +12,7 @@ import (
 // ReadOnlyOptions configures read-only mode, in which a server without a leader serves clients that accept a read-only server.
 type ReadOnlyOptions struct {
 	LeaderlessDelay time.Duration // time without a leader before read-only mode starts; 0 disables the mode
-	StartRole       func()        // called when the server begins to serve reads
+	OnStart         func()        // called when the server begins to serve reads
 }
 
 // Messages to the replica.
@@ -28,7 +28,7 @@ func (p *Peer) read(c actor.Context) {
 	}
 	o := readonly.Options{Self: p.o.Self, Tree: p.o.Follower.Tree, Local: p.o.LocalSessions, ClusterVersion: uint8(p.clusterVersion.Load()), WallMillis: inject.Clock(c).UnixMilli()}
 	p.readOnly = p.spawn(c, "reader", func() actor.Actor { return readonly.New(o) })
-	p.o.ReadOnlyOptions.StartRole()
+	p.o.ReadOnlyOptions.OnStart()
 	p.o.Logger.Warn().Str("code", "read_only").Dur("for_ms", time.Since(p.since)).Msg("this server has no leader, and has entered read-only mode")
 	c.Send(c.Parent(), &ServingReadOnly{Role: p.readOnly})
 }

@@ -20,7 +20,7 @@ import (
 
 // TestReadOnly_WaitsUntilTheDiskIsRead: until the disk has been read, the server does not know whether it has lost its data.
 func TestReadOnly_WaitsUntilTheDiskIsRead(t *testing.T) {
-	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{LeaderlessDelay: time.Second, StartRole: func() { t.Fatal("reads are served") }}})
+	p := New(Options{ReadOnlyOptions: ReadOnlyOptions{LeaderlessDelay: time.Second, OnStart: func() { t.Fatal("reads are served") }}})
 	p.since = time.Now().Add(-time.Hour)
 	p.read(nil)
 }
@@ -41,7 +41,7 @@ func TestPeer_LocalSessionsHaveOneOwnerAtATime(t *testing.T) {
 	o.Leader.Tree, o.Follower.Tree = nodes.PID, nodes.PID
 	o.CarryOver.Config.Voters = []wire.ServerID{1, 2} // and server 2 cannot be reached
 	o.CarryOver.ClusterVersion = schema.MaxClusterVersion
-	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, StartRole: func() {}}
+	o.ReadOnlyOptions = ReadOnlyOptions{LeaderlessDelay: time.Nanosecond, OnStart: func() {}}
 	o.Leader.LocalSessions = true
 	o.LocalSessions = clients.NewLocalSessions(clients.LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, OnExpired: func(int) {},
 		SessionPassword: func(wire.SessionID) []byte { working <- true; <-resume; return []byte("a") }})

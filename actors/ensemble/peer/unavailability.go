@@ -27,12 +27,12 @@ const (
 
 // scheduleStatusReport schedules the next report of why this server is unavailable.
 func (p *Peer) scheduleStatusReport(c actor.Context, in, logAfter time.Duration) {
-	later(c, in, &scheduleStatusReport{p.since, logAfter})
+	later(c, in, &statusReportDue{p.since, logAfter})
 }
 
 // onStatusReport reports why this server is unavailable, and logs it at a lower rate. It also drives the switch to read-only
 // mode and the client port probes.
-func (p *Peer) onStatusReport(c actor.Context, m *scheduleStatusReport) {
+func (p *Peer) onStatusReport(c actor.Context, m *statusReportDue) {
 	if p.node.IsServing() || p.node.Halted() || p.node.Stopped() || m.since != p.since {
 		return
 	}

@@ -24,7 +24,7 @@ func TestRetainingLog_PrefersSnapshotToFullLog(t *testing.T) {
 	}
 	reads := func(p *retainingLog, from wire.Zxid, n int) {
 		t.Helper()
-		if es, err := p.ReadOffline(from, 1<<20); len(es) != n || (n == 0) != errors.Is(err, persistence.ErrTrimmed) {
+		if es, err := p.ReadEntries(from, 1<<20); len(es) != n || (n == 0) != errors.Is(err, persistence.ErrTrimmed) {
 			t.Errorf("unexpected result: %d records from zxid %s, error = %v", len(es), from, err)
 		}
 	}

@@ -23,5 +23,5 @@ func (r *Replica) reads() peer.ReadOnlyOptions {
 	if !r.o.Config.ReadOnlyMode {
 		return peer.ReadOnlyOptions{}
 	}
-	return peer.ReadOnlyOptions{LeaderlessDelay: max(r.o.Config.TickTime, minReadOnlyDelay), StartRole: r.o.Metrics.SetReadOnly}
+	return peer.ReadOnlyOptions{LeaderlessDelay: max(r.o.Config.TickTime, minReadOnlyDelay), OnStart: r.o.Metrics.SetReadOnly}
 }

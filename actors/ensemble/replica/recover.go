@@ -64,7 +64,7 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 	if r.since, err = txlog.ContainerAgeBase(inject.Wall().UnixMilli()); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
-	if r.replayed, err = r.restartIncarnation(); err != nil {
+	if r.replayed, err = r.loadAndReplay(); err != nil {
 		return nil, errors.Join(err, r.close())
 	}
 	r.takenOver = r.takenOver || imported(r.tree)
@@ -86,8 +86,8 @@ func recoverReplica(cfg *config.Config, o persistence.Options, log zerolog.Logge
 
 func (d *disk) close() error { return errors.Join(d.log.Close(), d.state.Close()) }
 
-// restartIncarnation loads the checkpoint and replays the log.
-func (r *recovered) restartIncarnation() (replayed int, err error) {
+// loadAndReplay loads the checkpoint and replays the log.
+func (r *recovered) loadAndReplay() (replayed int, err error) {
 	zxid, _ := r.state.Applied()
 	if err := r.log.CheckSnapshotZxid(zxid); err != nil {
 		return 0, err

@@ -126,9 +126,9 @@ func (l *retainingLog) Trim(below wire.Zxid) error {
 	return l.Log.Trim(below)
 }
 
-// ReadOffline implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
+// ReadEntries implements txlog.Disk. If there is a checkpoint, it refuses to read the log from its beginning, so that
 // an empty learner gets a snapshot instead. A snapshot is never larger than the whole log, and often much smaller.
-func (l *retainingLog) ReadOffline(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
+func (l *retainingLog) ReadEntries(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if from <= 1 && l.checkpointed.Load() {
 		return nil, persistence.ErrTrimmed
 	}

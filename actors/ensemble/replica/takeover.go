@@ -90,7 +90,7 @@ func ReadOffline(cfg *config.Config, o persistence.Options, log zerolog.Logger) 
 	if id := r.log.ClusterID(); id != "" {
 		s.ClusterIDs = append(s.ClusterIDs, id)
 	}
-	if importedID, _ := r.log.Imported(); err == nil && importedID && end(r.log) == info.ImportedZxid {
+	if imported, _ := r.log.Imported(); err == nil && imported && end(r.log) == info.ImportedZxid {
 		s.UnusedRestore, err = metadata.RestoreOf(cfg.DataDir, o.Files)
 	}
 	return s, errors.Join(err, r.close())

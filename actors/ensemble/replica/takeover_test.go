@@ -46,7 +46,7 @@ func TestConfigZnode_ShowsImportedVersion(t *testing.T) {
 // from its creation on the old server. Otherwise the first sweep would delete all such containers.
 func TestImport_RestartsAgeOfUnusedContainers(t *testing.T) {
 	old := znode.NewRestorer(zookeeper.SessionPassword)
-	old.ChangeInsert("/c", &schema.Znode{Kind: wire.Container, ACL: &wire.OpenACL, Ctime: 1, Mtime: 1})
+	old.Insert("/c", &schema.Znode{Kind: wire.Container, ACL: &wire.OpenACL, Ctime: 1, Mtime: 1})
 	dir, before := t.TempDir(), time.Now().UnixMilli()
 	if _, err := zookeeper.WriteFiles(dir, 1, 1, &zookeeper.SnapshotContent{Zxid: wire.MakeZxid(1, 5), Nodes: old.Tree(5, nil).All()}); err != nil {
 		t.Fatal(err)

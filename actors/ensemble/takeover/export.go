@@ -51,9 +51,9 @@ func exported(t *znode.Tree) iter.Seq2[string, *schema.Znode] {
 	return func(yield func(string, *schema.Znode) bool) {
 		for path, z := range t.All() {
 			if path == znode.ConfigPath {
-				standaloneHistory := *z
-				standaloneHistory.Data = []byte{}
-				z = &standaloneHistory
+				emptied := *z
+				emptied.Data = []byte{}
+				z = &emptied
 			}
 			if !yield(path, z) {
 				return

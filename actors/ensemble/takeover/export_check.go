@@ -24,10 +24,10 @@ func CheckNoWritesSinceExport(cfg *config.Config, o persistence.Options) error {
 	if err != nil || later == "" {
 		return err
 	}
-	standaloneHistory := cfg.StateDir()
-	if cfg.LogDir() != standaloneHistory {
-		standaloneHistory += " and " + cfg.LogDir()
+	ownDirs := cfg.StateDir()
+	if cfg.LogDir() != ownDirs {
+		ownDirs += " and " + cfg.LogDir()
 	}
 	return fmt.Errorf("%s has writes after %v, the zxid of this server's export: Apache ZooKeeper has run since then, and this server lacks those writes; "+
-		"to keep ZooKeeper's data, move %s away; to discard those writes, move that log away", later, since, standaloneHistory)
+		"to keep ZooKeeper's data, move %s away; to discard those writes, move that log away", later, since, ownDirs)
 }

@@ -13,8 +13,8 @@ import (
 
 // fewRedirects follows up to three redirections.
 func fewRedirects(_ *http.Request, via []*http.Request) error {
-	const capacity = 3
-	if len(via) > capacity {
+	const maxRedirects = 3
+	if len(via) > maxRedirects {
 		return errors.New("too many redirections")
 	}
 	return nil
@@ -48,13 +48,13 @@ func (c *Checker) fetch(q *http.Request, limit int64, wait time.Duration) ([]byt
 }
 
 // onHTTP returns those of the addresses that can be reached by HTTP.
-func onHTTP(addresses []string) (revocationList []string) {
+func onHTTP(addresses []string) (urls []string) {
 	for _, a := range addresses {
 		if u, err := url.Parse(a); err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" {
-			revocationList = append(revocationList, a)
+			urls = append(urls, a)
 		}
 	}
-	return revocationList
+	return urls
 }
 
 // fromPEM returns the content of a PEM block, or data itself if there is no such block.

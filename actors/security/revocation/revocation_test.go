@@ -27,14 +27,14 @@ type responder struct {
 	t  *testing.T
 	ca *certtest.Identity
 
-	mu             sync.Mutex
-	signer         *certtest.Identity // signs the OCSP responses
-	status         int                // the status in OCSP responses
-	until          time.Time
-	revocationList []byte
-	away           bool         // the OCSP responder does not answer
-	asked          atomic.Int32 // number of OCSP requests
-	read           atomic.Int32 // number of CRL downloads
+	mu     sync.Mutex
+	signer *certtest.Identity // signs the OCSP responses
+	status int                // the status in OCSP responses
+	until  time.Time
+	crl    []byte
+	away   bool         // the OCSP responder does not answer
+	asked  atomic.Int32 // number of OCSP requests
+	read   atomic.Int32 // number of CRL downloads
 }
 
 // respond starts a responder.
@@ -42,7 +42,7 @@ func respond(t *testing.T) *responder {
 	t.Helper()
 	r := &responder{t: t, ca: certtest.NewCA(t, "ca"), until: time.Now().Add(time.Hour)}
 	r.signer = r.ca
-	r.revocationList = r.ca.CRL(t, r.until)
+	r.crl = r.ca.CRL(t, r.until)
 	r.Server = httptest.NewServer(r)
 	t.Cleanup(r.Close)
 	return r
@@ -54,7 +54,7 @@ func (r *responder) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	defer r.mu.Unlock()
 	if q.URL.Path != "/ocsp" {
 		r.read.Add(1)
-		_, _ = w.Write(r.revocationList)
+		_, _ = w.Write(r.crl)
 		return
 	}
 	r.asked.Add(1)
@@ -103,23 +103,23 @@ func expect(t *testing.T, what string, err error, want string) {
 func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 	r := respond(t)
 	good, bad := r.client(), r.client()
-	r.revocationList = r.ca.CRL(t, r.until, bad)
+	r.crl = r.ca.CRL(t, r.until, bad)
 	both := Methods{CRL: true}
 	expect(t, "a good certificate", r.check(both, good), "")
 	expect(t, "a revoked one", r.check(both, bad), "revoked")
 	expect(t, "one without an address", r.check(both, r.ca.Issue(t, certtest.NamedTemplate("client"))), "no HTTP CRL distribution point")
 	for what, c := range map[string]struct {
-		revocationList []byte
-		want           string
+		crl  []byte
+		want string
 	}{
 		"an old list":              {r.ca.CRL(t, time.Now().Add(-time.Hour)), "has expired"},
 		"a list of another signer": {certtest.NewCA(t, "ca").CRL(t, r.until), "not signed by"},
-		"half a list":              {r.revocationList[:len(r.revocationList)/2], "cannot be determined"},
+		"half a list":              {r.crl[:len(r.crl)/2], "cannot be determined"},
 		"a page":                   {[]byte("<html>"), "cannot be determined"},
 		"too much":                 {make([]byte, maxCRL+1), "more than"},
 		"nothing":                  {nil, "cannot be determined"},
 	} {
-		r.revocationList = c.revocationList
+		r.crl = c.crl
 		expect(t, what, r.check(both, good), c.want)
 	}
 	r.Close()
@@ -132,19 +132,19 @@ func TestCheck_RejectsCertificateInCRL(t *testing.T) {
 func TestCheck_RejectsCertificateRevokedByOCSP(t *testing.T) {
 	r := respond(t)
 	c := r.client()
-	r.revocationList = []byte("damaged")
+	r.crl = []byte("damaged")
 	both := Methods{OCSP: true}
 	expect(t, "a good certificate", r.check(both, c), "")
 	r.status = ocsp.Revoked
 	expect(t, "a revoked one", r.check(both, c), "revoked")
 	r.status = ocsp.Unknown
 	expect(t, "one that is not known", r.check(both, c), "does not know")
-	r.revocationList = r.ca.CRL(t, r.until)
+	r.crl = r.ca.CRL(t, r.until)
 	expect(t, "one that is not known, and a list", r.check(both, c), "")
-	r.revocationList = r.ca.CRL(t, r.until, c)
+	r.crl = r.ca.CRL(t, r.until, c)
 	expect(t, "one that is not known, and a list that has it", r.check(both, c), "revoked")
 
-	r.status, r.revocationList = ocsp.Good, nil
+	r.status, r.crl = ocsp.Good, nil
 	r.signer = r.client() // signed by a certificate of the CA that is not authorized for OCSP
 	expect(t, "an answer by another client", r.check(both, c), "signer is not authorized")
 	r.signer, r.until = r.ca, time.Now().Add(-time.Hour)
@@ -155,7 +155,7 @@ func TestCheck_RejectsCertificateRevokedByOCSP(t *testing.T) {
 func TestCheck_RejectsRevokedIntermediate(t *testing.T) {
 	r := respond(t)
 	between, leaf := r.client(), r.client()
-	r.revocationList = r.ca.CRL(t, r.until, between)
+	r.crl = r.ca.CRL(t, r.until, between)
 	chain := []*x509.Certificate{leaf.Certificate, between.Certificate, r.ca.Certificate}
 	c := New(Methods{CRL: true})
 	if err := c.check(t.Context(), chain[1:]); !errors.Is(err, ErrRevoked) {
@@ -188,7 +188,7 @@ func TestCache_CoalescesLookupsAndServesStale(t *testing.T) {
 		t.Errorf("the list was read %d times", n)
 	}
 	r.mu.Lock()
-	r.revocationList = r.ca.CRL(t, r.until, client)
+	r.crl = r.ca.CRL(t, r.until, client)
 	r.mu.Unlock()
 	late.Store(int64(fresh))
 	expect(t, "it has been revoked meanwhile", c.CheckAnyChain(t.Context(), chains), "revoked")
@@ -213,7 +213,7 @@ func TestCheck_UsesStaleResponseWhileResponderIsDown(t *testing.T) {
 	}
 	expect(t, "a good certificate", check(good), "")
 	expect(t, "another", check(bad), "")
-	r.away, r.revocationList, late = true, r.ca.CRL(t, r.until, bad), fresh
+	r.away, r.crl, late = true, r.ca.CRL(t, r.until, bad), fresh
 	expect(t, "good by the last answer", check(good), "")
 	expect(t, "revoked since", check(bad), "revoked")
 	r.Close()
@@ -238,12 +238,12 @@ func TestCheck_UnknownStatusFallsBackToCRL(t *testing.T) {
 		return c.CheckAnyChain(t.Context(), [][]*x509.Certificate{{client.Certificate, r.ca.Certificate}})
 	}
 	expect(t, "known", check(), "")
-	revocationList := r.revocationList
-	r.status, r.revocationList, late = ocsp.Unknown, nil, fresh
+	crl := r.crl
+	r.status, r.crl, late = ocsp.Unknown, nil, fresh
 	expect(t, "not known any more, and no list", check(), r.URL+`/ocsp answers "unknown"`)
 	r.away, late = true, late+fresh
 	expect(t, "the responder is away since", check(), `answers "unknown"`)
-	r.revocationList, late = revocationList, late+fresh
+	r.crl, late = crl, late+fresh
 	expect(t, "a list without it", check(), "")
 }
 
@@ -285,7 +285,7 @@ func TestScope_CRLForOtherCertificatesIsIgnored(t *testing.T) {
 		if c.critical != nil {
 			extension.Id = c.critical
 		}
-		r.revocationList, err = x509.CreateRevocationList(nil, &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(), NextUpdate: r.until,
+		r.crl, err = x509.CreateRevocationList(nil, &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: time.Now(), NextUpdate: r.until,
 			ExtraExtensions: []pkix.Extension{extension}}, r.ca.Certificate, r.ca.Key)
 		if err != nil {
 			t.Fatal(err)

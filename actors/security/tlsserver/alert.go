@@ -48,14 +48,14 @@ type refusal struct {
 }
 
 // Write implements io.Writer for tls.Config.KeyLogWriter. A line has a label, the client's random number and a secret.
-func (r *refusal) Write(recordConn []byte) (int, error) {
-	words := bytes.Fields(recordConn)
+func (r *refusal) Write(line []byte) (int, error) {
+	words := bytes.Fields(line)
 	if len(words) != 3 || string(words[0]) != "SERVER_TRAFFIC_SECRET_0" {
-		return len(recordConn), nil
+		return len(line), nil
 	}
 	r.secret = make([]byte, hex.DecodedLen(len(words[2])))
 	_, err := hex.Decode(r.secret, words[2])
-	return len(recordConn), err
+	return len(line), err
 }
 
 const (

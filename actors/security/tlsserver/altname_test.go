@@ -32,9 +32,9 @@ func TestAltNames_MatchJava(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got, want []string
-	for recordConn := range strings.Lines(string(data)) {
-		if strings.HasPrefix(recordConn, "# ") && !strings.HasPrefix(recordConn, "# 0 ") {
-			want = append(want, strings.TrimSpace(recordConn[2:]))
+	for line := range strings.Lines(string(data)) {
+		if strings.HasPrefix(line, "# ") && !strings.HasPrefix(line, "# 0 ") {
+			want = append(want, strings.TrimSpace(line[2:]))
 		}
 	}
 	for _, kind := range []int{altMail, altDNS, altURI, altAddress, altObject, altDirectory} {

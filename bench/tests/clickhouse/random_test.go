@@ -36,7 +36,7 @@ func (c chooser) path() string {
 func (c chooser) version() int32 { return int32(c.IntN(3) - 1) }
 
 // write returns an operation that may be in a multi. If alone is not set, the tree may have changed when it is applied.
-func (c chooser) write(startStandalone bool) wire.Request {
+func (c chooser) write(standalone bool) wire.Request {
 	p, data := c.path(), []byte(strings.Repeat("x", c.IntN(4)))
 	switch c.IntN(12) {
 	case 0:
@@ -50,7 +50,7 @@ func (c chooser) write(startStandalone bool) wire.Request {
 		return &wire.TryRemove{Path: p, Version: c.version()}
 	case 5:
 		q := &wire.RemoveRecursive{Path: p, Limit: 100}
-		if startStandalone && !c.m.forbids(append(c.m.below(p, true), p)) { // if a request has two errors, it is unspecified which is reported
+		if standalone && !c.m.forbids(append(c.m.below(p, true), p)) { // if a request has two errors, it is unspecified which is reported
 			q.Limit = uint32(c.IntN(6))
 		}
 		return q

@@ -21,11 +21,11 @@ func TestCompare_ImportedTreeEqualsSource(t *testing.T) {
 	f := s.fill(true, true)
 	f.guest.Abandon()
 	require.NoError(s.T, s.Kill())
-	oldEnsemble := filepath.Join(t.TempDir(), "old")
-	require.NoError(s.T, os.CopyFS(oldEnsemble, os.DirFS(filepath.Join(s.dir, "data"))))
+	oldDir := filepath.Join(t.TempDir(), "old")
+	require.NoError(s.T, os.CopyFS(oldDir, os.DirFS(filepath.Join(s.dir, "data"))))
 	s.troupe()
 	compare := func(args ...string) (string, bool) {
-		out, err := exec.Command(servertest.TroupeBinary(t), append([]string{"compare", oldEnsemble, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
+		out, err := exec.Command(servertest.TroupeBinary(t), append([]string{"compare", oldDir, s.Addr, "--auth", "digest:super:secret"}, args...)...).Output()
 		return string(out), err == nil
 	}
 	if out, equal := compare(); !equal || !strings.HasPrefix(out, "Equal: ") {

@@ -52,7 +52,7 @@ func newOldEnsemble(t *testing.T, version string, size int) *oldEnsemble {
 }
 
 // start starts a server, with or without its client port.
-func (o *oldEnsemble) start(i int, clientPort bool) {
+func (o *oldEnsemble) start(i int, openClientPort bool) {
 	o.Helper()
 	dir := filepath.Join(o.dir, fmt.Sprint(i+1))
 	lines := []string{"dataDir=" + dir, "tickTime=500", "initLimit=20", "syncLimit=20", "maxSessionTimeout=60000",
@@ -60,7 +60,7 @@ func (o *oldEnsemble) start(i int, clientPort bool) {
 	for k := range o.running {
 		lines = append(lines, fmt.Sprintf("server.%d=127.0.0.1:%d:%d", k+1, o.ports[3*k], o.ports[3*k+1]))
 	}
-	if clientPort {
+	if openClientPort {
 		lines = append(lines, fmt.Sprintf("clientPort=%d", o.ports[3*i+2]), "clientPortAddress=127.0.0.1")
 	}
 	cfg := filepath.Join(dir, "zoo.cfg")
@@ -113,14 +113,14 @@ func (o *oldEnsemble) shut(i int) {
 	o.restart(i, false)
 }
 
-func (o *oldEnsemble) restart(i int, clientPort bool) {
+func (o *oldEnsemble) restart(i int, openClientPort bool) {
 	o.Helper()
 	was := o.broadcasts(i)
 	if err := o.running[i].Signal(syscall.SIGTERM); err != nil {
 		o.Fatal(err)
 	}
 	<-o.running[i].Exited()
-	o.start(i, clientPort)
+	o.start(i, openClientPort)
 	wait.Until(o.T, fmt.Sprintf("old server %d comes back", i+1), func() bool { return o.broadcasts(i) > was })
 }
 

@@ -17,7 +17,7 @@ import (
 func TestCompaction_ThirtyDaysLeaveFewFiles(t *testing.T) {
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	k := &run{Options: Options{Retention: keep, Scheduler: true}, m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
+	k := &run{Options: Options{Retention: keep, Continuous: true}, m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
 	m, limit, written, rewritten := k.m, 0, int64(0), int64(0)
 	for range 40 * 24 * time.Hour / every {
 		now, written = now.Add(every), written+logBytes

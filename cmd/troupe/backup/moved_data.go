@@ -102,7 +102,7 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	r := znode.NewRestorer(zookeeper.SessionPassword)
 	old.Tree.Sessions(func(id wire.SessionID, s schema.Session, _ int) { r.OpenSession(id, s.Timeout) })
 	for path, z := range old.Tree.All() {
-		r.ChangeInsert(path, z)
+		r.Insert(path, z)
 		if at := time.UnixMilli(z.Mtime); isClientZnode(path, z) && at.After(made) {
 			made = at
 		}

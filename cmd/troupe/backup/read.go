@@ -44,8 +44,8 @@ type scan struct {
 	do func(path string, z *schema.Znode)
 }
 
-// ChangeInsert implements zookeeper.Tree.
-func (s *scan) ChangeInsert(path string, z *schema.Znode) bool {
+// Insert implements zookeeper.Tree.
+func (s *scan) Insert(path string, z *schema.Znode) bool {
 	s.do(path, z)
 	return true
 }

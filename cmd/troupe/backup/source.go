@@ -70,7 +70,7 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	}
 	scheme, credential, _ := strings.Cut(cmp.Or(o.Auth, "ip"), ":")
 	s := &source{cfg: cfg, host: a.Address, auth: strings.TrimSpace(scheme + " " + credential), ticket: o.KerberosHeader, certificate: o.TLS}
-	if o.Scheduler {
+	if o.Continuous {
 		s.checkTimeout = dialTimeout
 	}
 	if ip := net.ParseIP(s.host); s.host == "" || ip != nil && ip.IsUnspecified() {

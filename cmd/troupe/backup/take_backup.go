@@ -21,9 +21,9 @@ type Options struct {
 	Destination string // the directory
 	// Store, if not nil, is used instead of Destination.
 	Store *Store
-	// Scheduler means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
+	// Continuous means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
 	// and a long log triggers a new snapshot.
-	Scheduler     bool
+	Continuous    bool
 	ForceSnapshot bool          // copy a snapshot even if the log since the last backup would do
 	Retention     time.Duration // retention period; 0 keeps everything
 	// OtherServers are the configurations of other servers of the ensemble.
@@ -263,7 +263,7 @@ func (t *run) publish() error {
 // not merged, so that earlier releases can read them.
 func (t *run) compactAndClean() {
 	var err error
-	if t.Scheduler || !t.dir.exclusive() {
+	if t.Continuous || !t.dir.exclusive() {
 		t.done.MergedLogs, err = t.m.compact(t.dir)
 	}
 	if err == nil { // otherwise t.m may differ from what is published
@@ -280,7 +280,7 @@ const minReplayBytes = 512 << 20
 // snapshotDue reports whether it is time for another snapshot, so that old files can be removed, or that a restore stays fast.
 func (t *run) snapshotDue(now time.Time) bool {
 	newest := len(t.m.Snapshots) - 1
-	if s := &t.m.Snapshots[newest]; t.Scheduler {
+	if s := &t.m.Snapshots[newest]; t.Continuous {
 		if logged := t.m.bytes(s.Zxid, t.m.Zxid) - s.Bytes; logged == 0 || logged > max(minReplayBytes, 2*s.Bytes) {
 			return logged > 0
 		}

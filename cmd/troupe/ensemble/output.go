@@ -88,10 +88,10 @@ func tail(path string) string {
 	if err != nil {
 		return err.Error()
 	}
-	stopChildren, err := io.ReadAll(io.NewSectionReader(f, max(0, info.Size()-tailBytes), tailBytes))
+	end, err := io.ReadAll(io.NewSectionReader(f, max(0, info.Size()-tailBytes), tailBytes))
 	if err != nil {
 		return err.Error()
 	}
-	lines := strings.Split(strings.TrimSpace(string(stopChildren)), "\n")
+	lines := strings.Split(strings.TrimSpace(string(end)), "\n")
 	return "  " + strings.Join(lines[max(0, len(lines)-tailLines):], "\n  ")
 }

@@ -171,7 +171,7 @@ func (r *reloader) checkCertificates(now time.Time) {
 	state.ReloadErr = errors.Join(r.refused, refused)
 	r.facts.CredentialStatus.Store(&state)
 	reported := make(map[string]time.Time)
-	for _, e := range state.ExpiringCertificate {
+	for _, e := range state.Expiring {
 		text := e.String()
 		if reported[text] = r.reported[text]; now.Sub(reported[text]) < repeatExpiry {
 			continue

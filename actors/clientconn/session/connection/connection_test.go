@@ -29,9 +29,9 @@ func (password) Authenticate(q wire.Request) AuthResult {
 	case "wrong":
 		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: wrong password")}
 	case "slow":
-		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), DelayAuthReply: time.Second}
+		return AuthResult{Reply: &responder.PresetReply{Err: wire.AuthFailed}, CloseReason: because("closed: slow"), Delay: time.Second}
 	case "slow, and may stay":
-		return AuthResult{Reply: &responder.PresetReply{}, DelayAuthReply: time.Second}
+		return AuthResult{Reply: &responder.PresetReply{}, Delay: time.Second}
 	case "stranger":
 		return AuthResult{CloseReason: because("closed: stranger")}
 	default:

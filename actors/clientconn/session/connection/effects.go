@@ -85,8 +85,8 @@ type Authenticator interface {
 
 // AuthResult is the result of an authentication attempt.
 type AuthResult struct {
-	IDs            []wire.ID              // the authenticated identities
-	Reply          *responder.PresetReply // nil: the connection ends without an answer
-	CloseReason    *CloseReason           // why the connection is closed; nil if it stays open
-	DelayAuthReply time.Duration          // time before the answer; other requests wait meanwhile
+	IDs         []wire.ID              // the authenticated identities
+	Reply       *responder.PresetReply // nil: the connection ends without an answer
+	CloseReason *CloseReason           // why the connection is closed; nil if it stays open
+	Delay       time.Duration          // time before the answer; other requests wait meanwhile
 }

@@ -112,7 +112,7 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 // mustWait reports whether a request has to wait for an earlier sync, dry run or delayed authentication. Syncs do not
 // wait for each other.
 func (c *Conn) mustWait(f *Frame) bool {
-	if c.authResult != nil && c.authResult.DelayAuthReply > 0 {
+	if c.authResult != nil && c.authResult.Delay > 0 {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())
@@ -232,13 +232,13 @@ func (c *Conn) authenticate(f *Frame) time.Duration {
 	}
 	p := c.identifier.Authenticate(f.Request)
 	c.authResult = &p
-	return p.DelayAuthReply
+	return p.Delay
 }
 
 // AuthDelayElapsed handles the end of a DelayAuthReply.
 func (c *Conn) AuthDelayElapsed(do []Effect) []Effect {
 	if c.authResult != nil {
-		c.authResult.DelayAuthReply = 0
+		c.authResult.Delay = 0
 	}
 	return c.routeQueued(do)
 }

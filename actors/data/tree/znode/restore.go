@@ -18,7 +18,7 @@ type Restorer struct {
 	t        *Tree
 	password func(wire.SessionID) []byte
 
-	parent     slab.NodeID // cache: the parent of the last znode passed to ChangeInsert
+	parent     slab.NodeID // cache: the parent of the last znode passed to Insert
 	parentPath string
 }
 
@@ -33,8 +33,8 @@ func (r *Restorer) Lookup(path string) *schema.Znode {
 	return z
 }
 
-// ChangeInsert creates a znode, replacing any existing one at that path. It returns false if the parent does not exist.
-func (r *Restorer) ChangeInsert(path string, z *schema.Znode) bool {
+// Insert creates a znode, replacing any existing one at that path. It returns false if the parent does not exist.
+func (r *Restorer) Insert(path string, z *schema.Znode) bool {
 	if IsBuiltIn(path) {
 		r.Replace(path, z)
 		return true
@@ -48,7 +48,7 @@ func (r *Restorer) ChangeInsert(path string, z *schema.Znode) bool {
 	}
 	if r.t.nodes.Child(r.parent, name) != 0 {
 		r.Remove(path, func(string, *schema.Znode) {})
-		return r.ChangeInsert(path, z)
+		return r.Insert(path, z)
 	}
 	r.t.insertBelow(r.parent, path, name, z, Digest(path, z))
 	return true

@@ -20,7 +20,7 @@ func put(t *testing.T, r *Restorer, path string, z schema.Znode) {
 	if z.ACL == nil {
 		z.ACL = &wire.OpenACL
 	}
-	if !r.ChangeInsert(path, &z) {
+	if !r.Insert(path, &z) {
 		t.Fatalf("%s has no parent", path)
 	}
 }
@@ -104,7 +104,7 @@ func TestRestorer_ToleratesFuzzySnapshot(t *testing.T) {
 	if slices.Sort(gone); !slices.Equal(gone, []string{"/a", "/a/b", "/a/c"}) || r.MissingOwners() != nil || r.Lookup("/a") != nil {
 		t.Errorf("removed %q, missing owners %v, want the whole subtree and none", gone, r.MissingOwners())
 	}
-	if r.Remove(systemPath, nil); r.Lookup(systemPath) == nil || r.ChangeInsert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
+	if r.Remove(systemPath, nil); r.Lookup(systemPath) == nil || r.Insert("/a/b", &schema.Znode{ACL: &wire.OpenACL}) {
 		t.Error("a built-in znode was deleted, or a znode was created without a parent")
 	}
 }
