@@ -321,7 +321,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "backup")
 	first, second, third := configOf(e.Servers[0]), configOf(e.Servers[1]), configOf(e.Servers[2])
 	expect(t, 1, "does not belong to another server", "backup", first, first, "--to", to)
-	expect(t, 0, "This comes from server 2. Before it were asked: server 1: ", "backup", first, second, third, "--to", to)
+	expect(t, 0, "Copied from server 2, after these servers failed: server 1: ", "backup", first, second, third, "--to", to)
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }
 

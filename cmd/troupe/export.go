@@ -95,7 +95,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 	}
 	fmt.Fprintf(out, "%s: %d znodes and %d sessions at zxid %v.\n", e.SnapshotPath, e.Nodes, e.Sessions, e.Zxid)
 	if _, err := os.Stat(filepath.Join(dir, "myid")); err != nil && len(cfg.Servers) > 0 {
-		fmt.Fprintf(out, "To start an ensemble member on this export, write its server id to %s.\n", filepath.Join(dir, "myid"))
+		fmt.Fprintf(out, "A server of an ensemble does not start there without its number in %s.\n", filepath.Join(dir, "myid"))
 	}
 	if e.UnresumableSessions > 0 {
 		fmt.Fprintf(out, "%d sessions will expire, because Apache ZooKeeper derives session passwords from session ids; their clients get new sessions.\n", e.UnresumableSessions)
@@ -104,7 +104,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 		fmt.Fprintf(out, "There are %d TTL nodes: start the server with -Dzookeeper.extendedTypesEnabled=true, or it deletes them.\n", e.TTLNodes)
 	}
 	if e.Containers > 0 {
-		fmt.Fprintf(out, "There are %d container znodes, which ZooKeeper 3.4 deletes.\n", e.Containers)
+		fmt.Fprintf(out, "There are %d containers: a server of 3.4 deletes them.\n", e.Containers)
 	}
 	return nil
 }

@@ -187,7 +187,7 @@ func TestServer_RefusesToShareADataDirectory(t *testing.T) {
 	t.Parallel()
 	s := foreground(t)
 	path := write(t, "dataDir="+filepath.Join(s.Dir, "data"), "clientPort=0", "clientPortAddress=127.0.0.1")
-	expect(t, 1, fmt.Sprintf("process %d: stop that one", s.Pid()), "server", path)
+	expect(t, 1, fmt.Sprintf("process %d: stop that server", s.Pid()), "server", path)
 	if err := s.WaitServing(wait.WithTimeout(t, testTimeout)); err != nil {
 		t.Fatal(err)
 	}

@@ -139,7 +139,7 @@ func warnOfRestored(errs io.Writer, done *backup.RestoreResult) {
 }
 
 func printRestoredTime(out io.Writer, done *backup.RestoreResult) {
-	if fmt.Fprintf(out, "The restored state is as of %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
+	if fmt.Fprintf(out, "They are as they were at %s.", done.Time.Local().Format(timeLayout)); done.EndsBeforeTarget {
 		fmt.Fprint(out, " The backup has nothing later.")
 	}
 	if fmt.Fprintln(out); done.DigestVerified {
@@ -194,7 +194,7 @@ func restore(cfg *config.Config, path string, from *backup.Store, at backup.Reco
 
 func printAside(out io.Writer, dirs []string) {
 	for _, dir := range dirs {
-		fmt.Fprintf(out, "The previous data are in %s; remove that directory when you no longer need it.\n", dir)
+		fmt.Fprintf(out, "What was there is in %s; remove it when you don't need it any more.\n", dir)
 	}
 }
 

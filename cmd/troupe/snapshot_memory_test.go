@@ -51,7 +51,7 @@ func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
 	if a, err := http.DefaultClient.Do(q); err == nil { // the connection may end before the answer is read
 		text, _ := io.ReadAll(a.Body)
 		_ = a.Body.Close()
-		if a.StatusCode == http.StatusOK || !strings.Contains(string(text), "no room") {
+		if a.StatusCode == http.StatusOK || !strings.Contains(string(text), "does not fit in memory") {
 			t.Errorf("got %d %s, want a refusal for lack of memory", a.StatusCode, text)
 		}
 	}

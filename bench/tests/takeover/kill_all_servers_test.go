@@ -28,7 +28,7 @@ func TestTakeover_SurvivesKillOfAllNewServers(t *testing.T) {
 
 // rejoined matches the log of a server that has rejoined the old leader as a voter, possibly after another snapshot,
 // and is about to request the reconfiguration.
-var rejoined = regexp.MustCompile(`(?s)asked to take over.*(acknowledges the old ensemble's writes|following the old ensemble)`)
+var rejoined = regexp.MustCompile(`(?s)takeover requested.*(acknowledges the old ensemble's writes|following the old ensemble)`)
 
 func killAll(t *testing.T, size int, after time.Duration) {
 	o := newOldEnsemble(t, "3.9.6", size)
