@@ -35,7 +35,7 @@ func with(l peermsg.Lineage, changes ...func(*peermsg.Lineage)) peermsg.Lineage 
 	return l
 }
 
-func TestCompareLineage_BothSidesAgree(t *testing.T) {
+func TestCompareLineage_TwoServersReachTheSameSplitBrainVerdict(t *testing.T) {
 	serve := func(l *peermsg.Lineage) {
 		l.History, l.Serving, l.Leading = l.History.AppendAfter(l.LastZxid, peermsg.Tenure{First: 2, Number: 22}), true, true
 	}

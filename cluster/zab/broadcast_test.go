@@ -61,9 +61,9 @@ func TestLeader_Ack_CommitsWithoutItsOwnDisk(t *testing.T) {
 	}
 }
 
-// TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing: a learner is told that a record is committed once only its
+// TestLeader_SendsEarlyCommitToAFollowerWhoseOwnAckCompletesTheQuorum: a learner is told that a record is committed once only its
 // own copy is missing from a quorum, and not earlier.
-func TestLeader_SendsCommitWhenOnlyTheFollowersAckIsMissing(t *testing.T) {
+func TestLeader_SendsEarlyCommitToAFollowerWhoseOwnAckCompletesTheQuorum(t *testing.T) {
 	p, z := history(5, 5), wire.MakeZxid(2, 1)
 	for _, voters := range []int{3, 5} {
 		r := lead(t, voters, p)

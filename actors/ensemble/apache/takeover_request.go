@@ -79,7 +79,7 @@ func RequestTakeover(ctx context.Context, interrupt <-chan struct{}, dataDir str
 		select {
 		case <-ctx.Done():
 			if os.Remove(request) == nil { // the server has not begun
-				return 0, errors.New("the server has not picked up the request")
+				return 0, errors.New("the server has not read the takeover request: check that it is running, and see its log")
 			}
 			return 0, ErrInProgress
 		case <-interrupt:

@@ -163,7 +163,7 @@ func (in *inbound) check(b *remote.MessageBatch) error {
 		case e.Target < 0 || int(e.Target) >= len(b.Targets) || b.Targets[e.Target].GetId() != quorumID:
 			return errors.New("another target")
 		case b.Targets[e.Target].Address != nameOf(in.n.o.Self):
-			return fmt.Errorf("this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
+			return fmt.Errorf("wrong server at this address: this is %s, not %q: %s", nameOf(in.n.o.Self), clip(b.Targets[e.Target].Address),
 				in.n.myidHint("compare the addresses of the servers, and their myid files", "addresses have changed, and ensemble.servers must list the current ones"))
 		case !in.accepted && len(e.MessageData) > peermsg.MaxHelloBytes+16:
 			return errors.New("too long for a hello")

@@ -109,7 +109,7 @@ func (r *Repairer) Repair(ctx context.Context, damage error) error {
 		r.Metrics.SetUnavailableReason(status)
 		if why != said || time.Since(saidAt) > logInterval {
 			said, saidAt = why, time.Now()
-			r.Log.Warn().Str("code", "disk_repair_waiting").Str("reason", status.Text).Msg("this server is unavailable until a healthy quorum confirms its repair")
+			r.Log.Warn().Str("code", "disk_repair_waiting").Str("reason", status.Text).Msg("this server has damaged data, and waits for a healthy quorum of its peers before it repairs itself")
 		}
 		if err := sleep(ctx, askInterval); err != nil {
 			return err
