@@ -3,6 +3,7 @@ package snapshot
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,19 +32,24 @@ func TestExport_KeepsItsIteratorOnlyWhileItIsRead(t *testing.T) {
 				t.Fatalf("got %q, %v; want %q", chunk, err, want)
 			}
 		}
+		parked := func() map[*Export]parkedIterator {
+			s.parked.mu.Lock()
+			defer s.parked.mu.Unlock()
+			return maps.Clone(s.parked.all)
+		}
 		next("value 0")
-		first := s.parked.all[e].Iterator
-		if next("value 1"); first == nil || s.parked.all[e].Iterator != first {
+		first := parked()[e].Iterator
+		if next("value 1"); first == nil || parked()[e].Iterator != first {
 			t.Error("the second chunk was read with a new iterator, want that of the first")
 		}
 		time.Sleep(2 * maxParked)
 		synctest.Wait()
-		if n := len(s.parked.all); n != 0 {
+		if n := len(parked()); n != 0 {
 			t.Errorf("a stalled export keeps %d iterators, want 0", n)
 		}
 		next("value 2")
-		if err := s.Close(); err != nil || len(s.parked.all) != 0 {
-			t.Errorf("Close = %v, and leaves %d iterators; want nil and 0", err, len(s.parked.all))
+		if err := s.Close(); err != nil || len(parked()) != 0 {
+			t.Errorf("Close = %v, and leaves %d iterators; want nil and 0", err, len(parked()))
 		}
 		time.Sleep(2 * time.Second) // LevelDB's memory pool drains for a second after Close
 	})

@@ -192,7 +192,7 @@ func TestLog_ReadIsConsistentDuringAppendTruncateAndTrim(t *testing.T) {
 		return err
 	})
 	readers(func() error { _, err := l.EpochEnds(l.TrimmedZxid()); return err })
-	readers(func() error { return l.Trim(l.CommittedZxid() - min(l.CommittedZxid(), 300)) })
+	readers(func() error { return l.Trim(max(l.CommittedZxid(), 300) - 300) })
 	rnd := rand.New(rand.NewSource(1))
 	for z := wire.Zxid(1); z <= last; {
 		es := disktest.RandomEntries(rnd, z, 1+rnd.Intn(20), 50)
