@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestAlerts_PassPromtoolTests: the alert rules fire when they should, and not otherwise, as Prometheus's own tool says. It is beside the binary
-// that TROUPE_PROMETHEUS names, or in the PATH.
+// Prometheus's promtool confirms that the alert rules fire when they should, and not otherwise. The test looks for
+// promtool next to the binary that TROUPE_PROMETHEUS names, or in the PATH.
 func TestAlerts_PassPromtoolTests(t *testing.T) {
 	tool := filepath.Join(filepath.Dir(os.Getenv("TROUPE_PROMETHEUS")), "promtool")
 	if os.Getenv("TROUPE_PROMETHEUS") == "" {
@@ -32,7 +32,8 @@ func TestAlerts_EachRuleHasAFiringTest(t *testing.T) {
 	}
 }
 
-// Releases of the same name in different namespaces have the same job.
+// Helm releases of the same name in different namespaces have the same Prometheus job label, so every query must filter
+// by namespace.
 func TestDashboard_EveryQuerySelectsOneNamespace(t *testing.T) {
 	dashboard := readFile(t, "chart/monitoring/dashboard.json")
 	selectors, scoped := strings.Count(dashboard, `job=\"$job\"`), strings.Count(dashboard, `job=\"$job\",namespace=\"$namespace\"`)

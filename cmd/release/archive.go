@@ -16,7 +16,7 @@ import (
 //go:embed zkEnv.sh
 var zkEnv []byte
 
-// tree writes files into a tar archive, all with the same time.
+// tree writes files into a tar archive, all with the same modification time.
 type tree struct {
 	w   *tar.Writer
 	at  time.Time
@@ -33,7 +33,7 @@ func (t *tree) add(h tar.Header, content []byte) {
 	}
 }
 
-// dir adds a directory that belongs to a user and to the group root.
+// dir adds a directory owned by the given user id and by the group root.
 func (t *tree) dir(name string, mode int64, user int) {
 	t.add(tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: mode, Uid: user}, nil)
 }
@@ -42,7 +42,7 @@ func (t *tree) file(name string, mode int64, content []byte) {
 	t.add(tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode}, content)
 }
 
-// copy adds the content of a file.
+// copy adds the local file at the path in from to the archive, under the given name.
 func (t *tree) copy(name, from string) {
 	content, err := os.ReadFile(from)
 	if err != nil && t.err == nil {

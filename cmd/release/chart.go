@@ -22,7 +22,7 @@ func (r *release) deployments() error {
 		r.save("troupe-"+r.version+"-compose.yaml", func(w io.Writer) error { return r.versioned(w, "compose.yaml") }))
 }
 
-// versioned copies a file with the release's version in it.
+// versioned copies a file to w, replacing versionPlaceholder with the release's version.
 func (r *release) versioned(w io.Writer, file string) error {
 	text, err := os.ReadFile(file)
 	if err == nil {

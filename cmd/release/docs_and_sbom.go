@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// generatedFiles maps the release's files that the binary prints to the arguments that print them.
+// generatedFiles maps each generated file of a release to the troupe arguments that print its content.
 var generatedFiles = map[string][]string{
 	"troupe.1":    {"man"},
 	"LICENSES":    {"version", "--licenses"},

@@ -18,7 +18,7 @@ import (
 // imageUser is the id of the user zookeeper, as in ZooKeeper's official image.
 const imageUser = 1000
 
-// imageDirs belong to imageUser. The first three are volumes.
+// imageDirs are the image's directories that imageUser owns. The first three are volumes.
 var imageDirs = []string{"data", "datalog", "logs", "conf"}
 
 // shellNames are the names of the image's second binary: a small shell, and the commands that Helm charts call.

@@ -30,7 +30,7 @@ var (
 	keep          = flag.Bool("keep", false, "keep the namespaces")
 )
 
-// timeout is long, since the machine may be busy. No test judges a time.
+// timeout is long, since the machine may be busy. No test asserts on timing.
 const timeout = 6 * time.Minute
 
 // namespace is a test's own namespace, with the Pod Security level restricted. Its release is called zk.
@@ -173,7 +173,7 @@ func (n *namespace) contains(what, got, want string) {
 	}
 }
 
-// refused fails the test unless a command has failed with a text.
+// refused fails the test unless err is an error whose text contains want.
 func (n *namespace) refused(err error, want string) {
 	n.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
@@ -197,10 +197,10 @@ func imageValues(image string) string {
 	return "image.repository=" + image[:i] + ",image.tag=" + image[i+1:]
 }
 
-// smallRequests let several ensembles fit on one node.
+// smallRequests are Helm values with low resource requests, so that several ensembles fit on one node.
 const smallRequests = "resources.requests.cpu=10m,resources.requests.memory=64Mi"
 
-// sets turns values into Helm's flags.
+// sets converts chart values to Helm's command-line flags.
 func sets(values ...string) (flags []string) {
 	for _, v := range values {
 		flags = append(flags, "--set", v)
@@ -226,7 +226,7 @@ func (n *namespace) scale(replicas int) {
 	n.kubectl("scale", "statefulset/zk", fmt.Sprint("--replicas=", replicas))
 }
 
-// start installs a release of some servers, and starts the writer.
+// start installs a Helm release with the given number of replicas, and starts a client that writes continuously.
 func (n *namespace) start(replicas int, values ...string) {
 	n.Helper()
 	n.install(append(values, fmt.Sprint("replicas=", replicas))...)
@@ -234,8 +234,8 @@ func (n *namespace) start(replicas int, values ...string) {
 	n.verify(replicas)
 }
 
-// awaitRollout waits until exactly so many pods exist, all ready and of the newest revision. 'kubectl rollout status' can report
-// success before the controller has seen a change.
+// awaitRollout waits until exactly the given number of pods exist, all ready and of the newest revision. It does not
+// use 'kubectl rollout status', which can report success before the controller has seen a change.
 func (n *namespace) awaitRollout(replicas int) {
 	n.Helper()
 	n.eventually(func() error {
@@ -303,7 +303,7 @@ spec:
 	n.exec("writer", "touch", "/tmp/start")
 }
 
-// checkWrites fails the test unless the writer can write now, and each of some pods has every acknowledged write.
+// checkWrites fails the test unless the writing client can write now, and each named pod has every acknowledged write.
 func (n *namespace) checkWrites(pods ...string) {
 	n.Helper()
 	command := slices.Concat([]string{"/tmp/writer"}, n.writerFlags, []string{"check"})

@@ -55,7 +55,7 @@ func (n *namespace) commit(id string) {
 	n.awaitMembers(3, 3)
 }
 
-// awaitBackup waits until a restore with some flags is possible from the backup of zk-0.
+// awaitBackup waits until the backup of zk-0 can be restored with the given flags.
 func (n *namespace) awaitBackup(flags ...string) {
 	n.Helper()
 	n.eventually(func() error {
@@ -74,7 +74,7 @@ func (n *namespace) exportWith(zxid string) string {
 func TestRestore_FromOnePodsBackup(t *testing.T) {
 	n := newNamespace(t)
 	n.start(3, "backup.every=5s")
-	n.awaitBackup() // it begins with a snapshot, and has no earlier states
+	n.awaitBackup() // the backup cannot restore states before its first snapshot
 	zxid := n.loseZnode()
 	archive := n.exportWith(zxid)
 
@@ -164,7 +164,7 @@ func TestRestore_OfASubtreeAndIntoANewReleaseWithALogVolume(t *testing.T) {
 	n.commit(id)
 }
 
-func TestRestore_ThatFailsAtTheStartCanBeGivenUp(t *testing.T) {
+func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1, "backup.every=5s")
 	n.awaitBackup()

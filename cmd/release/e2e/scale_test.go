@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The DNS cache still has the list of one pod when the new pods start.
+// When the new pods start, the DNS cache still lists only the first pod.
 func TestScale_FromOneServerAndRollBack(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1)
@@ -62,7 +62,7 @@ func TestScale_HelmChangesReplicasAfterKubectl(t *testing.T) {
 	n.awaitMembers(2, 1)
 }
 
-// limitPods keeps Kubernetes from creating more than so many pods, until the returned function is called.
+// limitPods limits the number of pods in the namespace, until the returned function is called.
 func (n *namespace) limitPods(pods int) (lift func()) {
 	n.kubectl("create", "quota", "pods", fmt.Sprint("--hard=pods=", pods))
 	n.awaitOutput(fmt.Sprint(pods), "get", "quota/pods", "-o", "jsonpath={.status.hard.pods}")
@@ -88,7 +88,7 @@ func TestScale_FirstPodWithAnEmptyDiskDoesNotBootstrap(t *testing.T) {
 	n.awaitMembers(3, 3)
 }
 
-func TestScale_DownBeforeTheBootstrap(t *testing.T) {
+func TestScale_DownBeforeBootstrapStillFormsEnsemble(t *testing.T) {
 	n := newNamespace(t)
 	lift := n.limitPods(1)
 	n.install()

@@ -30,7 +30,7 @@ func newIssuer(n *namespace) *issuer {
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0)}}
 }
 
-// issue writes a certificate that expires at a time.
+// issue writes a certificate with the given expiry time.
 func (i *issuer) issue(expiry time.Time) {
 	encode := func(kind string) func([]byte, error) string {
 		return func(der []byte, err error) string {

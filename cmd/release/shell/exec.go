@@ -14,8 +14,8 @@ import (
 // first process, so that it receives signals.
 type execSites map[syntax.Pos]bool
 
-// findExecSites skips subshells, pipelines, background jobs and functions, which other shells may run in a child
-// process.
+// findExecSites returns the exec calls in a script that may replace the shell's process. It skips subshells, pipelines,
+// background jobs and functions, which other shells may run in a child process.
 func findExecSites(file *syntax.File) execSites {
 	p := execSites{}
 	syntax.Walk(file, func(n syntax.Node) bool {
@@ -36,7 +36,7 @@ func findExecSites(file *syntax.File) execSites {
 	return p
 }
 
-// call is an interp.CallHandlerFunc.
+// call is an interp.CallHandlerFunc that replaces the shell's process if the command is one of these exec calls.
 func (p execSites) call(ctx context.Context, args []string) ([]string, error) {
 	here := interp.HandlerCtx(ctx)
 	if len(args) < 2 || args[0] != "exec" || !p[here.Pos] || here.Stdin != os.Stdin || here.Stdout != os.Stdout || here.Stderr != os.Stderr {
@@ -49,7 +49,7 @@ func (p execSites) call(ctx context.Context, args []string) ([]string, error) {
 	return args, nil
 }
 
-// exported returns the variables that programs get.
+// exported returns the shell's exported variables as an environment for a program.
 func exported(all expand.Environ) []string {
 	last := map[string]string{}
 	for name, v := range all.Each {

@@ -12,7 +12,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// options reads options with one dash, such as -in FILE. Those in flags have no value; the first other word is the command.
+// options parses single-dash options, such as -in FILE, into a map. The options listed in flags take no value. A word
+// that is not an option is stored under the key "command".
 func options(args []string, flags ...string) map[string]string {
 	given := map[string]string{}
 	for i := 0; i < len(args); i++ {

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// tools are the commands, by name. They return an error for the exit status 1.
+// tools maps command names to their implementations. If one returns an error, the exit status is 1.
 var tools = map[string]func(args []string) error{
 	"cat": cat, "cp": cp, "grep": grep, "hostname": hostname, "ls": ls, "mkdir": mkdir, "rm": rm, "sleep": sleep, "touch": touch,
 	"curl": curl, "openssl": openssl, "keytool": keytool, "tar": tarCommand, "test": test,

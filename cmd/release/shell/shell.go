@@ -21,8 +21,8 @@ const killTimeout = time.Hour
 
 // invocation is the command line of a shell.
 type invocation struct {
-	set     []string // options as for the command set
-	command bool     // whether the first argument is a script, and not the path of one
+	set     []string // shell options, as arguments for the set builtin
+	command bool     // -c: the first argument is a script's text, not its path
 	args    []string
 }
 

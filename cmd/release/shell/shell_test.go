@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestMain lets the test program be the shell, and its commands: what runs has to be a process of its own.
+// TestMain lets the test binary act as the shell and its commands, because the tests must run them as separate
+// processes.
 func TestMain(m *testing.M) {
 	if name := filepath.Base(os.Args[0]); name == "bash" || tools[name] != nil {
 		main()
@@ -84,7 +85,7 @@ func TestShell_RunsChartScripts(t *testing.T) {
 	}
 }
 
-// TestShell_ExecKeepsTheProcess: what exec runs is the process that was the shell, so it gets the signals of a container.
+// exec replaces the shell's process, so the new program receives the container's signals.
 func TestShell_ExecKeepsTheProcess(t *testing.T) {
 	dir := shells(t)
 	cmd := exec.CommandContext(t.Context(), filepath.Join(dir, "bash"), "-ec", "echo $$; exec bash -c 'echo $$'")

@@ -84,7 +84,8 @@ func addFile(w *tar.Writer, path string) error {
 	return err
 }
 
-// extractArchive writes nothing outside dir, whatever names and links the archive has.
+// extractArchive extracts a tar archive into dir. It writes nothing outside dir, whatever names and links the archive
+// has.
 func extractArchive(in io.Reader, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -126,7 +127,7 @@ func extractFile(root *os.Root, h *tar.Header, content io.Reader) error {
 	return fmt.Errorf("%s is not a file, a directory or a symbolic link", h.Name)
 }
 
-// test is the shell's builtin as a program. 'kubectl cp' runs it without a shell.
+// test implements the test command as a program, because 'kubectl cp' runs it without a shell.
 func test(args []string) error {
 	if shell(append([]string{"-c", `test "$@"`, "test"}, args...)) != 0 {
 		return errQuiet

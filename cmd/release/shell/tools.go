@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// errQuiet is the exit status 1 without a message.
+// errQuiet makes a command exit with status 1 without printing a message.
 var errQuiet = errors.New("")
 
 // split separates single-letter options from the other arguments.
