@@ -25,7 +25,7 @@ const (
 	testSuper = "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // digest of super:test
 )
 
-// jaasLines returns the lines of a zoo.cfg for servers with SASL users.
+// jaasLines returns the zoo.cfg lines that configure SASL users.
 func jaasLines(t *testing.T, more ...string) []string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "jaas.conf")
@@ -78,7 +78,7 @@ func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	editInConsole(t, port)
 	for _, want := range []string{"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=restore\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=shedConnections\tresult=success\n",
 		"user=127.0.0.1,eve(unproven)\tip=127.0.0.1\toperation=shedConnections\tresult=failure\n", "user=127.0.0.1,bob\tip=127.0.0.1\toperation=setData\tznode=/secret\tresult=success\n"} {
-		wait.NoError(t, func() error { // an answer does not wait for the audit log
+		wait.NoError(t, func() error { // the server replies without waiting for the audit log
 			log, err := os.ReadFile(filepath.Join(s.Dir, "data", "zookeeper_audit.log"))
 			if err == nil && !strings.Contains(string(log), want) {
 				err = fmt.Errorf("the audit log lacks %q:\n%s", want, log)
@@ -151,7 +151,7 @@ func TestBackup_SendsNoPasswordToImpostor(t *testing.T) {
 	}
 }
 
-// loaded returns the configuration of a server.
+// loaded loads and returns a server's configuration.
 func loaded(t *testing.T, s *servers.Server) *config.Config {
 	t.Helper()
 	cfg, _, err := config.Load(configOf(s))

@@ -26,7 +26,7 @@ const entrypointName = "docker-entrypoint.sh"
 // containerScripts maps the names of container images' scripts to their replacements.
 var containerScripts map[string]func(s *script, args []string) int
 
-func init() { // a static initializer would be a cycle through asScript
+func init() { // a static initializer would form an initialization cycle through asScript
 	containerScripts = map[string]func(s *script, args []string) int{
 		entrypointName: (*script).entrypoint, "entrypoint.sh": (*script).entrypoint, "run.sh": (*script).entrypoint,
 		"healthcheck.sh": (*script).healthcheck, aclHelperName: (*script).restrictACLs,
@@ -43,7 +43,7 @@ func asScript(program string) func(s *script, args []string) int {
 	return scripts[strings.TrimSuffix(name, ".sh")]
 }
 
-// script is one invocation of the binary as a script.
+// script is one run of the binary in place of a shell script, such as zkServer.sh.
 type script struct {
 	name      string // argv[0]
 	out, errs io.Writer

@@ -22,7 +22,7 @@ import (
 // logLine has the fields of a log line that tests look at.
 type logLine struct{ Level, Message, Text, Error string }
 
-// logLines reads a log, all lines of which have to be JSON. It leaves out a last line that is being written.
+// logLines parses a log file, in which every line must be JSON. It skips an incomplete last line.
 func logLines(t *testing.T, path string) (lines []logLine) {
 	t.Helper()
 	log, err := os.ReadFile(path)
@@ -39,7 +39,8 @@ func logLines(t *testing.T, path string) (lines []logLine) {
 	return lines
 }
 
-// waitLogged waits until a log has a line whose message begins with message, and whose field text contains text.
+// waitLogged waits for a log line whose Message starts with the message argument and whose Text contains the text
+// argument.
 func waitLogged(t *testing.T, path, message, text string) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); ; time.Sleep(5 * time.Millisecond) {
@@ -63,7 +64,7 @@ func signalTo(t *testing.T, pid int, sig syscall.Signal) {
 	}
 }
 
-// The start fails even though another server answers on the port.
+// 'troupe start' fails if another server already listens on the client port, although that server answers probes.
 func TestStart_FailsIfAnotherServerHasThePort(t *testing.T) {
 	t.Parallel()
 	other := foreground(t)
@@ -140,8 +141,7 @@ func TestSignals_ReopenTheLogAndLogGoroutines(t *testing.T) {
 	}
 }
 
-// TestCrash_ReportIsLoggedAtNextStart: after SIGABRT, Go's runtime prints the reason and ends the server. The next start moves that into
-// the log.
+// After SIGABRT, Go's runtime prints a crash report and ends the server. The next start moves the report into the log.
 func TestCrash_ReportIsLoggedAtNextStart(t *testing.T) {
 	t.Parallel()
 	cfg, data := backgroundConfig(t)

@@ -192,8 +192,9 @@ func backupWarnings(done *backup.Result) []string {
 	return all
 }
 
-// loadAsAnyUser reads a zoo.cfg. Other users than the server's cannot read its dataDir and secret files, and do not
-// need them if they have credentials. unread is the error that left those settings out; it may explain a later failure.
+// loadAsAnyUser loads a zoo.cfg even if this OS user cannot read the server's dataDir and secret files, which a user
+// with credentials does not need. In that case it loads only a part of the settings, and returns the error of the full
+// load as unread, because it may explain a later failure.
 func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 	found, _, unread := config.Load(path)
 	if unread == nil {

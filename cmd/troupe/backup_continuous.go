@@ -17,7 +17,7 @@ import (
 	"troupe/cmd/troupe/serverlog"
 )
 
-// runContinuously takes backups until a signal ends it.
+// runContinuously takes a backup at every interval until SIGINT or SIGTERM.
 func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, id *remote.Identity) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -50,7 +50,7 @@ func (f *backupFlags) runContinuously(cmd *cobra.Command, every time.Duration, i
 	}
 	f.options.Continuous = true
 	c.Run(ctx, f.options.Store, func(ctx context.Context) (*backup.Result, error) {
-		if len(f.login.Values) == 0 { // files may have been rotated; a prompt is not repeated
+		if len(f.login.Values) == 0 { // reread credential files, which may be rotated, but do not prompt again
 			if id, err = f.login.Resolve(io.Discard); err != nil {
 				return nil, err
 			}

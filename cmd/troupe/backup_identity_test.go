@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-// The backup's log identifies the ensemble if clients have replaced every znode of its snapshot.
+// If clients have replaced every znode of the backup's snapshot, the backup's log still identifies the ensemble.
 func TestBackup_ContinuesAfterRestoreWithOnlyNewZnodes(t *testing.T) {
 	t.Parallel()
 	s, to := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t)), filepath.Join(t.TempDir(), "backup")

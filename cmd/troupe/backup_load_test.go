@@ -85,7 +85,8 @@ func TestBackup_KeepsAcknowledgedWritesDespiteKills(t *testing.T) {
 	}
 }
 
-// restoreAll restores a backup on all servers, and returns its zxid. They have all writes up to that zxid, and no later one.
+// restoreAll restores a backup on all servers, and returns the restored zxid. It checks that the servers have all
+// writes up to that zxid, and no later one.
 func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string, more ...string) (at wire.Zxid) {
 	t.Helper()
 	if err := e.Kill(); err != nil {
@@ -103,7 +104,7 @@ func restoreAll(t *testing.T, e *servers.Ensemble, l *clients.Load, from string,
 	return at
 }
 
-// backUp takes a backup, and tries again while there is no leader. The test fails if the backup copies all data again.
+// backUp takes a backup, retrying while there is no leader. The test fails if the backup copies a new snapshot.
 func backUp(t *testing.T, s *servers.Server, to string) {
 	t.Helper()
 	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(100 * time.Millisecond) {

@@ -29,7 +29,7 @@ import (
 	"troupe/wire"
 )
 
-// withS3 runs the binary against the store at a URL. The test fails if it prints a credential.
+// withS3 runs the binary against the S3 endpoint at url. The test fails if the binary prints a credential.
 func withS3(t *testing.T, url string, args ...string) (status int, output string) {
 	t.Helper()
 	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)
@@ -68,7 +68,7 @@ func verified(t *testing.T, url, location string) (r backup.Report) {
 	return r
 }
 
-// writer is a continuous backup.
+// writer is a process that takes continuous backups.
 type writer struct {
 	*subprocess.Child
 	metrics string
@@ -132,8 +132,8 @@ func TestS3_BackupAndRestoreWork(t *testing.T) {
 	t.Run("ReleasedBackupIsContinued", func(t *testing.T) { releasedBackup(t, store) })
 }
 
-// competingWriters kills writers and the leader while a tenth of the requests fail, and then destroys all servers.
-// TROUPE_BACKUP_ROUNDS sets the number of kills.
+// competingWriters runs concurrent backup processes, kills them and the leader while a tenth of the S3 requests fail,
+// and then destroys all servers. TROUPE_BACKUP_ROUNDS sets the number of kills.
 func competingWriters(t *testing.T, store *s3test.Server) {
 	const location = "s3://" + s3test.Bucket + "/competing"
 	rounds := 4
@@ -221,7 +221,7 @@ func competingWriters(t *testing.T, store *s3test.Server) {
 	t.Logf("%d kills, %d failed requests, %d backups, %d files", rounds, proxy.Failed.Load(), bytes.Count(text, []byte("backup published")), objects)
 }
 
-// largeBackup needs a multipart upload.
+// largeBackup tests a backup that is large enough to need a multipart upload.
 func largeBackup(t *testing.T, store *s3test.Server) {
 	const location = "s3://" + s3test.Bucket + "/large/백업 1"
 	s := foreground(t, adminPort(t), "admin.serverAddress=127.0.0.1")
@@ -242,7 +242,7 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	expectS3(t, store.URL, 0, "1 transactions were added", "backup", configOf(s), "--to", location)
 	proxy.IgnoreConditions.Store(false)
 	proxy.FailPercent.Store(40)
-	wait.NoError(t, func() error { // a failed request is an error, and never damage
+	wait.NoError(t, func() error { // a failed S3 request must not be reported as a damaged backup
 		status, out := withS3(t, proxy.URL, "backup", "verify", location)
 		if strings.Contains(out, "amaged") {
 			t.Fatalf("the output reports damage, want none:\n%s", out)
@@ -264,7 +264,8 @@ func largeBackup(t *testing.T, store *s3test.Server) {
 	expectS3(t, store.URL, 1, "is damaged", "restore", "--from", location, "--dry-run")
 }
 
-// releasedBackup continues a backup of the last release in its directory, and in a bucket to which that was copied.
+// releasedBackup checks that a backup written by the last release can be continued, both in its directory and after it
+// was copied to a bucket.
 func releasedBackup(t *testing.T, store *s3test.Server) {
 	released, dir := servertest.ReleasedBinary(t, "a337e7b8"), filepath.Join(t.TempDir(), "backup")
 	s := startServer(t, servers.ServerSpec{Binary: released, Config: []string{adminPort(t), "admin.serverAddress=127.0.0.1"}})

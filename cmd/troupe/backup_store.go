@@ -21,7 +21,7 @@ func (f *storeFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.InstanceMetadata, "s3-instance-metadata", false, "take credentials from EC2's instance metadata service if the environment has none")
 }
 
-// open returns the backup at a location, with progress on errs if that is a terminal.
+// open opens the backup in a directory or at an S3 URL. If errs is a terminal, the store shows its progress there.
 func (f *storeFlags) open(ctx context.Context, location string, errs io.Writer) (*backup.Store, error) {
 	store, err := backup.Open(ctx, location, f.Options)
 	if err != nil {

@@ -277,7 +277,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Servers: 3, Binary: binary(t)})
 	useSeparateAddresses(t, e)
-	add := func(path string) wire.Zxid { // the server that was ended before may have been the leader
+	add := func(path string) wire.Zxid { // waits first, since the server that was just stopped may have been the leader
 		settled(t, e)
 		c := dial(t, optionsOf(e.Servers[2].Addr))
 		create(t, c, path, wire.ModePersistent)
@@ -325,7 +325,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }
 
-// trimTo restarts a server, and removes its log before a zxid.
+// trimTo restarts a server, and removes its WAL before zxid z.
 func trimTo(t *testing.T, s *servers.Server, z wire.Zxid) {
 	t.Helper()
 	if err := s.Kill(); err != nil {

@@ -65,7 +65,7 @@ const (
 type checkReport struct {
 	remote.Result
 	Outcome     string   `json:"outcome"`
-	Damage      string   `json:"damage,omitempty"` // also damage that a start would not notice
+	Damage      string   `json:"damage,omitempty"` // includes damage that a start would not notice
 	Warnings    []string `json:"warnings"`
 	Notes       []string `json:"notes"`
 	NotVerified []string `json:"not_verified"`
@@ -106,7 +106,7 @@ func newCheck() *cobra.Command {
 	return cmd
 }
 
-// check returns the error with which a start would fail.
+// check runs all checks, and returns the error with which the server would fail to start, or nil.
 func (r *checkReport) check(ctx context.Context, c *configFlag, full bool) error {
 	cfg, warnings, err := c.load()
 	serverlog.PrintWarnings(r.errs, warnings)
@@ -126,7 +126,7 @@ func (r *checkReport) checkConfig(ctx context.Context, c *configFlag, cfg *confi
 	if backup.ActivationInProgress(cfg) {
 		r.NotVerified = append(r.NotVerified, "the data files, since the start would first finish an interrupted restore")
 	} else {
-		// Damage in this server's own files is judged below.
+		// ErrDamaged concerns the server's own data files, which checkData examines next.
 		if err := checkOldData(cfg, r.out, r.errs); err != nil && !errors.Is(err, persistence.ErrDamaged) {
 			return err
 		}
@@ -174,7 +174,7 @@ func (r *checkReport) printJSON(ctx context.Context, c *configFlag, full bool) e
 // dataDamaged is the JSON error code for a start that damaged or missing data files would prevent.
 const dataDamaged remote.Code = "DataDamaged"
 
-// paragraphs splits text into its messages, each with its indented lines.
+// paragraphs splits text into messages. An indented line continues the previous message.
 func paragraphs(text string) []string {
 	all := []string{}
 	for line := range strings.Lines(text) {
@@ -202,10 +202,10 @@ func checkDescriptors(cfg *config.Config, sockets int, errs io.Writer) {
 	}
 }
 
-// compareLists prints how the server lines of a zoo.cfg differ from the active membership that the server has stored.
+// compareLists warns about differences between the server.N lines of zoo.cfg and the membership stored on disk.
 func compareLists(cfg *config.Config, errs io.Writer) {
 	differences, err := replica.DiffStoredMembership(cfg)
-	if err != nil { // the server never reads that file, so it would still start
+	if err != nil { // only a warning: the server starts without reading the stored copy
 		fmt.Fprintf(errs, "warning: cannot read the stored membership: %v\n", err)
 	}
 	for _, d := range differences {
@@ -235,7 +235,8 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	return err
 }
 
-// checkCopied warns if the server would be unavailable because it holds a copy of an ensemble that has not handed over.
+// checkCopied warns if the server would be unavailable because its data were copied from an Apache ZooKeeper ensemble
+// and the takeover has not completed.
 func checkCopied(cfg *config.Config, errs io.Writer) error {
 	copied, err := replica.CheckTakeoverIncomplete(cfg, unlocked.New().Options())
 	if copied {
@@ -244,7 +245,8 @@ func checkCopied(cfg *config.Config, errs io.Writer) error {
 	return err
 }
 
-// usable returns an error if a directory cannot be created or written.
+// usable returns an error if dir cannot be created or written. The key argument is the zoo.cfg key to name in the
+// error.
 func usable(key, dir string) error {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)

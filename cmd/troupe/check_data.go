@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// startBytes is what a start writes besides the recovery: the pid file, the watermark and the first records.
+	// startBytes is the disk space that a starting server needs in addition to what recovery writes: for the pid file,
+	// the watermark and the first WAL records.
 	startBytes = 12 << 10
 	// lowBytes is the free space below which a server can't begin another log segment and write a checkpoint.
 	lowBytes = 64 << 20
 )
 
-// checkData recovers the data as a start does, in a read-only view.
+// checkData runs the server's startup recovery on a read-only view of the data files.
 func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	v, err := replica.Verify(cfg, full)
 	if err != nil {
@@ -52,7 +53,8 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
 }
 
-// checkSpace compares the free space with what the recovery has written to the view, by directory.
+// checkSpace checks that each data directory has enough free space for a start. The written map has the bytes that the
+// simulated recovery wrote, by directory.
 func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) error {
 	return datadir.ForEachDir(cfg, func(key, dir string) error {
 		free, err := persistence.FreeBytes(dir)

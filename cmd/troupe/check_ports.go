@@ -19,13 +19,13 @@ import (
 
 // listenAddress is an address at which a server listens.
 type listenAddress struct {
-	name     string // the key, for messages
+	name     string // the zoo.cfg key, for messages
 	host     string
 	port     int
-	optional bool // the server starts without it
+	optional bool // the server starts even if it cannot listen here
 }
 
-// listenAddresses returns the addresses in the order in which a start opens them.
+// listenAddresses returns the addresses that the server listens on, in the order in which it opens them.
 func listenAddresses(cfg *config.Config) (all []listenAddress) {
 	add := func(on bool, a listenAddress) {
 		if on && a.port != 0 {
@@ -67,7 +67,8 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 			if running && (who == "" || strings.HasPrefix(who, fmt.Sprintf("process %d ", own))) {
 				continue
 			}
-			// The server that this one is about to replace will have stopped by then.
+			// Only warn if the port's owner is unknown, or is an Apache ZooKeeper or ClickHouse, which will be stopped
+			// before Troupe replaces it.
 			certain = who != "" && !strings.Contains(who, "Apache ZooKeeper") && !strings.Contains(who, "clickhouse")
 			problem = fmt.Sprintf("%s %d is taken%s: stop that process before the start, or choose another port", a.name, a.port, strings.TrimSuffix(" by "+who, " by "))
 		}
@@ -84,7 +85,8 @@ func (r *checkReport) checkPorts(ctx context.Context, cfg *config.Config) error 
 	return nil
 }
 
-// inUse reports whether another socket has the address. It holds the port for a moment at most, which a starting server waits for.
+// inUse reports whether another socket is bound to the address. It binds the port only briefly, and a server that
+// starts at the same moment waits for the port.
 func inUse(ctx context.Context, a listenAddress) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

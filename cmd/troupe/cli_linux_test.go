@@ -16,7 +16,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-func TestCLI_CreateParentsAndDu(t *testing.T) {
+func TestCLI_CreateMakesParentsAndDuSumsSubtrees(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")
 	cli := func(status int, want string, args ...string) {

@@ -47,7 +47,8 @@ func TestCompare_PipelinesReads(t *testing.T) {
 	}
 }
 
-// slowProxy returns the address of a proxy that delays each chunk of the server's replies. delays counts the chunks.
+// slowProxy returns the address of a proxy that delays each chunk of the server's replies, and a counter of the delayed
+// chunks.
 func slowProxy(t *testing.T, to string, by time.Duration) (addr string, delays *atomic.Int64) {
 	t.Helper()
 	delays = new(atomic.Int64)

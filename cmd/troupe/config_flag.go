@@ -27,7 +27,7 @@ func (c *configFlag) bindPort(cmd *cobra.Command) {
 	c.port = cmd.Flags().Int("port", defaultPort, "the client port, if no zoo.cfg is given")
 }
 
-// checkPort checks the port on the command line.
+// checkPort returns a usage error if --port is out of range, or is combined with a zoo.cfg.
 func (c *configFlag) checkPort() error {
 	switch {
 	case c.port == nil || *c.port == defaultPort:
@@ -40,14 +40,14 @@ func (c *configFlag) checkPort() error {
 	return nil
 }
 
-// setPort sets the port of a server without a zoo.cfg.
+// setPort applies --port to cfg if no zoo.cfg was given.
 func (c *configFlag) setPort(cfg *config.Config) {
 	if c.port != nil && c.path == "" {
 		cfg.ClientPort = *c.port
 	}
 }
 
-// bind adds the zoo.cfg to a command, as --config or as an argument.
+// bind makes cmd accept the path of a zoo.cfg, as --config or as an argument.
 func (c *configFlag) bind(cmd *cobra.Command) {
 	cmd.Use += " [zoo.cfg]"
 	cmd.Flags().StringVarP(&c.path, "config", "c", "", "the zoo.cfg, by default $TROUPE_CONFIG; without one: 127.0.0.1:2181, data in ./troupe-data")

@@ -48,9 +48,9 @@ const debugExample = `  troupe debug zoo.cfg
   troupe debug --admin https://zoo1:8080 --tls-ca ca.pem --auth digest:super --to incident.tar.gz`
 
 const (
-	// collectTimeout is how long a server may take for one file of the bundle, besides the time of a CPU profile.
+	// collectTimeout limits fetching one file of the support bundle. The duration of a CPU profile is added to it.
 	collectTimeout = 10 * time.Second
-	// logTail is how much of a log file the bundle has.
+	// logTail is how many bytes from the end of a log file go into the support bundle.
 	logTail = 4 << 20
 )
 
@@ -110,7 +110,8 @@ func (b *bundle) add(name string, content []byte, err error) {
 	}
 }
 
-// writeBundle creates the file first, so that a wrong path fails before the profiles are taken.
+// writeBundle collects a support bundle and writes it to a new file. It creates the file first, so that a wrong path
+// fails before the slow profiling begins.
 func (t *target) writeBundle(ctx context.Context, to string, profile time.Duration) (*bundle, error) {
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -129,7 +130,8 @@ func (t *target) writeBundle(ctx context.Context, to string, profile time.Durati
 	return b, nil
 }
 
-// collect fills the bundle. It returns why no server has reported the members, if none has.
+// collect adds the local files and each member's diagnostics to the bundle. It returns an error if no server reports
+// the ensemble's members.
 func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) error {
 	if t.cfg != nil {
 		b.addLocal(t.file.path, t.cfg)
@@ -163,7 +165,8 @@ func (t *target) collect(ctx context.Context, b *bundle, profile time.Duration) 
 	return nil
 }
 
-// addLocal adds what is on this machine's disk, which is all there is of a server that has crashed.
+// addLocal adds the redacted zoo.cfg and the log files from this machine's disk. For a crashed server, nothing else is
+// available.
 func (b *bundle) addLocal(path string, cfg *config.Config) {
 	if path != "" {
 		text, err := config.RedactedText(path)
@@ -177,7 +180,7 @@ func (b *bundle) addLocal(path string, cfg *config.Config) {
 	}
 }
 
-// readTail returns the whole lines in the last bytes of a file.
+// readTail returns up to size bytes from the end of a file, without a partial first line.
 func readTail(path string, size int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -196,7 +199,8 @@ func readTail(path string, size int64) ([]byte, error) {
 	return tail, err
 }
 
-// addAdmin adds what a member's admin server tells. It returns an error if the server cannot be reached.
+// addAdmin adds the status, metrics, log and profiles from a member's admin server to the bundle. It returns an error
+// if the server cannot be reached.
 func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.Admin, profile time.Duration) error {
 	public := [][2]string{{"health.json", "/health"}, {"readyz.txt", "/readyz"}, {"metrics.txt", "/metrics"}}
 	for _, command := range []string{"configuration", "servers", "server_stats", "environment", "connections", "watch_summary"} {
@@ -219,7 +223,7 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.Admin, 
 		body, err := admin.Fetch(ctx, http.MethodGet, "/debug/"+one[1])
 		cancel()
 		if code := remote.CodeOf(err); err != nil && (code == remote.AuthFailed || code == remote.NoAuth) {
-			b.add(dir+"log and profiles", nil, err) // the other routes would refuse, too
+			b.add(dir+"log and profiles", nil, err) // the other /debug routes would refuse the credentials, too
 			break
 		}
 		b.add(dir+one[0], body, err)
@@ -227,7 +231,7 @@ func (b *bundle) addAdmin(ctx context.Context, dir string, admin *remote.Admin, 
 	return nil
 }
 
-// addWords adds what a member's client port tells.
+// addWords adds a member's responses to four-letter words, such as srvr and mntr, to the bundle.
 func (t *target) addWords(ctx context.Context, b *bundle, dir, addr string) {
 	if addr == "" {
 		return

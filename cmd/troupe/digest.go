@@ -61,7 +61,8 @@ func newDigest() *cobra.Command {
 	return cmd
 }
 
-// digestLine returns the superDigest line for the super user, or the ACL id for any other user. user is name:password.
+// digestLine hashes credentials of the form name:password. It returns the superDigest line for the user "super", and
+// the ACL id for any other user.
 func digestLine(user, algorithm string) string {
 	ids, _ := (&authn.Settings{DigestAlg: algorithm}).Authenticate("digest", []byte(user)) // cannot fail: the digest scheme accepts every user
 	if strings.HasPrefix(user, "super:") {

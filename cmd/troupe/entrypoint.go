@@ -86,7 +86,8 @@ func (s *script) prepare(command []string) error {
 // is ready.
 const aclHelperName = "troupe-close-tree"
 
-// startACLHelper starts that helper as a child process, because this process becomes the server.
+// startACLHelper starts a child process that restricts the root ACL once the server is ready. A goroutine would not
+// survive the exec with which this process becomes the server.
 func (s *script) startACLHelper(set *container.Setup) error {
 	program, err := os.Executable()
 	if err != nil {

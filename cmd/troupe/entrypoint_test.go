@@ -17,7 +17,7 @@ import (
 	"troupe/bench/servers"
 )
 
-// nobody is a user without rights, like the one that Kubernetes gives a container.
+// nobody is the id of an unprivileged user, like the one that Kubernetes gives a container.
 const nobody = 65534
 
 // pod holds the directories and environment of a simulated container whose scripts are links to the binary.

@@ -16,7 +16,7 @@ type exitStatus int
 
 func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// classify gives a code to the errors that any command may return.
+// classify attaches the error code for --json output to usage errors and configuration errors.
 func classify(err error) error {
 	if _, usage := errors.AsType[*usageError](err); usage {
 		return remote.WithCode(remote.Usage, err)
@@ -27,7 +27,8 @@ func classify(err error) error {
 	return err
 }
 
-// wantsJSON reports whether a command's error has to be printed as JSON. If parsing has failed at an earlier flag, --json is not set yet.
+// wantsJSON reports whether a command's error has to be printed as JSON. It also searches args, because flag parsing
+// may have failed before it reached --json.
 func wantsJSON(cmd *cobra.Command, args []string) bool {
 	f := cmd.Flags().Lookup("json")
 	return f != nil && (f.Value.String() == "true" || cmd.Name() != "cli" && slices.Contains(args, "--json"))

@@ -14,12 +14,12 @@ import (
 	"troupe/wire"
 )
 
-// exportSubtree writes a subtree as text to a file, or to out if file is "" or "-".
+// exportSubtree writes the subtree at root as text to the named file, or to out if the name is "" or "-".
 func exportSubtree(ctx context.Context, conn *subtree.Conn, root, file string, versions bool, out, errs io.Writer) error {
 	count, changed, began := 0, 0, conn.Zxid()
 	meter := progress.New(errs)
 	write := func(to io.Writer) error {
-		if progress.New(to) != nil { // the text itself goes to the terminal
+		if progress.New(to) != nil { // no progress meter if the exported text goes to the terminal
 			meter = nil
 		}
 		meter.Start("Exporting", 0, "znodes")

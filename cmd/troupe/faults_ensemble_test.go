@@ -48,7 +48,7 @@ func startHurt(t *testing.T) *faultyEnsemble {
 	return e
 }
 
-// create sends a create with data of its own. The test fails if it is refused.
+// create sends a create request with unique data. The test fails if the server refuses it.
 func (e *faultyEnsemble) create(path string, mode wire.CreateMode) *clients.Entry {
 	e.Helper()
 	entry, err := e.writer.Do(wait.WithTimeout(e.T, testTimeout), &wire.Create{Kind: wire.OpCreate, Path: path, Data: []byte(rand.Text()), ACL: wire.OpenACL, Mode: mode})

@@ -60,7 +60,8 @@ func TestFileCopy_StartsConsistentOrIsRefused(t *testing.T) {
 	}
 }
 
-// tryCopies starts copies of a server to which a client writes values of this size.
+// tryCopies repeatedly copies a server's files while a client writes values of the given size, and starts a server on
+// each copy.
 func tryCopies(t *testing.T, rounds, size int) {
 	program := binary(t)
 	s := foreground(t, "admin.enableServer=false", "snapCount=500")

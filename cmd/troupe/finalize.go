@@ -30,7 +30,8 @@ type operation struct {
 	asJSON bool
 }
 
-// bind makes cmd run do, which returns its result as a line and as a JSON object.
+// bind adds the shared flags to cmd, and makes cmd call the do function with the target's admin API. That function
+// returns its result both as a line of text and as a value for --json.
 func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.Admin) (line string, result any, err error)) *cobra.Command {
 	o.target.bind(cmd)
 	cmd.Flags().DurationVar(&o.wait, "wait", 30*time.Second, "how long the command may take")
@@ -59,7 +60,8 @@ func (o *operation) bind(cmd *cobra.Command, do func(context.Context, *remote.Ad
 	return cmd
 }
 
-// post runs a command. A follower decides by the leader's last report, which is up to a second old, so a refusal is final only after that.
+// post sends an admin command by HTTP POST, and retries it for about two seconds if a precondition fails. A follower
+// checks preconditions against the leader's last health report, which may be a second old.
 func post(ctx context.Context, admin *remote.Admin, command string, answer any) error {
 	const tries = 10
 	for n := 1; ; n++ {
@@ -90,7 +92,7 @@ func finalize(ctx context.Context, admin *remote.Admin) (string, any, error) {
 		if err != nil && !requested {
 			return "", nil, err
 		}
-		if answer.OK = answer.Done; answer.Done { // after an error the request may still commit, so the command goes on asking
+		if answer.OK = answer.Done; answer.Done { // keep polling even after an error: the request may still commit
 			return fmt.Sprintf("the upgrade is finalized: cluster version %d", answer.ClusterVersion), answer, nil
 		}
 		if !pause(ctx) {

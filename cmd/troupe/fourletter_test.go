@@ -12,8 +12,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestServer_AnswersEveryFourLetterWord sends every word to a server that has a client. The answers may count
-// connections of earlier words, which the server has not closed yet.
+// TestServer_AnswersEveryFourLetterWord sends every four-letter word to a server that has one client. Connection counts
+// in the replies may include connections of earlier words that the server has not closed yet.
 func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "maxSessionTimeout=600000") // so that no ping is counted

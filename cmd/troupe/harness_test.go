@@ -19,9 +19,9 @@ import (
 // failure.
 const (
 	testTimeout = time.Minute // the longest time that a test waits
-	// longSession is the longest timeout that a server grants by default.
+	// longSession is the longest session timeout that a server grants by default.
 	longSession = 40 * time.Second
-	// longPeerTimeout keeps the leader through a stall. A server that exits is still noticed at once.
+	// longPeerTimeout prevents an election when the leader stalls. A server that exits is still noticed at once.
 	longPeerTimeout = "peerTimeout=10000"
 )
 
@@ -131,7 +131,8 @@ func optionsOf(addrs ...string) client.Options {
 	return client.Options{Servers: addrs, SessionTimeout: longSession, ConnectTimeout: testTimeout}
 }
 
-// abandon lets a session expire after a short timeout, which is set only now so that it cannot expire while in use.
+// abandon abandons a session so that it expires after the given timeout. The short timeout is set only now, so that the
+// session cannot expire while the test still uses it.
 func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 	t.Helper()
 	c.Abandon()
@@ -145,7 +146,7 @@ func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 	}
 }
 
-// caughtUp runs 'troupe backup' until it does not warn that the server was too slow to catch up with its leader.
+// caughtUp repeats 'troupe backup' until the command no longer warns that the server failed to sync with its leader.
 func caughtUp(t *testing.T, args ...string) (status int, out, errs string) {
 	t.Helper()
 	wait.NoError(t, func() error {

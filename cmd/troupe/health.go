@@ -38,7 +38,7 @@ const healthExample = `  troupe ensemble health zoo.cfg
   troupe ensemble health --server zoo1:2181,zoo2:2181,zoo3:2181 --json
   troupe ensemble health zoo.cfg --can-stop self --wait 5m && troupe restart zoo.cfg`
 
-// exitDegraded is the exit status for a degraded ensemble. 2 is taken by a wrong command line.
+// exitDegraded is the exit status for a degraded ensemble. Status 2 is reserved for usage errors.
 const exitDegraded = exitStatus(3)
 
 // healthResult is the output of 'troupe ensemble health --json'.
@@ -85,7 +85,8 @@ func newHealth() *cobra.Command {
 	return cmd
 }
 
-// awaitHealth asks until the answer is good or the time is over, and at least once. canStop is the value of --can-stop.
+// awaitHealth polls until the ensemble is healthy or, with --can-stop, until that server is safe to stop. It checks at
+// least once, and gives up after the wait duration.
 func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Duration) healthResult {
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -100,8 +101,9 @@ func (t *target) awaitHealth(ctx context.Context, canStop string, wait time.Dura
 	}
 }
 
-// mayPredate reports whether a follower's report may have missed a failure from just before a moment. Leaders of
-// earlier releases report once a second, and not as soon as they lose a member.
+// mayPredate reports whether a follower's health report may be too old to show a failure that happened just before the
+// given time. Leaders of earlier releases publish their report once a second, rather than as soon as they lose a
+// member.
 func mayPredate(r health.Report, moment time.Time) bool {
 	leader, _ := r.Member(r.LeaderID)
 	since := time.Since(moment)
@@ -140,7 +142,8 @@ func (t *target) checkHealth(ctx context.Context, canStop string) (r healthResul
 	return r
 }
 
-// reworded returns messages with the key names of a configuration file: see config.Config.Reword.
+// reworded rewrites messages to use the key names of cfg's file format, ZooKeeper's or ClickHouse Keeper's. See
+// config.Config.WithFileKeyNames.
 func reworded(cfg *config.Config, messages []string) []string {
 	all := make([]string, len(messages))
 	for i, m := range messages {
@@ -149,7 +152,7 @@ func reworded(cfg *config.Config, messages []string) []string {
 	return all
 }
 
-// exit returns the error that stands for the exit status.
+// exit returns the error that makes the command exit with the right status: 0, 1, or 3 for a degraded ensemble.
 func (r healthResult) exit() error {
 	switch {
 	case r.OK:
@@ -226,7 +229,7 @@ func versionOf(m health.Member) string {
 	return fmt.Sprintf("%s/%d", cli.EscapeForTerminal(m.Version), m.MaxClusterVersion)
 }
 
-// clusterVersionLine says which cluster version is active, and where an upgrade stands.
+// clusterVersionLine returns a line with the active cluster version and the state of any pending upgrade.
 func clusterVersionLine(r health.Report) string {
 	if r.ClusterVersion == 0 {
 		return "cluster version: unknown"

@@ -23,7 +23,7 @@ func commandJSON[T any](t *testing.T, wantStatus int, args ...string) (result T)
 	return result
 }
 
-func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
+func TestHealth_TracksFailuresAndRefusesUnsafeStop(t *testing.T) {
 	t.Parallel()
 	e := startEnsemble(t, servers.EnsembleSpec{Binary: binary(t), Servers: 3, Config: []string{"admin.enableServer=false"}})
 	timeout := testTimeout.String()
@@ -79,7 +79,7 @@ func TestHealth_FollowsTheEnsembleAndGuardsTheQuorum(t *testing.T) {
 	}
 }
 
-func TestHealth_RouteAnswersByStatus(t *testing.T) {
+func TestHealth_HTTPStatusReflectsEnsembleHealth(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
 	foreground(t, "admin.serverAddress=127.0.0.1", port)

@@ -15,7 +15,7 @@ import (
 // Limits on the search results, so that they fit on a screen or two.
 const (
 	maxSections = 6
-	maxRelated  = 3 // below the help of a command
+	maxRelated  = 3 // related sections listed below a command's help
 	maxSettings = 6
 	maxExcerpt  = 240 // characters
 )
@@ -88,7 +88,7 @@ func sectionList(title string, hits []manual.SearchHit, n int) string {
 	return b.String()
 }
 
-// effects has the prefix for the description of a key that does not work as in ZooKeeper.
+// effects has the labels that help prints before the description of a zoo.cfg key that Troupe ignores or refuses.
 var effects = map[config.KeySupport]string{config.Ignored: "no effect: ", config.Refused: "refuses the start: it "}
 
 // matchingSettings formats the keys whose name or description has all words of the query, as Markdown. Matches in the name come

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// closingPort returns the address of a port that answers srvr with a text, and closes all other connections without a word.
+// closingPort returns the address of a listener that replies to srvr with the given answer, and silently closes all
+// other connections.
 func closingPort(t *testing.T, answer string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -55,7 +56,7 @@ func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
 	}
 }
 
-// TestRestore_TellsOperatorToStopARunningServer: a restore says to stop the server, and not what a second server would have to do.
+// If a server is running, the error of 'troupe restore' says to stop it, rather than to use another dataDir.
 func TestRestore_TellsOperatorToStopARunningServer(t *testing.T) {
 	cfg := configOf(foreground(t))
 	status, _, errs := do("restore", cfg, "--from", t.TempDir(), "--replace")

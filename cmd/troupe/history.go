@@ -120,7 +120,7 @@ func readHistory(cmd *cobra.Command, flags *storeFlags, dirs []string, q history
 	return history.ReadBackup(store, q)
 }
 
-// parseTime parses a flag's time. It does nothing if the flag is not set.
+// parseTime parses the value of a time flag and stores the result. An empty value is ignored.
 func parseTime(text string, to *time.Time) (err error) {
 	if text != "" {
 		*to, err = backup.ParseTime(text)

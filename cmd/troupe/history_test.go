@@ -117,7 +117,7 @@ func TestLog_ReadsDataMovedAsideByRestore(t *testing.T) {
 	}
 }
 
-// TestLog_ShowsSessionExpiry: if a session expires, its ephemerals have the operation expireSession.
+// When a session expires, 'troupe log' shows the deletion of its ephemeral znodes as the operation expireSession.
 func TestLog_ShowsSessionExpiry(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false", "tickTime=100", "maxSessionTimeout=40000")

@@ -106,7 +106,7 @@ func readExport(file string, stdin io.Reader, meter *progress.Meter) (nodes []su
 	return nodes, nil
 }
 
-// moveNodes puts another path in place of the lowest znode that all nodes are at or below.
+// moveNodes rewrites the paths of the nodes, replacing their deepest common ancestor with the given path.
 func moveNodes(nodes []subtree.Node, to string) {
 	top := nodes[0].Path
 	for _, n := range nodes {

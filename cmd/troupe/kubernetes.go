@@ -29,7 +29,7 @@ const (
 
 const sizeCheckInterval = 10 * time.Second
 
-// chartPod is the start of a server in a pod of the Helm chart.
+// chartPod holds what the entrypoint knows about its pod while it starts a server of the Helm chart.
 type chartPod struct {
 	*script
 	name   string // name of the StatefulSet
@@ -37,7 +37,8 @@ type chartPod struct {
 	apiErr error // why the StatefulSet could not be read
 }
 
-// openChartPod overrides the variables that only the Kubernetes API knows. It returns nil outside the chart's pods.
+// openChartPod reads the StatefulSet's current size and the generated quorum secret from the Kubernetes API, and adds
+// them to env. It returns nil if this process does not run in a pod of the Helm chart.
 func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	p := &chartPod{script: s, name: os.Getenv(statefulSetVariable)}
 	if p.name == "" {
@@ -46,7 +47,8 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	ctx, size := context.Background(), os.Getenv(sizeVariable)
 	var api *kube.Client
 	if api, p.apiErr = kube.InCluster(kube.ServiceAccountDir); p.apiErr == nil {
-		// With a stale size of 1, an empty server would bootstrap alone. On a node that has just booted, the API is reachable only later.
+		// If the chart's size of 1 is stale, an empty server would bootstrap a separate ensemble. So wait for the API,
+		// which may not be reachable yet on a node that has just booted.
 		var timeout time.Duration
 		if _, err := os.Stat(filepath.Join(podDataDir(), "troupe")); err != nil && size == "1" {
 			timeout = 2 * time.Minute
@@ -67,7 +69,7 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	if _, err := os.Stat(os.Getenv(fileVariable)); secret == "" || err == nil {
 		return p, nil
 	}
-	// The kubelet mounts the generated value only a minute later.
+	// Get the quorum secret through the API, because the kubelet takes about a minute to mount a generated Secret.
 	var value []byte
 	err := p.apiErr
 	if err == nil {
@@ -107,7 +109,7 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 			return
 		}
 		set, err := api.StatefulSet(ctx, name)
-		again := changed // a Helm rollback changes the size only for a moment
+		again := changed // act only if seen twice: a Helm rollback changes the size briefly
 		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != size; changed && again {
 			fmt.Fprintf(log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", size, set.Spec.Replicas)
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
@@ -170,7 +172,7 @@ func (s *script) preStop([]string) int {
 	return 0
 }
 
-// podServer returns the operations on the container's server.
+// podServer returns the callbacks with which the preStop hook queries and controls this container's server.
 func podServer(hostname, configPath string, log io.Writer) kube.Server {
 	return kube.Server{
 		Hostname: hostname,

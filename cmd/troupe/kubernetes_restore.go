@@ -31,7 +31,7 @@ StatefulSet has the annotation troupe/restore=ID.`
 
 var resolvedZxid = regexp.MustCompile(`zxid (0x[0-9a-f]+)`)
 
-// stageRestore is the image's restore.sh.
+// stageRestore implements the container image's restore.sh, which exports backups and stages or cancels restores.
 func (s *script) stageRestore(args []string) int {
 	var err error
 	switch {
@@ -61,7 +61,8 @@ func (s *script) stageRestore(args []string) int {
 	return 0
 }
 
-// refuseWhileCommitted keeps the annotation of an earlier restore from committing the next one in a single pod.
+// refuseWhileCommitted returns an error if the StatefulSet still has the annotation that committed an earlier restore.
+// That annotation could otherwise trigger the newly staged restore in this pod alone.
 func (s *script) refuseWhileCommitted() error {
 	name := os.Getenv(statefulSetVariable)
 	api, err := kube.InCluster(kube.ServiceAccountDir)
@@ -132,7 +133,7 @@ func (s *script) stage(dir kube.StagingDir, args []string, archive io.Reader) (e
 	return nil
 }
 
-// restoreStaged carries out the pod's staged restore if the StatefulSet's annotation commits it.
+// restoreStaged runs the restore that was staged in this pod, if the StatefulSet's restore annotation has its id.
 func (p *chartPod) restoreStaged(setup *container.Setup) error {
 	if _, err := os.Stat(backupVolume + "/restore"); err == nil {
 		fmt.Fprintf(p.errs, "troupe: warning: %s/restore is ignored, and nothing is restored from it: see Restore in 'troupe help kubernetes'\n", backupVolume)

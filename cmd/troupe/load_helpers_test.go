@@ -11,10 +11,10 @@ import (
 	"troupe/wire/client"
 )
 
-// laterACL has an entry that the released version refuses.
+// laterACL is an ACL with an IPv6 entry, which the released version refuses.
 var laterACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}, wire.OpenACL...)
 
-// startLoad starts writers, whose sessions last until the end of the test.
+// startLoad starts clients that write continuously. Their sessions last until the end of the test.
 func startLoad(t *testing.T, o clients.Options) *clients.Load {
 	t.Helper()
 	o.Root, o.ThinkTime = "/w", time.Millisecond // leaves some CPU time for starting servers
@@ -26,7 +26,7 @@ func startLoad(t *testing.T, o clients.Options) *clients.Load {
 	return l
 }
 
-// stopLoad ends the writing. The sessions go on.
+// stopLoad stops the clients' writes, but keeps their sessions open.
 func stopLoad(t *testing.T, l *clients.Load) {
 	t.Helper()
 	if err := l.Stop(); err != nil {

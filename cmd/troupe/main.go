@@ -43,7 +43,7 @@ List the pages of the manual, or search it:
 
 Exit status: 0 success, 1 failure, 2 invalid command line.`
 
-// groupOther is the id of the last group of commands.
+// groupOther is the id and title of the last group of commands in 'troupe --help'.
 const groupOther = "Other commands:"
 
 func main() {
@@ -71,7 +71,7 @@ func run(args []string, out, errs io.Writer) int {
 		return 1
 	}
 	err = classify(config.ExplainPermission(err))
-	if remote.CodeOf(err) != remote.Usage { // usage texts call every configuration file zoo.cfg
+	if remote.CodeOf(err) != remote.Usage { // usage errors keep ZooKeeper's terms, even for a Keeper configuration
 		err = withConfigKeyNames(cmd, err)
 	}
 	if wantsJSON(cmd, args) {
@@ -135,7 +135,7 @@ func knownCommand(root *cobra.Command, args []string) error {
 		return nil
 	}
 	err := fmt.Errorf("there is no command %q", args[0])
-	root.SuggestionsMinimumDistance = max(1, min(2, len(args[0])/2)) // any two words of three letters are similar otherwise
+	root.SuggestionsMinimumDistance = max(1, min(2, len(args[0])/2)) // else all short words would be similar
 	if similar := root.SuggestionsFor(args[0]); len(similar) > 0 {
 		err = fmt.Errorf("%w; did you mean %s?", err, strings.Join(similar, " or "))
 	}

@@ -164,7 +164,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: s.ClientPort, State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
 		switch {
 		case s.Err == nil:
-		case seen.State == health.Serving || seen.State == health.Lagging: // its client port is out of reach from here, but the leader knows
+		case seen.State == health.Serving || seen.State == health.Lagging: // up, according to the leader
 			m.State = roleOf(seen, false)
 		case errors.Is(s.Err, members.ErrNoPort) && seen.State != health.Down:
 			m.State = "unknown"

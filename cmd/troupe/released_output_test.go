@@ -16,7 +16,7 @@ import (
 // latest is the last released commit.
 const latest = "34b3549"
 
-// TestOutput_KeepsLinesThatScriptsParse: scripts look for what a command prints on the standard output.
+// Scripts parse the standard output of commands, so every line that a release has printed must keep its text.
 func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	t.Parallel()
 	released := printed(t, filepath.Join(servertest.ReleasedSource(t, latest), "cmd", "troupe"))
@@ -32,8 +32,8 @@ func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 	}
 }
 
-// printed returns the texts in the calls of fmt.Fprint, Fprintf and Fprintln that write to a command's standard output, as they
-// are quoted in the source. That output is called out, or comes from OutOrStdout.
+// printed parses the Go files in dir, and returns the string literals of all fmt.Fprint, Fprintf and Fprintln calls
+// that write to a command's standard output: to a writer named out, or to OutOrStdout().
 func printed(t *testing.T, dir string) map[string]bool {
 	t.Helper()
 	texts := make(map[string]bool)

@@ -65,8 +65,8 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 		for i, r := range records {
 			then, now := said[0][i], said[1][i]
 			digest, _, _ := bytes.Cut(then, []byte(" "))
-			// This version refuses more requests as malformed. Its leader writes no record for them, so
-			// the error may differ, but the tree must not change in either version.
+			// The current version rejects more requests as malformed, and its leader never logs them. So the error
+			// codes may differ, but neither version may change the tree.
 			malformed := bytes.Equal(now, fmt.Appendf(nil, "%s %d false", digest, wire.MarshallingError))
 			if !bytes.Equal(then, now) && !malformed {
 				t.Fatalf("seed %d, record %d: the result of %v %q is %s (digest, error, bug), but %s in commit %s", seed, i, r.Op, r.Body, now, then, released)

@@ -113,7 +113,7 @@ func newRestore() *cobra.Command {
 	return cmd
 }
 
-// checkRestore is restore --dry-run. Scripts take the first zxid that it prints. cfg may be nil.
+// checkRestore implements restore --dry-run. Scripts parse the first zxid that it prints. cfg may be nil.
 func checkRestore(cfg *config.Config, from *backup.Store, at backup.RecoveryTarget, out, errs io.Writer) error {
 	done, err := backup.DryRun(cfg, from, at, problemLog(errs))
 	if err != nil {

@@ -86,7 +86,7 @@ func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 	}
 }
 
-// TestRestore_MemberRefusesSnapshotOverHTTP: a member of an ensemble refuses it, and so does a server with admin.restore.enabled=false.
+// An ensemble member refuses a restore over HTTP, and so does a server with admin.restore.enabled=false.
 func TestRestore_MemberRefusesSnapshotOverHTTP(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)

@@ -17,7 +17,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// subtreeRestore is restore --path.
+// subtreeRestore holds the flags of 'troupe restore --path', which restores one subtree into a running ensemble.
 type subtreeRestore struct {
 	path    string
 	apply   bool
@@ -105,8 +105,8 @@ func (r *subtreeRestore) run(cmd *cobra.Command, zooCfg string, store *backup.St
 	return nil
 }
 
-// repeatFlags returns the flags that were given, but for some, as a shell takes them. It leaves out passwords, for which the
-// command then prompts.
+// repeatFlags formats the flags that the user has set, other than those listed in except, for a suggested command line.
+// It omits passwords; the suggested command prompts for them.
 func repeatFlags(cmd *cobra.Command, except ...string) (text string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch list, isList := f.Value.(pflag.SliceValue); {

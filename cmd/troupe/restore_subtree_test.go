@@ -45,7 +45,7 @@ func withoutCounters(text string) string {
 const sampleExport = "subtree/testdata/sample.yaml"
 
 // The deletion comes after the last backup, so the state before it and the highest counters are only in the server's log.
-func TestRestoreSubtree_UndoesTheDeletionThatTheLogNames(t *testing.T) {
+func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, jaasLines(t, adminPort(t), "admin.serverAddress=127.0.0.1", "extendedTypesEnabled=true", testSuper)...)
 	cfg, dir, ctx, c := configOf(s), filepath.Join(t.TempDir(), "backup"), wait.WithTimeout(t, testTimeout), dial(t, optionsOf(s.Addr))
@@ -82,7 +82,7 @@ func TestRestoreSubtree_UndoesTheDeletionThatTheLogNames(t *testing.T) {
 	}
 	expect(t, 0, "There is nothing to write", apply...)
 
-	// Writes between a plan and its command are kept: data, ACLs and deletes.
+	// Changes made between printing the plan and applying it are preserved: data writes, ACL changes and deletes.
 	for _, path := range []string{"/app/config", "/app/key"} {
 		expect(t, 0, "", "cli", "--server", s.Addr, super, "set", path, "before the plan")
 	}
@@ -103,7 +103,7 @@ func TestRestoreSubtree_UndoesTheDeletionThatTheLogNames(t *testing.T) {
 	expect(t, 0, "2 recorded digests match", "backup", "verify", dir)
 }
 
-func TestImport_WritesNothingOfABadFileOrADryRun(t *testing.T) {
+func TestImport_WritesNothingForInvalidFileOrDryRun(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "extendedTypesEnabled=false")
 	good := []string{"/a:", "  acl: world:anyone:cdrwa", "  data: one"}
@@ -144,7 +144,7 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	}
 }
 
-// The commands get no credentials: they use what the zoo.cfg has, also while its own server is down.
+// The commands are given no credentials, so they use those in zoo.cfg, even while that file's server is down.
 func TestBackup_WorksWithTLSAndRequiredSASL(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
@@ -192,7 +192,7 @@ func TestBackup_WorksAsUnprivilegedUser(t *testing.T) {
 		return cmd
 	}
 	var server *exec.Cmd
-	wait.NoError(t, func() error { // the copy is busy while a fork of another test has it open
+	wait.NoError(t, func() error { // retry ETXTBSY: another test's fork may have the copied binary open
 		server = as("server", "zoo.cfg")
 		return server.Start()
 	})

@@ -18,8 +18,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestRestore_ToTimeToleratesClockJump: the clock of a server is a day ahead for one write. A restore to a time after the last write has all
-// of them, and one to a time in between has those up to it.
+// The server's clock is a day ahead during one write. A restore to a time after the last write has all writes, and a
+// restore to an earlier time has exactly the writes up to that time.
 func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 	t.Parallel()
 	program := servertest.FaultsBinary(t)

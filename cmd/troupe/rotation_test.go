@@ -33,7 +33,7 @@ func countInLog(t *testing.T, s *servers.Server, text string) int {
 	return strings.Count(string(log), text)
 }
 
-// logsAfter calls change, and waits until the server's log has a text once more.
+// logsAfter calls change, and waits until the server logs the given text one more time.
 func logsAfter(t *testing.T, s *servers.Server, text string, change func()) {
 	t.Helper()
 	before := countInLog(t, s, text)
@@ -162,7 +162,7 @@ func awaitMetric(t *testing.T, s *servers.Server, line string) {
 	})
 }
 
-func TestRotation_CertificatesInUseAreWatched(t *testing.T) {
+func TestRotation_ChangedCertificateFilesAreReloaded(t *testing.T) {
 	t.Parallel()
 	first, second, dir := certtest.NewCA(t, "first"), certtest.NewCA(t, "second"), t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name) }

@@ -61,5 +61,5 @@ func newServer() *cobra.Command {
 	return cmd
 }
 
-// starterFlag is set by daemon.Launch.
+// starterFlag names the hidden flag with which daemon.Launch passes the server the pipe for reporting readiness.
 const starterFlag = "starter"

@@ -138,7 +138,7 @@ func (k *workClock) run(ctx context.Context, pid int) error {
 	return nil
 }
 
-// ephemeralOwners returns one session per count, with that many ephemerals below /0, /1, and so on.
+// ephemeralOwners opens one session for each element of counts. Session i creates counts[i] ephemeral znodes below /i.
 func ephemeralOwners(ctx context.Context, t *testing.T, addr string, counts []int) (all []*client.Conn) {
 	t.Helper()
 	const together = 1000
@@ -157,7 +157,7 @@ func ephemeralOwners(ctx context.Context, t *testing.T, addr string, counts []in
 	return all
 }
 
-// keepBusy sends requests until ctx ends. It returns an error if one fails or takes longer than slowest.
+// keepBusy sends requests until ctx ends. It returns an error if a request fails or exceeds the time limit.
 func keepBusy(ctx context.Context, clock *workClock, slowest time.Duration, ask func() error) error {
 	for {
 		began := clock.now()

@@ -17,7 +17,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-func TestSharedFlags_EveryCommandThatConnectsHasAll(t *testing.T) {
+func TestSharedFlags_EveryClientCommandHasTLSAndAuthFlags(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		has := func(name string) bool { return cmd.Flag(name) != nil }
@@ -53,7 +53,7 @@ func TestBench_ConnectsWithTLSAndCredentials(t *testing.T) {
 	expect(t, 0, "[zookeeper]", "cli", "--server", s.Addr, "ls", "/")
 }
 
-func TestConfigVariable_IsTheDefaultOfEveryOperatorCommand(t *testing.T) {
+func TestConfigVariable_SuppliesDefaultZooCfgToEveryCommand(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")
 	for _, args := range [][]string{{"log-level"}, {"reload"}, {"ensemble", "health"}, {"ensemble", "health", "--server", s.Addr}} {

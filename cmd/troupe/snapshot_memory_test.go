@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// writeLarge writes a snapshot with so many megabytes of data.
+// writeLarge writes a snapshot with the given number of megabytes of data.
 func writeLarge(w io.Writer, megabytes int) error {
 	data, open := make([]byte, 1<<20), wire.OpenACL
 	return zookeeper.WriteSnapshot(w, &zookeeper.SnapshotContent{Zxid: 1, Nodes: func(yield func(string, *schema.Znode) bool) {

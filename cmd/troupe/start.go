@@ -102,7 +102,7 @@ func (b *startOptions) launch(cfg *config.Config) (daemon.LaunchResult, error) {
 	return daemon.Launch(b.log(cfg), b.wait, args...)
 }
 
-// start starts a server, and reports whether it serves clients.
+// start starts a background server, prints the outcome, and returns an error if the server does not become ready.
 func (b *startOptions) start(cfg *config.Config, out, errs io.Writer) error {
 	logPath := b.log(cfg)
 	fmt.Fprint(out, "Starting troupe ... ")

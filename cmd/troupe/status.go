@@ -91,7 +91,7 @@ func (s *serverStatus) read(ctx context.Context, cfg *config.Config, out io.Writ
 	}
 	what := fmt.Sprintf("process %d runs, but", pid)
 	switch {
-	case errors.Is(err, fs.ErrPermission): // this user may not read the file, but can still ask at the port
+	case errors.Is(err, fs.ErrPermission): // this user cannot read the pid file, but can still probe the client port
 		what = fmt.Sprintf("a server may run on %s, but", cfg.DataDir)
 	case err != nil:
 		return err

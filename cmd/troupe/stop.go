@@ -49,7 +49,8 @@ func newStop() *cobra.Command {
 	return cmd
 }
 
-// quorumGuard warns, or refuses, if stopping a server would cost the quorum.
+// quorumGuard warns if stopping a server would make the ensemble lose its quorum. With --keep-quorum it refuses the
+// stop.
 type quorumGuard struct{ refuse bool }
 
 func (g *quorumGuard) bind(cmd *cobra.Command) {
@@ -62,7 +63,7 @@ func (g *quorumGuard) check(cmd *cobra.Command, c *configFlag) error {
 		return err
 	}
 	if _, running, err := daemon.LiveLockHolder(cfg.DataDir); err != nil || !running || !cfg.Ensemble() && !g.refuse {
-		return nil // stop reports the error
+		return nil // nothing to guard; any error is reported by the stop itself
 	}
 	ctx := cmd.Context()
 	if !g.refuse { // a warning must not hold up the stop of a server that hangs

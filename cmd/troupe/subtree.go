@@ -26,7 +26,8 @@ import (
 	"troupe/wire/client"
 )
 
-// clientFlags say how the commands for subtrees reach a serving ensemble: by --server, or by a member's zoo.cfg.
+// clientFlags select the running ensemble that export, import and restore --path connect to: by --server, or by a
+// member's zoo.cfg.
 type clientFlags struct {
 	server string
 	login  remote.Flags
@@ -41,7 +42,7 @@ func (f *clientFlags) bind(cmd *cobra.Command) {
 	f.login.Bind(cmd)
 }
 
-// dial connects to the ensemble. path is that of the zoo.cfg, or "".
+// dial connects to the ensemble. The path argument names a zoo.cfg, and may be empty.
 func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ *subtree.Conn, err error) {
 	if f.server == "" || path != "" {
 		if f.cfg, _, err = loadAsAnyUser(path); err != nil {
@@ -72,8 +73,8 @@ func (f *clientFlags) dial(ctx context.Context, path string, errs io.Writer) (_ 
 	return conn, nil
 }
 
-// asMember returns the options for the servers of a zoo.cfg. Where the user gives no certificate or SASL user, and the servers
-// require one, those of the zoo.cfg are used.
+// asMember returns client options for connecting to the servers listed in the zoo.cfg. If they require a certificate or
+// a SASL user and none was given, it uses the server's own from the zoo.cfg.
 func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 	cfg, given := f.cfg, f.id.TLS
 	if given != nil && cfg.Secure.Port != 0 {
@@ -99,7 +100,7 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 	case given != nil:
 		return o, nil, &usageError{errors.New("TLS was requested, but the zoo.cfg has no secureClientPort; give the TLS port with --server")}
 	}
-	f.id.TLS = settings // so that Client knows whether a password is sent in clear text
+	f.id.TLS = settings // so that ClientOptions knows whether a password is sent in clear text
 	o, auth = f.id.ClientOptions()
 	f.id.TLS = given
 	for _, member := range backup.MemberConfigs(cfg) {
@@ -114,7 +115,7 @@ func (f *clientFlags) asMember() (o client.Options, auth []string, err error) {
 	return o, auth, err
 }
 
-// znodeFlag returns the path that a flag names, without a slash at its end.
+// znodeFlag validates the znode path given for a flag, and returns it without a trailing slash.
 func znodeFlag(name, value string) (string, error) {
 	if value != "/" {
 		value = strings.TrimSuffix(value, "/")
@@ -170,7 +171,7 @@ func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	return nil
 }
 
-// warnOfClickHouse warns if a plan brings back the metadata of a replicated table.
+// warnOfClickHouse warns if a plan would restore the metadata of a ClickHouse replicated table.
 func warnOfClickHouse(plan *subtree.Plan, errs io.Writer) {
 	if slices.ContainsFunc(plan.Changes, func(c subtree.Change) bool {
 		return (c.Action == subtree.Create || c.Action == subtree.Overwrite) && strings.Contains(c.Path, "/replicas/") && strings.HasSuffix(c.Path, "/log_pointer")

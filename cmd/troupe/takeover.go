@@ -194,7 +194,7 @@ func verifyPortClosed(ctx context.Context, address string) error {
 	if err != nil {
 		return fmt.Errorf("%s could not be checked: %w", address, err)
 	}
-	_ = conn.Close() // nothing was written
+	_ = conn.Close() // the connection was only a probe
 	return fmt.Errorf("%s still accepts clients, whose writes would be lost: restart that server without its clientPort", address)
 }
 

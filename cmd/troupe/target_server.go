@@ -85,7 +85,8 @@ func (c *configFlag) loadFullOrPartial() (*config.Config, error) {
 	return c.loadPartial()
 }
 
-// admin returns the admin API of the target. With --server, that is the first server that serves clients and has one within reach.
+// admin returns a client for the target's admin API. With --server, it asks all listed servers for their health, and
+// uses the one whose report members.FetchHealth prefers.
 func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
 	switch {
 	case t.cfg != nil:
@@ -119,7 +120,7 @@ func (t *target) adminOf(m health.Member) (*remote.Admin, error) {
 	return t.id.AdminAt(u.String())
 }
 
-// isLocal reports whether the target runs on this machine, so that its loopback addresses are ours.
+// isLocal reports whether the target runs on this machine, so that loopback addresses it reports can be dialed.
 func (t *target) isLocal() bool {
 	if t.http != "" {
 		u, err := url.Parse(t.http)
@@ -189,7 +190,7 @@ func (t *target) health(ctx context.Context) (self wire.ServerID, r health.Repor
 	return self, r, err
 }
 
-// ownHealth returns the report of the target itself.
+// ownHealth fetches the health report from the target server only, without asking other members.
 func (t *target) ownHealth(ctx context.Context) (health.Report, error) {
 	if t.server != "" {
 		return members.FetchHealth(ctx, t.id.TLS, t.servers)
@@ -212,12 +213,13 @@ func fetchHealth(ctx context.Context, admin *remote.Admin) (r health.Report, err
 	return r, err
 }
 
-// healthByList asks every member in the zoo.cfg or, with --server, in /zookeeper/config. why is the error of ownHealth.
+// healthByList builds a health report by probing every member listed in zoo.cfg or, with --server, in
+// /zookeeper/config. It is the fallback for ownHealth, whose error is passed as the last argument.
 func (t *target) healthByList(ctx context.Context, why error) (r health.Report, ok bool) {
 	var e *members.Ensemble
 	switch {
 	case t.cfg != nil:
-		if t.cfg.Gather.Enabled() && t.file.path != "" { // the members are on the disk, and may have changed while the command waits
+		if t.cfg.Gather.Enabled() && t.file.path != "" { // reload: a self-managed membership on disk may have changed
 			if now, err := t.file.loadFullOrPartial(); err == nil {
 				t.cfg = now
 			}
@@ -232,7 +234,7 @@ func (t *target) healthByList(ctx context.Context, why error) (r health.Report, 
 		if e, err = members.Open(dial, o, auth); err != nil {
 			return r, false
 		}
-		_ = e.Close(dial) // only the list was needed; an unclosed session expires
+		_ = e.Close(dial) // only the membership was needed; an unclosed session expires
 	default:
 		return r, false
 	}
@@ -271,14 +273,14 @@ func (t *target) peerTLS() func(host string) *tls.Config {
 		if settings, err := tlsserver.PeerClientConfig(t.cfg.Secure.KeyStore, t.cfg.Secure.TrustStore, host); err == nil {
 			return settings
 		}
-		return &tls.Config{ServerName: host} // the handshake fails, and says why
+		return &tls.Config{ServerName: host} // without keys, the handshake fails with an explanatory error
 	}
 }
 
-// pollEvery is the pause between two questions of a command that waits.
+// pollEvery is the polling interval of commands that wait for a condition.
 const pollEvery = 200 * time.Millisecond
 
-// pause waits before the next question. It returns false if the context has ended.
+// pause sleeps for one polling interval. It returns false if the context ends first.
 func pause(ctx context.Context) bool {
 	select {
 	case <-time.After(pollEvery):

@@ -39,7 +39,8 @@ const topExample = `  troupe top zoo.cfg
   troupe top --server zoo1:2181 --sort watches
   troupe top zoo.cfg --json`
 
-// topKeys are the values of --sort. Paths have no cost or memory of their own, and are sorted by the nearest measure.
+// topKeys maps each value of --sort to its sort keys for clients and for paths. Paths have no memory statistic, so
+// --sort memory ranks them by watches.
 var topKeys = map[string]struct {
 	client func(admission.ClientUsage) float64
 	path   func(admission.PathUsage) float64
@@ -52,7 +53,7 @@ var topKeys = map[string]struct {
 	"memory":   {func(u admission.ClientUsage) float64 { return float64(u.Memory) }, func(u admission.PathUsage) float64 { return u.Watches }},
 }
 
-// topResult is the output of 'troupe top --json'. The admin command top has the same servers, clients and paths.
+// topResult is the output of 'troupe top --json'. The response of the admin command "top" has the same fields.
 type topResult struct {
 	remote.Result
 	Servers []serverAnswer          `json:"servers"`
@@ -148,7 +149,7 @@ func redraw(screen *os.File, view []byte) error {
 	return err
 }
 
-// askTimeout limits one round of questions to the members.
+// askTimeout limits running one admin command on all members.
 const askTimeout = 10 * time.Second
 
 // askMembers runs an admin command on all members at once. It fails only if none answers.
@@ -181,12 +182,13 @@ func askMembers[T any](ctx context.Context, t *target, command string) (answers 
 	return answers, servers, err
 }
 
-// collect asks the target, which asks the other members. If the target has no leader, another member may have one.
+// collect fetches the ensemble-wide statistics from the target, which gathers them from the other members. If that
+// fails, as it does when the target has no leader, collect tries the other members.
 func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	ask := func(admin *remote.Admin, err error) error {
-		const spare = 4 // the server ranks paths by all measures at once
+		const spare = 4 // fetch extra rows: the server ranks paths by a combined measure
 		if err != nil {
 			return err
 		}
@@ -194,7 +196,7 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 		return admin.Command(ctx, http.MethodGet, fmt.Sprint("top?limit=", spare*t.limit), &r)
 	}
 	if err = ask(t.admin(ctx)); err != nil {
-		members, _ := t.admins(ctx) // the target's own error says more
+		members, _ := t.admins(ctx) // ignore this error: the target's error is more informative
 		if !slices.ContainsFunc(members, func(m memberAdmin) bool { return ask(m.admin, m.err) == nil }) {
 			return r, err
 		}
@@ -257,7 +259,7 @@ func clientNotes(u admission.ClientUsage) string {
 	return strings.Join(notes, ", ")
 }
 
-// printable quotes a text that a client has chosen if it has characters that a terminal would interpret.
+// printable quotes a client-supplied string if it has characters that a terminal would interpret.
 func printable(s string) string {
 	if strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(s)

@@ -243,8 +243,8 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 	}
 }
 
-// refusesReleased downgrades a server after finalization. It does not start with its data, and without data the other
-// servers refuse it.
+// refusesReleased checks that a server cannot be downgraded after finalization: the released binary does not start on
+// the server's data, and with an empty disk the other servers refuse it.
 func (u *upgrade) refusesReleased(server int) {
 	u.Helper()
 	s := u.Servers[server]

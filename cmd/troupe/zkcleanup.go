@@ -35,8 +35,8 @@ func (s *script) cleanup(args []string) int {
 	return 0
 }
 
-// validCleanupArgs reports whether Apache's PurgeTxnLog accepts the arguments. If not, why is the message that it
-// prints before its usage.
+// validCleanupArgs reports whether Apache's PurgeTxnLog would accept the arguments. If not, it also returns the message
+// that PurgeTxnLog prints before its usage text.
 func validCleanupArgs(args []string) (why string, ok bool) {
 	if len(args) < 3 || len(args) > 4 {
 		return "", false

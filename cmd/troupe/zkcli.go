@@ -25,7 +25,7 @@ func (s *script) cli(args []string) int {
 	connected := &zkCliPreamble{w: out}
 	status := run(append([]string{"cli"}, args...), connected, errs)
 	if status == 0 {
-		connected.greet() // for a command without a result
+		connected.greet() // in case the command has printed nothing
 	}
 	return status
 }

@@ -84,8 +84,8 @@ func (s *script) initialize(args []string) int {
 	return 0
 }
 
-// recreateDirs removes the old directories and creates what the original script does. Only Apache's server reads the
-// file initialize.
+// recreateDirs removes the old data directories, and creates the same files as zkServer-initialize.sh. That includes
+// the marker file "initialize", which only Apache ZooKeeper reads.
 func recreateDirs(dataDir, dataLogDir string, old []string, myID string) error {
 	for _, path := range append(old, filepath.Join(dataDir, "myid"), filepath.Join(dataLogDir, "myid")) {
 		if err := os.RemoveAll(path); err != nil {

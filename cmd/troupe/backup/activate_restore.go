@@ -35,8 +35,8 @@ func exists(path string) bool {
 // ActivationInProgress reports whether a restore has committed and not yet finished its renames.
 func ActivationInProgress(cfg *config.Config) bool { return exists(switchPath(cfg)) }
 
-// switchToStaged activates the staged data, and returns the directories, ending in suffix, to which it moved the
-// previous data. If the first rename fails, nothing has changed.
+// switchToStaged replaces the server's data with the staged data. It moves the previous data aside by appending suffix
+// to the directory names, and returns the new paths. If the first rename fails, nothing has changed.
 func switchToStaged(cfg *config.Config, suffix string) (aside []string, err error) {
 	dirs := dataDirs(cfg)
 	if err := durable.WriteFile(switchPath(cfg), []byte(suffix), 0o600); err != nil {
@@ -76,7 +76,8 @@ func FinishActivation(cfg *config.Config) (aside []string, err error) {
 	return aside, nil
 }
 
-// switchIn performs the outstanding renames in one directory.
+// switchIn performs the remaining renames in one data directory: it moves the old data aside, and the staged data into
+// their place.
 func switchIn(dir, suffix string) error {
 	fresh, used, apache := filepath.Join(dir, staging, "troupe"), filepath.Join(dir, "troupe"), filepath.Join(dir, snapshotDir)
 	if !exists(fresh) {

@@ -114,7 +114,7 @@ func gapped() *Manifest {
 		Logs:      []LogFile{{AfterZxid: 0x10, LastZxid: 0x20, MaxTxnMillis: at(15).UnixMilli(), Time: at(20)}, {AfterZxid: 0x40, LastZxid: 0x60, MaxTxnMillis: at(49).UnixMilli(), Time: at(50)}}}
 }
 
-// TestBaseSnapshot_IsNearestOneWithoutAGap: a restore begins at the nearest snapshot before a zxid. A zxid in a gap of the log is refused.
+// A restore starts from the nearest snapshot before the target zxid. A zxid in a gap of the log is refused.
 func TestBaseSnapshot_IsNearestOneWithoutAGap(t *testing.T) {
 	for z, want := range map[Zxid]string{0xf: "begins at 0x10", 0x10: "0x10", 0x20: "0x10", 0x21: "between 0x20 and 0x40", 0x40: "0x40", 0x4f: "0x40", 0x50: "0x50", 0x60: "0x50", 0x61: "ends at 0x60"} {
 		s, err := gapped().base(z)
@@ -124,7 +124,7 @@ func TestBaseSnapshot_IsNearestOneWithoutAGap(t *testing.T) {
 	}
 }
 
-// TestResolve_FindsLastTransactionUpToTime: the last transaction up to a time is found. Logs are read only if they have transactions before and after it.
+// A target time resolves to the last transaction up to that time. A log file is read only if it spans that time.
 func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 	for clock, want := range map[string]string{"12:08": "the backup begins at", "12:20": "0x20", "12:30": "has no state between", "12:55": "0x60 late"} {
 		when, err := time.Parse("2006-01-02 15:04", "2026-03-01 "+clock)
@@ -153,7 +153,7 @@ func TestResolve_FindsLastTransactionUpToTime(t *testing.T) {
 	}
 }
 
-// TestReplay_VisitsEachTransactionOnce: each transaction is passed on once, with the tree on which it succeeds.
+// Replay passes each transaction to the callback once, together with the tree as it was before the transaction.
 func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
 	var seen []wire.Zxid
 	gaps, err := (&Store{storage: directory("testdata/format2")}).Replay(func(tree *znode.Tree, r *schema.Record) error {
@@ -197,7 +197,7 @@ func TestParse_AcceptsCommonZxidTimeAndDurationFormats(t *testing.T) {
 	}
 }
 
-// TestSource_ExplainsConcurrentSnapshot: if the server is taking another snapshot, the error says so, although the answer has no reason.
+// If the server is taking another snapshot, the error says so, although the server's response gives no reason.
 func TestSource_ExplainsConcurrentSnapshot(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusTooManyRequests)
@@ -243,7 +243,7 @@ func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
 	}
 }
 
-// TestPrune_KeepsFilesWithinRetention: files are kept that are needed for the last 20 minutes, and another snapshot is due after half of that time.
+// With a retention of 20 minutes, the files needed to restore that period are kept, and a new snapshot is due after 10.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
 	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped()}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
@@ -260,7 +260,7 @@ func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
 	}
 }
 
-// TestSource_ReportsUnavailableServer: a server that waits for its ensemble answers with status 200 and an error, which is returned.
+// A server without a quorum responds with status 200 and an error in the body. The source returns that error.
 func TestSource_ReportsUnavailableServer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write([]byte(`{"command": "configuration", "error": "This ZooKeeper instance is not currently serving requests"}`))

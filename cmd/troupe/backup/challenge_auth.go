@@ -9,13 +9,14 @@ import (
 	"troupe/actors/config"
 )
 
-// secret is something that the server's own user can read, and prove to know.
+// secret is a quorum secret or SASL password from the server's configuration. A backup run by the server's OS user
+// authenticates by proving knowledge of it in a challenge-response exchange.
 type secret struct {
 	user string // the SASL user; "" for the quorum secret
 	key  []byte
 }
 
-// secretsOf returns the secrets of a configuration, those with the most rights first.
+// secretsOf returns the quorum secret and the SASL passwords of a configuration, the most privileged first.
 func secretsOf(cfg *config.Config) (all []secret) {
 	const maxUsers = 8 // each costs a request
 	if len(cfg.QuorumSecret) > 0 {
@@ -32,7 +33,8 @@ func secretsOf(cfg *config.Config) (all []secret) {
 	return all
 }
 
-// nextSecret turns to the next secret of the configuration. It returns false if there is none, or the server sends no challenge.
+// nextSecret selects the next untried secret for authentication. It returns false if none is left, or if the server has
+// sent no challenge.
 func (s *source) nextSecret() bool {
 	if s.nonce == "" || s.secretsTried == len(secretsOf(s.cfg)) {
 		return false
@@ -41,8 +43,8 @@ func (s *source) nextSecret() bool {
 	return true
 }
 
-// response returns the Authorization header that answers the server's latest challenge. If that may have expired, the header
-// claims nothing, and the refusal brings a new challenge.
+// response returns the Authorization header that answers the server's latest challenge. If the challenge may have
+// expired, it returns a header without a proof, so that the server refuses the request and sends a new challenge.
 func (s *source) response() string {
 	const maxAge = 10 * time.Second
 	if time.Since(s.nonceTime) > maxAge {

@@ -14,7 +14,7 @@ const (
 	toleratedJump = 1000
 )
 
-// point is a transaction, with its time in milliseconds since 1970.
+// point is the zxid of a transaction and its timestamp in Unix milliseconds.
 type point struct {
 	zxid Zxid
 	time int64
@@ -31,11 +31,11 @@ type point struct {
 // the second group.
 type timeSearch struct {
 	until int64
-	kept  point // the last transaction up to the target; zxid 0 if there is none
+	kept  point // the last transaction up to the target time; zxid 0 if there is none
 
-	begun, end point // first and last of the following transactions after the target; zxid 0 if there are none
-	up         int64 // how far the clock advanced before them
-	back, last point // first and last of the transactions after those that are up to the target again
+	begun, end point // first and last transaction of the second group; zxid 0 if it is empty
+	up         int64 // how far the clock advanced just before the second group
+	back, last point // first and last transaction of the third group
 
 	jump ClockJump // the largest jump seen
 }
@@ -58,8 +58,8 @@ func (j *ClockJump) String() string {
 		j.First, j.Last, form(j.Time), than, are)
 }
 
-// begin starts the search at a snapshot. ahead is how far the snapshot's last timestamp is after the time at which the
-// backup's machine copied it.
+// begin starts the search at a snapshot whose last transaction is p. The second argument is how many milliseconds p's
+// timestamp lies after the time at which the backup's machine copied the snapshot.
 func (c *timeSearch) begin(p point, ahead int64) {
 	if p.time <= c.until {
 		c.kept = p
@@ -68,7 +68,7 @@ func (c *timeSearch) begin(p point, ahead int64) {
 	c.begun, c.end, c.up = p, p, max(ahead, 0)
 }
 
-// add feeds the next transaction.
+// add passes the next transaction in zxid order to the search.
 func (c *timeSearch) add(p point) {
 	switch later := p.time > c.until; {
 	case !later && c.end.zxid == 0:
@@ -87,8 +87,8 @@ func (c *timeSearch) add(p point) {
 	}
 }
 
-// settle decides which group has wrong timestamps, once transactions up to the target have followed later ones. next is
-// the timestamp after both groups.
+// settle resolves a backward clock jump: it decides whether the clock was ahead before the jump or behind after it. The
+// next argument is the timestamp of the first transaction after the affected ones.
 func (c *timeSearch) settle(next int64) {
 	if c.back.zxid == 0 {
 		return
@@ -109,8 +109,8 @@ func (c *timeSearch) note(first, last point, ahead bool, by int64) {
 	}
 }
 
-// finish ends the search. All unseen transactions were committed after next, by the backup machine's clock. It reports
-// whether transactions follow the one found.
+// finish ends the search, and reports whether any transactions follow the one found. The argument is a lower bound, by
+// the backup machine's clock, for the commit time of all transactions that the search has not seen.
 func (c *timeSearch) finish(next int64) (later bool) {
 	c.settle(next)
 	if c.end.zxid == 0 {

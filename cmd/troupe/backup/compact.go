@@ -26,7 +26,7 @@ func (m *Manifest) mergeable() (first, end int) {
 				break
 			}
 		}
-		// A run that is followed by a lower level is still growing.
+		// A run of logs that is followed by a log of a lower merge level may still grow, so it is not merged yet.
 		if closed := end-first == mergeFiles || end < len(m.Logs) && m.Logs[end].MergeLevel >= m.Logs[first].MergeLevel; closed && end-first > 1 {
 			return first, end
 		}
@@ -35,14 +35,14 @@ func (m *Manifest) mergeable() (first, end int) {
 	return 0, 0
 }
 
-// continues reports whether a log may be merged with the one before it.
+// continues reports whether log i may be merged with log i-1.
 func (m *Manifest) continues(i int) bool {
 	before, l := &m.Logs[i-1], &m.Logs[i]
 	return l.AfterZxid == before.LastZxid && l.MergeLevel == before.MergeLevel && !before.Damaged && !l.Damaged &&
 		!slices.ContainsFunc(m.Snapshots, func(s SnapshotFile) bool { return before.AfterZxid < s.Zxid && s.Zxid <= before.LastZxid })
 }
 
-// mergedLog describes the concatenation of logs, without its name and checksum.
+// mergedLog returns the manifest entry for the concatenation of the logs, without a file name and checksum.
 func mergedLog(logs []LogFile) LogFile {
 	merged := logs[len(logs)-1]
 	merged.FileEntry, merged.AfterZxid, merged.MergeLevel = FileEntry{}, logs[0].AfterZxid, merged.MergeLevel+1
@@ -79,7 +79,7 @@ func (m *Manifest) compact(dir storage) (int, error) {
 	merged.FileEntry, err = putFile(dir, m.uniqueName(logName(merged.AfterZxid)), from)
 	from.Close()
 	<-stopped
-	if errors.Is(err, errDamaged) { // publishing fails if another writer has only replaced the file
+	if errors.Is(err, errDamaged) { // mark the log; publishing fails if another writer has merged it away meanwhile
 		failed.Damaged = true
 		if unpublished := m.store(dir); unpublished != nil {
 			return 0, unpublished

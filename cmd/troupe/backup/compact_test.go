@@ -14,7 +14,7 @@ import (
 	"troupe/wire/schema"
 )
 
-func TestCompaction_ThirtyDaysLeaveFewFiles(t *testing.T) {
+func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	const every, keep, logBytes = 20 * time.Second, 30 * 24 * time.Hour, 20 << 10
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	k := &run{Options: Options{Retention: keep, Continuous: true}, m: &Manifest{Zxid: 1, Snapshots: []SnapshotFile{{Zxid: 1, Time: now}}}}
@@ -119,7 +119,7 @@ func TestVerify_FindsDamageAndWrongDigests(t *testing.T) {
 	}
 }
 
-func TestReport_NamesGaps(t *testing.T) {
+func TestReport_ListsGapsBetweenRestorableRanges(t *testing.T) {
 	r := gapped().report(directory("d"), nil)
 	if len(r.Ranges) != 2 || r.Ranges[1].To.Zxid != 0x60 || len(r.Gaps) != 1 || r.Gaps[0].From != r.Ranges[0].To || r.Gaps[0].To != r.Ranges[1].From {
 		t.Errorf("got %+v, want two ranges and the gap between 0x20 and 0x40", r)

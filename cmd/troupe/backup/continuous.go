@@ -11,7 +11,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Scheduler takes a backup at every interval, and never gives up.
+// Scheduler takes a backup at a fixed interval, and retries failed backups indefinitely.
 type Scheduler struct {
 	every time.Duration
 	log   zerolog.Logger
@@ -21,7 +21,7 @@ type Scheduler struct {
 	failures, gaps prometheus.Counter
 }
 
-// NewScheduler returns a Scheduler that does not run yet.
+// NewScheduler returns a Scheduler with the given interval. Call Run to start it.
 func NewScheduler(every time.Duration, log zerolog.Logger) *Scheduler {
 	c := &Scheduler{every: every, log: log, registry: prometheus.NewRegistry(),
 		lastSuccess: prometheus.NewGauge(prometheus.GaugeOpts{Name: "troupe_backup_last_success_timestamp_seconds",
@@ -43,10 +43,11 @@ func (c *Scheduler) Handler() http.Handler {
 	return mux
 }
 
-// Run calls take until ctx ends. After a failure it retries sooner, with a backoff up to the interval.
+// Run calls the take function once per interval until ctx ends. After a failure it retries sooner, with an exponential
+// backoff up to the interval.
 func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Context) (*Result, error)) {
 	c.log.Info().Str("code", "backup_started").Stringer("to", store).Dur("every_ms", c.every).Msg("continuous backup started")
-	if m, err := read(store); err == nil { // so that a restart does not reset the age; take reports any error
+	if m, err := read(store); err == nil { // initialize the metric, so that it survives a restart
 		c.lastSuccess.Set(float64(m.Time.Unix()))
 	}
 	for backoff := time.Second; ; {
@@ -58,7 +59,8 @@ func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Con
 		wait := c.every - rand.N(c.every/10+1) - time.Since(began) // the jitter separates competing writers
 		if err != nil {
 			c.failures.Inc()
-			// A backup that fails late may have copied a snapshot, which must not keep a server busy.
+			// Wait at least as long as the failed attempt took, so that repeated snapshot copies do not keep a server
+			// busy.
 			wait, backoff = max(min(backoff, c.every), min(time.Since(began), c.every)), min(2*backoff, c.every)
 			c.log.Error().Str("code", "backup_failed").Err(err).Dur("retry_ms", wait).Msg("backup failed")
 		} else {

@@ -80,7 +80,7 @@ func digestIn(r *http.Response) string {
 	return strings.TrimPrefix(r.Header.Get("Troupe-Data-Digest"), "0")
 }
 
-// addSnapshot adds a snapshot to the manifest. mark identifies its last transaction, and may be nil.
+// addSnapshot adds a snapshot to the manifest. The mark argument identifies the snapshot's last transaction, or is nil.
 func (t *run) addSnapshot(s SnapshotFile, mark *TxnID) {
 	if mark != nil {
 		s.LastTxnMillis = mark.Time
@@ -119,7 +119,7 @@ func (t *run) fetchTxnID(ctx context.Context, at Zxid) *TxnID {
 type serverLog struct {
 	io.ReadCloser
 	upto   Zxid   // zxid of the last transaction in the response
-	digest string // data digest at upto
+	digest string // data digest after that transaction
 }
 
 // transactions requests the log from one zxid to another, or to its end if to is 0.
@@ -142,7 +142,8 @@ func (t *run) transactions(ctx context.Context, from, to Zxid) (*serverLog, erro
 	return l, nil
 }
 
-// extend copies the transactions after known, the backup's last zxid, from a server whose WAL still has all of them.
+// extend copies all transactions after the backup's last zxid (the known argument) from a server whose WAL still has
+// them.
 func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 	mark := t.m.LastTxn
 	if torn := t.m.checkSizes(t.dir, t.m.last()); unreachable(t.dir, torn) {
@@ -167,9 +168,9 @@ func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 	return t.tryEachServer(ctx, func(ctx context.Context) error { return t.copyLog(ctx, mark, known, began) })
 }
 
-// copyLog copies the transactions after known from one server. It requests the WAL from mark on, a transaction that the
-// backup already has, to prove that both share one history. With mark 5 and known 7, the server must send 5, 6 and 7,
-// and the backup stores what follows.
+// copyLog copies the transactions after the backup's last zxid (the known argument) from one server. To verify that
+// server and backup share one history, it requests the WAL from a transaction that the backup already has (the mark
+// argument). With mark=5 and known=7, the server must send 5, 6 and 7, and the backup stores what follows.
 func (t *run) copyLog(ctx context.Context, mark *TxnID, known Zxid, began time.Time) error {
 	meter(t.dir).Start("Copying the log", 0, progress.UnitBytes)
 	body, err := t.transactions(ctx, mark.Zxid, 0)
@@ -196,7 +197,8 @@ func (t *run) copyLog(ctx context.Context, mark *TxnID, known Zxid, began time.T
 	return t.storeLog(c, upto)
 }
 
-// storeLog writes the transactions that c reads to a new file of the backup. The last one has to be upto.
+// storeLog writes the transactions that c reads to a new log file in the backup. It fails unless the last one has the
+// given zxid.
 func (t *run) storeLog(c *logReader, upto Zxid) error {
 	piece, err := t.upload(logName(c.log.AfterZxid), c)
 	if err == nil && c.log.LastZxid != upto {
@@ -211,8 +213,8 @@ func (t *run) storeLog(c *logReader, upto Zxid) error {
 	return nil
 }
 
-// findTxnID derives a TxnID for a manifest that has none: the latest mzxid and mtime of any znode in the newest
-// snapshot up to known.
+// findTxnID finds a transaction from which to continue a backup whose manifest has no LastTxn. It returns the highest
+// mzxid, with its mtime, in the newest snapshot at or before the given zxid.
 func (m *Manifest) findTxnID(dir storage, known Zxid) (*TxnID, error) {
 	i := len(m.Snapshots) - 1
 	for i > 0 && m.Snapshots[i].Zxid > known {
@@ -268,7 +270,7 @@ func (t *run) sameEnsemble() error {
 	return fmt.Errorf("the backup in %s belongs to another ensemble: the two have no znode in common. Use another location", t.Destination)
 }
 
-// hasTxn reports whether an intact log of the backup has a transaction.
+// hasTxn reports whether an intact log file of the backup contains the transaction with this zxid and timestamp.
 func (m *Manifest) hasTxn(dir storage, id TxnID) (found bool, err error) {
 	i := slices.IndexFunc(m.Logs, func(l LogFile) bool { return l.AfterZxid < id.Zxid && id.Zxid <= l.LastZxid })
 	if i < 0 {
@@ -313,11 +315,12 @@ type logReader struct {
 	rest    []byte // the part of the last record that Read has not returned yet
 }
 
-// otherHistory is the reason if a server's WAL reaches back far enough, but has diverged from the backup.
+// otherHistory explains a gap in the backup when a server's WAL reaches back far enough, but has diverged from the
+// backup.
 const otherHistory = "the ensemble does not have the last transactions of this backup: it was restored to a time before them"
 
-// skipKnown skips the transactions that the backup already has. It fails if the WAL lacks the mark or the backup's last
-// transaction.
+// skipKnown skips the transactions that the backup already has. It fails if the WAL does not start with c.mark, or
+// lacks the backup's last transaction.
 func (c *logReader) skipKnown() error {
 	known := wire.Zxid(c.log.LastZxid)
 	for c.at < known {

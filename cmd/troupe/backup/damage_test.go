@@ -21,8 +21,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// fakeServer returns the configuration of a fake admin server with the sample's data. Unless logged is set, it no
-// longer has its WAL.
+// fakeServer starts a fake admin server with the sample backup's data, and returns its configuration. If logged is
+// false, the server acts as if its WAL had been purged.
 func fakeServer(t *testing.T, logged bool) *config.Config {
 	t.Helper()
 	dir, m := sampleBackup(t)
@@ -78,7 +78,7 @@ func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
 	tears := map[string]func(path string) error{"is missing": os.Remove, "has 3 bytes": func(path string) error { return os.Truncate(path, 3) }}
 	for what, tear := range tears {
 		dir, _ := sampleBackup(t)
-		for _, name := range []string{"transactions/after.9", "version-2/snapshot.c"} { // the first round writes the second
+		for _, name := range []string{"transactions/after.9", "version-2/snapshot.c"} { // round 1 creates file 2
 			if err := tear(filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
 			}
@@ -106,7 +106,7 @@ func TestTake_RecoversFromDamagedSnapshotWithoutLog(t *testing.T) {
 	cfg := fakeServer(t, false)
 	for what, harm := range map[string]func(path string) error{"missing": os.Remove, "spoiled": corruptFile} {
 		dir, m := sampleBackup(t)
-		for _, name := range []string{"version-2/snapshot.9", "version-2/snapshot.c"} { // the first round writes the second
+		for _, name := range []string{"version-2/snapshot.9", "version-2/snapshot.c"} { // round 1 creates file 2
 			m.LastTxn = nil
 			if err := errors.Join(m.store(directory(dir)), harm(filepath.Join(dir, name))); err != nil {
 				t.Fatal(err)

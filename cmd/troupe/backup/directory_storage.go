@@ -17,7 +17,7 @@ import (
 // unfinished is the suffix of files and directories that are still being written.
 const unfinished = ".unfinished"
 
-// directory is a storage in the local file system.
+// directory implements storage on the local file system.
 type directory string
 
 func (d directory) String() string { return string(d) }

@@ -35,7 +35,7 @@ type existingData struct {
 	announced wire.Zxid
 
 	identity metadata.Membership
-	unserved metadata.RestoreRecord // the restore that made these data, if they have not been served since
+	unserved metadata.RestoreRecord // the restore that created these data, if never served since
 }
 
 // readExisting reads the data in a server's directories, and changes nothing.
@@ -73,8 +73,8 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 	return p, nil
 }
 
-// checkReplaceable returns an error if the backup must not replace the existing data. A nil tree skips the comparison
-// with them.
+// checkReplaceable returns an error if the server has data that the restore must not replace: because they belong to
+// another ensemble, or because replace is false. If tree is nil, the ensemble check is skipped.
 func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znode.Tree, replace bool) error {
 	if !p.begun {
 		return nil
@@ -124,7 +124,7 @@ func (p *existingData) unrelated(backup *znode.Tree) (bool, error) {
 	return !logged, err
 }
 
-// inLog reports whether the log has the request that created a znode.
+// inLog reports whether the server's WAL contains the request that created z.
 func (p *existingData) inLog(z *schema.Znode) (found bool, err error) {
 	state, log, _, err := persistence.Open(p.cfg.DataDir, p.cfg.DataLogDir, unlocked.New().Options())
 	if err != nil {

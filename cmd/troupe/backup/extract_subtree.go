@@ -17,44 +17,47 @@ import (
 	"troupe/wire/schema"
 )
 
-// gapMargin is added to the counters of a znode that was deleted in a part of the log that is not available.
+// gapMargin is added to the versions and the sequence counter of a restored znode that may have been deleted during a
+// gap in the log, so that restored counters do not repeat values that clients have seen.
 const gapMargin = 1_000_000
 
 // SubtreeSelection names a subtree of a backup.
 type SubtreeSelection struct {
 	Target      RecoveryTarget
 	Path        string
-	RestorePath string // where it is to be restored; Path to restore it in place
-	// ChangedSince, unless 0, makes Extract fill in Extracted.Changed.
+	RestorePath string // the destination path; equal to Path for a restore in place
+	// ChangedSince, if not 0, makes Extract fill in ExtractedSubtree.ChangedPaths.
 	ChangedSince wire.Zxid
 }
 
-// ExtractedSubtree is a subtree as it was at a moment.
+// ExtractedSubtree is a subtree as it was at the recovery target.
 type ExtractedSubtree struct {
-	// Nodes have their paths below Selection.As. Their counters are above all values that the znodes have had since.
+	// Nodes have their paths below SubtreeSelection.RestorePath. Their versions and sequence counters are raised past
+	// all values that the znodes have had since the recovery target.
 	Nodes            []subtree.Node
 	Zxid             wire.Zxid
 	Time             time.Time // time of the last transaction
 	EndsBeforeTarget bool      // the requested time is after the last transaction that is known
 	ClockJump        *ClockJump
-	// Gaps describes the parts of the log since the moment that were not available.
+	// Gaps describes the parts of the log after the recovery target that were not available.
 	Gaps []string
-	// ChangedPaths has the paths that were created or deleted, or whose ACL was set, after Selection.ChangedSince.
+	// ChangedPaths has the paths that were created or deleted, or whose ACL was set, after
+	// SubtreeSelection.ChangedSince.
 	ChangedPaths map[string]bool
 }
 
-// extraction follows the history of the ensemble from a snapshot to the present. At the selected moment it copies the subtree,
-// and from then on it tracks the highest counters of those znodes.
+// extraction replays the ensemble's history from a snapshot to the present. At the recovery target it copies the
+// subtree, and from then on it tracks the highest versions and sequence counters of the copied znodes.
 type extraction struct {
 	SubtreeSelection
 	ExtractedSubtree
 	tree    *znode.Tree
-	reached func(next *schema.Record) bool // reports whether the moment is before a record
-	index   map[string]int                 // into Nodes, by source path and by target path; nil before the moment
+	reached func(next *schema.Record) bool // reports whether a record is after the recovery target
+	index   map[string]int                 // index into Nodes, by source and destination path; nil until capture
 }
 
-// Extract reads a subtree from a backup. It continues with the log of cfg's ensemble, unless cfg is nil: the moment may then be
-// after the end of the backup.
+// Extract reads a subtree from a backup. If cfg is not nil, Extract continues with the WAL of cfg's running ensemble,
+// so the recovery target may lie after the end of the backup.
 func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Config, o Options) (*ExtractedSubtree, error) {
 	defer s.Progress.Stop()
 	m, err := read(s)
@@ -95,7 +98,8 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 	return &x.ExtractedSubtree, ctx.Err()
 }
 
-// replay passes all transactions to step, from the snapshot before a zxid to the end of the backup.
+// replay loads the latest snapshot at or before the given zxid, and passes all later transactions of the backup to
+// x.step.
 func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 	if base, err := m.base(from); err == nil {
 		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.UnitBytes)
@@ -133,7 +137,7 @@ func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 
 func (x *extraction) step(r *schema.Record) error {
 	if r.Zxid <= x.tree.AppliedZxid() {
-		return nil // another server sends its log from the start
+		return nil // already applied: after a failover, the next server resends the log
 	}
 	if x.index == nil && x.reached(r) {
 		x.capture()
@@ -158,12 +162,13 @@ func (x *extraction) step(r *schema.Record) error {
 	return nil
 }
 
-// raise makes a node's counters exceed those of a znode.
+// raise raises n's data version and ACL version above those of z, and its sequence counter to at least that of z.
 func raise(n *subtree.Node, z *schema.Znode) {
 	n.Version, n.Aversion, n.NextSequence = znode.MaxCounter(n.Version, z.Version+1), znode.MaxCounter(n.Aversion, z.Aversion+1), znode.MaxCounter(n.NextSequence, z.ChildrenCreated)
 }
 
-// capture copies the subtree from the tree. In place it includes the ancestors, which may have been deleted with it.
+// capture copies the selected subtree from x.tree into x.Nodes. For a restore in place it includes the ancestors, which
+// may have been deleted together with the subtree.
 func (x *extraction) capture() {
 	x.Zxid, x.index = x.tree.AppliedZxid(), make(map[string]int)
 	if z, _ := x.tree.Lookup(x.Path); z == nil {
@@ -199,7 +204,8 @@ func (x *extraction) capture() {
 	}
 }
 
-// gap accounts for transactions that are not available. after is the tree after them, or nil if it is not known.
+// gap records a gap in the log, and raises the nodes' counters to cover the missing transactions. The first argument is
+// the tree at the end of the gap, or nil if that is unknown.
 func (x *extraction) gap(after *znode.Tree, what string) {
 	x.Gaps = append(x.Gaps, what)
 	for i := range x.Nodes {
@@ -219,7 +225,7 @@ func (x *extraction) gap(after *znode.Tree, what string) {
 	}
 }
 
-// tail passes the transactions that the servers have after the end of a backup to do.
+// tail fetches the transactions after the end of the backup from the running servers, and calls the callback for each.
 func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o Options, do func(*schema.Record) error) (err error) {
 	t := &run{Options: o, dir: dir, m: m}
 	if t.servers, err = newSources(cfg, &o); err != nil {
@@ -251,7 +257,7 @@ func tail(ctx context.Context, dir storage, m *Manifest, cfg *config.Config, o O
 		return err
 	})
 	if IsAuthError(err) && o.Auth != "" {
-		o.Auth = "" // the credentials are those for the subtree; the server's own user needs none
+		o.Auth = "" // retry without the user's credentials, as the server's own OS user
 		return tail(ctx, dir, m, cfg, o, do)
 	}
 	return err

@@ -34,7 +34,7 @@ func (p *fingerprints) add(path string, z *schema.Znode) {
 	}
 }
 
-// has reports whether a znode was added. The fingerprints must be sorted.
+// has reports whether the set contains the fingerprint of this znode. The set must be sorted.
 func (p fingerprints) has(path string, z *schema.Znode) bool {
 	_, found := slices.BinarySearch(p, fingerprint(path, z))
 	return found

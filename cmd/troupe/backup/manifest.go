@@ -21,7 +21,7 @@ import (
 
 const (
 	manifestFile = "manifest.json"
-	// snapshotDir has the name that Apache ZooKeeper expects.
+	// snapshotDir is the backup's subdirectory for snapshots. Its name is the one that Apache ZooKeeper expects.
 	snapshotDir = "version-2"
 	logDir      = "transactions"
 	// A manifest is written in the earliest format that can express it, so that earlier releases can read it.
@@ -41,9 +41,9 @@ type Manifest struct {
 	// field.
 	Membership    string `json:"servers,omitempty"`
 	*FileEntry           // the snapshot; only in the first format
-	LastTxnMillis int64  `json:"newest,omitempty"` // Snapshot.Newest; only in the first format
+	LastTxnMillis int64  `json:"newest,omitempty"` // SnapshotFile.LastTxnMillis; only in the first format
 
-	Digest string `json:"digest,omitempty"` // Snapshot.Digest; only in the first format
+	Digest string `json:"digest,omitempty"` // SnapshotFile.Digest; only in the first format
 	// Generation counts the manifests that were published.
 	Generation uint64 `json:"generation,omitempty"`
 
@@ -52,8 +52,8 @@ type Manifest struct {
 	// LastTxn is the transaction that the next log must start with; nil if its timestamp is unknown.
 	LastTxn *TxnID `json:"mark,omitempty"`
 
-	version string // for storage.publish
-	unread  error  // names a damaged snapshot that an earlier one was loaded in place of
+	version string // the storage's version (ETag) of this manifest, for storage.publish
+	unread  error  // set if a restore fell back from a damaged snapshot to an earlier one
 }
 
 // FileEntry is the name, size and checksum of a file in a backup.
@@ -86,8 +86,8 @@ type LogFile struct {
 	Damaged      bool      `json:"damaged,omitempty"` // a merge has found that it does not match its checksum
 }
 
-// TxnID identifies a transaction by zxid and timestamp. No other ensemble has both in common, nor does one that was
-// restored to an earlier state.
+// TxnID identifies a transaction by zxid and timestamp. The timestamp tells it apart from a transaction with the same
+// zxid in another ensemble, or in one that was restored to an earlier state.
 type TxnID struct {
 	Zxid Zxid  `json:"zxid"`
 	Time int64 `json:"time"`
@@ -134,7 +134,7 @@ func (m *Manifest) newName(dir storage, name string) string {
 // generationOf returns the generation in a file's name, or 0.
 func generationOf(name string) (generation uint64) {
 	if found := uniqueSuffix.FindStringSubmatch(name); found != nil {
-		generation, _ = strconv.ParseUint(found[1], 10, 64) // an overflow gives the highest, which is never garbage
+		generation, _ = strconv.ParseUint(found[1], 10, 64) // an overflow yields the maximum, so the file is kept
 	}
 	return generation
 }
@@ -275,8 +275,9 @@ func (m *Manifest) store(dir storage) error {
 	return err
 }
 
-// clear removes the files that the manifest does not list: those of a TakeBackup that was killed, and those that were pruned or merged.
-// Without a lock it spares uploads for later generations, and m must be as it was published.
+// clear removes the files that the manifest does not list: leftovers of a killed backup, and pruned or merged files. In
+// a bucket, where writers take no lock, it keeps uploads for later generations, and m must be unchanged since it was
+// published.
 func (m *Manifest) clear(dir storage) (err error) {
 	known := make(map[string]bool)
 	for _, p := range m.files() {
@@ -290,7 +291,7 @@ func (m *Manifest) clear(dir storage) (err error) {
 			}
 		}
 		if err = errors.Join(err, bad); err != nil && !dir.exclusive() {
-			break // each further request would wait for its retries
+			break // give up: each further S3 request would fail only after its retries
 		}
 	}
 	return err

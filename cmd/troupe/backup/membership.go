@@ -11,7 +11,7 @@ import (
 
 // MembershipDiff is the difference between a restored ensemble's membership and the server lines of the zoo.cfg.
 type MembershipDiff struct {
-	UsesStoredMembership bool                // the ensemble's membership applies; otherwise the file's
+	UsesStoredMembership bool                // true if the ensemble's membership is used, false if zoo.cfg's
 	MissingInConfig      []serverlist.Server // servers of the ensemble that the file lacks, or has at another address
 	OnlyInConfig         []serverlist.Server // servers of the file that the ensemble lacks, or has at another address
 }
@@ -37,7 +37,8 @@ func (p *existingData) chooseMembership(t *takeover.RestoredTree) (s MembershipD
 	return s, nil
 }
 
-// disjoint reports whether two lists have no address in common: the backup is then being restored on other machines than its own.
+// disjoint reports whether two memberships share no address, which means that the backup is being restored on different
+// machines.
 func disjoint(a, b string) bool {
 	one, errOne := serverlist.Parse(a)
 	other, errOther := serverlist.Parse(b)
@@ -46,7 +47,7 @@ func disjoint(a, b string) bool {
 	})
 }
 
-// hasMember reports whether a list has the server with an id.
+// hasMember reports whether a membership, given as server.N lines, includes the server id.
 func hasMember(list string, id wire.ServerID) bool {
 	l, err := serverlist.Parse(list)
 	return err == nil && slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return s.ID == id })

@@ -40,8 +40,9 @@ func hasFiles(dir, kind string) bool {
 // errPartialData means that only one of a server's dataDir and dataLogDir was named.
 var errPartialData = errors.New("has only a part of a server's data")
 
-// LinkDataDirs creates a temporary dataDir and dataLogDir with symlinks to directories for which HasServerFiles is
-// true, given in any order. The caller removes parent.
+// LinkDataDirs creates a temporary dataDir and dataLogDir whose symlinks point to a server's state and WAL directories,
+// so that data moved aside by a restore can be opened. The directories may be given in any order; see HasServerFiles.
+// The caller must remove the returned parent directory.
 func LinkDataDirs(dirs ...string) (parent, dataDir, dataLogDir string, err error) {
 	if parent, err = os.MkdirTemp("", "troupe-data-"); err != nil {
 		return "", "", "", err
@@ -87,7 +88,7 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(parent)) }() // only links
+	defer func() { err = errors.Join(err, os.RemoveAll(parent)) }() // removes only the symlinks
 	from := *cfg
 	from.DataDir, from.DataLogDir = state, logs
 	old, err := replica.ReadOffline(&from, unlocked.New().Options(), log)

@@ -38,7 +38,8 @@ func (s *SnapshotFile) into(dir storage, t zookeeper.Tree) error {
 	})
 }
 
-// scan implements those methods of zookeeper.Tree that reading a snapshot calls. It stores nothing.
+// scan is a zookeeper.Tree that passes each znode of a snapshot to a callback instead of storing it. It implements only
+// the methods that zookeeper.ReadSnapshot calls.
 type scan struct {
 	zookeeper.Tree
 	do func(path string, z *schema.Znode)
@@ -53,7 +54,8 @@ func (s *scan) Insert(path string, z *schema.Znode) bool {
 // OpenSession implements zookeeper.Tree.
 func (s *scan) OpenSession(wire.SessionID, int32) {}
 
-// each calls do for each record of a log after a zxid, until do returns errEnough.
+// each calls the callback for every record of the log file after the given zxid. The callback can stop early by
+// returning errEnough.
 func (l *LogFile) each(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
 	err := l.read(dir, func(in io.Reader) error { return l.parse(dir, in, after, do) })
 	if _, gone := errors.AsType[*missing](err); !gone {

@@ -22,8 +22,8 @@ func (s *SnapshotFile) newest() time.Time {
 	return s.Time
 }
 
-// contiguousEnd returns the last zxid that the logs reach from a snapshot without a gap. No later transaction was
-// committed before until.
+// contiguousEnd returns the last zxid that the logs reach from snapshot s without a gap, and the time up to which no
+// later transaction was committed.
 func (m *Manifest) contiguousEnd(s *SnapshotFile) (end Zxid, until time.Time) {
 	end, until = s.Zxid, s.Time
 	for _, l := range m.Logs {
@@ -53,8 +53,8 @@ func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 	return nil, fmt.Errorf("%v is not in the backup, which begins at %v", z, m.Snapshots[0].Zxid)
 }
 
-// restorableRange is a snapshot and the logs that continue it without a gap. Every state from the snapshot to end can
-// be restored. No transaction after end was committed before until.
+// restorableRange is a snapshot and the logs that continue it without a gap. Every state from the snapshot to the last
+// zxid can be restored, and that last state was still current at the time in the until field.
 type restorableRange struct {
 	*SnapshotFile
 	end   Zxid
@@ -122,8 +122,8 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 	return f, nil
 }
 
-// search feeds the transactions of a range to c, and reports whether any follow the one found. It skips logs that end
-// before the target time, and logs that begin long after it.
+// search passes the transactions of a range to the time search c, and reports whether any follow the one found. It
+// skips logs that end before the target time, and logs that begin long after it.
 func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later bool, err error) {
 	since := s.Time // all transactions not yet fed to c were committed after this time
 	for i := range m.Logs {

@@ -16,8 +16,9 @@ type Gap struct {
 	Reason string `json:"why,omitempty"` // the damage; "" if the log was never copied
 }
 
-// Replay calls do for every transaction of the backup in order, with the tree before it. do must apply the transaction
-// to the tree. After a gap or a damaged file, Replay continues with the next snapshot.
+// Replay passes every transaction of the backup to the callback, in order, together with the tree as it was before. The
+// callback must apply the transaction to the tree. After a gap or a damaged file, Replay continues with the next
+// snapshot.
 func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, err error) {
 	m, err := read(s)
 	if err != nil {
@@ -64,8 +65,8 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 	return gaps, nil
 }
 
-// replayFrom calls do for the transactions after a snapshot, up to a gap or a damaged file. It returns the last zxid
-// reached, and any damage.
+// replayFrom passes the transactions after snapshot s to the callback, up to a gap or a damaged file. It returns the
+// last zxid reached and, as harm, the error of a damaged file.
 func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do func(*znode.Tree, *schema.Record) error) (at Zxid, harm, err error) {
 	end, _ := m.contiguousEnd(s)
 	for i := range m.Logs {

@@ -32,7 +32,8 @@ type RestoreResult struct {
 	Damage error
 	// DigestVerified means that the tree has the digest that a server reported for this zxid. Only the states at the end of a file have one.
 	DigestVerified bool
-	// DigestMismatch is set if the tree has another digest. It is restored all the same: there may be nothing better.
+	// DigestMismatch is set if the tree's digest differs from the recorded one. The tree is restored anyway, because no
+	// better copy may exist.
 	DigestMismatch error
 	// ClockJump is a jump of the leader's clock around the requested time; nil if there is none.
 	ClockJump *ClockJump
@@ -42,16 +43,17 @@ type RestoreResult struct {
 	Membership MembershipDiff
 	// ID is the id that a server of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
 	ID wire.ServerID
-	// Undone means that a restore whose data were never served was undone, and that the server is exactly as it was before.
+	// Undone means that this restore has reverted an earlier one whose data were never served, so the server's files
+	// are exactly as they were before.
 	Undone bool
 }
 
-// restore is the state of a Restore.
+// restore holds the state of one call of Restore.
 type restore struct {
 	cfg          *config.Config
 	staged       config.Config // cfg with the staging directories
 	from         *Store
-	dir          string // the name of from
+	dir          string // the source's directory or URL
 	existingData *existingData
 	movedData    *movedData // nil if dir is a backup
 	log          zerolog.Logger
@@ -145,7 +147,8 @@ func (r *restore) read(at RecoveryTarget) (rebuilt *takeover.RestoredTree, err e
 			return nil, err
 		}
 		rebuilt, r.done.Time = r.movedData.RestoredTree, r.movedData.made
-		// Not the last zxid, which differs from server to server: servers with equal data have to get equal trees.
+		// NewestSeenZxid ignores the existing data's last zxid, which differs between servers: all servers that restore
+		// the same data must get identical trees.
 		rebuilt.AcceptedEpoch, rebuilt.NewestSeenZxid = max(rebuilt.AcceptedEpoch, r.existingData.epoch), max(rebuilt.NewestSeenZxid, r.existingData.announced)
 		return rebuilt, nil
 	}
@@ -252,8 +255,8 @@ func (m *Manifest) loadBase(dir storage, z Zxid) (s *SnapshotFile, r *znode.Rest
 }
 
 // epoch returns an epoch at least as high as any that the ensemble has used. If all data were lost, the epochs since
-// the backup are unknown, so it adds one per second since the backup: elections are rarer than that. The zxid stays the
-// backup's, so a server with newer data wins the election.
+// the backup are unknown, so it adds one per second since the backup: elections are rarer than that. The restored zxid
+// remains that of the backup, so a server with newer data still wins an election.
 func (r *restore) epoch(m *Manifest) wire.Epoch {
 	since := max(0, int64(time.Since(m.Time)/time.Second))
 	return max(wire.Zxid(m.Zxid).Epoch()+wire.Epoch(since)+1, r.existingData.epoch)

@@ -18,12 +18,13 @@ import (
 //	cluster id    dropped, and remembered as replaced; the restored servers choose a new one
 //	server id     kept: in myid, or in the membership file of a self-managed server
 //	disk id       kept
-//	membership    static: see existing.list; self-managed: the one that this disk knows
+//	membership    static: see existingData.chooseMembership; self-managed: the one that this disk knows
 //
 // A self-managed server never takes a membership from a backup. One whose disk has none bootstraps with the servers that its own
 // configuration names, so a drill on other machines never learns production's addresses.
 
-// stage writes the restored tree and the server's identity to the staging directories. aside is the name that the existing data get.
+// stage writes the restored tree and the server's identity to the staging directories. The aside argument is the name
+// of the directory to which the existing data will be moved.
 func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error) {
 	var o persistence.Options
 	var identity metadata.Membership
@@ -49,7 +50,8 @@ func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error
 	return err
 }
 
-// point identifies the restored state. /zookeeper/config does not count, because it depends on the server that restores.
+// point returns the restore point, by which servers recognize that they have restored the same state. Its digest
+// excludes /zookeeper/config, which differs between servers.
 func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
 	if r.movedData != nil {
 		return r.movedData.point
@@ -58,7 +60,8 @@ func (r *restore) point(tree *znode.Tree, at wire.Zxid) peermsg.RestorePoint {
 	return peermsg.RestorePoint{ID: fmt.Sprintf("%v-%016x", at, tree.Digest()-znode.Digest(znode.ConfigPath, node)), Time: r.done.Time.UnixMilli()}
 }
 
-// identity returns the identity that a self-managed server keeps. An undo brings back the one from before the restore.
+// identity returns the server id and membership that a self-managed server keeps across the restore. When a restore is
+// undone, they come from the data that were moved aside.
 func (r *restore) identity() metadata.Membership {
 	m, logged := r.existingData.identity, r.existingData.servers
 	if r.fromOwnData() && r.movedData.identity.ServerID != 0 {
@@ -79,6 +82,6 @@ func identityOf(cfg *config.Config) (metadata.Membership, error) {
 	if err != nil || m.ServerID == 0 || m.HasLeft {
 		return metadata.Membership{}, err
 	}
-	m.Leaving = false // the leader that had the leave request is gone
+	m.Leaving = false // the leader that received the leave request no longer exists
 	return m, nil
 }

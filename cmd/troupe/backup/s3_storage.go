@@ -17,7 +17,8 @@ import (
 // probeFile is the object with which a writer checks that the store enforces conditional writes.
 const probeFile = "conditional-writes.probe"
 
-// bucket is a place in an object store. It has no lock: writers compete by a conditional write of the manifest.
+// bucket implements storage on an S3 bucket. There is no lock: concurrent writers are serialized by a conditional write
+// of the manifest.
 type bucket struct {
 	*s3.Bucket
 	ctx    context.Context
@@ -36,7 +37,7 @@ func (b *bucket) manifest() (content []byte, version string, err error) {
 			break
 		}
 		content, err = io.ReadAll(body)
-		if err = errors.Join(err, body.Close()); !errors.Is(err, s3.ErrPrecondition) { // it was replaced during a resumed download
+		if err = errors.Join(err, body.Close()); !errors.Is(err, s3.ErrPrecondition) { // retry if replaced mid-download
 			break
 		}
 	}
@@ -58,7 +59,7 @@ func (b *bucket) publish(content []byte, version string) (string, error) {
 	return "", err
 }
 
-// probe checks, once, that the store can arbitrate between writers.
+// probe checks, once, that the object store enforces conditional writes, on which concurrent writers rely.
 func (b *bucket) probe() error {
 	if b.probed {
 		return nil
@@ -122,7 +123,8 @@ func unreachable(dir storage, err error) bool {
 	return failed && !dir.exclusive()
 }
 
-// checkFree returns an error unless a prefix without a manifest is empty, or has only uploads of first backups.
+// checkFree checks that a new backup may be created below the prefix, which must be empty except for uploads of
+// unfinished first backups.
 func (b *bucket) checkFree() error {
 	other := ""
 	err := b.List(b.ctx, "", func(name string, _ int64) bool {
@@ -150,13 +152,13 @@ func (t *run) update(ctx context.Context, b *bucket) (err error) {
 		t.ForceSnapshot, t.done, t.fresh, t.uploads, t.publishing = whole, Result{}, nil, nil, false
 		if err = t.attempt(ctx, b); err != nil && !t.publishing {
 			for _, name := range t.uploads {
-				_ = b.remove(name) // otherwise the next published manifest makes it garbage
+				_ = b.remove(name) // if this fails, the next successful backup removes the file
 			}
 		}
 		if !errors.Is(err, errConflict) || attempt == maxAttempts || t.done.CopiedSnapshot && attempt >= maxSnapshots {
 			break
 		}
-		t.close() // the servers have to catch up again, with what the other writer has seen
+		t.close() // forces a new sync, since the other writer may have seen later zxids
 		select {
 		case <-ctx.Done():
 			return err

@@ -18,8 +18,8 @@ func (p *FileEntry) checkSize(dir storage) error {
 	return err
 }
 
-// checkSizes checks every file that states from a zxid on depend on: the newest snapshot up to that zxid, and all later
-// files.
+// checkSizes checks the existence and size of the files needed to restore the given zxid or any later one: the newest
+// snapshot at or before that zxid, and all later files.
 func (m *Manifest) checkSizes(dir storage, since Zxid) error {
 	first := len(m.Snapshots) - 1
 	for first > 0 && m.Snapshots[first].Zxid > since {

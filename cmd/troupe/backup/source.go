@@ -61,8 +61,8 @@ const (
 	maxAnswer = 1 << 20
 )
 
-// newSource returns a client for a configuration's admin server. encrypted returns the HTTPS settings from the server's
-// own stores.
+// newSource returns a client for the admin server of cfg. The last argument builds the TLS client settings from the
+// server's own key and trust stores.
 func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) (*tls.Config, error)) (*source, error) {
 	a := &cfg.Admin
 	if !a.Enabled || a.Port == 0 || !a.Snapshot {
@@ -91,7 +91,8 @@ func newSource(cfg *config.Config, o *Options, encrypted func(*tlsserver.HTTPS) 
 	return nil, fmt.Errorf("the admin server requires HTTPS, and its certificate cannot be read; pass --tls-ca and --tls-cert, or set CLIENT_JVMFLAGS: %w", unread)
 }
 
-// usePort sends the next requests to the admin server's port: by HTTPS, unless settings is nil.
+// usePort directs later requests to the admin server's TCP port, over HTTPS if settings is not nil and otherwise over
+// HTTP.
 func (s *source) usePort(settings *tls.Config) {
 	scheme := "http://"
 	if settings != nil {
@@ -162,7 +163,7 @@ func (s *source) nextAuthMethod() (bool, error) {
 	return s.nextSecret(), nil
 }
 
-// getWhenFree is get with retries, for commands that a server handles for one client at a time.
+// getWhenFree sends an admin command, and retries while the server is busy running the same command for another client.
 func (s *source) getWhenFree(ctx context.Context, command string) (*http.Response, error) {
 	const maxAttempts, retryDelay = 25, 200 * time.Millisecond
 	for attempt := 1; ; attempt++ {
@@ -289,7 +290,7 @@ func (s *source) send(q *http.Request) (*http.Response, error) {
 	}
 }
 
-// ask sends a command, and decodes the JSON answer.
+// ask sends an admin command, and decodes the JSON response.
 func (s *source) ask(ctx context.Context, command string, answer any) error {
 	r, err := s.get(ctx, command)
 	if err != nil {

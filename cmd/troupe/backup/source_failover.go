@@ -18,8 +18,8 @@ import (
 	"troupe/wire"
 )
 
-// newSources lists the servers to back up from: that of cfg, those of o.Others, then the remaining members. It assumes
-// that the latter run on their own machines with the same zoo.cfg.
+// newSources lists the servers to back up from: that of cfg, those of o.OtherServers, then the remaining members. It
+// assumes that the remaining members run on their own machines with the same zoo.cfg.
 func newSources(cfg *config.Config, o *Options) (all []*source, err error) {
 	has := func(id wire.ServerID) bool {
 		return slices.ContainsFunc(all, func(s *source) bool { return s.cfg.MyID == id })
@@ -101,7 +101,8 @@ func configOf(one serverlist.Server, cfg *config.Config) *config.Config {
 	return &c
 }
 
-// knowsOwnID is false for a member whose myid this user cannot read.
+// knowsOwnID reports whether cfg has the server's id. It returns false for an ensemble member whose myid file this user
+// cannot read.
 func knowsOwnID(cfg *config.Config) bool {
 	return !cfg.Ensemble() || slices.ContainsFunc(cfg.Servers, func(one serverlist.Server) bool { return one.ID == cfg.MyID })
 }
@@ -167,8 +168,9 @@ func (s *source) close() {
 	s.client.CloseIdleConnections()
 }
 
-// tryEachServer calls do for each server, the zoo.cfg's first, until do succeeds. A server that may lag its leader
-// comes last. It is skipped if a current server no longer has the log, because that server's snapshot is newer.
+// tryEachServer runs the callback against one server after another, starting with that of the zoo.cfg, until it
+// succeeds. A server that may lag its leader is tried last. It is skipped if an up-to-date server has already purged
+// the needed log, because a snapshot from the up-to-date server is newer.
 func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error) error {
 	var tried failures
 	gone := false // an up-to-date server no longer has the log
@@ -206,7 +208,7 @@ func (t *run) tryEachServer(ctx context.Context, do func(context.Context) error)
 	return tried
 }
 
-// rank is higher for a server that may be behind its leader.
+// rank returns a sort key that puts servers that may lag their leader last.
 func (s *source) rank() int {
 	if s.stale != nil {
 		return 1
@@ -243,7 +245,7 @@ func IsAuthError(err error) bool {
 
 func (e *authError) Unwrap() error { return e.error }
 
-// failure is a server's error.
+// failure is the error with which one server failed as a backup source.
 type failure struct {
 	*source
 	err error

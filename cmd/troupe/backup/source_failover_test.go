@@ -81,8 +81,8 @@ func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 	}
 }
 
-// TestNewBackup_KeepsConcurrentlyCompletedBackup: a first backup that finds a completed one after it has locked the directory leaves that one as it is,
-// and no directory of its own.
+// If a first backup finds, after locking the directory, that another has just completed there, it leaves that backup
+// unchanged and removes its own temporary directory.
 func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
 	unfinished := filepath.Join(t.TempDir(), "unfinished")
@@ -116,7 +116,8 @@ func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 	}
 }
 
-// TestCheck_LearnsServerIDWithoutMyid: a user who can't read myid learns from the admin server which member that is. Another ensemble's is refused.
+// A user who cannot read myid gets the server id from the admin server. The admin server of another ensemble is
+// refused.
 func TestCheck_LearnsServerIDWithoutMyid(t *testing.T) {
 	for port, right := range map[int]bool{2182: true, 2999: false} {
 		s := fakeSource(t, map[string]string{"configuration": fmt.Sprintf(`{"server_id":2,"client_port":%d,"error":null}`, port)})
@@ -137,8 +138,8 @@ func TestNewSources_AcceptsSeveralConfigsWithoutMyid(t *testing.T) {
 	}
 }
 
-// TestFailover_SendsNoCleartextPasswordToRemoteServer: the server of the zoo.cfg is asked with the password although it could not catch up. The
-// password does not go to another machine as plain text.
+// The zoo.cfg's own server receives the password even if it could not sync with its leader. A server on another machine
+// never receives it in clear text.
 func TestFailover_SendsNoCleartextPasswordToRemoteServer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"server_id":1,"client_port":2181,"error":null}`)

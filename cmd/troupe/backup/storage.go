@@ -19,13 +19,13 @@ import (
 // storage holds the files of a backup: a directory or a bucket. Names are slash-separated, a missing file is
 // fs.ErrNotExist, and a storage failure is an *fs.PathError.
 type storage interface {
-	fmt.Stringer // names it in messages
+	fmt.Stringer // returns the location, for messages
 	// manifest returns the content of the manifest, and a version for publish.
 	manifest() (content []byte, version string, err error)
 	// publish atomically replaces the manifest if it still has the given version, "" for none. It returns errConflict
 	// if another writer was faster.
 	publish(content []byte, version string) (newVersion string, err error)
-	// exclusive reports whether a writer holds a lock. Otherwise every upload needs a name of its own.
+	// exclusive reports whether writers exclude each other with a lock. If not, every upload needs a unique name.
 	exclusive() bool
 	open(name string) (io.ReadCloser, error)
 	size(name string) (int64, error)
@@ -50,7 +50,8 @@ func IsURL(location string) bool { return urlScheme.MatchString(location) }
 
 var urlScheme = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*://`)
 
-// Open returns the Store for a directory or for s3://bucket/prefix. It does not access it yet. Requests end with ctx.
+// Open returns the Store for a directory or for s3://bucket/prefix, without accessing it. Cancelling ctx aborts the
+// Store's later S3 requests.
 func Open(ctx context.Context, location string, o s3.Options) (*Store, error) {
 	if !IsURL(location) {
 		return &Store{storage: directory(location)}, nil
@@ -88,8 +89,9 @@ func incomplete(what string, err error) error {
 	return fmt.Errorf("%s did not arrive completely: %w", what, err)
 }
 
-// read passes the content of a file to use, and checks its size and checksum. A local file is checked first. An object is
-// downloaded only once, so use may have seen damaged content when read returns errDamaged.
+// read passes the file's content to the callback, and verifies its size and checksum. A local file is verified first.
+// An S3 object is downloaded only once, so the callback may already have seen damaged content when read returns
+// errDamaged.
 func (p *FileEntry) read(dir storage, use func(io.Reader) error) (err error) {
 	f, err := dir.open(p.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -110,7 +112,7 @@ func (p *FileEntry) read(dir storage, use func(io.Reader) error) (err error) {
 		return use(io.TeeReader(f, meter(dir)))
 	}
 	if err = use(io.TeeReader(in, meter(dir))); in.failed != nil {
-		return in.failed // use may have mistaken the read error for damage
+		return in.failed // the callback may have mistaken the I/O error for damage
 	}
 	if bad := p.check(dir, in); bad != nil {
 		return bad

@@ -28,14 +28,14 @@ type Options struct {
 	Retention     time.Duration // retention period; 0 keeps everything
 	// OtherServers are the configurations of other servers of the ensemble.
 	OtherServers []*config.Config
-	// KerberosHeader returns the Kerberos Authorization header for a configuration's admin server at host:port, or "" without
-	// Kerberos.
+	// KerberosHeader returns the Kerberos Authorization header for the admin server at the given host:port, or "" if
+	// Kerberos is not configured.
 	KerberosHeader func(of *config.Config, server string) (string, error)
-	// TLS returns the settings that present the user's certificate to a configuration's server at a host, or nil
-	// without one.
+	// TLS returns the TLS settings that present the user's certificate to the server at the given host, or nil if the
+	// user has no certificate.
 	TLS func(of *config.Config, host string) (*tls.Config, error)
-	// CatchUp syncs a configuration's server with its leader. list is the data of /zookeeper/config if a reconfig has
-	// changed it. Take calls end when it is done with the server.
+	// CatchUp syncs a server with its leader. It returns the data of /zookeeper/config if a reconfig has changed it,
+	// and a function that TakeBackup calls when it is done with the server.
 	CatchUp func(context.Context, *config.Config) (list string, end func(), err error)
 }
 
@@ -55,7 +55,7 @@ type Result struct {
 	ClockAhead            time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
 }
 
-// run is the state of a TakeBackup.
+// run holds the state of one call of TakeBackup.
 type run struct {
 	Options
 	servers []*source
@@ -67,7 +67,7 @@ type run struct {
 	done  Result
 
 	uploads    []string // the files that this run has written
-	publishing bool     // the manifest may list them
+	publishing bool     // publishing has begun, so the uploads must not be removed
 }
 
 // TakeBackup backs up the ensemble of cfg. The first backup to a location copies a snapshot, and later ones add the
@@ -225,7 +225,8 @@ func (t *run) add(ctx context.Context) error {
 	return nil
 }
 
-// advance publishes the transactions since the last backup or, if no server has them any more, all data.
+// advance adds the transactions since the last backup or, if no server has them any more, a new snapshot. Then it
+// publishes the manifest.
 func (t *run) advance(ctx context.Context) (err error) {
 	known, began := t.m.last(), time.Now()
 	if t.ForceSnapshot = t.ForceSnapshot || t.snapshotDue(began); t.ForceSnapshot {
@@ -269,12 +270,13 @@ func (t *run) compactAndClean() {
 	if err == nil { // otherwise t.m may differ from what is published
 		err = t.m.clear(t.dir)
 	}
-	if !errors.Is(err, errConflict) { // then the other writer tidies up
+	if !errors.Is(err, errConflict) { // after a conflict, the other writer cleans up
 		t.done.CleanupErr = err
 	}
 }
 
-// minReplayBytes is the least amount of log after which a continuous backup copies a new snapshot.
+// minReplayBytes is the minimum size of the logs since the last snapshot at which a continuous backup copies a new
+// snapshot.
 const minReplayBytes = 512 << 20
 
 // snapshotDue reports whether it is time for another snapshot, so that old files can be removed, or that a restore stays fast.

@@ -16,14 +16,16 @@ import (
 // a new cluster id. But if the restored data were never served, as when only one server was restored and the others refused it, the
 // previous files come back unchanged. The server then rejoins its ensemble as if it had merely been stopped.
 
-// undoesUnserved reports whether the source is what a restore has replaced whose data this member of an ensemble has never served.
+// undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served.
+// The source must be the directory that the earlier restore moved aside.
 func (r *restore) undoesUnserved() bool {
 	name := r.existingData.unserved.ReplacedDataDir
 	return r.cfg.Ensemble() && r.fromOwnData() && name == filepath.Base(filepath.Clean(r.dir)) &&
 		!slices.ContainsFunc(dataDirs(r.cfg), func(dir string) bool { return !exists(filepath.Join(dir, name)) })
 }
 
-// stageCopy copies the previous files to the staging directories. It must not move them: these are removed after a crash.
+// stageCopy copies the files that an earlier restore moved aside to the staging directories. It must not move them,
+// because the staging directories are deleted after a crash.
 func (r *restore) stageCopy(previous *takeover.RestoredTree) error {
 	r.done.Nodes, r.done.ID = previous.Restorer.TreeAt(previous.Zxid).Counts().Nodes, r.movedData.identity.ServerID
 	for _, dir := range dataDirs(r.cfg) {

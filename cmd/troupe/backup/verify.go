@@ -13,13 +13,14 @@ import (
 	"troupe/wire/schema"
 )
 
-// RestorePoint is a state in a backup.
+// RestorePoint identifies a state in a backup by zxid and time.
 type RestorePoint struct {
 	Zxid Zxid      `json:"zxid"`
 	Time time.Time `json:"time"`
 }
 
-// Range is a span of time. Every state in it can be restored, or none between its ends if it is a gap.
+// Range is a span of a backup's history. In Report.Ranges, every state in it can be restored. In Report.Gaps, no state
+// between its ends can.
 type Range struct {
 	From      RestorePoint `json:"from"`
 	To        RestorePoint `json:"to"`
@@ -40,7 +41,7 @@ type Report struct {
 	Replay *ReplayStats `json:"replay,omitempty"`
 }
 
-// ReplayStats is what a verification has done.
+// ReplayStats summarizes the replay that Verify has performed.
 type ReplayStats struct {
 	Transactions int `json:"transactions"`
 	// MatchedDigests is the number of digests that the servers have recorded and the replay has reproduced.
@@ -53,7 +54,7 @@ type ReplayStats struct {
 	Digest string `json:"digest"`
 }
 
-// damage has the reason why a file cannot be used, by its name.
+// damage maps the name of each unusable backup file to the reason.
 type damage map[string]string
 
 // List reports the ranges of a backup. It checks that all files exist and have their size, and reads none.
@@ -174,7 +175,8 @@ type verifier struct {
 	tree *znode.Tree // nil after damage, until the next snapshot
 }
 
-// snapshot continues with the tree of a snapshot, or if that is damaged, with the tree that the logs have led to.
+// snapshot verifies a snapshot, and continues the replay from its tree. If the snapshot is damaged, the replay
+// continues from the tree built from the preceding logs.
 func (v *verifier) snapshot(s *SnapshotFile) error {
 	if v.tree != nil && Zxid(v.tree.AppliedZxid()) != s.Zxid {
 		v.tree = nil
@@ -224,7 +226,7 @@ func (v *verifier) compare(tree *znode.Tree, file, recorded string) error {
 	return nil
 }
 
-// note records damage, and returns any other error.
+// note records a file as damaged if err is a damageError, and returns any other error.
 func (v *verifier) note(file string, err error) error {
 	d, ok := errors.AsType[*damageError](err)
 	if !ok {

@@ -92,8 +92,8 @@ With --json each result is one line with one object:
 Commands:
 `
 
-// New returns the command "troupe cli". It shows the version of the root command. If its
-// error is ErrFailed, the reason has been printed already.
+// New returns the command "troupe cli", which reports the root command's version as its own. If the command returns
+// ErrFailed, it has already printed the reason.
 func New() *cobra.Command {
 	var s settings
 	var timeout int
@@ -172,7 +172,7 @@ func usages() string {
 	return text
 }
 
-// run runs the shell: for a user if input and output are a terminal, else for a single command or a script.
+// run runs the shell: interactively if input and output are a terminal, otherwise for a single command or a script.
 func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs io.Writer) error {
 	if ctx == nil {
 		ctx = context.Background()
@@ -203,7 +203,8 @@ func run(ctx context.Context, s settings, args []string, in io.Reader, out, errs
 	return err
 }
 
-// script executes a script's lines until the end of input, quit, an interrupt, or an error that is not a command's own.
+// script executes commands from the input line by line, until EOF, quit, an interrupt, or a fatal error such as an
+// unreachable server. A failed command does not stop it.
 func (s *shell) script(ctx context.Context, in io.Reader) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -241,7 +242,7 @@ func (s *shell) script(ctx context.Context, in io.Reader) error {
 		case !more && input.Err() != nil:
 			return fmt.Errorf("read commands: %w", input.Err())
 		case !more && s.hasWatch && len(s.expired) > 0:
-			continue // to report it
+			continue // report the session's expiry first
 		case !more:
 			return result
 		}

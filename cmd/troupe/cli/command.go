@@ -29,7 +29,8 @@ type call struct {
 	usage error // the error if the arguments are wrong
 }
 
-// path returns the first argument, and an error if it is no valid path. It also sets the field path.
+// path returns the command's first argument, and an error if that is not a valid znode path. It also sets "path" in the
+// JSON result.
 func (c *call) path() (string, error) {
 	c.field("path", c.args[0])
 	return c.args[0], checkPath(c.args[0])

@@ -40,7 +40,7 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	case certain && !command && len(s.childrenOf(ctx, completed+"/")) > 0:
 		w.text += "/"
 	case certain:
-		w.open = false // its quote, if it has one
+		w.open = false // close the word's quote, if it has one
 	}
 	l.before = before + w.quoted()
 	if command && len(found) == 1 && l.after == "" {
@@ -49,7 +49,7 @@ func (s *shell) complete(ctx context.Context, l line) line {
 	return l
 }
 
-// list shows the possible completions. If that fails, drawing the line fails, too.
+// list prints the possible completions. It ignores write errors, which the next redraw of the line would hit, too.
 func (s *shell) list(found []string) {
 	more := ""
 	if n := len(found) - maxCompletions; n > 0 {

@@ -18,7 +18,7 @@ const probeTimeout = time.Second
 
 const servesNoClients = "runs, but serves no clients"
 
-// silentPort returns ExplainDisconnect for the shell's servers.
+// silentPort returns a hint about why the shell's servers closed the connection, or "". See ExplainDisconnect.
 func (s *shell) silentPort(err error) string {
 	servers, _, parsed := client.ParseServers(s.server)
 	if parsed != nil {
@@ -44,8 +44,8 @@ func ExplainDisconnect(err error, o client.Options) string {
 	return ""
 }
 
-// askSrvr returns the start of a server's answer to srvr, which is always enabled. silent reports that the server
-// accepted the connection and closed it without any text.
+// askSrvr sends the four-letter word srvr, which is always enabled, and returns the start of the reply. The second
+// result is true if the server accepted the connection but closed it without sending text.
 func askSrvr(server string, settings func(host string) *tls.Config) (result string, silent bool) {
 	c, err := net.DialTimeout("tcp", server, probeTimeout)
 	if err != nil {

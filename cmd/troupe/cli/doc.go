@@ -2,10 +2,10 @@
 // flags and output, on a terminal, from a pipe, or one command given as
 // arguments.
 //
-// A line of input is split into words (words.go), looked up in the table of commands (command.go),
+// A line of input is split into words (tokenize.go), looked up in the table of commands (command.go),
 // and its flags are parsed (flags.go). The command's function is in read.go, write.go, watch.go,
-// quota.go, session.go or reconfig.go. It gives its result to a result, as lines of text or one JSON
-// object, which writes to the printer. Watch events come from the client's goroutine, and go to the
+// quota.go, session.go or reconfig.go. It writes to a result (result.go): lines of text or one JSON
+// object, which the printer prints. Watch events come from the client's goroutine, and go to the
 // same printer.
 //
 // Package wire/client talks to the servers. The shell adds what zkCli does beyond

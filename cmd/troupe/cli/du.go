@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// duInFlight is how many reads du has outstanding.
+// duInFlight is the maximum number of outstanding reads of the du command.
 const duInFlight = 32
 
 // usage is the size of a subtree.
@@ -30,7 +30,8 @@ type duNode struct {
 	err      error
 }
 
-// du reads no data, only stats. As with du(1), a znode that may not be read is reported, and the command fails after printing the rest.
+// du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports a
+// znode that it may not read, prints the rest, and then fails.
 func du(c *call) error {
 	path, err := c.path()
 	if err != nil {
@@ -70,7 +71,8 @@ func du(c *call) error {
 	return nil
 }
 
-// measure adds these znodes and all below them to their subtrees. It goes depth first, which keeps few paths in memory.
+// measure walks the given znodes and their descendants, and adds their sizes to their subtrees' totals. It returns the
+// number of znodes that it may not read. The walk is depth first, to keep few paths in memory.
 func (c *call) measure(todo []duNode) (denied int, err error) {
 	for len(todo) > 0 {
 		rest := max(0, len(todo)-duInFlight)

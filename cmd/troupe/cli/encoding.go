@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// decodeData returns the data that an argument stands for. With -b it is in base64, which may have
-// line breaks, as the command base64 writes them, and may lack its padding.
+// decodeData returns the znode data given in a command's argument. With -b the argument is base64, which may contain
+// line breaks and may lack padding.
 func (c *call) decodeData(text string) ([]byte, error) {
 	if !c.flag('b') {
 		return []byte(text), nil

@@ -26,7 +26,7 @@ type commandError struct {
 
 func (f *commandError) Error() string { return f.text }
 
-// failed returns the error of a command that the shell refuses.
+// failed returns a usage error for a command that the shell rejects without sending it.
 func failed(format string, args ...any) error {
 	return &commandError{fmt.Sprintf(format, args...), remote.Usage}
 }

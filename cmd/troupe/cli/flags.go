@@ -10,7 +10,7 @@ type flagSet struct {
 	letters   string   // one-letter flags: "sv:" means -s, and -v with a value
 	names     []string // flags with longer names, all of which have a value
 	exclusive bool     // at most one flag may be given
-	required  string   // if not "", one flag must be given; part of the error if there is none
+	required  string   // if not "", a flag is required, and the error quotes this text
 }
 
 func (f flagSet) has(c byte) bool { return c != ':' && strings.IndexByte(f.letters, c) >= 0 }
@@ -74,7 +74,8 @@ func (f flagSet) parse(words []string) (*parsed, error) {
 // isFlag reports whether a word is a flag, and so cannot be another flag's value.
 func (f flagSet) isFlag(w string) bool { return len(w) > 1 && w[0] == '-' && f.has(w[1]) }
 
-// parseCombined parses one word of combined flags, such as -sw. open is a flag whose value is the next word, or 0.
+// parseCombined parses one word of combined flags, such as -sw. It returns the letter of a flag that takes the next
+// word as its value, or 0.
 func (f flagSet) parseCombined(p *parsed, w string) (open byte, err error) {
 	for i := 1; i < len(w); i++ {
 		c := w[i]

@@ -16,8 +16,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// update records testdata again: the output of zkCli, and the requests and answers
-// between our shell and Apache ZooKeeper.
+// update is the flag that re-records testdata: zkCli's output, and the traffic between this shell and Apache ZooKeeper.
 var update = flag.Bool("update", false, "record testdata from zkCli and Apache ZooKeeper")
 
 func TestMain(m *testing.M) {

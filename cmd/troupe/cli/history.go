@@ -91,5 +91,5 @@ func (h *historyFile) Add(line string) {
 // Len returns the number of lines.
 func (h *historyFile) Len() int { return len(h.lines) }
 
-// At returns a line; 0 is the newest.
+// At returns the i-th most recent line; 0 is the newest.
 func (h *historyFile) At(i int) string { return h.lines[len(h.lines)-1-i] }

@@ -44,7 +44,8 @@ func (t *terminal) handleSearchKey(text string, k key) bool {
 	return true
 }
 
-// find shows the newest matching history line at or before entry that differs from the current line.
+// find searches the history backwards from the given entry number, and shows the first match that differs from the
+// current line.
 func (t *terminal) find(entry int) {
 	t.search.missed = false
 	if t.search.wanted == "" {

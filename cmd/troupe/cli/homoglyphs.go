@@ -8,7 +8,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// homoglyphs are characters that many fonts draw like the ASCII characters at the same positions below.
+// homoglyphs are Unicode characters that many fonts draw like ASCII. Each resembles the character at the same index in
+// lookLike.
 const (
 	homoglyphs = "аеорсухіјѕԁԛԝһӏАВЕКМНОРСТХУІЈЅαορνικυτΑΒΕΖΗΙΚΜΝΟΡΤΥΧօսոհՕՍ−"
 	lookLike   = "aeopcyxijsdqwhlABEKMHOPCTXYIJSaopvikutABEZHIKMNOPTYXounhOU-"
@@ -22,7 +23,7 @@ var letters = func() map[rune]rune {
 	return all
 }()
 
-// skeleton returns a string that is equal for names that look alike.
+// skeleton normalizes a name so that names that look alike map to the same string.
 func skeleton(name string) string {
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		switch {

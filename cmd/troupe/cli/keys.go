@@ -10,7 +10,7 @@ import (
 type key int
 
 const (
-	keyNone key = iota // a key without a function here
+	keyNone key = iota // a key that the line editor ignores
 	keyEnter
 	keyInterrupt // Ctrl-C
 	keyEnd       // Ctrl-D: deletes a character, or ends the input if the line is empty

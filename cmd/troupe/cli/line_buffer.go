@@ -44,12 +44,12 @@ func firstWord(s string) string {
 	return s
 }
 
-// left moves the cursor left over some text, with which before ends.
+// left moves the cursor left across the given text, which must be a suffix of l.before.
 func (l *line) left(over string) {
 	l.before, l.after = strings.TrimSuffix(l.before, over), over+l.after
 }
 
-// right moves the cursor right over some text, with which after begins.
+// right moves the cursor right across the given text, which must be a prefix of l.after.
 func (l *line) right(over string) { l.before, l.after = l.before+over, l.after[len(over):] }
 
 // press handles a key that moves the cursor or deletes text.

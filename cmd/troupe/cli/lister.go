@@ -20,7 +20,8 @@ type lister struct {
 	prefetched map[string][]string // prefetched child names, by parent path
 }
 
-// newLister asks the server for its features, unless watches are wanted, which a recursive list does not set.
+// newLister returns a lister, and asks the server whether it supports recursive lists. With watch it skips that,
+// because a recursive list sets no watches.
 func (c *call) newLister(watch bool) *lister {
 	l := &lister{call: c, watch: watch, prefetched: map[string][]string{}}
 	if watch {
@@ -28,7 +29,7 @@ func (c *call) newLister(watch bool) *lister {
 	}
 	if conn, err := c.Wait(c.ctx); err == nil {
 		l.conn = conn
-		l.features, _ = conn.Features(c.ctx) // after an error there are none, and the command's own requests report the error
+		l.features, _ = conn.Features(c.ctx) // on error, assume no features; later requests report the error
 	}
 	return l
 }

@@ -34,7 +34,7 @@ func serveTrees(t *testing.T, features string) string {
 	create("/secret/1/5/unreadable", wire.PermAll&^wire.PermRead)
 	create("/fixed/1/parent", wire.PermAll&^wire.PermDelete)
 	create("/fixed/1/parent/child", wire.PermAll)
-	create("/leaf/1/5/readonly", wire.PermRead) // a delete asks only the parent's ACL, but a recursive removal this one, too
+	create("/leaf/1/5/readonly", wire.PermRead) // a recursive removal checks this ACL; a delete checks only the parent's
 	create("/keeper", wire.PermAll)
 	create("/keeper/mine", wire.PermAll)
 	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {

@@ -28,7 +28,7 @@ func checkPath(path string) error {
 	return failed("Invalid path string \"%s\"", path)
 }
 
-// badUnit returns why unit i of a path is not valid, "" if it is.
+// badUnit returns why the UTF-16 code unit at index i makes a path invalid, or "" if it is valid.
 func badUnit(units []uint16, i int) string {
 	at := func(j int) uint16 {
 		if j >= len(units) {

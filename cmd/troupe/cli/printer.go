@@ -34,7 +34,8 @@ func newPrinter(out, errs io.Writer) *printer {
 	return p
 }
 
-// cleaner returns plain if w is a terminal. Otherwise text is not changed.
+// cleaner returns a function that escapes control characters if w is a terminal, and otherwise returns its text
+// unchanged.
 func cleaner(w io.Writer) func(string) string {
 	if _, shell := w.(*terminal); shell || isTerminal(w) {
 		return plain

@@ -20,7 +20,7 @@ var quotaCommands = map[string]command{
 	"delquota":  {usage: "[-n|-b|-N|-B] path", flags: flagSet{letters: "nbNB", exclusive: true}, min: 1, max: -1, run: delQuota},
 }
 
-// The quota of /a is in the znode quotaRoot/a/zookeeper_limits, and what is used of it in
+// The quota limits of /a are stored in the znode quotaRoot/a/zookeeper_limits, and its current usage in
 // quotaRoot/a/zookeeper_stats.
 const (
 	quotaRoot  = "/zookeeper/quota"
@@ -28,7 +28,7 @@ const (
 	statsName  = "zookeeper_stats"
 )
 
-// quotaKeys are the keys of a quota by the flags that set and delete them.
+// quotaKeys maps the flags of setquota and delquota to the keys in a quota znode.
 var quotaKeys = map[byte]string{'n': "count", 'b': "bytes", 'N': "countHardLimit", 'B': "byteHardLimit"}
 
 // quota holds a quota's limits or its usage, by the keys in quotaKeys. -1 means no limit.
@@ -41,8 +41,7 @@ func (q quota) get(key string) int64 {
 	return -1
 }
 
-// parseQuota parses the form that String returns. It accepts the same deviations as
-// servers.
+// parseQuota parses the data of a quota znode; see quota.String. It is as lenient as the server's parser.
 func parseQuota(b []byte) (quota, error) {
 	q := quota{}
 	for _, pair := range strings.FieldsFunc(string(b), func(r rune) bool { return r == ',' || r == ';' }) {
@@ -171,7 +170,7 @@ func setQuota(c *call) error {
 	return nil
 }
 
-// warnIfExceeded prints a warning if more is used already than a limit allows.
+// warnIfExceeded prints a warning if the current usage already exceeds the soft or the hard limit.
 func (c *call) warnIfExceeded(what string, limits quota, soft, hard string, used quota) {
 	have := used.get(what)
 	for _, limit := range []int64{limits.get(soft), limits.get(hard)} {
@@ -217,8 +216,8 @@ func (c *call) noQuotaAbove(path, at string) error {
 	return nil
 }
 
-// storeLimit sets a limit in the quota that is stored below at. It creates the znodes for
-// it if there are none, and returns all limits.
+// storeLimit sets one limit of a quota, and returns all its limits. The first argument is the quota's path below
+// /zookeeper/quota. Missing quota znodes are created.
 func (c *call) storeLimit(at, key string, value int64) (quota, error) {
 	limits, err := readQuota(c, at+"/"+limitsName)
 	if err == nil {

@@ -27,7 +27,7 @@ const getOptions = `
  -x   Output data in hexdump format
 `
 
-// acceptOldWatch accepts "path watch", the form of early versions for "-w path".
+// acceptOldWatch accepts zkCli's deprecated syntax "path watch" as "-w path", and prints a warning.
 func (c *call) acceptOldWatch(name, now string) {
 	if len(c.args) > 1 {
 		c.warn(fmt.Sprintf("'%s path [watch]' has been deprecated. Please use '%s' instead.", name, now))
@@ -68,8 +68,8 @@ func ls(c *call) error {
 	return nil
 }
 
-// visit calls see for path and each descendant, with its display text, children before grandchildren. Znodes that are
-// deleted concurrently may be skipped.
+// visit calls the callback for path and each descendant, children before grandchildren, passing the znode's path and
+// its display form. Znodes that are deleted concurrently may be skipped.
 func (c *call) visit(path string, l *lister, see func(path, shown string) error) error {
 	if _, _, err := c.Get(c.ctx, path, l.watch); err != nil {
 		return explain(err, path)
@@ -161,7 +161,7 @@ func getACL(c *call) error {
 	return nil
 }
 
-// csv escapes characters that have a meaning in the form in which zkCli prints ACLs.
+// csv escapes the characters that are special in zkCli's output format for ACLs.
 var csv = strings.NewReplacer("\x00", "%00", "\n", "%0A", "\r", "%0D", ",", "%2C", "}", "%7D", "%", "%25").Replace
 
 func getEphemerals(c *call) error {

@@ -33,14 +33,14 @@ func (a *result) line(format string, args ...any) {
 	}
 }
 
-// field sets a field of the object.
+// field sets a field of the command's JSON result. It does nothing without --json.
 func (a *result) field(name string, value any) {
 	if a.fields != nil {
 		a.fields[name] = value
 	}
 }
 
-// add appends an element to an array in the object.
+// add appends an element to an array field of the command's JSON result. It does nothing without --json.
 func (a *result) add(name string, element any) {
 	if a.fields != nil {
 		list, _ := a.fields[name].([]any)
@@ -87,7 +87,7 @@ func (a *result) data(b []byte) {
 	a.fieldData(b)
 }
 
-// fieldData sets the field data if the data is valid UTF-8, else the field dataBase64.
+// fieldData puts znode data into the JSON result: as "data" if it is valid UTF-8, and otherwise as "dataBase64".
 func (a *result) fieldData(b []byte) {
 	switch {
 	case b == nil:

@@ -131,7 +131,7 @@ func quit(c *call) error {
 	return nil
 }
 
-// historyLines is the number of lines that the command history shows, its own included.
+// historyLines is the number of lines that the history command prints, including that command itself.
 const historyLines = 11
 
 func history(c *call) error {

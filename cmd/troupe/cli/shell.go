@@ -28,7 +28,7 @@ type settings struct {
 	client   javaConfig
 }
 
-// shell executes commands on one goroutine. Other goroutines call only event and changed.
+// shell executes commands on one goroutine. Other goroutines may call only its methods event and changed.
 type shell struct {
 	settings
 	out         *printer
@@ -53,7 +53,8 @@ func newShell(s settings, out *printer, interactive bool) *shell {
 	return sh
 }
 
-// begin connects for the first time.
+// begin prints configuration warnings and opens the shell's first session. With --waitforconnection it waits until the
+// session is connected.
 func (s *shell) begin(ctx context.Context) error {
 	for _, text := range s.client.warnings {
 		s.out.complain(text)
@@ -220,7 +221,7 @@ func (s *shell) authenticate(ctx context.Context) error {
 	return nil
 }
 
-// whyNoServer returns the error code for a failure to connect. why is the explanation from noServer.
+// whyNoServer returns the error code for a failure to connect, given the error and the explanation from noServer.
 func whyNoServer(err error, why string) remote.Code {
 	if strings.Contains(why, servesNoClients) {
 		return remote.Unavailable

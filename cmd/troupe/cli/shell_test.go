@@ -88,8 +88,8 @@ func TestShell_SeparatesStdoutStderrAndStatus(t *testing.T) {
 	}
 }
 
-// runWithoutServer runs a shell that cannot connect, and returns its output. It doubles the timeout until a connection
-// attempt finishes within it, which text in the error shows.
+// runWithoutServer runs a shell that cannot connect, and returns its output. It doubles the timeout until the error
+// contains the given text, which shows that a connection attempt has finished in time.
 func runWithoutServer(t *testing.T, server, text, input string, args ...string) (printed, complaints string) {
 	t.Helper()
 	for timeout := 50 * time.Millisecond; ; timeout *= 3 {
@@ -170,7 +170,7 @@ func TestShell_InterruptFailsAWaitingScript(t *testing.T) {
 	}
 }
 
-func TestNew_FlagsBelongToTheCommand(t *testing.T) {
+func TestNew_FlagsAfterShellCommandArePassedToIt(t *testing.T) {
 	var out bytes.Buffer
 	cmd := New()
 	cmd.SetOut(&out)
@@ -203,7 +203,7 @@ func TestSplitWords_HonorsQuotes(t *testing.T) {
 	}
 }
 
-func TestCheckPath_AgreesWithWire(t *testing.T) {
+func TestCheckPath_AcceptsSamePathsAsWireValidPath(t *testing.T) {
 	for _, path := range []string{"", "/", "/a", "a", "/a/", "//", "/a//b", "/.", "/..", "/a/.", "/a/..", "/a/./b", "/.../x",
 		"/a/.b", "/a/..b", "/\x00", "/a\x1f", "/\u007f", "/\u009f", "/\u00a0", "/\ue000", "/\uf8ff", "/\uf900", "/\uffef",
 		"/\ufff0", "/\U0001f600", "/ünï", "/.a/b."} {
@@ -243,7 +243,7 @@ func TestClientConfig_ListsClientAddresses(t *testing.T) {
 	}
 }
 
-func TestHistory_BoundedAndPrivate(t *testing.T) {
+func TestHistory_FileIsBoundedAndPrivate(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "history")
 	h, err := openHistoryAt(name)
 	if err != nil {

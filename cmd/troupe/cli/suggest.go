@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// renamed has commands of early versions of zkCli, and those that do the same now.
+// renamed maps commands that zkCli has removed to their replacements.
 var renamed = map[string]string{"rmr": "deleteall", "ls2": "ls -s"}
 
 // unknown returns the error for an unknown command. It names similar ones.

@@ -63,7 +63,7 @@ func (t *terminal) readLine(prompt func() string) (string, error) {
 	return text, errors.Join(err, term.Restore(int(t.in.Fd()), old))
 }
 
-// begin begins to edit an empty line.
+// begin starts editing a new, empty line.
 func (t *terminal) begin(prompt func() string) {
 	t.mu.Lock()
 	t.editing, t.prompt = true, prompt
@@ -148,7 +148,7 @@ func (t *terminal) recall(entry int) {
 	}
 }
 
-// end ends the editing. It moves the cursor to the end of the line, and prints mark there.
+// end finishes editing the line. It moves the cursor to the end, and prints the given suffix there, such as "^C".
 func (t *terminal) end(mark string) error {
 	t.line.press(keyToEnd)
 	err := t.draw("", mark)
@@ -198,7 +198,7 @@ func (t *terminal) Write(text []byte) (int, error) {
 	return len(text), err
 }
 
-// draw draws the line over the one on the screen, with text above it and a mark at the
+// draw redraws the line that is being edited. It prints the first argument above the line, and the second at the
 // cursor.
 func (t *terminal) draw(above, mark string) error {
 	var b strings.Builder

@@ -233,7 +233,7 @@ func TestTerminal_EditsCompletesAndRecalls(t *testing.T) {
 	p.expect("(CONNECTED) 3] ")
 	p.typed("nonsense\r")
 	p.expect("Command not found: nonsense")
-	p.expect("(CONNECTED) 4] ") // until the prompt, Ctrl-R is the terminal's own
+	p.expect("(CONNECTED) 4] ") // wait for the prompt: before it, the tty driver handles Ctrl-R
 	p.typed("draft\x12alp")     // Ctrl-R
 	p.expect("(search 'alp') get -w /alpha")
 	p.typed("\x12")

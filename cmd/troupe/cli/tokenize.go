@@ -4,15 +4,15 @@ import "strings"
 
 const blanks = " \t\n\v\f\r"
 
-// word is one word of a line. A word that begins with a single or double quote ends at the next such
-// quote. The two are not part of it. Inside other words, quotes are ordinary characters.
+// word is one word of a command line. A word that begins with a single or double quote ends at the matching quote, and
+// the quotes are not part of its text. Inside other words, quotes are ordinary characters.
 type word struct {
 	text  string
 	quote string // the quote with which it began, or ""
 	open  bool   // the quote is not closed
 }
 
-// cutWord returns the first word of a line that does not begin with a blank, and the rest.
+// cutWord splits a line into its first word and the rest. The line must not begin with whitespace.
 func cutWord(line string) (w word, rest string) {
 	if line[0] == '"' || line[0] == '\'' {
 		w.quote = line[:1]
@@ -39,8 +39,8 @@ func splitWords(line string) (words []string, err error) {
 	return words, nil
 }
 
-// wordAtEnd returns the last word of a line if more characters would still belong to it, and the text before it. After
-// a blank or a closing quote, the word is empty.
+// wordAtEnd returns the unfinished word at the end of a line, and the text before it. The word is empty if the line
+// ends with whitespace or a closing quote.
 func wordAtEnd(line string) (before string, w word) {
 	for rest := line; ; {
 		rest = strings.TrimLeft(rest, blanks)

@@ -14,7 +14,7 @@ import (
 	"troupe/wire/client"
 )
 
-// stream prints the events of the command watch. The client's goroutines call event and changed.
+// stream prints the events of the watch command. Its methods event and changed run on the client library's goroutines.
 type stream struct {
 	shell *shell
 	left  atomic.Int64  // events until the command ends; negative for no end
@@ -42,7 +42,8 @@ func (w *stream) event(name string, e wire.WatchEvent) {
 	}
 }
 
-// changed reports a gap: a persistent watch does not replay what happens while the client is disconnected.
+// changed handles a change of the session's state. It tells the user about disconnects and reconnects, because a
+// persistent watch does not replay the events missed in between.
 func (w *stream) changed(state client.State) {
 	switch state {
 	case client.Connecting:
@@ -83,7 +84,7 @@ func watch(c *call) error {
 	if err != nil {
 		return explain(err, path)
 	}
-	if _, _, err := c.Get(c.ctx, path, false); err != nil && !errors.Is(err, wire.NoNode) { // the server would drop the events in silence
+	if _, _, err := c.Get(c.ctx, path, false); err != nil && !errors.Is(err, wire.NoNode) { // without read permission, no events would arrive
 		return explain(err, path)
 	}
 	ctx, stop := signal.NotifyContext(c.ctx, syscall.SIGTERM)

@@ -80,7 +80,7 @@ func create(c *call) error {
 	if len(c.args) > 2 {
 		acl = c.parseACL(c.args[2])
 	}
-	// The path of a sequential znode is valid if it is so with a number at its end.
+	// The path of a sequential znode is validated with a digit appended, so it may end with a slash.
 	whole := path
 	if mode.Sequential() {
 		whole += "1"
@@ -99,7 +99,7 @@ func create(c *call) error {
 		made, err = c.createOne(path, data, acl, mode, ttl)
 	}
 	if errors.Is(err, wire.NodeExists) && c.flag('p') && len(c.args) == 1 && mode == wire.ModePersistent {
-		return nil // as with mkdir -p: nothing but its existence was asked for
+		return nil // like mkdir -p, succeed if the znode exists
 	}
 	if errors.Is(err, wire.NoNode) {
 		return c.noParent(path)
@@ -260,7 +260,8 @@ func deleteAll(c *call) error {
 	return nil
 }
 
-// batchBytes limits the paths of one transaction. A server closes the connection if a request is over jute.maxbuffer, 1 MiB by default.
+// batchBytes limits the total size of the deletes in one multi request. A server closes the connection if a request
+// exceeds jute.maxbuffer, 1 MiB by default.
 const batchBytes = 900 << 10
 
 // batches splits paths into transactions of a limited number of deletes.
@@ -293,7 +294,7 @@ func setACL(c *call) error {
 		return c.changed(path, st, err)
 	}
 	refused := 0
-	// A new ACL decides whether the znode's children can be listed, so nothing is listed ahead.
+	// Use a lister without prefetching, because each new ACL decides whether the znode's children can be listed.
 	err = c.visit(path, &lister{call: c}, func(p, _ string) error {
 		if _, err := c.SetACL(c.ctx, p, acl, version); err != nil {
 			c.warn(fmt.Sprint(explain(err, p)))

@@ -16,7 +16,7 @@ func tree(nodes map[string]wire.Stat) *Tree {
 	return t
 }
 
-func TestTrees_ListsDifferingFields(t *testing.T) {
+func TestTrees_DiffListsDifferingZnodeFields(t *testing.T) {
 	a := tree(map[string]wire.Stat{"/": {}, "/a": {Version: 1, Czxid: 5}, "/b": {}, "/zookeeper/config": {Mtime: 1}})
 	if found := DiffTrees(a, tree(map[string]wire.Stat{"/": {}, "/a": {Version: 1, Czxid: 5}, "/b": {}, "/zookeeper/config": {Mtime: 2}}), 0); found != nil {
 		t.Errorf("equal trees differ: %v", found)
@@ -36,7 +36,8 @@ func TestTrees_ListsDifferingFields(t *testing.T) {
 	}
 }
 
-// A stored copy of Keeper's virtual znodes is in a data directory, but not in what a server shows.
+// A data directory may hold a stored copy of Keeper's virtual znodes. Servers hide it from clients, so compare does,
+// too.
 func TestHideVirtual_RemovesKeeperPaths(t *testing.T) {
 	keeper := schema.Znode{ChildrenCreated: 3}
 	stored := tree(map[string]wire.Stat{"/keeper": keeper.Stat(3), "/keeper/configs": {}, "/keeper/feature_flags": {}, "/keeper/config": {}, "/keeper/config/below": {}})

@@ -75,7 +75,7 @@ func (t *Tree) stored(cfg *config.Config, o Options) error {
 	return nil
 }
 
-// attempts is how often a tree is read again if clients write to it in the meantime.
+// attempts is the maximum number of times that a tree is read if clients keep writing to it during the read.
 const attempts = 3
 
 // live reads the tree of running servers.

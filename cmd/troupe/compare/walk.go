@@ -22,7 +22,7 @@ type visit struct {
 	path string
 
 	node    Node
-	hasData bool // node has the data and the Stat, which may have come with the list of the parent
+	hasData bool // node has its data and Stat, possibly from the parent's child list
 	kids    []visit
 	listed  bool
 	err     error
@@ -77,7 +77,7 @@ func readNodes(ctx context.Context, conn *client.Conn, features wire.Features, v
 	return exchange(ctx, conn, visits, (*visit).applyReply, func(v *visit) []wire.Request { return v.list(&wire.GetChildren{Path: v.path}) })
 }
 
-// list returns the request if the znode has children that are not listed yet.
+// list returns q as a one-element slice if the znode has children that were not listed yet, and otherwise nil.
 func (v *visit) list(q wire.Request) []wire.Request {
 	if v.err != nil || v.node.Stat.NumChildren == 0 || v.listed {
 		return nil
@@ -85,7 +85,8 @@ func (v *visit) list(q wire.Request) []wire.Request {
 	return []wire.Request{q}
 }
 
-// exchange sends some requests for each znode, and waits for all replies.
+// exchange pipelines the requests that the ask callback returns for each znode, passes each reply to the note callback,
+// and waits for all replies.
 func exchange(ctx context.Context, conn *client.Conn, visits []visit, note func(*visit, client.Reply), ask func(*visit) []wire.Request) error {
 	var left sync.WaitGroup
 	for i := range visits {
@@ -110,7 +111,7 @@ func exchange(ctx context.Context, conn *client.Conn, visits []visit, note func(
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		conn.Abandon() // ends the requests without a reply
+		conn.Abandon() // fails the outstanding requests
 		return context.Cause(ctx)
 	}
 }

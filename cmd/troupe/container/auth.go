@@ -11,7 +11,7 @@ import (
 
 const loginModule = "    org.apache.zookeeper.server.auth.DigestLoginModule required\n"
 
-// file adds a file with a secret, and returns its path.
+// file registers a credential file for Prepare to write, and returns its path.
 func (s *Setup) file(name, content string) string {
 	s.CredentialFiles[name] = content
 	return filepath.Join(s.ConfDir, name)
@@ -42,7 +42,8 @@ func (s *Setup) clientAuth(v *variables) {
 	jaas += "    ;\n};\n"
 	user, password := v.value("ZOO_CLIENT_USER"), v.value("ZOO_CLIENT_PASSWORD")
 	if len(names) > 0 && (user == "" || password == "") {
-		// The first user as listed, not as sorted: a user who is appended later has no permissions on the existing tree.
+		// Default to the first user as listed, not as sorted, because a user added later has no permissions on the
+		// existing tree.
 		user = cmp.Or(user, v.list("ZOO_SERVER_USERS")[0])
 		password = users[user]
 	}

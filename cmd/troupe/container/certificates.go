@@ -2,8 +2,8 @@ package container
 
 import "strings"
 
-// certificates configures TLS for clients (CLIENT) or between servers (QUORUM). The zoo.cfg keys of its stores start
-// with prefix.
+// certificates configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables, as whom is "CLIENT" or "QUORUM".
+// The prefix argument is that of the zoo.cfg keys for the key and trust stores.
 func (s *Setup) certificates(v *variables, whom, prefix string) {
 	name := "ZOO_TLS_" + whom + "_"
 	if !v.enabled(name + "ENABLE") {

@@ -42,7 +42,7 @@ var trailingSettings = []setting{
 // booleans maps Bitnami's yes and no to zoo.cfg values.
 var booleans = map[string]string{"yes": "true", "no": "false"}
 
-// set adds the lines of some settings.
+// set adds a zoo.cfg line for each setting in list, with the value of its environment variable or the image's default.
 func (s *Setup) set(v *variables, list []setting) {
 	for _, one := range list {
 		value := v.first(one.variables...)

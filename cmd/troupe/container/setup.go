@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Setup is what a container needs before its server starts.
+// Setup is the configuration that Read derives from a container's environment variables, and Prepare writes to disk.
 type Setup struct {
 	// Bitnami selects the defaults and directories of Bitnami's image.
 	Bitnami bool
@@ -31,7 +31,7 @@ type Setup struct {
 	at    map[string]int // the index of each key in lines
 }
 
-// Environment is what Read depends on.
+// Environment is the input of Read: the container's variables, host name and file system.
 type Environment struct {
 	Variables []string // as os.Environ returns them
 	Hostname  string
@@ -54,7 +54,7 @@ func Read(e Environment) (*Setup, error) {
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
 	s := &Setup{CredentialFiles: map[string]string{}, at: map[string]int{}}
-	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // its image starts only with one of these
+	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these
 	s.directories(v, e.Exists)
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)

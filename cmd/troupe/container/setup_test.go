@@ -17,7 +17,7 @@ func environment(variables map[string]string) (list []string) {
 	return list
 }
 
-// read reads variables in a container in which some files exist.
+// read calls Read with the given variables, in a simulated container in which only the listed paths exist.
 func read(t *testing.T, variables map[string]string, there ...string) *Setup {
 	t.Helper()
 	s, err := Read(Environment{Variables: environment(variables), Hostname: "host", Exists: func(path string) bool { return slices.Contains(there, path) }})

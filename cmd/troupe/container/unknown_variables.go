@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// known are the variables that Read knows.
+// known lists the ZOO_* environment variables that Read recognizes. Other ZOO_* variables cause a warning.
 var known = append(variablesOf(leadingSettings, trailingSettings), strings.Fields(`
 	ZOO_SERVERS ZOO_MY_ID ZOO_SERVER_ID ZOO_PORT_NUMBER
 	ZOO_DATA_DIR ZOO_DATA_LOG_DIR ZOO_LOG_DIR ZOO_CONF_DIR ZOO_LOG_FILE
@@ -28,7 +28,8 @@ func variablesOf(lists ...[]setting) (names []string) {
 	return names
 }
 
-// service matches the variables that Kubernetes sets in all containers for each service, here for one whose name begins with zoo.
+// service matches the variables that Kubernetes injects for each Service. A Service named zoo-… yields ZOO_* variables,
+// which must not cause a warning.
 var service = regexp.MustCompile(`_SERVICE_(HOST|PORT)(_\w+)?$|_PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?$`)
 
 // warnUnknown warns about ZOO_ variables that neither ZooKeeper image defines.

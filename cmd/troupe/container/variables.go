@@ -20,7 +20,8 @@ type variables struct {
 // precedence.
 func (v *variables) value(name string) string { return v.singleLine(name, v.text(name)) }
 
-// text returns a variable that may have several lines.
+// text returns the trimmed value of a variable, which may have several lines. The file named by NAME_FILE takes
+// precedence.
 func (v *variables) text(name string) string {
 	value := v.get(name)
 	if file := v.get(name + "_FILE"); file != "" {
@@ -43,7 +44,7 @@ func (v *variables) singleLine(name, value string) string {
 	return value
 }
 
-// first returns the first of some variables that is set.
+// first returns the value of the first named variable that is set, or "".
 func (v *variables) first(names ...string) string {
 	for _, name := range names {
 		if value := v.value(name); value != "" {

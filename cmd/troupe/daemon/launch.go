@@ -33,8 +33,9 @@ func (s LaunchResult) Warn(to io.Writer) {
 	}
 }
 
-// Launch starts a background server that logs to a file. It returns when the server is ready or, after wait, once the
-// server has locked the data directory. If the server exits earlier, the error gives the reason.
+// Launch starts a background server that logs to a file. It returns when the server is ready. If that takes longer than
+// the wait duration, it returns as soon as the server has locked the data directory. If the server exits earlier, the
+// error gives the reason.
 func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -98,8 +99,8 @@ func readNotices(r io.Reader) <-chan notice {
 	return c
 }
 
-// await waits until the server is ready. After wait, it is enough that the server has locked the data directory. A
-// warning from the server is stored in warning.
+// await reads the server's startup notices until the server is ready or, once the wait duration has passed, until it
+// has locked the data directory. The result holds reports that lock. Any warning from the server is stored in *warning.
 func await(told <-chan notice, wait time.Duration, warning *string) (holds, ready bool, err error) {
 	late, stuck := time.After(wait), time.After(wait+2*killedTimeout)
 	for {

@@ -15,8 +15,8 @@ const (
 	killedTimeout = time.Minute
 )
 
-// WaitAndLock is LockDataDir, but waits for a holder that may be shutting down. It calls waits with the holder's pid
-// first.
+// WaitAndLock is like LockDataDir, but waits for a lock holder that may be shutting down. Before it waits, it calls the
+// callback once with the holder's pid.
 func WaitAndLock(ctx context.Context, dataDir string, waits func(pid int)) (*PidFile, error) {
 	for begun, waiting := time.Now(), false; ; {
 		p, err := LockDataDir(dataDir)

@@ -19,7 +19,7 @@ type notice struct {
 	Warning string        `json:"warning,omitempty"` // a feature that failed to start
 	Ready   bool          `json:"ready,omitempty"`   // the server is ready
 	Failed  string        `json:"failed,omitempty"`  // why the server exits
-	Running *RunningError `json:"running,omitempty"` // set if another server is the reason
+	Running *RunningError `json:"running,omitempty"` // set if another server has locked the data directory
 }
 
 // Notifier reports this server's state to its parent: to 'troupe start' through a pipe, and to systemd through
@@ -88,8 +88,8 @@ func (n *Notifier) ExtendStartup() {
 	sdNotify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", StartupExtension.Microseconds()))
 }
 
-// Watchdog sends keep-alives to systemd while lives returns true, until ctx ends. It returns at once if the unit has no
-// watchdog.
+// Watchdog sends keep-alives to systemd until ctx ends, each only if the liveness callback returns true. It returns at
+// once if the unit has no watchdog.
 func (n *Notifier) Watchdog(ctx context.Context, lives func(within time.Duration) bool) error {
 	interval, err := systemd.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {

@@ -33,7 +33,7 @@ func (e *RunningError) Error() string {
 	return fmt.Sprintf("%v: %s, %s: stop that server, or give this server its own dataDir", ErrRunning, e.DataDir, who)
 }
 
-// Unwrap makes it ErrRunning.
+// Unwrap returns ErrRunning, for errors.Is.
 func (e *RunningError) Unwrap() error { return ErrRunning }
 
 // PidFilePath returns the pid file of the server that serves dataDir.

@@ -10,8 +10,8 @@ import (
 	"troupe/cluster/health"
 )
 
-// statusFileName holds the reason why the server is unavailable, while it is. The client port cannot report the reason,
-// because clients expect Apache ZooKeeper's response there.
+// statusFileName names the file in dataDir that says why the server is unavailable. The client port cannot report the
+// reason, because clients expect Apache ZooKeeper's response there.
 const statusFileName = "troupe_server.status"
 
 // SetUnavailableReason records why the server of dataDir is unavailable; "" means that it serves.

@@ -32,8 +32,8 @@ func (l *syncWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// output gets the log of a server. It writes everything to the server's log file, and
-// shows warnings and errors to the user.
+// output is the writer for a server's stdout and stderr. It writes everything to the server's log file, and shows
+// warnings and errors to the user.
 type output struct {
 	log      io.Writer
 	console  zerolog.ConsoleWriter

@@ -38,7 +38,7 @@ type child struct {
 	member
 	process *subprocess.Child
 	log     *os.File
-	role    string // from the word srvr; "" if the server does not serve clients
+	role    string // the mode that srvr reports; "" if the server does not serve clients
 	ended   bool   // the process has exited; the user may have restarted the server as another process
 }
 
@@ -155,7 +155,7 @@ func (e *ensemble) pollRoles(ctx context.Context) []string {
 	return roles
 }
 
-// report prints what has changed, and returns how many servers are left.
+// report prints role changes and server exits since the last poll, and returns how many servers are still running.
 func (e *ensemble) report(roles []string) (left int) {
 	serving := 0
 	for i, c := range e.children {

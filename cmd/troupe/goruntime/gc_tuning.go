@@ -17,16 +17,18 @@ const (
 	// has hardly any pointers.
 	smallGC, largeGC = 100, 10
 	largeHeap        = 32 << 20
-	// Under load, GOGC allows up to burst bytes of garbage, and is capped at burstGC.
+	// Under load, GOGC is raised until it allows 96 MiB of garbage (burst), but not above 300 (burstGC).
 	burst, burstGC = 96 << 20, 300
-	// During startup, and for settleChecks checks afterwards, garbage is limited to startBurst bytes: a server that was
-	// OOM-killed must not need more memory to restart.
+	// During startup, and for 50 checks afterwards (settleChecks), garbage is limited to 12 MiB (startBurst): a server
+	// that was OOM-killed must not need more memory to restart.
 	startBurst, settleChecks = 12 << 20, 50
 	// perPercent is the allocation rate, in bytes per second, that raises GOGC by one: about 20 MB/s gives 100.
 	perPercent = 200 << 10
-	// gcCheckInterval is short enough to follow a tree that is filled at full speed.
+	// gcCheckInterval is how often GOGC is adjusted. It is short enough to keep up with a tree that grows at full
+	// speed.
 	gcCheckInterval = 100 * time.Millisecond
-	// At each check, a higher earlier allocation rate decays by 1/decay of its difference to the current rate.
+	// decay smooths the peak allocation rate: at each check, the peak moves 1/decay of the way down to the current
+	// rate.
 	decay = 20
 	// After load and releaseAfter idle checks, free memory is returned to the OS. The next release is at least
 	// releaseAgain checks later, unless the heap has doubled.
@@ -36,7 +38,7 @@ const (
 )
 
 // TuneGC adapts GOGC to the heap size and the allocation rate until ctx ends. It does nothing if the user has set GOGC.
-// serves is true once startup is over.
+// The caller sets the serves flag when startup is over.
 func TuneGC(ctx context.Context, serves *atomic.Bool) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -76,8 +78,8 @@ type gcPercent struct {
 	rate      float64 // recent peak allocation rate, in bytes per second
 	now       float64 // allocation rate between the last two checks
 	live      uint64  // bytes in use after the last collection
-	given     uint64  // allocated at the last release of memory to the OS
-	held      uint64  // live at the last release of memory to the OS
+	given     uint64  // s.allocated when memory was last released to the OS
+	held      uint64  // s.live when memory was last released to the OS
 	quiet     int     // consecutive idle checks; negative for a while after a release
 }
 

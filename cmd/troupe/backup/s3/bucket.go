@@ -22,7 +22,7 @@ import (
 // partSize bounds the memory of an upload. S3 allows 10,000 parts, so an object can have 156 GiB.
 const partSize = 16 << 20
 
-// Bucket is the objects below a prefix. Names are relative to the prefix.
+// Bucket gives access to the objects below a prefix in an S3 bucket. Object names are relative to the prefix.
 type Bucket struct {
 	core         *minio.Core
 	name, prefix string
@@ -31,10 +31,10 @@ type Bucket struct {
 
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
 
-// ErrPrecondition means that an object is not in the state that a conditional write has named.
+// ErrPrecondition means that a conditional request failed because the object's ETag or existence was not as expected.
 var ErrPrecondition = errors.New("the object was changed by another writer")
 
-// failure turns an error of the library into one of this package.
+// failure converts an error of the MinIO client to an *fs.PathError whose text has no credentials.
 func (b *Bucket) failure(op, name string, err error) error {
 	if err == nil {
 		return nil
@@ -89,7 +89,7 @@ func (d *download) Read(p []byte) (int, error) {
 	for attempt := 1; d.offset != d.size; attempt++ {
 		n, err := d.ReadCloser.Read(p)
 		if d.offset += int64(n); n > 0 || err == nil {
-			return n, nil // an error comes again
+			return n, nil // a read error will recur on the next call
 		}
 		if err == io.EOF && d.size < 0 {
 			break
@@ -121,7 +121,7 @@ func (d *download) resume() error {
 	return err
 }
 
-// checksums let the store verify an upload. Buckets with Object Lock require MD5.
+// checksums returns the MD5 and SHA-256 with which the store verifies an upload. Buckets with Object Lock require MD5.
 func checksums(content []byte) (md5Base64, sha256Hex string) {
 	short, long := md5.Sum(content), sha256.Sum256(content)
 	return base64.StdEncoding.EncodeToString(short[:]), hex.EncodeToString(long[:])
@@ -134,8 +134,8 @@ func (b *Bucket) putOnce(ctx context.Context, name string, content []byte, o min
 	return info.ETag, b.failure("write", name, err)
 }
 
-// Put writes an object, which appears complete or not at all. An error of from is returned as it is. The library's own upload of
-// a stream is not used, because it takes io.ErrUnexpectedEOF for the end.
+// Put uploads an object atomically. An error from the reader is returned unchanged. Put does not use the MinIO client's
+// streaming upload, because that treats io.ErrUnexpectedEOF as the end of the data.
 func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 	var part bytes.Buffer
 	next := func() error {
@@ -174,8 +174,9 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 	return err
 }
 
-// CompareAndSwap replaces an object if it has an ETag, or creates it if etag is "" and it does not exist. It returns the new ETag.
-// After any error, also ErrPrecondition, the write may have happened: a request is sent again if its answer was lost.
+// CompareAndSwap replaces an object if its ETag equals etag or, if etag is "", creates it if it does not exist. It
+// returns the new ETag. After any error, even ErrPrecondition, the write may have succeeded, because a request whose
+// response was lost is retried.
 func (b *Bucket) CompareAndSwap(ctx context.Context, name string, content []byte, etag string) (string, error) {
 	var o minio.PutObjectOptions
 	if etag == "" {
@@ -212,7 +213,7 @@ func (b *Bucket) List(ctx context.Context, prefix string, visit func(name string
 			return nil
 		}
 	}
-	return b.failure("list", prefix, ctx.Err()) // the iterator may end silently then
+	return b.failure("list", prefix, ctx.Err()) // the iterator may stop without an error when ctx ends
 }
 
 // Remove deletes an object, if it exists.
@@ -220,7 +221,8 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 	return b.failure("remove", name, b.core.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }
 
-// AbortUploads removes the parts that killed writers have left of objects for which abandoned reports true.
+// AbortUploads aborts the incomplete multipart uploads that killed writers have left. The callback selects them by
+// object name.
 func (b *Bucket) AbortUploads(ctx context.Context, abandoned func(name string) bool) error {
 	found, err := b.core.ListMultipartUploads(ctx, b.name, b.prefix, "", "", "", 1000) // the next call gets the rest
 	for _, u := range found.Uploads {

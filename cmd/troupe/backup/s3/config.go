@@ -30,17 +30,17 @@ const (
 	dialTimeout = 10 * time.Second
 	// stallTimeout ends a request during which no byte has moved for this long. The request is then retried.
 	stallTimeout = 20 * time.Second
-	// maxAttempts is how often a request is sent.
+	// maxAttempts is the maximum number of attempts per request.
 	maxAttempts = 5
 )
 
-// Options permit what is off by default.
+// Options enable S3 client features that are off by default for security.
 type Options struct {
-	AllowHTTP        bool // an endpoint without TLS on another machine
-	InstanceMetadata bool // credentials from EC2's instance metadata service
+	AllowHTTP        bool // allow a remote endpoint without TLS
+	InstanceMetadata bool // allow credentials from EC2's instance metadata service
 }
 
-// IsURL reports whether a location is meant to be in an object store.
+// IsURL reports whether a location starts with s3://.
 func IsURL(location string) bool { return strings.HasPrefix(strings.ToLower(location), scheme) }
 
 // Open returns a client for the objects below s3://bucket/prefix. It sends no request.
@@ -167,7 +167,8 @@ func credentialsOf(o Options, transport *http.Transport) (credentials.Provider, 
 	return nil, errors.New("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_WEB_IDENTITY_TOKEN_FILE or AWS_PROFILE, or pass --s3-instance-metadata on EC2")
 }
 
-// sharedFile replaces the errors of a credentials file, because the parser quotes the offending line.
+// sharedFile provides credentials from an AWS credentials file. It replaces parse errors with a generic one, because
+// the parser's error quotes the offending line, which may hold a secret.
 type sharedFile struct {
 	*credentials.FileAWSCredentials
 }
@@ -181,7 +182,8 @@ func (f sharedFile) RetrieveWithCredContext(c *credentials.CredContext) (credent
 	return v, err
 }
 
-// recorded tells a Bucket which credentials it has to keep out of its errors.
+// recorded is a credentials provider that remembers the latest credentials in its Bucket, so that they can be redacted
+// from error messages.
 type recorded struct {
 	credentials.Provider
 	bucket *Bucket
