@@ -14,9 +14,9 @@ import (
 	"troupe/actors/supervise"
 )
 
-// TestArch_MessagesAreHandled checks that the messages that a package declares as accepted are exactly the cases of the
+// TestArch_ActorsHandleExactlyTheirDeclaredMessages checks that the messages that a package declares as accepted are exactly the cases of the
 // type switch in its Receive.
-func TestArch_MessagesAreHandled(t *testing.T) {
+func TestArch_ActorsHandleExactlyTheirDeclaredMessages(t *testing.T) {
 	looked := 0
 	ours(module(t), func(p *pkg) {
 		if p.top() != "actors" {
@@ -74,7 +74,7 @@ func catalogue(files []*ast.File) (accepted, handled map[string]bool, found bool
 	return accepted, handled, found
 }
 
-// cases gathers the types of a function's type switches.
+// cases adds the types in a function's type switches to the given set.
 func cases(fn *ast.FuncDecl, into map[string]bool) {
 	ast.Inspect(fn, func(n ast.Node) bool {
 		switch n := n.(type) {

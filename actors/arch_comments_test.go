@@ -11,9 +11,9 @@ import (
 	"unicode"
 )
 
-// TestArch_CommentsNameTheirSubject finds doc comments that begin with a different identifier than the one they
+// TestArch_DocCommentsStartWithTheDeclaredName finds doc comments that begin with a different identifier than the one they
 // document, which happens after a rename. An ordinary capitalized word is allowed.
-func TestArch_CommentsNameTheirSubject(t *testing.T) {
+func TestArch_DocCommentsStartWithTheDeclaredName(t *testing.T) {
 	looked := 0
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {

@@ -67,7 +67,7 @@ var listed = sync.OnceValues(func() (map[string]*pkg, error) {
 	return all, nil
 })
 
-// ours calls f for the packages of this module, in order.
+// ours calls f for each package of this module, in order.
 func ours(all map[string]*pkg, f func(*pkg)) {
 	for _, path := range slices.Sorted(maps.Keys(all)) {
 		if all[path].Module != nil && all[path].Module.Path == "troupe" {

@@ -17,7 +17,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// shed is the reason for connections that an operator closes to rebalance clients.
+// shed is the reason logged for connections that an operator closes to rebalance clients across the servers.
 const shed disconnects.Reason = "connection closed: an operator is rebalancing clients across the servers"
 
 // Shed closes a random percentage of the client connections, and returns their number. The sessions continue on
@@ -39,12 +39,14 @@ func (s *Server) Yield() { s.tellPeer(&peer.StepDown{}) }
 // meanwhile.
 func (s *Server) RequestLead() { s.tellPeer(&peer.RequestLeadership{}) }
 
-// TransferLeadership asks the leader to transfer leadership to a voter. The outcome shows in the ensemble's health.
+// TransferLeadership asks the leader to transfer leadership to the given voter. It does not wait: callers poll the
+// ensemble's health report for the outcome.
 func (s *Server) TransferLeadership(to wire.ServerID) {
 	s.system.Root.Send(s.root, &role.TransferLeadership{To: to})
 }
 
-// Finalize asks the leader to activate the latest cluster version in spite of a hold. The outcome shows in the ensemble's health.
+// Finalize finalizes an upgrade: it asks the leader to activate the latest cluster version, even if the configuration
+// holds the version back. It does not wait: callers poll the ensemble's health report for the outcome.
 func (s *Server) Finalize() {
 	s.system.Root.Send(s.root, &sessions.Submit{Requests: []schema.Record{zab.FinalizeRequest()}})
 }
@@ -55,8 +57,9 @@ func (s *Server) tellPeer(m any) {
 	}
 }
 
-// Want sends a membership request (leave, hold or resume) to the leader. It returns "" once the request is applied, and
-// otherwise why it is pending; the caller then retries.
+// Want asks the leader to remove this server from the ensemble (leave), or to pause or resume automatic membership
+// changes (hold, resume). It returns "" once the request is applied. Otherwise it returns the reason why the request is
+// still pending, and the caller retries.
 func (s *Server) Want(w peermsg.MembershipRequest, within time.Duration) (why string, err error) {
 	answer, err := s.system.Root.RequestFuture(s.root, &replica.MembershipRequest{Request: w}, within).Result()
 	if err != nil {

@@ -65,7 +65,7 @@ func TestDisconnect_IsLoggedWithItsReason(t *testing.T) {
 		"timed out waiting for the connect request|received:2": {0, 0},
 		"unknown four-letter word|word:what":                   []byte("what"),
 		"it is not in 4lw.commands.whitelist|word:mntr":        []byte("mntr"),
-	}, { // on a server of their own, since the reasons are among those above
+	}, { // these cases need a second server, since repeated reasons are not logged again
 		"malformed request|bytes:3":               after([]byte{0, 0, 0, 3, 1, 2, 3}),
 		"malformed connect request|error:connect": {0, 0, 0, 1, 0},
 	}} {

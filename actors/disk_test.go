@@ -50,7 +50,7 @@ func (a *acknowledged) startWriters(t *testing.T, s *Server, n int, name string)
 	return ended, conns
 }
 
-// check reads everything that was acknowledged.
+// check verifies that the server has every acknowledged write.
 func (a *acknowledged) check(t *testing.T, s *Server) {
 	t.Helper()
 	if len(a.nodes) == 0 {
@@ -136,9 +136,9 @@ func wantStopped(t *testing.T, s *Server, why error) {
 	}
 }
 
-// TestDisk_FullStopsTheServerAndLosesNoWrite also checks that the error has a remedy, and that the server starts again
+// TestDisk_NoSpaceStopsTheServerAndLosesNoWrite also checks that the error has a remedy, and that the server starts again
 // once there is space.
-func TestDisk_FullStopsTheServerAndLosesNoWrite(t *testing.T) {
+func TestDisk_NoSpaceStopsTheServerAndLosesNoWrite(t *testing.T) {
 	t.Parallel()
 	for seed := range int64(3) {
 		disk, options := faultyDisk(10 + seed)

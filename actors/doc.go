@@ -1,7 +1,7 @@
 // Package actors is the running server: it creates the actors and wires them together.
 //
 //	server                root; ends the process when the replica cannot be rebuilt
-//	|- replica            all for one: a fault in any child ends this incarnation, which is rebuilt from disk
+//	|- replica            all for one: a fault in any child stops all of them, and they are rebuilt from disk
 //	|  |- txlog           owns the write-ahead log (WAL) in LevelDB; group commit
 //	|  |- checkpoint      writes incremental snapshots of the tree to disk
 //	|  |- tree            owns znodes, watches, the session table
@@ -15,10 +15,10 @@
 //
 // Nothing is restarted in place or resumed (package supervise). A panic in a
 // session ends that connection. A panic in txlog, checkpoint, tree, peer,
-// elector, leader, follower or link ends the incarnation: all its actors stop,
+// elector, leader, follower or link restarts the replica: all its actors stop,
 // the files are closed, everything is rebuilt from them, and clients reconnect to
 // the same sessions. A panic in the gateway, the replica or the server itself, or
-// too many incarnations in a row, ends the process with the reason. A standalone server
+// too many replica restarts in a row, ends the process with the reason. A standalone server
 // is an ensemble of one: the same actors, without links.
 //
 // One write, from a client of a follower:

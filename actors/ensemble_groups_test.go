@@ -43,9 +43,9 @@ func TestEnsemble_HierarchicalQuorumObeysGroupsAndWeights(t *testing.T) {
 	}
 }
 
-// TestEnsemble_NewQuorumGroupsNeedTheOldQuorum rolls out a configuration in which server 1 is a quorum by
+// TestEnsemble_ChangingQuorumGroupsRequiresTheOldQuorum rolls out a configuration in which server 1 is a quorum by
 // itself.
-func TestEnsemble_NewQuorumGroupsNeedTheOldQuorum(t *testing.T) {
+func TestEnsemble_ChangingQuorumGroupsRequiresTheOldQuorum(t *testing.T) {
 	e := newEnsemble(t, 3)
 	renew := func(i int) {
 		e.stop(i)

@@ -94,8 +94,8 @@ func withWipedSeed(t *testing.T) *ensemble {
 	return e
 }
 
-// TestEnsemble_WipedFirstServerRejoinsTheEnsemble checks that the empty server 1 yields to the others, even if a client has
-// connected to it.
+// TestEnsemble_WipedFirstServerRejoinsTheEnsemble checks that server 1, restarted with an empty disk, joins the
+// existing ensemble instead of running standalone, even if a client has connected to it.
 func TestEnsemble_WipedFirstServerRejoinsTheEnsemble(t *testing.T) {
 	t.Parallel()
 	e, ctx := withWipedSeed(t), wait.Context(t)

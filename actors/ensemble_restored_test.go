@@ -26,8 +26,9 @@ func (e *ensemble) restore(i int, at wire.Zxid) {
 	}
 }
 
-// TestEnsemble_FirstLeaderAfterRestoreRejoins covers a leader that assigns the cluster id of restored servers, and
-// fails before the others have stored it. They choose another id, and it must still join them.
+// TestEnsemble_FirstLeaderAfterRestoreRejoins covers the first leader after a restore, which assigns a cluster id and
+// fails before the other servers have stored it. The others then choose a different id, and the former leader must
+// still be able to join them.
 func TestEnsemble_FirstLeaderAfterRestoreRejoins(t *testing.T) {
 	e := newEnsemble(t, 3)
 	for i := range e.configs {

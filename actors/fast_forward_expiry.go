@@ -19,7 +19,7 @@ import (
 // ErrNotLeading is returned when this server is not the leader, or is not serving as leader yet.
 var ErrNotLeading = errors.New("the server is not the leader")
 
-// answerTimeout limits a request to a local actor, which answers immediately unless it is stopping.
+// answerTimeout is the timeout of a request to a local actor, which answers immediately unless it is stopping.
 const answerTimeout = time.Second
 
 // leaderActors holds the leader and tree actors of a server that is the leader.
@@ -46,8 +46,8 @@ func requestActor[A any](l *leaderActors, who *actor.PID, question any) (answer 
 	return answer, nil
 }
 
-// Expire expires one session or, if session is 0, all sessions whose timeout is at most by. It returns once they are
-// removed from this server's tree.
+// Expire expires the given session or, if session is 0, every session whose timeout does not exceed the duration `by`.
+// It returns the expired sessions once they are removed from this server's tree.
 func (s *Server) Expire(session wire.SessionID, by time.Duration) (over []wire.SessionID, err error) {
 	l, err := s.findLeaderActors()
 	if err != nil {
@@ -67,8 +67,8 @@ func (s *Server) Expire(session wire.SessionID, by time.Duration) (over []wire.S
 	return e.Sessions, nil
 }
 
-// Reap deletes the containers and TTL nodes that have expired at the wall-clock time now, and returns once they are
-// removed from this server's tree.
+// Reap deletes the containers and TTL nodes that count as expired at the given wall-clock time. It returns once they
+// are removed from this server's tree.
 func (s *Server) Reap(now time.Time, neverUsed time.Duration) error {
 	l, err := s.findLeaderActors()
 	if err != nil {

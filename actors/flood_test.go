@@ -175,9 +175,9 @@ func TestFlood_PipelinedLargeReadsAreNotMaterializedAtOnce(t *testing.T) {
 	}
 }
 
-// TestFlood_BackpressureHoldsRequestsAtTheClient also checks that all requests are answered in order once the client
+// TestFlood_ServerStopsReadingFromNonReadingClient also checks that all requests are answered in order once the client
 // reads.
-func TestFlood_BackpressureHoldsRequestsAtTheClient(t *testing.T) {
+func TestFlood_ServerStopsReadingFromNonReadingClient(t *testing.T) {
 	s, registry := startWith(t, testConfig(t), persistence.Options{})
 	r := dialRaw(t, s)
 	for _, err := range []error{r.SetReadBuffer(64 << 10), r.SetWriteBuffer(16 << 10)} {

@@ -8,8 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// Enter opens an in-process client connection, which speaks the client protocol without a socket. The connection has
-// the source address from, and is authenticated as ids.
+// Enter opens an in-process client connection, which speaks the client protocol without a socket. The server treats the
+// connection as coming from the given address, and as authenticated with the given identities.
 func (s *Server) Enter(from netip.AddrPort, ids []wire.ID) (net.Conn, error) {
 	select {
 	case <-s.done:

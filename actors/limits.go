@@ -47,12 +47,14 @@ func (s *Server) ReloadLimits(next *config.Config) {
 	s.system.Root.Send(s.root, &gateway.SetLimits{PerAddress: next.MaxClientCnxns, Total: next.MaxCnxns})
 }
 
-// SampleWatches returns the most watched paths, with the ACLs that decide who may see them and the given paths.
+// SampleWatches returns the most watched paths. The result also has the ACLs that decide who may see these paths, and
+// those for the paths that the caller passes.
 func (s *Server) SampleWatches(paths []string, within time.Duration) (*responder.WatchSample, error) {
 	return queryTree[*responder.WatchSample](s, &responder.SampleWatches{Paths: paths}, within)
 }
 
-// usageForPeers returns an encoded admission.Usage with as many rows as fit a message, or nil if the tree does not answer.
+// usageForPeers returns this server's busiest clients and paths as JSON (admission.Usage), for "troupe top" on another
+// member. The lists are shortened to fit into one message. It returns nil if the tree actor does not answer.
 func (s *Server) usageForPeers() json.RawMessage {
 	const maxRows, envelope = 256, 1 << 10
 	watches, err := s.SampleWatches(nil, time.Second)
@@ -92,7 +94,8 @@ func (s *Server) PeerUsage(ctx context.Context, id wire.ServerID) (u admission.U
 // EndSession expires a session of the ensemble, whichever server it is connected to. It returns once the session and its
 // ephemerals are gone from this server's tree. found is false if there is no such session.
 func (s *Server) EndSession(id wire.SessionID, within time.Duration) (found bool, err error) {
-	// The record carries the highest possible generation, so that the leader of any release accepts it.
+	// The leader discards requests from a session's earlier connections, which have a lower generation number. This
+	// record carries the highest possible generation, so that a leader of any release accepts it.
 	end := &sessions.Submit{Requests: []schema.Record{sessions.NewRequest(id, math.MaxUint64, &wire.CloseSession{})}}
 	for deadline := time.Now().Add(within); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		session, err := queryTree[*responder.SessionFound](s, &responder.FindSession{Session: id}, within)

@@ -191,7 +191,7 @@ func TestHostile_MaxClientCnxnsIsEnforced(t *testing.T) {
 	}
 }
 
-// TestHandshake_ToleratesFragmentation splits the first requests at every size.
+// TestHandshake_ToleratesFragmentation sends the first requests in fragments of every size.
 func TestHandshake_ToleratesFragmentation(t *testing.T) {
 	s, _ := startWith(t, testConfig(t), persistence.Options{})
 	stream := connectBytes(wire.ConnectRequest{Timeout: 60_000, Password: make([]byte, 16), HasReadOnly: true})
@@ -241,7 +241,7 @@ func TestHandshake_RefusesAClientThatHasSeenALaterZxid(t *testing.T) {
 	r.ask(2, &wire.Exists{Path: "/"}, wire.OK)
 }
 
-func TestHandshake_WrongPasswordLeavesTheSessionAlone(t *testing.T) {
+func TestHandshake_WrongPasswordDoesNotAffectTheSession(t *testing.T) {
 	s, _ := startWith(t, testConfig(t), persistence.Options{})
 	r := dialRaw(t, s)
 	h := r.handshake()
@@ -293,7 +293,7 @@ func TestSession_TimeoutsAreClamped(t *testing.T) {
 	}
 }
 
-func TestSession_FatalRequestsCloseTheConnectionInOrder(t *testing.T) {
+func TestSession_FatalRequestClosesConnectionAfterEarlierReplies(t *testing.T) {
 	cfg := testConfig(t)
 	cfg.EnsembleAuthNames = []string{"mine"}
 	s, _ := startWith(t, cfg, persistence.Options{})

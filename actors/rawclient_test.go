@@ -25,8 +25,8 @@ import (
 // testTimeout limits every wait in these tests.
 const testTimeout = time.Minute
 
-// shortTimeout is a timeout that a test waits out, while other clients must not exceed it. A client pings three times
-// within it, so a stall of a third of it is harmless.
+// shortTimeout is for tests that wait until a timeout expires, while their healthy clients must not time out. A client
+// pings three times within it, so a stall of a third of it is harmless.
 const shortTimeout = 9 * time.Second
 
 // startWith starts a server on a given disk, and also returns its metrics.

@@ -5,7 +5,8 @@ import (
 	"troupe/actors/ensemble/link"
 )
 
-// secretSecurity authenticates peers by the quorum secrets of the last reload.
+// secretSecurity authenticates peers by the shared quorum secrets. It picks up new secrets when the configuration is
+// reloaded.
 func secretSecurity(cfg *config.Config) (link.Security, error) {
 	first, err := secretKeys(cfg)
 	if err != nil {
@@ -24,10 +25,12 @@ func secretKeys(cfg *config.Config) (link.Security, error) {
 	return link.AuthBySecret(all[0], all[1:]...)
 }
 
-// ReloadCredentials replaces the passwords, super users and quorum secrets with those of next, and names what has
-// changed. The server must have been started with a config.Config.Reloadable. Established connections stay.
+// ReloadCredentials replaces the passwords, super users and quorum secrets with those in the given configuration, and
+// returns the names of the settings that have changed. Established connections stay open. The server must have been
+// started with a configuration from config.Config.Reloadable.
 func (s *Server) ReloadCredentials(next *config.Config) (changed []string, err error) {
-	// Keys and fingerprints are slow to derive on purpose. Both are cached, so no handshake has to wait for them.
+	// Deriving keys and fingerprints from a secret is slow on purpose. The calls below compute and cache both now, so
+	// that no later handshake has to wait for them.
 	if len(next.QuorumSecret) > 0 {
 		if _, err := secretKeys(next); err != nil {
 			return nil, err

@@ -14,7 +14,8 @@ import (
 
 // Messages from the root actor's scrub and repair goroutines.
 type (
-	// scrubbed reports that the scrub has found corruption, and that the quorum can spare this server.
+	// scrubbed reports that the background check of the data files (scrub) has found corruption, and that the ensemble
+	// keeps its quorum if this server goes offline for a repair.
 	scrubbed struct {
 		task   *diskTask
 		damage error
@@ -23,13 +24,15 @@ type (
 	repaired struct{ err error }
 )
 
-// diskTask is a scrub or a repair, in a goroutine. Invariant: at most one runs at a time.
+// diskTask is a goroutine that checks the data files for corruption (scrub) or repairs them. Invariant: at most one
+// runs at a time.
 type diskTask struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 }
 
-// startRepairer lets this server answer the health checks of damaged peers.
+// startRepairer creates the Repairer, and lets it answer peers that ask for this server's health before they repair
+// their own corrupt data.
 func (r *root) startRepairer() {
 	o := r.replica
 	r.repairer = &repair.Repairer{Config: o.Config, Network: o.Network, Metrics: o.Metrics, Log: o.Log}
@@ -38,7 +41,8 @@ func (r *root) startRepairer() {
 	}
 }
 
-// startTask cancels the current task, and runs do once that task has ended.
+// startTask cancels the running scrub or repair, and calls the given function in a new goroutine once that task has
+// ended.
 func (r *root) startTask(do func(context.Context, *diskTask)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	previous, t := r.task, &diskTask{cancel, make(chan struct{})}
@@ -50,7 +54,7 @@ func (r *root) startTask(do func(context.Context, *diskTask)) {
 	}()
 }
 
-// stop cancels a task, and waits for a read or quarantine that is in progress.
+// stop cancels the task, and waits until it has finished reading a file or moving corrupt files aside. t may be nil.
 func (t *diskTask) stop() {
 	if t != nil {
 		t.cancel()
@@ -58,7 +62,7 @@ func (t *diskTask) stop() {
 	}
 }
 
-// startScrub begins to scrub the files that an incarnation has just opened.
+// startScrub starts the background check for corruption on the files that the replica has just opened.
 func (r *root) startScrub(c actor.Context) {
 	if r.replica.Persistence.Open != nil { // an in-memory or fault-injecting disk is not scrubbed
 		r.replica.Metrics.Disk.Damaged.Store(false)
@@ -73,7 +77,8 @@ func (r *root) startScrub(c actor.Context) {
 	})
 }
 
-// onScrubbed shuts the replica down gracefully, so that a leader transfers its leadership first.
+// onScrubbed handles corruption that the scrub has found. It shuts the replica down gracefully before the repair, so
+// that a leader transfers its leadership first.
 func (r *root) onScrubbed(c actor.Context, m *scrubbed) {
 	if m.task == r.task && !r.stopping { // ignore a stale result: the replica has reopened its files since
 		r.damage = m.damage
@@ -94,7 +99,7 @@ func (r *root) onReplicaEnded(c actor.Context, err error) {
 		r.finish(c)
 		return
 	}
-	r.markRecovered() // from now on, startup depends only on the peers
+	r.markRecovered() // unblocks Server.Recovered: from now on, startup waits only for the peers
 	self, sys := c.Self(), c.ActorSystem().Root
 	r.startTask(func(ctx context.Context, _ *diskTask) {
 		r.repairer.LoadHistory()

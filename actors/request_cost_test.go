@@ -51,8 +51,8 @@ func (r *rawClient) measure(w *inject.TestControl, request []byte, answer int) c
 	return cost{float64(sent) / times, float64(after.Mallocs-before.Mallocs) / times}
 }
 
-// TestCost_ReadsAndWritesStayWithinBudget limits the messages and allocations per request.
-func TestCost_ReadsAndWritesStayWithinBudget(t *testing.T) {
+// TestCost_MessagesAndAllocationsPerRequestAreBounded limits the messages and allocations per request.
+func TestCost_MessagesAndAllocationsPerRequestAreBounded(t *testing.T) {
 	world := new(inject.TestControl)
 	cfg := testConfig(t)
 	cfg.TickTime = time.Minute // a long tick, so that few tick messages are counted even on a slow machine

@@ -25,8 +25,8 @@ type (
 	failed struct{ err error }
 )
 
-// root is the server's root actor. It connects the gateway to the current incarnation of the replica, and shuts the
-// server down.
+// root is the server's root actor. It tells the gateway (the client listener) which of the replica's actors serve
+// clients, again after each restart of the replica, and it shuts the server down.
 type root struct {
 	server                 *Server
 	log                    zerolog.Logger
@@ -42,7 +42,7 @@ type root struct {
 
 	repairer *repair.Repairer
 	task     *diskTask // the last scrub or repair
-	damage   error     // the corruption for which the replica is being closed
+	damage   error     // the corruption that the scrub has found, while the replica closes for its repair
 }
 
 // Receive implements actor.Actor.
@@ -105,8 +105,8 @@ func (r *root) Receive(c actor.Context) {
 	}
 }
 
-// forwardQuery forwards a query to the tree, or echoes it while the server is not serving. Session lists go through the
-// role actor, since only the leader knows the expiry times.
+// forwardQuery forwards a query to the tree actor. While the server is not serving, it sends the query back unanswered.
+// Queries for session lists go through the leader or follower actor, since only the leader knows the expiry times.
 func (r *root) forwardQuery(c actor.Context) {
 	d, _ := c.Message().(*tree.GetStats)
 	switch {

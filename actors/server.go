@@ -30,7 +30,7 @@ import (
 	"troupe/wire"
 )
 
-// stopTimeout limits a graceful shutdown.
+// stopTimeout is how long Stop waits for a graceful shutdown.
 const stopTimeout = 10 * time.Second
 
 // Options are what a server needs besides its configuration.
@@ -133,7 +133,7 @@ func listen(system *actor.ActorSystem, cfg *config.Config, options Options) (*li
 		o.Addresses[s.ID] = s.QuorumAddress()
 	}
 	o.Resolver = resolver.New(resolver.Options{NameServer: cfg.Gather.DNS, CacheStore: resolver.DiskCache{DataDir: cfg.DataDir, Options: options.Persistence}, Log: options.Log})
-	if o.SelfManaged { // the membership may have a former address of this server
+	if o.SelfManaged { // the stored membership may have an outdated address of this server
 		o.AnyPort = cfg.NeedsBootstrap() && cfg.Gather.PortMayDiffer()
 		self.Host, _, _ = net.SplitHostPort(cfg.Gather.Own) // the host stays "" if ensemble.address is not set
 	}
@@ -167,7 +167,7 @@ func (s *Server) Serving() <-chan struct{} { return s.serving }
 // Done is closed when the server has stopped, because of Stop or an error.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
-// Gone is closed, after Done, when the last of its actors has stopped.
+// Gone returns a channel that is closed when the last of the server's actors has stopped, which is after Done.
 func (s *Server) Gone() <-chan struct{} { return s.gone }
 
 // Err returns the error that has stopped the server, or nil after Stop. It is valid once Done is closed.
@@ -183,8 +183,8 @@ func (s *Server) Stop() {
 	}
 }
 
-// Lives is the liveness check: it reports whether the actors respond within a timeout, with or without a quorum. It
-// returns true once the server has stopped.
+// Lives is the liveness check: it reports whether the actors respond in time, with or without a quorum. It also returns
+// true once the server has stopped.
 func (s *Server) Lives(within time.Duration) bool {
 	select {
 	case <-s.done:
@@ -195,8 +195,8 @@ func (s *Server) Lives(within time.Duration) bool {
 	return err == nil
 }
 
-// Describe returns the tree's statistics, and also its session and watch lists if lists is set. The result is nil while
-// the server is not serving.
+// Describe returns the data tree's statistics. If lists is true, they include all sessions and watches. The result is
+// nil while the server is not serving.
 func (s *Server) Describe(lists bool, within time.Duration) (*responder.TreeStats, error) {
 	answer, err := s.system.Root.RequestFuture(s.root, &tree.GetStats{IncludeLists: lists}, within).Result()
 	if err != nil {

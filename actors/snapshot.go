@@ -39,7 +39,7 @@ func (s *Server) Log() (first, last wire.Zxid) {
 	return 0, 0
 }
 
-// opened records the snapshot store and the WAL that a new incarnation of the replica has opened.
+// opened stores the snapshot store and the WAL for Server's methods. It is called whenever the replica opens its files.
 func (s *Server) opened(state *snapshot.Snapshot, log *wal.Log) {
 	s.state.Store(state)
 	s.txlog.Store(log)

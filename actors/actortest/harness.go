@@ -19,7 +19,7 @@ import (
 // timeout is how long a test waits for a message. It is generous, since no test asserts on speed.
 const timeout = 20 * time.Second
 
-// Harness runs an actor under test below a recording parent.
+// Harness runs one actor under test. Its parent actor is a Recorder, so the test sees what the actor sends upwards.
 type Harness struct {
 	t      testing.TB
 	system *actor.ActorSystem
@@ -81,7 +81,7 @@ func (s *Harness) SendToActor(m any) { s.Send(s.Actor, m) }
 // Send sends any actor a message.
 func (s *Harness) Send(to *actor.PID, m any) { s.system.Root.Send(to, m) }
 
-// NextMessage returns the next message that a Recorder has got. The test fails unless it is a T.
+// NextMessage waits for the next message that the Recorder receives. The test fails unless the message has type T.
 func NextMessage[T any](r *Recorder) T {
 	r.t.Helper()
 	select {
@@ -98,7 +98,7 @@ func NextMessage[T any](r *Recorder) T {
 	}
 }
 
-// Senders returns fake senders to peers, and the Recorder behind each of them.
+// Senders returns fake connections to the given peers. What the actor sends to a peer goes to that peer's Recorder.
 func (s *Harness) Senders(ids ...wire.ServerID) (*role.Senders, map[wire.ServerID]*Recorder) {
 	senders, servers := &role.Senders{}, map[wire.ServerID]*Recorder{}
 	for _, id := range ids {
@@ -108,8 +108,8 @@ func (s *Harness) Senders(ids ...wire.ServerID) (*role.Senders, map[wire.ServerI
 	return senders, servers
 }
 
-// NextPeerMessage returns the next message to another server. The test fails unless it is a T, and the only message in its
-// role.Send.
+// NextPeerMessage waits for the next message that the actor sends to the peer whose Recorder is r. The test fails
+// unless the message has type T and was sent on its own, not in a batch.
 func NextPeerMessage[T peermsg.PeerMessage](r *Recorder) T {
 	r.t.Helper()
 	send := NextMessage[*role.Send](r)

@@ -9,7 +9,7 @@ type FlushBatch struct{}
 // BatchFlusher schedules at most one FlushBatch at a time.
 type BatchFlusher struct{ asked bool }
 
-// Schedule sends FlushBatch to the actor, unless one is on its way already.
+// Schedule sends FlushBatch to the calling actor, unless one is in its mailbox already.
 func (t *BatchFlusher) Schedule(c actor.Context) {
 	if !t.asked {
 		t.asked = true

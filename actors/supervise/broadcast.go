@@ -23,7 +23,7 @@ type Broadcast struct {
 	workers int // Invariant: at least 1 while there are batches
 }
 
-// Send posts a message. The receiver may not run before Flush.
+// Send puts a message into an actor's mailbox. An idle receiver is not guaranteed to run until Flush is called.
 func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
 	d := &direct{message: message}
 	if c.Send(to, d); d.idle == nil {
@@ -37,7 +37,7 @@ func (b *Broadcast) Send(c actor.SenderContext, to *actor.PID, message any) {
 	}
 }
 
-// Flush makes sure that all receivers will run.
+// Flush schedules all actors that have got a message from Send and are not running yet.
 func (b *Broadcast) Flush() {
 	if len(b.batch) == 0 {
 		return
@@ -54,7 +54,7 @@ func (b *Broadcast) Flush() {
 func (b *Broadcast) work() {
 	for batch := b.take(); batch != nil; batch = b.take() {
 		for _, m := range batch {
-			if m.handle(2) { // the message, and the check that there is no other
+			if m.handle(2) { // two rounds: one for the message, and one to find the mailbox empty
 				m.dispatcher.Schedule(m.process)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-func TestBroadcast_KeepsTheOrderWithOtherMessages(t *testing.T) {
+func TestBroadcast_PreservesOrderWithOrdinarySends(t *testing.T) {
 	const receivers, rounds = 3*broadcastBatch + 1, 50
 	system := actor.NewActorSystem()
 	defer system.Shutdown()

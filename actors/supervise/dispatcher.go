@@ -57,7 +57,7 @@ func (w *workers) keep(keep bool) {
 		select {
 		case w.work <- nil:
 		default:
-			runtime.Gosched() // a worker is about to become idle
+			runtime.Gosched() // a worker is counted as idle, but is not receiving yet
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 // has a mailbox for each client, and most clients are idle.
 const keptCapacity = 8
 
-// mailbox is a Proto.Actor mailbox that takes little memory when it is empty, and one lock for each
-// message. It has no limit, since senders never wait: the sources of messages bound how many are on
-// their way. It does not support middleware and batches, which no actor here uses.
+// mailbox is a Proto.Actor mailbox that takes little memory when it is empty, and locks one mutex per message. It is
+// unbounded, since senders never block: flow control at the sources limits the messages in flight. It does not support
+// middleware and batches, which no actor here uses.
 type mailbox struct {
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
@@ -81,8 +81,9 @@ func (m *mailbox) PostSystemMessage(message any) {
 	}
 }
 
-// wake unlocks mu, and reports whether the caller must run the actor now. An actor whose handlers are not yet
-// registered is run by its first system message instead.
+// wake is called with mu held, and unlocks it. If there is work (due) and the actor is idle, it marks the mailbox as
+// running and returns true; the caller must then run the actor. An actor whose handlers are not yet registered is run
+// by its first system message instead.
 func (m *mailbox) wake(due bool) bool {
 	defer m.mu.Unlock()
 	due = due && !m.running && m.dispatcher != nil
@@ -90,7 +91,8 @@ func (m *mailbox) wake(due bool) bool {
 	return due
 }
 
-// direct is a message whose sender may run the receiving actor on its own goroutine.
+// direct wraps a message for SendInline and Broadcast. The mailbox does not schedule an idle receiver for it, but
+// leaves that to the sender.
 type direct struct {
 	message any      // the message to deliver; nil to query the mailbox's length
 	idle    *mailbox // the mailbox that the sender has to run; nil if the actor runs already
@@ -106,8 +108,8 @@ func SendInline(c actor.SenderContext, to *actor.PID, message any) {
 	}
 }
 
-// WithInlineDelivery modifies props from Props so that every message is delivered as by SendInline. It is for actors whose messages
-// come from Remote.
+// WithInlineDelivery changes an actor's Props so that, if the actor is idle, it handles each message on the sender's
+// goroutine, as with SendInline. It is for actors whose messages come from Proto.Actor's Remote.
 func WithInlineDelivery(p *actor.Props) *actor.Props {
 	return p.Configure(actor.WithMailbox(func() actor.Mailbox { return &mailbox{inline: true} }))
 }

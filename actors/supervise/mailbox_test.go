@@ -127,7 +127,7 @@ func TestMailbox_HandlesSystemMessagesFirstAndSuspends(t *testing.T) {
 	expect("9")
 }
 
-// counting is an invoker that expects the messages of each sender in their order.
+// counting is a fake message handler that checks that each sender's messages arrive in order.
 type counting struct {
 	actor.MessageInvoker
 	next [8]int
@@ -178,8 +178,8 @@ type to struct {
 
 func (t to) Send(_ *actor.PID, message any) { t.PostUserMessage(message) }
 
-// TestSendInline_RunsAnIdleActorForAFewMessages: the sender runs the actor if it is idle, but only for a few messages.
-func TestSendInline_RunsAnIdleActorForAFewMessages(t *testing.T) {
+// TestSendInline_RunsIdleActorOnSendersGoroutine: the sender runs the actor if it is idle, but only for a few messages.
+func TestSendInline_RunsIdleActorOnSendersGoroutine(t *testing.T) {
 	s := &steps{on: make(map[any]func())}
 	m := newMailbox()
 	m.RegisterHandlers(s, s)

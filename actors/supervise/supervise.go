@@ -32,15 +32,15 @@ func (*strategy) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, who
 	sys.Root.Send(sup.(actor.Context).Self(), &ChildFailed{Child: who, Reason: reason})
 }
 
-// Props returns the props of an actor. Its panics are logged with their stack and with kind as its
-// name, and its children are supervised as the package comment says.
+// Props returns the Proto.Actor props for one of Troupe's actors. A panic in the actor is logged with its stack and the
+// given kind of actor. If one of its children panics, the child is suspended and the actor gets ChildFailed.
 func Props(log zerolog.Logger, kind string, producer actor.Producer) *actor.Props {
 	k := &guard{log, kind}
 	return actor.PropsFromProducer(func() actor.Actor { return &guarded{inject.Actor(kind, producer()), k} },
 		actor.WithDispatcher(dispatcher), actor.WithMailbox(newMailbox), actor.WithSupervisor(&strategy{}))
 }
 
-// guard logs the panics of the actors of a kind.
+// guard logs the panics of all actors of one kind, such as "session".
 type guard struct {
 	log  zerolog.Logger
 	kind string
@@ -102,8 +102,8 @@ func LoggerFactory(log zerolog.Logger) func(*actor.ActorSystem) *slog.Logger {
 	return func(*actor.ActorSystem) *slog.Logger { return slog.New(bridge{log}) }
 }
 
-// ActorKind returns the kind of actor that a PID's id stands for: its last component without the
-// number that tells instances apart.
+// ActorKind returns the kind of actor for a PID's id: the last path component without the instance number. For example,
+// "server/gateway$1/session$7" gives "session".
 func ActorKind(id string) string {
 	name, _, _ := strings.Cut(id[strings.LastIndexByte(id, '/')+1:], "$")
 	return name

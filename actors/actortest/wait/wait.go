@@ -11,7 +11,7 @@ import (
 // Timeout is the longest that a test waits. It is generous, since no test asserts on speed.
 const Timeout = time.Minute
 
-// For returns the next value of a channel.
+// For returns the next value of a channel. The test fails if none arrives within Timeout.
 func For[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
 	select {
@@ -50,7 +50,8 @@ func Clock(t testing.TB) (passed func() time.Duration) {
 // processTimeout is the longest that a test waits for a server, which may be another process.
 const processTimeout = 2 * Timeout
 
-// Context returns a context for one call to a server. It ends with the test at the latest, and can still be used in the test's cleanup.
+// Context returns a context with a generous timeout, for one call to a server. Unlike t.Context, it is still valid in
+// cleanup functions that are registered after this call.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), processTimeout)
 	t.Cleanup(cancel)
@@ -64,7 +65,7 @@ func WithTimeout(t testing.TB, timeout time.Duration) context.Context {
 	return ctx
 }
 
-// NoError is like Succeeds, for an operation whose errors need no further description.
+// NoError retries an operation until it returns nil, like Succeeds with a generic failure message.
 func NoError(t testing.TB, try func() error) {
 	t.Helper()
 	Succeeds(t, "the operation succeeds", try)

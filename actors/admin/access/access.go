@@ -47,10 +47,11 @@ type Caller struct {
 	// IDs are the caller's identities, as ACLs name them.
 	IDs []wire.ID
 	// Authenticated reports whether an identity was verified by a certificate, a Kerberos ticket or a known password.
-	// The digest scheme accepts any name and password, so a digest identity counts only if an ACL or the configuration
-	// names it.
+	// The digest scheme accepts any name and password, so a digest identity counts only if it appears in an ACL or in
+	// the configuration.
 	Authenticated bool
-	// UnverifiedDigest is the caller's digest identity if nothing names it, otherwise "".
+	// UnverifiedDigest is the caller's digest identity if it appears in no ACL and not in the configuration, otherwise
+	// "".
 	UnverifiedDigest string
 }
 
@@ -62,7 +63,8 @@ type Rules struct {
 	RootACL        []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
-	// ResetIsPublic reports whether the equivalent four-letter word is whitelisted, which makes the right Reset public.
+	// ResetIsPublic reports whether statistics may be reset without authentication. They may if the equivalent
+	// four-letter word, such as srst, is whitelisted.
 	ResetIsPublic bool
 }
 
@@ -88,9 +90,9 @@ func (r Rules) DenialReason(c Caller, right Right) (why string) {
 	return ""
 }
 
-// RequiresFullRead reports whether a caller without a DenialReason must also be able to read every znode. Anybody can become
-// authenticated by creating a znode whose ACL names them, so that alone suffices only if the root ACL grants this user
-// more than it grants everybody.
+// RequiresFullRead reports whether a caller who has passed DenialReason must also have read access to every znode.
+// Authentication alone proves little, since anybody can create a znode whose ACL lists them and so become a known user.
+// The extra check is skipped for super users, and for users to whom the root ACL grants more than it grants everybody.
 func (r Rules) RequiresFullRead(c Caller, right Right) bool {
 	if !r.HasPrivateZnodes || r.SkipACL || !right.bypassesACLs() || slices.ContainsFunc(c.IDs, func(id wire.ID) bool { return id.Scheme == "super" }) {
 		return false
@@ -107,8 +109,8 @@ func (r Rules) hasRootPermissions(ids []wire.ID) bool {
 // AllowsAnonymousExport reports whether an anonymous caller can export all data.
 func (r Rules) AllowsAnonymousExport() bool { return r.DenialReason(Caller{}, RightReadAll) == "" }
 
-// CanSee reports whether a caller may learn that a path exists. closed has the restrictive ACLs of the znode and of its
-// ancestors.
+// CanSee reports whether a caller may learn that a path exists. The last argument lists the ACLs that restrict reading
+// on the znode and on its ancestors; the caller must pass all of them.
 func (r Rules) CanSee(c Caller, closed [][]wire.ACL) bool {
 	return r.SkipACL || !slices.ContainsFunc(closed, func(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermRead, c.IDs) })
 }

@@ -1,10 +1,10 @@
 // Package fourletter answers the four-letter words in the format of Apache ZooKeeper
 // 3.9, which probes and monitors parse.
 //
-// It decides whether the whitelist allows a word, which part of the tree's
-// description the answer needs, and what the answer is. It knows neither
+// It decides whether the whitelist allows a word, which of the data tree's
+// statistics the answer needs, and what the answer is. It knows neither
 // sockets nor actors: a session actor reads the word, asks the tree for its
-// description if NeedsTreeStats says so, and sends what Answer returns.
+// statistics if NeedsTreeStats says so, and sends what Answer returns.
 //
 //	config, metrics.Registry, responder.TreeStats -> Answer -> bytes
 //

@@ -28,7 +28,7 @@ func member(t *testing.T, id wire.ServerID, role string) (*Words, *responder.Tre
 	return w, d
 }
 
-// has checks that an answer has some lines, and not others.
+// has checks that a response contains all wanted lines and none of the unwanted ones.
 func has(t *testing.T, what, answer string, wanted, unwanted []string) {
 	t.Helper()
 	for _, line := range wanted {

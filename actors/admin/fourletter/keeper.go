@@ -23,8 +23,8 @@ func (w *Words) featureFlags(a *answer) {
 	})
 }
 
-// makeSnapshot answers csnp: it requests a checkpoint, and returns the zxid that it will cover. The checkpoint is
-// complete once lgif reports at least that last_snapshot_idx.
+// makeSnapshot answers ClickHouse Keeper's four-letter word csnp: it requests a checkpoint, and returns the zxid that
+// the checkpoint will cover. The checkpoint is complete once last_snapshot_idx in the output of lgif reaches that zxid.
 func (w *Words) makeSnapshot(a *answer) {
 	s := w.ServerControl()
 	if s == nil {

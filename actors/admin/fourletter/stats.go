@@ -63,8 +63,8 @@ func (w *Words) cons(a *answer) {
 	a.WriteByte('\n')
 }
 
-// connection writes the beginning of a connection's line. The number in brackets is 1 if the server expects more
-// from the client, and 0 if the client has sent a four-letter word.
+// connection writes the beginning of a connection's line in the output of stat and cons. The number in brackets is 1 if
+// the server expects more requests from the client, and 0 if the client has sent a four-letter word.
 func connection(a *answer, c *metrics.Connection) {
 	reading := 0
 	if c.Session.Load() != 0 {
@@ -74,7 +74,7 @@ func connection(a *answer, c *metrics.Connection) {
 		c.Sent.Load())
 }
 
-// attached writes the statistics of the connection's session, if it has one.
+// attached appends the statistics of the connection's session, if it has one, to the connection's line in cons.
 func attached(a *answer, c *metrics.Connection) {
 	id := wire.SessionID(c.Session.Load())
 	if id == 0 {

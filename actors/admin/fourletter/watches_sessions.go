@@ -31,7 +31,7 @@ func (w *Words) wchp(a *answer) {
 	a.WriteByte('\n')
 }
 
-// indented writes a list, sorted and without duplicates.
+// indented writes the elements of a list on one indented line each, sorted and without duplicates.
 func indented[T wire.SessionID | string](a *answer, list []T) {
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(list))) {
 		fmt.Fprintf(a, "\t%v\n", v)
@@ -78,7 +78,8 @@ func (w *Words) sessions(a *answer) {
 	}
 }
 
-// expirySets lists sessions or connections by the tick at which they expire. Their times are in milliseconds since 1970.
+// expirySets writes sessions or connections for dump, grouped by the tick at which they expire. The map gives the
+// expiry time of each, in Unix milliseconds.
 func expirySets[T comparable](w *Words, a *answer, what string, ends map[T]int64, order func(one, other T) int, show func(T) string) {
 	at := make(map[int64][]T)
 	for one, end := range ends {

@@ -13,7 +13,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-// needs is the tree information that a four-letter word requires.
+// needs says which data a four-letter word requires from the tree actor: none, statistics, or session and watch lists.
 type needs int
 
 const (
@@ -34,8 +34,8 @@ type word struct {
 // answer accumulates the response to one four-letter word.
 type answer struct {
 	strings.Builder
-	arg  []byte               // the eight bytes that follow stmk
-	tree *responder.TreeStats // nil for a word that needs nothing
+	arg  []byte               // the argument of stmk (set trace mask), eight bytes
+	tree *responder.TreeStats // nil if the word needs no tree statistics
 }
 
 // table lists all four-letter words. A new one also needs an entry in actors/config/keys_fourletter.go, which says whether
@@ -85,7 +85,8 @@ func New(cfg *config.Config, m *metrics.Registry) *Words {
 // NewFromServerInfo is like New, but shares an existing monitor.ServerInfo.
 func NewFromServerInfo(f *monitor.ServerInfo) *Words { return &Words{ServerInfo: f} }
 
-// NeedsTreeStats reports which tree information Answer requires for a four-letter word. One that is not whitelisted needs none.
+// NeedsTreeStats reports whether Answer requires the tree's statistics, or its session and watch lists, for a
+// four-letter word. A word that is not whitelisted needs neither.
 func (w *Words) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
 	if !w.IsWhitelisted(name) {
 		return false, false
@@ -93,13 +94,13 @@ func (w *Words) NeedsTreeStats(name string) (wantsStats, wantsLists bool) {
 	return TreeStatsNeeded(name)
 }
 
-// TreeStatsNeeded reports which tree information AnswerIgnoringWhitelist requires for a four-letter word.
+// TreeStatsNeeded is like Words.NeedsTreeStats, but ignores the whitelist.
 func TreeStatsNeeded(name string) (wantsStats, wantsLists bool) {
 	n := table[name].needs
 	return n == treeStats || n == optionalTreeStats, n == lists
 }
 
-// RequiredRight returns the access right that a four-letter word requires; ReadMetrics for an unknown one.
+// RequiredRight returns the access right that a four-letter word requires; RightReadMetrics for an unknown word.
 func RequiredRight(name string) access.Right {
 	if w, is := table[name]; is {
 		return w.right
@@ -113,8 +114,9 @@ func (w *Words) Lookup(name string) (is, allowed bool) {
 	return is, w.IsWhitelisted(name)
 }
 
-// Answer returns the answer to a word. d is nil while the server does not serve clients. The answer is empty for an
-// unknown word: ZooKeeper takes such a word for the length of a huge frame, and closes the connection.
+// Answer returns the response to a four-letter word. d is nil while the server does not serve clients. The response to
+// an unknown word is empty, because ZooKeeper reads such a word as the length of a huge frame, and closes the
+// connection.
 func (w *Words) Answer(name string, arg []byte, d *responder.TreeStats) []byte {
 	if _, is := table[name]; is && !w.IsWhitelisted(name) {
 		return []byte(name + " is not executed because it is not in the whitelist.\n")
@@ -151,7 +153,7 @@ func text(s string) func(*Words, *answer) {
 	return func(_ *Words, a *answer) { a.WriteString(s) }
 }
 
-// setTraceMask stores the mask that follows stmk, and repeats it in the answer. The mask has no other effect here.
+// setTraceMask answers stmk: it stores the trace mask and echoes it. Troupe only reports the mask, and does not use it.
 func (w *Words) setTraceMask(a *answer) {
 	if len(a.arg) != 8 {
 		return

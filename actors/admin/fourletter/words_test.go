@@ -206,7 +206,7 @@ func TestAnswer_IsEmptyForUnknownCommand(t *testing.T) {
 	}
 }
 
-func TestAnswer_StmkSetsTheMaskThatGtmkReturns(t *testing.T) {
+func TestAnswer_TraceMaskCanBeSetAndReadBack(t *testing.T) {
 	w, d := fixture(t)
 	for mask, want := range map[int64]string{511: "511", -1: "-1", 306: "306"} {
 		arg := binary.BigEndian.AppendUint64(nil, uint64(mask))

@@ -10,7 +10,8 @@ import (
 	"troupe/actors/security/authn"
 )
 
-// callerNames returns a caller's user names for logs. An unverified name is marked.
+// callerNames returns a caller's user names for logs. A digest name whose password could not be verified gets
+// responder.UnverifiedSuffix.
 func callerNames(c access.Caller) (names []string) {
 	for _, id := range c.IDs {
 		name := authn.UserName(id)

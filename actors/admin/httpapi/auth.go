@@ -41,7 +41,7 @@ func newAuthService(b *backend, origins *originPolicy) *authService {
 
 // authorize authenticates the caller, and checks the right that the command requires.
 func (s *authService) authorize(q *query) (status int, why string) {
-	if q.tree == nil { // the command did not fetch the description, but the root ACL is needed
+	if q.tree == nil { // the command has not fetched the tree's statistics, which contain the root ACL
 		q.tree, _ = s.tree.describe(false)
 	}
 	if q.tree == nil { // only a super user has permissions while the server is unavailable
@@ -73,7 +73,8 @@ func (s *authService) authorize(q *query) (status int, why string) {
 	return http.StatusOK, ""
 }
 
-// rules returns the access rules. resets is the four-letter word that is equivalent to the command, or "".
+// rules returns the access rules for the tree's current ACLs. For a command that resets statistics, the last argument
+// is its equivalent four-letter word, such as srst; otherwise it is "".
 func (s *backend) rules(d *responder.TreeStats, resets string) access.Rules {
 	f := s.o.Info
 	return access.Rules{AuthRequiredBy: f.Config.RequiredAuthKey(), SkipACL: d.SkipACL, RootACL: d.RootACL, HasPrivateZnodes: d.HasPrivateZnodes, ResetIsPublic: resets != "" && f.IsWhitelisted(resets)}
@@ -132,11 +133,11 @@ func (s *authService) connectionIdentity(r *http.Request) access.Caller {
 	return c
 }
 
-// ownerName is the name of a caller who runs as the server's user.
+// ownerName is the user name that logs show for a local caller who runs as the server's OS user.
 const ownerName = "owner"
 
-// hasCredential reports whether a request carries a credential. That takes precedence over the local socket's trust in
-// the server's user, so that a wrong password is noticed.
+// hasCredential reports whether a request carries a credential. A credential is checked even if the local socket would
+// trust the caller anyway, so that a wrong password is noticed.
 func hasCredential(r *http.Request) bool {
 	header := r.Header.Get("Authorization")
 	return header != "" && header != "ip"
@@ -149,7 +150,7 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 		return s.unauthenticated()
 	}
 	named, right := s.claimedUser(q.tree, ids)
-	if named == "" && s.needsAuthentication(q) { // on an open server, the name may be that of any user in an ACL
+	if named == "" && s.needsAuthentication(q) { // not the super user, and not in the root ACL: look for the user in other ACLs
 		named, _, _ = strings.Cut(credential, ":")
 		known, err := s.o.IsKnownUser("/", ids, treeTimeout)
 		if err != nil {
@@ -220,8 +221,9 @@ func (s *authService) saslIDs(user string) []wire.ID {
 	return ids
 }
 
-// throttle rate-limits password attempts for a user after failures from the same address. The correct password is
-// delayed too, or the delay would reveal it. id identifies the user and password that were tried.
+// throttle rate-limits password attempts for a user after failures from the same address. An attempt with the correct
+// password is refused too during the backoff, or the difference would reveal the password. id identifies the user and
+// password that were tried, and the last argument says whether they were correct.
 func (s *authService) throttle(q *query, user, id string, right bool) (status int, why string) {
 	from := s.logins.source(q.Request, user)
 	from.user = user
@@ -248,8 +250,8 @@ func claimed(ids []wire.ID) string {
 	return ids[i].ID // the digest scheme always yields a digest identity
 }
 
-// claimedUser returns the caller's digest user if that is the super user or appears in the root ACL, and whether the
-// password is correct.
+// claimedUser checks the caller's digest identity against the super user and the root ACL. It returns the user name if
+// either has that name, otherwise "", and whether the password is correct.
 func (s *authService) claimedUser(d *responder.TreeStats, ids []wire.ID) (named string, right bool) {
 	c := s.o.Info.Config.WithCurrentCredentials()
 	known := []string{c.SuperDigest}

@@ -6,7 +6,8 @@ import (
 	"troupe/actors/admin/httpapi/overload"
 )
 
-// backend is what all services share: access to the ZooKeeper server, and the HTTP server with its overload protection.
+// backend is what all handlers of the admin server share: access to the ZooKeeper server, and the HTTP server with its
+// overload protection.
 type backend struct {
 	o     Options
 	tree  *treeStatsFetcher
@@ -18,7 +19,7 @@ func newBackend(o Options) *backend {
 	return &backend{o: o, tree: newTreeStatsFetcher(o.TreeStats), front: overload.New(o.Log, o.Info.Config.Admin.IdleTimeout, maxFiles)}
 }
 
-// serve runs a handler in a pool, and sends its response.
+// serve runs a handler in a worker pool, and sends its response. Requests with the same key may share one response.
 func (s *backend) serve(w http.ResponseWriter, r *http.Request, by *overload.Pool, key string, h http.HandlerFunc) {
 	s.front.ServeInPool(w, r, maxBody, by, key, h)
 }

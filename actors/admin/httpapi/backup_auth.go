@@ -9,11 +9,12 @@ import (
 	"troupe/wire"
 )
 
-// memberName is the name of a caller who knows the quorum secret. Such a caller could also join as a learner and get all data.
+// memberName is the user name for a caller who proves knowledge of the quorum secret. Such a caller is a super user,
+// since the secret would also let it join as a learner and get all data.
 const memberName = "member"
 
-// byResponse authenticates a backup that runs on another machine. A response can be replayed for a moment, so it is accepted
-// only by commands that read.
+// byResponse authenticates a remote "troupe backup" by challenge and response (package challenge). A response can be
+// replayed for a short time, so only commands that export data accept it.
 func (s *authService) byResponse(q *query, credential string) (status int, why string) {
 	r, ok := challenge.Parse(credential)
 	if !ok || q.right != access.RightReadAll {

@@ -17,7 +17,8 @@ import (
 // ClickHouse Keeper's HTTP routes, which its Kubernetes operators and existing probes use.
 const keeperReady, keeperWords = "/ready", "/api/v1/commands"
 
-// canonicalPath returns /ready or /metrics for the paths that a Keeper configuration gives them, and other paths unchanged.
+// canonicalPath maps the custom readiness and metrics URLs of a ClickHouse Keeper configuration to /ready and /metrics.
+// It returns other paths unchanged.
 func (s *backend) canonicalPath(path string) string {
 	switch k := &s.o.Info.Config.Keeper; path {
 	case "":
@@ -53,7 +54,7 @@ type readiness struct {
 	Status string `json:"status"`
 }
 
-// serveKeeperReady answers by the same checks as serveReadiness.
+// serveKeeperReady serves ClickHouse Keeper's /ready. It runs the same checks as /readyz, and answers in Keeper's JSON.
 func (s *probeService) serveKeeperReady(w http.ResponseWriter, _ *http.Request) {
 	status, a := http.StatusOK, readiness{Status: "ok"}
 	a.Details.Role = s.o.Info.Mode()

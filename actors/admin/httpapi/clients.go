@@ -22,8 +22,8 @@ const (
 
 const endSessionOperation = "endSession"
 
-// clientControl returns the server's ClientControl and the limit parameter. If either is unavailable, it fails the
-// query and returns nil.
+// clientControl returns the interface for inspecting the server's clients, and the URL parameter "limit". If the server
+// has not started or the parameter is invalid, it puts an error into the response and returns nil.
 func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c monitor.ClientControl, limit int) {
 	limit, err := strconv.Atoi(cmp.Or(q.URL.Query().Get("limit"), strconv.Itoa(defaultLimit)))
 	switch c = s.o.Info.ClientControl(); {
@@ -37,7 +37,8 @@ func (s *commandService) clientControl(q *query, o *object, defaultLimit int) (c
 	return nil, 0
 }
 
-// seesUsers reports whether the caller may see user names, which takes the right to end sessions.
+// seesUsers reports whether the caller may see clients' user names. That requires RightControl, as ending a session
+// does.
 func (s *commandService) seesUsers(q *query) bool {
 	return s.rules(q.tree, "").DenialReason(q.caller, access.RightControl) == "" && (q.caller.Authenticated || !s.origins.maybeRebound(q.Request))
 }

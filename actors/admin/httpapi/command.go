@@ -27,8 +27,8 @@ type commandService struct {
 	restorer
 }
 
-// needs is the tree information that a command requires. A command that needs any is refused while the server does not
-// serve clients.
+// needs says which data a command requires from the tree actor: none, statistics, or session and watch lists. A command
+// that requires any is refused while the server does not serve clients.
 type needs int
 
 const (
@@ -46,8 +46,8 @@ type command struct {
 	answer  func(s *commandService, q *query, o *object)
 }
 
-// bulky reports whether a command transfers all data. Such a command bypasses the request queue, and has its own rate
-// limit.
+// bulky reports whether a command transfers large amounts of data: a snapshot or the WAL. Such a command bypasses the
+// worker pool, and has its own rate limit.
 func (c *command) bulky() bool {
 	return c.name == "snapshot" || c.name == "transactions" || c.name == "restore"
 }
@@ -63,7 +63,8 @@ func (c *command) operation() string {
 	return c.name
 }
 
-// key returns the same value for requests that may share one response, and "" if they may not.
+// key returns the key by which concurrent identical requests are coalesced into one response, or "" if this request
+// must get its own response.
 func (c *command) key(r *http.Request) string {
 	switch {
 	case c.right == access.RightReadMetrics:
@@ -80,7 +81,7 @@ func anonymous(r *http.Request) bool {
 	return !local && r.TLS == nil && r.Header.Get("Authorization") == "" && r.Header.Get("Cookie") == ""
 }
 
-// query is a request for a command.
+// query is the state of one HTTP request for an admin command.
 type query struct {
 	*http.Request
 	tree   *responder.TreeStats // nil unless the command needs it
@@ -180,7 +181,7 @@ func (s *commandService) serveCommand(w http.ResponseWriter, r *http.Request) {
 func (s *commandService) command(w http.ResponseWriter, r *http.Request, c *command) {
 	q, o := &query{Request: r, out: w, status: http.StatusOK, right: c.right}, object{}
 	if c.right == access.Reset {
-		if q.resets = c.aliases[0]; q.resets == "orst" { // no such four-letter word exists, and it also resets connections
+		if q.resets = c.aliases[0]; q.resets == "orst" { // orst is not a four-letter word, so the whitelist entry of crst applies
 			q.resets = "crst"
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"troupe/wire/client"
 )
 
-// editTime is the timeout of a change made in the console, and editSession that of the short-lived session that makes
-// it.
+// editTime is the timeout of a znode change made in the web console. editSession is the timeout of the short-lived
+// ZooKeeper session that makes the change.
 const editTime, editSession = 10 * time.Second, 10 * time.Second
 
 // Routes of the console's backend.
@@ -109,8 +109,8 @@ func (s *consoleService) serveCurrentUser(w http.ResponseWriter, r *http.Request
 	replyJSON(w, http.StatusOK, o)
 }
 
-// logIn logs a user in to the console: a SASL user with a password, or a digest user whom the configuration or an ACL
-// names.
+// logIn logs a user in to the web console: a SASL user with a password, or a digest user who appears in the
+// configuration or in an ACL.
 func (s *consoleService) logIn(w http.ResponseWriter, r *http.Request) {
 	var ask struct {
 		User, Password, Path string
@@ -165,7 +165,7 @@ func (s *consoleService) logOut(w http.ResponseWriter, r *http.Request) {
 	replyJSON(w, http.StatusOK, object{{"user", nil}})
 }
 
-// showNode is like the command znode, and also lists the user's permissions.
+// showNode responds with a znode as the admin command "znode" does, and adds the user's permissions on that znode.
 func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c access.Caller) {
 	q, o := &query{Request: r, out: w, status: http.StatusOK, caller: c}, object{}
 	if may := s.show(q, &o); may != 0 {
@@ -174,7 +174,7 @@ func (s *consoleService) showNode(w http.ResponseWriter, r *http.Request, c acce
 	replyJSON(w, q.status, o)
 }
 
-// granted returns the names of permissions.
+// granted returns the names of the permissions in a mask, except read, for the web console.
 func granted(may wire.Perm) (names []string) {
 	for _, one := range []struct {
 		perm wire.Perm
@@ -261,7 +261,7 @@ func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids
 	return err
 }
 
-// create gives a new znode the ACL of its parent.
+// create creates a persistent znode for a console user, with the ACL of its parent.
 func (s *consoleService) create(ctx context.Context, c *client.Conn, e *edit, ids []wire.ID) error {
 	parent, _ := wire.SplitPath(e.Path)
 	found, err := s.o.InspectZnode(parent, ids, treeTimeout)

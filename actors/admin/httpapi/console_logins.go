@@ -23,10 +23,10 @@ const (
 const (
 	// loginCookie is the name of the cookie with the token of a login.
 	loginCookie = "troupe-login"
-	// trustedCookie marks a client that has authenticated as a user before. It exempts the client from backoff that
-	// others at its address cause.
+	// trustedCookie is the name of a cookie that marks a client as having authenticated before. Such a client is not
+	// throttled when others at the same IP address fail to log in.
 	trustedCookie = "troupe-trusted"
-	// trustedFor is how long a client keeps that cookie. The server accepts it until it is restarted.
+	// trustedFor is the lifetime of trustedCookie. A restart of the server invalidates the cookie earlier.
 	trustedFor = 90 * 24 * time.Hour
 )
 
@@ -34,7 +34,8 @@ const (
 type logins struct {
 	now func() time.Time
 	key []byte // signs the cookies of trusted clients
-	// credentials returns the live configuration. A login ends when that changes, since its password may have been revoked.
+	// credentials returns the current configuration. A login ends when a reload changes the credentials, since the
+	// login's password may have been revoked.
 	credentials func() *config.Config
 
 	mu      sync.Mutex
@@ -79,7 +80,7 @@ func (l *logins) begin(user string, ids []wire.ID) (token string) {
 	return token
 }
 
-// of returns the login of a request, or nil if there is none.
+// of returns the login session that the request's cookie identifies, or nil if there is none or it has expired.
 func (l *logins) of(r *http.Request) *consoleLogin {
 	c, err := r.Cookie(loginCookie)
 	if err != nil {
@@ -96,7 +97,7 @@ func (l *logins) of(r *http.Request) *consoleLogin {
 	return one
 }
 
-// end ends the login of a request.
+// end logs out the login session that the request's cookie identifies.
 func (l *logins) end(r *http.Request) {
 	if c, err := r.Cookie(loginCookie); err == nil {
 		l.mu.Lock()
@@ -105,7 +106,8 @@ func (l *logins) end(r *http.Request) {
 	}
 }
 
-// source returns the backoff key for a request that authenticates as a user.
+// source returns the key under which failed logins of this request's client are counted: its network and, if it has a
+// valid trustedCookie, its user name.
 func (l *logins) source(r *http.Request, user string) source {
 	from := source{network: clientNetwork(origin(r).Addr())}
 	if c, err := r.Cookie(trustedCookie); err == nil && hmac.Equal([]byte(c.Value), []byte(l.sign(user))) {
@@ -114,7 +116,8 @@ func (l *logins) source(r *http.Request, user string) source {
 	return from
 }
 
-// attempt begins a login from a source, or returns how long the source has to wait first. Call succeeded if the password was right.
+// attempt registers a login attempt and returns 0 or, if the client is throttled, returns how long it must wait. The
+// attempt counts as failed until the caller calls succeeded.
 func (l *logins) attempt(from source) (wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -128,14 +131,15 @@ func (l *logins) succeeded(from source) {
 	l.backoff.succeeded(from, l.now())
 }
 
-// wrong records a wrong credential; see backoff.wrong.
+// wrong records a failed login with the credential that id identifies. It returns false if the client is throttled
+// already or has sent the same credential before.
 func (l *logins) wrong(from source, id string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.backoff.wrong(from, id, l.now())
 }
 
-// wait returns how long a source has to wait before its next attempt.
+// wait returns how long a client is still throttled after failed logins.
 func (l *logins) wait(from source) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -45,9 +45,9 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	}
 }
 
-// TestLogins_BackOffPerSource: after failed logins from a source, its next ones wait longer and longer, and those from
+// TestLogins_FailuresThrottleOnlyTheSameAddress: after failed logins from a source, its next ones wait longer and longer, and those from
 // other sources do not.
-func TestLogins_BackOffPerSource(t *testing.T) {
+func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
 	at := func(address string) source { return source{network: clientNetwork(netip.MustParseAddr(address))} }
@@ -115,9 +115,9 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 	}
 }
 
-// TestLogins_DistributedGuessingDelaysOnlyItsNetworks: guesses from thousands of addresses delay logins from the same network, but
+// TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks: guesses from thousands of addresses delay logins from the same network, but
 // none from other networks, and none of trusted clients.
-func TestLogins_DistributedGuessingDelaysOnlyItsNetworks(t *testing.T) {
+func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
 	at := func(a netip.Addr) source { return source{network: clientNetwork(a), user: "super"} }

@@ -59,8 +59,8 @@ func (s *commandService) handover(q *query, o *object) {
 // membershipTimeout is how long the leader may take to respond to a membership request.
 const membershipTimeout = 10 * time.Second
 
-// requestMembership sends a membership request (leave, hold or resume) to the leader. The caller repeats the command
-// until done is true.
+// requestMembership asks the leader to remove this server (leave), or to pause or resume automatic membership changes
+// (hold, resume). The HTTP client repeats the command until the response field "done" is true.
 func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query, o *object) {
 	why, err := s.o.RequestMembership(w, membershipTimeout)
 	if err != nil {
@@ -75,7 +75,8 @@ func (s *commandService) requestMembership(w peermsg.MembershipRequest, q *query
 	o.put("why", why)
 }
 
-// reload applies the configuration file, and reports the outcome, which SIGHUP only logs.
+// reload reloads the configuration file, as SIGHUP does, and responds with the keys that have changed and those that
+// need a restart.
 func (s *commandService) reload(q *query, o *object) {
 	if s.o.ReloadConfig == nil {
 		q.fail(o, http.StatusConflict, "this server has no configuration file")

@@ -29,9 +29,9 @@ func (s *originPolicy) crossOriginError(r *http.Request) string {
 	if origin := r.Header.Get("Origin"); origin != "" && !s.sameOrigin(origin, r) {
 		return fromElsewhere
 	}
-	// On a loopback listener, a browser must use one of this machine's names; any other may be DNS rebinding (see
-	// maybeRebound). Probes and scrapers are exempt, since a local proxy may forward their Host header. So are health
-	// checks: some probes pose as browsers, and the response is harmless.
+	// On a loopback listener, a browser must use one of this machine's host names; any other name may be DNS rebinding
+	// (see maybeRebound). Clients other than browsers are exempt, since a local proxy may forward their Host header.
+	// Health checks are exempt too: some probes pose as browsers, and the response is harmless.
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	health := slices.Contains([]string{"/livez", "/readyz", keeperReady}, s.canonicalPath(r.URL.Path))
 	if local != nil && local.IP.IsLoopback() && !health && browser(r) && !s.isOwnHost(r.Host) {

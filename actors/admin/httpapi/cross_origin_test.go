@@ -60,7 +60,8 @@ func TestCrossOrigin_BrowserRequestsAreRefused(t *testing.T) {
 	}
 }
 
-// Uptime monitors send a browser's User-Agent, and the proxy's host name.
+// Health checks are exempt from the cross-origin check, because uptime monitors send a browser's User-Agent and a
+// proxy's host name.
 func TestCrossOrigin_HealthChecksAreExempt(t *testing.T) {
 	s := New(Options{Info: monitor.New(&config.Config{}, metrics.NewRegistry())})
 	for _, path := range []string{"/livez", "/readyz", "/ready"} {

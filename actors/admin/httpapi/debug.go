@@ -124,7 +124,8 @@ func record(r *http.Request, seconds int, start func(io.Writer) error, stop func
 	return out.b, 0, nil
 }
 
-// cappedBuffer is a buffer that closes full when it exceeds maxTrace.
+// cappedBuffer collects a profile or trace. It closes its channel when the data exceeds maxTrace, so that the recording
+// stops.
 type cappedBuffer struct {
 	b    []byte
 	full chan struct{}
@@ -149,7 +150,8 @@ func (s *commandService) logLevel(_ *query, o *object) {
 	}
 }
 
-// setLogLevel sets the level in the parameter level: until the next restart, or for the duration in the parameter for.
+// setLogLevel sets the log level from the URL parameter "level". The change lasts for the duration in the parameter
+// "for" or, without that parameter, until the next restart.
 func (s *commandService) setLogLevel(q *query, o *object) {
 	level, err := logs.ParseLevel(q.URL.Query().Get("level"))
 	duration, wrong := time.ParseDuration(cmp.Or(q.URL.Query().Get("for"), "0"))

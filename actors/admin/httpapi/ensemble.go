@@ -76,8 +76,8 @@ func (s *commandService) voter(one serverlist.Server) (o object) {
 	return o
 }
 
-// clientAddress returns a member's client address, or "" if it is unknown. This server's own is known even if its
-// server.N line lacks it.
+// clientAddress returns a member's client address, or "" if it is unknown. If this server's own server.N line has no
+// client address, the settings clientPortAddress and clientPort are used.
 func (s *commandService) clientAddress(one serverlist.Server) string {
 	if c := s.o.Info.Config; one.ClientPort == 0 && one.ID == c.MyID {
 		one.ClientAddress, one.ClientPort = c.ClientAddress, c.ClientPort
@@ -121,8 +121,8 @@ func (s *commandService) zabState(_ *query, o *object) {
 	o.put("zabstate", f.ZabPhase())
 }
 
-// addresses returns a member's addresses in ZooKeeper's JSON format, which reports a server's own addresses as
-// reachable.
+// addresses returns a member's quorum or election addresses in the JSON format of ZooKeeper's zabstate command. As in
+// ZooKeeper, all of them are listed as reachable.
 func addresses(one serverlist.Server, port func(serverlist.Address) int) (o object) {
 	all := joinAll(one, port)
 	var wildcards, hosts []string

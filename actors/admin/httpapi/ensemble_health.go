@@ -26,15 +26,17 @@ func (s *backend) health() health.Report {
 	return r
 }
 
-// healthAnswer is a report, with the answer to the parameter can_stop.
+// healthAnswer is the response of /health: the health report and, if the URL has the parameter can_stop, whether that
+// server can be stopped without losing the quorum.
 type healthAnswer struct {
 	health.Report
 	SafeToStop *bool  `json:"safe_to_stop,omitempty"`
 	Reason     string `json:"reason,omitempty"`
 }
 
-// serveHealth answers 200 unless the ensemble is unavailable. With require=healthy, a degraded ensemble gets
-// 503, too. With can_stop=ID or can_stop=self, so does a server that the quorum needs.
+// serveHealth serves /health. The status is 503 if the ensemble is unavailable, and otherwise 200. With
+// require=healthy, it is also 503 if the ensemble is degraded. With can_stop=ID or can_stop=self, it is also 503 if
+// stopping that server would lose the quorum.
 func (s *probeService) serveHealth(w http.ResponseWriter, r *http.Request) {
 	a := healthAnswer{Report: s.health()}
 	ok, err := a.satisfies(r.URL.Query())
@@ -55,7 +57,8 @@ func (s *probeService) serveHealth(w http.ResponseWriter, r *http.Request) {
 	overload.Reply(w, status, append(body, '\n'))
 }
 
-// satisfies evaluates a request's parameters. An unknown one is an error: a misspelled can_stop must not be answered with 200.
+// satisfies reports whether the ensemble meets the conditions in the URL parameters of /health. An unknown parameter is
+// an error, so that a misspelled can_stop is not answered with 200.
 func (a *healthAnswer) satisfies(query url.Values) (bool, error) {
 	ok := a.Status != health.Unavailable
 	for name, values := range query {
@@ -91,7 +94,8 @@ func parseServerID(text string) (wire.ServerID, error) {
 	return wire.ServerID(id), nil
 }
 
-// finalize activates the latest cluster version. The caller repeats the command until done is true.
+// finalize finalizes an upgrade by activating the latest cluster version. The HTTP client repeats the command until the
+// response field "done" is true.
 func (s *commandService) finalize(q *query, o *object) {
 	r := s.o.Info.Health(q.tree)
 	done := r.ClusterVersion >= schema.MaxClusterVersion
@@ -108,8 +112,9 @@ func (s *commandService) finalize(q *query, o *object) {
 	o.put("cluster_version", int(r.ClusterVersion))
 }
 
-// transferLeadership starts a leadership transfer to the voter in the parameter to, or to the follower with the least
-// lag. Any member accepts it. done is true if that voter is the leader already.
+// transferLeadership starts a leadership transfer to the voter in the URL parameter "to" or, by default, to the
+// follower with the least lag. Any member accepts the command. The response field "done" is true if the target is the
+// leader already.
 func (s *commandService) transferLeadership(q *query, o *object) {
 	r, to := s.o.Info.Health(q.tree), wire.Nobody
 	if text := q.URL.Query().Get("to"); text != "" {

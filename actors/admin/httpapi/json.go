@@ -21,7 +21,7 @@ type field struct {
 // put adds a field.
 func (o *object) put(name string, value any) { *o = append(*o, field{name, value}) }
 
-// encode encodes an object as Apache's server does: indented, with a space before each colon.
+// encode encodes an object as JSON in the style of ZooKeeper's admin server: indented, with a space before each colon.
 func encode(o object) []byte {
 	var b bytes.Buffer
 	writeObject(&b, o, 1)

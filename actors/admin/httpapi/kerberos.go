@@ -63,7 +63,7 @@ func (s *authService) ticketOf(w http.ResponseWriter, r *http.Request, token str
 	return user, true
 }
 
-// logInByTicket begins a login to the console with a ticket.
+// logInByTicket logs a user in to the web console with a Kerberos ticket.
 func (s *consoleService) logInByTicket(w http.ResponseWriter, r *http.Request) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if strings.EqualFold(scheme, negotiate) {

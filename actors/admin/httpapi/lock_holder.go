@@ -25,8 +25,9 @@ func sortChildren(names []string) {
 	})
 }
 
-// putHolder adds the first of the sorted children and its session, if it is sequential and ephemeral, and the caller may read it.
-// In the recipes for locks and elections, that session holds the lock or leads.
+// putHolder adds the current lock holder or elected leader to the response. In ZooKeeper's recipes, that is the session
+// which owns the ephemeral sequential child with the lowest number. children must be sorted by sortChildren. Nothing is
+// added if the first child is not ephemeral and sequential, or the caller may not read it.
 func (s *backend) putHolder(q *query, o *object, path string, children []string) {
 	if len(children) == 0 || sequenceOf(children[0]) == "" {
 		return

@@ -15,16 +15,16 @@ import (
 //
 // The backoff is reset after ten minutes without an attempt.
 const (
-	freeTries                = 3 // failures before the one that causes the first delay
+	freeTries                = 3 // failed logins that cause no delay
 	firstDelay, longestDelay = time.Second, 30 * time.Second
 	backoffResetAfter        = 10 * time.Minute
 )
 
-// maxFailing is how many sources are tracked individually. An attacker may have thousands of addresses, so further
-// sources are aggregated by network and, beyond twice this number, into one entry.
+// maxFailing is the number of clients whose failed logins are counted individually. An attacker may have thousands of
+// addresses, so further clients are aggregated by network and, beyond twice this number, into one entry.
 const maxFailing = 5000
 
-// maxWrong is how many wrong credentials are remembered per source.
+// maxWrong is how many wrong credentials are remembered per client, to recognize repetitions.
 const maxWrong = 8
 
 // source is the key by which failed logins are counted and throttled.
@@ -50,7 +50,7 @@ type backoff struct {
 	swept   time.Time // when old failures were last removed
 }
 
-// failures are the failed logins from a source.
+// failures tracks the failed logins of one client.
 type failures struct {
 	last  time.Time
 	tries int
@@ -114,7 +114,7 @@ func (d *backoff) wrong(from source, id string, now time.Time) bool {
 	return true
 }
 
-// wait returns how long a source has to wait before its next attempt; 0 or less if it need not wait.
+// wait returns how long a client is still throttled after failed logins; 0 or less if it is not.
 func (d *backoff) wait(from source, now time.Time) time.Duration {
 	if f := d.failing[d.countedAs(from)]; f != nil {
 		return f.wait(now)
@@ -124,9 +124,9 @@ func (d *backoff) wait(from source, now time.Time) time.Duration {
 
 func (f *failures) wait(now time.Time) time.Duration { return f.last.Add(f.delay).Sub(now) }
 
-// countedAs returns the key under which a source's failures are counted. That is the source itself until maxFailing are
-// tracked; then 10.1.2.3 counts as 10.1.0.0/16. A distributed attack so delays only its own networks, and never a
-// trusted client.
+// countedAs returns the key under which a client's failed logins are counted. Each client has its own key until
+// maxFailing clients are tracked; after that, a new client such as 10.1.2.3 counts as 10.1.0.0/16. A distributed attack
+// therefore delays only logins from the attacker's networks, and never a client with trustedCookie.
 func (d *backoff) countedAs(from source) source {
 	if d.failing[from] != nil || len(d.failing) < maxFailing {
 		return from
@@ -142,7 +142,7 @@ func (d *backoff) countedAs(from source) source {
 	return from
 }
 
-// forget removes sources that have not tried to log in for a long time.
+// forget removes the entries of clients whose last login attempt is older than backoffResetAfter.
 func (d *backoff) forget(now time.Time) {
 	d.swept = now
 	for from, f := range d.failing {

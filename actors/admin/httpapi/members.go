@@ -15,8 +15,9 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// listServers lists the members and their lag, from the leader's last report. told_ms is the age of that report, or
-// null. Without a leader it gives the last known state, and led marks the previous leader.
+// listServers lists the members and their replication lag, from the leader's last report. The response field "told_ms"
+// is the age of that report, or null. Without a leader the response has the last known state, and the field "led" marks
+// the previous leader.
 func (s *commandService) listServers(_ *query, o *object) {
 	f := s.o.Info
 	learners, at := f.Metrics.LearnerReports.Load()
@@ -88,8 +89,8 @@ func progress(t peermsg.LearnerProgress) object {
 		{"behind_ms", time.Duration(t.LagNanos).Milliseconds()}}
 }
 
-// consoleOf returns the URL of another member's console, or nil if its admin server is loopback-only. told is the admin
-// URL that the member has announced.
+// consoleOf returns the URL of another member's web console, derived from the admin URL that the member has advertised.
+// It returns nil if that member's admin server listens only on loopback.
 func consoleOf(one serverlist.Server, told string) any {
 	u, err := url.Parse(told)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {

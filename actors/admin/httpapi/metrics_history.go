@@ -22,7 +22,7 @@ type requestSample struct {
 	at       time.Time
 	requests int64
 	took     int64     // total latency of all requests, in microseconds
-	writes   int64     // among the requests
+	writes   int64     // how many of the requests were writes
 	latency  []float64 // p50, p95 and p99 since the previous sample, in microseconds; NaN without requests
 }
 

@@ -135,7 +135,8 @@ type diskProbe struct {
 	at     time.Time // when the last probe finished
 }
 
-// writes returns nil if the most recent probe could write to the directory.
+// writes checks that the directory is writable, and returns the error if it is not. A result that is more recent than
+// diskEvery is reused.
 func (d *diskProbe) writes() error {
 	d.mu.Lock()
 	if d.trying == nil && time.Since(d.at) < diskEvery && !d.at.IsZero() {

@@ -15,8 +15,8 @@ type restorer struct {
 	last      time.Time  // when the last successful restore began
 }
 
-// restore replaces all data of a standalone server by a snapshot, which is the request's body. The name of the answer's field, the status
-// and the limit are those of Apache ZooKeeper.
+// restore replaces all data of a standalone server with the snapshot in the request's body. The response field, the
+// HTTP status codes and the rate limit are the same as in Apache ZooKeeper.
 func (s *commandService) restore(q *query, o *object) {
 	c, count := &s.o.Info.Config.Admin, &s.o.Info.Metrics.Restores
 	if s.o.Info.Config.Ensemble() { // the other members would overwrite the restored data

@@ -33,7 +33,7 @@ const (
 	hstsPolicy = "max-age=86400; includeSubDomains"
 )
 
-// Options are the admin server's dependencies. Most functions are the methods of actors.Server with the same names.
+// Options are the admin server's dependencies. Most of the functions are methods of actors.Server.
 type Options struct {
 	Info              *monitor.ServerInfo
 	TreeStats         func(lists bool, within time.Duration) (*responder.TreeStats, error)

@@ -27,8 +27,8 @@ func TestConnections_ListsTLSClientsSeparately(t *testing.T) {
 	}
 }
 
-// TestRoute_KeepsFixedPathsForAnyCommandURL: the console and the health checks keep their paths, wherever the commands are.
-func TestRoute_KeepsFixedPathsForAnyCommandURL(t *testing.T) {
+// TestRoute_ConsoleAndHealthPathsIgnoreCommandURL: the console and the health checks keep their paths, wherever the commands are.
+func TestRoute_ConsoleAndHealthPathsIgnoreCommandURL(t *testing.T) {
 	for _, commands := range []string{"", "/commands", "/zk/admin"} {
 		s := New(Options{Info: monitor.New(&config.Config{Admin: config.Admin{CommandURL: commands}}, metrics.NewRegistry()),
 			IsLive: func(time.Duration) bool { return true }})

@@ -14,7 +14,8 @@ import (
 // snapshot.
 const snapshotTime, readTime = time.Minute, time.Hour
 
-// digestHeader has the data digest at last_zxid, in hex, which a backup records for its verification.
+// digestHeader is the response header with the digest of the data tree at last_zxid, in hex. A backup stores the digest
+// in order to verify the data later.
 const digestHeader = "Troupe-Data-Digest"
 
 // snapshot sends the data tree as a ZooKeeper snapshot file. With streaming=false it only writes a checkpoint on this

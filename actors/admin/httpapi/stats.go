@@ -60,7 +60,8 @@ func (s *commandService) stats(q *query, o *object) {
 
 func (s *commandService) connections(_ *query, o *object) { s.list(o, true) }
 
-// list writes the client connections, with full statistics if whole is true.
+// list adds the client connections to the response. If the last argument is true, each also has its session's
+// statistics.
 func (s *commandService) list(o *object, whole bool) {
 	plain, secure := []object{}, []object{}
 	for _, c := range s.o.Info.Metrics.Connections() {
@@ -121,7 +122,8 @@ func (s *commandService) setTraceMask(q *query, o *object) {
 	o.put("tracemask", mask)
 }
 
-// monitor fetches the tree's description itself, since it also has to work without a leader.
+// monitor answers the admin command mntr. It fetches the tree's statistics itself, because the check in run would
+// refuse the command on a server without a leader.
 func (s *commandService) monitor(q *query, o *object) {
 	d, err := s.tree.describe(false)
 	if err != nil {

@@ -48,8 +48,8 @@ type subtreeSizes struct {
 	levels int                   // the depth down to which sizes is complete
 }
 
-// subtrees returns the last result, and starts a new scan if it is stale. It returns nil if the first scan does not
-// finish in time.
+// subtrees returns the cached subtree sizes. If they are older than sizesTTL, it starts a scan and waits up to
+// treeTimeout for it. The result is nil if no scan has finished yet.
 func (s *sizeScanner) subtrees() (*subtreeSizes, error) {
 	s.mu.Lock()
 	if s.last != nil && time.Since(s.last.at) < sizesTTL {

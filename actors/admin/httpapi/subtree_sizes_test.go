@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Callers that wait for a scan which another caller has started get its error, too.
+// If a scan fails, every caller that waits for it gets the error, not only the one that started it.
 func TestSizeScanner_ReportsFailureToAllWaiters(t *testing.T) {
 	w := &walk{done: make(chan struct{}), err: errors.New("the tree does not answer")}
 	close(w.done)

@@ -14,25 +14,28 @@ import (
 
 const (
 	peerUsageTimeout = 2 * time.Second
-	// peerUsageFresh is how long the peers' answers are reused. They compute their rates at this interval.
+	// peerUsageFresh is how long the load statistics of other members are cached. Members update their rates at this
+	// interval.
 	peerUsageFresh = time.Second
 )
 
-// memberUsage is one member's part of the command top. The JSON names are part of the admin API.
+// memberUsage holds one member's load statistics for the admin command "top". The JSON names are part of the admin API.
 type memberUsage struct {
 	ID    wire.ServerID `json:"id"`
 	Error string        `json:"error,omitempty"` // why the member is not included
 	usage admission.Usage
 }
 
-// peerUsage caches what the other members have reported, so that callers can't flood them through this server.
+// peerUsage caches the other members' load statistics, so that HTTP clients cannot flood those members through this
+// server.
 type peerUsage struct {
 	mu      sync.Mutex
 	at      time.Time
 	members []memberUsage
 }
 
-// get returns an entry for each member. That of this server is empty. The caller must not change them.
+// get returns the load statistics of each member, and fetches them if the cache is stale. This server's own entry is
+// empty. The caller must not modify the result.
 func (p *peerUsage) get(c monitor.ClientControl, r health.Report) []memberUsage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,8 +98,8 @@ func (s *commandService) top(q *query, o *object) {
 	o.put("paths", paths)
 }
 
-// topPaths adds this server's watches to rows, and sums them up. Every server has the same ACLs, so this one decides which
-// paths the caller may see.
+// topPaths merges the members' per-path load with this server's watch counts, and returns the busiest paths. Paths that
+// ACLs hide from the caller are summed into one row. All servers have the same ACLs, so this server can check them all.
 func (s *commandService) topPaths(q *query, c monitor.ClientControl, rows []admission.PathUsage, limit int) ([]admission.PathUsage, error) {
 	names := make([]string, len(rows))
 	for i := range rows {

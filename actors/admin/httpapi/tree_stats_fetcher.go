@@ -7,8 +7,8 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
-// treeStatsFetcher coalesces requests for the tree's description (single flight). At most one is in flight, and all callers
-// that arrive before it is sent share its result.
+// treeStatsFetcher coalesces requests for the data tree's statistics (single flight). At most one request is in flight,
+// and all callers that arrive before it is sent share its result.
 type treeStatsFetcher struct {
 	ask  func(lists bool, within time.Duration) (*responder.TreeStats, error)
 	turn chan struct{} // semaphore for the request in flight
@@ -27,7 +27,8 @@ func newTreeStatsFetcher(ask func(bool, time.Duration) (*responder.TreeStats, er
 	return &treeStatsFetcher{ask: ask, turn: make(chan struct{}, 1)}
 }
 
-// describe returns the tree's description, which is nil while the server does not serve clients.
+// describe returns the data tree's statistics, with all sessions and watches if lists is true. The result is nil while
+// the server does not serve clients.
 func (a *treeStatsFetcher) describe(lists bool) (*responder.TreeStats, error) {
 	kind := 0
 	if lists {

@@ -11,8 +11,9 @@ import (
 
 var errPromotionPending = errors.New("this server is an observer, and is about to be promoted to voter")
 
-// serveVotingReadiness answers /readyz?voting: readiness, and no promotion to voter is pending. A disruption budget counts ready
-// pods, so a pod that is ready before it votes would let Kubernetes evict a voter that the quorum still needs.
+// serveVotingReadiness serves /readyz?voting, which is like /readyz but also fails while this server awaits promotion
+// to voter. A PodDisruptionBudget counts ready pods, so a pod that is ready before it votes would let Kubernetes evict
+// a voter that the quorum still needs.
 func (s *probeService) serveVotingReadiness(w http.ResponseWriter, _ *http.Request) {
 	vote := check{what: "vote"}
 	if s.autopilotActive() && promotionPending(s.o.Info.Health(nil), s.o.Info.Config.Gather.Size) {
@@ -31,8 +32,9 @@ func (s *probeService) autopilotActive() bool {
 	return err == nil && !list.AutopilotPaused
 }
 
-// promotionPending reports whether the reporting server is an observer while the ensemble has fewer voters than its members allow.
-// An observer that is down counts only within the expected size: it may be joining right now, or be left over from a larger ensemble.
+// promotionPending reports whether this server is about to be promoted: it is not a voter yet, and the ensemble has
+// fewer voters than it should have for its number of members. Observers that are down count as members only up to
+// expectedSize, since they may be joining right now, or be left over from a larger ensemble.
 func promotionPending(r health.Report, expectedSize int) bool {
 	candidates := 0
 	for _, m := range r.Members {

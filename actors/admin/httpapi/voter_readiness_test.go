@@ -8,7 +8,8 @@ import (
 )
 
 func TestObserverPromotion_IsPendingOnlyWhileAVoterIsMissing(t *testing.T) {
-	// One letter per member: voter, observer, and in upper case the same but down. The first member reports, and expects four.
+	// Each key has one letter per member: v for a voter and o for an observer, in upper case if the member is down. The
+	// first member is the server under test, and the expected ensemble size is four.
 	for members, want := range map[string]bool{
 		"v": false, "ov": false, "ovo": true, "voo": false, "ovvv": false, "ovvvo": true,
 		"ovvvOO": false, "ovO": true, "ovvVo": true, "ovvvvvvvo": false, "": true,

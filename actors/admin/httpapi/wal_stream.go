@@ -17,8 +17,8 @@ import (
 // is disconnected.
 const copiedBytes = 1 << 20
 
-// transactions streams the WAL for incremental backups: from a zxid up to another one, or up to the last applied. It
-// responds with 410 Gone if the first zxid has been trimmed.
+// transactions streams the WAL for incremental backups, from the zxid in the URL parameter "from" up to the one in "to"
+// or, by default, up to the last applied zxid. It responds with 410 Gone if the WAL no longer has the first zxid.
 func (s *commandService) transactions(q *query, o *object) {
 	from, ok := zxid(q.URL.Query().Get("from"))
 	to, bounded := zxid(q.URL.Query().Get("to"))
@@ -60,7 +60,7 @@ func (s *commandService) transactions(q *query, o *object) {
 	}
 }
 
-// copyLog sends the given records, and then the rest of the excerpt.
+// copyLog sends the WAL entries that the caller has already read, and then the remaining ones up to log.Upto.
 func (s *commandService) copyLog(q *query, log *wal.CommittedLog, entries []schema.Entry) (err error) {
 	for b := []byte(nil); len(entries) > 0 && err == nil; b = b[:0] {
 		for _, e := range entries {

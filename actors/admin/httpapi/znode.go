@@ -9,10 +9,12 @@ import (
 // maxChildren limits the children listed in a response. Others can still be requested by path.
 const maxChildren = 1000
 
-// znode shows a znode. Its ACL has to allow the caller to read it, too.
+// znode answers the admin command "znode" with one znode's data, stat, ACL and children. The caller needs read
+// permission on that znode, in addition to the command's access right.
 func (s *commandService) znode(q *query, o *object) { s.show(q, o) }
 
-// show shows a znode, and returns the caller's permissions, or 0 if the caller may not read it.
+// show adds the znode in the URL parameter "path" to the response. It returns the caller's permissions on that znode,
+// or 0 after putting an error into the response.
 func (s *backend) show(q *query, o *object) (may wire.Perm) {
 	path := q.URL.Query().Get("path")
 	if !wire.ValidKeeperPath(path) {

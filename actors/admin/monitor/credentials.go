@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	// expiryNotice is how long before its expiry a certificate is reported, unless that is more than a quarter of its lifetime.
+	// expiryNotice is how long before a certificate's expiry the server starts to warn. For short-lived certificates,
+	// the warning starts in the last quarter of their lifetime instead.
 	expiryNotice = 30 * 24 * time.Hour
-	// maxExpiring bounds the report on a trust store with many CAs.
+	// maxExpiring is the maximum number of expiring certificates that are reported, since a trust store may have many
+	// CAs.
 	maxExpiring = 5
 )
 

@@ -79,8 +79,8 @@ func (f *ServerInfo) healthView() health.View {
 	return v
 }
 
-// ClientAddress returns the host:port at which clients reach a member, "" if it is not known. If the member's line
-// has no client port, a member on another host is assumed to use the same port as the server of cfg.
+// ClientAddress returns the host:port at which clients reach a member, or "" if it is not known. If the member's
+// server.N line has no client port, a member on another host is assumed to use the same client port as this server.
 func ClientAddress(cfg *config.Config, s serverlist.Server) string {
 	if s.ID != cfg.MyID && cfg.List().SharesLoopback(s) {
 		return ""

@@ -33,11 +33,12 @@ type Host struct {
 	CertificateExpiry                  uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
 }
 
-// reuse limits the CPU time spent on counting open files, which takes milliseconds per ten thousand: a result is cached
-// for reuse times as long as it took to compute.
+// reuse is the factor between how long a statistic took to compute and how long it is cached. It limits the CPU time
+// spent on counting open files, which takes milliseconds per ten thousand.
 const reuse = 20
 
-// cached memoizes count. A result is kept for reuse times as long as it took to compute, and at least for least.
+// cached wraps an expensive function with a cache. A result is kept 20 times (the constant reuse) as long as it took to
+// compute, but no shorter than the given duration.
 func cached(least time.Duration, count func() uint64) func() uint64 {
 	var mu sync.Mutex
 	var last uint64

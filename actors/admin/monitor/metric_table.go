@@ -8,7 +8,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-// Kind is the type of a metric in Apache's providers.
+// Kind is the type of a metric, as in Apache ZooKeeper's metrics providers.
 type Kind int
 
 // The kinds of metrics.
@@ -19,7 +19,7 @@ const (
 	QuantileSummary             // a Summary with more quantiles
 )
 
-// Metric is one row of the table.
+// Metric defines one exported metric: its name, its type, and how to read its value.
 type Metric struct {
 	Name string
 	Kind Kind
@@ -27,7 +27,8 @@ type Metric struct {
 	// LabelName is the name of the label by which several values of the metric differ; "" if there is only
 	// one value.
 	LabelName string
-	// read passes each value to give, with its key. There may be none at the moment.
+	// read calls its callback once for each current value of the metric, with the label value as the key. It makes no
+	// call if the metric has no value at the moment.
 	read func(s *Sample, give func(key string, value any))
 }
 
@@ -58,7 +59,7 @@ type SummaryValue struct {
 	// Divisor is the factor between the units that were measured and those that are shown: 1000 for
 	// microseconds that are shown as milliseconds.
 	Divisor int64
-	// Quantiles is the method of metrics.Summary, or nil if there is nothing to measure.
+	// Quantiles computes quantiles, as metrics.Summary.Quantiles does. It is nil if no distribution is recorded.
 	Quantiles func(shares ...float64) []float64
 }
 
@@ -82,7 +83,7 @@ func counter(name, help string, read func(r *metrics.Registry) int64) Metric {
 	return one(Counter, name, help, func(s *Sample) any { return read(s.Metrics) })
 }
 
-// ofTree returns a gauge that has a value only while the server serves clients.
+// ofTree defines a gauge that is read from the data tree's statistics. It has no value while the server is not serving.
 func ofTree(name, help string, read func(d *responder.TreeStats) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
 		if s.Tree != nil {
@@ -91,7 +92,7 @@ func ofTree(name, help string, read func(d *responder.TreeStats) any) Metric {
 	}}
 }
 
-// in returns a gauge that has a value only in some modes of the server.
+// in defines a gauge that is exported only while the server is in one of the given modes, such as leader.
 func in(modes []string, name, help string, read func(s *Sample) any) Metric {
 	return Metric{Name: name, Kind: Gauge, Help: help, read: func(s *Sample, give func(string, any)) {
 		if slices.Contains(modes, s.Mode) {

@@ -7,7 +7,7 @@ import (
 	"troupe/actors/telemetry/metrics"
 )
 
-// actorMetrics has a value for each kind of actor that there is at the moment.
+// actorMetrics are the number of actors and their mailbox lengths, labelled by kind of actor.
 var actorMetrics = []Metric{
 	ofActors("actors", "actors of each kind", func(m metrics.Mailboxes) int { return m.Actors }),
 	ofActors("mailbox_messages", "queued messages, by kind of actor", func(m metrics.Mailboxes) int { return m.QueuedMessages }),

@@ -23,7 +23,8 @@ func (f *ServerInfo) ClientControl() ClientControl {
 	return c
 }
 
-// clientMetrics have no label per client: names would be unbounded, and are not public.
+// clientMetrics are totals and maxima over all clients. They have no per-client label, because its cardinality would be
+// unbounded and user names must not be public.
 var clientMetrics = []Metric{
 	ofClients(Gauge, "clients", "active clients: authenticated users, and addresses", func(t admission.Totals) int64 { return t.Clients }),
 	ofClients(Gauge, "client_max_cost_per_second", "load of the busiest client, in cost units per second; troupe top names it",

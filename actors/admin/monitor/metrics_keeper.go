@@ -53,7 +53,7 @@ var keeperMetrics = func() []Metric {
 	}
 }()
 
-// renamed returns a metric of the table under another name.
+// renamed returns a copy of an existing metric under another name.
 func renamed(name, original string) Metric {
 	for _, m := range table {
 		if m.Name == original {

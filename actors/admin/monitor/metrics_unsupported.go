@@ -79,7 +79,8 @@ func absent(all []lack) (list []Metric) {
 	return list
 }
 
-// keyed returns per-server metrics that never have a value.
+// keyed defines placeholders for ZooKeeper metrics that have one value per peer. Troupe declares them, but exports no
+// values.
 func keyed(kind Kind, why string, names ...string) (list []Metric) {
 	for _, name := range names {
 		list = append(list, Metric{Name: name, Kind: kind, LabelName: "key", Help: "always empty: " + why, read: func(*Sample, func(string, any)) {}})

@@ -9,7 +9,8 @@ import (
 // peerStates has the names that mntr uses for the modes.
 var peerStates = map[string]string{Leader: "leading", Follower: "following", Observer: "observing"}
 
-// WriteMntr passes the lines of mntr to put. If d is nil, the lines about the tree are left out.
+// WriteMntr calls put with the name and value of each line of mntr's output. If d is nil, the metrics of the data tree
+// are omitted.
 func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, value any)) {
 	s := f.Sample(d)
 	put("version", f.Version)
@@ -33,7 +34,7 @@ func (f *ServerInfo) WriteMntr(d *responder.TreeStats, put func(name string, val
 	}
 }
 
-// flat passes a summary to put as single values, as Apache ZooKeeper does without Prometheus.
+// flat reports a summary as separate values (avg_, min_, max_, cnt_, sum_ and percentiles), as ZooKeeper's mntr does.
 func (v SummaryValue) flat(kind Kind, name string, put func(name string, value any)) {
 	v.Divisor = max(v.Divisor, 1)
 	avg := 0.0

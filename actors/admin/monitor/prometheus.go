@@ -13,9 +13,10 @@ import (
 	"troupe/wire"
 )
 
-// PrometheusRegistry returns all metrics of a server for Prometheus, with the names and types of Apache
-// ZooKeeper's provider, and some by ClickHouse Keeper's names. With process, it includes those of the process and its memory. describe asks
-// the tree, and returns nil while the server does not serve clients.
+// PrometheusRegistry returns a registry with all metrics of the server, under the names and types that Apache ZooKeeper
+// uses, and some also under ClickHouse Keeper's names. If the first argument is true, it includes process and memory
+// metrics. The function argument fetches the data tree's statistics, and returns nil while the server does not serve
+// clients.
 func (f *ServerInfo) PrometheusRegistry(process bool, describe func() *responder.TreeStats) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	all := table

@@ -50,7 +50,7 @@ type ServerControl interface {
 	Log() (first, last wire.Zxid)
 }
 
-// SetServer sets the server once it runs.
+// SetServer makes the running server available to four-letter words and admin commands. Call it after startup.
 func (f *ServerInfo) SetServer(s ServerControl) { f.server.Store(&s) }
 
 // ServerControl returns the server, or nil before it has started.
@@ -104,10 +104,12 @@ func (f *ServerInfo) ActiveConfig() *config.Config {
 // SetWhitelist replaces the whitelist of four-letter words.
 func (f *ServerInfo) SetWhitelist(words map[string]bool) { f.words.Store(&words) }
 
-// SetKeeperAllowList replaces the rule of KeeperDenies.
+// SetKeeperAllowList replaces the function by which KeeperDenies checks four-letter words, after a configuration
+// reload.
 func (f *ServerInfo) SetKeeperAllowList(denies func(word string) bool) { f.denies.Store(&denies) }
 
-// KeeperDenies is like config.Config.KeeperDenies, as of the last reload.
+// KeeperDenies reports whether a four-letter word is missing from ClickHouse Keeper's four_letter_word_allow_list, as
+// of the last configuration reload.
 func (f *ServerInfo) KeeperDenies(word string) bool {
 	if denies := f.denies.Load(); denies != nil {
 		return (*denies)(word)
@@ -123,8 +125,8 @@ func (f *ServerInfo) IsWhitelisted(word string) bool {
 	return f.Config.FourLetterWords[word]
 }
 
-// Mode returns the server's mode, "" for a member without a leader. A standalone server that follows an Apache ensemble
-// is an observer.
+// Mode returns the server's mode, or "" for a member without a leader. A standalone server that replicates from an
+// Apache ZooKeeper ensemble during a migration reports itself as an observer.
 func (f *ServerInfo) Mode() string {
 	if !f.Config.Ensemble() && f.Metrics.Role() != Observer {
 		return Standalone

@@ -76,8 +76,8 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 	}
 }
 
-// TestEvents_ReconfigIsLoggedByItsOutcome: a reconfig is audited with its result, as in Apache ZooKeeper.
-func TestEvents_ReconfigIsLoggedByItsOutcome(t *testing.T) {
+// TestEvents_ReconfigIsAuditedWithItsResult: a reconfig is audited with its result, as in Apache ZooKeeper.
+func TestEvents_ReconfigIsAuditedWithItsResult(t *testing.T) {
 	super := wire.ID{Scheme: "digest", ID: "super:x"}
 	for code, want := range map[wire.ErrorCode]string{wire.OK: "\tznode=/zookeeper/config\tresult=success", wire.BadVersion: "\tresult=failure"} {
 		r := request(&wire.Reconfig{}, znode.Outcome{Err: code}, wire.ID{Scheme: "super"}, super)
@@ -132,7 +132,7 @@ func TestLog_MassExpiryDropsNoLaterEvents(t *testing.T) {
 	}
 }
 
-// file is a File that blocks until free is closed, and then fails a given number of writes.
+// file is a fake audit file. Writes block until its channel is closed, and then a given number of them fail.
 type file struct {
 	hangs atomic.Bool // the log has begun to write
 	free  chan struct{}
@@ -154,7 +154,8 @@ func (f *file) Append(line []byte) error {
 	return nil
 }
 
-// flood adds more events than may wait for the file, and returns their number. It calls each after each event.
+// flood adds more events than the audit log can queue, and returns their number. It calls the callback after every
+// event.
 func flood(l *Log, each func()) int {
 	const most = 120
 	r := request(&wire.Delete{Path: "/" + strings.Repeat("x", 100_000)}, znode.Outcome{})
@@ -165,8 +166,8 @@ func flood(l *Log, each func()) int {
 	return most
 }
 
-// TestLog_CompleteModeLosesNoEventOnASlowFile: with the option BlockWhenFull, no event is left out, though the file is slow and fails.
-func TestLog_CompleteModeLosesNoEventOnASlowFile(t *testing.T) {
+// TestLog_BlockWhenFullLosesNoEventOnASlowFile checks that no event is dropped, although the file is slow and fails.
+func TestLog_BlockWhenFullLosesNoEventOnASlowFile(t *testing.T) {
 	f := &file{free: make(chan struct{}), fail: 1}
 	l := New(Options{File: f, ServerUser: "zk", BlockWhenFull: true, Log: zerolog.Nop()})
 	wait.Until(t, "the first event is being written", f.hangs.Load)

@@ -32,8 +32,8 @@ type event struct {
 	failed bool
 	text   string
 	at     time.Time // set when it is added to the log
-	// deleted, if not nil, expands the event to one line per ephemeral, each starting with text. The writer goroutine
-	// does the expansion, since there may be a million lines.
+	// deleted lists the ephemerals that were deleted when a session ended. If it is not nil, the event becomes one log
+	// line per path. The writer goroutine builds these lines, since there may be a million of them.
 	deleted []string
 }
 
@@ -54,7 +54,7 @@ func (e event) lines(yield func([]byte) bool) {
 	}
 }
 
-// events returns the audit events of a record. self is the OS user that the server runs as.
+// events returns the audit events for an applied transaction. The last argument is the OS user that the server runs as.
 func events(r *record, self string) []event {
 	if r.Op == wire.OpCloseSession {
 		return ephemerals(r, self)
@@ -62,7 +62,7 @@ func events(r *record, self string) []event {
 	if !r.here {
 		return nil
 	}
-	if r.Op == wire.OpReconfigured { // the record by which the leader answers a reconfig
+	if r.Op == wire.OpReconfigured { // the record with the outcome of a reconfig request
 		return []event{reconfigured(client(r.Record), r.out.Err)}
 	}
 	req := r.Request

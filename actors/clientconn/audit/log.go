@@ -69,8 +69,8 @@ func New(o Options) *Log {
 	return l
 }
 
-// Add adds the events of a record that has been applied. here says that the record's client is connected to this
-// server.
+// Add logs the audit events of an applied transaction. The last argument says whether the client that sent the request
+// is connected to this server.
 func (l *Log) Add(r *schema.Record, txn *znode.Txn, out *znode.Outcome, here bool) {
 	l.add(events(&record{r, txn, out, here}, l.o.ServerUser)...)
 }
@@ -164,7 +164,8 @@ func (l *Log) write() {
 	}
 }
 
-// append writes a line. If the log has to be complete, it tries again until that succeeds or the server stops.
+// append writes a line to the file. With Options.BlockWhenFull, it retries until the write succeeds or the server
+// stops; otherwise a failed line is counted as lost.
 func (l *Log) append(line []byte) {
 	for {
 		err := l.try(line)

@@ -19,10 +19,12 @@ import (
 
 const resolveTimeout = 10 * time.Second
 
-// Open listens on all addresses of a binding by calling listen for each. The listener's Addr is the first of them.
+// Open listens on the binding's port at each of its hosts, with sockets from the given function. The listener's Addr is
+// that of the first socket.
 //
-// A host that this machine does not have is skipped with a warning, unless it is the first and the binding is not Optional. A port that is
-// in use is always an error: two servers would share the clients of one name.
+// A host on which this machine cannot listen is skipped with a warning, unless it is the first host and the binding is
+// not Optional. A port that is in use is always an error, or clients of one host name would be split between two
+// servers.
 func Open(b config.Binding, listen func(network, address string) (net.Listener, error), log zerolog.Logger) (net.Listener, error) {
 	if len(b.Hosts) == 0 {
 		return listen("tcp", net.JoinHostPort(b.Address, strconv.Itoa(b.Port)))
@@ -57,7 +59,7 @@ type opener struct {
 	bound  []netip.Addr
 }
 
-// open listens on the addresses of a host, except for those that an earlier socket covers. One of them has to be available.
+// open listens on each IP address of a host, except those that an earlier socket covers. It fails if none is usable.
 func (o *opener) open(host string) error {
 	addrs, err := resolve(host)
 	if err != nil {
@@ -117,7 +119,8 @@ func closeAll(all []net.Listener) (err error) {
 	return err
 }
 
-// merged accepts from several listeners. Each has a goroutine that holds at most one result, so the caller's pace is the backpressure.
+// merged is a net.Listener that accepts from several listeners. Each has a goroutine that holds at most one accepted
+// connection, so a slow caller of Accept still exerts backpressure.
 type merged struct {
 	all     []net.Listener
 	results chan result

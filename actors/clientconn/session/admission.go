@@ -13,8 +13,9 @@ import (
 	"troupe/wire"
 )
 
-// admit waits until the first of some requests may enter the server, and returns those as a message for the actor.
-// large is the grant for a single large request. at is when the requests were read.
+// admit blocks until admission control lets the next batch of requests in, and returns that batch, a prefix of frames,
+// as a message for the session actor. If frames is a single large request, the second argument has its memory
+// reservation; otherwise it is nil. The last argument is the time at which the requests were read.
 func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) (*Frames, error) {
 	w := r.window
 	perReply := int(w.replyBytes.Load())
@@ -44,7 +45,8 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 	return m, nil
 }
 
-// describe sums up requests for admission, and marks those that are refused.
+// describe summarizes a batch of requests for admission control. It also marks the requests that are refused because
+// the client holds too much memory in watches or ephemerals.
 func (r *reader) describe(m *Frames) admission.Batch {
 	w := r.window
 	b := admission.Batch{Requests: len(m.Frames), Operations: len(m.Frames) + m.ExtraOps, AnsweredLocally: !r.linearizable, AlreadyThrottled: m.LargeBytes > 0}
@@ -75,7 +77,8 @@ func (r *reader) describe(m *Frames) admission.Batch {
 	return b
 }
 
-// answeredAtOnce reports whether the tree answers a read without waiting for the leader or for a long-running record.
+// answeredAtOnce reports whether the tree actor answers a read immediately, without waiting for the leader or for a
+// large transaction that is being applied.
 func answeredAtOnce(q wire.Request) bool {
 	switch q.(type) {
 	case *wire.Sync, *wire.Auth, *wire.Sasl, *wire.SetWatches, *wire.AddWatch, *wire.Watches, *wire.ListRecursive, *wire.GetAllChildrenNumber:
@@ -84,8 +87,8 @@ func answeredAtOnce(q wire.Request) bool {
 	return true
 }
 
-// setsWatch reports whether a request may be refused for adding a watch. A setWatches may not: clients ignore its
-// result, and would wait for events that never come.
+// setsWatch reports whether a request adds a watch, and so may be refused when memory is short. A setWatches request
+// does not count: clients ignore its result, and would wait for events that never come.
 func setsWatch(q wire.Request) bool {
 	switch q := q.(type) {
 	case *wire.Exists:
@@ -104,7 +107,8 @@ func setsWatch(q wire.Request) bool {
 	return false
 }
 
-// admitSession waits until the client may create a session. Resuming one never waits, since it would expire meanwhile.
+// admitSession blocks until admission control lets the client create a session. It is not called for a client that
+// resumes a session, which could expire during the wait.
 func (r *reader) admitSession() (admission.Grant, error) {
 	if err := r.window.CheckNewSession(); err != nil {
 		return admission.Grant{}, err
@@ -128,7 +132,8 @@ type pathSample struct {
 	index, stride, bytes int32 // stride is the number of requests that the sample represents; 0 if there is no sample
 }
 
-// samplePath picks at most one request, such that on average each is counted once.
+// samplePath randomly picks at most one request of a batch for the per-path statistics. The sample stands for `stride`
+// requests, or for the whole batch if that is larger, so that the statistics are unbiased.
 func samplePath(frames []connection.Frame, stride int) pathSample {
 	stride = max(stride, len(frames))
 	i := rand.IntN(stride)

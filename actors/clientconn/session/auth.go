@@ -51,7 +51,7 @@ func (s *Session) authenticate(q *wire.Auth) connection.AuthResult {
 	}
 }
 
-// countName counts clients that authenticate with the scheme ensemble.
+// countName updates the metrics of the "ensemble" auth scheme, by which a client checks the ensemble's name.
 func (s *Session) countName(v authn.Verdict, named bool) {
 	switch t := &s.o.Metrics.Traffic; {
 	case v == authn.Disconnect:

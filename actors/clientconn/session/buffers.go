@@ -23,7 +23,7 @@ func class(size int) (i int, kept bool) {
 	return 0, false
 }
 
-// take returns an empty buffer of a size.
+// take returns a buffer of the given size, from a pool if possible.
 func take(size int) *buffer {
 	if i, kept := class(size); kept {
 		if b, is := bufferPools[i].Get().(*buffer); is {

@@ -22,7 +22,8 @@ type xidMapper struct {
 // closeXid is the xid with which ClickHouse closes its session.
 const closeXid = math.MaxInt64
 
-// short returns the server's xid for a client's xid. Reserved xids are negative, and stay the same.
+// short converts a client's 64-bit xid to the 31-bit xid that the server uses. Reserved xids are negative, and stay the
+// same.
 func (n *xidMapper) short(full int64) wire.Xid {
 	switch {
 	case full < 0:
@@ -35,7 +36,7 @@ func (n *xidMapper) short(full int64) wire.Xid {
 	return wire.Xid(full & math.MaxInt32)
 }
 
-// full returns the client's xid for a server's xid, which must be among the last 2^31.
+// full converts a 31-bit xid back to the client's 64-bit xid. The request must be among the client's last 2^31.
 func (n *xidMapper) full(short wire.Xid) int64 {
 	if short < 0 {
 		return int64(short)

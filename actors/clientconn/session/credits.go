@@ -15,11 +15,11 @@ type waiter struct {
 	given chan bool
 }
 
-// NewCredits makes n credits.
+// NewCredits returns a semaphore with n free credits.
 func NewCredits(n int) *Credits { return &Credits{free: n} }
 
-// Acquire waits until at least one credit is free, and then takes n, going into debt if necessary, so that no batch is
-// too large to pass. It returns false after Close.
+// Acquire waits until at least one credit is free, and then takes n credits. The balance may go negative, so that a
+// batch larger than the limit does not block forever. It returns false after Close.
 func (c *Credits) Acquire(n int) bool {
 	c.mu.Lock()
 	if c.closed || c.take(n) {

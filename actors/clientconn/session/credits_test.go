@@ -54,7 +54,7 @@ func TestCredits_FirstComeFirstServed(t *testing.T) {
 	}
 }
 
-func TestCredits_CloseEndsWaiting(t *testing.T) {
+func TestCredits_CloseUnblocksAcquire(t *testing.T) {
 	c := NewCredits(0)
 	got := make(chan bool, 3)
 	for range 3 {

@@ -37,7 +37,8 @@ func malformed(err error) bool {
 	return errors.As(err, &cut) && slices.Contains([]disconnects.Reason{tooLong, badRequest, badHello, tlsHello, httpHello}, cut.Reason)
 }
 
-// because converts package connection's reason for closing to an error.
+// because returns the error that explains why the connection closes: the given reason or, if that is nil, the socket's
+// read error, or errClosed.
 func (s *Session) because(e *connection.CloseReason) error {
 	switch {
 	case e != nil:
@@ -76,7 +77,7 @@ func (s *Session) logDisconnect() {
 	s.o.Disconnects.Add(s.o.Stats.Remote, cut)
 }
 
-// countEnd counts connections that have ended for a reason with a metric of its own.
+// countEnd increments the metric for a disconnect reason, if that reason has one.
 func (s *Session) countEnd(why disconnects.Reason) {
 	switch t := &s.o.Metrics.Traffic; why {
 	case noHello:
@@ -104,7 +105,7 @@ func (s *Session) onBroken(m *ReadFailed, do []connection.Effect) []connection.E
 func (s *Session) finish(c actor.Context, why error) {
 	s.setCloseReason(why)
 	s.state = finishing
-	s.send(c, 0) // flush the replies that were waiting for a write turn
+	s.send(c, 0) // flush the replies that were waiting for the fair scheduler
 	switch {
 	case s.state >= leaving:
 	case !s.out.draining:
@@ -121,22 +122,21 @@ func (s *Session) inFlightAtLeader() bool {
 	return s.conn.HasForwardedRequests() && len(s.outstanding) > 0 && s.o.Role != nil
 }
 
-// awaitLeader asks the leader to say when it has finished all requests from the connection. The answer is
-// tree.Drained.
+// awaitLeader asks the leader to send tree.Drained once it has finished all requests of this connection.
 func (s *Session) awaitLeader(c actor.Context) {
 	c.Send(s.o.Role, &tree.Drain{Actor: c.Self()})
 }
 
-// release returns all grants, since no request is in flight any more, and stops reading. The connection stays open
-// until its output has been sent.
+// release returns the connection's share of the server's capacity to admission control, and stops reading. Call it when
+// no request is in flight any more. The connection stays open until its output has been sent.
 func (s *Session) release() {
 	s.window.ReleaseAll()
 	s.outstanding = nil
 	_ = s.o.Conn.SetReadDeadline(time.Now()) // if setting the deadline fails, so does the pending read
 }
 
-// stop closes the connection now. If requests are still in flight at the leader, the actor keeps their grants until
-// they finish; otherwise a client could bypass its limits by reconnecting.
+// stop closes the connection now. If requests are still in flight at the leader, the actor lives on and they keep
+// counting against the client's limits until they finish; otherwise a client could bypass its limits by reconnecting.
 func (s *Session) stop(c actor.Context, why error) {
 	if s.state >= leaving {
 		return
@@ -152,7 +152,8 @@ func (s *Session) stop(c actor.Context, why error) {
 	s.awaitLeader(c)
 }
 
-// receiveLeaving waits until the leader has finished all requests, or is lost.
+// receiveLeaving handles messages after the socket is closed. It stops the actor when the leader has finished the
+// connection's requests, or when the leader is lost.
 func (s *Session) receiveLeaving(c actor.Context) {
 	switch c.Message().(type) {
 	case *tree.Drained, *LeaderLost, *Close:
@@ -167,7 +168,7 @@ func (s *Session) onStopping(c actor.Context) {
 	s.end(c)
 }
 
-// end closes the connection's account, and tells the gateway that the actor stops.
+// end removes the connection from admission control, and tells the gateway that the actor is stopping.
 func (s *Session) end(c actor.Context) {
 	s.window.Close()
 	c.Send(s.o.Gateway, &Ended{c.Self()})

@@ -8,7 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// SharedLimits has the limits for all connections together.
+// SharedLimits is the state that all connections share: admission control, the memory budget for partly received
+// requests, and the cache of encoded child lists.
 type SharedLimits struct {
 	*admission.Controller
 	arrivals *arrivals
@@ -20,9 +21,10 @@ func NewSharedLimits(c *admission.Controller) *SharedLimits {
 	return &SharedLimits{Controller: c, arrivals: newArrivals()}
 }
 
-// FlowWindow limits what one connection has outstanding. It has credits of its own, which come back when the socket has
-// accepted the replies, so that a client that does not read delays only itself. Its share of the server is in the
-// admission.Conn. The reader and the actor both use it.
+// FlowWindow limits the outstanding requests of one connection, in two ways. Per-connection credits are returned only
+// when the socket has accepted the replies, so that a client that does not read delays only itself. The embedded
+// admission.Conn enforces the client's fair share of the whole server. The reader goroutine and the session actor both
+// use the FlowWindow.
 type FlowWindow struct {
 	*admission.Conn
 	own *Credits
@@ -32,30 +34,31 @@ type FlowWindow struct {
 	ephemeralBytes atomic.Int64 // recent average size of a request that creates an ephemeral; written by the reader
 }
 
-// NewFlowWindow returns a window that has n credits of its own, for a client with some identities.
+// NewFlowWindow returns a window with n per-connection credits, for the client with the given address and identities.
 func NewFlowWindow(n int, all *SharedLimits, remote netip.AddrPort, ids []wire.ID) *FlowWindow {
 	return &FlowWindow{Conn: all.OpenConn(remote, ids), own: NewCredits(n), all: all}
 }
 
-// ChargeCredits takes n more of the connection's own credits, even if fewer are free.
+// ChargeCredits takes n per-connection credits without waiting. The balance may go negative.
 func (w *FlowWindow) ChargeCredits(n int) { w.own.Release(-n) }
 
-// ReleaseCredits gives back n of the connection's own credits, for replies that the socket has accepted.
+// ReleaseCredits returns n per-connection credits, after the socket has accepted the replies.
 func (w *FlowWindow) ReleaseCredits(n int) { w.own.Release(n) }
 
-// Shut admits nothing more. Requests that may be at the leader keep their grants.
+// Shut stops admitting requests. Requests that may still be in flight at the leader keep their share of the server's
+// capacity.
 func (w *FlowWindow) Shut() {
 	w.own.Close()
 	w.Conn.StopAdmitting()
 }
 
-// ReleaseAll shuts the window and returns all grants.
+// ReleaseAll stops admitting requests, and returns all capacity that the connection holds to admission control.
 func (w *FlowWindow) ReleaseAll() {
 	w.own.Close()
 	w.Conn.ReleaseAll()
 }
 
-// Close shuts the window and closes the connection's account.
+// Close stops admitting requests, and removes the connection from admission control.
 func (w *FlowWindow) Close() {
 	w.own.Close()
 	w.Conn.Close()

@@ -19,8 +19,8 @@ func (s *Session) onWord(c actor.Context, m *FourLetterWord) {
 	s.describe(c, lists)
 }
 
-// describe requests the tree statistics that a four-letter word needs. Session lists are requested through the role,
-// because a leader adds the expiry times.
+// describe requests the tree statistics that a four-letter word needs. Session lists are requested through the leader
+// or follower actor, because a leader adds the expiry times.
 func (s *Session) describe(c actor.Context, lists bool) {
 	who := s.o.Tree
 	if lists && s.o.Role != nil {
@@ -37,7 +37,7 @@ func (s *Session) answerWord(c actor.Context, d *responder.TreeStats) {
 	s.finish(c, s.answered())
 }
 
-// answered returns why the connection ends after a four-letter word.
+// answered returns the reason to log when the connection closes after a four-letter word.
 func (s *Session) answered() error {
 	switch is, allowed := s.o.FourLetterWords.Lookup(s.word.FourLetterWord); {
 	case !is:

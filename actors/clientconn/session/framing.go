@@ -8,8 +8,9 @@ import (
 	"troupe/wire"
 )
 
-// nextBatch returns how many of the requests fit into one batch of at most limit operations, and how many operations
-// they have beyond one each. A larger request forms a batch of its own.
+// nextBatch returns the number of leading requests that fit into one batch of at most limit operations. A multi counts
+// once per operation, and extra is the number of operations beyond one per request. A request that exceeds the limit
+// forms a batch of its own.
 func nextBatch(frames []connection.Frame, limit int) (n, extra int) {
 	for ; n < len(frames); n++ {
 		more := max(wire.Cost(frames[n].Request)-1, 0)
@@ -97,7 +98,8 @@ func (r *reader) decodeFrames(large bool) ([]connection.Frame, error) {
 	return frames, nil
 }
 
-// decode decodes a request. The error is only about the header; one about the body is in the Frame.
+// decode decodes one request. It returns an error only for a malformed header; a malformed body is reported in
+// Frame.Err.
 func (r *reader) decode(frame []byte) (connection.Frame, error) {
 	d := wire.NewDecoder(frame)
 	f := connection.Frame{Xid: r.xid(d), Op: wire.OpCode(d.Int32()), Body: d.Rest()}

@@ -74,7 +74,7 @@ func notZooKeeper(first []byte) error {
 	return disconnects.NewError(badHello, "first_bytes", fmt.Sprintf("%x", first))
 }
 
-// word sends the actor a four-letter word, and waits until the client closes the connection.
+// word passes a four-letter word to the session actor, and then discards input until the connection is closed.
 func (r *reader) word(word string) error {
 	var arg []byte
 	if word == "stmk" {

@@ -14,7 +14,7 @@ import (
 	"troupe/wire"
 )
 
-// listen starts a reader on a new connection. told gets the messages that the reader sends to the actor.
+// listen starts a reader on a new connection. The returned channel gets the reader's messages to the session actor.
 func listen(t *testing.T, all *SharedLimits) (client io.Writer, told chan any, w *FlowWindow) {
 	t.Helper()
 	server, conn := pair(t)
@@ -132,9 +132,9 @@ func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 	}
 }
 
-// TestReader_MultiTakesCreditsByOperation: a multi takes a credit for each operation, even if it has more than the
+// TestReader_MultiCountsEachOperationForFlowControl: a multi takes a credit for each operation, even if it has more than the
 // session has credits.
-func TestReader_MultiTakesCreditsByOperation(t *testing.T) {
+func TestReader_MultiCountsEachOperationForFlowControl(t *testing.T) {
 	all := testShared(1000, 1000, 1<<25)
 	client, told, w := listen(t, all) // with 100 credits
 	m := &wire.Multi{}

@@ -13,36 +13,39 @@ import (
 // only the kernel copies them. TLS and compression need a copy anyway, and use the connection's encoder.
 
 const (
-	// maxSharedWrite is about the most that one write passes to the socket.
+	// maxSharedWrite is the approximate maximum number of bytes of a large reply in one write to the socket.
 	maxSharedWrite = 256 << 10
-	// minSharedNames is the length from which the tree gives the same list of children to all readers.
+	// minSharedNames is the minimum number of children for which the tree returns one shared slice of names to all
+	// clients, instead of a copy.
 	minSharedNames = 1000
 	// maxCachedLists bounds the bytes in a listCache, and listCacheLifetime how long they stay there.
 	maxCachedLists, listCacheLifetime = 16 << 20, time.Second
 )
 
-// listCache holds recently encoded chunks of long lists. It relies on the tree never changing a list that it has given
-// out. Chunks are separate allocations, so that a client that stops reading retains only a few of them.
+// listCache caches the wire encoding of long child lists, in chunks, so that a list that many clients request is
+// encoded once. It relies on the tree never modifying a list that it has returned. Chunks are separate allocations, so
+// that a client that stops reading retains only a few of them.
 type listCache struct {
 	mu     sync.Mutex
 	chunks map[chunkKey]listChunk // nil while the cache is empty
 	bytes  int
 }
 
-// chunkKey identifies a list by its memory, without retaining it.
+// chunkKey identifies a chunk of a child list by the list's address and length and the chunk's position. The pointer is
+// weak, so that the cache does not keep the list alive.
 type chunkKey struct {
 	first     weak.Pointer[string]
 	names, at int
 }
 
-// listChunk is the result of wire.NamesReply.EncodeChunk.
+// listChunk is an encoded part of a child list, with the position at which the next part starts.
 type listChunk struct {
 	bytes []byte
 	next  int
 }
 
-// appendChunks appends up to maxSharedWrite bytes of a list from a cursor on, and returns the next cursor, as
-// wire.ChunkedBody does.
+// appendChunks appends about maxSharedWrite bytes of the encoded child list to parts, starting at the given cursor. It
+// returns the next cursor, which is negative at the end of the list.
 func (lc *listCache) appendChunks(parts net.Buffers, names []string, at int) (_ net.Buffers, next int) {
 	key := chunkKey{weak.Make(&names[0]), len(names), at}
 	for size := 0; key.at >= 0 && size < maxSharedWrite; {
@@ -77,7 +80,8 @@ func (lc *listCache) add(key chunkKey, chunk listChunk) {
 	}
 }
 
-// isShared reports whether a reply is written from shared memory.
+// isShared reports whether a reply is written to the socket without copying, from memory that all connections share.
+// That applies to large data and long child lists on connections without TLS or compression.
 func (s *Session) isShared(r *wire.Reply) (is bool) {
 	switch b := r.Body.(type) {
 	case *wire.DataReply:
@@ -90,8 +94,9 @@ func (s *Session) isShared(r *wire.Reply) (is bool) {
 	return is && r.Err == wire.OK && s.out.isPlain()
 }
 
-// nextShared returns the next bytes of the first reply in the queue, for which isShared holds, and dequeues the reply
-// after its last bytes. The first and the last part are in e, and all others are shared.
+// nextShared returns the buffers for the next write of the first queued reply, which must satisfy isShared. It dequeues
+// the reply after its last bytes. The first and the last buffer (header and stat) point into the encoder; the others
+// point into memory that all connections share.
 func (s *Session) nextShared(e *wire.Encoder) net.Buffers {
 	r := &s.queue[0]
 	if s.partial == 0 {

@@ -12,9 +12,9 @@ import (
 	"troupe/wire"
 )
 
-// TestSession_SharedRepliesEqualEncodedOnes sends more than the socket takes at once, with small replies in between, and
-// lists that begin at the same memory.
-func TestSession_SharedRepliesEqualEncodedOnes(t *testing.T) {
+// TestSession_ZeroCopyRepliesMatchNormalEncoding sends more than the socket takes at once, with small replies in
+// between, and child lists that start at the same address.
+func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 	client, _, tell := resumed(t)
 	names := make([]string, 60_000)
 	for i := range names {
@@ -47,7 +47,7 @@ func TestSession_SharedRepliesEqualEncodedOnes(t *testing.T) {
 
 func TestListCache_SharesChunksUpToItsLimit(t *testing.T) {
 	var lc listCache
-	lc.chunks = map[chunkKey]listChunk{} // no timer empties it
+	lc.chunks = map[chunkKey]listChunk{} // a non-nil map, so that add starts no expiry timer
 	names := slices.Repeat([]string{"0123456789ab"}, 2*maxCachedLists/16)
 	first, _ := lc.appendChunks(nil, names, 0)
 	for at := 0; at >= 0; {
@@ -58,7 +58,7 @@ func TestListCache_SharesChunksUpToItsLimit(t *testing.T) {
 	}
 }
 
-func TestSession_DryRunsLargeWritesUntilOneSucceeds(t *testing.T) {
+func TestSession_PreChecksLargeWritesUntilOneSucceeds(t *testing.T) {
 	client, asked, tell := resumed(t)
 	xid := wire.Xid(0)
 	write := func() {

@@ -2,27 +2,29 @@ package session
 
 import "time"
 
-// While the reader waits, the client's pings are stuck behind its other requests. The reader then reports the client
-// alive on its behalf, and the actor answers pings that it has not seen.
+// While the reader waits for admission control, the client's pings are stuck behind its other requests. The reader then
+// reports the client alive on its behalf, and the actor sends ping replies unprompted.
 //
-// That must not preserve the locks of a frozen client, whose backlog could take hours under a rate limit. A silent
-// client can't be declared dead either: the C library sends no pings while it has requests outstanding. So once a
-// client has sent nothing for most of its session timeout, its backlog is let through. A live client then speaks again,
-// and the session of a frozen one expires.
+// This must not keep the session and locks of a frozen client alive, since its backlog could take hours under a rate
+// limit. But silence does not prove that a client is dead: the C library sends no pings while it has requests
+// outstanding. So once a client has sent nothing for most of its session timeout, its backlog is admitted without
+// throttling. A live client then sends again, and the session of a frozen one expires.
 
-// blockedBytes is the amount of unread data from which on TCP flow control may be what keeps a client silent.
+// blockedBytes is the amount of unread data in a socket at which a silent client is no longer presumed frozen: TCP flow
+// control may be keeping it from sending.
 const blockedBytes = 32 << 10
 
-// liveness is the reader's knowledge of a client whose requests wait.
+// liveness tracks whether a client is still sending data while its requests wait for admission control.
 type liveness struct {
 	received  int64     // bytes read from the connection
 	seen      int64     // bytes read or readable at the last check
-	heard     time.Time // when seen last grew
+	heard     time.Time // when new bytes last arrived
 	throttled time.Time // since when every batch has waited for the rate limit; zero if the last one did not
 	silent    bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 
-// onWait implements admission.Hooks.Waiting.
+// onWait is called periodically while requests wait for admission control (admission.Hooks.OnWaiting). It keeps the
+// session alive, and returns true if the rate limit should be waived because the client has gone silent.
 func (r *reader) onWait(now time.Time, rateLimited bool) (waive bool) {
 	if rateLimited && r.throttled.IsZero() {
 		r.throttled = now

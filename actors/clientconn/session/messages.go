@@ -27,17 +27,18 @@ type (
 		Frames     []connection.Frame
 		LargeBytes int                // size in bytes if this is a single large request, otherwise 0
 		ExtraOps   int                // operations beyond one per request, as in multis
-		Grants     [2]admission.Grant // held until all are answered; the second is for the bytes of a large request
+		Grants     [2]admission.Grant // capacity reserved until all are answered; [1] is for a large request's bytes
 		sample     pathSample
 	}
-	// ClientAlive reports that the client is alive although no request has been passed on.
+	// ClientAlive keeps the session from expiring while the client's requests wait for admission control or arrive
+	// slowly.
 	ClientAlive struct {
 		At           time.Time
 		WaitingSince time.Time // since when its requests have been waiting for admission; zero if they are not
 	}
 	// ReadFailed reports a read error or EOF.
 	ReadFailed struct{ Err error }
-	// SocketWritten reports that the outbox's goroutine has written everything, or has failed.
+	// SocketWritten reports that the background writer has written all pending output to the socket, or has failed.
 	SocketWritten struct{ Err error }
 )
 
@@ -53,17 +54,18 @@ type (
 
 // Messages to the gateway.
 type (
-	// Ended reports that a session actor stops. It replaces a death watch, which would add 5 % to an idle session's
-	// memory.
+	// Ended tells the gateway that a session actor is stopping. Watching the actor (Proto.Actor's death watch) would do
+	// the same, but would add 5 % to an idle session's memory.
 	Ended struct{ PID *actor.PID }
 )
 
 // Messages that the session actor sends to itself.
 type (
-	// waited ends a connection.WaitForLeader.
+	// waited is the timer message that ends the wait for a new leader (connection.WaitForLeader).
 	waited struct{ number int }
-	// delayed ends a connection.DelayAuthReply.
+	// delayed is the timer message that ends the delay of the reply to a failed authentication
+	// (connection.DelayAuthReply).
 	delayed struct{}
-	// writeTurn allows the actor to write its queue to the socket.
+	// writeTurn is the fair scheduler's permission for the actor to write queued replies to the socket.
 	writeTurn struct{ grant admission.Grant }
 )

@@ -10,14 +10,14 @@ import (
 	"troupe/wire"
 )
 
-// group tracks the requests of one Frames message until they are answered.
+// group tracks a batch of requests that were read from the socket together, until all are answered.
 type group struct {
 	n       int          // number of requests without a reply
-	updates int          // number of these that are writes
+	updates int          // number of writes without a reply
 	first   wire.Request // the first request; nil if it is large
 	op      wire.OpCode  // the first request's operation
 	at      time.Time    // when the requests arrived
-	extra   int          // see Frames.ExtraOps
+	extra   int          // operations beyond one per request, as in multis
 	grants  [2]admission.Grant
 	sample  pathSample
 	trace   *wire.TraceParent
@@ -26,7 +26,7 @@ type group struct {
 // frameBytes is the size of a request's length, xid and operation, which come before its body.
 const frameBytes = 12
 
-// count records received requests in the metrics and as outstanding.
+// count adds received requests to the metrics and to the list of outstanding requests.
 func (s *Session) count(m *Frames) {
 	n := len(m.Frames)
 	m.Frames[0].IsLarge = m.LargeBytes > 0 && !s.skipsDryRun // a large request is always alone in its message
@@ -56,7 +56,7 @@ func (s *Session) count(m *Frames) {
 	}
 }
 
-// split returns one group per request, so that each can be exported as its own span.
+// split returns one group per request, so that each request can be exported as its own trace span.
 func (g group) split(all []connection.Frame) []group {
 	each := make([]group, len(all))
 	for i := range all {
@@ -87,8 +87,9 @@ func (s *Session) sent(n int) {
 	s.o.Stats.Sent.Add(int64(n))
 }
 
-// replied completes the first n outstanding requests, and appends their grants to done. The connection's own credits
-// are returned later, when the socket has accepted the replies.
+// replied marks the first n outstanding requests as answered, and records their latency. It appends their admission
+// grants to the given slice, for the caller to release. The per-connection credits are returned later, when the socket
+// has accepted the replies.
 func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) []admission.Grant {
 	if n == 0 {
 		return done
@@ -135,7 +136,7 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 	return done
 }
 
-// nthReply returns the reply at an index, where events do not count.
+// nthReply returns the reply at an index, skipping watch events.
 func nthReply(all []wire.Reply, index int) *wire.Reply {
 	for i := 0; ; i++ {
 		if isEvent(&all[i]) {
@@ -182,7 +183,8 @@ func (s *Session) drop(n int) {
 	}
 }
 
-// observeLatency records the latency of n requests that arrived together, of which updates are writes.
+// observeLatency records the latency of n requests that arrived together. The last argument is how many of them are
+// writes.
 func (s *Session) observeLatency(now, came time.Time, n, updates int) {
 	s.o.Stats.LastReply.Store(now.UnixMilli())
 	s.o.Metrics.Latency.Observe(now.Sub(came), n, updates)

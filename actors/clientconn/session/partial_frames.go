@@ -17,7 +17,7 @@ const (
 	stallTimeout = 3 * time.Second // how long a client may send nothing
 )
 
-// sample is the number of bytes of a request over which its transfer rate is first measured.
+// sample is how many bytes of a large request are read to measure its transfer rate, before memory is reserved for it.
 const sample = 16 << 10
 
 // arrivals tracks the large requests that are partially received.
@@ -26,7 +26,7 @@ type arrivals struct {
 	quick, slow pool
 }
 
-// pool is the memory budget for requests that arrive at some minimum rate.
+// pool is a memory budget for partly received large requests, with the minimum transfer rate that they must keep.
 type pool struct {
 	lane admission.Lane
 	pace int // minimum rate, in bytes per second
@@ -37,7 +37,7 @@ type pool struct {
 type arrival struct {
 	in    *pool
 	conn  *admission.Conn
-	grant admission.Grant // the request's memory grant in its pool's lane
+	grant admission.Grant // the memory reserved for the request in its pool
 	size  int
 	got   int       // bytes that have arrived
 	heard time.Time // when the last bytes arrived
@@ -50,7 +50,7 @@ func newArrivals() *arrivals {
 		slow: pool{admission.LaneSlowUploads, minSlowRate, make(map[*arrival]bool)}}
 }
 
-// poolFor returns the pool for a request whose first sample bytes took this long.
+// poolFor chooses the quick or the slow pool for a large request, by how long its first 16 KiB took to arrive.
 func (s *arrivals) poolFor(took time.Duration) *pool {
 	if took > sample*time.Second/minQuickRate {
 		return &s.slow
@@ -58,7 +58,7 @@ func (s *arrivals) poolFor(took time.Duration) *pool {
 	return &s.quick
 }
 
-// begin adds a request whose memory has been granted to a pool.
+// begin starts tracking a partly received request, after its memory has been reserved in pool p.
 func (s *arrivals) begin(p *pool, a *arrival, now time.Time) *arrival {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +67,8 @@ func (s *arrivals) begin(p *pool, a *arrival, now time.Time) *arrival {
 	return a
 }
 
-// progress notes that got bytes of a request have arrived by now.
+// progress records the total number of bytes received of a request, and extends its deadline according to its pool's
+// minimum rate.
 func (s *arrivals) progress(a *arrival, got int, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,14 +82,16 @@ func (s *arrivals) progress(a *arrival, got int, now time.Time) {
 	a.got, a.heard = got, now
 }
 
-// end removes a request, so that it can no longer be moved or disconnected. The caller releases its grant.
+// end stops tracking a partly received request, so that relieve no longer moves or disconnects it. The caller releases
+// the request's memory.
 func (s *arrivals) end(a *arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(a.in.all, a)
 }
 
-// relieve frees capacity in a pool by moving or disconnecting its most overdue request, if there is one.
+// relieve frees memory in a pool for a waiting request. It takes the upload that is furthest behind the pool's minimum
+// rate, if any, and moves it to the slow pool or disconnects its client.
 func (s *arrivals) relieve(p *pool, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,9 +9,9 @@ import (
 	"troupe/actors/telemetry/disconnects"
 )
 
-// TestSlowUploads_MostOverdueIsDisconnectedFirst: a request may take any time as long as it arrives at the speed that the slow pool requires.
+// TestSlowUploads_SlowestClientIsDisconnectedFirst: a request may take any time as long as it arrives at the speed that the slow pool requires.
 // Of slower ones, the one that is most overdue is disconnected first.
-func TestSlowUploads_MostOverdueIsDisconnectedFirst(t *testing.T) {
+func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 	now, cut := time.Now(), ""
 	s := newArrivals()
 	enter := func(name string) *arrival {
@@ -44,9 +44,9 @@ func TestSlowUploads_MostOverdueIsDisconnectedFirst(t *testing.T) {
 	}
 }
 
-// TestSlowUploads_MoveToTheSlowPool: when others need room in the quick pool, slow requests move to the slow pool. They are
+// TestSlowUploads_YieldTheirMemoryToFastUploads: when others need room in the quick pool, slow requests move to the slow pool. They are
 // cut off only if they have stalled.
-func TestSlowUploads_MoveToTheSlowPool(t *testing.T) {
+func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	now, cut := time.Now(), ""
 	all := testShared(1, 1, 4000) // 1000 of these bytes go to the quick pool
 	s, w := all.arrivals, testWindow(1, all)

@@ -100,7 +100,7 @@ func (p *poller) run(raw syscall.RawConn) {
 	}
 }
 
-// take returns the reader that waits for a descriptor, and forgets it.
+// take removes and returns the reader that is parked on a file descriptor, or nil if there is none.
 func (p *poller) take(fd int) *reader {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,8 +109,8 @@ func (p *poller) take(fd int) *reader {
 	return r
 }
 
-// admit makes the poller wait for data on a connection. It returns false if the connection has ended, or epoll
-// does not accept it.
+// admit registers an idle connection with epoll, so that its reader is woken when data arrives. It returns false if the
+// connection has ended, or the registration fails.
 func (p *poller) admit(r *reader, fd int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

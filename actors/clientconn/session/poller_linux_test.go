@@ -72,14 +72,14 @@ func idleLine(t *testing.T) *testConn {
 	return p
 }
 
-// greet accepts the connection, and then calls hello.
+// greet accepts the connection, sends the connect request, and waits until the reader is parked in the poller.
 func (p *testConn) greet(t *testing.T, listener net.Listener) {
 	t.Helper()
 	p.accept(t, listener)
 	p.hello(t)
 }
 
-// hello starts the reader, sends the connect request, and waits until the poller has the reader.
+// hello starts the reader, sends the connect request, and waits until the reader is parked in the poller.
 func (p *testConn) hello(t *testing.T) {
 	t.Helper()
 	go p.r.run()
@@ -90,7 +90,7 @@ func (p *testConn) hello(t *testing.T) {
 	wait.Until(t, "the poller has the reader", func() bool { return polled(p.r) })
 }
 
-// polled reports whether the poller has the reader.
+// polled reports whether the reader is parked in the poller, waiting for data.
 func polled(r *reader) bool {
 	p := idlePoller()
 	p.mu.Lock()
@@ -98,8 +98,8 @@ func polled(r *reader) bool {
 	return r.fd < len(p.waiting) && p.waiting[r.fd] == r
 }
 
-// TestReader_WaitsWithoutABuffer: the reader has no buffer while it waits for the next request.
-func TestReader_WaitsWithoutABuffer(t *testing.T) {
+// TestReader_HoldsNoBufferWhileWaitingForData: the reader has no buffer while it waits for the next request.
+func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
 	p := unreadLine(t)
 	waits := make(chan int, 10) // the size of the buffer each time that the reader's goroutine begins to wait
 	attempt := p.r.try

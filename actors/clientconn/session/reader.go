@@ -20,8 +20,8 @@ const (
 	wordSize   = 4                      // size of a four-letter word, and of a frame's length
 )
 
-// aliveEvery is the minimum interval between ClientAlive messages, which are sent while the reader waits for admission or a
-// request arrives slowly.
+// aliveEvery is the minimum interval between ClientAlive messages. The reader sends them to keep the session alive
+// while requests wait for admission control or arrive slowly.
 const aliveEvery = admission.WaitTick * 9 / 10
 
 // idleAfter is the time after which a client counts as idle if nothing has arrived from it.
@@ -105,7 +105,7 @@ func (r *reader) wake() {
 	r.readLoop(nil)
 }
 
-// requests reads until there is a whole frame, and sends all whole frames to the actor.
+// requests reads until the buffer has a complete frame, and sends all complete frames to the session actor.
 func (r *reader) requests() error {
 	for whole, err := r.hasFrame(); !whole; whole, err = r.hasFrame() {
 		if err == nil && r.filled > 0 {
@@ -167,9 +167,9 @@ func (r *reader) onPartialFrame() error {
 	return r.expect(wordSize+r.announced(), now.Sub(r.begins))
 }
 
-// expect waits for memory to read a large frame. took is the transfer time of its first sample bytes, which selects the
-// pool. It first takes one of the connection's own credits, so that a client that does not read its replies can't hold
-// shared memory.
+// expect blocks until memory is reserved for reading a large frame. The duration is how long the frame's first 16 KiB
+// took to arrive, and selects the quick or the slow memory pool. expect first takes a per-connection credit, so that a
+// client that does not read its replies cannot hold shared memory.
 func (r *reader) expect(size int, took time.Duration) error {
 	w, coming := r.window, r.window.all.arrivals
 	if !w.own.Acquire(1) || !w.Throttle(size) {
@@ -185,8 +185,9 @@ func (r *reader) expect(size int, took time.Duration) error {
 	return nil
 }
 
-// arrived waits until the server may work on a large frame that has arrived completely. The arrival's grant is then one of
-// the lane admission.LaneLargeRequests.
+// arrived is called when a large frame has been received completely. It blocks until the budget for large requests in
+// flight (admission.LaneLargeRequests) has room, and then releases the memory that was reserved for receiving the
+// frame.
 func (r *reader) arrived() error {
 	a := r.arrival
 	r.arrival = nil

@@ -13,8 +13,7 @@ import (
 	"troupe/wire"
 )
 
-// scriptedConn is a connection on which all input is there from the beginning. Each read returns a
-// piece of it, whose length piece decides.
+// scriptedConn is a fake connection with fixed input. A callback decides how many bytes each Read returns.
 type scriptedConn struct {
 	net.Conn
 	left  []byte

@@ -16,16 +16,16 @@ import (
 
 var encoders = sync.Pool{New: func() any { return new(wire.Encoder) }}
 
-// maxQueue is the number of replies and events that may be queued for a client that does not read. Only events can
-// reach it, since credits bound the replies. The largest single delivery is exempt: one transaction can fire a million
-// events.
+// maxQueue is the number of replies and watch events that may be queued before a client that does not read is
+// disconnected. Only watch events can reach this limit, since flow control bounds the replies. The largest single
+// delivery does not count, because one transaction can fire a million events.
 const maxQueue = 1 << 16
 
-// bytesPerCredit is the reply size that costs one extra credit. With 512 credits, the server stops reading from a
-// client that has 4 MiB of unread replies.
+// bytesPerCredit is the number of reply bytes that count as one more outstanding request for flow control. With a limit
+// of 512 requests, the server stops reading from a client that has 4 MiB of unread replies.
 const bytesPerCredit = 8 << 10
 
-// turnBytes is what a connection may write in one turn.
+// turnBytes is how many bytes a connection may write each time that the fair scheduler gives it a turn.
 const turnBytes = admission.MaxBatchCost * fair.UnitBytes
 
 // deliver sends the client its replies and events, in the tree's order.
@@ -59,7 +59,7 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 		s.queue = append(s.queue, m.Replies...)
 	}
 	s.burst = max(s.burst, len(m.Replies))
-	budget := keepBuffer // the requests' grants cover this much
+	budget := keepBuffer // bytes that may be written without waiting for the fair scheduler
 	for _, g := range done {
 		budget += g.Bytes()
 	}
@@ -80,8 +80,9 @@ func (s *Session) deliver(c actor.Context, m *responder.Deliver) {
 	}
 }
 
-// askTurn reports whether the connection has to wait for a writeTurn before it writes. Encoding and writing large
-// replies, or events for thousands of connections, takes CPU time that admitting their requests has not covered.
+// askTurn asks the fair scheduler for permission to write if the server is under contention, and reports whether the
+// connection must wait for the writeTurn message. Writes are scheduled because large replies, and watch events for
+// thousands of connections, take CPU time that was not charged when the requests were admitted.
 func (s *Session) askTurn(bulk bool) bool {
 	if s.state != open { // the last replies must not be lost
 		return false
@@ -92,7 +93,8 @@ func (s *Session) askTurn(bulk bool) bool {
 	return s.awaitsTurn
 }
 
-// onTurn writes from the queue. It reports whether the client has shown that it is alive, by reading large replies.
+// onTurn writes queued replies when the fair scheduler allows it. It reports whether the client has shown that it is
+// alive, by reading large replies.
 func (s *Session) onTurn(c actor.Context, m *writeTurn) (alive bool) {
 	s.awaitsTurn = false
 	budget := max(m.grant.Bytes(), keepBuffer)
@@ -100,9 +102,10 @@ func (s *Session) onTurn(c actor.Context, m *writeTurn) (alive bool) {
 	return budget > keepBuffer && !s.out.draining
 }
 
-// send writes replies and events from the queue as long as the outbox has room. The rest is encoded later, since
-// the replies to one small packet may be larger than memory. Beyond a budget of bytes it needs a turn. In the end it
-// releases the grants that have paid for the work.
+// send encodes and writes queued replies and events as long as the output buffer has room. The rest is encoded later,
+// since the replies to one small packet may be larger than memory. After `budget` bytes, it continues only when the
+// fair scheduler allows it. Finally it releases the given admission grants, and charges the client for the bytes
+// written.
 func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	e := encoders.Get().(*wire.Encoder)
 	e.Xid64 = s.xid64()
@@ -126,7 +129,7 @@ func (s *Session) send(c actor.Context, budget int, done ...admission.Grant) {
 	}
 }
 
-// canWrite reports whether the outbox accepts more of the first reply in the queue.
+// canWrite reports whether the output buffer can take more bytes of the first queued reply.
 func (s *Session) canWrite() bool {
 	return !s.out.draining || s.out.hasRoom() && !s.isShared(&s.queue[0])
 }
@@ -202,7 +205,8 @@ func (s *Session) wrote(c actor.Context, bytes int, err error) (ok bool) {
 	return true
 }
 
-// returnCredits gives the session its own credits back once the socket has accepted all replies.
+// returnCredits returns the flow-control credits of answered requests once the socket has accepted all replies, so that
+// the reader may read further requests.
 func (s *Session) returnCredits() {
 	if !s.out.draining && len(s.queue) == 0 && s.unwritten > 0 {
 		s.window.ReleaseCredits(s.unwritten)
@@ -210,7 +214,8 @@ func (s *Session) returnCredits() {
 	}
 }
 
-// onDrained writes what has waited for the outbox. It returns false if the connection has ended.
+// onDrained continues with the queued replies after the background writer has finished. It returns false if the
+// connection has ended.
 func (s *Session) onDrained(c actor.Context, m *SocketWritten) bool {
 	err := s.out.drained(m.Err)
 	if err != nil {

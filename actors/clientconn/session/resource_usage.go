@@ -9,13 +9,14 @@ import (
 // Estimates of memory, in bytes.
 const (
 	replyOverhead = 128
-	// ephemeralOverhead is what an ephemeral takes beyond its request: in the tree, and when its session ends.
+	// ephemeralOverhead is the memory that an ephemeral znode takes beyond the size of its create request: in the tree,
+	// and for its deletion when the session ends.
 	ephemeralOverhead = 350
 	// sharedFrom is the size from which a value or a list of children is shared with the tree instead of copied.
 	sharedFrom = 32 << 10
 )
 
-// holdings is the memory that a connection holds in the server.
+// holdings tracks the server memory that a connection is charged for: its watches, ephemerals and queued replies.
 type holdings struct {
 	tree       responder.ResourceUsage
 	counted    int // replies at the head of Session.queue that are included in queueBytes
@@ -23,8 +24,8 @@ type holdings struct {
 	changed    bool // the holdings have changed since the last report
 }
 
-// longList returns the identity and the memory of a reply's list of children, or nil unless the reply is a long list.
-// Replies for the same children share that memory as long as the tree does not change.
+// longList returns the size of a reply's child list, and a key that is the same for all replies that share the list's
+// memory, so that it is counted once. The key is nil unless the reply has a long child list.
 func longList(r *wire.Reply) (key any, bytes int) {
 	body, ok := r.Body.(wire.ChunkedBody)
 	if !ok {
@@ -50,7 +51,8 @@ func longList(r *wire.Reply) (key any, bytes int) {
 	return key, body.Weight()
 }
 
-// footprint estimates the memory that a queued reply or event keeps in use, apart from its longList.
+// footprint estimates the memory that a queued reply or watch event keeps in use. Large data and long child lists count
+// only up to sharedFrom bytes, since they are shared with the tree.
 func footprint(r *wire.Reply) int {
 	switch b := r.Body.(type) {
 	case *wire.WatchEvent:
@@ -75,7 +77,8 @@ func (s *Session) dequeue() {
 	s.queue = s.queue[1:]
 }
 
-// report brings the connection's account up to date. Replies that the socket takes at once are never counted.
+// report tells admission control how much memory the connection holds in watches, ephemerals and unsent replies.
+// Replies that the socket accepts immediately are never counted.
 func (s *Session) report() {
 	h := &s.held
 	if !h.changed && !s.out.draining && h.counted == len(s.queue) {

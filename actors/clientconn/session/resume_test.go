@@ -24,14 +24,15 @@ import (
 	"troupe/wire"
 )
 
-// resuming starts a session's actor for a client that reconnects. The test plays the client, the tree and the leader:
-// asked gets the messages for the tree, the leader and the gateway, and tell sends a message to the actor.
+// resuming starts a session actor for a client that reconnects. The test acts as the client, the tree and the leader.
+// The returned channel gets the actor's messages to the tree, the leader and the gateway, and the returned function
+// sends a message to the actor.
 func resuming(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	return resumingOf(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumingOf is like resuming, with given credits.
+// resumingOf is like resuming, but uses the given server-wide limits.
 func resumingOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	system := actor.NewActorSystem()
@@ -69,7 +70,7 @@ func resumed(t *testing.T) (client io.ReadWriter, asked chan any, tell func(any)
 	return resumedOf(t, testShared(100, 1<<20, 1<<25))
 }
 
-// resumedOf is like resumed, with given credits.
+// resumedOf is like resumed, but uses the given server-wide limits.
 func resumedOf(t *testing.T, all *SharedLimits) (client io.ReadWriter, asked chan any, tell func(any)) {
 	t.Helper()
 	client, asked, tell = resumingOf(t, all)
@@ -117,9 +118,9 @@ func TestResume_ReportsExpiryBeforeItIsAppliedLocally(t *testing.T) {
 	}
 }
 
-// TestSession_ClosesWhileExpiryIsNotYetApplied: the tree still knows a session that has ended according to the leader, even after a
+// TestSession_DisconnectsIfLeaderAndTreeDisagreeOnExpiry: the tree still knows a session that has ended according to the leader, even after a
 // sync. The connection is closed, and does not go on asking.
-func TestSession_ClosesWhileExpiryIsNotYetApplied(t *testing.T) {
+func TestSession_DisconnectsIfLeaderAndTreeDisagreeOnExpiry(t *testing.T) {
 	client, asked, tell := resuming(t)
 	must[*tree.Connect](t, asked)
 	tell(&responder.ConnectResult{ConnectVerdict: responder.Accepted})
@@ -134,8 +135,8 @@ func TestSession_ClosesWhileExpiryIsNotYetApplied(t *testing.T) {
 	}
 }
 
-// TestSession_AnswersPingsBehindAWrite: pings are answered during a slow write, so that the client does not time out.
-func TestSession_AnswersPingsBehindAWrite(t *testing.T) {
+// TestSession_AnswersPingsWhileAWriteIsPending: pings are answered during a slow write, so that the client does not time out.
+func TestSession_AnswersPingsWhileAWriteIsPending(t *testing.T) {
 	client, asked, _ := resumed(t)
 	frame := func() []byte {
 		t.Helper()
@@ -161,9 +162,9 @@ func TestSession_AnswersPingsBehindAWrite(t *testing.T) {
 	}
 }
 
-// TestSession_DryRunsLargeWrites: a large write is proposed only if its dry run passes, and later requests wait for it.
+// TestSession_PreChecksLargeWritesBeforeProposing: a large write is proposed only if its dry run passes, and later requests wait for it.
 // After a leader change the dry run is repeated.
-func TestSession_DryRunsLargeWrites(t *testing.T) {
+func TestSession_PreChecksLargeWritesBeforeProposing(t *testing.T) {
 	client, asked, tell := resumed(t)
 	large, small := setDataFrame(100_000), setDataFrame(1)
 	write(t, client, bytes.Join([][]byte{large, small, large, small}, nil))

@@ -32,7 +32,7 @@ type Options struct {
 	RemoteIP    string
 	Identities  []wire.ID // from the client's certificate
 	Gateway     *actor.PID
-	Tree, Role  *actor.PID // Role is a leader, a follower or a read-only role. Both are nil while the server does not serve
+	Tree, Role  *actor.PID // Role is the leader, follower or read-only actor. Both are nil while not serving
 	Service     connection.ServiceLevel
 	Stats       *metrics.Connection
 }
@@ -85,17 +85,17 @@ type Session struct {
 	window      *FlowWindow
 	state       state
 	outstanding []group      // requests without a reply, in order
-	queue       []wire.Reply // replies and events for which the outbox has no room yet
-	burst       int          // size of the largest delivery since queue was last empty
+	queue       []wire.Reply // replies and events for which the output buffer has no room yet
+	burst       int          // most replies and events in one message from the tree since queue was empty
 	unwritten   int          // credits of replies that the socket has not accepted yet
 	partial     int          // progress within queue[0], if it is encoded in chunks
 	submitted   bool         // a write has gone to the leader since outstanding was last empty
-	awaitsTurn  bool         // a writeTurn is on its way
-	skipsDryRun bool         // the last large write has succeeded
+	awaitsTurn  bool         // the actor waits for the fair scheduler's writeTurn
+	skipsDryRun bool         // the last large write succeeded, so the next is proposed without a pre-check
 	creates     bool         // the client has asked for a new session
 	held        holdings
 	connecting  admission.Grant // the admission grant of the connect request
-	pinged      int64           // when a ping was last answered ahead of its turn, in ms since 1970
+	pinged      int64           // when a ping reply was last sent out of order, in Unix milliseconds
 	word        *FourLetterWord
 	saslServer  sasl.Server // the SASL exchange in progress, or nil
 	why         error       // why the connection is closing; nil while it is open
@@ -110,7 +110,8 @@ func New(o Options) *Session {
 	return s
 }
 
-// ReleaseAfterFailure closes the account of a connection whose actor has failed. Any goroutine may call it.
+// ReleaseAfterFailure removes a connection from admission control after its actor has panicked. Any goroutine may call
+// it.
 func (s *Session) ReleaseAfterFailure() { s.window.Close() }
 
 // Receive implements actor.Actor.
@@ -185,7 +186,8 @@ func (s *Session) Receive(c actor.Context) {
 	s.do(c, do)
 }
 
-// do performs the effects that package connection has returned.
+// do executes the actions that the connection's state machine (package connection) has returned, such as sending a
+// message or closing the socket.
 func (s *Session) do(c actor.Context, effects []connection.Effect) {
 	for _, f := range effects {
 		if s.state >= leaving {
@@ -233,8 +235,9 @@ func (s *Session) do(c actor.Context, effects []connection.Effect) {
 	}
 }
 
-// noteOrder marks a sync or dry run that follows none of the connection's writes, and so may overtake queued writes at
-// the leader. A request that is resent to a new leader is not modified, since the old leader may still be reading it.
+// noteOrder lets a sync, or the pre-check of a large write, skip the leader's queue of writes if this connection has no
+// earlier write in flight. A request that is resent to a new leader is not modified, since the old leader may still be
+// reading it.
 func (s *Session) noteOrder(m any) {
 	if s.submitted || responder.CanOvertakeWrites(m) {
 		return
@@ -266,8 +269,9 @@ func (s *Session) onFrames(c actor.Context, m *Frames, do []connection.Effect) [
 	return s.conn.HandleRequests(m.Frames, m.ReceivedAt, do)
 }
 
-// onAlive keeps the session of a client alive whose pings can't get through. If its requests have been queued for long,
-// other replies are not enough: kazoo disconnects unless each ping is answered before the next one is due.
+// onAlive keeps a session alive while its client's pings are stuck behind other requests, and sends ping replies
+// unprompted. If the requests have been queued for long, it does so even if other replies were sent recently, because
+// the Python client kazoo disconnects unless each ping is answered before the next one is due.
 func (s *Session) onAlive(c actor.Context, m *ClientAlive, do []connection.Effect) []connection.Effect {
 	if often := s.conn.Timeout() / 8; !m.WaitingSince.IsZero() && m.At.Sub(m.WaitingSince) >= often {
 		s.answerPing(c, m.At, s.pinged, often)
@@ -317,9 +321,9 @@ func (s *Session) waits() bool {
 	return len(s.outstanding) > 0 || s.conn.State() != connection.Serving
 }
 
-// answerPing sends a ping reply out of order, unless the last reply (last, in Unix milliseconds) is more recent than
-// interval. Pings can be stuck behind a slow upload or a throttled request, and clients disconnect after two thirds of
-// their session timeout without a reply.
+// answerPing sends a ping reply out of order, unless less than the given interval has passed since the last reply,
+// whose time is given in Unix milliseconds. Pings can be stuck behind a slow upload or a throttled request, and clients
+// disconnect after two thirds of their session timeout without a reply.
 func (s *Session) answerPing(c actor.Context, at time.Time, last int64, interval time.Duration) {
 	now := at.UnixMilli()
 	if !s.conn.Attached() || now-last < interval.Milliseconds() || s.out.draining || len(s.queue) > 0 {
@@ -335,7 +339,7 @@ func (s *Session) answerPing(c actor.Context, at time.Time, last int64, interval
 func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {
 	s.o.Role = nil
 	switch s.state {
-	case answering: // the role may have ended before it asked the tree for a description, so ask once more
+	case answering: // the leader or follower actor may have stopped before forwarding the query, so ask again
 		_, lists := s.o.FourLetterWords.NeedsTreeStats(s.word.FourLetterWord)
 		s.describe(c, lists)
 		s.release()

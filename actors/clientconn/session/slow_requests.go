@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// finished describes a group of requests that have just been answered. For writes it includes the times of their stages
-// on this server; only the leader knows when a write was proposed.
+// finished returns the trace of a batch of requests that has just been answered. For writes it includes when they were
+// proposed, logged and applied on this server; only the leader knows the time of the proposal.
 func (s *Session) finished(now time.Time, g *group, z wire.Zxid) metrics.TracedRequest {
 	r := metrics.TracedRequest{Op: g.op.String(), Write: g.op.IsWrite(), Path: wire.PathOf(g.first), Session: s.conn.Session().String(),
 		Client: s.o.Stats.Client().String(), BatchSize: g.n, Zxid: z, Began: g.at, Ended: now, Parent: g.trace}

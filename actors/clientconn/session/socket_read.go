@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// need reads until there are n bytes. The buffer grows with the bytes that have arrived, and not with the
+// need reads until the buffer has at least n bytes. The buffer grows with the bytes that have arrived, and not with the
 // length that the client has announced.
 func (r *reader) need(n int) error {
 	for r.filled < n {
@@ -60,7 +60,7 @@ func (r *reader) adapt() {
 	}
 }
 
-// wait waits for data, and has no buffer meanwhile.
+// wait blocks until the socket is readable, and then reads. It holds no buffer while it waits, to save memory.
 func (r *reader) wait() error {
 	if err := r.raw.Read(r.try); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (r *reader) wait() error {
 	return r.failed
 }
 
-// attempt reads the data that has arrived. It returns false if there is none yet.
+// attempt does one non-blocking read into a pooled buffer. It returns false if no data has arrived yet.
 func (r *reader) attempt(fd uintptr) (done bool) {
 	b := take(r.size)
 	if r.filled, done, r.failed = readNow(fd, b.bytes); r.filled == 0 {
@@ -80,7 +80,7 @@ func (r *reader) attempt(fd uintptr) (done bool) {
 	return true
 }
 
-// readNow reads from a socket without waiting. Done is false if there is nothing yet.
+// readNow reads from a socket without blocking. Its second result is false if no data has arrived yet.
 func readNow(fd uintptr, b []byte) (n int, done bool, err error) {
 	for {
 		n, err = syscall.Read(int(fd), b)
@@ -111,7 +111,7 @@ func (r *reader) grow(size int) {
 	r.size = min(size, keepBuffer)
 }
 
-// consume removes the first n bytes from the buffer, and gives the buffer back if it is empty then.
+// consume removes the first n bytes from the buffer, and returns the buffer to its pool if that leaves it empty.
 func (r *reader) consume(n int) {
 	if r.filled = copy(r.buf, r.buf[n:r.filled]); r.filled == 0 && r.hold != nil {
 		putBuffer(r.hold)

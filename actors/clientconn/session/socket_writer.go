@@ -30,9 +30,9 @@ type outbox struct {
 	timeout  time.Duration   // drainTimeout, except in tests
 	compress bool            // the client has asked for compression
 	draining bool            // the writer goroutine is running
-	writing  []byte          // the bytes that the goroutine writes, unless they are shared
-	shared   int             // the number of bytes that the goroutine writes, if they are shared
-	next     []byte          // the bytes queued behind writing
+	writing  []byte          // the outbox's own copy of the bytes that the writer goroutine is writing
+	shared   int             // number of bytes that the writer goroutine is writing for writeShared
+	next     []byte          // output queued until the writer goroutine has finished
 }
 
 func newOutbox(conn net.Conn, send func(any)) *outbox {
@@ -51,7 +51,7 @@ func newOutbox(conn net.Conn, send func(any)) *outbox {
 // hasRoom reports whether the outbox accepts more output.
 func (o *outbox) hasRoom() bool { return !o.draining || len(o.next) < maxPendingOutput }
 
-// write writes b, and does not keep it.
+// write compresses and encrypts b as the connection requires, and writes it without blocking. The caller may reuse b.
 func (o *outbox) write(b []byte) error {
 	if o.compress {
 		b = compression.AppendBlock(nil, b)
@@ -62,11 +62,12 @@ func (o *outbox) write(b []byte) error {
 	return o.put(b)
 }
 
-// isPlain reports whether bytes go to the socket as they are, so that writeShared may be used.
+// isPlain reports whether the connection is a socket without TLS or compression, which writeShared requires.
 func (o *outbox) isPlain() bool { return o.raw != nil && o.secure == nil && !o.compress }
 
-// writeShared writes parts in one system call. It does not keep the first and the last part; the others must never
-// change. The outbox must be plain, and not draining.
+// writeShared writes several buffers with one writev call. If the socket does not accept everything, a goroutine writes
+// the rest: the first and the last buffer are copied for it, and the others must never change. It requires that isPlain
+// is true and that no writer goroutine is running.
 func (o *outbox) writeShared(parts net.Buffers) error {
 	var n int
 	var err error
@@ -91,7 +92,8 @@ func (o *outbox) writeShared(parts net.Buffers) error {
 	return nil
 }
 
-// put writes b without encrypting it.
+// put writes bytes that are ready for the wire. What the socket does not accept immediately is copied, and written in
+// the background.
 func (o *outbox) put(b []byte) error {
 	if o.draining {
 		o.next = append(o.next, b...)
@@ -128,7 +130,7 @@ func (o *outbox) try(b []byte) (n int, err error) {
 	return n, errors.Join(err, waitErr)
 }
 
-// drain starts the goroutine that writes b.
+// drain starts a goroutine that writes b to the socket, and then sends SocketWritten to the actor.
 func (o *outbox) drain(b []byte) {
 	o.writing = b
 	o.drainParts(b)

@@ -54,8 +54,8 @@ func (w *watched) writeDeadline() time.Time {
 	return w.deadline
 }
 
-// TestOutbox_WritesDirectly: no goroutine is needed while the socket accepts everything.
-func TestOutbox_WritesDirectly(t *testing.T) {
+// TestOutbox_NeedsNoGoroutineWhileSocketHasRoom: no goroutine is needed while the socket accepts everything.
+func TestOutbox_NeedsNoGoroutineWhileSocketHasRoom(t *testing.T) {
 	server, client := pair(t)
 	o := newOutbox(server, func(m any) { t.Errorf("sent %T; want no message", m) })
 	for _, s := range []string{"hello", "", " world"} {
@@ -78,9 +78,9 @@ func pattern(n int) []byte {
 	return b
 }
 
-// TestOutbox_DrainsInOrder: bytes that the socket does not accept at once are written later, in order. Afterwards the
+// TestOutbox_WritesBufferedOutputInOrder: bytes that the socket does not accept at once are written later, in order. Afterwards the
 // outbox writes directly again.
-func TestOutbox_DrainsInOrder(t *testing.T) {
+func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 	server, client := pair(t)
 	drained := make(chan *SocketWritten, 10)
 	o := newOutbox(server, func(m any) { drained <- m.(*SocketWritten) })
@@ -146,9 +146,9 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 	t.Error("the socket has accepted everything")
 }
 
-// TestOutbox_DisconnectsAfterDrainTimeout: a client that reads nothing is disconnected after one drainTimeout, not two, however much
+// TestOutbox_DisconnectsNonReadingClientAfterTimeout: a client that reads nothing is disconnected after one drainTimeout, not two, however much
 // the socket accepted at first.
-func TestOutbox_DisconnectsAfterDrainTimeout(t *testing.T) {
+func TestOutbox_DisconnectsNonReadingClientAfterTimeout(t *testing.T) {
 	server, client := pair(t)
 	if err := errors.Join(server.SetWriteBuffer(1<<20), client.SetReadBuffer(1<<20)); err != nil {
 		t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 	"troupe/wire"
 )
 
-// tracer strips the trace context that ClickHouse appends to each request, outside the request's length. It keeps the
-// contexts of the requests that have been read.
+// tracer is a net.Conn that removes the OpenTelemetry trace context which ClickHouse sends after each request, and
+// which the request's length prefix does not cover. It queues the contexts until the requests are decoded.
 type tracer struct {
 	net.Conn
 	in     *bufio.Reader

@@ -44,7 +44,7 @@ func SpawnFrom(enter func() error, cmd *exec.Cmd) (*Child, error) {
 			return
 		}
 		defer close(c.exited)
-		// ExitCode has the exit status.
+		// The error is ignored, because ExitCode reports the exit status.
 		_ = cmd.Wait()
 	})
 	if err := <-started; err != nil {

@@ -4,10 +4,12 @@ package thread
 
 import "runtime"
 
-// GoLocked calls do on a locked thread, which ends when do returns without having unlocked it.
+// GoLocked runs a function in a new goroutine that is locked to an OS thread. The thread exits when the function
+// returns, unless the function has unlocked it.
 func GoLocked(do func()) { start(do, make(chan struct{})) }
 
-// start runs do on a locked thread other than the main thread, and closes placed once it has one.
+// start runs a function in a goroutine that is locked to an OS thread other than the main thread. It closes the channel
+// once the goroutine has such a thread.
 func start(do func(), placed chan struct{}) {
 	go func() {
 		runtime.LockOSThread()
@@ -24,7 +26,7 @@ func start(do func(), placed chan struct{}) {
 	}()
 }
 
-// RunLocked is like Go, but waits for the function and returns its error.
+// RunLocked is like GoLocked, but waits for the function and returns its error.
 func RunLocked(do func() error) error {
 	done := make(chan error)
 	GoLocked(func() { done <- do() })

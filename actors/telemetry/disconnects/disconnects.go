@@ -18,7 +18,7 @@ type Reason string
 // Error is why the server ends a client's connection.
 type Error struct {
 	Reason Reason
-	Fields []any // alternating log keys and values; they must be small, since they are kept for a minute. A first key "code" replaces the default code
+	Fields []any // alternating log keys and small values, kept for a minute; a leading "code" pair sets the log code
 }
 
 // NewError returns an Error.
@@ -52,7 +52,7 @@ type key struct {
 	reason  Reason
 }
 
-// tally counts the events since the last line.
+// tally counts the disconnects that were suppressed since the last log line for one address and reason.
 type tally struct {
 	count  int // suppressed events
 	last   event
@@ -80,7 +80,7 @@ func (l *Log) Add(client netip.AddrPort, e *Error) {
 	}
 }
 
-// count counts an event. It returns true if the event gets a line of its own.
+// count records a disconnect. It returns true if the disconnect must be logged now, and false if it is suppressed.
 func (l *Log) count(k key, now event) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -21,7 +21,7 @@ const (
 	maxLine = maxRecent / 16
 )
 
-// Control is the level and the recent lines of a logger. Any goroutine may use it.
+// Control changes a logger's level at run time, and keeps its most recent lines. It is safe for concurrent use.
 type Control struct {
 	level atomic.Int32
 
@@ -37,7 +37,8 @@ type Control struct {
 func New(w io.Writer, level zerolog.Level) (zerolog.Logger, *Control) {
 	c := &Control{base: level}
 	c.level.Store(int32(level))
-	// A logger's level is copied into the loggers derived from it, but its sampler is shared.
+	// zerolog copies a logger's level into derived loggers, but shares its sampler. Filtering by level in the sampler
+	// therefore lets a change of level reach all derived loggers.
 	return zerolog.New(zerolog.MultiLevelWriter(c, w)).Level(zerolog.TraceLevel).Sample(c), c
 }
 
@@ -54,14 +55,15 @@ func ParseLevel(name string) (zerolog.Level, error) {
 // Sample implements zerolog.Sampler.
 func (c *Control) Sample(level zerolog.Level) bool { return int32(level) >= c.level.Load() }
 
-// Level returns the current level, and when it ends; the zero time if it is not temporary.
+// Level returns the current log level and, if that level is temporary, when it expires.
 func (c *Control) Level() (level zerolog.Level, until time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return zerolog.Level(c.level.Load()), c.until
 }
 
-// SetLevel sets the level. If duration is positive, the last permanent level returns after it.
+// SetLevel sets the log level. If duration is positive, the change is temporary: the last permanent level is restored
+// after that time.
 func (c *Control) SetLevel(level zerolog.Level, duration time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

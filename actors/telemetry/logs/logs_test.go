@@ -27,7 +27,7 @@ func TestSetLevel_AppliesToDerivedLoggersAndReverts(t *testing.T) {
 	})
 }
 
-func TestRecent_KeepsTheLastWholeLines(t *testing.T) {
+func TestRecent_LogBufferKeepsNewestCompleteLines(t *testing.T) {
 	log, c := New(io.Discard, zerolog.InfoLevel)
 	for i := range 50_000 {
 		log.Info().Int("n", i).Msg("a line")

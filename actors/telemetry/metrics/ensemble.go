@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// Ensemble has one member's metrics of its ensemble.
+// Ensemble holds this server's metrics about elections, replication and membership.
 type Ensemble struct {
 	Elections        atomic.Int64 // number of times that this server looked for a leader
 	Leader           atomic.Int64 // id of the leader that this server follows, -1 without one
@@ -21,7 +21,7 @@ type Ensemble struct {
 	Membership       atomic.Pointer[Membership]
 	SnapshotsSent    atomic.Int64 // snapshots sent to learners
 	DigestMismatches atomic.Int64 // digest mismatches detected
-	LocalSessions    atomic.Int64 // local sessions
+	LocalSessions    atomic.Int64 // number of local sessions on this server
 
 	// Automatic membership; updated only by the leader.
 	MembershipChanges atomic.Int64 // membership changes that autopilot has made
@@ -68,7 +68,7 @@ func (s *SizeStats) Reset() {
 	}
 }
 
-// Checkpoint remembers the last checkpoint.
+// Checkpoint tracks the zxid and time of the last checkpoint (incremental snapshot), and counts failed checkpoints.
 type Checkpoint struct {
 	Failed atomic.Int64 // checkpoints that could not be written
 	last   atomic.Pointer[written]
@@ -79,7 +79,7 @@ type written struct {
 	at   time.Time
 }
 
-// RecordWritten notes a checkpoint.
+// RecordWritten records the zxid and the time of a checkpoint that has just been written.
 func (c *Checkpoint) RecordWritten(z wire.Zxid, at time.Time) { c.last.Store(&written{z, at}) }
 
 // Last returns the zxid of the last checkpoint, and when it was written. ok is false if there is none.

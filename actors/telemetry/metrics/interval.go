@@ -2,12 +2,13 @@ package metrics
 
 import "math"
 
-// QuantileInterval computes quantiles of the values that Summaries have got between two calls. Only one goroutine may use it.
+// QuantileInterval computes quantiles over only the values that were added to some Summaries since its previous call.
+// It is not safe for concurrent use.
 type QuantileInterval struct {
 	last map[*Summary]*seen
 }
 
-// seen is a copy of the counts of one window.
+// seen is a copy of a histogram's bucket counts at the previous call, from which the new values are derived.
 type seen struct {
 	window *buckets
 	counts [len(buckets{})]uint32

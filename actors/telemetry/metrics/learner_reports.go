@@ -34,7 +34,7 @@ func (s *LearnerReports) Load() ([]peermsg.LearnerProgress, time.Time) {
 	return nil, time.Time{}
 }
 
-// Last is like Load, but returns the last report of any leader, and that leader's id.
+// Last returns the most recent lag report from any leader, even a former one, with its time and that leader's id.
 func (s *LearnerReports) Last() (all []peermsg.LearnerProgress, at time.Time, by wire.ServerID) {
 	if told := s.told.Load(); told != nil {
 		return told.all, told.at, told.by

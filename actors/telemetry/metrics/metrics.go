@@ -125,12 +125,12 @@ type Connection struct {
 	Latency     Latency
 }
 
-// Client returns the client's address. An IPv4 address has the same form on every listener.
+// Client returns the client's address. An IPv4-mapped IPv6 address is converted to plain IPv4.
 func (c *Connection) Client() netip.AddrPort {
 	return netip.AddrPortFrom(c.Remote.Addr().Unmap(), c.Remote.Port())
 }
 
-// AddConnection adds a connection.
+// AddConnection registers a new client connection, and returns its statistics for the caller to update.
 func (r *Registry) AddConnection(id uint64, remote netip.AddrPort) *Connection {
 	c := &Connection{Remote: remote, Established: time.Now()}
 	r.mu.Lock()
@@ -139,7 +139,7 @@ func (r *Registry) AddConnection(id uint64, remote netip.AddrPort) *Connection {
 	return c
 }
 
-// RemoveConnection removes a connection.
+// RemoveConnection forgets the statistics of a closed client connection.
 func (r *Registry) RemoveConnection(id uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// OtherEnsemble is the key of the warning about a split brain. It sorts first, so its code outranks all others.
+// OtherEnsemble is the key in PeerWarnings for the warning about a split brain. It sorts before all server ids, so a
+// summary of the warnings has this warning's code.
 const OtherEnsemble wire.ServerID = math.MinInt64
 
 // PeerWarnings are warnings that are shown even while this server serves clients. The key is the id of the server that a
@@ -22,7 +23,7 @@ type PeerWarnings struct {
 	of map[wire.ServerID]health.Reason
 }
 
-// Set replaces a warning; the zero Reason clears it.
+// Set replaces the warning about the given server. The zero Reason clears it.
 func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -34,7 +35,7 @@ func (n *PeerWarnings) Set(about wire.ServerID, what health.Reason) {
 	}
 }
 
-// Get returns a warning, or the zero Reason.
+// Get returns the warning about the given server, or the zero Reason if there is none.
 func (n *PeerWarnings) Get(about wire.ServerID) health.Reason {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -57,7 +58,7 @@ func (n *PeerWarnings) Summary() health.Reason { return n.appendTo(health.Reason
 // String returns the text of Summary.
 func (n *PeerWarnings) String() string { return n.Summary().Text }
 
-// appendTo appends the warnings that a reason does not already contain.
+// appendTo returns r with all warnings appended to its text, except those that the text contains already.
 func (n *PeerWarnings) appendTo(r health.Reason) health.Reason {
 	for _, w := range n.All() {
 		switch r.Code = cmp.Or(r.Code, w.Code); {

@@ -7,7 +7,7 @@ import (
 	"troupe/wire"
 )
 
-func TestStatus_SplitBrainOutranksOtherReasonsAndSurvivesAScrub(t *testing.T) {
+func TestStatus_SplitBrainCodeHasPriorityAndOutlastsDiskCheck(t *testing.T) {
 	var r Registry
 	r.SetUnavailableReason(health.Reason{Code: "no_quorum", Text: "no quorum"})
 	r.PeerWarnings.Set(OtherEnsemble, health.Reason{Code: "split_brain", Text: "split brain"})

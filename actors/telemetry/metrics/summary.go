@@ -100,7 +100,7 @@ func bucket(v int64) int {
 	if v < steps {
 		return int(v)
 	}
-	shift := bits.Len64(uint64(v)) - 5 // the remaining bits are a number from steps to 2*steps-1
+	shift := bits.Len64(uint64(v)) - 5 // keep the top 5 bits, which lie in [steps, 2*steps)
 	return min(shift*steps+int(v>>shift), len(buckets{})-1)
 }
 
@@ -113,7 +113,8 @@ func middle(i int) float64 {
 	return (float64(i-shift*steps) + 0.5) * float64(int64(1)<<shift)
 }
 
-// quantiles computes the quantiles for shares into out. It leaves out unchanged if there are no values.
+// quantiles is like quantilesOf for the values of the current and the previous time window. It first starts a new
+// window if the current one is over.
 func (p *histogram) quantiles(shares, out []float64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,7 +129,8 @@ func (p *histogram) quantiles(shares, out []float64, now time.Time) {
 	quantilesOf(&counts, shares, out)
 }
 
-// quantilesOf computes the quantiles for shares into out. It leaves out unchanged if there are no values.
+// quantilesOf computes quantiles from a histogram's bucket counts: out[i] becomes the quantile shares[i], such as 0.99.
+// It does not modify the output slice if the histogram is empty.
 func quantilesOf(counts *[len(buckets{})]uint64, shares, out []float64) {
 	total := uint64(0)
 	for _, n := range counts {

@@ -11,10 +11,10 @@ import (
 // RequestLatency measures request latency as clients see it.
 type RequestLatency struct {
 	Reads   Timer // latency of reads, including pings
-	Updates Timer // latency of successful writes
+	Updates Timer // latency of writes
 }
 
-// Observe adds n requests that took d each. updates is the number of those that changed something.
+// Observe records the latency d for n requests. The last argument is how many of them were writes.
 func (r *RequestLatency) Observe(d time.Duration, n, updates int) {
 	if n > updates {
 		r.Reads.Observe(d, n-updates)
@@ -46,9 +46,9 @@ func (r *RequestLatency) Reset() {
 // Disk has the metrics of the WAL, checkpoints and recovery.
 type Disk struct {
 	SyncTime  Timer   // each WAL append, including fsync
-	BatchSize Summary // number of records in a write
+	BatchSize Summary // number of records per WAL append
 	SlowSyncs atomic.Int64
-	// OnSync is called after each write, to report slow ones. It may be nil.
+	// OnSync is called after each WAL append, so that slow fsyncs can be reported. It may be nil.
 	OnSync           atomic.Pointer[func(z wire.Zxid, records int, took time.Duration)]
 	QueueTime        Timer // on the leader: from assigning the zxid until the WAL append starts
 	QueueAndSyncTime Timer // the sum of QueueTime and SyncTime
@@ -56,10 +56,10 @@ type Disk struct {
 
 	LoadTime        Timer   // recovery at startup, in total
 	ReplayTime      Timer   // the WAL replay within LoadTime
-	ReplayedRecords Summary // number of records that were read
+	ReplayedRecords Summary // number of WAL records replayed at startup
 
 	Damaged    atomic.Bool  // files are known to be damaged, and are not replaced yet
-	Repairs    atomic.Int64 // automatic repairs, as counted on the disk
+	Repairs    atomic.Int64 // automatic repairs; the count is persisted across restarts
 	LastRepair atomic.Int64 // time of the last repair, in Unix seconds; 0 for none
 	Scrubs     atomic.Int64 // completed scrub passes, whether or not they found corruption
 	ScrubBytes atomic.Int64
@@ -123,12 +123,12 @@ type Traffic struct {
 	ClosedWhileUnavailable atomic.Int64 // connections closed because the server did not serve clients
 
 	EnsembleAuthOK, EnsembleAuthFailed, EnsembleAuthSkipped atomic.Int64 // outcomes of authentications with the "ensemble" scheme
-	Handshakes, HandshakesRefused, HandshakesFailed         atomic.Int64 // TLS handshakes: in progress, and refused
+	Handshakes, HandshakesRefused, HandshakesFailed         atomic.Int64 // TLS handshakes: in progress, refused, failed
 }
 
 // SnapshotOps measures the snapshots or the restores that operators request.
 type SnapshotOps struct {
-	Errors, RateLimited atomic.Int64 // RateLimited counts those refused by the rate limit
+	Errors, RateLimited atomic.Int64 // requests that failed, and that the rate limit refused
 	Time                Timer
 }
 
@@ -137,7 +137,7 @@ type ApplyTime struct {
 	Writes Timer // applying a batch of committed writes
 }
 
-// ObserveLogged notes that records up to a zxid are durable.
+// ObserveLogged records the metrics of a WAL append, which has made all records up to zxid z durable.
 func (r *Registry) ObserveLogged(z wire.Zxid, records int, took time.Duration) {
 	r.Disk.SyncTime.Observe(took, 1)
 	if f := r.Disk.OnSync.Load(); f != nil {

@@ -28,8 +28,8 @@ type StageTime struct {
 	At         time.Time
 }
 
-// slowTraces and tracedTraces limit the exports per second of slow requests and of requests in clients' traces, so that
-// tracing does not worsen an overload.
+// slowTraces is the maximum number of slow requests that are exported per second. tracedTraces is the same limit for
+// requests that carry a client's trace context. Both keep tracing from worsening an overload.
 const (
 	slowTraces   = 100
 	tracedTraces = 1000
@@ -37,7 +37,7 @@ const (
 
 // TraceSampler decides which requests are exported as traces: a random sample, and the slow ones.
 type TraceSampler struct {
-	one    atomic.Int64 // sampling ratio: one in this many requests is exported; 0 disables tracing
+	one    atomic.Int64 // sampling ratio N: one in N requests is exported; 0 disables tracing
 	export atomic.Pointer[func(TracedRequest)]
 
 	mu     sync.Mutex
@@ -46,7 +46,8 @@ type TraceSampler struct {
 	traced int   // requests of clients' traces exported in the current second
 }
 
-// Start enables the export of slow requests, and of a random sample of one in the given number of requests.
+// Start enables tracing. Slow requests are exported, and so is a random 1/N of all requests, where N is the first
+// argument.
 func (t *TraceSampler) Start(one int, export func(TracedRequest)) {
 	t.export.Store(&export)
 	t.one.Store(int64(one))

@@ -21,11 +21,12 @@ const (
 // String returns the stage's name.
 func (s WriteStage) String() string { return [...]string{"ordered", "logged", "applied"}[s] }
 
-// keptNotes is how many batches each stage remembers. It must cover the slowest write.
+// keptNotes is the number of recent batches whose timestamps are kept for each write stage. It must be large enough
+// that a slow write's batch is still there when the write is answered.
 const keptNotes = 1 << 10
 
-// WriteStages records when recent batches of writes reached each stage, so that a slow write can be explained without
-// carrying timestamps.
+// WriteStages records when recent batches of writes were proposed, logged and applied. The latency of a slow write can
+// then be broken down by its zxid, and requests need not carry timestamps.
 type WriteStages struct {
 	mu   sync.Mutex
 	kept [stages]struct {

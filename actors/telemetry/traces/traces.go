@@ -89,7 +89,7 @@ func (e *Exporter) Export(r metrics.TracedRequest) {
 	request.End(trace.WithTimestamp(r.Ended))
 }
 
-// within returns a context for a span within a client's span, which may be nil.
+// within returns a context whose parent span is the client's span p, or a context without a parent if p is nil.
 func within(p *wire.TraceParent) context.Context {
 	if p == nil {
 		return context.Background()

@@ -13,8 +13,8 @@ import (
 const (
 	// Number is the version of this program.
 	Number = "0.2.0"
-	// ZooKeeperVersion is the version of Apache ZooKeeperVersion whose behaviour this program
-	// has. Clients read it to decide which features they use.
+	// ZooKeeperVersion is the version of Apache ZooKeeper that Troupe is compatible with. Clients read it to decide
+	// which features they use.
 	ZooKeeperVersion = "3.9.6"
 )
 
@@ -103,7 +103,7 @@ func ownTags(tags string) string {
 	return strings.Join(own, ",")
 }
 
-// ZooKeeperFormat returns the version in the form that ZooKeeperVersion's clients and monitors parse:
+// ZooKeeperFormat returns the version in the form that ZooKeeper's clients and monitors parse:
 // 3.9.6-troupe.0.2.0, built on 2026-01-31 12:00 UTC.
 func (b Build) ZooKeeperFormat() string {
 	built := "unknown date"

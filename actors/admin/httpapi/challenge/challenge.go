@@ -19,13 +19,13 @@ import (
 const (
 	// NonceHeader carries the nonce.
 	NonceHeader = "Troupe-Challenge"
-	// AuthScheme begins the Authorization header of a response.
+	// AuthScheme is the scheme in the Authorization header that answers a challenge.
 	AuthScheme = "Troupe-Response"
-	// lifetime limits for how long a response can be replayed.
+	// lifetime is how long a nonce is valid, and so how long a response to it can be replayed.
 	lifetime = 30 * time.Second
 )
 
-// Nonces are signed with a key of the process, so that the server stores none.
+// nonceKey is a random key that signs this process's nonces, so that the server can verify them without storing them.
 var nonceKey, started = []byte(rand.Text()), time.Now()
 
 func sign(key []byte, text string) string {
@@ -48,7 +48,8 @@ type Response struct {
 	nonce, proof string
 }
 
-// Respond answers the challenge of the server with an id.
+// Respond returns the response to a nonce: an HMAC, under the given key, of the nonce, the user and the id of the
+// server that the client means to reach.
 func Respond(nonce string, server int64, user string, key []byte) Response {
 	return Response{user, nonce, sign(key, fmt.Sprintf("troupe backup %d %q %q", server, user, nonce))}
 }

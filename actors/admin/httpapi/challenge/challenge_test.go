@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestResponse_IsBoundToKeyAndServer(t *testing.T) {
+func TestResponse_IsRejectedWithWrongKeyOrServerID(t *testing.T) {
 	key := []byte("secret")
 	for name, c := range map[string]struct {
 		response Response

@@ -45,8 +45,8 @@ func (k key) proof(of string) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// NewTransport returns an HTTP transport to the server of a data directory. If the caller can read the key, both sides prove
-// that they know it, and the server treats the caller as its owner.
+// NewTransport returns an HTTP transport to the Unix socket of the server that uses dataDir. If the caller can read the
+// key file in dataDir, both sides prove that they know the key, and the server treats the caller as a super user.
 func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (http.RoundTripper, error) {
 	t := &http.Transport{ResponseHeaderTimeout: timeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return Dial(ctx, dataDir) }}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/", nil)
@@ -62,7 +62,7 @@ func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (h
 	_ = a.Body.Close()                      // only the response's header is needed
 	k, err := os.ReadFile(keyPath(dataDir)) // the server has created the key file while accepting this connection
 	if errors.Is(err, fs.ErrPermission) {
-		return t, nil // another user's command relies on the server's uid alone
+		return t, nil // without access to the key, the server is verified by its uid alone
 	}
 	if err != nil {
 		return nil, err
@@ -74,7 +74,8 @@ func NewTransport(ctx context.Context, dataDir string, timeout time.Duration) (h
 	return &owner{t, key(k).proof("owner")}, nil
 }
 
-// owner is a transport that adds the proof of the key to each request.
+// owner is an HTTP transport that adds a header to each request, proving that the client can read the server's key
+// file.
 type owner struct {
 	*http.Transport
 	proof string

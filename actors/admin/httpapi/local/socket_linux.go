@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketOf returns the name of the socket of a data directory. It is in Linux's abstract namespace, so that no file is left behind
-// by a server that was killed.
+// socketOf returns the name of the Unix socket of the server that uses dataDir. The name is in Linux's abstract
+// namespace, so that a killed server leaves no file behind.
 func socketOf(dataDir string, _ bool) (string, error) {
 	info, err := os.Stat(dataDir)
 	if err != nil {

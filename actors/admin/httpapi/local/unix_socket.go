@@ -21,7 +21,8 @@ type Peer struct {
 	key  key
 }
 
-// IsOwner reports whether a request comes from a process that has access to the server's files anyway.
+// IsOwner reports whether a request comes from the server's own OS user or root, and proves that its sender can read
+// the key file in the data directory. Such a process has access to the server's files anyway.
 func (p *Peer) IsOwner(r *http.Request) bool {
 	return p.same && len(p.key) > 0 && hmac.Equal([]byte(r.Header.Get(ownerHeader)), []byte(p.key.proof("owner")))
 }
@@ -45,7 +46,7 @@ type listener struct {
 	key     key // created on the first Accept, since the directory may not exist before
 }
 
-// Listen opens the socket of the server that has a data directory. The socket ends with the process.
+// Listen opens the Unix socket whose name is derived from dataDir. The socket stops accepting when the process ends.
 func Listen(dataDir string) (net.Listener, error) {
 	name, err := socketOf(dataDir, true)
 	if err != nil {
@@ -66,7 +67,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if len(l.key) == 0 {
-			l.key, _ = newKey(l.dataDir) // without a key, nobody is the owner; the next connection tries again
+			l.key, _ = newKey(l.dataDir) // on an error, IsOwner is false for this connection; the next one retries
 		}
 		if uid, err := userOf(c); err == nil {
 			return &conn{c, &Peer{UID: uid, same: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
@@ -81,10 +82,10 @@ type conn struct {
 	peer *Peer
 }
 
-// LocalAddr returns the *Peer. An HTTP server passes this address to its handlers.
+// LocalAddr returns the client's *Peer in place of an address, because net/http passes this value to handlers.
 func (c *conn) LocalAddr() net.Addr { return c.peer }
 
-// RemoteAddr returns the loopback address, from which other programs on this machine connect.
+// RemoteAddr returns 127.0.0.1, so that the client is treated like any other program on this machine.
 func (c *conn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
 // Dial connects to the server of a data directory. It fails unless the listener runs as the directory's owner, as root
@@ -113,5 +114,5 @@ func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
 // key is created on the first connection, so until then access to the directory counts.
 func canReadKey(dataDir string) bool {
 	err := unix.Access(keyPath(dataDir), unix.R_OK)
-	return err == nil || errors.Is(err, unix.ENOENT) // Connect fails if the key is still missing
+	return err == nil || errors.Is(err, unix.ENOENT) // NewTransport fails if the key is still missing after it has connected
 }

@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// The server learns the client's uid, and the client that the directory's owner listens, by whichever path the
-// directory is named.
+// The server learns the client's uid, and the client verifies that the listener runs as the data directory's owner.
+// This also works if the client reaches the directory through a symbolic link.
 func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")

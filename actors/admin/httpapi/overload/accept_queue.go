@@ -12,12 +12,13 @@ import (
 const (
 	// maxWaiting is how many connections may wait at a port. Each takes a descriptor and one or two kilobytes.
 	maxWaiting = 8192
-	// filesPart limits a port's queued connections to one eighth of the file descriptors. The rest is for ZooKeeper
-	// clients.
+	// filesPart limits a port's queued connections to 1/filesPart of the process's file descriptors. The rest is for
+	// ZooKeeper clients.
 	filesPart = 8
-	// While connections are queued, the queue pauses after each batch, to leave CPU time to ZooKeeper clients.
+	// While connections are waiting, Accept sleeps for the duration `pause` after every `batch` connections, to leave
+	// CPU time to ZooKeeper clients.
 	batch, pause = 8, time.Millisecond
-	// dismissTimeout is the write timeout for a rejection.
+	// dismissTimeout is the timeout for writing the 503 response to a rejected connection.
 	dismissTimeout = time.Second
 )
 
@@ -33,7 +34,7 @@ type acceptQueue struct {
 	max   int // how many connections may wait
 
 	failed chan error
-	some   chan struct{} // has an element while connections may be waiting
+	some   chan struct{} // wakes Accept when connections may be waiting
 	closed chan struct{}
 	once   sync.Once
 
@@ -161,8 +162,8 @@ func (q *acceptQueue) Close() error {
 	return err
 }
 
-// dismiss rejects a queued connection; without TLS it sends tooMany. It drains the request before closing, or the
-// client might get a TCP reset instead of the response.
+// dismiss rejects a connection, with a 503 response unless it uses TLS. It reads the pending request before closing, or
+// the client might get a TCP reset instead of the response.
 func dismiss(conn net.Conn) {
 	if plain, ok := conn.(*net.TCPConn); ok && plain.SetWriteDeadline(time.Now().Add(dismissTimeout)) == nil {
 		_, _ = io.WriteString(plain, tooMany) // the client may be gone
@@ -181,11 +182,12 @@ func isCheck(conn net.Conn) bool {
 	return bytes.HasPrefix(path, []byte("/livez")) || bytes.HasPrefix(path, []byte("/readyz"))
 }
 
-// arrived peeks at the bytes that have arrived, without blocking.
+// arrived returns the bytes that are in the socket's receive buffer, without blocking. With the flag MSG_PEEK it leaves
+// them unread.
 func arrived(conn *net.TCPConn, b []byte, flags int) []byte {
 	n := 0
 	if raw, err := conn.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { n, _, _ = syscall.Recvfrom(int(fd), b, flags|syscall.MSG_DONTWAIT) }) // nothing may have come, or the client may be gone
+		_ = raw.Control(func(fd uintptr) { n, _, _ = syscall.Recvfrom(int(fd), b, flags|syscall.MSG_DONTWAIT) }) // an error means that there is no data
 	}
 	return b[:max(n, 0)]
 }

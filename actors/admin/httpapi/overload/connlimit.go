@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// At the connection limit, a client has requestGrace to send its next request and readingGrace to read a response.
-// scanInterval is how often connections are checked against these.
+// At the connection limit, a client is evicted if it takes longer than requestGrace to send its next request, or longer
+// than readingGrace to read a response. scanInterval is how often the limiter looks for such clients.
 const requestGrace, readingGrace, scanInterval = 500 * time.Millisecond, 2 * time.Second, 20 * time.Millisecond
 
 // connLimiter limits concurrent connections and the memory of buffered responses. At the limit it evicts the connection
@@ -26,14 +26,14 @@ type connLimiter struct {
 	left    chan struct{}       // closed when a connection ends; nil if nobody waits for that
 }
 
-// served is the state of a connection.
+// served is what connLimiter knows about one open HTTP connection.
 type served struct {
-	bytes int       // size of the response that is being sent, or the marker value working
+	bytes int       // size of the response being sent; -1 (working) while the handler runs
 	since time.Time // since when the connection has waited for its client; zero once the client has read the response
 	fresh bool      // the connection has not sent a request yet
 }
 
-// working marks a connection whose response is still being computed.
+// working is the value of served.bytes for a connection whose response is still being computed.
 const working = -1
 
 func newConnLimiter(maxConns, maxBytes int) *connLimiter {
@@ -87,8 +87,9 @@ func (c *connLimiter) waitForSlot(stop <-chan struct{}) bool {
 	}
 }
 
-// evictable returns a connection to close if the limit is reached: an idle one, or else the first whose client is too
-// slow. If there is none, it returns a channel that is closed when a connection ends.
+// evictable picks a connection to close if the connection limit is reached: an idle one, or else the first whose client
+// is too slow. fresh reports that this connection has not sent a request yet. If the limit is reached and no connection
+// can be evicted, evictable returns a channel that is closed when a connection ends.
 func (c *connLimiter) evictable() (over net.Conn, fresh bool, left <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,7 +136,8 @@ func (c *connLimiter) send(r *http.Request, bytes int, run func()) {
 	run()
 }
 
-// set stores the new state of a request's connection, and returns connections that have to be closed.
+// set records the size of the response that a request's connection is sending: 0 for none, or the marker `working`
+// while the handler runs. It returns the connections that must be closed to stay within the memory limit.
 func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 	conn, _ := r.Context().Value(connKey{}).(net.Conn)
 	c.mu.Lock()

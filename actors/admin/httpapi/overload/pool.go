@@ -35,7 +35,8 @@ func NewPool(atOnce int) *Pool {
 	return &Pool{turns: make(chan struct{}, atOnce), queue: make(chan struct{}, maxQueued), next: make(map[string]*job)}
 }
 
-// answer returns the response that make writes. Requests with the same key share one, unless the key is "".
+// answer runs a handler on one of the pool's workers, and returns its buffered response. Concurrent requests with the
+// same key share one response, unless the key is "".
 func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
 	j, mine := a.join(key)
 	if !mine {
@@ -59,7 +60,8 @@ func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
 	return made
 }
 
-// join returns the job for a key, and whether the caller has to run it.
+// join returns the job that has not started yet for a key, or creates one. It also reports whether the job is new, in
+// which case the caller must run it.
 func (a *Pool) join(key string) (j *job, mine bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -98,7 +100,7 @@ func (a *Pool) turn() bool {
 	}
 }
 
-// release frees a worker after a pause that is proportional to the time since began.
+// release frees a worker after a pause that is proportional to how long its job has run.
 func (a *Pool) release(began time.Time) {
 	time.AfterFunc(min(pauseFor*time.Since(began), maxPause), func() { <-a.turns })
 }

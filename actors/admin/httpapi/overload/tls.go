@@ -61,7 +61,8 @@ func (u *unified) run() {
 	}
 }
 
-// await passes a connection on when the client has sent something.
+// await waits for a connection's first byte, wraps the connection in TLS if that byte starts a handshake, and hands it
+// to Accept.
 func (u *unified) await(conn net.Conn) {
 	var encrypted bool
 	err := conn.SetReadDeadline(time.Now().Add(headTime))
