@@ -6,9 +6,10 @@ import "troupe/actors/config/keeper"
 type Binding struct {
 	Address string // "" is every interface
 	Port    int
-	// Hosts replaces Address if it is not empty: the listen_host elements of a Keeper configuration. Wildcards come first.
+	// Hosts has the listen_host addresses of a ClickHouse Keeper configuration, wildcards first. If there are any, the
+	// port binds them instead of Address.
 	Hosts []string
-	// Optional says that any of the Hosts may be unavailable, as long as one is available (listen_try).
+	// Optional lets the server start if it can bind at least one of the Hosts (Keeper's listen_try).
 	Optional bool
 }
 

@@ -12,7 +12,8 @@ import (
 // expiresSoon is how long before a certificate expires the server warns of it.
 const expiresSoon = 30 * 24 * time.Hour
 
-// certificatesOf returns the certificate chains of a key store without their roots, or the CAs of a trust store.
+// certificatesOf returns the certificates in a store. If own is true, s is a key store, and the result has its
+// certificate chains without their roots. Otherwise s is a trust store, and the result has its CAs.
 func certificatesOf(s tlsstore.Store, own bool) (list []*x509.Certificate, err error) {
 	if !own {
 		return s.CACertificates()
@@ -80,7 +81,7 @@ func (c *Config) FirstExpiry() (first time.Time) {
 			}
 			list, err := certificatesOf(store, i == 0)
 			if err != nil {
-				continue // the store's user reports the error
+				continue // the code that opens the store for TLS reports this error
 			}
 			for _, c := range list {
 				if first.IsZero() || c.NotAfter.Before(first) {

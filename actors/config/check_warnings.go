@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// CheckWarnings returns the warnings that only 'troupe check' prints: settings that disable access control, and behaviour that
-// has changed since the previous release. It returns nothing for a file that Load refuses.
+// CheckWarnings returns the warnings that only 'troupe check' prints: settings that disable access control, and
+// behaviour that has changed since the previous release. It returns nothing for a file that Load refuses.
 func CheckWarnings(path string) []Warning {
 	p, err := open(path)
 	if err != nil {
@@ -68,7 +68,8 @@ func (p *parser) adviseOnAdmin(c *Config) {
 	}
 }
 
-// adviseOnKeeper announces where a Keeper configuration grants other access than it did in earlier releases.
+// adviseOnKeeper warns about settings of a ClickHouse Keeper configuration whose effect on access control has changed
+// since earlier Troupe releases.
 func (p *parser) adviseOnKeeper(c *Config) {
 	if c.Reconfig && !c.Keeper.ReconfigNeedsACL {
 		p.warn(p.entries["reconfigEnabled"], "as with Keeper, every client may add and remove servers; keeper.reconfigNeedsACL=true restricts that to the superuser")

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestCheckWarnings_NameDisabledProtectionsAndNewRefusals checks the warnings about settings that disable access
-// control, and about requests that this release newly refuses.
-func TestCheckWarnings_NameDisabledProtectionsAndNewRefusals(t *testing.T) {
+// TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions checks the warnings about settings that disable
+// access control, and about requests that this release newly refuses.
+func TestCheckWarnings_ReportDisabledAccessControlAndNewRestrictions(t *testing.T) {
 	dir := t.TempDir()
 	jaas := filepath.Join(dir, "jaas.conf")
 	if err := os.WriteFile(jaas, []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_super="x"; };`), 0o600); err != nil {

@@ -23,7 +23,7 @@ func ClientSystemProperties(dir string) map[string]string {
 	return propertiesOf(append(s.flags("CLIENT_JVMFLAGS"), s.flags("JVMFLAGS")...))
 }
 
-// propertiesOf returns the system properties that flags set.
+// propertiesOf returns the Java system properties that the -D flags set, by name.
 func propertiesOf(flags []jvmFlag) map[string]string {
 	all := map[string]string{}
 	for _, f := range flags {

@@ -39,7 +39,7 @@ func (c Config) ReportedID() wire.ServerID {
 	return c.MyID
 }
 
-// port returns n, or -1 if there is no such port.
+// port returns the port number n if the port is enabled, and otherwise -1, as the conf command prints it.
 func port(n int, is bool) int {
 	if !is {
 		return -1

@@ -49,7 +49,7 @@ type Config struct {
 	AutoRepair    bool          // a member with damaged files replaces them by a copy from its peers
 	ScrubInterval time.Duration // time between two passes of the background scrub; 0 disables it
 
-	MemoryFullAt int // percentage of the memory limit at which the server counts as full; 0 for never
+	MemoryFullAt int // percentage of the memory limit at which the server reports itself full; 0 disables this
 
 	FourLetterWords map[string]bool // the four-letter words that the server answers
 
@@ -87,8 +87,8 @@ type Config struct {
 
 	Dynamic
 	Gather Gather // peer discovery, for ensembles without server.N lines
-	// VersionedList is the path prefix of the files that get each new membership; its version is appended. ""
-	// disables these files.
+	// VersionedList is the path prefix of the versioned dynamic configuration files (zoo.cfg.dynamic.VERSION), one of
+	// which is written for each new membership. "" disables these files.
 	VersionedList string
 	// DynamicFile is the path of the dynamicConfigFile, which is rewritten after each membership change; "" if there is
 	// none.
@@ -102,7 +102,8 @@ type Config struct {
 	QuorumSecret         Secret     // empty if there is none
 	// ReadOnlyMode lets a server without a leader serve clients that accept a read-only server.
 	ReadOnlyMode bool
-	// HoldVersion keeps the cluster version after an upgrade, until an operator finalizes it.
+	// HoldVersion (upgrade.autoFinalize=false) keeps the old cluster version after an upgrade, so that a rollback stays
+	// possible until an operator finalizes the upgrade.
 	HoldVersion bool
 	// TrustEmpty lets this server vote even though it may have lost acknowledged writes.
 	TrustEmpty bool
@@ -165,7 +166,7 @@ func (c *Config) fillSessionTimeouts() {
 	}
 }
 
-// NextTick rounds a time up to a whole tick. It is in milliseconds since 1970.
+// NextTick rounds a Unix time in milliseconds up to a multiple of tickTime.
 func (c Config) NextTick(time int64) int64 {
 	tick := max(c.TickTime.Milliseconds(), 1)
 	return (time + tick - 1) / tick * tick

@@ -23,7 +23,7 @@ type Rotation struct {
 	live *live // nil unless Reloadable has made the Config
 }
 
-// live is shared by all copies of a reloadable Config.
+// live holds the current credentials. All copies of a reloadable Config share it, so that they all see a reload.
 type live struct {
 	current      atomic.Pointer[Config] // replaced as a whole, and only if credentials change
 	shared       func() []peermsg.Setting
@@ -53,8 +53,8 @@ func (c *Config) Reloadable() *Config {
 	return &r
 }
 
-// WithCurrentCredentials returns the configuration with the current credentials. Use it for every decision about a password or a
-// secret, and do not keep it. It is the same pointer as long as the credentials are the same.
+// WithCurrentCredentials returns the configuration with the current credentials. Use it for every decision about a
+// password or a secret, and do not keep it. It is the same pointer as long as the credentials are the same.
 func (c *Config) WithCurrentCredentials() *Config {
 	if c.live == nil {
 		return c
@@ -62,7 +62,8 @@ func (c *Config) WithCurrentCredentials() *Config {
 	return c.live.current.Load()
 }
 
-// LiveSharedSettings returns SharedSettings with the current credentials. The caller must not change it.
+// LiveSharedSettings returns SharedSettings, computed from the most recently reloaded credentials. The caller must not
+// modify the result.
 func (c *Config) LiveSharedSettings() []peermsg.Setting {
 	if c.live == nil {
 		return c.SharedSettings()
@@ -78,7 +79,8 @@ func (c *Config) Certificates() *tlsstore.InUse {
 	return &c.live.certificates
 }
 
-// CacheUntilRotation returns a function that returns build(c.Live()), and calls build again only after credentials have changed.
+// CacheUntilRotation returns a function that memoizes build(c.WithCurrentCredentials()). It calls build again only
+// after the credentials have changed.
 func CacheUntilRotation[T any](c *Config, build func(*Config) T) func() T {
 	var mu sync.Mutex
 	var from *Config
@@ -93,8 +95,8 @@ func CacheUntilRotation[T any](c *Config, build func(*Config) T) func() T {
 	}
 }
 
-// ReloadCredentials replaces the live credentials with those of next, and names what has changed. c has to be
-// reloadable, and only one goroutine may call this.
+// ReloadCredentials replaces the current credentials with those of next, and returns the names of those that changed. c
+// must come from Reloadable, and only one goroutine may call this method.
 func (c *Config) ReloadCredentials(next *Config) (changed []string) {
 	now := *c.WithCurrentCredentials()
 	if changed = now.UpdateCredentials(next); len(changed) > 0 {
@@ -103,8 +105,9 @@ func (c *Config) ReloadCredentials(next *Config) (changed []string) {
 	return changed
 }
 
-// UpdateCredentials copies from next what a running server can replace, and names what differs. Whether there is SASL,
-// its mechanism, and whether there is a quorum secret are not among that: log records and open ports depend on them.
+// UpdateCredentials copies the reloadable credentials from next, and returns the names of those that changed. It never
+// enables or disables SASL or the quorum secret, nor changes the SASL mechanism, because log records and open ports
+// depend on these.
 func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 	l, n := &c.Secure.Login, &next.Secure.Login
 	group := func(name string, differ ...bool) {
@@ -130,14 +133,14 @@ func (c *Config) UpdateCredentials(next *Config) (changed []string) {
 	return changed
 }
 
-// take sets a field, and reports whether that has changed it.
+// take assigns value to *field, and reports whether the field had a different value before.
 func take[T any](field *T, value T) bool {
 	changed := !reflect.DeepEqual(*field, value)
 	*field = value
 	return changed
 }
 
-// IsCredentialKey reports whether UpdateCredentials applies a changed value of a key.
+// IsCredentialKey reports whether a zoo.cfg key holds a credential that can be reloaded without a restart.
 func IsCredentialKey(key string) bool {
 	return strings.HasPrefix(key, "superUser") || slices.Contains([]string{superDigestKey, oldSuperDigestKey, superPassKey, jaasKey, sectionKey,
 		"X509AuthenticationProvider.superUser", "quorumSecret", "quorumSecretFile", acceptFileKey}, key)
@@ -173,8 +176,8 @@ const (
 	maxAccepted = 8
 )
 
-// readAcceptedSecrets reads quorumSecretAcceptFile. Each line is a secret. So is the whole file, so that a copy of
-// any quorumSecretFile works, even if that is binary or has line breaks.
+// readAcceptedSecrets reads the additional quorum secrets in quorumSecretAcceptFile, one per line. The whole content
+// also counts as a secret, so that a copy of any quorumSecretFile works, even a binary or multi-line one.
 func (p *parser) readAcceptedSecrets() {
 	e, ok := p.entries[acceptFileKey]
 	if !ok || p.rejected[e.name] {

@@ -16,7 +16,7 @@ type QuorumTLS struct {
 	KeyStore   tlsstore.Store // this server's key and certificate chain
 	TrustStore tlsstore.Store // the CAs that sign servers' certificates
 	Reload     bool           // read the stores again when their files have changed
-	// AnyName accepts a certificate for another host than the server.N line names.
+	// AnyName disables hostname verification: a peer's certificate need not match the host in its server.N line.
 	AnyName bool
 	// NoReverseLookup rejects a certificate that matches only the reverse DNS name of the peer's address.
 	NoReverseLookup bool
@@ -41,7 +41,7 @@ func (c Config) Self() serverlist.Server {
 // OtherServers returns the other servers of the ensemble.
 func (c Config) OtherServers() []serverlist.Server {
 	if !c.Ensemble() {
-		return nil // a single server.N line is this server's, whatever myid says
+		return nil // a standalone server's only server.N line is its own, regardless of myid
 	}
 	return slices.DeleteFunc(slices.Clone(c.Servers), func(s serverlist.Server) bool { return s.ID == c.MyID })
 }
@@ -55,7 +55,7 @@ func (c Config) ClientPortOf(s serverlist.Server) int {
 	return s.ClientPort
 }
 
-// Voters returns the ids of the voters, sorted; for a standalone server its own.
+// Voters returns the sorted ids of the voters. For a standalone server, it returns that server's id.
 func (c Config) Voters() []wire.ServerID {
 	if !c.Ensemble() {
 		return []wire.ServerID{c.MyID}
@@ -83,12 +83,12 @@ func (c Config) QuorumUnauthenticated() bool {
 	return c.Ensemble() && c.QuorumTLS == nil && len(c.QuorumSecret) == 0
 }
 
-// ConfigZnodeData returns the data of /zookeeper/config: the server lines, the groups and the version of the list,
-// without a last end of line. On a standalone server it is empty. Servers are in the order of their numbers; Apache
-// ZooKeeper sorts numbers from 16 on in another way, which differs from server to server.
+// ConfigZnodeData returns the data of /zookeeper/config: the server lines, the groups and the membership's version,
+// without a trailing newline. On a standalone server it is empty. Servers are sorted by id, whereas Apache ZooKeeper's
+// order for ids from 16 on differs from server to server.
 //
-// If clients may change the list, the file's list has the version firstVersion, which is lower than those of all
-// changes. In ZooKeeper it is the zxid with which the first leader began, and that is the same in a new ensemble.
+// If reconfig is enabled, the configuration file's membership has the version firstVersion, which is lower than that of
+// any reconfiguration. ZooKeeper uses the first leader's initial zxid, which has the same value in a new ensemble.
 func (c Config) ConfigZnodeData() string {
 	if !c.Ensemble() {
 		return ""
@@ -114,7 +114,7 @@ func (c Config) List() serverlist.Membership {
 	return serverlist.Membership{Servers: c.Servers, Groups: c.Groups, LastID: c.Gather.lastID, AutopilotPaused: c.Gather.held}
 }
 
-// BindAddress returns the addresses of the quorum port, in the form of QuorumAddress.
+// BindAddress returns the addresses on which the quorum port listens, as host:port separated by "|".
 func (c Config) BindAddress() string {
 	if c.NeedsBootstrap() || c.Gather.Enabled() && c.Gather.Own != "" { // the stored membership may still have an old address
 		return c.Gather.bind()
@@ -134,8 +134,8 @@ func (c Config) BindAddress() string {
 	return strings.Join(all, "|")
 }
 
-// ReconfigMembers formats the membership for an Apache ZooKeeper reconfig request, mapping each server id through
-// number.
+// ReconfigMembers formats the membership for an Apache ZooKeeper reconfig request. The function argument maps each
+// server id to the id that the request uses.
 func (c Config) ReconfigMembers(number func(wire.ServerID) wire.ServerID) string {
 	var lines []string
 	for _, s := range c.List().SortedByID() {

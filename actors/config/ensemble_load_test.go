@@ -16,7 +16,7 @@ const threeServers = "dataDir=@/data\ninitLimit=10\nsyncLimit=5\n" +
 
 const aSecret = "correct horse battery staple"
 
-// load writes files into a new directory, and loads the zoo.cfg among them. The texts have @ in place of the directory.
+// load writes files into a new directory, and loads the zoo.cfg among them. An @ stands for that directory's path.
 func load(t *testing.T, files map[string]string) (c Config, warnings, problems string) {
 	t.Helper()
 	dir := write(t, files)
@@ -54,9 +54,9 @@ func TestLoad_DataDirThatIsAFileIsReportedOnce(t *testing.T) {
 	}
 }
 
-// TestLoad_UnlistedServerWithOneLineIsStandalone: with one server line, a server that is not listed is standalone, as in Apache ZooKeeper. With
-// standaloneEnabled=false, or without a port for its clients, it does not start.
-func TestLoad_UnlistedServerWithOneLineIsStandalone(t *testing.T) {
+// TestLoad_SingleServerLineWithOtherIDMeansStandalone: with one server line, a server that is not listed is standalone,
+// as in Apache ZooKeeper. With standaloneEnabled=false, or without a port for its clients, it does not start.
+func TestLoad_SingleServerLineWithOtherIDMeansStandalone(t *testing.T) {
 	const (
 		absent   = "@/data/myid: myid: there is no such file; write 1 into it if this is that server, or add a server line for this one; if dataDir had data before, check that its volume is mounted"
 		unlisted = "@/data/myid:1: myid=2: there is no line server.2; write 1 into it if this is that server, or add a server line for this one"
@@ -88,7 +88,7 @@ func TestLoad_UnlistedServerWithOneLineIsStandalone(t *testing.T) {
 	}
 }
 
-// TestLoad_AcceptsAllServerIDsThatApacheDoes: servers may have all numbers that Apache ZooKeeper accepts.
+// TestLoad_AcceptsAllServerIDsThatApacheDoes: every server id that Apache ZooKeeper accepts is valid.
 func TestLoad_AcceptsAllServerIDsThatApacheDoes(t *testing.T) {
 	const lines = "dataDir=@/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n" +
 		"server.0=zoo0:2888:3888\nserver.1001=zoo1:2888:3888\nserver.-9223372036854775808=zoo2:2888:3888\nserver.3232235777=zoo3:2888:3888\n"
@@ -100,7 +100,8 @@ func TestLoad_AcceptsAllServerIDsThatApacheDoes(t *testing.T) {
 	}
 }
 
-// TestLoad_ServerLineOverridesPeerType: the server line decides, as in Apache ZooKeeper 3.8.0.
+// TestLoad_ServerLineOverridesPeerType: if peerType and the server.N line name different roles, the line wins, as in
+// Apache ZooKeeper 3.8.0.
 func TestLoad_ServerLineOverridesPeerType(t *testing.T) {
 	for _, c := range []struct {
 		myid, peerType string

@@ -59,7 +59,7 @@ func TestConfig_DerivesVotersAndObservers(t *testing.T) {
 	}
 }
 
-// TestConfigZnode_MatchesZooKeeper has what Apache ZooKeeper 3.8.0 keeps in /zookeeper/config.
+// TestConfigZnode_MatchesZooKeeper compares /zookeeper/config with its content in Apache ZooKeeper 3.8.0.
 func TestConfigZnode_MatchesZooKeeper(t *testing.T) {
 	const limits = "initLimit=10\nsyncLimit=5\n"
 	for _, c := range []struct{ name, text, want string }{
@@ -87,7 +87,7 @@ func TestConfigZnode_MatchesZooKeeper(t *testing.T) {
 	}
 }
 
-// TestConfCommand_EnsembleOutputMatchesZooKeeper has what Apache ZooKeeper 3.8.0 answered to conf.
+// TestConfCommand_EnsembleOutputMatchesZooKeeper compares the output of conf with that of Apache ZooKeeper 3.8.0.
 func TestConfCommand_EnsembleOutputMatchesZooKeeper(t *testing.T) {
 	c := mustParse(t, "tickTime=2000\ninitLimit=10\nsyncLimit=5\nserver.1=127.0.0.1:21201:21301\n"+
 		"server.2=localhost:21202:21302\nserver.4=127.0.0.1:21204:21304:observer\nquorumSecret=0123456789abcdef\n", 4)
@@ -109,9 +109,9 @@ version=0`
 	}
 }
 
-// TestMatchesConfigVersion_AcceptsVersionOfFile: a client that has read the file's membership from any server may
-// reconfigure with that version.
-func TestMatchesConfigVersion_AcceptsVersionOfFile(t *testing.T) {
+// TestMatchesConfigVersion_AcceptsVersionOfStaticMembership: a client that has read the file's membership from any
+// server may reconfigure with that version.
+func TestMatchesConfigVersion_AcceptsVersionOfStaticMembership(t *testing.T) {
 	for _, c := range []struct {
 		asked   int64
 		inForce wire.Zxid
@@ -126,9 +126,9 @@ func TestMatchesConfigVersion_AcceptsVersionOfFile(t *testing.T) {
 	}
 }
 
-// TestParse_SeveralAddressesNeedMultiAddress: several addresses of a server are sorted by host, as in Apache ZooKeeper, and
-// refused without multiAddress.enabled=true.
-func TestParse_SeveralAddressesNeedMultiAddress(t *testing.T) {
+// TestParse_MultipleServerAddressesRequireMultiAddressEnabled: several addresses of a server are sorted by host, as in
+// Apache ZooKeeper, and refused without multiAddress.enabled=true.
+func TestParse_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 	const lines = "initLimit=10\nsyncLimit=5\nquorumSecret=correct horse battery staple\nserver.1=b:2888:3888|a:2889:3889:participant;2181\nserver.2=c:2888:3888\nserver.3=d:2888:3888\n"
 	c, _, err := Parse(strings.NewReader(sample+"multiAddress.enabled=true\n"+lines), "zoo.cfg")
 	if err != nil {

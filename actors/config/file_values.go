@@ -16,8 +16,8 @@ type FileValue struct {
 	Text string
 }
 
-// FileValues returns the settings in a configuration file. For a Keeper configuration, it leaves out the elements without
-// an effect, and joins the values of elements with the same path.
+// FileValues returns the settings in a configuration file. For a Keeper configuration, it leaves out the elements
+// without an effect, and joins the values of elements with the same path.
 func FileValues(path string) (values []FileValue, err error) {
 	text, err := readFile(path)
 	if err != nil {
@@ -50,8 +50,8 @@ func FileValues(path string) (values []FileValue, err error) {
 	return values, nil
 }
 
-// redactedKeeperValues is RedactedText for a Keeper configuration. The file may also configure a ClickHouse server, with
-// credentials under any name, so the values of elements without an effect are hidden, too.
+// redactedKeeperValues returns the settings of a Keeper configuration with secrets hidden. The file may also configure
+// a ClickHouse server, with credentials under any name, so the values of unused elements are hidden, too.
 func redactedKeeperValues(path string) (string, error) {
 	t, err := translateKeeper(path)
 	if err != nil {

@@ -48,7 +48,7 @@ keeper_server:
 	}
 }
 
-func TestKeeperFile_OverrideWithAnotherRootIsRefused(t *testing.T) {
+func TestKeeperFile_OverrideFileWithWrongRootElementIsRefused(t *testing.T) {
 	_, _, refused := loadKeepers(t, "k.xml", keeperXML("", "", ""), "conf.d/other.xml", "<config><listen_host>::1</listen_host></config>")
 	if want := "conf.d/other.xml: the root element is <config>, want <clickhouse>"; !strings.Contains(refused, want) {
 		t.Errorf("got %q, want %q", refused, want)

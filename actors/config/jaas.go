@@ -84,14 +84,14 @@ func (p *parser) parseJAAS(path string) (map[string]jaas.Section, error) {
 	})
 }
 
-// systemProperties returns the system properties that the JVM's flags would set, with a zoo.cfg in dir.
+// systemProperties returns the Java system properties that ZooKeeper's start scripts would set for a zoo.cfg in dir.
 func systemProperties(dir string) map[string]string {
 	s := newScript(dir)
 	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the flags are read as settings
 	return propertiesOf(s.all())
 }
 
-// takeUsers reads the users of DIGEST-MD5.
+// takeUsers adds the DIGEST-MD5 users and passwords of a JAAS login module to the configuration.
 func (p *parser) takeUsers(e entry, m jaas.Module) {
 	l := &p.cfg.Secure.Login
 	if l.Users == nil {
@@ -146,7 +146,7 @@ func (p *parser) checkMechanism(e entry) {
 	}
 }
 
-// takeKerberos reads the key with which the server decrypts tickets.
+// takeKerberos configures Kerberos from a JAAS login module: the principal and keytab that decrypt clients' tickets.
 func (p *parser) takeKerberos(e entry, m jaas.Module) {
 	bad := func(reason string) { p.bad(e, fmt.Sprintf("line %d: %s", m.Line, reason)) }
 	if strings.EqualFold(m.Options["useKeyTab"], "false") || m.Options["keyTab"] == "" {

@@ -17,19 +17,19 @@ var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS"}
 var sharedVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS",
 	"KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"}
 
-// lastVariable applies to every Java program. The JVM appends its flags after all others.
+// lastVariable is an environment variable that every JVM reads. Its flags come last, so they override all others.
 const lastVariable = "_JAVA_OPTIONS"
 
 // flagFiles are the shell scripts beside the zoo.cfg that set JVM flags, in the order in which they are read.
 var flagFiles = []string{"zookeeper-env.sh", "java.env"}
 
-// Debian's service reads an additional file and variable.
+// The additional file and environment variable from which Debian's ZooKeeper service takes JVM flags.
 const (
 	debianFile     = "environment"
 	debianVariable = "JAVA_OPTS"
 )
 
-// noAutocreate is a variable. If it has a value, zkServer.sh starts Java with datadir.autocreate=false.
+// noAutocreate is the environment variable that makes zkServer.sh start Java with datadir.autocreate=false.
 const noAutocreate = "ZOO_DATADIR_AUTOCREATE_DISABLE"
 
 // readFlags reads the system properties that Apache ZooKeeper's scripts would set. They act like lines of the zoo.cfg,
@@ -49,8 +49,8 @@ func (p *parser) readFlags(dir string) {
 	}
 }
 
-// ScriptEnvironment returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them, after
-// sourcing the files beside the zoo.cfg in dir. A value that only a shell could compute is "".
+// ScriptEnvironment returns a lookup function for environment variables as Apache ZooKeeper's scripts would see them,
+// after sourcing the files beside the zoo.cfg in dir. A value that only a shell could compute is "".
 func ScriptEnvironment(dir string) (value func(name string) string) {
 	s := newScript(dir)
 	s.readFiles(dir, flagFiles, func(string, error) {}) // errors are reported when the zoo.cfg is read
@@ -62,7 +62,7 @@ func ScriptEnvironment(dir string) (value func(name string) string) {
 	}
 }
 
-// readFiles reads those of the files next to a zoo.cfg that exist.
+// readFiles evaluates the named shell scripts in dir, skipping missing ones. It passes read errors to the callback.
 func (s *script) readFiles(dir string, names []string, failed func(path string, err error)) {
 	for _, name := range names {
 		path := filepath.Join(dir, name)
@@ -81,7 +81,7 @@ func (s *script) readFiles(dir string, names []string, failed func(path string, 
 	}
 }
 
-// all returns the flags in the order in which Java would get them.
+// all returns all JVM flags, in the order in which they would appear on Java's command line.
 func (s *script) all() []jvmFlag {
 	var flags []jvmFlag
 	if s.vars[noAutocreate] != "" {
@@ -98,7 +98,7 @@ func (s *script) all() []jvmFlag {
 	return flags
 }
 
-// settings returns the flags that may be meant for a server.
+// settings returns the JVM flags, except those that are evidently meant for other Java programs.
 func (s *script) settings() []jvmFlag { return slices.DeleteFunc(s.all(), jvmFlag.foreign) }
 
 // foreign reports whether a flag comes from a variable shared with other programs, and concerns neither ZooKeeper nor
@@ -147,7 +147,7 @@ func (p *parser) takeFlags(flags []jvmFlag) {
 	slices.Reverse(p.problems[problems:])
 }
 
-// entry returns the flag as a line of the zoo.cfg.
+// entry converts a -D flag into a configuration entry, so that it is parsed like a line of the zoo.cfg.
 func (f jvmFlag) entry() entry {
 	key, value, _ := strings.Cut(f.word, "=")
 	return entry{key: key, value: trim(value), file: f.file, line: f.line, name: keyName(key), flag: true}

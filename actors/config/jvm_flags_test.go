@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestLoad_AppliesJVMFlagsLikeApache has flags for the JVM as people write them, with the settings that Apache ZooKeeper would get
-// from them.
+// TestLoad_AppliesJVMFlagsLikeApache checks that typical JVM flags yield the same settings as in Apache ZooKeeper.
 func TestLoad_AppliesJVMFlagsLikeApache(t *testing.T) {
 	const plain = "dataDir=@/data\nclientPort=2181\n"
 	for _, c := range []struct {
@@ -116,7 +115,7 @@ ulimit -n 4096
 	}
 }
 
-// TestLoad_AppliesEnvironmentWithoutFile: the environment counts without a zoo.cfg, too.
+// TestLoad_AppliesEnvironmentWithoutFile: JVM flags in environment variables apply even without a zoo.cfg.
 func TestLoad_AppliesEnvironmentWithoutFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("JVMFLAGS", "-Dzookeeper.snapCount=5")
@@ -132,7 +131,7 @@ func TestLoad_AppliesEnvironmentWithoutFile(t *testing.T) {
 	}
 }
 
-func TestEnvironment_SeesVariablesOfScripts(t *testing.T) {
+func TestEnvironment_IncludesVariablesSetByEnvScripts(t *testing.T) {
 	dir := t.TempDir()
 	const script = "ZOO_LOG_DIR=/var/log/$USER # a comment\nexport ZOOPIDFILE=\"/run/zk.pid\"\nZOO_LOG_FILE=$(date).log\n"
 	if err := os.WriteFile(filepath.Join(dir, "zookeeper-env.sh"), []byte(script), 0o644); err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestKeeperFile_StartAsFollowerCountsOnlyForThisServer(t *testing.T) {
+func TestKeeperFile_StartAsFollowerOfOtherServersIsIgnored(t *testing.T) {
 	for host, want := range map[string]bool{"k2": true, "k1": false} {
 		own := "<hostname>" + host + "</hostname>"
 		file := strings.Replace(keeperXML("", "", ""), own, own+"<start_as_follower>true</start_as_follower>", 1)

@@ -66,7 +66,8 @@ func (p *parser) applyKeeperStores(t *keeper.Translation) {
 	}
 }
 
-// refuseKeeperData refuses a first start beside the files of a Keeper. An empty tree would make all replicated tables read-only.
+// refuseKeeperData prevents the first start if the data directories contain ClickHouse Keeper's files. Troupe cannot
+// read them, and starting with an empty tree would make all of ClickHouse's replicated tables read-only.
 func (p *parser) refuseKeeperData() {
 	if _, err := os.Stat(p.cfg.StateDir()); err == nil {
 		return
@@ -85,7 +86,7 @@ func (p *parser) refuseKeeperData() {
 	}
 }
 
-// raftAddresses is BindAddress for a configuration with interserver_listen_host.
+// raftAddresses returns the quorum port's listen addresses from Keeper's interserver_listen_host, separated by "|".
 func (c Config) raftAddresses() string {
 	var all []string
 	for _, host := range c.Keeper.RaftHosts {

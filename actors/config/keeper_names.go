@@ -11,7 +11,7 @@ import (
 	"troupe/actors/properties"
 )
 
-// keepNames records which of Keeper's keys stands for which key of a zoo.cfg.
+// keepNames records the Keeper key for each zoo.cfg key, so that messages can use the names in the user's file.
 func (p *parser) keepNames() {
 	names := keeper.KeyNames()
 	for name, e := range p.entries {
@@ -23,15 +23,16 @@ func (p *parser) keepNames() {
 }
 
 var (
-	// keyInText matches a word that may be a key. Words in quotes and paths are users' text, and do not match.
+	// keyInText matches a word in a message that may be a configuration key. It skips quoted words and parts of paths,
+	// which are user input.
 	keyInText    = regexp.MustCompile(`(^|[ (])([A-Za-z4][A-Za-z0-9]*(?:\.[A-Za-z0-9]+)*)\b([/=]?)`)
 	zooCfgPhrase = strings.NewReplacer("server.N lines", "raft_configuration servers", "server.N line", "raft_configuration server",
 		"server lines", "raft_configuration servers", "server line", "raft_configuration server", "zoo.cfg", "configuration file")
 	serverKey = regexp.MustCompile(`^server\.\d+$`)
 )
 
-// WithFileKeyNames returns a message in the terms of the configuration file: for a Keeper configuration, with Keeper's keys in place of those of a
-// zoo.cfg. A key that Keeper lacks gets the prefix of the element troupe.
+// WithFileKeyNames rewrites the zoo.cfg keys in a message to their Keeper equivalents, if the server was started from a
+// Keeper configuration. A key without an equivalent gets the prefix "troupe.".
 func (c Config) WithFileKeyNames(message string) string {
 	if !c.Keeper.File {
 		return message
@@ -57,7 +58,8 @@ func (k *Keeper) renameKeys(message string) string {
 	})
 }
 
-// useKeeperNames rewrites the messages about a Keeper configuration, so that they name only keys and values that its author can find.
+// useKeeperNames rewrites all warnings and errors to use the keys and values of the user's Keeper configuration,
+// instead of the zoo.cfg keys that they were translated to.
 func (p *parser) useKeeperNames() {
 	k := &p.cfg.Keeper
 	for i := range p.problems {
@@ -78,7 +80,8 @@ func (p *parser) useKeeperNames() {
 	}
 }
 
-// KeeperDeniesCommand reports whether the allow list of a Keeper configuration lacks a four-letter word. Keeper applies that list to HTTP, too.
+// KeeperDeniesCommand reports whether the allow list of a Keeper configuration lacks a four-letter word. Keeper applies
+// that list to HTTP, too.
 func (c Config) KeeperDeniesCommand(word string) bool {
 	if !c.Keeper.File {
 		return false
@@ -89,7 +92,8 @@ func (c Config) KeeperDeniesCommand(word string) bool {
 	return !slices.ContainsFunc(strings.Split(c.Keeper.AllowList, ","), func(w string) bool { return trim(w) == word || trim(w) == "*" })
 }
 
-// StandaloneServerLine returns the server line of a standalone server, for /keeper/config. It returns "" in an ensemble, and if there is no line.
+// StandaloneServerLine returns the server line of a standalone server, for /keeper/config. It returns "" in an
+// ensemble, and if there is no line.
 func (c Config) StandaloneServerLine() string {
 	if c.Ensemble() {
 		return ""

@@ -26,13 +26,14 @@ const threeKeepers = `<server><id>1</id><hostname>k1</hostname><port>9234</port>
 <server><id>2</id><hostname>k2</hostname><port>9234</port></server>
 <server><id>3</id><hostname>fd00::3</hostname><port>9234</port><can_become_leader>false</can_become_leader></server>`
 
-// keeperXML returns a configuration with some more elements at its top, in keeper_server and in raft_configuration.
+// keeperXML returns a Keeper configuration with extra XML at the top level, in keeper_server and in raft_configuration.
 func keeperXML(top, server, raft string) string {
 	return "<clickhouse>" + top + "<path>/k</path>\n<keeper_server>" + server + "<tcp_port>9181</tcp_port><server_id>2</server_id>\n<raft_configuration>" +
 		raft + threeKeepers + "</raft_configuration></keeper_server></clickhouse>"
 }
 
-// loadKeepers loads the first of some files, whose names and contents come in turns. It returns warnings and problems as text.
+// loadKeepers writes files, given as alternating names and contents, and loads the first one. It returns the warnings
+// and problems as text.
 func loadKeepers(t *testing.T, files ...string) (c Config, warned, refused string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -114,7 +115,8 @@ func TestKeeperFile_AppliesSupportedKeys(t *testing.T) {
 	}
 }
 
-// TestKeeperFile_ReportsIgnoredAndRefusedKeys: each key without effect is named, with its line. One that restricts, and can't be honoured, refuses the start.
+// TestKeeperFile_ReportsIgnoredAndRefusedKeys: each ignored key is reported with its line. An unsupported key that
+// restricts access prevents the start.
 func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 	for _, c := range []struct{ top, server, raft, warned, refused string }{
 		{top: "<logger><level>trace</level></logger>", warned: "k.xml:1: logger: ignored: Troupe logs"},
@@ -156,7 +158,8 @@ func TestKeeperFile_ReportsIgnoredAndRefusedKeys(t *testing.T) {
 	}
 }
 
-// TestKeeperFile_YAMLAndIncludesEqualPlainXML: YAML, files that are merged, variables and inclusions give the same as one plain file.
+// TestKeeperFile_YAMLAndIncludesEqualPlainXML: YAML, override files, environment variables and includes yield the same
+// configuration as a single XML file.
 func TestKeeperFile_YAMLAndIncludesEqualPlainXML(t *testing.T) {
 	t.Setenv("TEST_ID", "2")
 	plain := keeperXML("", "", "")
@@ -273,7 +276,8 @@ func TestKeeperFile_MissingElementNeverPanics(t *testing.T) {
 	}
 }
 
-// TestKeeperFile_AdminServerStaysOnLoopback: a key about the admin server does not open it to other machines, as it does in a zoo.cfg.
+// TestKeeperFile_AdminServerStaysOnLoopback: unlike in a zoo.cfg, setting an admin.* key does not make the admin server
+// listen on all interfaces.
 func TestKeeperFile_AdminServerStaysOnLoopback(t *testing.T) {
 	c, _, refused := loadKeepers(t, "keeper.xml", keeperXML("<troupe><admin.snapshot.enabled>false</admin.snapshot.enabled></troupe>", "", ""))
 	if refused != "" || c.Admin.Snapshot || c.Admin.Address != "127.0.0.1" {
@@ -281,7 +285,7 @@ func TestKeeperFile_AdminServerStaysOnLoopback(t *testing.T) {
 	}
 }
 
-func TestKeeperFile_AcceptsAnyServerPrefixedTag(t *testing.T) {
+func TestKeeperFile_RaftServerElementMayHaveNameSuffix(t *testing.T) {
 	numbered := strings.NewReplacer("<server><id>2", "<server2><id>2", "</port></server>\n<server><id>3", "</port></server2>\n<server_c><id>3", "leader></server>", "leader></server_c>")
 	got, warned, refused := loadKeepers(t, "k.xml", numbered.Replace(keeperXML("", "", "")))
 	if want, _, _ := loadKeepers(t, "k.xml", keeperXML("", "", "")); warned+refused != "" || !reflect.DeepEqual(got.Servers, want.Servers) {

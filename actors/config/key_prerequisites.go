@@ -5,7 +5,8 @@ type prerequisite struct {
 	met     func(*parser) bool // called when all lines have been read
 	warning string             // the warning for each line with such a key, if the prerequisite is not met
 	usual   string             // a value that gets no warning; "" if all values do
-	// guards defers parsing the values until the prerequisite is met, because their rules open files.
+	// guards is true if the keys' values are parsed only once the prerequisite is met, because parsing them opens
+	// files.
 	guards bool
 }
 
@@ -26,13 +27,14 @@ var (
 		met: func(p *parser) bool { _, set := p.entries[discoveryKey]; return set }}
 )
 
-// deferredLine is a line whose key has a prerequisite, with the rule that is deferred.
+// deferredLine is a configuration line, with its parsing rule, that waits until its key's prerequisite is evaluated.
 type deferredLine struct {
 	entry
 	rule rule
 }
 
-// requires returns the key with a prerequisite. Its lines are deferred until parser.resolve evaluates that.
+// requires returns a copy of k that takes effect only if the prerequisite is met. parser.resolve checks that after all
+// lines have been read.
 func (k Key) requires(n *prerequisite) Key {
 	r := k.rule
 	k.rule = func(p *parser, e entry) {
@@ -44,7 +46,7 @@ func (k Key) requires(n *prerequisite) Key {
 	return k
 }
 
-// withPrefix gives keys a name prefix and a prerequisite.
+// withPrefix prepends prefix to the name of each key in list, and makes each key depend on the prerequisite n.
 func withPrefix(prefix string, n *prerequisite, list []Key) []Key {
 	for i, k := range list {
 		k.Name = prefix + k.Name

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestKeys_WarnOnceIfPrerequisiteIsMissing: a line gets one warning if its key's need is not met, and none if it is.
+// TestKeys_WarnOnceIfPrerequisiteIsMissing: a key gets exactly one warning if the setting that it depends on is
+// missing, and none otherwise.
 func TestKeys_WarnOnceIfPrerequisiteIsMissing(t *testing.T) {
 	const san = "ssl.x509.clientCertIdType=SAN\n"
 	for _, c := range []struct {

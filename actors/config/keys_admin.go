@@ -15,7 +15,7 @@ type Admin struct {
 	Address     string // host to bind, without brackets; "" is every interface
 	Port        int    // 0 lets the kernel pick
 	IdleTimeout time.Duration
-	CommandURL  string           // where the commands are, without a slash at the end
+	CommandURL  string           // URL path prefix of the commands, without a trailing slash
 	HostNames   []string         // in lower case; additional host names that browsers may use
 	HTTPS       *tlsserver.HTTPS // nil without HTTPS
 
@@ -59,7 +59,7 @@ func adminKeys(c *Config, t *tlsParts) []Key {
 	)
 }
 
-// listenAddress returns a rule for an address of this machine. It stores "" for one that stands for all addresses.
+// listenAddress returns a rule that parses a listen address into field. It stores a wildcard address as "".
 func listenAddress(field *string) rule {
 	return func(p *parser, e entry) {
 		h, ok := p.address(e)

@@ -10,8 +10,8 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// TestAdmin_HTTPSUsesQuorumStores: HTTPS uses the stores between servers, and settings that protect nothing are refused or cause
-// a warning.
+// TestAdmin_HTTPSUsesQuorumStores: the admin server's HTTPS uses the ssl.quorum key and trust stores. Security settings
+// that would have no effect are refused or cause a warning.
 func TestAdmin_HTTPSUsesQuorumStores(t *testing.T) {
 	const key, trust = "\nssl.quorum.keyStore.location=/k", "\nssl.quorum.trustStore.location=/t"
 	for lines, want := range map[string]struct {
@@ -43,7 +43,7 @@ func TestAdmin_HTTPSUsesQuorumStores(t *testing.T) {
 	}
 }
 
-// TestParse_AcceptsValuesThatDisableAFeature: these values are accepted, as by ZooKeeper.
+// TestParse_AcceptsValuesThatDisableAFeature: the special values that turn a feature off in ZooKeeper are accepted.
 func TestParse_AcceptsValuesThatDisableAFeature(t *testing.T) {
 	for _, line := range []string{"admin.idleTimeout=0", "fsync.warningthresholdms=-1", "log.dir="} {
 		if _, _, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\n"+line+"\n"), "zoo.cfg"); err != nil {
@@ -62,8 +62,9 @@ func TestAdmin_WarnsIfCommandURLHidesARoute(t *testing.T) {
 	}
 }
 
-// TestAdmin_HostNamesDoNotExposeThePort: the names of a proxy do not open the admin server to other machines, as Apache's keys do.
-func TestAdmin_HostNamesDoNotExposeThePort(t *testing.T) {
+// TestAdmin_HostNamesKeyKeepsServerOnLoopback: unlike Apache's admin.* keys, admin.hostNames does not make the admin
+// server listen on all interfaces.
+func TestAdmin_HostNamesKeyKeepsServerOnLoopback(t *testing.T) {
 	cfg, _, err := Parse(strings.NewReader("dataDir=/d\nclientPort=2181\nadmin.hostNames=ZK.example.com, zk"), "zoo.cfg")
 	if err != nil || !slices.Equal(cfg.Admin.HostNames, []string{"zk.example.com", "zk"}) || cfg.Admin.Address != "127.0.0.1" {
 		t.Errorf("got %+v, %v; want both host names, and the address 127.0.0.1", cfg.Admin, err)

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 )
 
-// Audit contains the settings of the audit log, which says who changes what.
+// Audit contains the settings of the audit log, which records each change and the user who made it.
 type Audit struct {
 	Enabled bool
 	// Complete blocks the server, rather than drop events, while the audit log cannot be written.
@@ -16,8 +16,7 @@ type Audit struct {
 
 const auditName = "zookeeper_audit.log"
 
-// Path returns the path of the audit log. It is in the directory logs if the settings name no other
-// one.
+// Path returns the path of the audit log. The argument is the default directory, used if the settings name none.
 func (a Audit) Path(logs string) string {
 	name := cmp.Or(a.File, auditName)
 	if filepath.IsAbs(name) {
@@ -32,7 +31,8 @@ func auditFile(p *parser, e entry) {
 	}
 }
 
-// logDir may be empty, as in start scripts that say -Dzookeeper.log.dir=$DIR whether or not there is one.
+// logDir parses the key log.dir. It accepts an empty value, because start scripts pass -Dzookeeper.log.dir=$DIR even if
+// DIR is not set.
 func logDir(p *parser, e entry) {
 	if e.value != "" {
 		directory(&p.cfg.Secure.Audit.Dir)(p, e)

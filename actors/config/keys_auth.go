@@ -38,7 +38,7 @@ type Kerberos struct {
 // SASL reports whether SASL authentication is enabled.
 func (l *Login) SASL() bool { return l.Users != nil || l.Kerberos != nil }
 
-// Reasons why other keys have no effect.
+// Reasons shown in the warnings about ignored SASL and Kerberos keys.
 const (
 	quorumNotSASL = "servers authenticate each other with a quorum secret or certificates, not with SASL"
 	ownKerberos   = "Kerberos does not need Java's settings and commands"
@@ -55,7 +55,8 @@ func (c *Config) AuthSettings() *authn.Settings {
 		EnsembleSchemeEnabled: slices.Contains(c.Secure.Login.Schemes, "ensemble"), EnsembleNames: c.EnsembleAuthNames}
 }
 
-// accessControlKeys restrict access. A JVM flag with such a key prevents the start if its value cannot be evaluated.
+// accessControlKeys are the keys that require authentication. If a JVM flag sets one of them to a value that only a
+// shell could evaluate, the server refuses to start.
 var accessControlKeys = []string{mustSASLKey, enforceKey, requiredKey, "quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl"}
 
 // serverSection is the name of the section for servers in a JAAS file.
@@ -118,7 +119,7 @@ func superUser(p *parser, e entry) {
 	}
 }
 
-// providers has the schemes of Apache's provider classes.
+// providers maps Apache ZooKeeper's AuthenticationProvider classes to their ACL schemes.
 var providers = map[string]string{
 	"IPAuthenticationProvider": "ip", "DigestAuthenticationProvider": "digest", "EnsembleAuthenticationProvider": "ensemble",
 	"SASLAuthenticationProvider": "sasl", "X509AuthenticationProvider": "x509",
@@ -152,7 +153,8 @@ func (p *parser) checkAuth() {
 	p.checkQuorumSASL()
 }
 
-// checkQuorumSASL explains to users of Apache's quorum.auth keys how peers authenticate here.
+// checkQuorumSASL handles Apache's quorum.auth keys, which ask for SASL between servers. Troupe uses a quorum secret or
+// TLS instead, so it warns if one of these is configured, and refuses to start otherwise.
 func (p *parser) checkQuorumSASL() {
 	for _, name := range []string{"enableSasl", "learnerRequireSasl", "serverRequireSasl"} {
 		e, on := p.isOn("quorum.auth." + name)

@@ -87,7 +87,8 @@ func diskKeys(c *Config) []Key {
 	}
 }
 
-// sessionTimeout accepts -1, which means that tickTime decides, as with Apache ZooKeeper.
+// sessionTimeout returns a rule for a session timeout. As in Apache ZooKeeper, -1 selects the default, which derives
+// from tickTime.
 func sessionTimeout(field *time.Duration) rule {
 	return func(p *parser, e entry) {
 		if e.value == "-1" {
@@ -97,8 +98,8 @@ func sessionTimeout(field *time.Duration) rule {
 	}
 }
 
-// yesNo is a rule for keys that disable a protection, and that Apache ZooKeeper compares with one exact word. ZooKeeper
-// ignores other spellings; here they take effect, with a warning.
+// yesNo returns a rule for a boolean key that disables a protection, such as skipACL. Apache ZooKeeper recognizes only
+// one exact spelling, given as word. Troupe accepts the other spellings too, with a warning.
 func yesNo(field *bool, word string) rule {
 	return func(p *parser, e entry) {
 		v, ok := p.boolean(e)
@@ -146,7 +147,7 @@ func ensembleAuthName(p *parser, e entry) {
 	}
 }
 
-// snapRetainCount accepts no less than three, like Apache ZooKeeper.
+// snapRetainCount parses autopurge.snapRetainCount, and raises values below 3 to 3, as Apache ZooKeeper does.
 func snapRetainCount(p *parser, e entry) {
 	v, ok := p.number(e, math.MinInt32, math.MaxInt32, "a number of snapshots")
 	if ok && v < 3 {
@@ -170,8 +171,8 @@ func purgeInterval(p *parser, e entry) {
 	p.cfg.AutopurgePurgeInterval = max(every, 0)
 }
 
-// sessionPasswords lets sessions survive a rollback to Apache ZooKeeper, at a cost: with Apache's scheme, anybody who
-// knows a session id can compute its password.
+// sessionPasswords parses the key of that name. The value "zookeeper" lets sessions survive a rollback to Apache
+// ZooKeeper, at a cost: anybody who knows a session id can then compute its password.
 func sessionPasswords(p *parser, e entry) {
 	switch strings.ToLower(e.value) {
 	case "random":

@@ -13,7 +13,7 @@ const (
 	SHA3256 = "SHA3-256"
 )
 
-// digestNames has Java's names for the algorithms, in lower case.
+// digestNames maps Java's lower-cased names of hash algorithms to the values of Config.DigestAlg.
 var digestNames = map[string]string{
 	"sha1": SHA1, "sha-1": SHA1, "sha": SHA1,
 	"sha-256": SHA256, "sha256": SHA256,
@@ -29,8 +29,8 @@ func digestAlg(p *parser, e entry) {
 	p.cfg.DigestAlg = name
 }
 
-// checkSuperDigest warns of a value that can't be the digest of a password. The usual mistake is to
-// write the password itself.
+// checkSuperDigest warns if superDigest does not have the form user:base64(hash). The usual mistake is to write the
+// password itself.
 func (p *parser) checkSuperDigest() {
 	e, ok := p.entries["DigestAuthenticationProvider.superDigest"]
 	if !ok {

@@ -18,8 +18,8 @@ import (
 	"troupe/wire"
 )
 
-// Gather holds the peer discovery settings, by which servers without server.N lines find each other. Config.Servers and MyID then
-// come from the stored membership, and are empty until the server has joined an ensemble.
+// Gather holds the peer discovery settings, by which servers without server.N lines find each other. Config.Servers and
+// MyID then come from the stored membership, and are empty until the server has joined an ensemble.
 type Gather struct {
 	Names        []string // each is host:port, or an SRV name without a port
 	Size         int      // number of servers that bootstrap the ensemble; 0: this server only joins
@@ -27,8 +27,8 @@ type Gather struct {
 	DNS          string   // host:port of the DNS server; "" for the system's
 	ReplaceAfter time.Duration
 
-	lastID wire.ServerID // serverlist.Membership.LastID of the stored membership
-	held   bool          // serverlist.Membership.Paused of the stored membership
+	lastID wire.ServerID // highest server id that the stored membership has ever assigned
+	held   bool          // whether the stored membership has the autopilot paused
 }
 
 const (
@@ -75,7 +75,7 @@ func discoveryNames(p *parser, e entry) {
 	p.cfg.Gather.Names = list
 }
 
-// endpoint returns a rule for a host with or without a port.
+// endpoint returns a rule that parses host[:port] into field. The second argument is the default port.
 func endpoint(field *string, usual int) rule {
 	return func(p *parser, e entry) {
 		address, err := hostAndPort(e.value, usual)
@@ -87,7 +87,7 @@ func endpoint(field *string, usual int) rule {
 	}
 }
 
-// hostAndPort parses a host with or without a port, and returns both.
+// hostAndPort parses host[:port] and returns host:port. The second argument is the default port.
 func hostAndPort(s string, usual int) (string, error) {
 	fields, err := serverlist.SplitHostFields(s)
 	if err != nil {
@@ -105,7 +105,8 @@ func hostAndPort(s string, usual int) (string, error) {
 	return net.JoinHostPort(fields[0], strconv.Itoa(port)), nil
 }
 
-// checkDiscovery checks these keys against the others, and sets what they imply.
+// checkDiscovery refuses keys that conflict with peer discovery (ensemble.servers), and applies the settings that
+// discovery implies, such as reconfigEnabled.
 func (p *parser) checkDiscovery() {
 	c := &p.cfg
 	if !p.resolve(needDiscovery) || p.rejected[discoveryKey] {
@@ -159,12 +160,13 @@ func (g Gather) bind() string {
 	return ":" + g.Port()
 }
 
-// UsesSRV reports whether any of the names has SRV records.
+// UsesSRV reports whether any of the discovery names is looked up as a DNS SRV record.
 func (g Gather) UsesSRV() bool {
 	return slices.ContainsFunc(g.Names, func(name string) bool { return !strings.Contains(name, ":") })
 }
 
-// PortMayDiffer reports whether Port is only a guess: servers may have different ports, and this one has to find out which is its own.
+// PortMayDiffer reports whether this server's quorum port may differ from Port. That is the case if it has no
+// advertised address, and the discovery names do not all have the same port.
 func (g Gather) PortMayDiffer() bool {
 	return g.Own == "" && slices.ContainsFunc(g.Names, func(name string) bool { return !strings.HasSuffix(name, ":"+g.Port()) })
 }

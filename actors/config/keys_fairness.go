@@ -29,7 +29,8 @@ func fairnessKeys(c *Config) []Key {
 	}
 }
 
-// clientRule returns a rule for keys that end in the name of a client.
+// clientRule returns a rule for per-client keys, such as fairness.weight.alice. It stores the numeric value in rules,
+// under the client name that follows the prefix.
 func clientRule(rules *fair.Rules, prefix string, least, most int, what string) rule {
 	return func(p *parser, e entry) {
 		if strings.Contains(e.value, "=") {
@@ -50,8 +51,8 @@ func clientRule(rules *fair.Rules, prefix string, least, most int, what string) 
 	}
 }
 
-// canonicalClient returns a client's name as fair.Rules want it. It reports false for an empty name, and for one that
-// looks like a mistyped address, which would silently match nobody.
+// canonicalClient normalizes a user name, IP address or CIDR range for use as a key of fair.Rules. It returns false for
+// an empty name, and for one that looks like a mistyped address, which would silently match nobody.
 func canonicalClient(name string) (string, bool) {
 	name = strings.TrimPrefix(name, "ip:")
 	if addr, err := netip.ParseAddr(name); err == nil {

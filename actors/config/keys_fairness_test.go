@@ -8,7 +8,7 @@ import (
 	"troupe/cluster/fair"
 )
 
-func TestFairness_KeysNameUsersAddressesAndRanges(t *testing.T) {
+func TestFairness_KeysAcceptUserIPAddressOrCIDR(t *testing.T) {
 	c, warnings, err := parseString(enough + `fairness.weight.alice=4
 fairness.weight.CN\=billing,O\=Acme=2
 fairness.limit.10.1.2.3/8=500
@@ -21,7 +21,7 @@ fairness.limit.*=9000
 	}
 }
 
-func TestFairness_MistakesAreRefusedWithTheCause(t *testing.T) {
+func TestFairness_InvalidKeysAreRefusedWithReason(t *testing.T) {
 	for line, want := range map[string]string{
 		"fairness.weight.alice=0":       "from 1 to 1000",
 		"fairness.limit.alice=-1":       "operations per second",

@@ -31,7 +31,8 @@ func defaultWords() map[string]bool {
 	return set
 }
 
-// alwaysAnswered is the word that zkServer.sh status and health checks use.
+// alwaysAnswered is the four-letter word that is enabled regardless of the whitelist, because zkServer.sh status and
+// health checks use it.
 const alwaysAnswered = "srvr"
 
 func fourLetterWords(p *parser, e entry) {
@@ -57,7 +58,7 @@ func fourLetterWords(p *parser, e entry) {
 	p.cfg.FourLetterWords = set
 }
 
-// checkWords allows the word isro if clients may ask for a read-only server, as Apache ZooKeeper does.
+// checkWords enables the four-letter word isro if read-only mode is enabled, as Apache ZooKeeper does.
 func (p *parser) checkWords() {
 	if p.cfg.ReadOnlyMode {
 		p.cfg.FourLetterWords["isro"] = true

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Why a key has no effect.
+// Reasons shown in the warnings about ignored keys.
 const (
 	noProxy      = "the admin server identifies clients by their connection's address, never by a header"
 	noThrottle   = "connections and requests are bounded by maxClientCnxns, maxCnxns and globalOutstandingLimit"
@@ -20,8 +20,8 @@ const (
 	readByNobody = "no ZooKeeper server reads it"
 )
 
-// ignored returns a key without effect. The harmless values, in lower case, match Troupe's behaviour and cause no
-// warning; the first is the default.
+// ignored returns a Key that has no effect, and causes a warning with the given reason. The optional lower-case values
+// match Troupe's behaviour and cause no warning; the first of them is the default.
 func ignored(name, reason string, harmless ...string) Key {
 	k := Key{Name: name, KeySupport: Ignored, Description: reason}
 	if len(harmless) > 0 {
@@ -35,7 +35,7 @@ func ignored(name, reason string, harmless ...string) Key {
 	return k
 }
 
-// ignoredNames has the keys that have no effect with any value.
+// ignoredNames lists the keys that are ignored whatever their value, grouped by the reason shown in the warning.
 var ignoredNames = []struct {
 	reason string
 	names  []string
@@ -120,7 +120,7 @@ func refusedKeys() []Key {
 	}
 }
 
-// refused returns a key that is refused with every value.
+// refused returns a Key that prevents the server from starting, whatever its value.
 func refused(name, what, consequence string) Key {
 	reason := fmt.Sprintf("needs %s, which Troupe does not support: %s", what, consequence)
 	return Key{Name: name, KeySupport: Refused, Description: reason, rule: func(p *parser, e entry) {
@@ -128,7 +128,7 @@ func refused(name, what, consequence string) Key {
 	}}
 }
 
-// unless returns a refused key with one allowed value.
+// unless returns a copy of a refused key that accepts one value, which also becomes its default.
 func (k Key) unless(harmless string) Key {
 	r := k.rule
 	k.Default = harmless

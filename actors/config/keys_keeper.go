@@ -13,12 +13,13 @@ import (
 type Keeper struct {
 	Hidden wire.Features // features that are not announced
 	Zone   string        // the availability zone; "" if it is not known
-	// ReconfigNeedsACL applies the ACL of /zookeeper/config to reconfig requests in Keeper's form, too. Keeper lets every client make them.
+	// ReconfigNeedsACL enforces the ACL of /zookeeper/config for Keeper-style reconfig requests, too. ClickHouse Keeper
+	// itself accepts them from any client.
 	ReconfigNeedsACL bool
 
 	keeper.Settings // zero with a zoo.cfg
 
-	names map[string]string // Keeper's keys, by the zoo.cfg keys that they are translated to
+	names map[string]string // maps each zoo.cfg key to the Keeper key that it was translated from
 }
 
 func keeperKeys(c *Config) []Key {

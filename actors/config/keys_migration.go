@@ -9,7 +9,7 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// followKeys returns the keys that make this server follow an ensemble of Apache ZooKeeper.
+// followKeys returns the keys for live migration from a running Apache ZooKeeper ensemble.
 func followKeys(c *Config) []Key {
 	return []Key{
 		supported("follow", "", "the quorum addresses of a running Apache ZooKeeper ensemble, as old1:2888,old2:2888,old3:2888: "+

@@ -8,7 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// TestParse_FollowKeyTakesQuorumAddresses: the value lists addresses with their quorum ports; blanks between them do not matter.
+// TestParse_FollowKeyTakesQuorumAddresses: the value lists addresses with their quorum ports; blanks between them do
+// not matter.
 func TestParse_FollowKeyTakesQuorumAddresses(t *testing.T) {
 	const rest = "tickTime=2000\ndataDir=/data\nclientPort=2181\nfollow="
 	for value, want := range map[string]string{

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxTicks is small enough that this many ticks of maximum length fit in a time.Duration.
+// maxTicks is the upper bound of initLimit and syncLimit. It keeps limit × tickTime from overflowing a time.Duration.
 const maxTicks = 1<<16 - 1
 
 // quorumKeys returns the keys about the links between servers.

@@ -27,7 +27,7 @@ func (c Config) ReconfigRules() serverlist.Rules {
 		AcceptKeeperFormat: c.Keeper.File, KeeperSkipsACL: c.Keeper.File && !c.Keeper.ReconfigNeedsACL}
 }
 
-// acceptsJoiners reports whether a single listed server can be joined by others at run time.
+// acceptsJoiners reports whether this is a one-server ensemble to which reconfig can add servers.
 func (c Config) acceptsJoiners() bool { return c.Reconfig && c.NeverAlone && len(c.Servers) == 1 }
 
 // serverKeys returns the keys that define the servers.
@@ -64,7 +64,7 @@ func electionAlg(p *parser, e entry) {
 	}
 }
 
-// server is the rule for server.N.
+// server parses a server.N line, and adds the server to the membership.
 func (p *parser) server(e entry) {
 	id, err := serverlist.ParseID(strings.TrimPrefix(e.name, "server."))
 	var s serverlist.Server
@@ -96,7 +96,8 @@ func groupKeys(c *Config) []Key {
 	}
 }
 
-// checkGroups requires that all voters are in a group, if there are groups, and that they can make a quorum.
+// checkGroups validates hierarchical quorums, if groups are configured: every voter must be in a group, and a quorum
+// must be possible.
 func (p *parser) checkGroups() {
 	var first entry
 	for name, e := range p.entries {

@@ -27,7 +27,7 @@ func sessionKeys(c *Config) []Key {
 
 const linearizableKey = "linearizableReads"
 
-// checkLinearizableReads refuses read-only mode beside linearizable reads.
+// checkLinearizableReads refuses a configuration that enables both linearizable reads and read-only mode.
 func (p *parser) checkLinearizableReads() {
 	if p.cfg.LinearizableReads && p.cfg.ReadOnlyMode {
 		p.bad(p.entries[linearizableKey], "readonlymode.enabled serves reads without a quorum, and these may be stale: disable one of the two")

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestKeys_DocumentedDefaultsMatchParser: the defaults in the table are those of the parser, and the texts fit into the manual's table.
+// TestKeys_DocumentedDefaultsMatchParser: the defaults in the table are those of the parser, and the texts fit into the
+// manual's table.
 func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 	base, _, err := parseString(enough)
 	if err != nil {
@@ -40,8 +41,8 @@ func TestKeys_DocumentedDefaultsMatchParser(t *testing.T) {
 	}
 }
 
-// TestKeys_RefusedAndIgnoredKeysAreReported gives each key a value that is not its default: refused keys are refused, and ignored keys
-// cause a warning.
+// TestKeys_RefusedAndIgnoredKeysAreReported gives each key a value that is not its default: refused keys are refused,
+// and ignored keys cause a warning.
 func TestKeys_RefusedAndIgnoredKeysAreReported(t *testing.T) {
 	asking := map[string]string{"false": "true", "true": "false", "need": "want", "yes": "no", "0": "2281", "-1": "1", "3": "1",
 		"autopurge.purgeInterval": "0", "db.autocreate": "x"}

@@ -28,7 +28,8 @@ type tlsParts struct {
 	byAltName       bool // ssl.x509.clientCertIdType=SAN
 }
 
-// storeKeys returns the keys about a key store and a trust store.
+// storeKeys returns the keyStore.* and trustStore.* keys for one kind of connection. The second argument names the
+// remote side, such as "clients", in the keys' descriptions.
 func storeKeys(in *storePair, whom string) []Key {
 	key, trust := &in.key, &in.trust
 	return []Key{
@@ -76,7 +77,7 @@ func storeType(p *parser, e entry) {
 	}
 }
 
-// revocationKeys returns the keys about revoked certificates.
+// revocationKeys returns the keys that enable certificate revocation checks (CRL and OCSP).
 func revocationKeys(in *storePair, whom string) []Key {
 	return []Key{
 		supported("crl", "false", "whether the certificates of "+whom+" are checked against the revocation lists (CRLs) that they name; a certificate that names no CRL is rejected",
@@ -87,8 +88,8 @@ func revocationKeys(in *storePair, whom string) []Key {
 	}
 }
 
-// checkStore reports a store that cannot be opened, and its expiring certificates. own means that it is a key store. It
-// does nothing unless files may be read.
+// checkStore opens a key store (if own is true) or a trust store, and reports errors and expiring certificates. It does
+// nothing if the parser may not read files.
 func (p *parser) checkStore(key string, s tlsstore.Store, own bool) {
 	e, ok := p.entries[key]
 	if !ok || p.rejected[key] || !p.onDisk {

@@ -23,8 +23,8 @@ func (p *parser) speaksHTTPS() bool {
 	return p.cfg.Admin.Enabled && (p.tls.https.only || p.tls.https.unified && certified)
 }
 
-// checkHTTPS applies the HTTPS keys. It refuses admin.needClientAuth=true without HTTPS, since that would admit
-// everybody.
+// checkHTTPS applies the admin server's HTTPS keys. It refuses admin.needClientAuth=true without HTTPS, since no client
+// certificate would then be checked.
 func (p *parser) checkHTTPS() {
 	h := p.tls.https
 	e, said := p.entries["admin.needClientAuth"]

@@ -87,7 +87,7 @@ func (p *parser) javaPattern(e entry) *regexp.Regexp {
 // refuses what it does not support, such as (?=...) and back references.
 var otherInJava = regexp.MustCompile(`^(?:\\[0v]|\(\?[a-z]*U|&&)`)
 
-// javaPattern compiles a regular expression of Java's. It refuses those that mean something else in Go.
+// javaPattern compiles a regular expression written for Java. It refuses syntax that has a different meaning in Go.
 func javaPattern(text string) (*regexp.Regexp, error) {
 	inClass := false
 	for i := 0; i < len(text); i++ {

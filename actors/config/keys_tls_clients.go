@@ -76,7 +76,7 @@ func secureKeys(t *tlsParts) []Key {
 	)
 }
 
-// handshakes is the default for Secure.Handshakes.
+// handshakes is the default limit on concurrent TLS handshakes.
 const handshakes = 1000
 
 func secureDefaults() Secure {
@@ -104,8 +104,8 @@ func clientAuth(p *parser, e entry) {
 	p.warnOfSpelling(e)
 }
 
-// versions has Java's names for the versions of TLS. Those before 1.2 are insecure, and Java does not
-// use them either.
+// versions maps Java's lower-cased TLS protocol names to Go's constants. Versions before 1.2 map to 0: they are
+// insecure, and Java disables them too.
 var versions = map[string]uint16{"tlsv1.2": tls.VersionTLS12, "tlsv1.3": tls.VersionTLS13,
 	"tlsv1": 0, "tlsv1.1": 0, "sslv3": 0, "sslv2hello": 0}
 
@@ -216,7 +216,8 @@ func (p *parser) checkSecurePort(port entry, hasPort bool) {
 	}
 }
 
-// checkClientStores requires a key, and a trust store if clients have to send certificates.
+// checkClientStores validates the client port's key store and trust store. The key store is always required, and the
+// trust store if clients must present certificates.
 func (p *parser) checkClientStores() {
 	const keyStore, trustStore = clientPrefix + "keyStore.location", clientPrefix + "trustStore.location"
 	s := &p.tls.secure
@@ -229,7 +230,7 @@ func (p *parser) checkClientStores() {
 			p.missing(trustStore, "not set, so no client certificate could be verified; it must name a file with the certificates "+
 				"of the CAs that sign for clients, unless ssl.clientAuth=none")
 		case tls.VerifyClientCertIfGiven:
-			s.ClientAuth = tls.NoClientCert // no certificate could be trusted
+			s.ClientAuth = tls.NoClientCert // without a trust store, no client certificate could be verified
 		}
 	}
 	p.checkStore(keyStore, s.KeyStore, true)

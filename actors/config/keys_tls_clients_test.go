@@ -10,7 +10,7 @@ import (
 	"troupe/actors/security/revocation"
 )
 
-// TestSecure_ValidatesClientTLSKeys has settings for clients with TLS, and the warnings and refusals that they cause.
+// TestSecure_ValidatesClientTLSKeys checks the warnings and errors that various client TLS settings cause.
 func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 	const port = "secureClientPort=2281\n"
 	const stores = "ssl.keyStore.location=/k.pem\nssl.trustStore.location=/t.pem\n"
@@ -67,7 +67,8 @@ func TestSecure_ValidatesClientTLSKeys(t *testing.T) {
 	}
 }
 
-// TestSecure_TLSPortSufficesWithoutClientPort: a server without clientPort needs a port for TLS, which may be in its server line.
+// TestSecure_TLSPortSufficesWithoutClientPort: a server without clientPort needs a port for TLS, which may be in its
+// server line.
 func TestSecure_TLSPortSufficesWithoutClientPort(t *testing.T) {
 	const stores = "dataDir=/data\nssl.keyStore.location=/k.pem\nssl.trustStore.location=/t.pem\n"
 	for _, line := range []string{"secureClientPort=2281", "server.1=a:1:2;;2281", "server.1=a:1:2;;0.0.0.0:2281\nsecureClientPort=2281"} {

@@ -2,8 +2,8 @@ package config
 
 const quorumPrefix = "ssl.quorum."
 
-// quorumTLSKeys returns the keys about certificates between servers. They count only with
-// sslQuorum=true.
+// quorumTLSKeys returns the ssl.quorum.* keys for TLS between servers. They take effect only with sslQuorum=true, or if
+// the admin server uses HTTPS.
 func quorumTLSKeys(t *tlsParts) []Key {
 	list := append(storeKeys(&t.quorum, "servers"), revocationKeys(&t.quorum, "servers")...)
 	list = append(list,

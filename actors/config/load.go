@@ -15,11 +15,10 @@ import (
 	"troupe/cluster/quorum"
 )
 
-// Load reads the zoo.cfg at path, the file myid in its dataDir, the files that it names, and from the
-// environment the JVM's flags and an ensemble's secret. The file may also be a configuration of
-// ClickHouse Keeper. If path is "", it returns the defaults. The
-// paths in the result are absolute; like Apache ZooKeeper, it takes relative ones from the working
-// directory. Its errors are like those of Parse.
+// Load reads and validates the zoo.cfg or ClickHouse Keeper configuration at path. It also reads the myid file, the
+// files that the configuration names, and the JVM flags and quorum secret in the environment. If path is "", it returns
+// the defaults. Paths in the result are absolute; as in Apache ZooKeeper, relative ones are resolved against the
+// working directory. Errors are reported as by Parse.
 func Load(path string) (Config, []Warning, error) {
 	p, err := open(path)
 	if err != nil {
@@ -94,7 +93,7 @@ clientPort=2181
 clientPortAddress=127.0.0.1
 `
 
-// open reads the zoo.cfg at path and everything that belongs to it, except secrets.
+// open parses the zoo.cfg at path, with its JVM flags, dynamic configuration and myid. It does not read secrets.
 func open(path string) (*parser, error) { return openWith(path, nil) }
 
 // openWith is like open. If dynamic is not nil, it replaces the content of the dynamicConfigFile.
@@ -155,7 +154,7 @@ func (p *parser) readDynamic(text *properties.Text) {
 	p.read(*text, e.value, p.dynamicRule)
 }
 
-// dynamicRule returns the rule for a key of a dynamic configuration file.
+// dynamicRule returns the parsing rule for a key in the dynamicConfigFile, which may contain only membership lines.
 func (p *parser) dynamicRule(name string) rule {
 	switch {
 	case isMembership(name):
@@ -222,7 +221,7 @@ func (p *parser) badMyID(value *string, reason string) {
 	p.problems = append(p.problems, problem)
 }
 
-// ReadProperties reads a properties file other than a zoo.cfg, by the same rules.
+// ReadProperties reads a Java properties file, with the same size limit and encoding detection as for a zoo.cfg.
 func ReadProperties(path string) ([]properties.Property, error) {
 	t, err := readFile(path)
 	return properties.Parse(t), err

@@ -47,11 +47,11 @@ func readBounded(r io.Reader, file string) (properties.Text, error) {
 	return t.Normalized(), nil
 }
 
-// parser collects the settings of one file, with its myid and its dynamic file.
+// parser holds the state of parsing one zoo.cfg, together with its myid file and dynamic configuration file.
 type parser struct {
 	file         string
 	cfg          Config
-	keys         keyIndex         // their rules set fields of cfg and tls
+	keys         keyIndex         // the known keys; their rules store values in cfg and tls
 	entries      map[string]entry // the effective line of each key, by its canonical name
 	members      map[wire.ServerID]entry
 	onDisk       bool   // files and the environment may be read
@@ -89,11 +89,11 @@ type entry struct {
 	name       string // name of the key in the tables
 	flag       bool   // the entry comes from a JVM flag
 
-	lossy, badEscape bool // as in a properties.Property
+	lossy, badEscape bool // HasSuspectEscape and HasBadEscape of the properties.Property
 	odd              properties.EncodingIssue
 }
 
-// noun returns the word for e in messages.
+// noun returns "flag" or "line", depending on where the entry comes from, for use in messages.
 func (e entry) noun() string {
 	if e.flag {
 		return "flag"
@@ -101,11 +101,11 @@ func (e entry) noun() string {
 	return "line"
 }
 
-// rule applies the value of a key.
+// rule parses the value of one configuration key and stores it, or reports a problem to the parser.
 type rule func(p *parser, e entry)
 
-// read applies every line of a file by the rule that find returns for its key. If a key has several
-// lines, the last one counts.
+// read parses a properties file, and applies each line with the rule that the callback returns for its key. If a key is
+// repeated, its last line wins.
 func (p *parser) read(t properties.Text, file string, find func(name string) rule) {
 	lines, last := properties.Parse(t), map[string]int{}
 	for i, l := range lines {
@@ -121,7 +121,7 @@ func (p *parser) read(t properties.Text, file string, find func(name string) rul
 	}
 }
 
-// take applies e by the rule for its key.
+// take records a configuration entry and parses it with the rule r, unless it has an invalid escape or encoding.
 func (p *parser) take(e entry, r rule) {
 	p.entries[e.name] = e
 	switch {
@@ -155,7 +155,7 @@ func (p *parser) ruleFor(name string) rule {
 	return unknown
 }
 
-// unknown warns of a key that is not in the tables.
+// unknown is the rule for unrecognized keys. It warns, and suggests a similar key if there is one.
 func unknown(p *parser, e entry) {
 	if name := p.keys.suggest(e.name); name != "" {
 		p.warn(e, "unknown key, ignored; did you mean "+name+"?")
@@ -164,7 +164,7 @@ func unknown(p *parser, e entry) {
 	p.warn(e, "unknown key, ignored")
 }
 
-// finish does the checks that concern several keys.
+// finish runs the validation that involves several keys, and returns the Config, or the problems as an error.
 func (p *parser) finish() (Config, []Warning, error) {
 	p.checkWords()
 	p.checkAuth()
@@ -185,7 +185,7 @@ func (p *parser) warn(e entry, reason string) {
 	p.warnings = append(p.warnings, Warning{File: e.file, Line: e.line, Key: e.key, Reason: reason})
 }
 
-// bad reports a value that is not allowed, and shows it.
+// bad records a configuration error whose message includes the invalid value.
 func (p *parser) bad(e entry, reason string) {
 	if strings.ContainsAny(e.value, "\"'") {
 		reason += " (quotation marks are taken literally)"
@@ -195,13 +195,13 @@ func (p *parser) bad(e entry, reason string) {
 		Problem{File: e.file, Line: e.line, Key: e.key, Value: properties.Printable(e.value), Reason: reason})
 }
 
-// refuse reports a key that is not allowed with any value, or whose value may be secret.
+// refuse records a configuration error whose message omits the value, because it is irrelevant or may be secret.
 func (p *parser) refuse(e entry, reason string) {
 	p.rejected[e.name] = true
 	p.problems = append(p.problems, Problem{File: e.file, Line: e.line, Key: e.key, Reason: reason})
 }
 
-// missing reports that a key is missing.
+// missing records a configuration error for a required key that is not set.
 func (p *parser) missing(key, reason string) {
 	p.problems = append(p.problems, Problem{File: p.file, Key: key, Reason: reason})
 }

@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
-// describe lists the fields of c that differ from those of from, one a line.
+// describe lists the fields in which the first Config differs from the second, one per line.
 func describe(c, from Config) string {
 	var b strings.Builder
 	v, w := reflect.ValueOf(c), reflect.ValueOf(from)
@@ -111,7 +111,7 @@ func parseString(text string) (Config, []Warning, error) {
 	return Parse(strings.NewReader(text), "zoo.cfg")
 }
 
-// TestParse_EachKeySetsItsField sets one key in a file that is complete without it.
+// TestParse_EachKeySetsItsField adds one key at a time to a valid file, and checks which Config field changes.
 func TestParse_EachKeySetsItsField(t *testing.T) {
 	base, _, err := parseString(enough)
 	if err != nil {
@@ -201,9 +201,9 @@ func TestParse_EachKeySetsItsField(t *testing.T) {
 	}
 }
 
-// TestParse_RefusesUnenforceableRestrictions: each of these lines restricts access, so startup fails if it cannot be
-// enforced.
-func TestParse_RefusesUnenforceableRestrictions(t *testing.T) {
+// TestParse_RefusesAccessControlKeysThatCannotBeEnforced: each of these lines restricts access, so startup fails if it
+// cannot be enforced.
+func TestParse_RefusesAccessControlKeysThatCannotBeEnforced(t *testing.T) {
 	for _, line := range []string{
 		"secureClientPort=2281", "secureClientPortAddress=127.0.0.1", "client.portUnification=true",
 		secured + "ssl.context.supplier.class=x", secured + "ssl.authProvider=x",
@@ -270,7 +270,8 @@ func TestDefault_MatchesSampleConfig(t *testing.T) {
 	}
 }
 
-// TestConfCommand_StandaloneOutputMatchesZooKeeper has the answer of Apache ZooKeeper 3.8.0 to conf, with other directories.
+// TestConfCommand_StandaloneOutputMatchesZooKeeper compares the output of conf with that of Apache ZooKeeper 3.8.0,
+// apart from the directories.
 func TestConfCommand_StandaloneOutputMatchesZooKeeper(t *testing.T) {
 	c, _, err := parseString("tickTime=2000\ndataDir=/srv/data\ndataLogDir=/srv/log\nclientPort=38141\n" +
 		"clientPortListenBacklog=77\nserver.5=localhost:2888:3888\nminSessionTimeout=5000\n")

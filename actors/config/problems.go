@@ -37,8 +37,7 @@ func (p Problem) String() string {
 	return place(p.File, p.Line) + ": " + key + ": " + p.Reason
 }
 
-// Problems is the error of Parse and Load for a file that they could read but refuse. It lists
-// everything that is wrong.
+// Problems is the error that Parse and Load return for a readable but invalid configuration. It lists all errors found.
 type Problems []Problem
 
 func (p Problems) Error() string {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestLoad_WarnsOfWorldReadableSecret: there is a warning if all users of the machine can read the file with the secret.
+// TestLoad_WarnsOfWorldReadableSecret: there is a warning if all users of the machine can read the file with the
+// secret.
 func TestLoad_WarnsOfWorldReadableSecret(t *testing.T) {
 	const warning = "the secret is world-readable: run chmod o= @/"
 	for _, c := range []struct {

@@ -42,7 +42,7 @@ var (
 	assignsSecret = regexp.MustCompile(`(?i)(pass|password|passwd|pwd|secret|token|key|digest)\s*=`)
 )
 
-// isSecretComment reports whether a comment mentions a secret, or is a line with one that was commented out.
+// isSecretComment reports whether a comment line mentions a secret, or is a commented-out setting that contains one.
 func isSecretComment(line string) bool {
 	key, value, assigns := strings.Cut(strings.TrimLeft(line, "#! \t\f"), "=")
 	key = strings.TrimSpace(key)
@@ -62,14 +62,14 @@ func mentions(text string, words ...string) bool {
 // minTokenLength is the length from which a mix of letters and digits counts as a token.
 const minTokenLength = 16
 
-// looksSecret reports whether a value has a part like a token or a hash, or a URL with a password.
+// looksSecret reports whether a value contains something that resembles a token, a hash, or a URL with a password.
 func looksSecret(value string) bool {
 	if _, rest, is := strings.Cut(value, "://"); is && strings.Contains(rest, "@") {
 		return true
 	}
 	for word := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(" \t,;:\"'", r) }) {
 		if len(word) < minTokenLength || word[0] == '/' || strings.Contains(word, ".") {
-			continue // a path, an address or a class
+			continue // probably a path, an address or a Java class name
 		}
 		if strings.ContainsAny(word, "0123456789") && strings.ContainsFunc(word, unicode.IsLetter) {
 			return true

@@ -22,8 +22,8 @@ const (
 	skipACLKey     = "skipACL"
 )
 
-// SharedSettings returns the settings that must be equal on all servers, so that every server admits the same clients. Anybody
-// who can connect to the quorum port can read them.
+// SharedSettings returns the settings that must be equal on all servers, so that every server admits the same clients.
+// Anybody who can connect to the quorum port can read them.
 func (c *Config) SharedSettings() []peermsg.Setting {
 	login, text := &c.Secure.Login, func(v any) string { return fmt.Sprint(v) }
 	return []peermsg.Setting{
@@ -81,7 +81,7 @@ func AdminURLOf(theirs []peermsg.Setting) string {
 	return ""
 }
 
-// altName describes which name identifies the owner of a certificate.
+// altName formats the rule for identifying clients by subject alternative name, so that servers can compare it.
 func altName(a *tlsserver.AltName) string {
 	if a == nil {
 		return ""
@@ -96,7 +96,7 @@ func yesOrNo(b bool) string {
 	return "no"
 }
 
-// logins returns the users of DIGEST-MD5, with their passwords.
+// logins formats the DIGEST-MD5 users and their passwords as one sorted string, as input for a fingerprint.
 func logins(l *Login) string {
 	var all []string
 	for user, password := range l.Users {
@@ -106,7 +106,8 @@ func logins(l *Login) string {
 	return strings.Join(all, " ")
 }
 
-// secretIDKey is the setting that identifies the key of the fingerprints. It differs while the quorum secret is rotated.
+// secretIDKey is the shared setting that identifies the quorum secret, with which fingerprints are keyed. If it differs
+// between two servers, as during a rotation, their fingerprints cannot be compared.
 const secretIDKey = "quorumSecret"
 
 func (c *Config) secretID() string {
@@ -116,11 +117,11 @@ func (c *Config) secretID() string {
 	return c.fingerprint(secretIDKey)
 }
 
-// secretKeys are the settings of which SharedSettings has only a fingerprint.
+// secretKeys are the shared settings that are secret, so that peers receive only a fingerprint of their values.
 var secretKeys = []string{superDigestKey, jaasKey}
 
-// fingerprint returns a value by which servers can compare a secret; "" if there is none. It is keyed by the quorum
-// secret. Without a quorum secret anybody may read it, so it is then a single byte of a slow hash.
+// fingerprint returns a hash by which servers compare a secret setting, or "" for an empty one. It is an HMAC keyed by
+// the quorum secret. Without a quorum secret anybody can read it, so it is then only one byte of a slow hash.
 func (c *Config) fingerprint(secret string) string {
 	if secret == "" {
 		return ""
@@ -138,8 +139,8 @@ func (c *Config) fingerprint(secret string) string {
 	return hex.EncodeToString(b)
 }
 
-// DiffSharedSettings describes the shared settings that differ on a peer, in the order of SharedSettings. Settings that only one of the
-// two releases sends are skipped.
+// DiffSharedSettings describes the shared settings that differ on a peer, in the order of SharedSettings. Settings that
+// only one of the two releases sends are skipped.
 func DiffSharedSettings(mine, theirs []peermsg.Setting) (all []string) {
 	id := func(settings []peermsg.Setting) int {
 		return slices.IndexFunc(settings, func(s peermsg.Setting) bool { return s.Key == secretIDKey })

@@ -32,7 +32,8 @@ func TestSharedSettings_RevealNoPassword(t *testing.T) {
 	}
 }
 
-// TestDiffShared_HidesSecretsAndSkipsUnknownKeys: values of secrets are not shown, and what another version does not send is no difference.
+// TestDiffShared_HidesSecretsAndSkipsUnknownKeys: the comparison with a peer's settings shows no secret values, and
+// skips settings that the peer's release does not send.
 func TestDiffShared_HidesSecretsAndSkipsUnknownKeys(t *testing.T) {
 	mine := []peermsg.Setting{{Key: skipACLKey, Value: "yes"}, {Key: superDigestKey, Value: "0a"}, {Key: "enforceQuota", Value: "true"}, {Key: "superUser", Value: ""}, {Key: "tickTime", Value: "2000"}}
 	for want, theirs := range map[string][]peermsg.Setting{

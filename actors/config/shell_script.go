@@ -15,7 +15,7 @@ import (
 // compute are unknown.
 type script struct {
 	vars map[string]string
-	// places records where each word of a value, or each variable, first occurred.
+	// places maps each variable name, and each word in a value, to the file and line where it first occurred.
 	places  map[string]position
 	skipped []jvmFlag // flags that only a shell could evaluate
 	file    string    // name of the script that is being read
@@ -23,7 +23,7 @@ type script struct {
 	lines   []string  // the lines of that source text
 }
 
-// position is the place of a word in a file.
+// position is a file name and line number, for messages.
 type position struct {
 	file string
 	line int // 0 for a source without lines
@@ -31,7 +31,7 @@ type position struct {
 
 func (p position) String() string { return place(p.file, p.line) }
 
-// jvmFlag is a word of Java's command line.
+// jvmFlag is one argument of the JVM's command line, with the file and line that it comes from.
 type jvmFlag struct {
 	position
 	word   string
@@ -41,7 +41,7 @@ type jvmFlag struct {
 // unknownPart replaces a part of a value that only a shell could compute.
 const unknownPart = "\x01"
 
-// restOfFile stands for the part of a file after a syntax error, where a shell stops, too.
+// restOfFile is the placeholder in warnings for everything after a syntax error, which a shell would not run either.
 const restOfFile = "the rest of the file"
 
 // newScript returns a script with the variables of the environment, and those that Apache ZooKeeper's
@@ -60,7 +60,7 @@ func newScript(dir string) *script {
 	return s
 }
 
-// assign sets a variable. at returns the place of a word.
+// assign sets a shell variable, and records where each word of its value occurs, which it gets from the callback.
 func (s *script) assign(name, value string, at func(word string) position) {
 	s.vars[name] = value
 	for _, word := range append(splitWords(value), name) {
@@ -70,7 +70,7 @@ func (s *script) assign(name, value string, at func(word string) position) {
 	}
 }
 
-// flags returns the words of a variable.
+// flags splits the value of the named shell variable into JVM flags.
 func (s *script) flags(name string) []jvmFlag {
 	var list []jvmFlag
 	for _, word := range splitWords(s.vars[name]) {
@@ -153,7 +153,7 @@ func (s *script) assignments(list []*syntax.Assign) {
 	}
 }
 
-// expand returns the value of a word. Output of commands is replaced by a unknownPart.
+// expand evaluates a shell word. It replaces each command substitution by the marker unknownPart.
 func (s *script) expand(word *syntax.Word) (string, error) {
 	if word == nil {
 		return "", nil
@@ -165,7 +165,7 @@ func (s *script) expand(word *syntax.Word) (string, error) {
 	}, word)
 }
 
-// locate returns the line of an assignment in which a word stands.
+// locate returns the position of a word within a shell assignment, which may span several lines.
 func (s *script) locate(word string, a *syntax.Assign) position {
 	first, last := int(a.Pos().Line()), int(a.End().Line())
 	name, _, _ := strings.Cut(strings.TrimRight(word, unknownPart), "=")
@@ -177,8 +177,8 @@ func (s *script) locate(word string, a *syntax.Assign) position {
 	return position{s.file, first}
 }
 
-// skip records the flags in a part of the script that only a shell could evaluate. If there are none, but the part
-// could set some, it records the part's first line.
+// skip records the -D flags in a shell construct that is not evaluated, so that they can be reported. If it has none,
+// but could set JVM flags, skip records its first line instead.
 func (s *script) skip(part syntax.Node) {
 	var flags []jvmFlag
 	matters := false
@@ -234,8 +234,7 @@ func (v variables) Each(each func(string, expand.Variable) bool) {
 	}
 }
 
-// splitWords splits at white space outside quotes, and removes the quotes. A quote without a second one
-// is an ordinary character.
+// splitWords splits s at white space outside quotes, and removes the quotes. An unmatched quote is kept as it is.
 func splitWords(s string) []string {
 	var words []string
 	var word strings.Builder

@@ -8,7 +8,7 @@ import (
 	"troupe/actors/properties"
 )
 
-// FuzzScript: no script makes the reader panic, and every flag gets a line of the script.
+// FuzzScript: no shell script makes the evaluator panic, and every JVM flag is attributed to a line of the script.
 func FuzzScript(f *testing.F) {
 	for _, s := range []string{
 		"export JVMFLAGS=\"-Da=1 \\\n -Db=$(x) ${C:-d}\" E='f'\n", "if a; then JVMFLAGS=-Da; fi\n. b\n", "JVMFLAGS+=$((1+2)){a,b}~\n",
@@ -32,7 +32,8 @@ func FuzzScript(f *testing.F) {
 	})
 }
 
-// TestScript_MemoryIsLinearInLength: the memory for a script that needs a shell does not grow with the square of its length.
+// TestScript_MemoryIsLinearInLength: the memory for a script that needs a shell does not grow with the square of its
+// length.
 func TestScript_MemoryIsLinearInLength(t *testing.T) {
 	text := "if a; then\n" + strings.Repeat("b -Dx=1\n", 5000) + "fi\n"
 	var before, after runtime.MemStats

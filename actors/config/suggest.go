@@ -39,8 +39,8 @@ func (x keyIndex) suggest(name string) string {
 	return nearest
 }
 
-// editDistance returns the number of insertions, deletions, substitutions and transpositions between two names, if that
-// is below most.
+// editDistance returns the number of insertions, deletions, substitutions and transpositions between two names. The
+// third argument is a cutoff, which is returned at once if the lengths differ by that much or more.
 func editDistance(one, other string, most int) int {
 	if max(len(one)-len(other), len(other)-len(one)) >= most {
 		return most

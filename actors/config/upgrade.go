@@ -19,7 +19,8 @@ func autoFinalize(p *parser, e entry) {
 	}
 }
 
-// HoldsClusterVersion reports whether a server with these shared settings holds the cluster version.
+// HoldsClusterVersion reports whether a peer's shared settings have upgrade.autoFinalize=false, which keeps the cluster
+// version from being raised automatically.
 func HoldsClusterVersion(theirs []peermsg.Setting) bool {
 	return slices.Contains(theirs, peermsg.Setting{Key: autoFinalizeKey, Value: "false"})
 }

@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-// check checks settings that depend on each other.
+// check validates the settings that depend on each other.
 func (p *parser) check() {
 	p.checkDirectories()
 	p.checkSessionTimeouts()
@@ -63,7 +63,7 @@ func (p *parser) self() (serverlist.Server, bool) {
 	return serverlist.Server{}, false
 }
 
-// checkClientPort takes the port from the server line if the file has no clientPort. If it has both,
+// checkClientPort takes the client port from this server's server.N line if clientPort is not set. If both are set,
 // they must agree.
 func (p *parser) checkClientPort() {
 	const agree = "make them equal or remove one"
@@ -95,7 +95,8 @@ func (p *parser) checkClientPort() {
 	}
 }
 
-// checkServers checks the server lines against each other.
+// checkServers validates the server.N lines: there must be a voter, no two servers may share a quorum address, and
+// several addresses per server need multiAddress.enabled.
 func (p *parser) checkServers() {
 	if len(p.cfg.Servers) > 0 && len(p.cfg.List().Voters()) == 0 {
 		p.bad(p.members[p.cfg.Servers[0].ID], "the ensemble has no voter: all servers are observers")
@@ -152,7 +153,8 @@ func (p *parser) wantMyID() string {
 	return "write this server's id, the N of its server.N line, into it, one of " + strings.Join(ids, ", ")
 }
 
-// checkPeerType lets the server line decide whether this server votes, as Apache ZooKeeper does.
+// checkPeerType warns if peerType contradicts this server's server.N line, which wins, as in Apache ZooKeeper. It
+// refuses a standalone observer.
 func (p *parser) checkPeerType() {
 	e, ok := p.entries["peerType"]
 	if !ok || p.rejected[e.name] || p.rejected[someServer] {

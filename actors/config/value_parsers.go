@@ -14,7 +14,8 @@ import (
 	"troupe/actors/properties"
 )
 
-// number returns a rule for a whole number from least to most. what describes it in messages.
+// number returns a rule that parses an integer within the given bounds into field. The last argument describes the
+// expected value in error messages.
 func number(field *int, least, most int, what string) rule {
 	return func(p *parser, e entry) {
 		if v, ok := p.number(e, least, most, what); ok {
@@ -23,7 +24,7 @@ func number(field *int, least, most int, what string) rule {
 	}
 }
 
-// unlimited returns a rule for a limit that 0 and negative numbers switch off.
+// unlimited returns a rule that parses a limit into field. Zero and negative values mean no limit, and are stored as 0.
 func unlimited(field *int, what string) rule {
 	return func(p *parser, e entry) {
 		if v, ok := p.number(e, math.MinInt32, math.MaxInt32, what+", 0 for no limit"); ok {
@@ -32,7 +33,7 @@ func unlimited(field *int, what string) rule {
 	}
 }
 
-// millis returns a rule for a time in milliseconds.
+// millis returns a rule that parses a number of milliseconds within the given bounds into field.
 func millis(field *time.Duration, least, most int, what string) rule {
 	return func(p *parser, e entry) {
 		if v, ok := p.number(e, least, most, what+" in milliseconds"); ok {
@@ -41,7 +42,7 @@ func millis(field *time.Duration, least, most int, what string) rule {
 	}
 }
 
-// boolean returns a rule for true and false, or yes and no.
+// boolean returns a rule that parses true, false, yes or no into field.
 func boolean(field *bool) rule {
 	return func(p *parser, e entry) {
 		if v, ok := p.boolean(e); ok {
@@ -70,7 +71,7 @@ func oneTimeOverride(field *bool, consequence string) rule {
 	}
 }
 
-// directory returns a rule for the path of a directory.
+// directory returns a rule that parses a directory path into field.
 func directory(field *string) rule {
 	return func(p *parser, e entry) {
 		if path, ok := p.path(e); ok {
@@ -109,7 +110,7 @@ func suspiciousPath(e entry) string {
 	return ""
 }
 
-// commentBehind matches something behind a path that looks like a comment.
+// commentBehind matches what looks like a trailing comment after a path.
 var commentBehind = regexp.MustCompile(`\s(#|//|;|!)`)
 
 // address parses the value of e as an address of this machine to listen on.
@@ -121,8 +122,8 @@ func (p *parser) address(e entry) (string, bool) {
 	return h, err == nil
 }
 
-// number parses the value of e like Java's Integer.decode, in decimal or as 0x. what describes it in
-// messages.
+// number parses the value of e as a decimal or 0x-prefixed integer within the given bounds, like Java's Integer.decode.
+// The last argument describes the expected value in error messages.
 func (p *parser) number(e entry, least, most int, what string) (int, bool) {
 	v, err := parseNumber(e.value)
 	if err == nil && v >= int64(least) && v <= int64(most) {
@@ -156,7 +157,7 @@ var units = []struct {
 	time.Duration
 }{{"ms", time.Millisecond}, {"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}, {"d", 24 * time.Hour}}
 
-// duration parses a number with a unit, or without one.
+// duration parses an integer with an optional suffix (ms, s, m, h or d). unit applies if there is no suffix.
 func duration(s string, unit time.Duration) (time.Duration, bool) {
 	digits := strings.ToLower(s)
 	for _, u := range units {

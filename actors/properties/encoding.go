@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Text is the content of a file. Lines end in \n, whatever the file was saved as.
+// Text is the decoded content of a file, with all line endings normalized to LF.
 type Text struct {
 	Content string
 	// encodingIssues has the lines that are not UTF-8, by line number from 1.
@@ -69,8 +69,8 @@ func Decode(data []byte) (Text, error) {
 	return t, nil
 }
 
-// utf16Order returns nil if data is not UTF-16. Without a byte order mark, UTF-16 is recognized by the
-// NULs beside ASCII characters. All files here contain many of these, and begin with one.
+// utf16Order returns the byte order of UTF-16 data, or nil for other data. Without a byte order mark, UTF-16 is
+// recognized by the NUL bytes of ASCII characters: configuration files begin with one such character, and have many.
 func utf16Order(data []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xff\xfe")):
@@ -121,14 +121,15 @@ func (t Text) Normalized() Text {
 	return t
 }
 
-// IsNormalized reports whether t has no look-alike or invisible characters.
+// IsNormalized reports whether t is clean text: validly encoded, and without control characters but tab and newline.
 func (t Text) IsNormalized() bool {
 	return len(t.encodingIssues) == 0 && !strings.ContainsFunc(t.Content, func(r rune) bool {
 		return r < ' ' && r != '\t' && r != '\n' || r == 0x7f || r == utf8.RuneError
 	})
 }
 
-// encodingIssue returns how the lines of p were decoded. Invalid characters in comments or white space do not count.
+// encodingIssue returns the worst encoding problem in the lines of a property, or 0. Invalid bytes outside its key and
+// value do not count.
 func (t Text) encodingIssue(p Property) EncodingIssue {
 	var worst EncodingIssue
 	for line := p.Line; line <= p.end && len(t.encodingIssues) > 0; line++ {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-const maxShown = 60 // characters of a value in a message
+const maxShown = 60 // maximum number of characters of a value that a message shows
 
 // Printable shortens and escapes a value for one line of a message.
 func Printable(value string) string {

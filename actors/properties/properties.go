@@ -90,7 +90,7 @@ func isComment(line string) bool { return line != "" && (line[0] == '#' || line[
 
 func trailingBackslashes(s string) int { return len(s) - len(strings.TrimRight(s, `\`)) }
 
-// splitProperty splits a logical line behind its key. Both parts keep their escapes.
+// splitProperty splits a logical line into key and value, without unescaping them.
 func splitProperty(line string) (key, value string) {
 	end := 0
 	for end < len(line) && !strings.ContainsRune(whitespace+"=:", rune(line[end])) {
@@ -106,7 +106,7 @@ func splitProperty(line string) (key, value string) {
 	return line[:end], value
 }
 
-// unescape replaces the escapes in s. lossy and bad have the same meaning as in Property.
+// unescape resolves the backslash escapes in s. The two flags are Property.HasSuspectEscape and Property.HasBadEscape.
 func unescape(s string) (out string, lossy, bad bool) {
 	if !strings.Contains(s, `\`) {
 		return s, false, false
@@ -139,7 +139,7 @@ func unescape(s string) (out string, lossy, bad bool) {
 	return string(utf16.Decode(units)), lossy, bad
 }
 
-// escaped returns the character for which a backslash and r stand.
+// escaped returns the character that the escape sequence of a backslash and r denotes.
 func escaped(r rune) rune {
 	switch r {
 	case 't':

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Redact returns a text without the values for which secret reports true, and without the comments for which
-// secretComment does.
+// Redact returns the text of a properties file with secrets replaced by "<hidden>". The first callback selects the
+// values to hide, and the second the comment lines.
 func Redact(t Text, secret func(key, value string) bool, secretComment func(string) bool) string {
 	lines := naturalLines(t.Content) // split as the parser does, so that line numbers agree
 	for i, line := range lines {

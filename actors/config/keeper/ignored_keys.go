@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// unreadRow explains why some of Keeper's keys have no effect.
+// unreadRow is a group of Keeper keys that Troupe does not translate, with the warning or error that they cause.
 type unreadRow struct {
 	severity Severity
 	why      string
@@ -50,8 +50,8 @@ var unreadKeys = []unreadRow{
 	{Warning, "it does not apply to Troupe", "*", ""},
 }
 
-// reportUnread reports a setting that the translation did not read. again means that an earlier sibling has the same
-// name.
+// reportUnread warns about, or refuses, a Keeper setting that the translation did not use. again is true if an earlier
+// sibling element has the same name.
 func (t *translator) reportUnread(s setting, again bool) {
 	path := genericPath(s.path)
 	row := unreadKeys[slices.IndexFunc(unreadKeys, func(r unreadRow) bool {

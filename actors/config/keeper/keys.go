@@ -72,7 +72,8 @@ func (t *translator) servers() {
 	}
 }
 
-// raftServers returns the servers in raft_configuration. Keeper takes every element whose name begins with "server" for one.
+// raftServers returns the server elements of raft_configuration. As in Keeper, these are all elements whose names begin
+// with "server".
 func raftServers(raft *keeperfile.Element) []*keeperfile.Element {
 	if raft == nil {
 		return nil
@@ -80,7 +81,7 @@ func raftServers(raft *keeperfile.Element) []*keeperfile.Element {
 	return slices.DeleteFunc(slices.Clone(raft.Children), func(e *keeperfile.Element) bool { return !strings.HasPrefix(e.Name, "server") })
 }
 
-// raftServer translates one server, whose id must not be among earlier ones.
+// raftServer translates a server of raft_configuration into a server.N key. earlier has the ids already in use.
 func (t *translator) raftServer(s setting, earlier []int) (id int, host string, ok bool) {
 	if !s.exists() {
 		return -1, "", false
@@ -185,7 +186,7 @@ func (t *translator) tuning() {
 // quantity matches a number with a suffix, as coordination_settings allows it: 100K is 100,000 and 1Mi is 1,048,576.
 var quantity = regexp.MustCompile(`^(\d{1,9})([kKMG])(i?)$`)
 
-// copyQuantity is like copy, for a number that may have a suffix.
+// copyQuantity sets the zoo.cfg key to the value of a numeric Keeper setting, expanding a suffix such as K or Mi.
 func (t *translator) copyQuantity(name string, s setting) {
 	m := quantity.FindStringSubmatch(s.or(""))
 	if m == nil {
@@ -199,7 +200,7 @@ func (t *translator) copyQuantity(name string, s setting) {
 	t.put(name, strconv.FormatInt(n, 10), s)
 }
 
-// access translates the keys that decide who may read znodes and files.
+// access translates the Keeper settings for access control: cleanup_old_and_ignore_new_acl and umask.
 func (t *translator) access() {
 	if s := t.get(keeperServer + "cleanup_old_and_ignore_new_acl"); t.on(s, false) {
 		t.put("skipACL", "yes", s)
@@ -213,8 +214,8 @@ func (t *translator) access() {
 	}
 }
 
-// features hides the feature flags that the file disables. All others are announced, even those that Keeper disables by
-// default.
+// features translates feature_flags. Only features that the file disables are hidden from clients; all others are
+// announced, even those that Keeper disables by default.
 func (t *translator) features() {
 	flags := t.get(keeperServer + "feature_flags")
 	if !flags.exists() {

@@ -10,7 +10,7 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// ports translates where clients, operators and Prometheus are served.
+// ports translates the listen addresses and ports for clients, the admin server and Prometheus.
 func (t *translator) ports() {
 	hosts, first := t.listenHosts()
 	t.Settings.ListenHosts = map[string][]string{HTTPSPort: hosts}
@@ -38,8 +38,8 @@ func (t *translator) ports() {
 	t.copy("maxCnxns", t.get("max_connections"))
 }
 
-// listenHosts returns all listen_host values, and the element of the first in rank order, which is the address that the
-// machine is most likely to have.
+// listenHosts returns all listen_host values, sorted by host.rank, and the XML element of the first one. That is the
+// address that this machine is most likely able to bind.
 func (t *translator) listenHosts() (hosts []string, first setting) {
 	all := t.hosts("listen_host")
 	t.Settings.ListenTry = t.on(t.get("listen_try"), false) || len(all) == 0
@@ -53,13 +53,13 @@ func (t *translator) listenHosts() (hosts []string, first setting) {
 	return hosts, all[0].setting
 }
 
-// host is an element that names a host.
+// host is a configuration element whose value is a host name or IP address.
 type host struct {
 	setting
 	name string // without brackets
 }
 
-// hosts returns the valid hosts in the top-level elements with a name.
+// hosts parses the top-level elements with the given name, such as listen_host, and returns the valid hosts.
 func (t *translator) hosts(element string) (all []host) {
 	for _, e := range t.root.ChildrenNamed(element) {
 		if s := t.use(setting{e, e.Name}); s.exists() {
@@ -71,8 +71,9 @@ func (t *translator) hosts(element string) (all []host) {
 	return all
 }
 
-// rank orders hosts: wildcards, which cover others, come first, and ::1 last, since there may be no IPv6. If hosts are optional, the machine
-// may have none of the others but its loopback address.
+// rank returns the sort key of a listen host. Wildcards come first, because they cover other addresses, and ::1 last,
+// because the machine may lack IPv6. With listen_try (optional is true), loopback precedes specific addresses, which
+// the machine may not have.
 func (h host) rank(optional bool) int {
 	ipv6 := strings.Contains(h.name, ":")
 	switch {
@@ -95,8 +96,8 @@ func isLoopback(host string) bool {
 	return err == nil && addr.IsLoopback() || strings.EqualFold(host, "localhost")
 }
 
-// listenForServers translates where other servers are accepted. Keeper takes every address, unless the file names some. An ensemble on
-// loopback addresses stays closed to other machines.
+// listenForServers translates the quorum port's listen addresses. As in Keeper, it listens on all interfaces unless
+// interserver_listen_host names some. If this server's own host is a loopback address, it listens only there.
 func (t *translator) listenForServers(own string) {
 	all, k := t.hosts("interserver_listen_host"), &t.Settings
 	ipv6 := t.on(t.get(keeperServer+"enable_ipv6"), true)

@@ -13,7 +13,7 @@ const openSSL, openSSLClient = "openSSL.server.", "openSSL.client."
 func (t *translator) certificates() {
 	raft := t.get(keeperServer + "raft_configuration.secure")
 	clients, https := t.root.Find(keeperServer+"tcp_port_secure") != nil, t.root.Find(HTTPSPort) != nil
-	grows := t.on(t.get(keeperServer+"enable_reconfiguration"), false) // a single server then opens its quorum port, too
+	grows := t.on(t.get(keeperServer+"enable_reconfiguration"), false) // with reconfig, even a single server opens its quorum port
 	servers := t.on(raft, false) && (grows || len(raftServers(t.root.Find(keeperServer+"raft_configuration"))) > 1)
 	if !clients && !servers && !https {
 		if s := t.get("openSSL"); s.exists() {
@@ -61,8 +61,9 @@ func (t *translator) certificates() {
 	}
 }
 
-// raftAuthorities returns the setting with the CAs of other servers. Keeper verifies the server that it connects to by openSSL.client, and
-// the one that connects to it only if openSSL.server is strict. Here one set of CAs verifies both.
+// raftAuthorities returns the caConfig setting by which peers' certificates are verified. Keeper uses openSSL.client
+// for outgoing connections, and openSSL.server for incoming ones if that is strict. Troupe uses one set of CAs for
+// both.
 func (t *translator) raftAuthorities() setting {
 	mode := func(section string) string {
 		return strings.ToLower(t.get(section + "verificationMode").or(""))
@@ -106,8 +107,8 @@ func (t *translator) httpsControl() {
 	t.Settings.HTTPS = h
 }
 
-// stores translates the key store and trust store for one kind of connection. proves means that the peer must present a
-// certificate.
+// stores translates the key store and trust store into the zoo.cfg keys with the given prefix. The last argument is
+// true if the peer must present a certificate, which makes the trust store mandatory.
 func (t *translator) stores(prefix string, authorities setting, proves bool) {
 	own := t.first(CertificateFile, openSSL+"privateKeyFile")
 	t.copy(prefix+"keyStore.location", own)
@@ -131,14 +132,14 @@ func (t *translator) lacks(path, name, reason string) {
 	t.MissingEntries = append(t.MissingEntries, Entry{KeeperKey: path, ZooCfgKey: name, File: t.file})
 }
 
-// keyFile finds the file with the private key, which Keeper may have apart from the certificates.
+// keyFile records the path of the private key, if Keeper's configuration keeps it separate from the certificate file.
 func (t *translator) keyFile() {
 	if key := t.get(openSSL + "privateKeyFile"); key.exists() && key.Text != t.get(CertificateFile).or(key.Text) {
 		t.KeyFile = key.Text
 	}
 }
 
-// protocols translates the versions of TLS that clients may not use. Those before 1.2 are never accepted.
+// protocols translates Keeper's disabled TLS versions into ssl.enabledProtocols. Versions before 1.2 are never enabled.
 func (t *translator) protocols() {
 	disabled, newest := t.get(openSSL+"disableProtocols"), t.get(openSSL+"requireTLSv1_3")
 	list := strings.ToLower(disabled.or(""))

@@ -12,7 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// IsConfigFile reports whether a file is a configuration of ClickHouse Keeper. One with a line dataDir is a zoo.cfg, whatever its name is.
+// IsConfigFile reports whether a file is a ClickHouse Keeper configuration. A file that sets the property dataDir is
+// always a zoo.cfg, regardless of its name.
 func IsConfigFile(path string, t properties.Text) bool {
 	return keeperfile.IsKeeperFormat(path, t.Content) && !slices.ContainsFunc(properties.Parse(t), func(l properties.Property) bool { return l.Key == "dataDir" })
 }
@@ -22,10 +23,10 @@ type translator struct {
 	Translation
 	file string
 	root *keeperfile.Element
-	read map[*keeperfile.Element]bool // elements that have their effect, or have been reported
+	read map[*keeperfile.Element]bool // elements that have been translated or reported
 }
 
-// setting is an element with its path. The element is nil if the configuration has none there.
+// setting is an XML element of a Keeper configuration, with its dotted path. Element is nil if the file lacks it.
 type setting struct {
 	*keeperfile.Element
 	path string
@@ -33,8 +34,8 @@ type setting struct {
 
 const keeperServer = "keeper_server."
 
-// Translate reads the configuration at path, and the files that it merges and includes. An error means that these cannot be read or parsed;
-// what is wrong with their content is in Translation.Notes.
+// Translate reads the configuration at path, and the files that it merges and includes. An error means that these
+// cannot be read or parsed; what is wrong with their content is in Translation.Notes.
 func Translate(path string, readFile func(path string) (string, error)) (*Translation, error) {
 	root, err := keeperfile.Read(path, readFile)
 	if err != nil {
@@ -62,10 +63,10 @@ func Translate(path string, readFile func(path string) (string, error)) (*Transl
 	return &t.Translation, nil
 }
 
-// get returns the setting at a path, which then counts as read.
+// get returns the setting at a dotted path, and marks it as read, so that it is not reported as ignored.
 func (t *translator) get(path string) setting { return t.below(setting{Element: t.root}, path) }
 
-// below is like get, for a path below a setting.
+// below returns the setting at a path relative to parent, and marks it as read.
 func (t *translator) below(parent setting, path string) setting {
 	return t.use(parent.child(parent.Find(path), path))
 }
@@ -91,7 +92,7 @@ func (s setting) child(e *keeperfile.Element, name string) setting {
 
 func (s setting) exists() bool { return s.Element != nil }
 
-// or returns a setting's value, or another one if it is missing.
+// or returns the setting's text, or the given default if the configuration lacks the setting.
 func (s setting) or(value string) string {
 	if s.exists() {
 		return s.Text
@@ -99,7 +100,7 @@ func (s setting) or(value string) string {
 	return value
 }
 
-// first returns the first of the settings at some paths that is there. The others do not count as read.
+// first returns the setting at the first path that exists in the configuration. Only that one is marked as read.
 func (t *translator) first(paths ...string) setting {
 	for _, path := range paths {
 		if t.root.Find(path) != nil {
@@ -109,7 +110,7 @@ func (t *translator) first(paths ...string) setting {
 	return setting{path: paths[0]}
 }
 
-// entry returns a setting in the form for messages.
+// entry converts a setting into an Entry, which has the file and line for warnings and errors.
 func (t *translator) entry(s setting) Entry {
 	if !s.exists() {
 		return Entry{KeeperKey: s.path, ZooCfgKey: s.path, File: t.file}
@@ -117,7 +118,8 @@ func (t *translator) entry(s setting) Entry {
 	return Entry{KeeperKey: s.path, KeeperValue: s.Text, ZooCfgKey: s.path, Value: s.Text, File: s.File, Line: s.Line}
 }
 
-// put sets a key of the zoo.cfg because of a setting. It replaces an earlier value.
+// put sets a zoo.cfg key, replacing any earlier value. The last argument is the Keeper setting that the value derives
+// from, to which messages will refer.
 func (t *translator) put(name, value string, because setting) {
 	e := t.entry(because)
 	e.ZooCfgKey, e.Value = name, value
@@ -135,7 +137,7 @@ func (t *translator) refuse(e Entry, reason string) {
 }
 func (t *translator) missing(path, reason string) { t.refuse(t.entry(setting{path: path}), reason) }
 
-// number returns the value of an entry that has to be a number in a range.
+// number parses an entry's value as an integer from lowest to highest. Otherwise it reports an error and returns false.
 func (t *translator) number(e Entry, lowest, highest int, what string) (int, bool) {
 	n, err := strconv.Atoi(e.Value)
 	if err != nil || n < lowest || n > highest {
@@ -145,14 +147,14 @@ func (t *translator) number(e Entry, lowest, highest int, what string) (int, boo
 	return n, true
 }
 
-// copy gives a key of the zoo.cfg the value of a setting, if that is there.
+// copy sets the named zoo.cfg key to the text of the Keeper setting s. It does nothing if the file lacks s.
 func (t *translator) copy(name string, s setting) {
 	if s.exists() {
 		t.put(name, s.Text, s)
 	}
 }
 
-// on parses a boolean in any of Keeper's spellings.
+// on parses a boolean setting in any of Keeper's spellings. It returns the given default if s is missing or invalid.
 func (t *translator) on(s setting, usual bool) bool {
 	if !s.exists() {
 		return usual
@@ -170,7 +172,7 @@ func (t *translator) on(s setting, usual bool) bool {
 	return usual
 }
 
-// troupeKeys takes the zoo.cfg keys below the element troupe. They override translated values.
+// troupeKeys copies the zoo.cfg keys that are written inside the <troupe> element. They override translated values.
 func (t *translator) troupeKeys(s setting) {
 	if s = t.use(s); !s.exists() {
 		return
@@ -189,7 +191,7 @@ func (t *translator) troupeKeys(s setting) {
 	}
 }
 
-// listValues fills in Translation.Values.
+// listValues appends all leaf elements below parent to Translation.Values.
 func (t *translator) listValues(parent setting) {
 	for _, c := range parent.Children {
 		if s := parent.child(c, c.Name); len(c.Children) > 0 {
@@ -208,12 +210,12 @@ var sections = []string{"keeper_server", keeperServer + "coordination_settings",
 // numberedServer matches the path of an element of raft_configuration that Keeper takes for a server.
 var numberedServer = regexp.MustCompile(`^keeper_server\.raft_configuration\.server[^.]*`)
 
-// genericPath returns a path as the tables have it, with "server" for a name such as "server2".
+// genericPath replaces a numbered server element in a path, such as "server2", by "server", for look-ups in key tables.
 func genericPath(path string) string {
 	return numberedServer.ReplaceAllLiteralString(path, keeperServer+"raft_configuration.server")
 }
 
-// reportRest reports every unread element below a setting.
+// reportRest warns about, or refuses, every element below parent that the translation has not read.
 func (t *translator) reportRest(parent setting) {
 	seen := map[string]bool{}
 	for _, c := range parent.Children {

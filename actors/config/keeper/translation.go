@@ -5,7 +5,7 @@ import (
 	"troupe/wire"
 )
 
-// Keys of Keeper that package config needs.
+// Paths of Keeper settings that package config refers to.
 const (
 	CertificateFile = openSSL + "certificateFile"
 	HTTPSPort       = keeperServer + "http_control.secure_port"
@@ -15,12 +15,12 @@ const (
 // AnyRaftServer is the name in Translation.RejectedKeys that stands for any server of raft_configuration.
 const AnyRaftServer = "server.N"
 
-// Translation is what a Keeper configuration means.
+// Translation is a ClickHouse Keeper configuration converted to zoo.cfg keys, with the resulting warnings and errors.
 type Translation struct {
 	Entries     []Entry // each ZooCfgKey occurs once
 	Diagnostics []Diagnostic
-	// RejectedKeys has the zoo.cfg keys that a Diagnostic already explains, so that their absence needs no further message.
-	// MissingEntries has those of them that other checks expect to find.
+	// RejectedKeys has the zoo.cfg keys that already have a Diagnostic, so that they are not also reported as missing.
+	// MissingEntries has placeholder entries for those that later validation expects to find.
 	RejectedKeys   map[string]bool
 	MissingEntries []Entry
 
@@ -32,10 +32,10 @@ type Translation struct {
 	Settings       Settings
 
 	KeyFile     string // the private key of CertificateFile, if it is in another file
-	Certificate Entry  // where Settings.HTTPS has its key store from
+	Certificate Entry  // the element that names the key store of Settings.HTTPS
 }
 
-// Entry is a key of a zoo.cfg, and the element that it comes from.
+// Entry is a zoo.cfg key and value, together with the Keeper element that it was translated from.
 type Entry struct {
 	ZooCfgKey, Value       string // the key and its value in zoo.cfg terms
 	KeeperKey, KeeperValue string // the element's path and text in Keeper's file
@@ -43,13 +43,13 @@ type Entry struct {
 	Line                   int // 0 for a default
 }
 
-// Value is an element without children.
+// Value is a leaf element of a Keeper configuration, with its dotted path and text.
 type Value struct {
 	Path, Text string
-	Used       bool // it has an effect
+	Used       bool // the translation has read the element
 }
 
-// Diagnostic is a message about an element.
+// Diagnostic is a warning or error about an element of a Keeper configuration.
 type Diagnostic struct {
 	Entry
 	Severity Severity
@@ -59,7 +59,7 @@ type Diagnostic struct {
 // Severity says whether a Diagnostic prevents the server from starting.
 type Severity int
 
-// The severities.
+// The severities of a Diagnostic.
 const (
 	Warning  Severity = iota // the server starts
 	BadValue                 // the server does not start, and the message shows the value
@@ -70,7 +70,7 @@ const (
 type Settings struct {
 	File bool // the configuration is Keeper's; the fields below are zero otherwise
 
-	ListenHosts map[string][]string // by the zoo.cfg key of a port's address: see config.Binding
+	ListenHosts map[string][]string // listen hosts by zoo.cfg address key; see config.Binding
 	ListenTry   bool
 	RaftHosts   []string // where the quorum port listens; nil for the default
 	RaftIPv4    bool     // the quorum port accepts no IPv6
@@ -82,10 +82,10 @@ type Settings struct {
 	ReadyPath, MetricsPath string // further paths of /ready and /metrics; "" for none
 	HTTPSPort              int    // a second port of the admin server; 0 for none
 	HTTPS                  *tlsserver.HTTPS
-	MemorySoftLimit        int64 // bytes from which on the server counts as full; 0 if only memory.fullAt decides
+	MemorySoftLimit        int64 // memory use in bytes at which the server is full; 0 if unset
 }
 
-// KeyNames returns Keeper's keys for the keys of a zoo.cfg that messages may name although the file does not set them.
+// KeyNames maps zoo.cfg keys to their Keeper equivalents, for keys that messages may mention even if they are not set.
 func KeyNames() map[string]string {
 	return map[string]string{
 		"myid": keeperServer + "server_id", "reconfigEnabled": keeperServer + "enable_reconfiguration", "sslQuorum": RaftKey + ".secure",

@@ -19,13 +19,14 @@ type Element struct {
 	attributes map[string]string
 }
 
-// Limits of a file. Aliases in YAML and inclusions could otherwise make a small file take any amount of memory.
+// Size limits for a configuration. Without them, YAML aliases and includes could expand a small file to any size.
 const (
 	maxElements = 50_000
 	maxDepth    = 40
 )
 
-// Find returns the first element at a path below e, with dots between the names. It returns nil if there is none, or if e is nil.
+// Find returns the first element at a path below e, with dots between the names. It returns nil if there is none, or if
+// e is nil.
 func (e *Element) Find(path string) *Element {
 	for name := range strings.SplitSeq(path, ".") {
 		all := e.ChildrenNamed(name)
@@ -37,7 +38,7 @@ func (e *Element) Find(path string) *Element {
 	return e
 }
 
-// ChildrenNamed returns the children with a name. e may be nil.
+// ChildrenNamed returns the child elements that have the given name. e may be nil.
 func (e *Element) ChildrenNamed(name string) (all []*Element) {
 	if e == nil {
 		return nil

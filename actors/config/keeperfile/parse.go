@@ -70,7 +70,8 @@ func parseXML(file, text string) (*Element, error) {
 	return document.Children[0], nil
 }
 
-// parseYAML reads YAML as the XML that it stands for: a list repeats an element, a key with @ is an attribute, and the root may be left out.
+// parseYAML converts a YAML configuration to the equivalent XML elements: a list becomes repeated elements, a key that
+// starts with @ becomes an attribute, and the root element is optional.
 func parseYAML(file, text string) (*Element, error) {
 	var document yaml.Node
 	d := yaml.NewDecoder(strings.NewReader(text))

@@ -14,7 +14,7 @@ import (
 
 const rootName = "clickhouse"
 
-// defaultIncludeFrom is the file in which Keeper looks up the attribute incl if there is no include_from.
+// defaultIncludeFrom is the file from which Keeper resolves incl attributes if include_from is not set.
 const defaultIncludeFrom = "/etc/metrika.xml"
 
 // hasIncl reports whether e, or an element below it, has the attribute incl.
@@ -29,7 +29,8 @@ func IsKeeperFormat(path, text string) bool {
 	return isYAML(path) || strings.EqualFold(filepath.Ext(path), ".xml") || strings.HasPrefix(strings.TrimSpace(text), "<")
 }
 
-// Read returns the root of the configuration at path. read returns the text of a file.
+// Read parses the Keeper configuration at path, merges its override files, resolves substitutions, and returns the root
+// element. It uses the given function to read files.
 func Read(path string, read func(path string) (string, error)) (*Element, error) {
 	load := func(path string) (*Element, error) {
 		text, err := read(path)
@@ -107,7 +108,8 @@ func (e *Element) mergeKey() string {
 	return strings.Join(parts, "\x00")
 }
 
-// merge applies an element of a later file to e. Children with the same mergeKey are paired in order.
+// merge merges the corresponding element of an override file into e. Children with the same mergeKey are paired in
+// order.
 func (e *Element) merge(with *Element) {
 	if with.Text != "" || len(with.Children) == 0 {
 		e.Text, e.File, e.Line = with.Text, with.File, with.Line
@@ -141,13 +143,13 @@ func (e *Element) merge(with *Element) {
 	e.Children = slices.DeleteFunc(e.Children, func(c *Element) bool { return c == nil })
 }
 
-// substitution fills in the content that attributes refer to.
+// substitution resolves the attributes, such as incl and from_env, that take an element's content from elsewhere.
 type substitution struct {
 	source *Element // the root of the file that include_from names; nil without one
 	count  int      // elements so far; above maxElements if there are too many, or they are nested too deeply
 }
 
-// apply fills in e and all below it.
+// apply resolves the substitution attributes of e and of all its descendants.
 func (s *substitution) apply(e *Element, depth int) {
 	if s.count++; depth > maxDepth || s.count > maxElements {
 		s.count = maxElements + 1
@@ -192,7 +194,8 @@ func (s *substitution) include(e *Element, name string) {
 	}
 }
 
-// fromEnvironment gives e the content of a variable, which may be XML. If that is not set, e keeps its own content.
+// fromEnvironment replaces e's content with the value of an environment variable, which may be XML. If the variable is
+// not set, e keeps its own content.
 func (e *Element) fromEnvironment(name string) {
 	value, set := os.LookupEnv(name)
 	if !set {

@@ -12,14 +12,14 @@ import (
 	"troupe/actors/properties"
 )
 
-// Address is a server's address for its peers.
+// Address is the host, quorum port and election port at which other servers reach a server.
 type Address struct {
 	Host         string // host name or IP address, without brackets
 	QuorumPort   int
 	ElectionPort int
 }
 
-// ErrMultiAddressDisabled refuses a server with several addresses.
+// ErrMultiAddressDisabled is the error for a server line with several addresses while multiAddress.enabled is false.
 var ErrMultiAddressDisabled = errors.New("several addresses for one server need multiAddress.enabled=true on all servers")
 
 // Addresses returns all addresses of a server, in the order of its line.
@@ -30,7 +30,7 @@ func (s Server) Addresses() []Address {
 // Equal reports whether the lines of two servers have the same meaning.
 func (s Server) Equal(other Server) bool { return s.ID == other.ID && s.Line() == other.Line() }
 
-// QuorumAddress returns host:port of each address with | between them, as package link takes them.
+// QuorumAddress returns the server's quorum addresses as host:port, separated by "|", the format of package link.
 func (s Server) QuorumAddress() string {
 	var all []string
 	for _, a := range s.Addresses() {
@@ -44,7 +44,7 @@ func (s Server) FirstQuorumAddress() string { return s.Addresses()[0].quorum() }
 
 func (a Address) quorum() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.QuorumPort)) }
 
-// addressList writes the addresses as Apache ZooKeeper does, in order of their hosts.
+// addressList formats the server's addresses as Apache ZooKeeper does: sorted by host, and separated by "|".
 func (s Server) addressList() string {
 	list := s.Addresses()
 	slices.SortStableFunc(list, func(a, b Address) int {

@@ -10,9 +10,8 @@ import (
 	"troupe/actors/security/tlsserver"
 )
 
-// ParseHost checks a host name or address, and removes the brackets around an IPv6 address. It refuses characters
-// that separate hosts from other values, as in /zookeeper/config. The zone of an IPv6 address could have them
-// otherwise.
+// ParseHost validates a host name or IP address, and removes the brackets around an IPv6 address. It refuses the
+// characters that act as separators in /zookeeper/config, even in the zone of an IPv6 address.
 func ParseHost(s string) (string, error) {
 	inner, bracketed := strings.CutPrefix(s, "[")
 	if bracketed {
@@ -59,7 +58,7 @@ func IsWildcard(s string) bool {
 // HostOrWildcard returns the host, or 0.0.0.0 if it is empty.
 func HostOrWildcard(host string) string { return cmp.Or(host, "0.0.0.0") }
 
-// javaHost writes a host as Java does in front of a port.
+// javaHost formats a host as Java does in host:port: an IPv6 address is written in full, and in brackets.
 func javaHost(host string) string {
 	addr, err := netip.ParseAddr(host)
 	if err != nil || !addr.Is6() {

@@ -13,14 +13,14 @@ import (
 
 const keeperForm = "want server.ID=HOST:PORT[;participant|learner[;PRIORITY]]"
 
-// KeeperServer returns a server of a ClickHouse Keeper configuration, which has one port. A server line needs an election port as well.
-// That is a placeholder: nothing listens on it, and it may equal another server's port.
+// KeeperServer returns the Server for a member of a ClickHouse Keeper configuration. Such a member has only one port,
+// so the election port is a placeholder: nothing listens on it, and it may equal another server's port.
 func KeeperServer(id wire.ServerID, host string, port int, role PeerType) Server {
 	return Server{ID: id, Host: host, QuorumPort: port, ElectionPort: port%65535 + 1, Role: role}
 }
 
-// IsKeeperReconfig reports whether a request has Keeper's form and not ZooKeeper's. A request that only removes servers is the same in both,
-// so the client's protocol decides.
+// IsKeeperReconfig reports whether a reconfig request uses ClickHouse Keeper's syntax rather than ZooKeeper's. A
+// request that only removes servers looks the same in both, so keeperClient decides in that case.
 func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
 	joining := parts(q.Joining, ",")
 	if len(joining) == 0 || q.NewMembers != "" {
@@ -34,7 +34,8 @@ func IsKeeperReconfig(q *wire.Reconfig, keeperClient bool) bool {
 	return keeperClient && err != nil
 }
 
-// ReconfigureAsKeeper is like Reconfigure, by Keeper's rules: a member's address and role cannot change, and only members can leave.
+// ReconfigureAsKeeper is like Reconfigure, by Keeper's rules: a member's address and role cannot change, and only
+// members can leave.
 func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next string, err error) {
 	l, err := Parse(list)
 	switch {
@@ -53,7 +54,7 @@ func ReconfigureAsKeeper(list string, q *wire.Reconfig, rules Rules) (next strin
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", properties.Printable(line), err)
 		}
-		// A line that repeats a member changes its priority at most, which has no effect here.
+		// A line for an existing member can change only its priority, which Troupe ignores.
 		if i := indexOf(l.Servers, s.ID); i < 0 {
 			l.Servers = append(l.Servers, s)
 		} else if was := l.Servers[i]; !was.SharesAddress(s) || was.Role != s.Role {
@@ -74,7 +75,7 @@ func indexOf(servers []Server, id wire.ServerID) int {
 	return slices.IndexFunc(servers, func(s Server) bool { return s.ID == id })
 }
 
-// joiningKeeper parses a server in Keeper's form. All its errors stand for BadArguments.
+// joiningKeeper parses a joining server in ClickHouse Keeper's syntax. The client gets BadArguments for any error.
 func joiningKeeper(line string) (Server, error) {
 	key, value, _ := strings.Cut(line, "=")
 	number, isServer := strings.CutPrefix(key, "server.")

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// SharesLoopback reports whether a server's client address is a loopback address that another server of the list has,
-// too. Each then listens on its own machine, and the address does not say which of them would answer.
+// SharesLoopback reports whether s has the same loopback client address and port as another member. The servers must
+// then be on different machines, so connecting to that address may reach the wrong one.
 func (l Membership) SharesLoopback(s Server) bool {
 	ip, err := netip.ParseAddr(s.ClientAddress)
 	return (s.ClientAddress == "localhost" || err == nil && ip.IsLoopback()) && slices.ContainsFunc(l.Servers, func(other Server) bool {

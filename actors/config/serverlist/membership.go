@@ -44,7 +44,7 @@ func Parse(list string) (l Membership, err error) {
 	return l, nil
 }
 
-// set parses one line.
+// set parses one key=value line of a membership, and stores it in l.
 func (l *Membership) set(key, value string) error {
 	number, isServer := strings.CutPrefix(key, "server.")
 	switch {
@@ -71,7 +71,7 @@ func (l *Membership) set(key, value string) error {
 	return fmt.Errorf("found %s, want server.N=%s", properties.Printable(key), strings.TrimPrefix(serverForm, "want "))
 }
 
-// add parses a server line: its number and its value.
+// add parses the server id and the value of a server.N line, and appends the server to the membership.
 func (l *Membership) add(number, value string) error {
 	id, err := ParseID(number)
 	if err != nil {
@@ -89,14 +89,14 @@ func (l *Membership) add(number, value string) error {
 	return nil
 }
 
-// ServersNotIn returns the servers that o lacks, or has with another role or peer address.
+// ServersNotIn returns the servers of l that are missing from o, or that have a different role or quorum address in o.
 func (l Membership) ServersNotIn(o Membership) []Server {
 	return slices.DeleteFunc(slices.Clone(l.Servers), func(s Server) bool {
 		return slices.ContainsFunc(o.Servers, func(k Server) bool { return k.ID == s.ID && k.Role == s.Role && k.QuorumAddress() == s.QuorumAddress() })
 	})
 }
 
-// Quorum returns the list in the form of package quorum.
+// Quorum converts the membership to a quorum.Config: voters, observers and groups.
 func (l Membership) Quorum() quorum.Config {
 	return quorum.Config{Voters: l.Voters(), Observers: l.Observers(), Groups: l.Groups}
 }
@@ -122,8 +122,8 @@ func (l Membership) String() string {
 	return text
 }
 
-// inherit copies the highest assigned id and the paused state from the active membership, was, in an ensemble that
-// assigns ids itself.
+// inherit carries LastID and AutopilotPaused over from the active membership (the first argument) to the requested one.
+// It keeps the requested paused state if the request's text sets it. Only ensembles that assign ids use it.
 func (l *Membership) inherit(was Membership, asked string) {
 	for _, s := range append(slices.Clone(was.Servers), l.Servers...) {
 		l.LastID = max(l.LastID, was.LastID, s.ID)
@@ -131,7 +131,7 @@ func (l *Membership) inherit(was Membership, asked string) {
 	if !strings.Contains(asked, heldLine) {
 		l.AutopilotPaused = was.AutopilotPaused
 	}
-	if l.ChangeReason == was.ChangeReason { // a client has edited the membership that it read
+	if l.ChangeReason == was.ChangeReason { // the client has merely copied the old reason
 		l.ChangeReason = ""
 	}
 }
@@ -154,7 +154,7 @@ func FormatServers(servers []Server) string {
 	return b.String()
 }
 
-// FormatLines returns the lines of FormatServers.
+// FormatLines returns one server.N line for each server, sorted by id.
 func FormatLines(servers []Server) (lines []string) {
 	for _, s := range (Membership{Servers: servers}).SortedByID() {
 		lines = append(lines, fmt.Sprintf("server.%d=%s", s.ID, s.Line()))

@@ -29,7 +29,8 @@ func Reconfigure(list string, q *wire.Reconfig, rules Rules) (next string, err e
 	return validate(list, l, q, rules)
 }
 
-// validate checks l, which is to replace list, and returns its text.
+// validate checks the new membership l that a reconfig request has produced, and returns it as text. list is the text
+// of the active membership.
 func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next string, err error) {
 	if err := unique(l.Servers, rules); err != nil {
 		return "", err
@@ -40,7 +41,7 @@ func validate(list string, l Membership, q *wire.Reconfig, rules Rules) (next st
 			return "", err
 		}
 		l.inherit(was, q.NewMembers)
-	} else { // earlier releases cannot parse these lines
+	} else { // earlier releases cannot parse the lines for these fields
 		l.LastID, l.AutopilotPaused, l.ChangeReason = 0, false, ""
 	}
 	voters := l.Voters()
@@ -138,7 +139,7 @@ func parts(list, separator string) (all []string) {
 	return all
 }
 
-// unique returns an error if two servers have the same port of the same host.
+// unique returns an error if two servers use the same host and port.
 func unique(servers []Server, rules Rules) error {
 	taken := make(map[string]wire.ServerID)
 	for _, s := range servers {

@@ -46,7 +46,7 @@ func TestReconfigure_AppliesOrRefusesRequests(t *testing.T) {
 	}
 }
 
-// TestReconfigure_AcceptsApacheRequestForms has the ways in which clients write lists of servers.
+// TestReconfigure_AcceptsApacheRequestForms covers the syntaxes in which ZooKeeper clients write reconfig requests.
 func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 	const one, two, three = "server.1=a:1:2:participant;0.0.0.0:3\n", "server.2=b:1:2:participant;0.0.0.0:3\n", "server.3=c:1:2:observer;0.0.0.0:3\n"
 	for _, c := range []struct {
@@ -84,9 +84,9 @@ func TestReconfigure_AcceptsApacheRequestForms(t *testing.T) {
 	}
 }
 
-// TestReconfigure_SeveralAddressesNeedMultiAddress: a server may have several addresses only if the configuration allows it, and
-// none that another server has.
-func TestReconfigure_SeveralAddressesNeedMultiAddress(t *testing.T) {
+// TestReconfigure_MultipleServerAddressesRequireMultiAddressEnabled: a server may have several addresses only if the
+// configuration allows it, and none that another server has.
+func TestReconfigure_MultipleServerAddressesRequireMultiAddressEnabled(t *testing.T) {
 	const (
 		one   = "server.1=a:2888:3888:participant;0.0.0.0:2181\n"
 		two   = "server.2=b:2888:3888:participant;0.0.0.0:2181\n"

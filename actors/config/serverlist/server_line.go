@@ -43,7 +43,7 @@ type Server struct {
 
 const serverForm = "want host:quorumPort:electionPort[:participant|observer][;[address:]clientPort[;[address:]secureClientPort]]"
 
-// ParsePeerType parses a role as a server line has it.
+// ParsePeerType parses the role in a server.N line: "participant" or "observer".
 func ParsePeerType(s string) (PeerType, error) {
 	switch strings.ToLower(s) {
 	case "participant":
@@ -86,7 +86,7 @@ func ParseServer(value string) (Server, error) {
 	return s, nil
 }
 
-// parseClient parses what follows a semicolon.
+// parseClient parses the client part of a server.N line, [address:]port, which follows a semicolon.
 func parseClient(s string) (address string, port int, err error) {
 	s = properties.TrimSpace(s)
 	if s == "" {
@@ -128,7 +128,7 @@ func SplitHostFields(s string) ([]string, error) {
 	return fields, nil
 }
 
-// ParsePort parses a port, which is not 0.
+// ParsePort parses a port number from 1 to 65535.
 func ParsePort(s string) (int, error) {
 	n, err := strconv.ParseInt(s, 10, 32)
 	if err == nil && 0 < n && n <= math.MaxUint16 {
