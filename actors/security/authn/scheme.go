@@ -12,7 +12,7 @@ type Scheme interface {
 	Authenticate(s *Settings, credentials []byte) ([]wire.ID, Verdict)
 	// IsValidID reports whether an id has the form that an ACL may name.
 	IsValidID(id string) bool
-	// Matches reports whether the id in an ACL includes a client's id.
+	// Matches reports whether the id in an ACL entry applies to a client with the given authenticated id.
 	Matches(acl, id string) bool
 	// UserName returns the part of an id that may be logged.
 	UserName(id string) string
@@ -20,7 +20,7 @@ type Scheme interface {
 
 var schemes = map[string]Scheme{"digest": digest{}, "ip": ip{}, "sasl": sasl{}, "x509": x509{}, "ensemble": ensemble{}}
 
-// LookupScheme returns the scheme with a name. An unknown scheme authenticates nobody, and is invalid in ACLs.
+// LookupScheme returns the named authentication scheme. For an unknown name, it returns one that rejects everything.
 func LookupScheme(name string) Scheme {
 	if s, known := schemes[name]; known {
 		return s

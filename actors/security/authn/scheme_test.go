@@ -62,8 +62,8 @@ func TestAuthenticate_ReturnsVerdictPerScheme(t *testing.T) {
 	}
 }
 
-// TestAuthenticate_FlagsOnlyWrongSuperPassword: only a wrong password of the super user is answered slowly.
-func TestAuthenticate_FlagsOnlyWrongSuperPassword(t *testing.T) {
+// TestAuthenticate_DetectsWrongPasswordOnlyForSuperUser: only a wrong password of the super user is answered slowly.
+func TestAuthenticate_DetectsWrongPasswordOnlyForSuperUser(t *testing.T) {
 	const digest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 	for _, c := range []struct {
 		super, credentials string

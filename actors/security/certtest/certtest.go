@@ -36,8 +36,8 @@ type Identity struct {
 // Template describes a certificate to issue. Without dates, it is currently valid.
 type Template struct {
 	Subject                  pkix.Name
-	Hosts                    []string // names and addresses it is for
-	URIs                     []string // host names and IP addresses that the certificate is valid for
+	Hosts                    []string // host names and IP addresses that the certificate is valid for
+	URIs                     []string // URIs among the subject alternative names
 	OCSP, CRL                []string // URLs for revocation checks
 	NotBefore, Expiry        time.Time
 	ExtKeyUsages             []x509.ExtKeyUsage // nil for servers and clients
@@ -149,7 +149,7 @@ func (i *Identity) CertificatePEM() []byte { return encode("CERTIFICATE", i.Cert
 // KeyPEM returns the private key in PEM.
 func (i *Identity) KeyPEM(t testing.TB) []byte { return encode("PRIVATE KEY", i.pkcs8(t)) }
 
-// PEM is a key store as a PEM file.
+// PEM returns a key store in PEM format: the private key, then the certificate.
 func (i *Identity) PEM(t testing.TB) []byte { return append(i.KeyPEM(t), i.CertificatePEM()...) }
 
 func encode(kind string, der []byte) []byte {

@@ -36,7 +36,8 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-// Parse reads a file. property returns the system properties to which values refer as ${NAME}.
+// Parse parses the text of a JAAS file, and returns its sections by name. The callback resolves ${NAME} references to
+// Java system properties.
 func Parse(file string, property func(name string) (string, bool)) (sections map[string]Section, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -89,7 +90,7 @@ func (p *parser) word(what string) string {
 	return w
 }
 
-// value reads a word that the previous token requires. If it is missing, the error has that token's line.
+// value reads a token that must follow the previous one. If it is missing, the error names the previous token's line.
 func (p *parser) value(what string) string {
 	if p.kind != word && p.kind != quoted {
 		p.failBefore("want %s, not %s", what, p.token())

@@ -124,7 +124,7 @@ func (s *scanner) skipSpace() {
 	}
 }
 
-// find returns the distance to the text what, or to the end of the file.
+// find returns the offset of a substring in the remaining input, or the input's length if it does not occur.
 func (s *scanner) find(what string) int {
 	if i := strings.Index(s.rest, what); i >= 0 {
 		return i

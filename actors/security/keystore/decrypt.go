@@ -30,13 +30,13 @@ var hashes = map[string]func() hash.Hash{
 	"1.2.840.113549.2.7": sha1.New, "1.2.840.113549.2.9": sha256.New, "1.2.840.113549.2.10": sha512.New384, "1.2.840.113549.2.11": sha512.New,
 }
 
-// keyLengths are the key lengths of AES, by the algorithm's name.
+// keyLengths maps the OIDs of the AES-CBC ciphers to their key lengths in bytes.
 var keyLengths = map[string]int{"2.16.840.1.101.3.4.1.2": 16, "2.16.840.1.101.3.4.1.22": 24, "2.16.840.1.101.3.4.1.42": 32}
 
 // maxIterations bounds key derivation to about a second. keytool uses up to 100,000 iterations, OpenSSL 2,048.
 const maxIterations = 1_000_000
 
-// decrypt decrypts a part of a store.
+// decrypt decrypts a password-encrypted part of a PKCS12 store with the given algorithm.
 func decrypt(by pkix.AlgorithmIdentifier, data []byte, password string) ([]byte, error) {
 	var block cipher.Block
 	var start []byte

@@ -52,7 +52,8 @@ func jksKeys(data []byte, password string) ([]tls.Certificate, error) {
 	return keys, nil
 }
 
-// jksAuthorities returns what Java trusts: the certificates that were imported as trusted, and those of the keys themselves.
+// jksAuthorities returns the certificates of a JKS store that Java trusts: the trusted entries, and the leaf
+// certificate of each private key.
 func jksAuthorities(data []byte, password string) ([]*x509.Certificate, error) {
 	store, err := openJKS(data, password)
 	if err != nil {

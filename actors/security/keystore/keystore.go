@@ -103,8 +103,8 @@ func pair(key any, list []*x509.Certificate) (tls.Certificate, error) {
 	return tls.Certificate{}, errors.New("there is no certificate for its private key")
 }
 
-// issuer returns the certificate that signed another one. It returns nil if that is not in the list, or
-// if a certificate has signed itself.
+// issuer returns the certificate in list that signed the given one. It returns nil if there is none, or if the given
+// certificate is self-signed.
 func issuer(of *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
 	if bytes.Equal(of.RawIssuer, of.RawSubject) {
 		return nil

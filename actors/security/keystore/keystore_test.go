@@ -83,8 +83,8 @@ func TestErrors_NameTheCauseWithoutThePassword(t *testing.T) {
 	}
 }
 
-// TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava: keytool writes keys and trusted certificates into one store. As in Java, its keys' own certificates are
-// trusted, too, and the others of their chains are not.
+// TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava: keytool writes keys and trusted certificates into one store. As
+// in Java, its keys' own certificates are trusted, too, and the others of their chains are not.
 func TestAuthorities_TrustsLeafCertificatesOfKeysLikeJava(t *testing.T) {
 	ca := certtest.NewCA(t, "ca")
 	id := ca.Issue(t, certtest.NamedTemplate("zk1"))

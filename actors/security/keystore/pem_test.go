@@ -18,7 +18,8 @@ func TestAuthorities_ReadsOpenSSLTrustedCertificate(t *testing.T) {
 	}
 }
 
-// TestAuthorities_AcceptsNegativeSerialNumber reads a certificate with a negative serial number, which some old authorities have given.
+// TestAuthorities_AcceptsNegativeSerialNumber reads a certificate with a negative serial number, which some old
+// authorities have given.
 func TestAuthorities_AcceptsNegativeSerialNumber(t *testing.T) {
 	const text = `-----BEGIN CERTIFICATE-----
 MIIBEDCBtgIB+zAKBggqhkjOPQQDAjATMREwDwYDVQQDDAhuZWdhdGl2ZTAgFw0y

@@ -11,8 +11,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// A PKCS12 store can hold several keys, chains of certificates and trusted certificates. The library checks the password and reads the
-// stores that have one key, or trusted certificates alone. All others are read here.
+// pkcs12Keys returns the private keys of a PKCS12 store with their certificate chains. The pkcs12 library checks the
+// password, but reads only stores with a single key or only trusted certificates; openPKCS12 parses all others.
 
 func pkcs12Keys(data []byte, password string) ([]tls.Certificate, error) {
 	key, leaf, others, err := pkcs12.DecodeChain(data, password)
@@ -27,7 +27,8 @@ func pkcs12Keys(data []byte, password string) ([]tls.Certificate, error) {
 	return s.pairs()
 }
 
-// pkcs12Authorities returns what Java trusts: the certificates that are marked as trusted, and those of the keys themselves.
+// pkcs12Authorities returns the certificates of a PKCS12 store that Java trusts: those marked as trusted, and the leaf
+// certificate of each private key.
 func pkcs12Authorities(data []byte, password string) ([]*x509.Certificate, error) {
 	list, err := pkcs12.DecodeTrustStore(data, password)
 	if err == nil {
@@ -97,8 +98,8 @@ type attribute struct {
 	Values asn1.RawValue `asn1:"set"`
 }
 
-// openPKCS12 parses a store that the library cannot. It first looks at the library's error, which may be a wrong
-// password.
+// openPKCS12 parses a store that the pkcs12 library has failed to read. The last argument is the library's error; if it
+// indicates a wrong password, openPKCS12 returns errPassword.
 func openPKCS12(data []byte, password string, refused error) (*safe, error) {
 	if errors.Is(refused, pkcs12.ErrIncorrectPassword) || errors.Is(refused, pkcs12.ErrDecryption) {
 		return nil, errPassword
@@ -176,7 +177,7 @@ func (c *content) open(password string) (plain []byte, err error) {
 	return nil, fmt.Errorf("a part of type %s", c.Type)
 }
 
-// add adds what is in a bag. Other kinds than keys and certificates are ignored, such as passwords.
+// add stores the key or certificate in a PKCS12 SafeBag. It ignores other kinds of bags, such as passwords.
 func (s *safe) add(b *bag, password string) error {
 	switch {
 	case b.ID.Equal(oidKeyBag):

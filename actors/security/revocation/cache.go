@@ -39,8 +39,9 @@ func newCache[T any](capacity int) *cache[T] {
 	return &cache[T]{capacity: capacity, now: time.Now, known: map[string]*entry[T]{}, asked: map[string]*entry[T]{}}
 }
 
-// get returns the cached value for a key. If that is not fresh, it calls find with the previous value, or the zero
-// value. If find fails, get returns the previous value while that is valid, with old set.
+// get returns the cached value for a key. If the entry is missing or due for a refresh, it calls the lookup function
+// with the previous value, if any. If the lookup fails, get returns the previous value until that expires, and sets the
+// result old to true.
 func (m *cache[T]) get(ctx context.Context, question string, find func(last T) (T, time.Time, error)) (value T, old bool, err error) {
 	m.mu.Lock()
 	e := m.asked[question]

@@ -68,7 +68,7 @@ func (c *Checker) checkCRLs(ctx context.Context, cert, issuer *x509.Certificate)
 // decoding serializes the parsing of CRLs, since a large one needs much memory.
 var decoding sync.Mutex
 
-// read fetches a CRL. It returns last if the CRL is unmodified.
+// read downloads and parses the CRL at a URL. If the server answers 304 Not Modified, it returns the previous CRL.
 func (c *Checker) read(place string, issuer *x509.Certificate, last *revocationList) (*revocationList, time.Time, error) {
 	q, err := http.NewRequest(http.MethodGet, place, nil)
 	if err != nil {
@@ -125,8 +125,8 @@ func parse(data []byte, issuer *x509.Certificate) (*revocationList, error) {
 	return l, nil
 }
 
-// covers returns an error unless the CRL covers a certificate. Otherwise one partition of a CRL could be substituted
-// for another.
+// covers returns an error unless the certificate is within the CRL's scope. Without this check, an attacker could
+// substitute one partition of a CRL for another.
 func (s *scope) covers(cert *x509.Certificate) error {
 	named := func(n asn1.RawValue) bool {
 		const uri = 6

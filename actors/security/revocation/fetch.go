@@ -47,7 +47,7 @@ func (c *Checker) fetch(q *http.Request, limit int64, wait time.Duration) ([]byt
 	return data, answer.Header, nil
 }
 
-// onHTTP returns those of the addresses that can be reached by HTTP.
+// onHTTP returns the addresses that are http or https URLs.
 func onHTTP(addresses []string) (urls []string) {
 	for _, a := range addresses {
 		if u, err := url.Parse(a); err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" {

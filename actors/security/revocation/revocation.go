@@ -22,8 +22,8 @@ type Methods struct {
 }
 
 const (
-	// ocspTimeout and crlTimeout limit a request. A handshake does not wait that long for a CRL, but a later one can
-	// use it.
+	// ocspTimeout and crlTimeout limit an OCSP request and a CRL download. A download may outlast the TLS handshake
+	// that started it; later handshakes then use the cached CRL.
 	ocspTimeout, crlTimeout = 3 * time.Second, time.Minute
 	// crlGrace is how long a handshake waits for a CRL while a stale OCSP response is still valid.
 	crlGrace = time.Second
@@ -39,7 +39,7 @@ type Checker struct {
 	answers *cache[answer]
 }
 
-// New returns a Checker, or nil without any method.
+// New returns a Checker, or nil if neither CRL nor OCSP checks are enabled.
 func New(m Methods) *Checker {
 	if m == (Methods{}) {
 		return nil
@@ -51,8 +51,8 @@ func New(m Methods) *Checker {
 // ErrRevoked is returned for a certificate that has been revoked.
 var ErrRevoked = errors.New("the certificate has been revoked")
 
-// CheckAnyChain returns nil if one of the chains has no revoked certificate. The last certificate of each chain is that of a
-// trusted authority, which is not checked.
+// CheckAnyChain returns nil if one of the chains has no revoked certificate. The last certificate of each chain is that
+// of a trusted authority, which is not checked.
 func (c *Checker) CheckAnyChain(ctx context.Context, chains [][]*x509.Certificate) error {
 	if c == nil {
 		return nil
@@ -75,7 +75,7 @@ func (c *Checker) check(ctx context.Context, chain []*x509.Certificate) error {
 	return nil
 }
 
-// one checks a certificate that issuer has signed.
+// one checks the revocation status of a single certificate: by OCSP first, if that is enabled, and then by CRL.
 func (c *Checker) one(ctx context.Context, cert, issuer *x509.Certificate) error {
 	var unknown []error
 	if c.methods.OCSP {

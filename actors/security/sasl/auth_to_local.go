@@ -20,8 +20,8 @@ type Rule struct {
 	components  int    // 0 for DEFAULT
 	format      string // $0 is the realm, $1 the first component, $2 the host
 	match, from *regexp.Regexp
-	to          string // may contain $1 for a group of from
-	all         bool   // replace all occurrences of from, and not only the first
+	to          string // the replacement; $1 refers to a capture group of the pattern
+	all         bool   // replace every match, not only the first (the g flag)
 }
 
 // ID returns the id of a principal in ACLs: its short name, with the host and the realm unless these are removed.
@@ -118,7 +118,7 @@ func ParseRules(s string) ([]Rule, error) {
 	return rules, nil
 }
 
-// newRule returns the rule that ruleForm has matched.
+// newRule builds a Rule from the submatches of the regular expression ruleForm.
 func newRule(m []string) (r Rule, err error) {
 	if m[1] != "" {
 		return Rule{}, nil

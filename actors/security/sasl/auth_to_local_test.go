@@ -2,7 +2,8 @@ package sasl
 
 import "testing"
 
-// TestNames_MapPrincipalsLikeZooKeeper: the expected ids are those that KerberosName and SaslServerCallbackHandler of Apache ZooKeeper return.
+// TestNames_MapPrincipalsLikeZooKeeper: the expected ids are those that KerberosName and SaslServerCallbackHandler of
+// Apache ZooKeeper return.
 func TestNames_MapPrincipalsLikeZooKeeper(t *testing.T) {
 	const site = "SITE.COM"
 	for _, c := range []struct {

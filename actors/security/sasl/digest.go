@@ -79,7 +79,7 @@ func (s *digestServer) Step(token []byte) (StepResult, error) {
 	return StepResult{}, fmt.Errorf("%w for the user %q", ErrWrongPassword, user)
 }
 
-// check checks the parts that do not depend on the password.
+// check validates the directives of a client's response that do not depend on the password, such as nonce and realm.
 func (s *digestServer) check(d directives) error {
 	for name, want := range map[string]string{"nonce": s.nonce, "nc": "00000001", "realm": digestRealm} {
 		if d[name] != want {
@@ -142,10 +142,10 @@ func newNonce() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// directives are the names in a token, with their values.
+// directives are the name=value pairs of a DIGEST-MD5 token.
 type directives map[string]string
 
-// secret computes H(A1) of the RFC from the user and the password, for this login.
+// secret computes H(A1) of RFC 2831 from the user, the password and the nonces of this exchange.
 func (d directives) secret(user, password string) string {
 	long := md5.Sum([]byte(user + ":" + d["realm"] + ":" + password))
 	a1 := string(long[:]) + ":" + d["nonce"] + ":" + d["cnonce"]
@@ -155,8 +155,8 @@ func (d directives) secret(user, password string) string {
 	return hexMD5(a1)
 }
 
-// response computes the proof that one side knows the secret. word is "AUTHENTICATE:" for the client's proof, and
-// ":" for the server's.
+// response computes the digest that proves knowledge of the password (RFC 2831). The second argument is "AUTHENTICATE:"
+// for the client's response, and ":" for the server's rspauth.
 func (d directives) response(secret, word string) string {
 	return hexMD5(secret + ":" + d["nonce"] + ":" + d["nc"] + ":" + d["cnonce"] + ":auth:" + hexMD5(word+d["digest-uri"]))
 }

@@ -100,8 +100,8 @@ func TestDigest_AcceptsUTF8Hashes(t *testing.T) {
 	}
 }
 
-// TestDigest_ServerHasToKnowThePassword: the client refuses a server that does not know the password.
-func TestDigest_ServerHasToKnowThePassword(t *testing.T) {
+// TestDigest_ClientRejectsServerThatLacksThePassword: the client refuses a server that does not know the password.
+func TestDigest_ClientRejectsServerThatLacksThePassword(t *testing.T) {
 	c := NewDigestClient("bob", "b")
 	if _, _, err := c.Step(nil); err != nil {
 		t.Fatal(err)

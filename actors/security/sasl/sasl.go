@@ -16,7 +16,7 @@ type StepResult struct {
 	Token []byte // the token to send to the client; may be nil
 	Done  bool   // the client has authenticated as User
 	User  string
-	// UsedOldPassword reports that the client has not used the first of the user's passwords.
+	// UsedOldPassword is true if the client has authenticated with its previous password, during a rotation.
 	UsedOldPassword bool
 }
 

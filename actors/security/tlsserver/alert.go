@@ -44,7 +44,7 @@ func alertFor(err error) byte {
 // learns by acting as the KeyLogWriter.
 type refusal struct {
 	secret []byte
-	record []byte // what is sent in place of the alert; nil for the alert itself
+	record []byte // the TLS record to send instead of the generic alert; nil sends the generic one
 }
 
 // Write implements io.Writer for tls.Config.KeyLogWriter. A line has a label, the client's random number and a secret.
@@ -76,7 +76,8 @@ func (r *refusal) prepare(err error, cs tls.ConnectionState) {
 	}
 }
 
-// substitute returns the bytes to send in place of what crypto/tls has written.
+// substitute returns the prepared specific alert if b is crypto/tls's generic one, which it recognizes by its length.
+// Otherwise it returns b.
 func (r *refusal) substitute(b []byte) []byte {
 	if r == nil || len(b) != len(r.record) {
 		return b
@@ -84,8 +85,8 @@ func (r *refusal) substitute(b []byte) []byte {
 	return r.record
 }
 
-// seal returns an alert as the first record under a traffic secret of TLS_AES_128_GCM_SHA256 (RFC 8446, section 5.2). It returns nil
-// if it can't.
+// seal encrypts a fatal alert as the first TLS 1.3 record under a TLS_AES_128_GCM_SHA256 traffic secret (RFC 8446,
+// section 5.2). It returns nil on failure.
 func seal(secret []byte, alert byte) []byte {
 	derive := func(label string, length int) []byte {
 		label = "tls13 " + label

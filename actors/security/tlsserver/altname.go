@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Kinds of alternative names, by their numbers in a certificate.
+// Types of subject alternative names, by their X.509 tags.
 const (
 	altMail      = 1
 	altDNS       = 2
@@ -66,7 +66,7 @@ func altText(n asn1.RawValue) (string, error) {
 	return "", fmt.Errorf("alternative names of type %d have no text form", n.Tag)
 }
 
-// byAltName returns the identity that a certificate has by its alternative names.
+// byAltName extracts a client's ACL identity from the one subject alternative name that matches the rule.
 func byAltName(c *x509.Certificate, rule *AltName) (string, error) {
 	names, err := altNames(c, rule.Kind)
 	if err != nil {

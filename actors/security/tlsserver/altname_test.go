@@ -51,8 +51,8 @@ func TestAltNames_MatchJava(t *testing.T) {
 	}
 }
 
-// TestListener_IdentifiesClientByAltName: a client's identity is the configured part of its alternative name, or the subject if no
-// single alternative name fits.
+// TestListener_IdentifiesClientByAltName: a client's identity is the configured part of its alternative name, or the
+// subject if no single alternative name fits.
 func TestListener_IdentifiesClientByAltName(t *testing.T) {
 	p := open(t, false, func(s *Settings) {
 		s.SuperUser = "kafka"
@@ -113,7 +113,8 @@ func TestListener_RejectsRevokedCertificate(t *testing.T) {
 	}
 }
 
-// TestVerifyAddress_HungDNSEndsWithHandshakeTimeout: a name server that does not answer delays a handshake only up to the handshake's limit.
+// TestVerifyAddress_HungDNSEndsWithHandshakeTimeout: a name server that does not answer delays a handshake only up to
+// the handshake's limit.
 func TestVerifyAddress_HungDNSEndsWithHandshakeTimeout(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

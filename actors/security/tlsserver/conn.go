@@ -12,14 +12,14 @@ import (
 	"troupe/wire"
 )
 
-// Conn is a client's TLS connection after the handshake. While it is Drained, its reader may hand it to a poller.
-// Writes never block: Encrypt only encrypts, and the caller writes the result.
+// Conn is a client's TLS connection after the handshake. While HasNoBufferedData is true, the reader may wait for the
+// socket in a poller. Writes never block: Encrypt only encrypts, and the caller writes the result.
 type Conn struct {
 	*tls.Conn
 	transport *recordConn
 	ids       []wire.ID
-	more      bool        // TLS may have more data from the last record
-	busy      atomic.Bool // other data is being written, so that Close must not write
+	more      bool        // crypto/tls may hold unread data from the last record
+	busy      atomic.Bool // a write is in progress, so Close must not send close_notify
 }
 
 // newConn prepares the server's side of a handshake.
@@ -34,7 +34,7 @@ func newConn(tcp net.Conn, config *tls.Config) (*Conn, error) {
 // Identities returns the identities that the client's certificate proves.
 func (c *Conn) Identities() []wire.ID { return c.ids }
 
-// Socket returns the connection below TLS, to write what Encrypt returns and to wait for data.
+// Socket returns the underlying TCP connection, on which the caller writes encrypted data and waits for input.
 func (c *Conn) Socket() net.Conn { return c.transport.Conn }
 
 // Read reads the data that has arrived, from several records if they came together.
@@ -65,8 +65,8 @@ func (c *Conn) WaitReadable() error {
 	return c.transport.fill()
 }
 
-// Encrypt encrypts b, and calls pass to write the result to the socket, in the order of the calls to Encrypt.
-// It never waits.
+// Encrypt encrypts b, and gives the ciphertext to the callback, which must write it to the socket in the order of the
+// calls to Encrypt. Encrypt itself never blocks.
 func (c *Conn) Encrypt(b []byte, pass func([]byte) error) error {
 	if _, err := c.Conn.Write(b); err != nil {
 		return err
@@ -100,7 +100,8 @@ var _ net.Error = nothing{}
 // handshakeRecord is the first byte that a client with TLS sends.
 const handshakeRecord = 0x16
 
-// SniffTLS waits for the first byte from a client, which shows whether the client speaks TLS. It does not consume the byte.
+// SniffTLS waits for the first byte from a client, which shows whether the client speaks TLS. It does not consume the
+// byte.
 func SniffTLS(c net.Conn) (bool, error) {
 	sc, ok := c.(syscall.Conn)
 	if !ok {

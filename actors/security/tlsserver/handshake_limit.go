@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// pending tracks the handshakes in progress. At the limit, the address with the most handshakes loses its oldest.
+// pending tracks the TLS handshakes in progress. At the limit, it aborts the oldest handshake of the client address
+// that has the most.
 type pending struct {
 	most int
 	mu   sync.Mutex
@@ -21,7 +22,7 @@ type handshake struct {
 	number  uint64
 	address netip.Addr
 	conn    net.Conn
-	context context.Context // ends with the handshake, or when the handshake has to end
+	context context.Context // canceled when the handshake finishes or is aborted
 	cancel  func()
 	evicted bool // ended to make room for another one
 }
@@ -32,7 +33,8 @@ func (h *handshake) end() {
 	_ = h.conn.Close() // nothing has been sent that the close could lose
 }
 
-// newPending lowers the limit if necessary, so that handshakes can't take the file descriptors that storage needs.
+// newPending returns a tracker with the given limit on concurrent handshakes. It caps the limit at 1/16 of the file
+// descriptor limit, so that handshakes cannot use up the descriptors that storage needs.
 func newPending(most int) *pending {
 	var files syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) == nil && files.Cur/16 < uint64(most) {
@@ -41,7 +43,7 @@ func newPending(most int) *pending {
 	return &pending{most: most, by: make(map[netip.Addr][]*handshake)}
 }
 
-// enter adds a handshake.
+// enter registers a new connection's handshake, and evicts another handshake if the limit is reached.
 func (p *pending) enter(c net.Conn) *handshake {
 	p.mu.Lock()
 	defer p.mu.Unlock()

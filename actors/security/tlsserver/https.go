@@ -24,7 +24,7 @@ const handshakeTime = 5 * time.Second
 // AdminTLS has the admin server's TLS configuration, and verifies its callers' certificates.
 type AdminTLS struct {
 	TLS     *tls.Config
-	need    bool    // callers have to show a certificate that the admin server's trust store knows
+	need    bool    // callers must present a certificate that the admin server trusts
 	clients *Policy // the client port's policy, whose certificates are ACL identities; nil if it has no TLS
 }
 
@@ -62,8 +62,8 @@ func NewAdminTLS(h *HTTPS, clients *Settings, log zerolog.Logger) (*AdminTLS, er
 	return o, nil
 }
 
-// Identities returns the identities that a caller's certificate proves, as at the clients' port. known says that the certificate is
-// one that the configuration accepts.
+// Identities returns the ACL identities of an HTTPS caller's certificate, derived as on the client port. The second
+// result reports whether the certificate is trusted.
 func (o *AdminTLS) Identities(ctx context.Context, cs tls.ConnectionState, remote net.Addr) (ids []wire.ID, known bool) {
 	switch {
 	case o == nil || len(cs.PeerCertificates) == 0:

@@ -14,8 +14,8 @@ import (
 	"troupe/actors/security/tlsstore"
 )
 
-// TestHTTPS_ReloadLogNamesAdminCertificates: the log says which certificates were read again, since those for ZooKeeper clients are
-// others.
+// TestHTTPS_ReloadLogNamesAdminCertificates: the log says which certificates were read again, since those for ZooKeeper
+// clients are others.
 func TestHTTPS_ReloadLogNamesAdminCertificates(t *testing.T) {
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()
 	renew := func() {

@@ -10,7 +10,8 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestListener_AcceptsCertificateInTrustStoreLikeJava: a client comes in with a certificate that Java accepts and Go refuses, since it is in the trust store.
+// TestListener_AcceptsCertificateInTrustStoreLikeJava: a client certificate that Go would reject is accepted if it is
+// itself in the trust store, as in Java.
 func TestListener_AcceptsCertificateInTrustStoreLikeJava(t *testing.T) {
 	old := certtest.SelfSigned(t, certtest.Template{Subject: certtest.NamedTemplate("old").Subject, NotBefore: time.Unix(0, 0), Expiry: time.Unix(1e9, 0)})
 	path := filepath.Join(t.TempDir(), "trust.pem")

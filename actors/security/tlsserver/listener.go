@@ -23,11 +23,11 @@ const (
 	noTLS           disconnects.Reason = "connection refused: the client does not speak TLS, which this port requires"
 )
 
-// Listener accepts clients, and returns them after their handshake.
+// Listener is a net.Listener whose Accept returns connections only after their TLS handshake.
 type Listener struct {
 	net.Listener
 	policy  *Policy
-	both    bool // accept clients without TLS, too
+	both    bool // port unification: accept plaintext clients, too
 	log     *disconnects.Log
 	counts  *metrics.Traffic
 	pending *pending
@@ -41,8 +41,8 @@ type accepted struct {
 	err  error
 }
 
-// Listen returns a Listener that accepts connections from ln, and that closes ln in the end. With both, it
-// accepts clients without TLS, too.
+// Listen wraps ln in a TLS Listener, whose Close also closes ln. The boolean argument enables port unification, which
+// accepts plaintext clients, too.
 func (t *Policy) Listen(ln net.Listener, both bool, log *disconnects.Log, counts *metrics.Traffic) *Listener {
 	l := &Listener{Listener: ln, policy: t, both: both, log: log, counts: counts, pending: newPending(t.settings.Handshakes),
 		ready: make(chan accepted), closed: make(chan struct{})}
@@ -100,7 +100,8 @@ func (l *Listener) serveHandshake(h *handshake) {
 	l.log.Add(RemoteAddr(h.conn), cut)
 }
 
-// handshake returns the connection after the handshake. Only a disconnects.Error is logged.
+// handshake performs a client's TLS handshake, and returns the connection. Errors that the caller should log are of
+// type *disconnects.Error.
 func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	tcp, settings := h.conn, l.policy.settings
 	if err := tcp.SetDeadline(time.Now().Add(settings.DetectTimeout)); err != nil {
@@ -136,7 +137,7 @@ func (l *Listener) handshake(h *handshake) (net.Conn, error) {
 	return conn, tcp.SetDeadline(time.Time{})
 }
 
-// explain returns the text of an error. It is shortened, since it may contain text from the client.
+// explain formats a handshake error for the log. It truncates the text, which may contain input from the client.
 func explain(err error) string {
 	if errors.Is(err, io.EOF) {
 		return "the client closed the connection; it may not trust this server's certificate"

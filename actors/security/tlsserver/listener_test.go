@@ -65,7 +65,7 @@ func open(t *testing.T, unified bool, change func(*Settings)) *port {
 	return p
 }
 
-// client returns the TLS settings of a client, with a certificate unless own is nil.
+// client returns a client's TLS configuration that presents the given certificate, or none if that is nil.
 func (p *port) client(own *certtest.Identity) *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(p.ca.Certificate)
@@ -90,7 +90,7 @@ func (p *port) accept() net.Conn {
 	return c
 }
 
-// TestConn_TransfersDataOfAnySize: data arrives in both directions, in pieces of all sizes. The connection is quiet after everything was read.
+// TestConn_TransfersDataOfAnySize: data of any size arrives in both directions, and nothing stays buffered afterwards.
 func TestConn_TransfersDataOfAnySize(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		p := open(t, false, nil)
@@ -230,9 +230,9 @@ func TestListener_UnifiedPortAcceptsTLSAndPlaintext(t *testing.T) {
 	}
 }
 
-// TestListener_HandshakeFloodEvictsOnlyItsSource: a client that opens hundreds of connections without finishing a handshake loses its own
-// connections, and not those of others.
-func TestListener_HandshakeFloodEvictsOnlyItsSource(t *testing.T) {
+// TestListener_HandshakeFloodDoesNotEvictOtherClients: a client that opens hundreds of connections without finishing a
+// handshake loses its own connections, and not those of others.
+func TestListener_HandshakeFloodDoesNotEvictOtherClients(t *testing.T) {
 	const limit = 50
 	p := open(t, false, func(s *Settings) { s.Handshakes = limit })
 	slow, err := net.Dial("tcp", p.ln.Addr().String()) // a legitimate client on a slow network
@@ -268,7 +268,7 @@ func TestListener_HandshakeFloodEvictsOnlyItsSource(t *testing.T) {
 	}
 }
 
-// TestListener_EvictedHandshakeLeavesSignQueue: a handshake that is ended to make room for another one stops waiting for the key.
+// TestListener_EvictedHandshakeLeavesSignQueue: an evicted handshake stops waiting for its private key operation.
 func TestListener_EvictedHandshakeLeavesSignQueue(t *testing.T) {
 	const limit = 5
 	p := open(t, false, func(s *Settings) { s.Handshakes = limit })
@@ -339,7 +339,8 @@ func TestListener_ClosesSilentConnection(t *testing.T) {
 	}
 }
 
-// TestOpen_ReloadsCertificatesAndKeepsOldOnError: new certificates are used without a restart. If a file is damaged, the old ones stay in use.
+// TestOpen_ReloadsCertificatesAndKeepsOldOnError: new certificates are used without a restart. If a file is damaged,
+// the old ones stay in use.
 func TestOpen_ReloadsCertificatesAndKeepsOldOnError(t *testing.T) {
 	p := open(t, false, func(s *Settings) { s.Reload = true })
 	one := p.client(p.ca.Issue(t, certtest.NamedTemplate("one")))

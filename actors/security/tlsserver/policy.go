@@ -27,7 +27,8 @@ type Policy struct {
 	tls       *tls.Config
 }
 
-// Open reads the key store and the trust store of the settings. what names the certificates in the log.
+// Open loads the key store and the trust store, and returns a Policy. The string describes the certificates in log
+// messages.
 func Open(s Settings, what string, log zerolog.Logger) (*Policy, error) {
 	own, err := tlsstore.Open(s.KeyStore, s.TrustStore)
 	if err != nil {
@@ -83,8 +84,8 @@ func (t *Policy) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return c, nil
 }
 
-// unverified returns the ClientAuthType that requests certificates in the same cases, but leaves verification to
-// verify: crypto/tls rejects some that Java accepts.
+// unverified returns a ClientAuthType that requests client certificates like the given one, but does not verify them.
+// Policy.verify does that instead, because crypto/tls rejects some certificates that Java accepts.
 func unverified(a tls.ClientAuthType) tls.ClientAuthType {
 	switch a {
 	case tls.RequireAndVerifyClientCert:

@@ -25,7 +25,7 @@ type recordConn struct {
 	in         *[]byte
 	start, end int  // bounds of the unread data in the buffer
 	left       int  // bytes of the present record that TLS has not read yet
-	present    bool // Read returns only data that has arrived, and does not wait
+	present    bool // non-blocking mode: Read returns only buffered data
 	refusal    *refusal
 
 	mu      sync.Mutex
@@ -120,7 +120,7 @@ func readNow(fd uintptr, b []byte) (n int, err error) {
 	}
 }
 
-// try writes as much as the socket accepts at once.
+// try makes one non-blocking write to the socket, and drops whatever does not fit.
 func (l *recordConn) try(b []byte) error {
 	var failed error
 	waited := l.raw.Write(func(fd uintptr) bool {
@@ -153,7 +153,7 @@ func (l *recordConn) hold() {
 	l.refusal = nil // drop the traffic secret
 }
 
-// release passes on the buffered bytes.
+// release gives the buffered TLS output to the callback, and empties the buffer.
 func (l *recordConn) release(pass func([]byte) error) error {
 	l.mu.Lock()
 	out := l.out

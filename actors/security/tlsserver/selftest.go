@@ -18,22 +18,22 @@ import (
 func CheckServer(ctx context.Context, s Settings, host string) error {
 	own, err := tlsstore.Open(s.KeyStore, s.TrustStore)
 	if err != nil || own.Current().Trust == nil {
-		return err // without a trust store, nothing is known of what clients trust
+		return err // without a trust store, there is nothing to check the certificate against
 	}
 	now := own.Current()
 	return Handshake(ctx, now.Trust.ClientConfig(&tls.Config{MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1]}, host, nil),
 		&tls.Config{Certificates: now.Keys, MinVersion: s.Protocols[0], MaxVersion: s.Protocols[1], CipherSuites: tls12Suites(s.Suites)})
 }
 
-// CheckClient returns why a handshake with a client of these settings would fail. It skips the revocation and address
-// checks.
+// CheckClient tests a TLS handshake between the given client and a server with the settings s, and returns its error.
+// It skips the revocation and address checks.
 func CheckClient(ctx context.Context, s Settings, client *tls.Config) error {
 	s.ClientNames, s.TrustStore.Revocation, s.Reload = false, revocation.Methods{}, false
 	policy, err := Open(s, "", zerolog.Nop())
 	if err != nil {
 		return err
 	}
-	if own := client.Certificates; len(own) > 0 { // force it: a client otherwise withholds a certificate of an unknown CA, and the error would not say why
+	if own := client.Certificates; len(own) > 0 { // always present it: a client withholds a certificate of an unknown CA, which hides the cause
 		client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &own[0], nil }
 	}
 	return Handshake(ctx, client, policy.tls)
@@ -41,7 +41,7 @@ func CheckClient(ctx context.Context, s Settings, client *tls.Config) error {
 
 // Handshake runs an in-process TLS handshake, and returns the error of the side that rejects the other.
 func Handshake(ctx context.Context, client, server *tls.Config) error {
-	ln, err := net.Listen("tcp", "127.0.0.1:0") // a pipe has no buffer, and both sides may write at once
+	ln, err := net.Listen("tcp", "127.0.0.1:0") // not net.Pipe: it is unbuffered, and both sides may write at once
 	if err != nil {
 		return err
 	}

@@ -42,8 +42,7 @@ func (s *Settings) superUser() string {
 	return s.SuperUser
 }
 
-// HTTPS has the TLS settings of the admin server. It uses the stores by which servers authenticate each other,
-// as Apache ZooKeeper's does.
+// HTTPS has the TLS settings of the admin server. As in Apache ZooKeeper, it uses the quorum key and trust stores.
 type HTTPS struct {
 	Only                 bool // requests without TLS are not answered
 	NeedCert             bool // clients have to show a certificate that the trust store knows
@@ -54,13 +53,13 @@ type HTTPS struct {
 // AltName selects the subject alternative name that identifies a client in ACLs.
 type AltName struct {
 	Kind int // the X.509 tag of the name's type
-	// Match has to match exactly one name of that kind. The identity is the part of that name that Extract
-	// matches or, if Group is not 0, the part that this group of Extract matches.
+	// Match must match exactly one alternative name of the type Kind. Extract is then applied to that name, and its
+	// capture group number Group is the identity; group 0 is the whole match.
 	Match, Extract *regexp.Regexp
 	Group          int
 }
 
-// JavaAddress writes an address as Java does: an IPv6 one with all its zeros.
+// JavaAddress formats an IP address as Java does, without the "::" abbreviation in IPv6.
 func JavaAddress(addr netip.Addr) string {
 	if !addr.Is6() {
 		return addr.String()

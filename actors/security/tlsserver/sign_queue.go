@@ -59,7 +59,7 @@ func (t *signQueue) take(handshake context.Context, address netip.Addr) error {
 	return handshake.Err()
 }
 
-// forget keeps only the counts of addresses that wait.
+// forget drops the request counts of all addresses that have no waiting handshake.
 func (t *signQueue) forget() {
 	kept := make(map[netip.Addr]int)
 	for _, w := range t.waiting {
@@ -68,7 +68,7 @@ func (t *signQueue) forget() {
 	t.asked = kept
 }
 
-// leave removes a waiting handshake. It returns false if that has already got a slot.
+// leave removes a handshake from the queue. It returns false if the handshake has already been granted a slot.
 func (t *signQueue) leave(own *turn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,8 +142,8 @@ func (d *decrypter) Decrypt(rand io.Reader, msg []byte, opts crypto.DecrypterOpt
 	return d.key.Decrypt(rand, msg, opts)
 }
 
-// addressOf returns the address of a connection's client, for counting. For IPv6 it returns that of the whole /64
-// network, since a client usually has all addresses in it.
+// addressOf returns the client address by which handshakes are counted for rate limiting. For IPv6 it is the /64
+// prefix, since one client usually controls the whole prefix.
 func addressOf(c net.Conn) netip.Addr {
 	tcp, ok := c.RemoteAddr().(*net.TCPAddr)
 	if !ok {

@@ -8,13 +8,13 @@ import (
 	"unicode/utf16"
 )
 
-// keywords are the attributes for which Java has names. It writes the others as numbers.
+// keywords maps the OIDs of distinguished name attributes to Java's keywords. Java writes other attributes as OIDs.
 var keywords = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.10": "O", "2.5.4.11": "OU", "2.5.4.9": "STREET",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// attribute is one part of a name, with its encoded value.
+// attribute is one attribute of an X.500 distinguished name, with its encoded value.
 type attribute struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue
@@ -31,7 +31,7 @@ func Subject(c *x509.Certificate) string {
 	return name
 }
 
-// nameText returns an encoded name in that form.
+// nameText formats a DER-encoded distinguished name as Java does (RFC 2253).
 func nameText(der []byte) (string, error) {
 	var name []attributeSET
 	if _, err := asn1.Unmarshal(der, &name); err != nil {
@@ -60,7 +60,7 @@ func (a attribute) String() string {
 	return keyword + "=" + escape(text)
 }
 
-// textOf decodes the types of strings that are used in names.
+// textOf decodes an ASN.1 string of a distinguished name. It returns false for other ASN.1 types.
 func textOf(v asn1.RawValue) (string, bool) {
 	switch v.Tag {
 	case asn1.TagUTF8String, asn1.TagPrintableString, asn1.TagIA5String, asn1.TagGeneralString:

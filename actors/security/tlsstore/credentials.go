@@ -22,7 +22,7 @@ type Credentials struct {
 	follows    bool // Current reads the files again when they have changed
 
 	mu      sync.Mutex
-	checked time.Time   // when the files were last compared with states
+	checked time.Time   // when the files were last checked for changes
 	states  []fileState // size and modification time of the files when they were read
 	current KeyMaterial
 	refused error // why the last reload failed
@@ -30,7 +30,7 @@ type Credentials struct {
 
 // KeyMaterial is the content of a key store and a trust store.
 type KeyMaterial struct {
-	Keys  []tls.Certificate // the best one for a server first
+	Keys  []tls.Certificate // sorted by preference for server authentication
 	Trust *trust.Anchors    // nil if there is no trust store
 }
 
@@ -56,8 +56,8 @@ func (c *Credentials) ReloadOnChange(onReread func(error)) {
 	c.onReread, c.follows, c.checked = onReread, true, time.Now()
 }
 
-// Register registers the credentials of a server under a name, so that they are watched for expiry and reloaded on
-// request. If follow is true, they are also reloaded as with ReloadOnChange.
+// Register adds the credentials to the server's InUse registry under a name, for expiry monitoring and reloads on
+// request. If follow is true, they are also reloaded when their files change, as with ReloadOnChange.
 func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 	c.ReloadOnChange(onReread)
 	if c.follows = follow; c.key.InUse != nil {
@@ -65,7 +65,7 @@ func (c *Credentials) Register(what string, follow bool, onReread func(error)) {
 	}
 }
 
-// Current returns the keys and certificates that are valid now.
+// Current returns the loaded keys and certificates. If automatic reloading is on, it first rereads changed files.
 func (c *Credentials) Current() KeyMaterial {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// TestOpen_PrefersValidServerCertificate: like Java, a server shows the certificate that is valid and for servers, wherever it is in the store.
+// TestOpen_PrefersValidServerCertificate: like Java, a server shows the certificate that is valid and for servers,
+// wherever it is in the store.
 func TestOpen_PrefersValidServerCertificate(t *testing.T) {
 	old, forClients := certtest.NamedTemplate("expired"), certtest.NamedTemplate("for clients")
 	old.NotBefore, old.Expiry = time.Now().Add(-48*time.Hour), time.Now().Add(-24*time.Hour)

@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// InUse tracks the credentials that a running server has loaded. They may differ from the files: these may have
-// been replaced without a reload, or by something that was refused. Any goroutine may use it.
+// InUse tracks the key and trust stores that a running server has loaded. They can differ from the files on disk if
+// these were replaced without a reload, or if the reload failed. It is safe for concurrent use.
 type InUse struct {
 	mu  sync.Mutex
 	all map[string]*Credentials // credentials by purpose
@@ -35,7 +35,7 @@ func (u *InUse) list() (all []*Credentials) {
 	return all
 }
 
-// Reload reads all stores whose files have changed, also those that do not follow their files.
+// Reload rereads all stores whose files have changed, including stores without automatic reloading.
 func (u *InUse) Reload() {
 	for _, c := range u.list() {
 		c.mu.Lock()
@@ -51,8 +51,8 @@ type Certificate struct {
 	InTrustStore bool   // the certificate is in a trust store, not in a key store
 }
 
-// LoadedCertificates returns the certificates in use, each once, and the errors of the stores whose last reload was refused.
-// Stores that follow their files are brought up to date first.
+// LoadedCertificates returns the distinct certificates in use, and the errors of stores whose last reload failed.
+// Stores with automatic reloading are refreshed first.
 func (u *InUse) LoadedCertificates() (certificates []Certificate, refused error) {
 	add := func(c *x509.Certificate, path string, trusted bool) {
 		if !slices.ContainsFunc(certificates, func(other Certificate) bool { return other.Equal(c) && other.InTrustStore == trusted }) {

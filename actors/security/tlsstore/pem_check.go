@@ -10,7 +10,8 @@ import (
 // still being written would look like a valid one with fewer certificates.
 var ErrTruncated = errors.New("the file has an incomplete or damaged PEM block, and may be half written")
 
-// checkPEM returns ErrTruncated unless every block that begins in data decodes. It accepts what is no PEM at all.
+// checkPEM returns ErrTruncated if data has a PEM block that begins but does not decode. It accepts data that is not
+// PEM.
 func checkPEM(data []byte) error {
 	const begin = "-----BEGIN "
 	begun, last := 0, []byte(nil)

@@ -9,8 +9,8 @@ import (
 
 const maxSecret = 4 << 10 // maximum size in bytes; a longer file is probably not a secret
 
-// ReadSecret reads a file with a secret. If the file is text, its encoding does not matter; if not, all
-// bytes count, except line ends.
+// ReadSecret reads a secret from a file. A text file is decoded from UTF-8 or UTF-16, and trimmed. A binary file is
+// used as it is, except for trailing line endings.
 func ReadSecret(path string) (string, error) {
 	data, err := properties.ReadPrefix(path, maxSecret+1)
 	if err != nil {

@@ -1,4 +1,5 @@
-// Package tlsstore reads the files with keys, certificates and passwords that ZooKeeper's servers have, and notices when they change.
+// Package tlsstore reads the files with keys, certificates and passwords that ZooKeeper's servers have, and notices
+// when they change.
 package tlsstore
 
 import (
@@ -26,7 +27,7 @@ type Store struct {
 	PasswordPath string
 	// Revocation selects the revocation checks for certificates that a CA in this trust store has issued.
 	Revocation revocation.Methods
-	// InUse is where a server's Credentials with this key store register; nil for nowhere.
+	// InUse is the registry to which Credentials.Register adds credentials with this key store; nil disables that.
 	InUse *InUse
 
 	strict bool // refuse a PEM file with an incomplete block

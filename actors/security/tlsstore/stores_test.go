@@ -62,7 +62,8 @@ func TestReadPEM_NormalizesEncodingAndIndentation(t *testing.T) {
 	}
 }
 
-// TestStore_ReadsAndReloadsKubernetesSecretDirectory: the files of a Kubernetes secret are a key store and a trust store, and new ones are noticed.
+// TestStore_ReadsAndReloadsKubernetesSecretDirectory: the files of a Kubernetes secret are a key store and a trust
+// store, and new ones are noticed.
 func TestStore_ReadsAndReloadsKubernetesSecretDirectory(t *testing.T) {
 	dir, authority := t.TempDir(), certtest.NewCA(t, "CA")
 	renew := func(name string) {

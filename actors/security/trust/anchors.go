@@ -36,8 +36,8 @@ func (a *Anchors) Pool() *x509.CertPool {
 	return a.pool
 }
 
-// VerifyChains verifies a peer's certificates, leaf first, and returns the chains to trust anchors. It does not check host
-// names: see VerifyHost.
+// VerifyChains verifies a peer's certificates, leaf first, and returns the chains to trust anchors. It does not check
+// host names: see VerifyHost.
 func (a *Anchors) VerifyChains(shown []*x509.Certificate, use x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(shown) == 0 {
 		return nil, errors.New("the peer presents no certificate")

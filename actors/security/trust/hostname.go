@@ -27,9 +27,9 @@ type Resolver interface {
 	LookupAddr(ctx context.Context, address string) ([]string, error)
 }
 
-// VerifyHostOrAddress is VerifyHost by ZooKeeper's rules: the certificate may also be for one of the host's addresses or,
-// with reverse, for the reverse DNS name of one. That name must resolve back to the address, since its owner controls
-// the PTR record.
+// VerifyHostOrAddress is VerifyHost by ZooKeeper's rules: the certificate may also be for one of the host's addresses
+// or, with reverse, for the reverse DNS name of one. That name must resolve back to the address, since its owner
+// controls the PTR record.
 func VerifyHostOrAddress(ctx context.Context, dns Resolver, c *x509.Certificate, host string, reverse bool) error {
 	mismatch := VerifyHost(c, host)
 	if mismatch == nil {
@@ -60,8 +60,9 @@ func leadsTo(ctx context.Context, dns Resolver, name, address string) bool {
 	return err == nil && slices.Contains(addresses, address)
 }
 
-// ClientConfig returns a client's TLS configuration. The server's certificate must be trusted, valid for host unless
-// that is "", and pass further unless that is nil.
+// ClientConfig returns a copy of a client's TLS configuration that verifies the server's certificate against these
+// anchors. It also checks the host name unless host is "", and passes the verified chains to the callback unless that
+// is nil.
 func (a *Anchors) ClientConfig(settings *tls.Config, host string, further func([][]*x509.Certificate) error) *tls.Config {
 	c := settings.Clone()
 	if net.ParseIP(host) == nil {

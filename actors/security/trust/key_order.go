@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// SortKeysByPreference sorts keys in Java's order of preference for a use: valid certificates, then expired ones, then those for
-// other uses. TLS presents the first that the peer supports.
+// SortKeysByPreference sorts keys in Java's order of preference for a use: valid certificates, then expired ones, then
+// those for other uses. TLS presents the first that the peer supports.
 func SortKeysByPreference(keys []tls.Certificate, use x509.ExtKeyUsage) []tls.Certificate {
 	now := time.Now()
 	rank := func(c *x509.Certificate) int {

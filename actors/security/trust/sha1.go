@@ -35,21 +35,21 @@ func (a *Anchors) chainWithSHA1(shown []*x509.Certificate, use x509.ExtKeyUsage)
 	return nil
 }
 
-// allows reports whether a certificate may be used in this way.
+// allows reports whether a certificate's extended key usage permits the given use.
 func allows(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 	return use == x509.ExtKeyUsageAny || len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// signs reports whether one certificate has signed another.
+// signs reports whether the first certificate is a CA that has signed the second.
 func signs(by, c *x509.Certificate) bool {
 	return isAuthority(by) && bytes.Equal(by.RawSubject, c.RawIssuer) && by.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 }
 
 func isAuthority(c *x509.Certificate) bool { return c.Version < 3 || c.BasicConstraintsValid && c.IsCA }
 
-// mayIssue reports whether an intermediate may issue certificates, with below further intermediates under it. One with
-// name constraints is left to crypto/x509.
+// mayIssue reports whether c is a valid intermediate CA, given the number of intermediates below it in the chain. It
+// returns false for a CA with name constraints, which only crypto/x509 can check.
 func mayIssue(c *x509.Certificate, below int) bool {
 	limited := len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains)+len(c.PermittedIPRanges)+len(c.ExcludedIPRanges)+
 		len(c.PermittedEmailAddresses)+len(c.ExcludedEmailAddresses)+len(c.PermittedURIDomains)+len(c.ExcludedURIDomains) > 0

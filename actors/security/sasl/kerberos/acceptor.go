@@ -40,7 +40,7 @@ const (
 	choiceNext
 )
 
-// noLayer means that messages after the login are neither signed nor encrypted.
+// noLayer is the GSSAPI security layer "none": messages after authentication are neither signed nor encrypted.
 const noLayer = 1
 
 // offer is the security layer offer: no layer, and ZooKeeper's maximum message size of 65536.
@@ -112,7 +112,7 @@ func (a *acceptor) accept(token []byte) (*messages.APReq, error) {
 	return &req, nil
 }
 
-// Clients ask the server to prove its identity by an option of the request, or by a flag in the checksum.
+// A client requests mutual authentication by an option of its AP-REQ, or by a flag in the authenticator's checksum.
 const (
 	mutualOption = 2
 	mutualFlag   = 2

@@ -25,7 +25,7 @@ type Credentials struct {
 // TicketSource obtains Kerberos service tickets.
 type TicketSource struct{ *client.Client }
 
-// Open reads the credentials. It does not connect to the realm; Login does that.
+// Open reads krb5.conf and the keytab or ticket cache, and returns a TicketSource. It does not contact the KDC yet.
 func (c Credentials) Open() (*TicketSource, error) {
 	conf, err := config.Load(c.Krb5ConfPath)
 	var unsupported config.UnsupportedDirective

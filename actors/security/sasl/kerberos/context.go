@@ -96,7 +96,7 @@ var (
 
 const frameTag = 0x60
 
-// frame adds the frame to a message of a kind.
+// frame wraps a Kerberos message in a GSSAPI token header. kind is the token id: apReq or apRep.
 func frame(message, kind []byte) []byte {
 	body := bytes.Join([][]byte{mechanism, kind, message}, nil)
 	out := []byte{frameTag}
@@ -113,7 +113,7 @@ func frame(message, kind []byte) []byte {
 
 var errNoTicket = errors.New("the token contains no Kerberos ticket; the client may be using DIGEST-MD5")
 
-// unframe returns the message in a frame, and an error unless the message is of a kind.
+// unframe strips the GSSAPI token header from a Kerberos message. It fails unless the token id equals kind.
 func unframe(token, kind []byte) ([]byte, error) {
 	at := bytes.Index(token[:min(len(token), 32)], mechanism)
 	if at < 0 || token[0] != frameTag || !bytes.HasPrefix(token[at+len(mechanism):], kind) {

@@ -66,7 +66,7 @@ func (i *initiator) show() ([]byte, error) {
 	subkey := make([]byte, e.GetKeyByteSize())
 	rand.Read(subkey) // crypto/rand.Read never fails
 	proof.SubKey = types.EncryptionKey{KeyType: i.key.KeyType, KeyValue: subkey}
-	sum := make([]byte, 24) // the length of the channel bindings, 16 bytes for these, which are not used, and flags
+	sum := make([]byte, 24) // GSSAPI checksum: length of the channel bindings, 16 unused bytes for them, flags
 	binary.LittleEndian.PutUint32(sum, 16)
 	proof.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
 	req, err := messages.NewAPReq(i.ticket, i.key, proof)

@@ -148,7 +148,7 @@ func TestLogin_ReloadsChangedKeytab(t *testing.T) {
 	}
 }
 
-// TestSelfTest_ReportsUnusableKeys: a server tries its own keys. Those that no client can use are named.
+// TestSelfTest_ReportsUnusableKeys: the self-test reports a keytab whose keys no client could authenticate with.
 func TestSelfTest_ReportsUnusableKeys(t *testing.T) {
 	path, keys := keyFile(t, service)
 	if err := open(t, path).SelfTest(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/keytab"
 )
 
-// KeyTabPath returns the path in the option keyTab of a JAAS file, which may begin with FILE: in any case, as klist prints it.
+// KeyTabPath returns the path in a JAAS keyTab option. It strips a case-insensitive "FILE:" prefix, which klist prints.
 func KeyTabPath(option string) string {
 	if kind, path, found := strings.Cut(option, ":"); found && strings.EqualFold(kind, "file") {
 		return path

@@ -9,7 +9,8 @@ import (
 	"troupe/actors/security/sasl"
 )
 
-// TestKeyTab_TruncatedFileLeaksNoKeys: wherever a keytab ends too early, the errors of server and client show none of its keys.
+// TestKeyTab_TruncatedFileLeaksNoKeys: wherever a keytab ends too early, the errors of server and client show none of
+// its keys.
 func TestKeyTab_TruncatedFileLeaksNoKeys(t *testing.T) {
 	path, keys := keyFile(t, service)
 	whole, err := os.ReadFile(path)

@@ -32,7 +32,7 @@ type Service struct {
 
 	mu   sync.Mutex
 	keys *keytab.Keytab
-	file fs.FileInfo // the keytab as it was just before keys were read
+	file fs.FileInfo // size and mtime of the keytab when it was last read, to detect changes
 }
 
 // Open reads a keytab, and checks that it has a key for the principal.
@@ -77,8 +77,8 @@ func (s *Service) load() (*keytab.Keytab, error) {
 	return keys, nil
 }
 
-// unchanged reports whether a file is the same as before. The time alone is too coarse: ktadd appends several keys
-// within one tick of the file system's clock.
+// unchanged reports whether a file has the same inode, size and mtime as before. The mtime alone is too coarse: ktadd
+// appends several keys within one tick of the file system's clock.
 func unchanged(before, now fs.FileInfo) bool {
 	return os.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
 }
@@ -86,8 +86,8 @@ func unchanged(before, now fs.FileInfo) bool {
 // NewSASLServer starts the server side of an authentication.
 func (s *Service) NewSASLServer() sasl.Server { return &acceptor{service: s} }
 
-// seen is shared by all services of the process, so that an authenticator from the client port cannot be replayed at
-// the admin server.
+// seen is the replay cache. All services of the process share it, so that an authenticator from the client port cannot
+// be replayed at the admin server.
 var seen replayCache
 
 // verify decrypts the ticket of a client, and returns the client's principal. web says that the client speaks HTTP.
