@@ -17,7 +17,7 @@ import (
 // delayFor is how long a DelayMessages fault is in effect.
 const delayFor = time.Second
 
-// faults are the faults that affect the next messages of one kind.
+// faults holds the delay and the drops that are pending for the messages to one kind of actor.
 type faults struct {
 	mu    sync.Mutex
 	delay time.Duration
@@ -25,7 +25,7 @@ type faults struct {
 	drop  int       // number of messages to drop
 }
 
-// kinds has an entry for each kind of actor, and for KindPeerFrame.
+// kinds holds the pending faults for each kind of actor, and for frames from other servers (KindPeerFrame).
 var kinds = func() map[string]*faults {
 	all := map[string]*faults{KindPeerFrame: {}}
 	for kind := range strings.FieldsSeq(
@@ -43,7 +43,8 @@ func CheckKind(kind string) error {
 	return nil
 }
 
-// DelayMessages delays every message of a kind, and so the messages queued behind it, for the next second.
+// DelayMessages delays each message to actors of the given kind by the given duration, during the next second. The
+// messages queued behind it wait, too.
 func DelayMessages(kind string, by time.Duration) error {
 	if err := CheckKind(kind); err != nil {
 		return err
@@ -86,7 +87,8 @@ func (f *faults) affect(message any) (lost bool) {
 	return lost
 }
 
-// Actor wraps an actor of a kind, so that its messages can be delayed or lost. Actors of other kinds are returned as they are.
+// Actor wraps an actor so that injected faults can delay or drop its messages. If kind is unknown, it returns the actor
+// unchanged.
 func Actor(kind string, a actor.Actor) actor.Actor {
 	if f := kinds[kind]; f != nil {
 		return &faultyActor{a, f}
@@ -120,8 +122,8 @@ func Lost(kind string) bool { return kinds[kind].affect(nil) }
 // ahead is how far the injected wall clock is ahead of the machine's, in nanoseconds.
 var ahead atomic.Int64
 
-// Wall returns the time of the wall clock. Only the wall clock can be changed, as when an operator sets the machine's clock;
-// durations are measured with the monotonic clock.
+// Wall returns the time of the wall clock. Only the wall clock can be changed, as when an operator sets the machine's
+// clock; durations are measured with the monotonic clock.
 func Wall() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 
 // JumpClock sets the wall clock forward, or back if by is negative.

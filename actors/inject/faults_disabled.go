@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Actor returns a unchanged. With the build tag faults, it wraps a so that faults can be injected.
+// Actor returns the given actor unchanged. With the build tag "faults", it wraps the actor for fault injection.
 func Actor(_ string, a actor.Actor) actor.Actor { return a }
 
 // Lost returns false. With the build tag faults, it may delay a message, or report that it is dropped.

@@ -16,7 +16,7 @@ import (
 	"troupe/actors/actortest/require"
 )
 
-// message is an actor's context with a message.
+// message is a fake actor.Context that delivers one message.
 type message struct {
 	actor.Context
 	m any
@@ -24,7 +24,7 @@ type message struct {
 
 func (m message) Message() any { return m.m }
 
-// received returns those of the messages that an actor of a kind receives.
+// received sends messages through the fault injector for a kind of actor, and returns those that arrive.
 func received(t *testing.T, kind string, messages ...any) (through []any) {
 	t.Helper()
 	a := Actor(kind, actor.ReceiveFunc(func(c actor.Context) { through = append(through, c.Message()) }))
@@ -34,7 +34,8 @@ func received(t *testing.T, kind string, messages ...any) (through []any) {
 	return through
 }
 
-// TestDrop_DropsOnlyTheNextMessagesOfAKind loses the next messages of one kind, except those that start and stop actors.
+// TestDrop_DropsOnlyTheNextMessagesOfAKind loses the next messages of one kind, except those that start and stop
+// actors.
 func TestDrop_DropsOnlyTheNextMessagesOfAKind(t *testing.T) {
 	require.NoError(t, DropMessages("tree", 2))
 	started := new(actor.Started)
@@ -85,8 +86,8 @@ func TestJumpClock_ShiftsTheWallClock(t *testing.T) {
 	}
 }
 
-// TestActorKinds_MatchTheSupervisionTree checks that the injectable kinds are KindPeerFrame and the actors in the supervision tree of
-// actors/doc.go.
+// TestActorKinds_MatchTheSupervisionTree checks that the injectable kinds are KindPeerFrame and the actors in the
+// supervision tree of actors/doc.go.
 func TestActorKinds_MatchTheSupervisionTree(t *testing.T) {
 	doc, err := os.ReadFile("../doc.go")
 	require.NoError(t, err)

@@ -8,8 +8,8 @@ import (
 	"github.com/asynkron/protoactor-go/extensions"
 )
 
-// TestControl lets a test advance one server's wall clock and suspend its actors. It can be kept across restarts. Production
-// servers have none.
+// TestControl lets a test advance one server's wall clock and suspend its actors. It can be kept across restarts.
+// Production servers have none.
 type TestControl struct {
 	offset atomic.Int64                  // how far the wall clock is ahead, in nanoseconds
 	halt   atomic.Pointer[chan struct{}] // closed when the actors resume; nil while they run

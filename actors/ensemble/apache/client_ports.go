@@ -22,21 +22,22 @@ import (
 // recentWriteWindow is how long a client's write at an old server counts as evidence that its port is open.
 const recentWriteWindow = time.Minute
 
-// clientActivity is the last evidence of a client at an old server.
+// clientActivity is the most recent client write seen at a server of the old ZooKeeper ensemble.
 type clientActivity struct {
 	apache.ForeignWrite
 	at time.Time // when this server received the evidence
 }
 
-// record stores new evidence.
+// record stores a client write with the current time, unless it is the one already stored.
 func (s *clientActivity) record(o apache.ForeignWrite) {
 	if o.Zxid != s.Zxid {
 		*s = clientActivity{o, time.Now()}
 	}
 }
 
-// openPortReason returns why a client port must still be open, or "": a client has recently used it under the leader of
-// epoch. If that leader was the last server to be restarted, all ports were closed when its epoch began.
+// openPortReason returns a reason to refuse the takeover if a client has recently written through an old server in the
+// given epoch, and otherwise "". Earlier epochs do not count: if the old leader was restarted last, all client ports
+// were closed when the current epoch began.
 func (s *clientActivity) openPortReason(epoch wire.Epoch) string {
 	if s.Zxid == 0 || s.Zxid.Epoch() != epoch || time.Since(s.at) > recentWriteWindow {
 		return ""
@@ -45,8 +46,8 @@ func (s *clientActivity) openPortReason(epoch wire.Epoch) string {
 		"(if it is already closed, wait a minute)", s.ForeignWrite)
 }
 
-// verifyOldClientPortsClosed returns an error unless closed, the operator's list of client addresses, can cover all old
-// servers. list is the old ensemble's membership, or "" if it is not known.
+// verifyOldClientPortsClosed returns an error if an old ZooKeeper server still accepts clients, or if the operator has
+// named fewer closed addresses than there are old servers. list is the old membership, or "" if it is unknown.
 func verifyOldClientPortsClosed(ctx context.Context, list string, closed []string) error {
 	old, err := serverlist.Parse(list)
 	if err != nil || len(closed) == 0 {

@@ -35,7 +35,8 @@ func answers(t *testing.T, text string) int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// TestTakeover_RefusedWhileOldClientPortIsOpen: the old ensemble's membership reveals addresses that the operator has forgotten.
+// TestTakeover_RefusedWhileOldClientPortIsOpen: the old ensemble's membership reveals addresses that the operator has
+// forgotten.
 func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 	old, own := answers(t, "Zookeeper version: 3.9.6-abc\nMode: follower\n"), answers(t, "Zookeeper version: 3.9.6-troupe.0.1.0\nMode: observer\n")
 	l, err := net.Listen("tcp", "127.0.0.1:0") // a port that stays unused after it is closed
@@ -78,7 +79,8 @@ func TestTakeover_RefusedWhileOldClientPortIsOpen(t *testing.T) {
 	}
 }
 
-// TestOldServerClientActivity_ExpiresWithTimeAndEpoch: client activity at an old server counts only under the current leader, and only for a while.
+// TestOldServerClientActivity_ExpiresWithTimeAndEpoch: client activity at an old server counts only under the current
+// leader, and only for a while.
 func TestOldServerClientActivity_ExpiresWithTimeAndEpoch(t *testing.T) {
 	var s clientActivity
 	if s.openPortReason(0) != "" {

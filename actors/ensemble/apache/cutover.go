@@ -74,7 +74,7 @@ func (f *Follower) refuse(why string) {
 func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 	behind, open := time.Since(m.asked), f.oldClientActivity.openPortReason(f.learner.Epoch())
 	switch {
-	case f.ended == nil: // the leader was lost meanwhile, or the command was interrupted
+	case f.ended == nil: // the takeover was abandoned meanwhile: leader lost, or command interrupted
 	case behind > maxLag:
 		f.refuse(fmt.Sprintf("this server is %v behind the old ensemble; try again when there is less load on either", behind.Round(time.Millisecond)))
 	case f.cutover.reconfigure:
@@ -88,8 +88,8 @@ func (f *Follower) onCaughtUp(c actor.Context, m *caughtUp) {
 	}
 }
 
-// resolveOutcome determines whether a requested cutover has happened, after the leader or this actor was lost. If it
-// has, this server applies the cutover before the sync returns.
+// resolveOutcome finds out whether a requested cutover was committed before the old leader or this actor was lost. It
+// sends a sync: if the cutover was committed, this server applies it before the sync returns.
 func (f *Follower) resolveOutcome(c actor.Context) {
 	if f.ended != nil && f.sent && f.serving && f.leaderConn != nil {
 		f.step(c, apache.Sync{Request: &outcomeKnown{}})
@@ -150,7 +150,8 @@ func (f *Follower) askToReconfigure(c actor.Context) {
 	}
 }
 
-// onDenied retries the reconfiguration while other servers of this ensemble may still be joining the old leader.
+// onDenied handles the old ensemble's rejection of the reconfig. It retries while the other new servers may still be
+// joining the old leader, and otherwise fails the takeover.
 func (f *Follower) onDenied(c actor.Context, x apache.ReconfigDenied) {
 	f.sent = false
 	switch {

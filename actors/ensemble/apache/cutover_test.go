@@ -60,7 +60,8 @@ func TestFollower_SuspendsClientsOnRejoinTimeout(t *testing.T) {
 	}
 }
 
-// rejoining returns a server that has left the old leader to join it again as a follower. Its mode goes to role.
+// rejoining returns a Follower that is in the middle of rejoining the old leader as a voter. It stores the mode that it
+// reports in *role.
 func rejoining(role *string) *Follower {
 	f := New(Options{OldEnsemble: NewOldEnsemble(nil, &config.Config{}, zerolog.Nop(), func(health.Reason) {}), SetRole: func(mode string) { *role = mode }})
 	f.rejoining, f.votes = true, true
@@ -87,8 +88,9 @@ func TestFollower_IgnoresRejoinTimeoutAfterCutover(t *testing.T) {
 	}
 }
 
-// TestFollower_StopsBufferingRequestsAfterEarlyRejoin: a server that starts in the middle of a takeover sees the Vote marker
-// while it catches up, and rejoins as a voter before it has served a client. It must then stop buffering requests.
+// TestFollower_StopsBufferingRequestsAfterEarlyRejoin: a server that starts in the middle of a takeover sees the Vote
+// marker while it catches up, and rejoins as a voter before it has served a client. It must then stop buffering
+// requests.
 func TestFollower_StopsBufferingRequestsAfterEarlyRejoin(t *testing.T) {
 	var role string
 	f := rejoining(&role)

@@ -39,8 +39,8 @@ func electionAddresses(list string) (addresses []string) {
 	return addresses
 }
 
-// prepareToVote persists that the old ensemble may need this server's vote, before the server becomes a voter.
-// Otherwise a restart could leave the old ensemble without a quorum.
+// prepareToVote persists the old servers' election addresses before this server becomes a voter of the old ensemble.
+// Otherwise it could not vote after a restart, which might leave the old ensemble without a quorum.
 func (e *OldEnsemble) prepareToVote(ctx context.Context, votes bool) {
 	for votes && e.ElectionAddresses == nil && ctx.Err() == nil {
 		addresses := electionAddresses(e.list.Load())
@@ -84,8 +84,8 @@ func (e *OldEnsemble) vote(ctx context.Context, addresses []string) *election {
 	return p
 }
 
-// handedOver reports whether a server's membership shows that the cutover has happened. A server activates a membership
-// only once it is committed.
+// handedOver reports whether an old server's membership consists only of new servers, which means that the cutover has
+// happened: a server activates a membership only once it is committed.
 func handedOver(list string, successors []wire.ServerID) bool {
 	l, err := serverlist.Parse(list)
 	return err == nil && len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, func(s serverlist.Server) bool { return !slices.Contains(successors, s.ID) })

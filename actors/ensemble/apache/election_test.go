@@ -65,7 +65,8 @@ func fakeVoter(t *testing.T, list string) (address string, votes <-chan int64) {
 	return l.Addr().String(), got
 }
 
-// TestElection_EchoesVotesOfApacheServers: this server first asks for the votes of the old servers, and then votes as they do.
+// TestElection_EchoesVotesOfApacheServers: this server first asks for the votes of the old servers, and then votes as
+// they do.
 func TestElection_EchoesVotesOfApacheServers(t *testing.T) {
 	cfg := config.Default()
 	cfg.MyID, cfg.Servers = 1, []serverlist.Server{{ID: 1}, {ID: 2}}

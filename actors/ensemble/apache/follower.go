@@ -120,7 +120,8 @@ func (f *Follower) disconnect() {
 	}
 }
 
-// begin follows a leader to which this server has connected.
+// begin starts following the old leader after the handshake: a goroutine reads its packets, and sends them to the
+// actor.
 func (f *Follower) begin(c actor.Context, j *LeaderHandshake) {
 	f.leaderConn, f.learner, f.unlogged = j.leaderConn, j.learner, nil
 	f.leaderConn.readTimeout = ticks(f.o.OldEnsemble.config, f.o.OldEnsemble.config.SyncLimit, defaultSync)
@@ -166,7 +167,8 @@ func (f *Follower) step(c actor.Context, e apache.Event) {
 	}
 }
 
-// onPacket handles a packet of the old leader. A transaction in it holds one of leaderConn.slots until it is durable.
+// onPacket handles a packet from the old leader. A transaction occupies a slot of the leaderConn.slots semaphore until
+// it is durable, which provides backpressure.
 func (f *Follower) onPacket(c actor.Context, m *heard) {
 	if m.from != f.leaderConn {
 		return
@@ -193,7 +195,7 @@ func (f *Follower) perform(c actor.Context, x apache.Effect) {
 		}
 		return
 	}
-	f.flush(c) // the following effects must come after these messages
+	f.flush(c) // the log and the tree must get the batched records before the effects below
 	switch x := x.(type) {
 	case apache.OldMembership:
 		f.o.OldEnsemble.list.Store(&x.Config)
@@ -240,8 +242,8 @@ func (f *Follower) flush(c actor.Context) {
 	}
 }
 
-// onEpochAccepted starts serving clients once the leader's epoch is durable. That guarantees a higher epoch if this
-// server takes over later.
+// onEpochAccepted starts serving clients once the old leader's epoch is persisted. Persisting it guarantees that this
+// server starts a higher epoch if it takes over later.
 func (f *Follower) onEpochAccepted(c actor.Context) {
 	if f.leaderConn == nil || !f.learner.Serving() {
 		return // the epoch belongs to a leader that has been lost since
@@ -273,13 +275,13 @@ func (f *Follower) onOver(c actor.Context, x apache.RoleEnded) {
 	f.onLost(c, &lost{f.leaderConn, fmt.Errorf("%s", x.Reason)})
 }
 
-// rebuild ends this actor. The next one joins the leader with an empty tree.
+// rebuild asks the replica to restart this actor with an empty tree, so that it gets a new snapshot from the leader.
 func (f *Follower) rebuild(c actor.Context) {
 	f.disconnect()
 	c.Send(c.Parent(), &peer.RestartFromSnapshot{Finish: func() error { return nil }})
 }
 
-// onLost looks for the next leader. Clients keep their connections, and wait.
+// onLost handles the loss of the old leader by searching for the next one. Clients stay connected, and wait.
 func (f *Follower) onLost(c actor.Context, m *lost) {
 	if f.leaderConn == nil || m.from != f.leaderConn {
 		return
@@ -294,7 +296,8 @@ func (f *Follower) onLost(c actor.Context, m *lost) {
 	c.Request(f.o.Log, &txlog.Flush{})
 }
 
-// suspend tells clients that there is no leader. Sessions know which requests have had no answer.
+// suspend stops serving while there is no leader. It drops buffered requests, since each session tracks its own
+// unanswered ones.
 func (f *Follower) suspend(c actor.Context) {
 	if f.rejoining, f.held = false, nil; f.serving {
 		f.serving = false
@@ -341,7 +344,8 @@ func (f *Follower) onJoined(c actor.Context, m *joined) {
 	}
 }
 
-// onCutover sends all further requests to this server's own ensemble.
+// onCutover completes the takeover: it disconnects from the old leader, starts a new epoch, and buffers unanswered
+// requests for the new ensemble's leader.
 func (f *Follower) onCutover(c actor.Context, x apache.Cutover) {
 	f.o.OldEnsemble.log.Info().Str("code", "takeover_handed_over").Stringer("zxid", x.Zxid).Int("passed_on", len(x.UnansweredRequests)).
 		Msg("the old ensemble has handed over, and its later writes are ignored; stop its servers")

@@ -30,7 +30,7 @@ type OldEnsemble struct {
 	config  *config.Config // this server's configuration
 	log     zerolog.Logger
 	waiting func(why health.Reason)
-	// ElectionAddresses are those of the old servers, once this server votes in their elections.
+	// ElectionAddresses are the old servers' election addresses. They are set once this server may have to vote there.
 	ElectionAddresses []string
 	// PersistVoting persists that the old ensemble may need this server's vote from now on.
 	PersistVoting func(electionAddresses []string) error
@@ -49,19 +49,20 @@ func (t *atomicString) Load() string {
 	return ""
 }
 
-// NewOldEnsemble returns the old ensemble, whose servers have these quorum addresses. The configuration is this server's.
-// waiting is called with the reason while there is no leader, and with the zero Reason once there is one.
+// NewOldEnsemble returns an OldEnsemble with the given quorum addresses. c is this server's configuration. The callback
+// gets the reason for being unavailable while there is no leader, and the zero Reason once there is one.
 func NewOldEnsemble(servers []string, c *config.Config, log zerolog.Logger, waiting func(why health.Reason)) *OldEnsemble {
 	return &OldEnsemble{servers: servers, config: c, log: log, waiting: waiting, digestChecker: digestChecker{log: log, due: make(map[wire.Zxid]uint64)}}
 }
 
-// ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old leader's.
+// ApacheDigest returns the ZooKeeper-compatible digest that the tree must maintain, for comparison with the old
+// leader's.
 func (e *OldEnsemble) ApacheDigest() *responder.ApacheDigest {
 	return &responder.ApacheDigest{NodeDigest: zookeeper.DigestFunc(), OnDigest: e.digestChecker.compare}
 }
 
-// LeaderHandshake is a connection to the old leader, which has just announced how it will synchronize this server (DIFF, TRUNC
-// or SNAP).
+// LeaderHandshake is a connection to the old leader, which has just announced how it will synchronize this server
+// (DIFF, TRUNC or SNAP).
 type LeaderHandshake struct {
 	*leaderConn
 	learner *apache.Learner
@@ -79,7 +80,7 @@ const (
 	progressTime = 2 * time.Second
 )
 
-// oldServerID returns the id that a server of this ensemble uses in the old one.
+// oldServerID maps a Troupe server's id to the id under which it joins the old ZooKeeper ensemble.
 func oldServerID(id wire.ServerID) wire.ServerID {
 	return firstNumber + (id%numbers+numbers)%numbers
 }

@@ -16,8 +16,8 @@ type (
 	StartTakeover struct {
 		// Reconfigure ends the old ensemble by a reconfiguration, after which its servers stop by themselves.
 		Reconfigure bool
-		// Resumed asks for the result of a takeover that an earlier actor started. A reconfiguration that has had no
-		// effect is retried.
+		// Resumed is true if the takeover was started before this actor restarted, and only its result is wanted. If
+		// its reconfiguration has had no effect, it is retried.
 		Resumed bool
 		// Deadline is the deadline for automatic retries.
 		Deadline time.Time
@@ -43,11 +43,11 @@ type (
 
 // Messages that the Follower sends to itself.
 type (
-	// caughtUp reports that this server has applied all transactions that were committed in the old ensemble
-	// when it asked.
+	// caughtUp reports that this server has applied everything that the old ensemble had committed when the sync was
+	// sent.
 	caughtUp struct{ asked time.Time }
-	// outcomeKnown reports that this server has also applied an earlier cutover request, if the old ensemble committed
-	// it.
+	// outcomeKnown reports that a sync with the old leader has returned. If an earlier cutover request was committed,
+	// this server has now applied it.
 	outcomeKnown struct{}
 	// retryReconfig is the timer for asking the old ensemble to reconfigure again.
 	retryReconfig struct{}
@@ -68,6 +68,6 @@ type (
 		err  error
 		keep func() bool // reports false if the connection has been abandoned meanwhile; nil after an error
 	}
-	// rejoinTimeout fires if the leader has not accepted this server again since that time.
+	// rejoinTimeout is the timer for rejoining the old leader as a voter. Its timestamp identifies the attempt.
 	rejoinTimeout struct{ since time.Time }
 )

@@ -24,8 +24,8 @@ type requestWatcher struct {
 	lastError string // the last error, so that it is logged only once
 }
 
-// watchRequests passes on takeover requests until ctx ends. A takeover that is in progress then is answered by the next
-// actor.
+// watchRequests polls for takeover requests and forwards them to the actor, until ctx ends. A takeover that is still in
+// progress at that point is resumed after the actor restarts.
 func (e *OldEnsemble) watchRequests(ctx context.Context, root *actor.RootContext, to *actor.PID) {
 	a := &requestWatcher{OldEnsemble: e, root: root, to: to, checked: make(chan error, 1), ended: make(chan answer, 1)}
 	a.report(a.resume())

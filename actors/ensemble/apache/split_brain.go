@@ -16,8 +16,8 @@ import (
 const (
 	// watchEvery is the pause between two searches for a leader of the old ensemble after the takeover.
 	watchEvery = 2 * time.Second
-	// watcherID is the server id that all servers use to monitor the old ensemble. They must not use their own ids: a
-	// reconfiguration has made these voters, which would give the old leader a quorum again.
+	// watcherID is the server id under which all new servers monitor the old ensemble after the cutover. They must not
+	// use their own ids: the reconfiguration has made those ids voters, so the old leader would regain a quorum.
 	watcherID = firstNumber - 1
 	// expirySlack is how much longer than twice its timeout an unused session may survive.
 	expirySlack = 2 * time.Second
@@ -26,8 +26,8 @@ const (
 // SessionTimeouts are sessions of the old ensemble, with their timeouts in milliseconds.
 type SessionTimeouts map[wire.SessionID]int32
 
-// stillUsed returns a session that is still open in the old ensemble although no new server has kept it alive for a
-// long time, which means that its client is connected to an old server. It returns 0 if there is none.
+// stillUsed returns a session that the old ensemble should have expired by now, since no new server has kept it alive
+// for the given duration. Its client must be connected to an old server. stillUsed returns 0 if there is none.
 func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 	for id, timeout := range s {
 		if !apache.IsMarker(id, apache.MarkerCutover) && !apache.IsMarker(id, apache.Vote) && alone > 2*time.Duration(timeout)*time.Millisecond+expirySlack {
@@ -37,10 +37,10 @@ func (s SessionTimeouts) stillUsed(alone time.Duration) wire.SessionID {
 	return 0
 }
 
-// WatchForSplitBrain monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port was left
-// open, or if its servers are started again. A write there is a split brain, and WatchForSplitBrain returns a description of that
-// write. cut is the old ensemble's last zxid before the cutover. Watch uses sessions to warn of clients that only read
-// there.
+// WatchForSplitBrain monitors the old ensemble after the cutover, until ctx ends. Clients can still reach it if a port
+// was left open, or if its servers are restarted. A client write there is a split brain, and the result describes that
+// write. cut is the old ensemble's last zxid before the cutover. The sessions are used to warn about clients that only
+// read there.
 func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, sessions SessionTimeouts) string {
 	at := cut
 	sessions = maps.Clone(sessions) // cloned, because the learner deletes the sessions that end
@@ -66,7 +66,7 @@ func (e *OldEnsemble) WatchForSplitBrain(ctx context.Context, cut wire.Zxid, ses
 	return ""
 }
 
-// options returns the options that all of this server's learners share.
+// options returns the learner options that are the same for every connection from this server to the old leader.
 func (e *OldEnsemble) options() apache.Options {
 	self := oldServerID(e.config.MyID)
 	o := apache.Options{Self: byte(self), NowMillis: inject.Wall().UnixMilli()}

@@ -28,8 +28,8 @@ func txn(e *wire.Encoder, at wire.Zxid, id wire.SessionID, op wire.OpCode, body 
 	peermsg.EncodePacket(e, &peermsg.Packet{Kind: peermsg.PacketInform, Zxid: at, Data: b.Bytes()})
 }
 
-// TestEnsemble_WatchReportsWriteAfterCutover: a session that the old ensemble expires after the takeover is ignored, but a new client session
-// is reported.
+// TestEnsemble_WatchReportsWriteAfterCutover: a session that the old ensemble expires after the takeover is ignored,
+// but a new client session is reported.
 func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 	const cut = wire.Zxid(3<<32 + 5)
 	address := fakeLeader(t, func(e *wire.Encoder) {
@@ -48,8 +48,9 @@ func TestEnsemble_WatchReportsWriteAfterCutover(t *testing.T) {
 	}
 }
 
-// TestSessions_UnexpiredSessionRevealsClientAtOldServer: a session that outlives its timeout must have a client at an old server.
-func TestSessions_UnexpiredSessionRevealsClientAtOldServer(t *testing.T) {
+// TestSessions_UnexpiredSessionMeansClientStillUsesOldEnsemble: a session that outlives its timeout must have a client
+// at an old server.
+func TestSessions_UnexpiredSessionMeansClientStillUsesOldEnsemble(t *testing.T) {
 	s := SessionTimeouts{7: 4000, apache.MarkerSessionID(201, apache.MarkerCutover): 1}
 	if id := s.stillUsed(9 * time.Second); id != 0 {
 		t.Errorf("session in use after 9s = %v, want none", id)
@@ -59,9 +60,9 @@ func TestSessions_UnexpiredSessionRevealsClientAtOldServer(t *testing.T) {
 	}
 }
 
-// TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover: a new leader of the old ensemble has a client's transaction after the cutover. If a
-// reconfiguration has removed all old servers, that transaction was never acknowledged: it was in flight when the
-// leader lost its quorum.
+// TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover: a new leader of the old ensemble has a client's transaction
+// after the cutover. If a reconfiguration has removed all old servers, that transaction was never acknowledged: it was
+// in flight when the leader lost its quorum.
 func TestEnsemble_IgnoresUnacknowledgedWriteAfterCutover(t *testing.T) {
 	const cut = wire.Zxid(3<<32 + 5)
 	cfg := config.Default()

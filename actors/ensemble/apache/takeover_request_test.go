@@ -19,7 +19,7 @@ import (
 	"troupe/wire"
 )
 
-// watchedDir is a dataDir with a requestWatcher, whose messages for the actor arrive on told.
+// watchedDir is a dataDir with a requestWatcher. The test receives the watcher's messages in place of the actor.
 type watchedDir struct {
 	*testing.T
 	dir  string
@@ -52,7 +52,7 @@ type result struct {
 	err  error
 }
 
-// ask runs the command's side of a request.
+// ask requests a takeover as 'troupe takeover' does, and returns a channel for the result.
 func (o *watchedDir) ask(interrupt <-chan struct{}, timeout time.Duration) <-chan result {
 	done := make(chan result, 1)
 	go func() {
@@ -89,7 +89,8 @@ func (o *watchedDir) outcome() (err error) {
 	return err
 }
 
-// TestTakeoverRequest_ReportsEveryOutcome: each request ends with the old ensemble's last transaction, with the reason why nothing has changed, or with ErrInProgress.
+// TestTakeoverRequest_ReportsEveryOutcome: each request ends with the old ensemble's last transaction, with the reason
+// why nothing has changed, or with ErrInProgress.
 func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 	for why, want := range map[string]string{"": "", "no leader": "no leader"} {
 		o := newWatchedDir(t)
@@ -110,7 +111,8 @@ func TestTakeoverRequest_ReportsEveryOutcome(t *testing.T) {
 	}
 }
 
-// TestTakeoverRequest_ResumesAfterActorRestart: the actor is lost in the middle of a takeover, and the next one is asked how it has ended.
+// TestTakeoverRequest_ResumesAfterActorRestart: the actor is lost in the middle of a takeover, and the next one is
+// asked how it has ended.
 func TestTakeoverRequest_ResumesAfterActorRestart(t *testing.T) {
 	o := newWatchedDir(t)
 	end := o.open()

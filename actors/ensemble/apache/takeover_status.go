@@ -20,7 +20,7 @@ var ownEnsembleMode = regexp.MustCompile(`(?s)^Zookeeper version: [^\n]*-troupe.
 const askTimeout = time.Second
 
 // takenOver asks the other new servers whether they have already taken over. A server that was down during the cutover
-// cannot tell by itself, because the old leader may be gone for another reason.
+// cannot infer that from the old leader's absence, which may have another cause.
 func (e *OldEnsemble) takenOver(ctx context.Context) bool {
 	for _, s := range e.config.OtherServers() {
 		if port := e.config.ClientPortOf(s); port != 0 && ownEnsembleMode.MatchString(srvr(ctx, net.JoinHostPort(s.Host, strconv.Itoa(port)))) {

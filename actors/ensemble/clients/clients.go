@@ -19,26 +19,27 @@ type Clients struct {
 	local *LocalSessions // the local sessions; nil unless this role owns them
 }
 
-// New returns the Clients of a role for one leadership. join identifies this server's connection to the leader. local
-// enables local sessions.
+// New returns the Clients for one period of leading or following. join identifies this server's connection to the
+// leader, and local enables local sessions.
 func New(join peermsg.JoinID, tree *actor.PID, local bool) *Clients {
 	return &Clients{Clients: sessions.NewClients(join, local), tree: tree}
 }
 
-// OwnLocalSessions makes this role the owner of the local sessions until the role ends.
+// OwnLocalSessions takes ownership of this server's local sessions, until it stops leading or following.
 func (s *Clients) OwnLocalSessions(m *OwnLocalSessions) {
 	if s.Clients.OwnLocalSessions(m.Sessions.Sessions(), m.Sessions.Now()) {
 		s.local = m.Sessions
 	}
 }
 
-// End ends the role's use of the sessions, like sessions.Clients.End.
+// End releases the local sessions when this server stops leading or following. See sessions.Clients.End for the result.
 func (s *Clients) End() (created []wire.SessionID) {
 	s.local = nil
 	return s.Clients.End()
 }
 
-// Admit attaches a connection to a local session, or returns the request for the leader; nil if none is needed.
+// Admit handles a client's request to open or resume a session. It returns the request to send to the leader, or nil if
+// this server can answer by itself, as for a local session.
 func (s *Clients) Admit(c actor.Context, q *sessions.Admit, inForce uint8) *peermsg.OpenSessionRequest {
 	answer, ask := s.Clients.Admit(q, inForce, s.local.Now())
 	s.local.ReportMetrics()
@@ -46,21 +47,21 @@ func (s *Clients) Admit(c actor.Context, q *sessions.Admit, inForce uint8) *peer
 	return ask
 }
 
-// FilterWrites returns those of a connection's writes that the leader has to propose.
+// FilterWrites returns the client writes that the leader has to propose, leaving out those that this server handles.
 func (s *Clients) FilterWrites(requests []schema.Record) []schema.Record {
 	passed := s.Clients.FilterWrites(requests)
 	s.local.ReportMetrics()
 	return passed
 }
 
-// OnCommitted takes note of sessions that the ensemble has created. It must be called with all records, before the tree
-// gets them.
+// OnCommitted records the sessions that committed records have created. It must be called with all committed records,
+// before they are sent to the tree.
 func (s *Clients) OnCommitted(records []schema.Record) {
 	s.Clients.Committed(records)
 	s.local.ReportMetrics()
 }
 
-// Touch notes that a session's client is alive. It returns false if the leader has to be told.
+// Touch renews the timeout of a local session. It returns false if the heartbeat has to be forwarded to the leader.
 func (s *Clients) Touch(id wire.SessionID) bool { return s.Clients.Touch(id, s.local.Now()) }
 
 // Tick ends the local sessions that have expired.

@@ -7,7 +7,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded: local sessions that are handed over just after a role has ended belong to the next role.
+// TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded: local sessions that are handed over just after a role has ended
+// belong to the next role.
 func TestOwnLocalSessions_IsIgnoredAfterTheRoleHasEnded(t *testing.T) {
 	local := NewLocalSessions(LocalOptions{Self: 1, TickTime: time.Second, ReportCount: func(int) {}, Logger: zerolog.Nop()})
 	ended, next := New(1, nil, true), New(2, nil, true)

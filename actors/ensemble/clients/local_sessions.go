@@ -39,7 +39,7 @@ func NewLocalSessions(o LocalOptions) *LocalSessions {
 	return h
 }
 
-// Now returns the clock against which the sessions' timeouts run.
+// Now returns the monotonic time that is used for the timeouts of local sessions.
 func (h *LocalSessions) Now() time.Duration {
 	if h == nil {
 		return 0
@@ -47,7 +47,7 @@ func (h *LocalSessions) Now() time.Duration {
 	return time.Since(h.started)
 }
 
-// Sessions returns the sessions for their owner to use, which calls ReportMetrics afterwards.
+// Sessions returns the underlying session table. The owning actor must call ReportMetrics after changing it.
 func (h *LocalSessions) Sessions() *sessions.Local {
 	if h == nil {
 		return nil

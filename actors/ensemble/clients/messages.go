@@ -8,7 +8,7 @@ package clients
 
 // To a leader or follower, from the peer.
 type (
-	// OwnLocalSessions makes a role the owner of the local sessions until the role ends. It arrives after the role is ready to
-	// serve, and before any message from a connection.
+	// OwnLocalSessions hands this server's local sessions to its leader or follower actor, which owns them until it
+	// stops. It arrives once that actor is ready to serve, and before any client request.
 	OwnLocalSessions struct{ Sessions *LocalSessions }
 )

@@ -38,7 +38,7 @@ type (
 		UnverifiedImport bool // this server's imported tree may differ from that of another server with the same zxid
 		HasServed        bool // this server has served clients since its process began
 	}
-	// PeerProbeResult reports what is known about a server that sends no notifications.
+	// PeerProbeResult carries the result of probing a server from which no election notifications arrive.
 	PeerProbeResult struct{ election.PeerProbeResult }
 	// ConfigChanged says that a new membership is active.
 	ConfigChanged struct{ Config quorum.Config }
@@ -50,14 +50,14 @@ type (
 
 // Messages to the peer.
 type (
-	// Elected ends an election: this server leads if it is Leader, and otherwise follows Leader. ElectionID is the ElectionID
-	// of the last StartElection.
+	// Elected announces the result of an election. This server leads if Leader is its own id, and follows Leader
+	// otherwise. ElectionID repeats that of the last StartElection.
 	Elected struct {
 		Leader     wire.ServerID
 		ElectionID uint64
 	}
-	// LeaderLost says that this server's chosen leader has stopped leading, or will not lead after all. If ReportedBy is this
-	// server, a quorum follows another leader.
+	// LeaderLost says that this server's chosen leader has stopped leading, or will not lead after all. If ReportedBy
+	// is this server, a quorum follows another leader.
 	LeaderLost struct{ ReportedBy wire.ServerID }
 )
 
@@ -70,13 +70,13 @@ type (
 // Elector is the actor that drives the leader election state machine.
 type Elector struct {
 	core       *election.Elector
-	electionID uint64 // Number of the last StartElection
+	electionID uint64 // ElectionID of the last StartElection
 	outbox     *role.Outbox
-	absent     time.Duration // the duration of an election.AwaitAbsentVoters
+	absent     time.Duration // how long to wait for unreachable voters before bootstrapping
 	effects    []election.Effect
 }
 
-// New returns an Elector. absent is how long an empty ensemble waits for unreachable voters before it bootstraps.
+// New returns an Elector. The duration is how long an empty ensemble waits for unreachable voters before it bootstraps.
 func New(self wire.ServerID, servers quorum.Config, senders *role.Senders, absent time.Duration) *Elector {
 	return &Elector{core: election.New(self, servers), outbox: role.NewOutbox(senders), absent: absent}
 }

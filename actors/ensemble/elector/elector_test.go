@@ -16,8 +16,8 @@ func has(counter uint32) peermsg.LogPosition {
 	return peermsg.LogPosition{CurrentEpoch: 1, LastZxid: wire.MakeZxid(1, counter)}
 }
 
-// votes waits until this server tells another one that it votes for leader. Each notification replaces the one before,
-// so earlier ones do not matter.
+// votes waits until the other server has received a vote for leader. It skips earlier notifications, since each one
+// supersedes the previous.
 func votes(t *testing.T, other *actortest.Recorder, leader wire.ServerID) {
 	t.Helper()
 	for {
@@ -27,7 +27,7 @@ func votes(t *testing.T, other *actortest.Recorder, leader wire.ServerID) {
 	}
 }
 
-// TestElector_SendsVotesAndReportsTheLeader is an election among three servers, and the loss of the elected leader.
+// TestElector_SendsVotesAndReportsTheLeader runs an election among three servers, and then has the winner step down.
 func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	s := actortest.New(t)
 	senders, others := s.Senders(2, 3)
@@ -55,8 +55,9 @@ func TestElector_SendsVotesAndReportsTheLeader(t *testing.T) {
 	}
 }
 
-// TestElector_ObserverJoinsTheLeader: a server that can be reached but does not vote delays the election only for a moment.
-func TestElector_ObserverJoinsTheLeader(t *testing.T) {
+// TestElector_SilentVoterDelaysElectionOnlyBriefly: a server that can be reached but does not vote delays the election
+// only for a moment.
+func TestElector_SilentVoterDelaysElectionOnlyBriefly(t *testing.T) {
 	s := actortest.New(t)
 	senders, _ := s.Senders(2, 3)
 	s.Start("elector", func() actor.Actor {

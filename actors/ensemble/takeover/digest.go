@@ -7,8 +7,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// DataDigest returns the znode.Tree.DataDigest that the server had at the zxid of an exported state. It derives from the digest of
-// the tree in memory, not from the stored znodes, so a backup that matches it has been checked end to end.
+// DataDigest returns the server's znode.Tree.DataDigest as of an exported snapshot. It is derived from the digest that
+// the server computed in memory, not from the stored znodes, so comparing a backup with it is an end-to-end check.
 func DataDigest(e *snapshot.Export) (uint64, error) {
 	empty := znode.New()
 	if e.Zxid() == 0 {

@@ -16,7 +16,8 @@ type ExportResult struct {
 	Zxid         wire.Zxid
 	Nodes        int
 	Sessions     int
-	// UnresumableSessions is the number of sessions that cannot be resumed on ZooKeeper, which derives session passwords differently.
+	// UnresumableSessions is the number of sessions that cannot be resumed on ZooKeeper, which derives session
+	// passwords differently.
 	UnresumableSessions int
 	// TTLNodes counts the TTL znodes, which ZooKeeper deletes at startup unless extendedTypesEnabled is set. Containers
 	// counts the container znodes, which ZooKeeper 3.4 does not support.

@@ -30,8 +30,8 @@ func session(z wire.Zxid) []byte {
 	return append(append(log, e.Bytes()...), 'B')
 }
 
-// TestCheckExported_FailsAfterZooKeeperHasWritten: a server does not go on with its own data once an Apache ZooKeeper has written to the directory into which
-// this data was exported.
+// TestCheckExported_FailsAfterZooKeeperHasWritten: a server does not go on with its own data once an Apache ZooKeeper
+// has written to the directory into which this data was exported.
 func TestCheckExported_FailsAfterZooKeeperHasWritten(t *testing.T) {
 	cfg := config.Default()
 	cfg.DataDir = t.TempDir()

@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// progressEvery is how often the progress of a takeover is logged.
+// progressEvery is how often the progress of an import is logged.
 const progressEvery = 2 * time.Second
 
 // Import imports the Apache ZooKeeper files in the data directories, unless this server has data of its own. It returns
@@ -36,7 +36,7 @@ func Import(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*zno
 	return t.run(o)
 }
 
-// CheckImport does the same as Import, but stores nothing.
+// CheckImport is a dry run of Import: it reads ZooKeeper's files and returns the tree, but stores nothing.
 func CheckImport(cfg *config.Config, o persistence.Options, log zerolog.Logger) (*znode.Tree, error) {
 	files, err := find(cfg, o, log)
 	if files == nil || err != nil {
@@ -138,13 +138,13 @@ func (t *takeover) run(o persistence.Options) (*znode.Tree, error) {
 	return tree, nil
 }
 
-// epochJump returns how many epochs a standalone server skips when it starts from a member's exported data. The other
-// members may continue, and use one epoch per election, but will not reach these. The jump is random, so that two such
-// servers do not collide either.
+// epochJump returns how many epochs a standalone server skips when it starts from data exported by an ensemble member.
+// That ensemble may keep running, and uses one epoch per election, so a large jump keeps their zxids apart. The jump is
+// random, so that two such standalone servers do not collide either.
 func epochJump() wire.Epoch { return 1<<20 + wire.Epoch(rand.Uint32N(1<<24)) }
 
-// standaloneHistory returns a new History for a standalone server that starts from imported data. It distinguishes the
-// server from the source ensemble, which may continue with the same zxids.
+// standaloneHistory returns a new random epoch history for a standalone server that starts from imported data. It
+// distinguishes the server's log from that of the source ensemble, which may go on to use the same zxids.
 func standaloneHistory(cfg *config.Config, epoch wire.Epoch) peermsg.History {
 	if cfg.Ensemble() {
 		return nil // the other members may import the same data
@@ -153,9 +153,9 @@ func standaloneHistory(cfg *config.Config, epoch wire.Epoch) peermsg.History {
 	return peermsg.History{{First: 0, Number: number}, {First: epoch, Number: number}}
 }
 
-// initialPosition returns the zxid and the epochs with which a server starts from imported data. A standalone server
-// starts an epoch above any that the old ensemble accepted, so that no client has seen a later zxid. A member keeps its
-// zxid, so that the newest data win the election, and the leader starts such an epoch.
+// initialPosition returns the zxid, accepted epoch and current epoch with which a server starts from imported data. A
+// standalone server starts a new epoch above the old ensemble's, so that no client has seen a later zxid. An ensemble
+// member keeps its zxid, so that the newest data wins the election; the elected leader then starts the new epoch.
 func initialPosition(cfg *config.Config, last wire.Zxid, accepted, current wire.Epoch) (wire.Zxid, wire.Epoch, wire.Epoch) {
 	if cfg.Ensemble() {
 		return last, accepted, current

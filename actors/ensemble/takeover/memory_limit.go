@@ -12,13 +12,13 @@ import (
 const (
 	// minFreeMemory is the free memory, in bytes, below which the import stops.
 	minFreeMemory = 16 << 20
-	// recheckFraction sets how soon memory is checked again: after reading this fraction of the free memory. A znode
-	// takes more memory than its size in a snapshot.
+	// recheckFraction sets the interval between memory checks: the next one is due after 1/recheckFraction of the free
+	// memory has been read. The margin is needed because a znode takes more space in memory than in a snapshot.
 	recheckFraction = 8
 )
 
-// LimitByMemory wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process would
-// be killed for lack of memory. The size of a compressed snapshot does not reveal that in advance.
+// LimitByMemory wraps the reader of a snapshot's content, and fails with zookeeper.ErrOutOfMemory before the process
+// would be killed for lack of memory. The size of a compressed snapshot does not reveal that in advance.
 func LimitByMemory(in io.Reader) io.Reader { return &bounded{in: in, freeMemory: memory.Headroom} }
 
 type bounded struct {

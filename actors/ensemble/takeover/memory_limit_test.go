@@ -25,8 +25,9 @@ func TestLimitByMemory_FailsBeforeMemoryRunsOut(t *testing.T) {
 	}
 }
 
-// TestLimitByMemory_IgnoresGarbageOfEarlierFailure: the garbage of a rejected snapshot does not cause the next one to be rejected.
-func TestLimitByMemory_IgnoresGarbageOfEarlierFailure(t *testing.T) {
+// TestLimitByMemory_UncollectedGarbageDoesNotFailNextSnapshot: the garbage of a rejected snapshot does not cause the
+// next one to be rejected.
+func TestLimitByMemory_UncollectedGarbageDoesNotFailNextSnapshot(t *testing.T) {
 	collections := func() uint32 {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)

@@ -24,8 +24,8 @@ type RestoredTree struct {
 	Zxid           wire.Zxid  // the last record in the tree
 	NewestSeenZxid wire.Zxid  // the latest zxid that any client may have seen
 	AcceptedEpoch  wire.Epoch // at least the highest accepted epoch of any server
-	// Membership is the initial membership of a restored member, and MembershipVersion is its version. It is "" if the membership
-	// comes from the configuration.
+	// Membership is the initial membership of a restored member, and MembershipVersion is its version. It is "" if the
+	// membership comes from the configuration.
 	Membership        string
 	MembershipVersion wire.Zxid
 	Time              time.Time // time of the last record in the tree
@@ -53,8 +53,8 @@ func (r *RestoredTree) Store(cfg *config.Config, o persistence.Options) (*znode.
 		&persistence.ImportedData{Checkpoint: checkpoint(t), SourceZxid: r.Zxid, AcceptedEpoch: r.AcceptedEpoch, CurrentEpoch: current, History: standaloneHistory(cfg, current), UnverifiedImport: true})
 }
 
-// Replace stores the tree in new directories while a standalone server still uses its current ones. finish switches to
-// the new ones, so that the server loads the restored tree at its next rebuild.
+// Replace stores the restored tree in new directories while a standalone server keeps serving from its current ones.
+// The returned function switches to the new directories, and the server loads them when it next rebuilds its tree.
 func (r *RestoredTree) Replace(cfg *config.Config, o persistence.Options) (at wire.Zxid, finish func() error, err error) {
 	t, current := r.finish(cfg)
 	in, err := persistence.ReceiveSnapshot(cfg.DataDir, cfg.DataLogDir, o, t.AppliedZxid(), t.Digest())

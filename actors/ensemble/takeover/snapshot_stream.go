@@ -13,8 +13,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// StreamSnapshot writes a checkpoint in Apache ZooKeeper's snapshot format. It writes znode by znode, so that large trees need
-// little memory.
+// StreamSnapshot writes a checkpoint in Apache ZooKeeper's snapshot format. It writes znode by znode, so that large
+// trees need little memory.
 func StreamSnapshot(to io.Writer, e *snapshot.Export) error {
 	c := &zookeeper.SnapshotContent{Zxid: e.Zxid(), Sessions: make(map[wire.SessionID]int32)}
 	none := func(string, []byte) error { return nil }
@@ -36,8 +36,9 @@ func StreamSnapshot(to io.Writer, e *snapshot.Export) error {
 	return unread
 }
 
-// streamed returns all znodes in byte order of their paths. Equal ACLs are shared, also across passes. It adds the
-// built-in znodes, which a checkpoint contains only if they have changed.
+// streamed iterates over all znodes of an exported checkpoint, in byte order of their paths. It adds the built-in
+// znodes, which a checkpoint contains only if they have changed. Equal ACLs share one pointer, even across iterations.
+// A read error is stored in the second argument.
 func streamed(e *snapshot.Export, unread *error) iter.Seq2[string, *schema.Znode] {
 	lists := make(map[string]*[]wire.ACL)
 	var last *[]wire.ACL

@@ -10,7 +10,8 @@ import (
 	"troupe/persistence/zookeeper"
 )
 
-// TestStream_EmptyTreeHasBuiltInZnodes: the snapshot of an empty server can be read, and has the znodes that every tree has.
+// TestStream_EmptyTreeHasBuiltInZnodes: the snapshot of an empty server can be read, and has the znodes that every tree
+// has.
 func TestStream_EmptyTreeHasBuiltInZnodes(t *testing.T) {
 	dir := t.TempDir()
 	state, log, _, err := persistence.Open(dir, dir, persistence.Options{})

@@ -25,7 +25,7 @@ reads nor changes them any more: whoever copies them for a backup copies the dat
 To back up the data, use 'troupe backup'. 'troupe help backups' says how, and 'troupe help migration' how to go back.
 `
 
-// HasStaleFilesNotice reports whether an import has left its warning file.
+// HasStaleFilesNotice reports whether dataDir has the file that warns that ZooKeeper's version-2 directory is stale.
 func HasStaleFilesNotice(cfg *config.Config) bool {
 	_, err := os.Stat(filepath.Join(cfg.DataDir, readmeName))
 	return err == nil
