@@ -38,7 +38,7 @@ func (r *DataReply) Size() int { return 4 + len(r.Data) + StatSize }
 // Weight implements ChunkedBody.
 func (r *DataReply) Weight() int { return len(r.Data) }
 
-// EncodeChunk implements ChunkedBody. at is an index into the data.
+// EncodeChunk implements ChunkedBody. The cursor is a byte offset into Data.
 func (r *DataReply) EncodeChunk(e *Encoder, at int) int {
 	if at == 0 {
 		e.bufferLength(r.Data)
@@ -58,7 +58,7 @@ func (r *NamesReply) Size() int { return stringsSize(r.Names, r.Bytes) }
 // Weight implements ChunkedBody.
 func (r *NamesReply) Weight() int { return len(r.Names) * stringHeader }
 
-// EncodeChunk implements ChunkedBody. at is an index into the names.
+// EncodeChunk implements ChunkedBody. The cursor is an index into Names.
 func (r *NamesReply) EncodeChunk(e *Encoder, at int) int { return e.stringsChunk(r.Names, at) }
 
 // Size implements ChunkedBody.
@@ -67,7 +67,7 @@ func (r *NamesStatReply) Size() int { return stringsSize(r.Names, r.Bytes) + Sta
 // Weight implements ChunkedBody.
 func (r *NamesStatReply) Weight() int { return len(r.Names) * stringHeader }
 
-// EncodeChunk implements ChunkedBody. at is an index into the names.
+// EncodeChunk implements ChunkedBody. The cursor is an index into Names.
 func (r *NamesStatReply) EncodeChunk(e *Encoder, at int) int {
 	next := e.stringsChunk(r.Names, at)
 	if next < 0 {
@@ -85,7 +85,8 @@ func stringsSize(v []string, bytes int) int {
 	return 4 + 4*len(v) + bytes
 }
 
-// stringsChunk appends a chunk of strings from index at on. The first chunk starts with their count.
+// stringsChunk appends about ChunkSize bytes of a string vector, starting at the given index. It returns the next
+// index, or -1 at the end. The first chunk starts with the vector's length.
 func (e *Encoder) stringsChunk(v []string, at int) (next int) {
 	if at == 0 {
 		e.Int32(int32(len(v)))
@@ -121,7 +122,7 @@ func (r *ChildrenReply) Weight() int {
 	return r.NamesStatReply.Weight() + StatSize*len(r.Stats) + dataHeader*len(r.Data)
 }
 
-// EncodeChunk implements ChunkedBody. at is the number of names, Stats and data that have been encoded.
+// EncodeChunk implements ChunkedBody. The cursor counts the names, Stats and data values encoded so far.
 func (r *ChildrenReply) EncodeChunk(e *Encoder, at int) int {
 	stats := len(r.Names)
 	data, all := stats+len(r.Stats), stats+len(r.Stats)+len(r.Data)
@@ -153,7 +154,7 @@ func (r *ChildrenReply) EncodeChunk(e *Encoder, at int) int {
 	return -1
 }
 
-// Add appends a list.
+// Add appends the children of one znode to the reply, and updates Count and Bytes.
 func (r *PathsReply) Add(l PathList) {
 	r.Lists, r.Count = append(r.Lists, l), r.Count+len(l.Names)
 	r.Bytes += len(l.Below) * len(l.Names)
@@ -168,7 +169,7 @@ func (r *PathsReply) Size() int { return 4 + 4*r.Count + r.Bytes }
 // Weight implements ChunkedBody.
 func (r *PathsReply) Weight() int { return r.Count * stringHeader }
 
-// EncodeChunk implements ChunkedBody. at is the number of lists that have been encoded.
+// EncodeChunk implements ChunkedBody. The cursor is an index into Lists.
 func (r *PathsReply) EncodeChunk(e *Encoder, at int) int {
 	if at == 0 {
 		e.Int32(int32(r.Count))
@@ -186,7 +187,8 @@ func (r *PathsReply) EncodeChunk(e *Encoder, at int) int {
 	return -1
 }
 
-// MultiReadReply is the MultiReply of a multiRead. For ClickHouse, a failed part keeps its opcode and has no body.
+// MultiReadReply is the reply to a multiRead. If ForKeeper is set, it uses ClickHouse Keeper's encoding, in which a
+// failed operation keeps its opcode and has no body.
 type MultiReadReply struct {
 	MultiReply
 	ForKeeper bool
@@ -233,8 +235,8 @@ func (r *MultiReadReply) Weight() int {
 // Encode implements Body.
 func (r *MultiReadReply) Encode(e *Encoder) { encodeAll(r, e) }
 
-// EncodeChunk implements ChunkedBody. A large result is chunked itself, so at combines the index of a result with the
-// cursor within it.
+// EncodeChunk implements ChunkedBody. A large result is itself encoded in chunks, so the cursor combines the index of
+// the current result with the cursor within that result.
 func (r *MultiReadReply) EncodeChunk(e *Encoder, at int) int {
 	stride := len(r.Results) + 1
 	i, within := at%stride, at/stride

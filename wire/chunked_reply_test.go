@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestChunkedBody_ChunksConcatenateToWholeBody: the concatenated chunks equal the body encoded at once, their total length is Size, and no
-// chunk is much larger than ChunkSize.
+// TestChunkedBody_ChunksConcatenateToWholeBody: the concatenated chunks equal the body encoded at once, their total
+// length is Size, and no chunk is much larger than ChunkSize.
 func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 	names := func(n int) (v []string) {
 		for i := range n {

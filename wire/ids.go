@@ -9,7 +9,7 @@ import (
 // that epoch in the low 32 (Zab, DSN'11 §3).
 type Zxid uint64
 
-// Epoch numbers the leaderships of Zab. A new leader has a quorum accept an epoch that is higher than all earlier ones.
+// Epoch is a Zab epoch, the high 32 bits of a zxid. A new leader has a quorum accept an epoch above all earlier ones.
 type Epoch uint32
 
 // MakeZxid returns the zxid for an epoch and a counter.

@@ -46,7 +46,7 @@ func Feature(name string) Features {
 	return 0
 }
 
-// Each calls f for every known feature in bit order, and reports whether fs contains it.
+// Each calls f with the name of every known feature, in bit order, and with whether fs contains that feature.
 func (fs Features) Each(f func(name string, on bool)) {
 	for i, name := range featureNames {
 		f(name, fs&(1<<i) != 0)

@@ -42,8 +42,8 @@ func encodings() map[string][][]byte {
 	return all
 }
 
-// TestDecoders_BoundAllocationOnBadLengths writes huge and negative lengths at every offset of every valid input, and also truncates
-// the input after them.
+// TestDecoders_BoundAllocationOnBadLengths writes huge and negative lengths at every offset of every valid input, and
+// also truncates the input after them.
 func TestDecoders_BoundAllocationOnBadLengths(t *testing.T) {
 	all := decoders()
 	for name, frames := range encodings() {
@@ -63,9 +63,9 @@ func TestDecoders_BoundAllocationOnBadLengths(t *testing.T) {
 	}
 }
 
-// TestDecoders_BoundAllocationOnDenseFrames decodes the frames that take most memory for their length: they have many elements,
-// all of them empty.
-func TestDecoders_BoundAllocationOnDenseFrames(t *testing.T) {
+// TestDecoders_BoundAllocationOnManyEmptyElements decodes the frames that take most memory for their length: they have
+// many elements, all of them empty.
+func TestDecoders_BoundAllocationOnManyEmptyElements(t *testing.T) {
 	const size = 1 << 20
 	vector := func(n int, rest []byte) []byte {
 		return append(binary.BigEndian.AppendUint32(nil, uint32(n)), rest...)

@@ -24,8 +24,8 @@ type operation struct {
 	reply   func() decodedBody // returns an empty body to decode a reply into; nil if clients get no reply
 }
 
-// Access says whether clients may send an operation outside a multi, and how the server reacts if they may not. It does
-// not apply to the parts of a multi: check, for example, is allowed only there.
+// Access says whether clients may send an operation as a request of its own, and how the server reacts if they may not.
+// It does not apply inside a multi: the check operation, for example, is allowed only there.
 type Access int
 
 // The kinds of access.

@@ -37,12 +37,13 @@ const (
 	EphemeralChildren
 )
 
-// Fits reports whether the filter selects a child that is ephemeral, or is not.
+// Fits reports whether a child passes the filter, given whether the child is ephemeral.
 func (k ChildKind) Fits(ephemeral bool) bool {
 	return k != PersistentChildren && k != EphemeralChildren || ephemeral == (k == EphemeralChildren)
 }
 
-// ListChildren lists the children that match a filter. With More, it can also return their Stats and data.
+// ListChildren is ClickHouse Keeper's request for the children of a znode that match a filter. If More is set, it is a
+// listWithStatsAndData request, which can also return the children's Stats and data.
 type ListChildren struct {
 	Path        string
 	Watch       bool

@@ -100,8 +100,8 @@ func (d *Decoder) multiOps(read bool) []Request {
 	}
 }
 
-// FitsMulti reports whether a create with this mode can be in a multi: the mode must exist, and a time to
-// live needs createTTL, which is checked when the operation is evaluated.
+// FitsMulti reports whether a create's mode is allowed in a multi: it must be valid, and a TTL mode needs the opcode
+// createTTL. The mode of a createTTL is checked later, when the operation is applied.
 func (r *Create) FitsMulti() bool {
 	return r.Kind == OpCreateTTL || r.Mode.Valid() && !r.Mode.TTL()
 }

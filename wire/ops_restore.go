@@ -1,7 +1,8 @@
 package wire
 
-// Operations that Troupe adds for the export and restore of subtrees. The writes are only allowed in a multi, from cluster
-// version ClusterVersionRestore on. Earlier releases and Apache ZooKeeper answer such a multi with MarshallingError.
+// Operations that Troupe adds for the export and restore of subtrees. The writes are only allowed in a multi, from
+// cluster version ClusterVersionRestore on. Earlier releases and Apache ZooKeeper answer such a multi with
+// MarshallingError.
 const (
 	OpRaiseCounters OpCode = 400
 	OpMultiSetACL   OpCode = 401 // a SetACL inside a multi, where ZooKeeper's own opcode is not allowed
@@ -14,8 +15,9 @@ var restoreOps = []operation{
 	{OpGetKind, "getKind", "", reads, AccessGranted, plain, "", request[GetKind], reply[KindReply]},
 }
 
-// RaiseCounters raises a znode's counters to at least the given values, and never lowers one. It changes no zxid and fires
-// no watch. It needs the ADMIN permission, unless the same multi has created the znode.
+// RaiseCounters raises a znode's version, aversion and sequence counter to at least the given values, for restoring a
+// subtree. It changes no zxid and fires no watch. It needs the ADMIN permission, unless the same multi has created the
+// znode.
 type RaiseCounters struct {
 	Path              string
 	Version, Aversion int32
@@ -52,7 +54,7 @@ func (r *GetKind) encode(e *Encoder)                        { e.String(r.Path) }
 func (r *GetKind) decode(d *Decoder)                        { r.Path = d.path() }
 func (r *GetKind) withPaths(to func(string) string) Request { return &GetKind{to(r.Path)} }
 
-// KindReply answers getKind.
+// KindReply is the reply to a GetKind request: whether the znode is persistent, ephemeral, a container or a TTL node.
 type KindReply struct {
 	Kind NodeKind
 	TTL  int64 // in milliseconds; 0 for other kinds

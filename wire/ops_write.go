@@ -35,7 +35,7 @@ var errNullPath = errors.New("null path")
 // it uses the path. No znode has this path.
 const NullPath = "\x00null"
 
-// writePath reads the path of a write.
+// writePath decodes the path of a write request. A null path is not a decoding error, but becomes NullPath.
 func (d *Decoder) writePath() string {
 	s, null := d.nullString()
 	if null && d.err == nil {
@@ -44,8 +44,8 @@ func (d *Decoder) writePath() string {
 	return s
 }
 
-// path reads the path of a request that ZooKeeper fails to decode if the path is null. The operation decides whether ""
-// is allowed.
+// path decodes a request's path, and fails on a null path, as ZooKeeper does. An empty path is left for the operation
+// to validate.
 func (d *Decoder) path() string {
 	s, null := d.nullString()
 	if null && d.err == nil {

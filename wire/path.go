@@ -10,8 +10,9 @@ import (
 // UTF-16 units, so those beyond the basic multilingual plane are invalid.
 func ValidPath(p string) bool { return validPath(p, false) }
 
-// ValidKeeperPath is like ValidPath, but also allows private-use characters and those above U+FFFF, such as emoji. ClickHouse
-// puts table names into paths unescaped. U+FFFD stays invalid: the decoder turns bytes that are not UTF-8 into it.
+// ValidKeeperPath is like ValidPath, but also allows private-use characters and those above U+FFFF, such as emoji.
+// ClickHouse puts table names into paths unescaped. U+FFFD stays invalid: the decoder turns bytes that are not UTF-8
+// into it.
 func ValidKeeperPath(p string) bool { return validPath(p, true) }
 
 func validPath(p string, wide bool) bool {

@@ -13,7 +13,7 @@ type decodedBody interface {
 	decode(*Decoder)
 }
 
-// reply returns an empty body of a type.
+// reply returns a new, empty reply body of type T, for use as a constructor in the operations table.
 func reply[T any, P interface {
 	*T
 	decodedBody
@@ -21,7 +21,7 @@ func reply[T any, P interface {
 	return P(new(T))
 }
 
-// noBody is for operations whose replies have only a header.
+// noBody is the body constructor for operations whose replies consist of only a header.
 func noBody() decodedBody { return nil }
 
 // DecodeReply decodes the body of a successful reply to op. It returns nil if such a reply has no body.
@@ -91,43 +91,44 @@ func (d *Decoder) ReplyHeader() ReplyHeader {
 
 // The reply bodies.
 type (
-	// PathReply answers create and sync.
+	// PathReply is the reply to create and sync: the path of the znode.
 	PathReply struct{ Path string }
-	// PathStatReply answers create2, createContainer and createTTL.
+	// PathStatReply is the reply to create2, createContainer and createTTL: the new znode's path and Stat.
 	PathStatReply struct {
 		Path string
 		Stat Stat
 	}
-	// StatReply answers exists, setData and setACL.
+	// StatReply is the reply to exists, setData and setACL: the znode's Stat.
 	StatReply struct{ Stat Stat }
-	// DataReply answers getData.
+	// DataReply is the reply to getData: the znode's data and Stat.
 	DataReply struct {
 		Data []byte
 		Stat Stat
 	}
-	// ACLReply answers getACL.
+	// ACLReply is the reply to getACL: the znode's ACL and Stat.
 	ACLReply struct {
 		ACL  []ACL
 		Stat Stat
 	}
-	// NamesReply answers getChildren and getEphemerals.
+	// NamesReply is the reply to getChildren and getEphemerals: the children's names, or the ephemerals' paths.
 	NamesReply struct {
 		Names []string
 		Bytes int // total length of the names, if it is known
 	}
-	// NamesStatReply answers getChildren2.
+	// NamesStatReply is the reply to getChildren2: the children's names and the parent's Stat.
 	NamesStatReply struct {
 		Names []string
 		Stat  Stat
 		Bytes int
 	}
-	// ChildrenReply answers listWithStatsAndData. Stats and Data are in the order of Names, and empty if they were not asked for.
+	// ChildrenReply is the reply to ClickHouse Keeper's listWithStatsAndData. Stats and Data are parallel to Names, and
+	// empty if they were not requested.
 	ChildrenReply struct {
 		NamesStatReply
 		Stats []Stat
 		Data  [][]byte
 	}
-	// PathsReply answers listRecursive.
+	// PathsReply is the reply to ClickHouse Keeper's listRecursive: the paths of a znode's descendants, by parent.
 	PathsReply struct {
 		Lists []PathList
 		Count int // number of all paths
@@ -138,13 +139,13 @@ type (
 		Below string
 		Names []string
 	}
-	// CountReply answers getAllChildrenNumber.
+	// CountReply is the reply to getAllChildrenNumber: the number of a znode's descendants.
 	CountReply struct{ Count int32 }
-	// CodeReply answers addWatch.
+	// CodeReply is the reply to addWatch, whose body is just an error code.
 	CodeReply struct{ Code ErrorCode }
 	// WhoAmIReply answers whoAmI: scheme and user name of each identity.
 	WhoAmIReply struct{ Clients []ID }
-	// MultiReply answers multi and multiRead.
+	// MultiReply is the reply to multi and multiRead, with one result for each operation.
 	MultiReply struct{ Results []Result }
 	// WatchEvent reports that a watch has fired.
 	WatchEvent struct {

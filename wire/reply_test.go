@@ -31,8 +31,8 @@ func TestReply_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestReply_EveryRequestHasItsReply: clients can decode the reply to every request that they may send.
-func TestReply_EveryRequestHasItsReply(t *testing.T) {
+// TestReply_IsDecodableForEveryClientRequest: clients can decode the reply to every request that they may send.
+func TestReply_IsDecodableForEveryClientRequest(t *testing.T) {
 	seen := map[OpCode]bool{}
 	for _, s := range sampleReplies() {
 		seen[s.op] = true
@@ -55,7 +55,7 @@ func TestReply_EveryRequestHasItsReply(t *testing.T) {
 	}
 }
 
-// TestReply_BytesOnTheWire compares with frames that Apache ZooKeeper sends.
+// TestReply_BytesOnTheWire compares encoded replies with frames that Apache ZooKeeper sends.
 func TestReply_BytesOnTheWire(t *testing.T) {
 	stat := `0000000100000002 0000000100000003 0000018bcfe56804 0000018bcfe56805 00000006 fffffff9 00000008
 		800000000000000a 0000000a 0000000b 000000010000000c`

@@ -7,7 +7,8 @@ type Request interface {
 	Op() OpCode
 	encode(*Encoder)
 	decode(*Decoder)
-	// withPaths returns a copy with to(path) in place of each path. A request without paths returns itself.
+	// withPaths returns a copy of the request with the given function applied to each path. A request without paths
+	// returns itself.
 	withPaths(to func(string) string) Request
 }
 
@@ -19,7 +20,7 @@ func NewRequest(op OpCode) Request {
 	return nil
 }
 
-// request returns an empty request of a type.
+// request returns a new, empty request of type T, for use as a constructor in the operations table.
 func request[T any, P interface {
 	*T
 	Request
@@ -27,7 +28,7 @@ func request[T any, P interface {
 	return P(new(T))
 }
 
-// WithPaths returns a copy of a request with to(path) in place of each path.
+// WithPaths returns a copy of a request with the given function applied to each path, as for adding a chroot.
 func WithPaths(r Request, to func(string) string) Request { return r.withPaths(to) }
 
 // PathOf returns the path that a request is about, or "" if there is none, or there are several.
@@ -58,8 +59,7 @@ func CreatedPath(asked string, answer Body) string {
 	return asked
 }
 
-// PathAtStart is PathOf for a request of which only the first bytes are known. It returns "" if they do not
-// contain the whole path.
+// PathAtStart returns the path in a truncated request body, or "" if the body does not contain the whole path.
 func PathAtStart(op OpCode, body []byte) string {
 	r := NewRequest(op)
 	if r != nil {
@@ -105,7 +105,8 @@ func DecodeRequest(op OpCode, body []byte) (Request, error) {
 // EncodeRequest appends a request's body.
 func (e *Encoder) EncodeRequest(r Request) { r.encode(e) }
 
-// RequestHeaderSize is the length in bytes of the xid and the operation, which precede every request but a ConnectRequest.
+// RequestHeaderSize is the length in bytes of the xid and the operation, which precede every request but a
+// ConnectRequest.
 const RequestHeaderSize = 8
 
 // RequestFrame appends a whole frame: length, header, body.

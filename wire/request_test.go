@@ -64,9 +64,9 @@ func TestSampleRequests_CoverEveryOperation(t *testing.T) {
 	})
 }
 
-// TestWithPaths_ReachesEveryPath: WithPaths replaces every path of a request, and does not change the request
+// TestWithPaths_RewritesEveryPathOfRequest: WithPaths replaces every path of a request, and does not change the request
 // itself.
-func TestWithPaths_ReachesEveryPath(t *testing.T) {
+func TestWithPaths_RewritesEveryPathOfRequest(t *testing.T) {
 	path := regexp.MustCompile("[\x00-\x1f]/") // an encoded path follows its length prefix
 	for _, q := range sampleRequests() {
 		before, paths := fmt.Sprintf("%q", encodeRequest(q)), 0
@@ -115,7 +115,7 @@ func TestRequest_RandomRoundTrip(t *testing.T) {
 	}
 }
 
-// TestRequest_BytesOnTheWire compares with frames that ZooKeeper's clients send.
+// TestRequest_BytesOnTheWire compares encoded requests with frames that ZooKeeper's clients send.
 func TestRequest_BytesOnTheWire(t *testing.T) {
 	for _, c := range []struct {
 		xid  Xid
@@ -276,7 +276,7 @@ func TestDecoder_ReplacesInvalidUTF8(t *testing.T) {
 	}
 }
 
-func TestDecoder_FirstErrorSticks(t *testing.T) {
+func TestDecoder_KeepsFirstError(t *testing.T) {
 	d := NewDecoder([]byte{0, 0, 0, 9, 1, 2, 3})
 	d.Buffer()
 	first := d.Err()

@@ -11,8 +11,8 @@ import (
 // AnyVersion matches every version of a znode.
 const AnyVersion int32 = -1
 
-// API has the typed calls of a Conn or a Session. Their errors wrap that of Do, with the operation
-// and the path. The caller may keep the results.
+// API provides the typed ZooKeeper operations of a Conn or a Session. Errors wrap the error of Do, adding the operation
+// and the path. Results do not alias internal buffers.
 type API struct{ via doer }
 
 type doer interface {

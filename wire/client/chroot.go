@@ -25,7 +25,7 @@ func (a absolute) Do(ctx context.Context, req wire.Request) (Reply, error) {
 	return a.via.Do(ctx, rootless{req})
 }
 
-// rootless is a request that addChroot does not change.
+// rootless wraps a request whose paths must not be prefixed with the chroot.
 type rootless struct{ wire.Request }
 
 // addChroot returns req with its paths under root.

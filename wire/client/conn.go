@@ -143,8 +143,8 @@ func handshake(socket net.Conn, opts Options) (*wire.ConnectResponse, error) {
 	return hello, nil
 }
 
-// readAnswer reads one frame of at most maxSize bytes, and leaves further input to the reader goroutine. The argument
-// to names the request in error messages.
+// readAnswer reads exactly one frame of at most maxSize bytes, without buffering ahead. The string argument names the
+// request in error messages.
 func readAnswer(socket io.Reader, to string, maxSize uint32) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(socket, size[:]); err != nil {
@@ -188,7 +188,7 @@ func (c *Conn) ReadOnly() bool { return c.hello.ReadOnly }
 // LastZxid returns the highest zxid in any reply so far.
 func (c *Conn) LastZxid() wire.Zxid { return wire.Zxid(c.lastZxid.Load()) }
 
-// Done returns a channel that is closed once the connection has ended, and every call with it.
+// Done returns a channel that is closed once the connection has ended and all pending calls have completed.
 func (c *Conn) Done() <-chan struct{} { return c.done }
 
 // Err returns the reason why the connection has ended; nil while it is open.
@@ -206,15 +206,14 @@ func (c *Conn) Close(ctx context.Context) error {
 	return err
 }
 
-// Abandon ends the connection and leaves the session to its timeout, as a
-// client that crashes does.
+// Abandon closes the connection without closing the session, which then times out as if the client had crashed.
 func (c *Conn) Abandon() {
 	c.fail(ErrClosed)
 	<-c.done
 }
 
-// fail ends the connection. Only the first reason counts. Closing the socket wakes the reader,
-// which ends the calls.
+// fail closes the connection, and records the reason unless there is one already. Closing the socket wakes the reader
+// goroutine, which fails all pending calls.
 func (c *Conn) fail(reason error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

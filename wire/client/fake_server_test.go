@@ -13,7 +13,7 @@ import (
 	"troupe/wire"
 )
 
-// fakeServer speaks the protocol, and gives the answers that a test wants.
+// fakeServer is a ZooKeeper server whose replies are scripted by the test.
 type fakeServer struct {
 	t        testing.TB
 	listener net.Listener
@@ -172,7 +172,7 @@ func (s *fakeServer) serveOne(c *fakeConn) error {
 	return c.send(reply, c.in.Buffered() == 0)
 }
 
-// send writes r, at once or with what follows it.
+// send writes a reply. Unless flush is true, the reply stays buffered until a later one is flushed.
 func (c *fakeConn) send(r wire.Reply, flush bool) error {
 	var e wire.Encoder
 	e.ReplyFrame(&r)

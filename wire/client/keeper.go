@@ -7,9 +7,9 @@ import (
 	"troupe/wire"
 )
 
-// Features returns the ClickHouse Keeper extensions that a Troupe server announces. From then on the server accepts
-// them on this connection, and answers a multiRead as Keeper does. For other servers it returns none: on ZooKeeper the
-// feature znode could only be a client's, and Keeper itself lacks ZooKeeper operations that callers also need.
+// Features returns the ClickHouse Keeper extensions that a Troupe server announces. Reading them also enables them on
+// this connection, including Keeper's encoding of multiRead replies. For other servers it returns none: on ZooKeeper
+// only a client could have created the feature znode, and Keeper lacks ZooKeeper operations that callers also need.
 func (c *Conn) Features(ctx context.Context) (wire.Features, error) {
 	flags, stat, err := c.Absolute().Get(ctx, wire.FeaturesPath, false)
 	if errors.Is(err, wire.NoNode) || errors.Is(err, wire.NoAuth) {

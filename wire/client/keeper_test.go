@@ -9,9 +9,9 @@ import (
 	"troupe/wire"
 )
 
-// TestFeatures_TrustsOnlyServerGeneratedFlags: a server closes the connection on an unknown request, so feature flags count only if the
-// server itself has generated them.
-func TestFeatures_TrustsOnlyServerGeneratedFlags(t *testing.T) {
+// TestFeatures_IgnoresFeatureZnodeCreatedByClient: a server closes the connection on an unknown request, so feature
+// flags count only if the server itself has generated them.
+func TestFeatures_IgnoresFeatureZnodeCreatedByClient(t *testing.T) {
 	for name, c := range map[string]struct {
 		stat wire.Stat
 		code wire.ErrorCode
@@ -36,8 +36,8 @@ func TestFeatures_TrustsOnlyServerGeneratedFlags(t *testing.T) {
 	}
 }
 
-// TestListRecursive_OversizedReplyKeepsConnection: the caller cannot know the reply's size in advance, so an oversized reply must not close
-// the connection.
+// TestListRecursive_OversizedReplyKeepsConnection: the caller cannot know the reply's size in advance, so an oversized
+// reply must not close the connection.
 func TestListRecursive_OversizedReplyKeepsConnection(t *testing.T) {
 	s := startFake(t, func(fc *fakeConn, r request) (wire.Reply, bool) {
 		reply, ok := echo(fc, r)

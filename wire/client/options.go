@@ -37,7 +37,7 @@ type Options struct {
 	// next server. 0 stands for 50 ms, which doubles with each failure up to a second. After a
 	// connection is lost, the first attempt is made at once.
 	RetryPause time.Duration
-	// Session and Password resume a session; Session 0 begins one.
+	// Session and Password identify the session to resume. If Session is 0, a new session is created.
 	Session  wire.SessionID
 	Password []byte
 	// LastZxidSeen is sent to the server, which refuses a client that has seen a later zxid than its

@@ -130,7 +130,7 @@ func (c *Conn) readFrame(in *bufio.Reader) error {
 	return err
 }
 
-// awaitsKeeper reports whether the next reply belongs to one of Keeper's operations.
+// awaitsKeeper reports whether the oldest pending call is one of ClickHouse Keeper's extension operations.
 func (c *Conn) awaitsKeeper() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,7 +138,7 @@ func (c *Conn) awaitsKeeper() bool {
 	return ok && first.op.OfKeeper()
 }
 
-// skip reads past a reply of size bytes, and ends its call with ErrTooLong.
+// skip discards an oversized reply of the given length, and fails its call with ErrTooLong.
 func (c *Conn) skip(in *bufio.Reader, size int) error {
 	head, err := in.Peek(4 + wire.ReplyHeaderSize)
 	if err != nil {
@@ -155,7 +155,7 @@ func (c *Conn) skip(in *bufio.Reader, size int) error {
 	return err
 }
 
-// handle passes a frame to its call, or to OnEvent.
+// handle dispatches a frame from the server: a reply completes its pending call, and a watch event goes to OnEvent.
 func (c *Conn) handle(frame []byte) error {
 	d := wire.NewDecoder(frame)
 	header := d.ReplyHeader()
@@ -175,7 +175,7 @@ func (c *Conn) handle(frame []byte) error {
 	if err != nil {
 		return err
 	}
-	// Auth is answered with zxid 0, errors before any transaction with -1.
+	// Ignore zxid 0, which answers an auth request, and -1, which comes with errors before any transaction.
 	if z := uint64(header.Zxid); int64(z) > 0 && z > c.lastZxid.Load() {
 		c.lastZxid.Store(z)
 	}
@@ -183,7 +183,8 @@ func (c *Conn) handle(frame []byte) error {
 	return nil
 }
 
-// take returns the call that a reply answers: the oldest one, or the oldest with that special xid.
+// take removes and returns the pending call that a reply answers: the oldest call or, for a special xid such as a
+// ping's, the oldest call with that xid.
 func (c *Conn) take(xid wire.Xid) (call, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -200,7 +201,7 @@ func (c *Conn) take(xid wire.Xid) (call, error) {
 	return call{}, fmt.Errorf("%w: reply to xid %d, which is not the next awaited", ErrProtocol, xid)
 }
 
-// fifo is a queue of calls in a ring that grows.
+// fifo is a queue of pending calls, implemented as a growing ring buffer.
 type fifo struct {
 	ring  []call
 	first int

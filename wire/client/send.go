@@ -16,9 +16,8 @@ type call struct {
 	done func(Reply)
 }
 
-// Go sends req and returns. done is called once with the outcome, unless Go returns an error: then
-// nothing was sent. Several calls of Go in a row share writes to the socket. The caller has to
-// limit how many requests are outstanding.
+// Go sends req asynchronously. The callback is called once with the outcome, unless Go returns an error, in which case
+// nothing was sent. Consecutive requests are batched into one write. The caller must limit the outstanding requests.
 func (c *Conn) Go(req wire.Request, done func(Reply)) error { return c.submit(req, done, false) }
 
 // Do sends req at once and waits for its reply. The error is the reply's ErrorCode, or says why
@@ -26,8 +25,7 @@ func (c *Conn) Go(req wire.Request, done func(Reply)) error { return c.submit(re
 // still carried out.
 func (c *Conn) Do(ctx context.Context, req wire.Request) (Reply, error) { return c.do(ctx, req, nil) }
 
-// do is Do with a callback: seen, if not nil, gets the outcome before any later event or reply is
-// handled.
+// do is like Do, with an optional callback that gets the outcome before any later watch event or reply is handled.
 func (c *Conn) do(ctx context.Context, req wire.Request, seen func(error)) (Reply, error) {
 	w := waiters.Get().(*waiter)
 	w.seen = seen
@@ -137,7 +135,7 @@ func (c *Conn) wakeLocked() {
 	}
 }
 
-// flush is the flusher: it writes the frames that callers have only queued.
+// flush is the loop of the flusher goroutine, which writes queued request frames to the socket.
 func (c *Conn) flush() {
 	for {
 		select {

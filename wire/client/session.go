@@ -49,7 +49,7 @@ type Session struct {
 	opts    Options // updated with what the next connection needs to resume the session
 	next    int     // index of the server to try next
 	conn    *Conn   // the current connection; nil while disconnected
-	last    *Conn   // the connection that is still to be closed when state is Closed
+	last    *Conn   // the final connection, which Close or Abandon still has to close
 	state   State
 	failure error         // error of the last connection attempt
 	changed chan struct{} // closed, and replaced, with every change of state
@@ -104,9 +104,8 @@ func (s *Session) Go(req wire.Request, done func(Reply)) error {
 	})
 }
 
-// Wait waits for a connection. It fails with ErrSessionExpired, ErrLogin or ErrClosed when
-// there will be none; when the context ends first, the error tells why the last
-// attempt failed. All of these are ErrNotSent too.
+// Wait blocks until the session is connected. It fails with ErrSessionExpired, ErrLogin or ErrClosed if it never will
+// be. If the context ends first, the error includes that of the last attempt. All errors also wrap ErrNotSent.
 func (s *Session) Wait(ctx context.Context) (*Conn, error) {
 	for {
 		s.mu.Lock()
@@ -171,15 +170,14 @@ func (s *Session) Close(ctx context.Context) error {
 	return nil
 }
 
-// Abandon ends the connection and leaves the session to its timeout, as a
-// client that crashes does.
+// Abandon closes the connection without closing the session, which then times out as if the client had crashed.
 func (s *Session) Abandon() {
 	if conn := s.end(); conn != nil {
 		conn.Abandon()
 	}
 }
 
-// end stops connecting and returns the last connection, if it is open.
+// end stops reconnecting, and returns the final connection for the caller to close, or nil if there is none.
 func (s *Session) end() *Conn {
 	s.stop()
 	<-s.done

@@ -215,7 +215,7 @@ func TestSession_SplitsLargeSetWatches(t *testing.T) {
 	}
 }
 
-func TestSession_NothingIsSentTwice(t *testing.T) {
+func TestSession_RequestIsNotResentAfterConnectionLoss(t *testing.T) {
 	var mu sync.Mutex
 	deletes := 0
 	s := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
@@ -294,7 +294,8 @@ func TestSession_CloseWhileConnecting(t *testing.T) {
 	}
 }
 
-// TestSession_FixedRetryPauseDoesNotBackOff: a configured pause does not back off. With backoff, ten attempts would take six seconds.
+// TestSession_FixedRetryPauseDoesNotBackOff: a configured pause does not back off. With backoff, ten attempts would
+// take six seconds.
 func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -325,8 +326,8 @@ func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	}
 }
 
-// TestSession_AsyncCallsTrackWatches: watches that Go sets are noted like those of Do, and replies and events are handled in the
-// order in which they arrive.
+// TestSession_AsyncCallsTrackWatches: watches that Go sets are noted like those of Do, and replies and events are
+// handled in the order in which they arrive.
 func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	var asked recorder
 	s := startFake(t, asked.answer)
@@ -364,8 +365,8 @@ func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	}
 }
 
-// TestSession_AbandonSendsNoClose: the server is not told, and nothing is sent any more.
-func TestSession_AbandonSendsNoClose(t *testing.T) {
+// TestSession_AbandonDoesNotSendCloseSession: Abandon sends no closeSession request, and later calls are not sent.
+func TestSession_AbandonDoesNotSendCloseSession(t *testing.T) {
 	var asked recorder
 	s := startFake(t, asked.answer)
 	session := mustOpen(t, Options{Servers: []string{s.addr()}}, nil)
@@ -384,9 +385,9 @@ func TestSession_AbandonSendsNoClose(t *testing.T) {
 	}
 }
 
-// TestSession_LeavesAReadOnlyServer checks that a client moves to a read-write server, with a new session and its
-// watches.
-func TestSession_LeavesAReadOnlyServer(t *testing.T) {
+// TestSession_MovesFromReadOnlyToReadWriteServer checks that a client moves to a read-write server, with a new session
+// and its watches.
+func TestSession_MovesFromReadOnlyToReadWriteServer(t *testing.T) {
 	t.Parallel()
 	var asked recorder
 	cut, whole := startFake(t, asked.answer), startFake(t, asked.answer)

@@ -28,7 +28,7 @@ func newWatches() watches {
 	return watches{paths{}, paths{}, paths{}, paths{}, paths{}}
 }
 
-// replied adds the watch that a request has set, or removes those that it removed.
+// replied updates the tracked watches after a request's reply: it adds the watch that was set, or drops removed ones.
 func (w *watches) replied(req wire.Request, outcome error) {
 	if r, ok := req.(*wire.Exists); ok && r.Watch && outcome == wire.NoNode {
 		w.exist[r.Path] = struct{}{}
@@ -101,8 +101,8 @@ func (w *watches) fired(e wire.WatchEvent) {
 	}
 }
 
-// requests returns the setWatches2 requests that re-arm all watches. seen is the last zxid that the
-// client knows of: the server reports later changes at once.
+// requests returns the setWatches2 requests that re-arm all watches after a reconnect. The argument is the client's
+// last seen zxid; the server immediately fires the watches of znodes that have changed since.
 func (w *watches) requests(seen wire.Zxid) []wire.Request {
 	var all []wire.Request
 	var req *wire.SetWatches

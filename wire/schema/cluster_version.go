@@ -22,8 +22,8 @@ const (
 	// upgrade.autoFinalize=false starts at it.
 	ClusterVersionPrevious = 6
 
-	// ClusterVersionRelayed is the version of records that relay the transactions of a followed Apache ZooKeeper. They
-	// need no later rules, and following an Apache ensemble must not finalize an upgrade.
+	// ClusterVersionRelayed is the cluster version of records that hold Apache ZooKeeper's transactions during a live
+	// migration. They need no later rules, and a higher version would finalize an upgrade as a side effect.
 	ClusterVersionRelayed = 6
 
 	// ClusterVersionTransferTo is the version from which a TransferLeadership may name another server than its sender.
@@ -43,7 +43,7 @@ const (
 	// and whether the autopilot is paused.
 	ClusterVersionSelfManaged = 6
 
-	// ClusterVersionHistory is the version from which servers exchange their History.
+	// ClusterVersionHistory is the cluster version from which servers exchange their epoch histories (peermsg.History).
 	ClusterVersionHistory = 6
 
 	// ClusterVersionTransfer is the version that introduces TransferLeadership.
@@ -52,7 +52,8 @@ const (
 	// ClusterVersionKeeper is the version that introduces ClickHouse Keeper's operations and its reserved paths.
 	ClusterVersionKeeper = 6
 
-	// ClusterVersionKeeperPaths is the version from which a record may have FlagKeeper.
+	// ClusterVersionKeeperPaths is the cluster version from which a record may have FlagKeeper, which marks requests
+	// from ClickHouse Keeper clients.
 	ClusterVersionKeeperPaths = 7
 )
 

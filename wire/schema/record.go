@@ -8,8 +8,9 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// SessionGeneration is a fencing token for a session's connection: the leader's epoch in the high 32 bits, and a counter in
-// the low 32. A session that reconnects gets a higher generation, and requests of the old connection are rejected.
+// SessionGeneration is a fencing token for a session's connection: the leader's epoch in the high 32 bits, and a
+// counter in the low 32. A session that reconnects gets a higher generation, and requests of the old connection are
+// rejected.
 type SessionGeneration uint64
 
 // RecordFlags has the leader's settings that affect the result of a record. Servers apply a record by these flags, not
@@ -25,7 +26,7 @@ const (
 	FlagExtendedTypes                         // extendedTypesEnabled=true: TTL nodes
 	FlagSASL                                  // ACLs may use the sasl scheme
 	FlagX509                                  // ACLs may use the x509 scheme
-	FlagRelayed                               // a followed Apache ZooKeeper ordered the write, and has already checked its ACLs
+	FlagRelayed                               // from Apache ZooKeeper during a migration; its ACLs are already checked
 	FlagLocal                                 // the session is a local session; set by the client's server
 	FlagNoDigest                              // ACLs may not use the digest scheme
 	FlagMemoryFull                            // too few servers have free memory, so the record must not add data; since ClusterVersionMemory

@@ -138,7 +138,7 @@ func (z *Znode) unpackFast(b []byte, acl *pack.Cache[*[]wire.ACL]) bool {
 	return true
 }
 
-// lastBytes decodes b as a single byte string of up to 64 KiB.
+// lastBytes decodes b as exactly one msgpack byte string of up to 64 KiB, the last field of an encoded znode.
 func lastBytes(b []byte) (data []byte, ok bool) {
 	switch {
 	case len(b) == 1 && b[0] == none:

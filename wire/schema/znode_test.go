@@ -9,8 +9,8 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// TestZnode_FastPathMatchesGeneralDecoder: unpackFast decodes a znode like the general decoder, and refuses a znode that it cannot
-// decode.
+// TestZnode_FastPathMatchesGeneralDecoder: unpackFast decodes a znode like the general decoder, and refuses a znode
+// that it cannot decode.
 func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 	acl := []wire.ACL{{Perms: 31, ID: wire.ID{Scheme: "world", ID: "anyone"}}}
 	usual := func(change func(*Znode)) *Znode {

@@ -108,14 +108,14 @@ var readerPool = sync.Pool{New: func() any {
 	return u
 }}
 
-// NewReader returns a Reader of b from the pool. End or Release returns it.
+// NewReader returns a pooled Reader that decodes b. End or Release puts it back into the pool.
 func NewReader(b []byte) *Reader {
 	u := GetReader()
 	u.Reset(b)
 	return u
 }
 
-// GetReader returns a Reader from the pool. Only its caches may be used before Reset.
+// GetReader returns a pooled Reader without input. Until Reset is called, only its IDs and ACL caches may be used.
 func GetReader() *Reader { return readerPool.Get().(*Reader) }
 
 // Reset makes the Reader decode b from its start.
@@ -132,8 +132,8 @@ func (u *Reader) Fail(err error) {
 	}
 }
 
-// maxFixint is the largest integer that msgpack encodes in one byte. codeUint8 precedes a larger one-byte integer; the codes
-// for two, four and eight bytes follow it.
+// maxFixint is the largest integer that msgpack encodes in one byte. codeUint8 precedes a larger one-byte integer; the
+// codes for two, four and eight bytes follow it.
 const maxFixint, codeUint8 = 0x7f, 0xcc
 
 // number reads a non-negative integer, and returns false for any other value. It bypasses the msgpack decoder, because
@@ -218,8 +218,8 @@ func (u *Reader) Int64() int64 { return u.Int(math.MinInt64, math.MaxInt64) }
 // Uint64 reads a uint64.
 func (u *Reader) Uint64() uint64 { return u.Uint(math.MaxUint64) }
 
-// length checks a decoded length against the number of bytes left, with at least min bytes for each
-// element.
+// length validates a decoded element count n against the remaining input, given the minimum size of an element. On an
+// error it fails the Reader and returns 0.
 func (u *Reader) length(n int, err error, min int) int {
 	u.Fail(err)
 	if u.err == nil && n > u.in.Len()/min {
@@ -293,7 +293,7 @@ func (u *Reader) ReadHeader(want int, version uint64) {
 	}
 }
 
-// End checks that nothing is left. The Reader must not be used after it.
+// End releases the Reader, and returns the first decoding error, or an error if unread bytes remain.
 func (u *Reader) End() error {
 	if u.err == nil && u.in.Len() > 0 {
 		u.Fail(fmt.Errorf("%d bytes left over", u.in.Len()))
@@ -303,7 +303,7 @@ func (u *Reader) End() error {
 	return err
 }
 
-// Release returns the Reader to the pool, whatever is left. It must not be used afterwards.
+// Release returns the Reader to the pool without checking for unread bytes. It must not be used afterwards.
 func (u *Reader) Release() {
 	u.in.Reset(nil)
 	u.all = nil
