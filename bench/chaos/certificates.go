@@ -45,7 +45,7 @@ func newCA() (*ca, error) {
 	return a, err
 }
 
-// The files are in the servers' directories.
+// keyStore and trustStore return the paths of a server's key store and trust store, given the server's directory.
 func keyStore(dir string) string   { return filepath.Join(dir, "quorum.pem") }
 func trustStore(dir string) string { return filepath.Join(dir, "authorities.pem") }
 

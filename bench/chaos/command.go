@@ -193,8 +193,8 @@ func binaryPath(binary string) (string, error) {
 	return self, nil
 }
 
-// injectableFaults drops the faults that cannot be injected, and says so. That is an error if the user has named the
-// faults.
+// injectableFaults returns o.Faults without those that cannot be injected in this run, and prints why each is left out.
+// If the user has named the faults explicitly, such a fault is an error instead.
 func (o *Options) injectableFaults() (faults []Fault, err error) {
 	told := false // whether the user was told that the binary lacks fault injection
 	for _, f := range o.Faults {

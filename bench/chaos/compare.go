@@ -50,7 +50,8 @@ func (c *Comparison) Write(w io.Writer) error {
 	return t.Flush()
 }
 
-// longest returns the longest durations after a fault, one for each run that had it.
+// longest returns the longest write outage (gaps) and the longest recovery time (backs) after fault f on a target, in
+// milliseconds. Each slice has one value per run that injected the fault.
 func (c *Comparison) longest(f Fault, target string) (gaps, backs []float64) {
 	for _, r := range c.Reports {
 		for _, row := range r.Rows {

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// damage kills a follower and damages its files. The server may notice the damage at its next start, or later.
+// damage returns a fault that kills a follower and then corrupts its data directory with the function how. The server
+// may detect the corruption at its next start, or later.
 func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(follower)[0]
@@ -53,8 +54,8 @@ func (s *injector) restartEmpty(v int) error {
 	return errors.Join(s.Wipe(v), s.Ensemble.Start(s.ctx, v))
 }
 
-// start starts these servers, or all. A damaged server that refuses to start gets empty disks, as an operator would
-// replace them.
+// start starts the servers with the given indexes, or all servers if none is given. If a server refuses to start
+// because its files are corrupt, it is restarted with an empty disk, as an operator would do.
 func (s *injector) start(which ...int) error {
 	err := s.Ensemble.Start(s.ctx, which...)
 	if err == nil || s.ctx.Err() != nil || !strings.Contains(err.Error(), "damaged") {

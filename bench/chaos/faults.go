@@ -59,7 +59,7 @@ type FaultInfo struct {
 	Description string
 	needs       requirement
 	is          trait
-	// strike begins the fault, and adds the functions that repair it to the injector.
+	// strike injects the fault, and registers the functions that repair it with the injector.
 	strike func(*injector) error
 }
 
@@ -83,7 +83,7 @@ const (
 // has reports whether a fault has a trait.
 func (f *FaultInfo) has(t trait) bool { return f.is&t != 0 }
 
-// requirement is what a fault requires of the test ensemble.
+// requirement is a capability that the test ensemble must have for a fault to be injectable.
 type requirement int
 
 const (
@@ -96,7 +96,7 @@ const (
 	oneList                  // a membership that all servers share and that can be reconfigured
 )
 
-// Faults are all faults.
+// Faults lists every fault with its description, requirement, traits and implementation.
 var Faults = []FaultInfo{
 	{KillLeader, "SIGKILL for the leader; it is started again", nothing, 0, end(leader, syscall.SIGKILL)},
 	{KillFollower, "SIGKILL for a follower; it is started again", nothing, 0, end(follower, syscall.SIGKILL)},
@@ -157,11 +157,11 @@ func (f Fault) info() *FaultInfo {
 // Network is the kind of network between the servers of a run.
 type Network string
 
-// The networks.
+// The kinds of network over which the servers of a run can be connected.
 const (
-	Loopback Network = "loopback" // cannot be cut
-	Proxies  Network = "proxies"  // proxies on loopback, which can be cut
-	LAN      Network = "lan"      // a network of the servers' own, see package lan
+	Loopback Network = "loopback" // direct connections on loopback, which cannot be partitioned
+	Proxies  Network = "proxies"  // connections through proxies on loopback, which can be partitioned
+	LAN      Network = "lan"      // a private network with a namespace per server; see package lan
 )
 
 // CheckInjectable returns an error that says why a fault cannot be injected into a target on this network, or nil.
@@ -215,7 +215,7 @@ func everybody(s *injector) (all []int) {
 	return all
 }
 
-// followers are all followers in random order, without observers.
+// followers returns the indexes of all followers in random order. Observers are not included.
 func followers(s *injector) []int {
 	all := slices.DeleteFunc(everybody(s), func(i int) bool { return i == s.leader || i >= s.voters })
 	s.rnd.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -237,7 +237,7 @@ func someone(s *injector) []int {
 	return []int{unhit[s.rnd.IntN(len(unhit))]}
 }
 
-// some selects a random number of servers, at least one.
+// some selects a random, non-empty subset of the servers.
 func some(s *injector) []int { return s.rnd.Perm(len(s.Servers))[:1+s.rnd.IntN(len(s.Servers))] }
 
 // both, in and out are the directions in which a partition drops traffic.

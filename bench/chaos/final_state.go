@@ -22,7 +22,8 @@ import (
 // and a tick.
 const expiryTime = history.SessionTimeout*3/2 + checks.TickTime
 
-// collectTrees adds each server's tree to the run's results, after all other sessions have ended or should have.
+// collectTrees reads each server's final tree and session list into the run record. It first waits for the workload's
+// sessions, TTL znodes and empty containers to expire.
 func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err error) {
 	var conns []*client.Conn
 	defer func() {
@@ -61,8 +62,8 @@ func collectTrees(ctx context.Context, e *checks.RunRecord, addrs []string) (err
 // pollInterval is the time between two polls of the servers.
 const pollInterval = 100 * time.Millisecond
 
-// awaitSessions waits until all servers have the same sessions, and as many as wanted, but not for longer than
-// expiryTime. It returns each server's sessions.
+// awaitSessions waits up to expiryTime until all servers list the same sessions, and their number equals want. It
+// returns each server's session ids by address, even if they still differ.
 func awaitSessions(ctx context.Context, addrs []string, want int) (all map[string][]string, err error) {
 	for late := time.Now().Add(expiryTime); ; {
 		all = make(map[string][]string)

@@ -12,8 +12,8 @@ import (
 
 const diskOK, clockOK = "disk ok", "clock ok"
 
-// inject sends a fault-injection command to some servers, and the command heal, if any, to repair the fault. Servers
-// that exit because of the command are restarted.
+// inject returns a fault that sends a fault-injection command to the selected servers. If heal is not empty, the repair
+// sends it as a second command. Servers that exit because of the fault are restarted.
 func inject(w selector, command func(*injector) string, heal string) func(*injector) error {
 	return func(s *injector) error {
 		for _, v := range s.victims(w) {

@@ -84,8 +84,8 @@ func (s *injector) restart(which ...int) func() error {
 	}
 }
 
-// notEnded returns those of some servers that no fault of this step has killed yet, and marks them as killed, so that
-// each is restarted only once.
+// notEnded returns the given servers without those that a fault of this step has already killed. It marks the returned
+// servers as killed, so that each is restarted only once.
 func (s *injector) notEnded(some []int) (running []int) {
 	for _, v := range some {
 		if !slices.Contains(s.ended, v) {
@@ -103,7 +103,7 @@ func (s *injector) signal(which []int, sig syscall.Signal) (err error) {
 	return err
 }
 
-// end is a fault that sends a signal to end some servers.
+// end returns a fault that terminates the selected servers with a signal. The repair restarts them.
 func end(w selector, sig syscall.Signal) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(w)
@@ -114,7 +114,7 @@ func end(w selector, sig syscall.Signal) func(*injector) error {
 	}
 }
 
-// pause is a fault that suspends some processes and later resumes them.
+// pause returns a fault that suspends the selected servers with SIGSTOP. The repair resumes them.
 func pause(w selector) func(*injector) error {
 	return func(s *injector) error {
 		v := s.victims(w)
@@ -126,7 +126,7 @@ func pause(w selector) func(*injector) error {
 // healLater makes the repair heal all partitions.
 func (s *injector) healLater() { s.undo = append(s.undo, func() error { s.Heal(); return nil }) }
 
-// others calls f for each pair of a server in some and a server that is not.
+// others calls f for each pair of one server from the given list and one server outside it.
 func (s *injector) others(some []int, f func(one, other int)) {
 	for _, one := range some {
 		for other := range s.Servers {
@@ -137,7 +137,7 @@ func (s *injector) others(some []int, f func(one, other int)) {
 	}
 }
 
-// cut partitions some servers from all others: inbound if ways[0] is set, outbound if ways[1] is.
+// cut partitions the given servers from all others. ways[0] drops their inbound traffic, and ways[1] their outbound.
 func (s *injector) cut(some []int, ways [2]bool) {
 	s.others(some, func(one, other int) {
 		if ways[0] {
@@ -158,7 +158,7 @@ func cut(w selector, ways [2]bool) func(*injector) error {
 	}
 }
 
-// bridge splits the ensemble into two halves and a random server, which is connected to both.
+// bridge is a fault that partitions the ensemble into two halves, except for one random server that still reaches both.
 func bridge(s *injector) error {
 	all := s.victims(everybody)
 	s.rnd.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -236,8 +236,9 @@ func wipe(s *injector) error {
 	return s.Wipe(v)
 }
 
-// restartOrder is a fault that kills a follower, and all other servers at the end of the step. The repair starts either
-// that follower, whose data is older, or the others first.
+// restartOrder returns a fault that kills one follower at once, and all other servers at the end of the step, so that
+// the follower has stale data. If olderFirst is set, the repair starts that follower first; otherwise it starts it
+// last.
 func restartOrder(olderFirst bool) func(*injector) error {
 	const head = 500 * time.Millisecond
 	return func(s *injector) error {

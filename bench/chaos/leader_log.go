@@ -12,7 +12,7 @@ import (
 
 const (
 	askEvery   = 100 * time.Millisecond
-	askTimeout = 80 * time.Millisecond // for a server to answer
+	askTimeout = 80 * time.Millisecond // how long a server may take to report its mode
 )
 
 // leaderLog asks all servers several times a second whether they lead, and keeps the answers.
@@ -41,7 +41,7 @@ func (l *leaderLog) watch(ctx context.Context) {
 	}
 }
 
-// ask returns the number of the current leader: see checks.LeaderAt.
+// ask polls all servers, and returns the id of the one that reports itself as leader; 0 if none or several do.
 func (l *leaderLog) ask(ctx context.Context) (leader int) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -64,7 +64,7 @@ func (l *leaderLog) ask(ctx context.Context) (leader int) {
 	return leader
 }
 
-// all is a copy of the answers so far.
+// all returns a copy of the leader observations recorded so far.
 func (l *leaderLog) all() []checks.LeaderAt {
 	l.mu.Lock()
 	defer l.mu.Unlock()

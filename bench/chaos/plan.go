@@ -19,27 +19,28 @@ type Step struct {
 	Seed uint64
 }
 
-// Bounds of a step's times.
+// Bounds of the random pause before a step, and of the random duration of its fault.
 const (
 	shortestCalm, longestCalm = 500 * time.Millisecond, 2 * time.Second
 	shortest, longest         = 200 * time.Millisecond, 4 * time.Second
-	// One in longPauses faults that stop processes may last up to longestPause.
+	// On average, one in every longPauses faults that suspend processes is extended, up to longestPause.
 	longestPause, longPauses = checks.MaxPause, 8
-	// One in longSilences partitions may last up to longestSilence. Some servers wait ten seconds before they give up
-	// on a silent leader, which shorter faults never exercise.
+	// On average, one in every longSilences partitions is extended, up to longestSilence. Some servers wait ten seconds
+	// before they give up on a silent leader, which shorter faults never exercise.
 	longestSilence, longSilences = 14 * time.Second, 2
-	// One in doubles steps has two faults.
+	// doubles sets how often a step injects two faults at once: on average one step in this many.
 	doubles = 4
 )
 
-// plan makes the steps of a run. The same seed, faults and time make the same steps.
+// plan generates random steps from the given faults until their total duration reaches span. The same arguments always
+// produce the same steps.
 func plan(seed uint64, faults []Fault, span time.Duration) (steps []Step) {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	between := func(low, high time.Duration) time.Duration {
 		return (low + time.Duration(rnd.Int64N(int64(high-low)))).Truncate(time.Millisecond)
 	}
 	mixed := slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return f.info().has(exclusive) })
-	var next []int // faults that come before any fault is repeated
+	var next []int // indexes of the faults left in this cycle; each runs once before any repeats
 	for at := time.Duration(0); at < span; {
 		if len(next) == 0 {
 			next = rnd.Perm(len(faults))

@@ -35,7 +35,7 @@ type Report struct {
 	ended bool // all servers served at the end, so that their trees could be read
 }
 
-// FaultStats is the times of one kind of fault, in milliseconds: medians and highest values.
+// FaultStats holds the median and maximum write outage and recovery time for one kind of fault, in milliseconds.
 type FaultStats struct {
 	Fault Fault `json:"fault"`
 	Count int   `json:"times"`
@@ -48,7 +48,7 @@ type FaultStats struct {
 	MaxRecovery    float64 `json:"backWorstMs"`
 }
 
-// newReport checks the evidence, and sums up the events.
+// newReport runs all checks on the run record, and summarizes the fault events by kind of fault.
 func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *checks.RunRecord) *Report {
 	r := &Report{Leaders: e.Leaders, ResourceSamples: usage, Target: o.Target, Servers: o.Servers + o.Observers, Seed: o.Seed, Events: events, Operations: make(map[string]int),
 		Violations: checks.CheckAll(e), ops: e.Ops, ended: e.Trees != nil}
@@ -63,7 +63,7 @@ func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *check
 	return r
 }
 
-// twoAtOnce is the row of all steps with two faults.
+// twoAtOnce names the report row that combines all steps with two simultaneous faults.
 const twoAtOnce Fault = "two at once"
 
 // row adds a row for the events for which belongs returns true, if there are any.
@@ -163,7 +163,7 @@ func (r *Report) Write(w io.Writer) error {
 	return nil
 }
 
-// verdict is the result of a check that has found this number of violations.
+// verdict returns the summary text for a check, given the number of violations that it has found.
 func (r *Report) verdict(c checks.Check, found int) string {
 	switch {
 	case found > 0:

@@ -75,8 +75,9 @@ func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 	}
 }
 
-// TestOutage_OfAllServersCountsFromTheRepair: for faults that stop all servers, the gap begins with the end of the fault.
-func TestOutage_OfAllServersCountsFromTheRepair(t *testing.T) {
+// TestOutage_CountsFromFaultEndIfAllServersWereDown: for faults that stop all servers, the gap begins with the end of
+// the fault.
+func TestOutage_CountsFromFaultEndIfAllServersWereDown(t *testing.T) {
 	ops := []history.Op{
 		{Kind: history.Write, End: 100, Outcome: history.Done},
 		{Kind: history.Write, End: 900, Outcome: history.Done},
@@ -89,7 +90,8 @@ func TestOutage_OfAllServersCountsFromTheRepair(t *testing.T) {
 	}
 }
 
-// TestReport_SaveWritesHistoryAndViolations checks the files of a report, on a run in which a read shows what nobody has written.
+// TestReport_SaveWritesHistoryAndViolations checks the files that Save writes for a run with a violation: a read
+// returns a value that was never written.
 func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	const last = 56 * time.Second
 	ops := []history.Op{
@@ -125,7 +127,8 @@ func TestReport_SaveWritesHistoryAndViolations(t *testing.T) {
 	}
 }
 
-// TestComparison_ShowsMedianAndMax: the table has the median and the highest of all runs' longest times.
+// TestComparison_ShowsMedianAndMax: the table shows the median and the maximum, over all runs, of each run's longest
+// outage and recovery time.
 func TestComparison_ShowsMedianAndMax(t *testing.T) {
 	run := func(target string, gap float64) *Report {
 		return &Report{Target: target, Rows: []FaultStats{{Fault: KillLeader, MedianOutage: 1, MaxOutage: gap, MedianRecovery: 1, MaxRecovery: 10 * gap}}}
@@ -147,7 +150,7 @@ func TestComparison_ShowsMedianAndMax(t *testing.T) {
 	}
 }
 
-func TestOptions_InvalidOnesAreRefused(t *testing.T) {
+func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	for name, spoil := range map[string]func(*Options){
 		"target":        func(o *Options) { o.Target = "etcd" },
 		"servers":       func(o *Options) { o.Servers = 2 },

@@ -35,7 +35,7 @@ func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration)
 	return u, nil
 }
 
-// resource is a resource whose usage must not grow for ever.
+// resource is a server metric, such as memory or open files, that the report tracks to reveal leaks.
 type resource struct {
 	name string
 	of   func(servers.Usage) float64
@@ -48,7 +48,7 @@ var resources = []resource{
 	{"disk, MiB", func(u servers.Usage) float64 { return float64(u.DiskBytes) / (1 << 20) }},
 }
 
-// draw is a resource's chart, with a line for each server.
+// draw returns the chart of one resource's usage over time, with a line for each server.
 func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) chart {
 	highest := 1.0
 	lines := make([]strings.Builder, r.Servers)
@@ -69,7 +69,7 @@ func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) ch
 	return c
 }
 
-// sixth divides a run into parts, of which the first and the last are compared.
+// sixth is the number of equal parts into which a run is divided. Comparing the first part with the last reveals leaks.
 const sixth = 6
 
 // writeUsage writes medians of the first and of the last sixth of the run, which show whether anything grows.

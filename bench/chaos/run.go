@@ -27,7 +27,7 @@ type Options struct {
 	// LinearizableReads sets linearizableReads=true on the servers, and checks reads that no sync precedes.
 	LinearizableReads bool
 	ca                *ca           // signs the servers' certificates
-	Duration          time.Duration // how long new faults are started
+	Duration          time.Duration // how long the run keeps injecting new faults
 	Faults            []Fault
 	faultsNamed       bool // the user has named the faults, so one that cannot be injected is an error
 	Network           Network
@@ -37,12 +37,12 @@ type Options struct {
 	RecoveryTimeout   time.Duration // how long all servers may take to serve again after a fault
 	Config            []string      // further lines of every zoo.cfg
 	JVMHeap           string        // -Xmx of the JVM
-	Binary            string        // the troupe program
+	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
 	Progress          io.Writer     // receives one line per fault
 }
 
-// Defaults are the options of the command.
+// Defaults returns the default options of "troupe chaos".
 func Defaults() Options {
 	o := Options{Target: string(servers.Troupe), Servers: 3, Duration: time.Minute, Seed: 1, Sessions: 10, OpInterval: 8 * time.Millisecond,
 		Network: LAN, RecoveryTimeout: time.Minute, JVMHeap: "1g", Progress: io.Discard}
@@ -86,7 +86,7 @@ func (o *Options) check() error {
 type FaultEvent struct {
 	Fault           Fault         `json:"fault"`
 	SecondFault     Fault         `json:"with,omitempty"` // a second fault at the same time
-	AffectedServers []int         `json:"hit"`            // servers, from 1
+	AffectedServers []int         `json:"hit"`            // ids of the affected servers, starting at 1
 	InjectedAt      time.Duration `json:"begun"`
 	RepairedAt      time.Duration `json:"ended"`  // when the repair began
 	RecoveredAt     time.Duration `json:"served"` // when all servers served again
@@ -143,7 +143,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 // cooldown is how long the load continues after the last fault.
 const cooldown = 2 * time.Second
 
-// test carries out the plan under load, and checks the evidence.
+// test executes the fault plan while the workload runs, and checks the recorded history.
 func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	addrs := e.Addrs(0)
 	c, err := history.Start(ctx, addrs, history.Options{Seed: o.Seed, Sessions: o.Sessions, OpInterval: o.OpInterval, Duration: o.Duration, CheckExpiry: o.checksExpiry(), LinearizableReads: o.LinearizableReads})
@@ -228,7 +228,7 @@ func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workloa
 	return event, nil
 }
 
-// run does the faults of a step, and waits until it is time to repair them.
+// run injects the faults of a step, and waits until the step's duration has passed. It does not repair them.
 func (s *injector) run(step Step) error {
 	if err := step.Fault.info().strike(s); err != nil || step.SecondFault == "" {
 		return errors.Join(err, servers.Sleep(s.ctx, step.Duration))
@@ -245,7 +245,8 @@ func (s *injector) run(step Step) error {
 // expiryCheckLine is the zoo.cfg line that makes servers look for expired TTL znodes and containers every second.
 const expiryCheckLine = "znode.container.checkIntervalMs=1000"
 
-// checksExpiry reports whether TTL znodes can be checked in this run: they depend on the wall clock.
+// checksExpiry reports whether this run can check the expiry of TTL znodes. That requires Troupe's servers and no clock
+// faults, because expiry depends on the wall clock.
 func (o *Options) checksExpiry() bool {
 	return o.Target == string(servers.Troupe) && !slices.Contains(o.Faults, ClockForward) && !slices.Contains(o.Faults, ClockBack)
 }

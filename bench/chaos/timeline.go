@@ -100,7 +100,7 @@ func newTimeline(r *Report) *timeline {
 	return t
 }
 
-// plot is a chart with one line, whose values are a slot apart.
+// plot returns a chart with one line. Successive values are 200 ms (the constant slot) apart.
 func plot(title string, top float64, values []float64) chart {
 	highest := max(slices.Max(values), 1)
 	var points strings.Builder
@@ -116,7 +116,7 @@ type span struct {
 	leader   int
 }
 
-// spans joins successive observations of the same leader.
+// spans merges successive observations of the same leader into time spans. The last span lasts until end.
 func spans(leaders []checks.LeaderAt, end time.Duration) (all []span) {
 	for _, s := range leaders {
 		if n := len(all); n > 0 && all[n-1].leader == s.Leader {

@@ -63,7 +63,7 @@ func sampleLog() (a clients.RequestLog, truth clients.Tree) {
 	}
 }
 
-// altered returns a tree with some znodes replaced, and others removed.
+// altered returns a copy of the tree in which some znodes are replaced and some paths are removed.
 func altered(tree, with clients.Tree, without ...string) clients.Tree {
 	tree = maps.Clone(tree)
 	maps.Copy(tree, with)

@@ -13,8 +13,8 @@ import (
 	"troupe/bench/clients/history"
 )
 
-// clearOutcomes is the outcome of each Clear by its path: Done, Refused if there was no such znode, or Unknown. Paths
-// that were not cleared are missing.
+// clearOutcomes returns the outcome of each DeleteOld operation by its path: Done, Refused if there was no such znode,
+// or Unknown. Paths without such an operation are not in the map.
 func clearOutcomes(ops []history.Op) map[string]history.Outcome {
 	all := make(map[string]history.Outcome)
 	for i := range ops {
@@ -114,8 +114,8 @@ func checkCreatedOnce(e *RunRecord) (found []Violation) {
 }
 
 // commitOrder checks that the zxids of a session's pipelined requests are in the order in which they were sent, and
-// that no request was skipped while a later one on the same connection was applied. For creates with an unknown
-// outcome it looks into a tree, or at the outcome of their Clear.
+// that no request was skipped while a later one on the same connection was applied. It resolves a create with an
+// unknown outcome from the final tree, or from the outcome of the later delete of its znode.
 func commitOrder(e *RunRecord) (found []Violation) {
 	var tree clients.Tree
 	for _, t := range e.Trees {
@@ -125,7 +125,7 @@ func commitOrder(e *RunRecord) (found []Violation) {
 	for _, o := range e.Ops {
 		if o.Kind == history.PipelinedCreate || o.Kind == history.PipelinedWrite {
 			if n, there := tree[o.Path]; o.Kind == history.PipelinedCreate && o.Outcome == history.Unknown && (there || cleared[o.Path] == history.Done) {
-				o.Outcome, o.Zxid = history.Done, n.Stat.Czxid // 0 if the znode was cleared
+				o.Outcome, o.Zxid = history.Done, n.Stat.Czxid // Czxid is 0 if the znode was deleted later
 			}
 			sent[o.Session] = append(sent[o.Session], o)
 		}
@@ -136,7 +136,7 @@ func commitOrder(e *RunRecord) (found []Violation) {
 	}
 	for session, ops := range sent {
 		slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.SendOrder, b.SendOrder) })
-		var last history.Op // the last one with a known zxid
+		var last history.Op // the session's latest operation with a known zxid
 		for i, o := range ops {
 			if o.Outcome != history.Done {
 				continue

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// good is the evidence of a run in which all checks hold.
+// good returns the record of a correct run, on which all checks pass.
 func good() *RunRecord {
 	tree := clients.Tree{
 		"/chaos/made/1.1":               {Stat: wire.Stat{Czxid: 7}, ACL: "[{31 {world anyone}}]"},
@@ -60,7 +60,7 @@ func count(tree clients.Tree) {
 	}
 }
 
-// op is the operation with a note, which the tests keep in the field Error.
+// op returns the operation with the given label. These tests store labels in the field Op.Error.
 func (e *RunRecord) op(note string) *history.Op {
 	for i := range e.Ops {
 		if e.Ops[i].Error == note {
@@ -70,7 +70,7 @@ func (e *RunRecord) op(note string) *history.Op {
 	panic("no operation " + note)
 }
 
-// sentInOrder: session 10 loses its connection with two outstanding requests, of which the first was applied.
+// sentInOrder adds a session that loses its connection with two requests in flight, of which the first was applied.
 func sentInOrder(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/1", ConnNumber: 1, SendOrder: 1, Start: 50, End: 60, Outcome: history.Done, Zxid: 20, Error: "push 1"},
@@ -81,7 +81,7 @@ func sentInOrder(e *RunRecord, tree clients.Tree) {
 	tree["/o/1"], tree["/o/3"], tree["/o/5"] = clients.Node{Stat: wire.Stat{Czxid: 20}}, clients.Node{Stat: wire.Stat{Czxid: 22}}, clients.Node{Stat: wire.Stat{Czxid: 23}}
 }
 
-// transacted: of four multis one is acknowledged, one is refused, and two have an unknown outcome, of which one was
+// transacted adds four multis: one is acknowledged, one is refused, and two have an unknown outcome, of which one was
 // applied.
 func transacted(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
@@ -99,7 +99,7 @@ func transacted(e *RunRecord, tree clients.Tree) {
 	}
 }
 
-// held: two sessions hold a lock, one after the other.
+// held adds two sessions that hold a lock, one after the other.
 func held(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 30, Kind: history.LockAcquired, Path: "/lock", Start: 90, End: 90, Outcome: history.Done, Czxid: 40, Error: "hold 1"},
@@ -110,7 +110,7 @@ func held(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 30, Kind: history.GuardedWrite, Path: "/lock", Start: 100, End: 101, Outcome: history.Refused, Czxid: 40, Error: "guard 4"})
 }
 
-// toldOf: a watch of each kind fires before its session sees the change.
+// toldOf adds a watch of each kind, which fires before its session sees the change.
 func toldOf(e *RunRecord, _ clients.Tree) {
 	ops := []history.Op{
 		{Kind: history.AddWatch, Path: "/w/f", Value: "persistent"},
@@ -144,7 +144,7 @@ func toldOf(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops, ops...)
 }
 
-// counted: the counter is increased twice, and a third time with an unknown outcome.
+// counted adds two acknowledged increments of the counter, and a third with an unknown outcome.
 func counted(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 50, Kind: history.Increment, Path: history.CounterPath, Value: "1", Start: 140, End: 141, Outcome: history.Done, Version: 1, Zxid: 70, Error: "count 1"},
@@ -158,8 +158,8 @@ func counted(e *RunRecord, tree clients.Tree) {
 	tree[history.QuotaRoot+history.QuotaParent+history.QuotaStatsName] = clients.Node{Data: "count=2,bytes=3"}
 }
 
-// lived: session 60 is closed, 61 drops its connection and expires after a change of the leader, and 62 learns that it has
-// expired.
+// lived adds three session lifetimes: session 60 is closed, 61 drops its connection and expires after a leader change,
+// and 62 learns that it has expired.
 func lived(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Leaders = append(e.Leaders, LeaderAt{20 * s, 0}, LeaderAt{21 * s, 2})
@@ -183,8 +183,8 @@ func lived(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 63, Kind: history.CreateEphemeral, Path: "/l/63", Timeout: 4 * s, Start: 38 * s, End: 38 * s, Outcome: history.Unknown})
 }
 
-// cleared: znodes are deleted later. The outcome of the delete shows whether a create with an unknown outcome was
-// applied.
+// cleared adds znodes that are deleted later. The outcome of the delete shows whether a create with an unknown outcome
+// was applied.
 func cleared(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 70, Kind: history.Create, Path: "/chaos/made/old", Start: 150, End: 151, Outcome: history.Done, Zxid: 90},
@@ -199,7 +199,7 @@ func cleared(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 71, Kind: history.DeleteOld, Path: "/o/b", Start: 162, End: 163, Outcome: history.Unknown})
 }
 
-// laterTold: a session gets the event of its watch, and never looks at the znode again.
+// laterTold adds a session that receives its watch event, and never reads the znode again.
 func laterTold(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 42, Kind: history.CreateWatched, Path: "/w/late", Start: 170, End: 171, Outcome: history.Done, Zxid: 100, Czxid: 100, ReplyZxid: 100},
@@ -209,8 +209,8 @@ func laterTold(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 41, Kind: history.ReadWatched, Path: "/w/other", Value: history.WatchData, Start: 176, End: 177, Outcome: history.Done, ReplyZxid: 103})
 }
 
-// away: a znode is created and deleted while the session that waits for it has no connection, so that its watch does not fire. It
-// fires when the znode is created again.
+// away adds a znode that is created and deleted while the watching session is disconnected, so that the watch does not
+// fire. The watch fires when the znode is created again.
 func away(e *RunRecord, _ clients.Tree) {
 	const path = "/w/fleeting"
 	ops := []history.Op{
@@ -230,7 +230,7 @@ func away(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops, ops...)
 }
 
-// early: during a fault, a session expires half a second before its time.
+// early adds a session that expires half a second before its timeout, which is allowed during a fault.
 func early(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Outages = append(e.Outages, Outage{Start: 40 * s, End: 42 * s})
@@ -239,7 +239,7 @@ func early(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 64, Kind: history.SessionExpired, Start: 44*s + s/2, End: 44*s + s/2, Outcome: history.Done})
 }
 
-// listed: a znode below the quota is created, listed, and deleted; another one may have been created.
+// listed adds a znode below the quota that is created, listed and deleted, and a create with an unknown outcome.
 func listed(e *RunRecord, _ clients.Tree) {
 	at := func(name string) string { return history.QuotaParent + "/" + name }
 	e.Ops = append(e.Ops,
@@ -251,7 +251,7 @@ func listed(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaParent, Start: 190, End: 191, Outcome: history.Done, Result: "1 8", Zxid: 112, ReplyZxid: 113, Error: "last list"})
 }
 
-// passed: a TTL node is there until its time is over, and a container until its only child is deleted.
+// passed adds a TTL znode that exists until its TTL ends, and a container that exists until its only child is deleted.
 func passed(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Ops = append(e.Ops,
@@ -263,7 +263,7 @@ func passed(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 90, Kind: history.DeleteInContainer, Path: history.ExpiringRoot + "/box" + history.ContainerChildName, Start: 56 * s, End: 56 * s, Outcome: history.Done, ReplyZxid: 123})
 }
 
-// allowed: the ACL of a znode is set twice.
+// allowed adds two setACL operations on one znode.
 func allowed(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "open", Start: 200, End: 201, Outcome: history.Done, Version: 1},
@@ -271,7 +271,8 @@ func allowed(e *RunRecord, tree clients.Tree) {
 	tree["/chaos/made/of unknown end"] = clients.Node{ACL: fmt.Sprint(history.NamedACLs["auth"]), Stat: wire.Stat{Aversion: 2}}
 }
 
-// appendedTo: session 62 appends to lists that session 61 has changed, in vain, and then without learning whether it has succeeded.
+// appendedTo adds appends by session 62 to lists that session 61 has changed. The first is refused, and the second has
+// an unknown outcome.
 func appendedTo(e *RunRecord, _ clients.Tree) {
 	const ab, bc = "/chaos/list0-0 /chaos/list0-1", "/chaos/list0-1 /chaos/list0-2"
 	e.Ops = append(e.Ops,

@@ -68,10 +68,10 @@ func events(ops []history.Op, kinds []history.Kind) (all []event) {
 	return all
 }
 
-// types are the types of an operation's end, by its outcome.
+// types maps an operation's outcome to the :type of its completion event in a Jepsen history.
 var types = map[history.Outcome]string{history.Done: "ok", history.Refused: "fail", history.NotApplied: "fail", history.Unknown: "info"}
 
-// writeEvents writes a map in EDN for each event. The function what returns the operation's function and value.
+// writeEvents writes each event as an EDN map. The callback formats the event's :f and :value fields.
 func writeEvents(w io.Writer, all []event, what func(*event) string) error {
 	for i := range all {
 		e, kind := &all[i], "invoke"
@@ -116,7 +116,7 @@ func knossos(e *event) string {
 	return ":f :read, :value nil"
 }
 
-// orNil is a register's value; nil before the first write.
+// orNil formats a register's value as EDN: a quoted string, or nil if the register was never written.
 func orNil(value string) string {
 	if value == "" {
 		return "nil"

@@ -81,7 +81,7 @@ func operations(t *testing.T, e *RunRecord, file string) (ops []porcupine.Operat
 	return ops
 }
 
-// casRegister and listAppend are the models that these checkers apply, over the values in the files.
+// casRegister and listAppend reimplement the models of Jepsen's checkers Knossos and Elle, for the exported histories.
 var casRegister = porcupine.Model{
 	Init: func() any { return any(nil) },
 	Step: func(state, input, _ any) (bool, any) {
@@ -118,7 +118,8 @@ var listAppend = porcupine.Model{
 	},
 }
 
-// TestJepsenFiles_AreReadableAndAgreeWithChecks: other checkers get histories that they can read, and that are as right or wrong as this run was.
+// TestJepsenFiles_AreReadableAndAgreeWithChecks: the exported histories are valid input for Jepsen's checkers, and pass
+// or fail just as the recorded run does.
 func TestJepsenFiles_AreReadableAndAgreeWithChecks(t *testing.T) {
 	for _, c := range []struct {
 		spoil            func(*RunRecord)

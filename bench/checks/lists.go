@@ -24,8 +24,8 @@ type change struct {
 	started, ended time.Duration
 }
 
-// checkChildLists compares each listing of the quota's children with the preceding creates and deletes. A name is
-// skipped while the outcome of a request for it is unknown.
+// checkChildLists compares each getChildren result for history.QuotaParent with the preceding creates and deletes. A
+// child is skipped while a request for it has an unknown outcome.
 func checkChildLists(e *RunRecord) (found []Violation) {
 	changes := make(map[string][]change)
 	for i := range e.Ops {
@@ -60,7 +60,8 @@ func checkChildLists(e *RunRecord) (found []Violation) {
 	return found
 }
 
-// wasThere reports whether a znode existed when a list was made, if that is known. Its changes with unknown outcomes come first.
+// wasThere reports whether a znode must have existed at the time of a getChildren, given all creates and deletes of
+// that znode, sorted by zxid. known is false if a change with an unknown outcome (zxid 0) leaves that open.
 func wasThere(all []change, list *history.Op) (there, known bool) {
 	i, _ := slices.BinarySearchFunc(all, list.Zxid+1, func(c change, z wire.Zxid) int { return cmp.Compare(c.zxid, z) })
 	last := change{}

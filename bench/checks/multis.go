@@ -20,7 +20,7 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		zxid  wire.Zxid
 		value string
 	}
-	is := make(map[state]content) // what all members of a group have at a version
+	is := make(map[state]content) // the zxid and value that all members of a group must have at a version
 	meant := make(map[string]bool)
 	type view struct {
 		session int

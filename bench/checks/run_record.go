@@ -20,7 +20,7 @@ type RunRecord struct {
 	// Sessions are the ids of each server's sessions when the trees were read, sorted. Only the sessions that read the
 	// trees should be left.
 	Sessions    map[string][]string
-	RecoveryErr error    // the server that did not serve again, or the session that did not close; it ends the run
+	RecoveryErr error    // error that ended the run: a server did not serve again, or a session did not close
 	LoggedBugs  []string // signs of bugs in the servers' logs
 }
 

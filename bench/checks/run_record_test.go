@@ -13,7 +13,8 @@ import (
 	"troupe/wire"
 )
 
-// good is the record of a correct run. Each mutation injects one error, which exactly one check must find.
+// TestCheck_CorrectRunHasNoViolations: the fixture that good returns passes all checks. Each mutation injects one error
+// into that fixture, which exactly one check must find.
 
 func TestCheck_CorrectRunHasNoViolations(t *testing.T) {
 	if found := CheckAll(good()); len(found) > 0 {
@@ -36,14 +37,14 @@ type mutation struct {
 	spoil       func(e *RunRecord)
 }
 
-// node changes a znode of one server.
+// node modifies a znode in the final tree of one server.
 func node(e *RunRecord, server, path string, change func(*clients.Node)) {
 	n := e.Trees[server][path]
 	change(&n)
 	e.Trees[server][path] = n
 }
 
-// everywhere changes the trees of all servers.
+// everywhere returns a mutation that modifies the final trees of all servers in the same way.
 func everywhere(change func(clients.Tree)) func(*RunRecord) {
 	return func(e *RunRecord) {
 		for _, tree := range e.Trees {
@@ -53,12 +54,12 @@ func everywhere(change func(clients.Tree)) func(*RunRecord) {
 	}
 }
 
-// on changes the operation with a note.
+// on returns a mutation that modifies the operation with the given label.
 func on(note string, change func(*history.Op)) func(*RunRecord) {
 	return func(e *RunRecord) { change(e.op(note)) }
 }
 
-// never removes the operation with a note.
+// never returns a mutation that removes the operation with the given label from the history.
 func never(note string) func(*RunRecord) {
 	return func(e *RunRecord) {
 		e.Ops = slices.DeleteFunc(e.Ops, func(o history.Op) bool { return o.Error == note })
@@ -230,7 +231,7 @@ func TestCheck_DetectsEveryCorruptedHistory(t *testing.T) {
 	}
 }
 
-// drawn checks that a violation's picture can be written.
+// drawn checks that a violation's HTML visualization can be written.
 func drawn(t *testing.T, v Violation) {
 	t.Helper()
 	var page strings.Builder
@@ -239,7 +240,7 @@ func drawn(t *testing.T, v Violation) {
 	}
 }
 
-// TestChecks_EachDetectsAtLeastTwoInjectedErrors: there are at least two errors for every check.
+// TestChecks_EachDetectsAtLeastTwoInjectedErrors: every check is covered by at least two mutations.
 func TestChecks_EachDetectsAtLeastTwoInjectedErrors(t *testing.T) {
 	ways := make(map[string]int)
 	for _, s := range spoilings {

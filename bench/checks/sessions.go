@@ -22,12 +22,12 @@ type sessionLife struct {
 	made    time.Duration // when the create of the ephemeral was acknowledged
 	heard   time.Duration // when the session sent the last request that was answered
 	closing time.Duration // when it sent the request to close it
-	died    time.Duration // when it sent its last request of any kind
+	died    time.Duration // when the session ended: by a close, a dropped connection or expiry
 	closed  bool          // the close was acknowledged
-	dead    time.Duration // when it learned that it had expired
+	dead    time.Duration // when the client learned that the session had expired
 }
 
-// sessionLives are the lives of all sessions, by their numbers.
+// sessionLives returns what the history shows about each session's lifetime, by session number.
 func sessionLives(ops []history.Op) map[int]*sessionLife {
 	all := make(map[int]*sessionLife)
 	for i := range ops {
@@ -138,7 +138,7 @@ func before(times []time.Duration, at time.Duration) time.Duration {
 	return times[i-1]
 }
 
-// ephemerals finds ephemerals at the end, when all sessions have ended.
+// ephemerals reports every ephemeral znode in the final trees. None may be left, since all sessions have ended.
 func ephemerals(e *RunRecord) (found []Violation) {
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		for p, n := range e.Trees[server] {

@@ -11,7 +11,7 @@ import (
 	"troupe/wire"
 )
 
-// quotas compares the usage that each server has counted with its tree.
+// quotas compares the znode and byte counts in each server's quota stats with the actual content of its tree.
 func quotas(e *RunRecord) (found []Violation) {
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		tree := e.Trees[server]
@@ -34,10 +34,10 @@ func quotas(e *RunRecord) (found []Violation) {
 	return found
 }
 
-// counters compares the counter with the operations that increased it, and the numbers in each znode's stat with its
-// children and data.
+// counters checks that the counter znode's final value matches the recorded increments, and that each znode's
+// numChildren and dataLength match its children and data.
 func counters(e *RunRecord) (found []Violation) {
-	by := make(map[int32]int) // the session that has increased the counter to this version
+	by := make(map[int32]int) // by version of the counter: the session whose increment produced it
 	done, maybe := 0, 0
 	for i := range e.Ops {
 		o := &e.Ops[i]

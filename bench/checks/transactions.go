@@ -10,7 +10,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// store is the content of all lists of a period.
+// store is the state of the serializability model: the content of each list znode that is in use during one period of
+// the workload.
 type store [history.ListsPerPeriod]string
 
 // next applies a transaction to the lists, and reports whether its recorded answer is possible.

@@ -41,10 +41,10 @@ func removals(ops []history.Op) map[string][]*history.Op {
 	return all
 }
 
-// watcher is what one session has watched and seen.
+// watcher tracks one session's watches and reads while checkWatchOrder walks through the history.
 type watcher struct {
-	changed  map[string][]wire.Zxid   // see changed
-	removals map[string][]*history.Op // see removals
+	changed  map[string][]wire.Zxid   // zxids of all known changes, by path and kind of watch
+	removals map[string][]*history.Op // deletes that were or may have been applied, by path
 	away     bool                     // the session has had no reply since it lost its connection
 	absent   map[string]*history.Op   // the reads that have set watches on znodes that did not exist, by path and kind
 	since    map[string]wire.Zxid     // the server's last zxid when each one-time watch was set
@@ -139,7 +139,8 @@ func (y *watcher) reconnected(reply *history.Op) {
 	}
 }
 
-// fired handles an event.
+// fired records a watch event: it clears the one-time watches that the event triggers, and counts the event for
+// persistent watches.
 func (y *watcher) fired(o *history.Op) {
 	if o.Value == history.EventNames[wire.EventNodeChildrenChanged] {
 		y.disarm(o.Path + history.WatchChildren)
@@ -154,14 +155,15 @@ func (y *watcher) fired(o *history.Op) {
 	}
 }
 
-// disarm forgets a watch that fires once.
+// disarm removes a one-time watch from the session's tracked watches.
 func (y *watcher) disarm(key string) {
 	delete(y.armed, key)
 	delete(y.since, key)
 	delete(y.absent, key)
 }
 
-// sees handles a state that the session has read.
+// sees records a znode state that the session has observed. It returns a description of the violation if the state has
+// changed without the watch event that should have come first.
 func (y *watcher) sees(o *history.Op) (wrong string) {
 	key := o.Path + o.Value
 	was, armed := y.armed[key]

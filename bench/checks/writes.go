@@ -10,16 +10,17 @@ import (
 	"troupe/wire"
 )
 
-// CheckWrites compares a tree with the request logs of clients, each by the root at and below which only it has written:
+// CheckWrites verifies a tree against the request logs of clients. Each log is keyed by the root of a subtree in which
+// only that client has written. It checks that:
 //
-//   - Every acknowledged write is there, at its path and zxid, unless a later one has replaced it.
-//   - None is there twice, none that was refused, and no znode that nobody has written.
-//   - A multi is there whole or not at all, and an ephemeral belongs to the session that has created it.
-//   - Writes have happened in the order in which they were sent, also over a session's connections. Of those on one
-//     connection, none has happened after one that has not.
+//   - Every acknowledged write is present, at its path and zxid, unless a later one has replaced it.
+//   - No write is applied twice, no refused write is applied, and no znode exists that nobody has written.
+//   - A multi is applied completely or not at all, and an ephemeral belongs to the session that has created it.
+//   - Writes are applied in the order in which they were sent, also across a session's connections. On one
+//     connection, no write is applied after a lost one.
 //
-// The data of a client's sequential creates have to be unique, and it must not write to such a znode again. Requests
-// without an answer have to be such as would succeed.
+// The data of a client's sequential creates must be unique, and the client must not write to such a znode again.
+// Unanswered requests must be ones that would succeed.
 func CheckWrites(accounts map[string]clients.RequestLog, tree clients.Tree) (violations []string) {
 	for _, root := range slices.Sorted(maps.Keys(accounts)) {
 		j := &logChecker{account: accounts[root], rest: tree.Subtree(root), fates: make([]outcome, len(accounts[root]))}
@@ -44,7 +45,7 @@ type logChecker struct {
 // outcome is what the tree shows about a request.
 type outcome struct {
 	happened, missing bool
-	zxid              wire.Zxid // 0 if the tree does not say
+	zxid              wire.Zxid // 0 if the tree does not reveal the request's zxid
 }
 
 // write is a create, set or delete, alone or in a multi.
@@ -127,7 +128,7 @@ func (j *logChecker) sequential(w write, found []string) {
 func (j *logChecker) znode(path string, writes []write) {
 	n, there := j.rest[path]
 	delete(j.rest, path)
-	sure := -1 // -1 stands for the state before the first write
+	sure := -1 // index of the last acknowledged write; -1 if there is none
 	for k, w := range writes {
 		if j.account[w.entry].Answered {
 			sure = k

@@ -39,8 +39,9 @@ func (c *Client) RequestLog() RequestLog {
 	return slices.Clone(c.log)
 }
 
-// Go sends a request on a connection of the session, and calls done with its entry when it completes. done must not
-// block. An error means that the connection has ended: the request was neither sent nor recorded.
+// Go sends a request on a connection of the session, and calls the callback with the request's log entry when it
+// completes. The callback must not block. An error means that the connection has ended: the request was neither sent
+// nor recorded.
 func (c *Client) Go(conn *client.Conn, req wire.Request, done func(Entry)) error {
 	if conn != c.conn {
 		c.conn = conn

@@ -22,7 +22,7 @@ const (
 
 // Options describe a load.
 type Options struct {
-	// Servers are client addresses. The first writer begins at the first, and so on.
+	// Servers are the client addresses. Writer i first connects to server i modulo their number.
 	Servers []string
 	// Client has the writers' TLS settings and credentials.
 	Client client.Options
@@ -49,8 +49,8 @@ type Load struct {
 	working sync.WaitGroup
 }
 
-// Start opens the sessions and starts the writers. The context limits the wait for that, not the load. The caller must
-// call Abandon.
+// Start opens the sessions and starts the writers. The context bounds only this startup, not the running load. The
+// caller must call Abandon.
 func Start(ctx context.Context, o Options) (*Load, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	l := &Load{stop: stop}
@@ -138,7 +138,7 @@ func (l *Load) Stop() error {
 	return l.failure()
 }
 
-// Abandon ends the writing and the connections, and leaves the sessions to their timeouts.
+// Abandon stops the writers and drops their connections without closing the sessions, which then expire.
 func (l *Load) Abandon() {
 	l.stop()
 	for _, w := range l.Writers {

@@ -117,7 +117,7 @@ func (a RequestLog) LastAckedZxid() (zxid wire.Zxid) {
 	return zxid
 }
 
-// LongestOutage returns the longest interval between two moments during which no request was acknowledged.
+// LongestOutage returns the longest time without an acknowledged request within the given interval.
 func (a RequestLog) LongestOutage(from, to time.Time) (longest time.Duration) {
 	for _, e := range a {
 		if e.Acknowledged() && e.EndedAt.After(from) && e.EndedAt.Before(to) {

@@ -34,8 +34,8 @@ func (t Tree) Subtree(root string) Tree {
 	return part
 }
 
-// ReadTree reads the znodes at and below root, after a sync. Nobody may write there meanwhile, but znodes may vanish below
-// the paths in fleeting. If the context ends first, ReadTree closes the connection.
+// ReadTree reads the subtree at root, after a sync. No client may write there meanwhile, except that znodes below the
+// optional extra paths may be deleted. If the context ends first, ReadTree closes the connection.
 func ReadTree(ctx context.Context, conn *client.Conn, root string, fleeting ...string) (Tree, error) {
 	defer context.AfterFunc(ctx, conn.Abandon)()
 	err := conn.Sync(ctx, "/")
@@ -49,7 +49,7 @@ func ReadTree(ctx context.Context, conn *client.Conn, root string, fleeting ...s
 	return t, nil
 }
 
-// read reads some znodes, all at once, and returns the paths of their children.
+// read adds the given znodes to the tree, using pipelined requests, and returns the paths of their children.
 func (t Tree) read(conn *client.Conn, paths, fleeting []string) (below []string, err error) {
 	var all sync.WaitGroup
 	var unsent error

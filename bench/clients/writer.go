@@ -65,7 +65,8 @@ func (w *Writer) work(ctx context.Context) {
 	}
 }
 
-// leaveIfSilent closes a connection, failing its requests in flight, unless the timer is stopped in time.
+// leaveIfSilent starts a timer that closes the connection and so fails its requests in flight. The caller stops the
+// timer once the server has answered.
 func (w *Writer) leaveIfSilent(conn *client.Conn) *time.Timer {
 	if w.o.FailFast {
 		return time.AfterFunc(3*time.Second, conn.Abandon)
@@ -73,8 +74,8 @@ func (w *Writer) leaveIfSilent(conn *client.Conn) *time.Timer {
 	return time.AfterFunc(sessionTimeout, conn.Abandon)
 }
 
-// catchUp reads how many sets of the counter were applied. A write from the previous connection that is not applied by
-// now must never be.
+// catchUp reads the counter znode's version after a reconnect, to learn how many of the writer's sets were applied. A
+// write from the previous connection that is not applied by now must never be applied.
 func (w *Writer) catchUp(ctx context.Context, conn *client.Conn) error {
 	defer w.leaveIfSilent(conn).Stop()
 	if err := conn.Sync(ctx, w.counter()); err != nil {

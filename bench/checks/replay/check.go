@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// History is what one worker did between two restarts.
+// History holds one worker's requests and session state between two restarts of the server.
 type History struct {
 	Root           string // root of the worker's subtree
 	InitialState   *Model // state of that subtree after the previous restart
@@ -25,7 +25,7 @@ type TreeSnapshot struct {
 	Tree clients.Tree
 }
 
-// Round is all that happened between two restarts.
+// Round is the input of one check: the trees after two successive restarts, and the workers' requests in between.
 type Round struct {
 	Before, After  *TreeSnapshot
 	SequenceParent string // parent of the shared sequential znodes
@@ -43,8 +43,8 @@ type Result struct {
 type checker struct {
 	*Round
 	Result
-	marks   []mark                       // writes to the shared part that were carried out
-	visible map[string]bool              // the data of all nodes in the shared part
+	marks   []mark                       // applied writes to the subtree that all workers share
+	visible map[string]bool              // the set of data values found in that shared subtree
 	taken   map[wire.Zxid]*clients.Entry // the request of each transaction
 }
 
@@ -71,7 +71,8 @@ func (j *checker) report(format string, args ...any) {
 	j.Violations = append(j.Violations, fmt.Sprintf(format, args...))
 }
 
-// visible is the data of all nodes in the shared part.
+// visible returns the set of data values of the znodes that all workers write: the contended znode, and this round's
+// sequential znodes.
 func (r *Round) visible() map[string]bool {
 	seen := map[string]bool{}
 	for path, n := range r.After.Tree.Subtree(SharedRoot) {
@@ -114,7 +115,7 @@ func (j *checker) order(h *History) {
 	}
 }
 
-// take notes the request of a transaction.
+// take records that a request has the given zxid, and reports a violation if another request has it too.
 func (j *checker) take(h *History, zxid wire.Zxid, o *clients.Entry) {
 	if other, found := j.taken[zxid]; found {
 		j.report("%s: two requests have zxid %v: %v, %v", h.Root, zxid, o, other)
@@ -163,7 +164,8 @@ func (j *checker) sequential() {
 	}
 }
 
-// contended checks the node that all workers set: its version counts the sets, and it has the data of the last one.
+// contended checks the znode that all workers set. Its version must equal the number of applied setData requests, and
+// its data must come from the last one.
 func (j *checker) contended() {
 	var acked, unknown []mark
 	for _, m := range j.marks {
@@ -177,7 +179,7 @@ func (j *checker) contended() {
 	slices.SortFunc(acked, func(a, b mark) int { return int(a.version - b.version) })
 	version, zxid := j.Before.Tree[ContendedPath].Stat.Version, j.Before.Tree[ContendedPath].Stat.Mzxid
 	last := j.Before.Tree[ContendedPath].Data
-	between := int32(len(unknown)) // unknown sets, each of which may have added a version
+	between := int32(len(unknown)) // number of unanswered sets, each of which may have increased the version
 	for _, m := range acked {
 		if m.version <= version || m.version > version+1+between || m.zxid < zxid || m.mzxid != m.zxid {
 			j.report("a set of %s was acknowledged with version %d at %v (mzxid %v), after version %d at %v", ContendedPath, m.version, m.zxid, m.mzxid, version, zxid)
@@ -206,7 +208,7 @@ func (j *checker) unexplained() {
 			return true
 		}
 		if path == AbandonedRoot || strings.HasPrefix(path, AbandonedRoot+"/") {
-			return true // the caller looks at these
+			return true // the caller of Check verifies the ephemerals of abandoned sessions
 		}
 		return slices.ContainsFunc(j.Histories, func(h *History) bool {
 			return path == h.Root || strings.HasPrefix(path, h.Root+"/")

@@ -21,11 +21,12 @@ type Generator struct {
 	rng    *rand.Rand
 	root   string // the worker's part of the tree
 	parent string // parent of the shared sequential znodes
-	guess  *Model // the tree if all requests are carried out
-	made   int    // number of tokens so far
+	guess  *Model // the expected subtree if all requests so far are applied
+	made   int    // number of unique data values generated so far
 }
 
-// NewGenerator begins a round in which a worker's part of the tree is at first as base says.
+// NewGenerator returns a worker's request generator for one round. root is the worker's subtree, base is the initial
+// state of that subtree, and parent is the parent of the shared sequential znodes.
 func NewGenerator(rng *rand.Rand, root, parent string, base *Model) *Generator {
 	return &Generator{rng: rng, root: root, parent: parent, guess: base.clone()}
 }
@@ -97,13 +98,13 @@ func (g *Generator) create(path string, data []byte, mode wire.CreateMode) wire.
 	return &wire.Create{Kind: kind, Path: path, Data: data, ACL: wire.OpenACL, Mode: mode}
 }
 
-// any is a node that probably exists.
+// any returns the path of a random znode that probably exists on the server.
 func (g *Generator) any() string {
 	paths := slices.Sorted(maps.Keys(g.guess.nodes)) // sorted, so that a seed always makes the same requests
 	return paths[g.rng.IntN(len(paths))]
 }
 
-// victim is a node to delete, which may not exist.
+// victim returns a random path to delete, other than the worker's root. The znode may not exist.
 func (g *Generator) victim() string {
 	if path := g.any(); path != g.root {
 		return path
@@ -111,7 +112,7 @@ func (g *Generator) victim() string {
 	return g.place()
 }
 
-// place is a path for a new node, at which there may be one already.
+// place returns a random path for a create. A znode may already exist there.
 func (g *Generator) place() string {
 	path := g.root
 	for range 1 + g.rng.IntN(2) {
@@ -120,7 +121,8 @@ func (g *Generator) place() string {
 	return path
 }
 
-// version is a version for a request, which mostly matches the node's.
+// version returns a random expected version for a request on a znode: mostly -1 or the current one, sometimes a wrong
+// one.
 func (g *Generator) version(path string) int32 {
 	switch n := g.rng.IntN(10); {
 	case n < 6:
@@ -131,7 +133,7 @@ func (g *Generator) version(path string) int32 {
 	return g.guess.nodes[path].Stat.Version + 1
 }
 
-// token is data that no other request has, in any round: each has a parent of its own.
+// token returns a data value that is unique among all requests of all rounds. It includes the round's parent path.
 func (g *Generator) token() string {
 	g.made++
 	return fmt.Sprintf("%s%s#%d", g.parent, g.root, g.made)

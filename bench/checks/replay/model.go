@@ -22,15 +22,15 @@ const AbandonedRoot = "/abandoned"
 
 func isShared(path string) bool { return strings.HasPrefix(path, SharedRoot+"/") }
 
-// Model is the model of one worker's part of the tree. Its times are 0.
+// Model is the expected state of one worker's subtree. It does not predict timestamps: ctime and mtime are always 0.
 type Model struct {
 	nodes  clients.Tree
 	closed wire.SessionID // the last session that was closed
-	plain  bool           // see NewModel
+	plain  bool           // a create2 in a multi is answered like a create
 }
 
-// NewModel returns the model of a part of a tree. plainInMulti says that the server answers a create2 in a multi like a create, as
-// Debian's ZooKeeper 3.8 does.
+// NewModel returns a model that starts from the given subtree. Set plainInMulti if the server answers a create2 in a
+// multi like a create, as Debian's ZooKeeper 3.8 does.
 func NewModel(part clients.Tree, plainInMulti bool) *Model {
 	s := &Model{nodes: clients.Tree{}, plain: plainInMulti}
 	for path, n := range part {

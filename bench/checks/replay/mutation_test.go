@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-// A falsification puts an error into a simulated round. It returns false if the round has no place for the error.
+// A falsification injects an error into a simulated round. It returns false if that error cannot occur in this round.
 type falsification func(w *simulation, rng *rand.Rand) bool
 
 // falsifications are errors of servers that lose, split, repeat or confuse writes.
@@ -107,7 +107,7 @@ func TestCheck_DetectsEveryInjectedError(t *testing.T) {
 	}
 }
 
-// changed changes one node of a worker's part.
+// changed returns a falsification that modifies one znode in a worker's subtree.
 func changed(change func(w *simulation, path string, n *clients.Node) bool) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
 		path := randomNode(w, rng)
@@ -120,7 +120,7 @@ func changed(change func(w *simulation, path string, n *clients.Node) bool) fals
 	}
 }
 
-// at changes one node.
+// at returns a falsification that modifies the znode at the given path.
 func at(path string, change func(n *clients.Node)) falsification {
 	return func(w *simulation, _ *rand.Rand) bool {
 		n := w.round.After.Tree[path]
@@ -178,7 +178,7 @@ func resurrect(w *simulation, rng *rand.Rand) bool {
 	return false
 }
 
-// acked is a random acknowledged write for which fits returns true.
+// acked returns a random acknowledged write that satisfies the predicate.
 func acked(w *simulation, rng *rand.Rand, fits func(*clients.Entry) bool) *clients.Entry {
 	for range 10000 {
 		h := w.randomHistory(rng)
@@ -192,7 +192,7 @@ func acked(w *simulation, rng *rand.Rand, fits func(*clients.Entry) bool) *clien
 
 func anyOp(*clients.Entry) bool { return true }
 
-// replied changes the first reply that it can.
+// replied returns a falsification that modifies the first reply for which the callback returns true.
 func replied(change func(*clients.Entry) bool) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
 		for _, i := range rng.Perm(len(w.round.Histories)) {
@@ -255,7 +255,7 @@ func sameZxid(w *simulation, rng *rand.Rand) bool {
 	return !same
 }
 
-// sessions loses a session that should be resumable, or keeps one that was closed.
+// sessions returns a falsification that loses a session that should be resumable, or keeps one that was closed.
 func sessions(resumable bool) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
 		h := w.randomHistory(rng)

@@ -11,7 +11,8 @@ import (
 // These falsifications show the tree of a server that has not applied what it has acknowledged: they apply a
 // worker's requests again from the beginning of the round, with some changes.
 
-// play applies, for each request of a worker, the requests that instead returns. Unknown requests get new zxids.
+// play replays a worker's log on a model, and substitutes the callback's requests for each logged one. Unanswered
+// requests get new zxids.
 func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wire.Request) *Model {
 	s := h.InitialState.clone()
 	fresh := w.round.After.Zxid
@@ -29,7 +30,7 @@ func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wir
 	return s
 }
 
-// except returns an argument for play: the requests before end, with the one at place replaced.
+// except returns a callback for play that keeps the requests before index end, and replaces the one at index place.
 func (h *History) except(end, place int, instead ...wire.Request) func(int, *clients.Entry) []wire.Request {
 	return func(i int, o *clients.Entry) []wire.Request {
 		switch {
@@ -42,7 +43,7 @@ func (h *History) except(end, place int, instead ...wire.Request) func(int, *cli
 	}
 }
 
-// show replaces a worker's part of the tree by s, and reports whether that is an error.
+// show replaces a worker's subtree with the model's state, and reports whether Check must find that wrong.
 func (w *simulation) show(h *History, s *Model) bool {
 	for path := range w.round.After.Tree.Subtree(h.Root) {
 		delete(w.round.After.Tree, path)
@@ -67,7 +68,7 @@ func (w *simulation) explicable(h *History) bool {
 	return false
 }
 
-// shape is nodes without zxids and times.
+// shape returns the subtree without its zxids and timestamps.
 func shape(part clients.Tree) clients.Tree {
 	nodes := clients.Tree{}
 	for path, n := range part {
@@ -78,7 +79,7 @@ func shape(part clients.Tree) clients.Tree {
 	return nodes
 }
 
-// known is the number of requests with a reply.
+// known returns the number of the worker's requests that were answered.
 func (h *History) known() (n int) {
 	for _, o := range h.RequestLog {
 		if o.Answered {
@@ -92,26 +93,26 @@ func (w *simulation) randomHistory(rng *rand.Rand) *History {
 	return w.round.Histories[rng.IntN(len(w.round.Histories))]
 }
 
-// lostTail leaves out the last acknowledged request.
+// lostTail simulates a server that has lost a worker's last acknowledged request.
 func lostTail(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	return w.show(h, play(w, h, h.except(h.known()-1, -1)))
 }
 
-// gap leaves out the first unknown request and carries out some after it.
+// gap simulates a server that skips a worker's first unanswered request, but applies later ones.
 func gap(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	return w.show(h, play(w, h, h.except(h.known()+5, h.known())))
 }
 
-// twice carries out an acknowledged request twice.
+// twice simulates a server that applies an acknowledged request twice.
 func twice(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	place := rng.IntN(h.known())
 	return w.show(h, play(w, h, h.except(h.known(), place, h.RequestLog[place].Request, h.RequestLog[place].Request)))
 }
 
-// halfMulti leaves out the first operation of an acknowledged multi.
+// halfMulti simulates a server that skips the first operation of an acknowledged multi.
 func halfMulti(w *simulation, rng *rand.Rand) bool {
 	h := w.randomHistory(rng)
 	for _, place := range rng.Perm(h.known()) {

@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-// mark is a write to the shared part of the tree, which is recognized by its data.
+// mark is a write to the subtree that all workers share. Its unique data identify it in the final tree.
 type mark struct {
 	data    string
 	set     bool // a set of the contended node; otherwise a sequential create
@@ -18,7 +18,7 @@ type mark struct {
 	mzxid   wire.Zxid
 }
 
-// marks are the writes to the shared part that o makes if it is applied.
+// marks returns the writes that a request makes to the shared subtree if it is applied.
 func marks(o *clients.Entry) []mark {
 	multi, ok := o.Request.(*wire.Multi)
 	if !ok {

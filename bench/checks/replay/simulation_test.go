@@ -12,7 +12,7 @@ import (
 	"troupe/wire"
 )
 
-// simulation plays the server in a made-up round, so that the right verdict is known.
+// simulation acts as a correct server for one synthetic round, so that the expected result of Check is known.
 type simulation struct {
 	rng    *rand.Rand
 	zxid   wire.Zxid    // zxid of the last transaction
@@ -57,7 +57,7 @@ func simulate(seed uint64) *simulation {
 	return w
 }
 
-// step is one request of one worker.
+// step generates one request of worker i. The flags say whether the server applies it and whether the reply arrives.
 func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
 	h := w.round.Histories[i]
 	if n := len(h.RequestLog); !answered && n > 0 && !h.RequestLog[n-1].Answered && h.RequestLog[n-1].Request.Op() == wire.OpCloseSession {
@@ -127,7 +127,7 @@ func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 	return body
 }
 
-// Observation is the whole tree as a client reads it.
+// observation returns the whole tree as a client would read it after the restart.
 func (w *simulation) observation() *TreeSnapshot {
 	o := &TreeSnapshot{Zxid: w.zxid, Tree: maps.Clone(w.shared)}
 	for _, s := range w.truth {

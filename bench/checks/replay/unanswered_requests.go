@@ -64,7 +64,8 @@ func (j *checker) resolve(h *History) (found *Model) {
 	return found
 }
 
-// unresolved complains that no number of unknown requests explains the tree.
+// unresolved reports the violation that no prefix of a worker's unanswered requests explains the tree. least holds the
+// differences of the closest match.
 func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []difference) {
 	const most = 10
 	var lines strings.Builder
@@ -75,7 +76,7 @@ func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []dif
 		len(least), &lines, h.tail())
 }
 
-// tail is the end of a history, for violations.
+// tail formats a worker's last requests and their outcomes, for violation messages.
 func (h *History) tail() string {
 	const most = 40
 	var b strings.Builder
@@ -142,7 +143,8 @@ func (t *trial) differ(format string, args ...any) {
 	t.all = append(t.all, difference{format, args})
 }
 
-// compare returns the differences between the tree and the model. If there are none, the assumption may be true.
+// compare returns the differences between the server's tree and the trial's model. If there are none, the server may
+// have applied exactly the first k unanswered requests.
 func (t *trial) compare() []difference {
 	t.zxids = make([]wire.Zxid, t.k)
 	there := t.After.Tree.Subtree(t.Root)
@@ -245,8 +247,8 @@ func (t *trial) checkZxids() {
 	}
 }
 
-// adopt accepts the assumption: it notes the transactions of the first k unknown requests, and their writes to the shared part.
-// It returns the worker's part of the tree, from which the next round starts.
+// adopt accepts the trial as the explanation of the tree. It records the zxids of the first k unanswered requests, and
+// their writes to the shared subtree. It returns the worker's subtree, from which the next round starts.
 func (t *trial) adopt() *Model {
 	for i := range t.k {
 		o := &t.unknown[i]

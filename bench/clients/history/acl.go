@@ -15,7 +15,8 @@ var NamedACLs = map[string][]wire.ACL{
 	"auth":  append(wire.OpenACL[:1:1], wire.ACL{Perms: wire.PermAll, ID: wire.ID{Scheme: "digest", ID: "a:b"}}),
 }
 
-// permit sets the ACL of a znode that the session has created.
+// permit returns an operation that sets a random ACL on a znode that the worker has created, or a read if it picks
+// none.
 func (w *worker) permit() Op {
 	for _, path := range slices.Backward(w.own) {
 		if strings.HasPrefix(path, Root+"/made/") && w.rnd.IntN(3) == 0 {

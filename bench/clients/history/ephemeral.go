@@ -11,7 +11,7 @@ import (
 const (
 	lives    = Root + "/live"
 	lifetime = 100 // mean number of operations before oneOrEnd ends a session
-	recent   = 12  // the ephemerals of this many newest sessions are read more often
+	recent   = 12  // the ephemerals of this many newest sessions are read more often than the others
 )
 
 // oneOrEnd performs one operation, or ends the session by closing it or dropping its connection.

@@ -24,7 +24,8 @@ func (o *Op) createExpiring() wire.Request {
 	return c
 }
 
-// nextExpiring creates or reads a TTL znode, or advances the life cycle of the last container.
+// nextExpiring returns the next operation on expiring znodes: it creates or reads a TTL znode, creates a container, or
+// creates or deletes the container's child.
 func (w *worker) nextExpiring() Op {
 	switch {
 	case !w.passes:

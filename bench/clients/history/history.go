@@ -21,7 +21,7 @@ const (
 	CompareAndSet    Kind = "swap"     // compare-and-set: a write of a register if it has a given version
 	Create           Kind = "create"   // creates a znode that no other session creates
 	CreateSequential Kind = "sequence" // creates a sequential znode
-	DeleteOld        Kind = "clear"    // deletes old znodes of the session
+	DeleteOld        Kind = "clear"    // deletes znodes that the worker created earlier, to bound the tree
 
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
@@ -67,7 +67,7 @@ const (
 	SessionExpired Kind = "dead"  // the session has learned that it has expired
 )
 
-// reads are the kinds that change nothing; notes are the client-side events.
+// reads lists the kinds of operations that change nothing, and notes lists the kinds of client-side events.
 var (
 	reads = []Kind{Read, StaleRead, ReadGroupMember, All, ReadLists, QuotaList, ReadTTL, ReadEphemeral, AddWatch, Watch, ReadWatched}
 	notes = []Kind{LockAcquired, WatchFired, ConnectionLost, DropConnection, SessionExpired}
@@ -76,10 +76,10 @@ var (
 // VersionedKinds are the kinds of operations on registers and counters.
 var VersionedKinds = []Kind{Read, StaleRead, Write, CompareAndSet, Increment}
 
-// Outcome is what is known of an operation.
+// Outcome says whether an operation was applied, as far as its client knows.
 type Outcome string
 
-// The outcomes.
+// The possible outcomes of an operation.
 const (
 	Done       Outcome = "done"
 	Refused    Outcome = "refused" // the server rejected the operation: a version or existence check failed

@@ -19,7 +19,7 @@ const (
 	largest        = 200 // maximum bytes of data in one of them
 )
 
-// noLimits is the data with which the quotas' znodes are created. Servers then count the usage.
+// noLimits is the data of the quota znodes. It sets no limit, but makes the servers track the subtree's usage.
 const noLimits = "count=-1,bytes=-1"
 
 // quotaPaths are the paths of the znodes that set the quotas.
@@ -31,7 +31,7 @@ func quotaPaths() []string {
 	return paths
 }
 
-// fill creates, changes or deletes a znode below the quota.
+// fill returns a random operation on the subtree with a quota: a create, write or delete of a child, or a getChildren.
 func (w *worker) fill() Op {
 	if w.rnd.IntN(4) == 0 {
 		return Op{Kind: QuotaList, Path: QuotaParent}
@@ -40,7 +40,8 @@ func (w *worker) fill() Op {
 		Value: strings.Repeat("x", w.rnd.IntN(largest))}
 }
 
-// count reads the counter, or increases it from the value that the session has read.
+// count returns an operation that reads the counter znode, or increments it by compare-and-set from the version that
+// the session last saw.
 func (w *worker) count() Op {
 	if w.rnd.IntN(2) == 0 {
 		return Op{Kind: StaleRead, Path: CounterPath}

@@ -11,7 +11,7 @@ import (
 	"troupe/wire/client"
 )
 
-// request is the request of the client protocol for an operation.
+// request returns the ZooKeeper request that performs the operation.
 func (o *Op) request() wire.Request {
 	switch o.Kind {
 	case Read, StaleRead, ReadGroupMember:
@@ -128,7 +128,7 @@ func (o *Op) parts(results []wire.Result) error {
 	return nil
 }
 
-// synced are the kinds of reads that a sync precedes.
+// synced lists the kinds of reads before which a worker sends a sync.
 var synced = []Kind{Read, ReadLists, ReadEphemeral}
 
 // ask sends an operation's request and waits for the reply. The connection's reader goroutine records the operation, so
@@ -162,7 +162,7 @@ func (w *worker) answered(o *Op, r *client.Reply) error {
 	return err
 }
 
-// note adds an event to the history.
+// note adds a client-side event, such as a fired watch or a lost connection, to the history.
 func (w *worker) note(o Op) {
 	o.Session, o.Start, o.Outcome = w.number, time.Since(w.StartTime), Done
 	w.History.add(&o)

@@ -8,17 +8,18 @@ import (
 	"troupe/wire"
 )
 
-// Some sessions read several lists at the same moment, and append to them in one transaction if nobody has done so since. A list is the data of a
-// znode, as EDN, so that its version is the number of its elements. The lists of each period are new.
+// Some sessions read several lists atomically, and append to them in one transaction if no other session has changed
+// them since. A list is the data of a znode, as EDN, so that its version is the number of its elements. The workload
+// switches to new lists every registerPeriod.
 
 const (
-	ListsPerPeriod = 3    // lists in a period
+	ListsPerPeriod = 3    // number of list znodes in use at a time
 	EmptyList      = "[]" // commas separate the elements, and no data has a space
 )
 
 func listPath(period, k int) string { return fmt.Sprintf("%s/list%d-%d", Root, period, k) }
 
-// transact reads two lists, and mostly appends to them.
+// transact reads two list znodes atomically and, three times out of four, appends to both in one multi.
 func (w *worker) transact(ctx context.Context) error {
 	period, first := w.period(), w.rnd.IntN(ListsPerPeriod)
 	o, err := w.ask(ctx, Op{Kind: ReadLists, Path: listPath(period, first) + " " + listPath(period, (first+1)%ListsPerPeriod)})

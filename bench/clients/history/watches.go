@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// Some sessions watch znodes that they all change. A session that sees a change must have got the event of its watch
-// before.
+// Some sessions watch a set of znodes that they all modify. A session must receive the watch event for a change before
+// it can read that change.
 
 const (
 	watched  = Root + "/watched"

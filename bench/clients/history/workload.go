@@ -35,7 +35,7 @@ const (
 type workerRole struct {
 	many    int           // number of workers; the first role uses Options.Sessions instead
 	timeout time.Duration // session timeout of these workers
-	paces   int           // the time between two steps, in units of Options.OpInterval
+	paces   int           // time between two steps of a worker, as a multiple of Options.OpInterval
 	step    func(*worker, context.Context) error
 }
 
@@ -49,7 +49,7 @@ var duties = []workerRole{
 	{3, SessionTimeout, 20, (*worker).transact},
 }
 
-// A step returns one of these errors to end its session.
+// A worker's step function returns one of these errors to end the worker's session.
 var (
 	errClose = errors.New("close the session")
 	errDrop  = errors.New("drop the connection, so that the session expires")
@@ -64,7 +64,7 @@ type Workload struct {
 	noSync    bool // see Options.LinearizableReads
 	periods   int  // number of periods with registers and lists of their own
 	History   History
-	numbers   atomic.Int64 // number of the last session
+	numbers   atomic.Int64 // number of the most recently opened session
 
 	cancel context.CancelFunc
 	works  sync.WaitGroup
@@ -79,7 +79,8 @@ type Options struct {
 	OpInterval  time.Duration // the shortest time between two operations of a session
 	Duration    time.Duration // how long it is expected to run
 	CheckExpiry bool          // the servers support TTL znodes, and their clocks do not jump
-	// LinearizableReads says that the servers promise them. Reads are then checked as if they were behind a sync, but none is sent.
+	// LinearizableReads says that the servers guarantee linearizable reads. The workload then sends no sync before its
+	// reads, but they are checked as if it did.
 	LinearizableReads bool
 }
 
@@ -145,7 +146,7 @@ func (c *Workload) prepare(ctx context.Context) error {
 
 func registerPath(period, k int) string { return fmt.Sprintf("%s/register%d-%d", Root, period, k) }
 
-// fail notes the error of a worker, or nil.
+// fail records a worker's error. A nil error is ignored.
 func (c *Workload) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,14 +167,14 @@ type worker struct {
 	place      int  // number of the worker, from 0
 	pinned     bool // its sessions connect only to one server
 	rnd        *rand.Rand
-	made       int      // number of texts from newText
-	own        []string // paths to clear later, the oldest first
+	made       int      // number of unique values that newText has returned
+	own        []string // paths that the worker has created and will delete, the oldest first
 
 	// State of the current session.
 	session *client.Session
 	number  int
-	brief   Op               // the last TTL node
-	box     Op               // the last operation on the last container
+	brief   Op               // the create of the session's latest TTL znode
+	box     Op               // the latest operation on the session's current container
 	seen    map[string]int32 // last known versions of registers and the counter
 	fired   chan struct{}    // gets a value when a watch fires
 	conn    *client.Conn     // the connection of the last pipelined requests
@@ -232,7 +233,8 @@ func (w *worker) changeServer(ctx context.Context) {
 	}
 }
 
-// leave ends the session in the way that the last step's error says.
+// leave ends the session according to the error of the worker's last step: it records an expiry, drops the connection,
+// or closes the session.
 func (w *worker) leave(ctx context.Context, last error) error {
 	defer w.session.Abandon()
 	switch {
@@ -274,7 +276,7 @@ func (w *worker) event(e wire.WatchEvent) {
 	}
 }
 
-// mix is the operations of operate, with their shares in percent.
+// mix lists the operations from which operate chooses at random, each with its probability in percent.
 var mix = []struct {
 	often int
 	plan  func(*worker) Op
@@ -295,7 +297,8 @@ var mix = []struct {
 	{2, (*worker).nextExpiring},
 }
 
-// operate does one random operation of mix, or clears an old znode.
+// operate performs one random operation from the table mix. If the worker owns too many znodes, it deletes its oldest
+// one instead.
 func (w *worker) operate(ctx context.Context) error {
 	if len(w.own) > kept {
 		oldest := w.own[0]
@@ -320,7 +323,7 @@ func (w *worker) operate(ctx context.Context) error {
 
 func (w *worker) peek() Op { return Op{Kind: StaleRead, Path: w.register()} }
 
-// period is the number of the present period.
+// period returns the index of the current time period. Each period has its own registers and lists.
 func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerPeriod), w.periods-1) }
 
 // register is the path of a random register of this period.
