@@ -26,7 +26,7 @@ type conn struct {
 	in      *bufio.Reader
 	pending []request // sent and not answered yet, oldest first
 	xid     int32     // xid of the last request that was numbered automatically
-	mute    bool      // the connection is not pinged for events after other connections' steps
+	mute    bool      // if set, the connection is not pinged for watch events after other connections' steps
 }
 
 func dial(addr string) (*conn, error) {

@@ -8,7 +8,7 @@ import (
 	"troupe/wire"
 )
 
-// keys lists the keys in the output of a four-letter word, in order.
+// keys runs the script step "keys": it sends a four-letter word, and returns the keys of its output, in order.
 func (s *Target) keys(args []Token) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))
@@ -24,7 +24,7 @@ func (s *Target) keys(args []Token) ([]string, error) {
 	return []string{strings.Join(names, ", ")}, nil
 }
 
-// values lists the values of some keys in the output of a four-letter word.
+// values runs the script step "values": it sends a four-letter word, and returns the values of the named keys.
 func (s *Target) values(args []Token) ([]string, error) {
 	where, args := destination(args)
 	text, err := s.answer(where, string(args[0]))

@@ -127,7 +127,7 @@ func TestSortEvents_SortsConsecutiveWatchEvents(t *testing.T) {
 	}
 }
 
-func TestSortedBlocks_IgnoreHashOrder(t *testing.T) {
+func TestSortedBlocks_NormalizesOrderOfFourLetterWordOutput(t *testing.T) {
 	got := sortedBlocks("/b\n\t0x2\n\t0x1\n/a\n\t0x3\n\nTotal watches:3\n")
 	if want := []string{"/a 0x3", "/b 0x1 0x2", "Total watches:3"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -188,8 +188,8 @@ func TestShrink_MinimizesFailingSteps(t *testing.T) {
 	}
 }
 
-// TestGenerator_IsDeterministicPerSeed makes the same steps from the same seed, and steps that
-// can be written down and read again.
+// TestGenerator_IsDeterministicPerSeed: the same seed produces the same steps, and the steps survive being formatted
+// and parsed again.
 func TestGenerator_IsDeterministicPerSeed(t *testing.T) {
 	g, again := NewGenerator(7, 20, true), NewGenerator(7, 20, true)
 	for range 2000 {

@@ -147,8 +147,7 @@ func (g *Generator) request(conn string) *Step {
 	panic("weights do not add up")
 }
 
-// neverAnswered reports whether ZooKeeper's ensemble leaves the request without an
-// answer if it cannot be decoded.
+// neverAnswered reports whether an Apache ZooKeeper ensemble never replies to this operation if its body is malformed.
 func neverAnswered(name string) bool {
 	op, _ := parseOp(name)
 	return op.IsWrite() && op != wire.OpMulti
@@ -258,7 +257,7 @@ func (g *Generator) create() (string, []Token) {
 	return op, args
 }
 
-// delete prefers leaves; otherwise the tree would only grow.
+// delete returns a random delete request. It prefers leaf znodes, since otherwise the tree would only grow.
 func (g *Generator) delete() (string, []Token) {
 	path := g.path()
 	if g.chance(0.6) {

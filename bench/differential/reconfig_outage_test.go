@@ -59,7 +59,8 @@ func (e *reconfigurable) pause(t *testing.T, q *wire.Reconfig) time.Duration {
 	return time.Duration(longest.Load())
 }
 
-// write writes until the context ends, and reconnects where it has to.
+// write writes continuously to one server until the context ends, and records the longest latency. It reconnects when
+// it loses the connection.
 func write(ctx context.Context, addr string, longest *atomic.Int64) error {
 	last := time.Now()
 	note := func() {

@@ -153,8 +153,8 @@ func (m *masks) data(b []byte) string {
 	return quote(m.config(string(b)))
 }
 
-// config masks the ports in the server lines of /zookeeper/config, and the zxid
-// that is its version once it was changed.
+// config masks the values in /zookeeper/config that differ between servers: the ports in its server lines, and the zxid
+// in its version line.
 func (m *masks) config(text string) string {
 	text = ports.ReplaceAllString(text, "127.0.0.1:port")
 	return version.ReplaceAllStringFunc(text, func(line string) string {
@@ -181,8 +181,8 @@ func names(list []string) string {
 	return "[" + strings.Join(quoted, " ") + "]"
 }
 
-// acl keeps the order, but for runs of digest ids with equal permissions:
-// those may come from the scheme "auth", which expands in hash order.
+// acl renders an ACL in its original order, except that it sorts consecutive digest ids with equal permissions. Such
+// ids may come from the scheme "auth", which ZooKeeper expands in hash order.
 func acl(list []wire.ACL) string {
 	shown := make([]string, len(list))
 	start := 0

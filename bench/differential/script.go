@@ -16,15 +16,16 @@ const (
 	ensembleAnswer = "<< "
 )
 
-// confirmed starts a script's last line, a checksum of the others that is written once Apache has given these replies.
+// confirmed is the prefix of a script's last line. That line holds a checksum of all other lines, and is written once
+// Apache ZooKeeper has given the recorded replies.
 const confirmed = "confirmed "
 
-// Script is one conversation on a fresh server.
+// Script is a sequence of requests for a fresh server, with the replies recorded from Apache ZooKeeper.
 type Script struct {
 	Name           string
 	Config         []string // lines of zoo.cfg
 	JVMArgs        []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
-	OnlyDeployment string   // the only kind of Servers that the script runs on; "" for both
+	OnlyDeployment string   // the only deployment (standalone or ensemble) that the script runs on; "" for both
 	Lines          []Line
 	// RecordedDeployment is the only kind of ZooKeeper deployment (standalone or ensemble) that answers the script; "" if both
 	// do. An ensemble never answers a write that it cannot decode.
@@ -49,28 +50,27 @@ func (l *Line) answers(many bool) []string {
 	return l.WantReplies
 }
 
-// Step is one action of a script.
+// Step is one action of a script. In these examples, "a" is the name of a connection and "-" stands for none:
 //
-//	a connect timeout=30000 ...     see connectFrame
-//	a create /x "" open 0           a request: an operation's name or op:N, and its body
-//	a #77 exists /x no              the same with this xid
-//	a {                             requests in one TCP segment, one per line, up to "}"; the first
-//	                                may be a connect
-//	a open                          a TCP connection on which nothing is said
-//	a cut delete /x -1              the request with its body cut off after every byte but the last
-//	a bytes 12 x'00'                bytes without a frame; then everything up to the close
-//	a eof                           everything up to the close
-//	a drop                          the client closes its end; the session lives on
-//	a await /x                      waits until /x is gone
-//	a login bob secret              a SASL login with DIGEST-MD5
-//	a rebase                        counts zxids afresh, after a step where they may differ;
-//	a rebase /x                     from the creation of /x
-//	a hold                          a is not drained after the steps of others, up to
-//	a release                       when it is, for events that come at a time of their own
-//	- alone                         ends all servers but home, and waits until it serves reads
-//	- word wchp                     a four-letter word, on a connection of its own
-//	- keys srvr                     the names of what it tells
-//	- values srvr Mode Zxid         what it tells of these
+//	a connect timeout=30000 ...   opens a session; see connectFrame
+//	a create /x "" open 0         sends a request: an operation's name or op:N, and its body
+//	a #77 exists /x no            sends a request with this xid
+//	a {                           sends the requests up to "}" in one TCP segment; the first may be a connect
+//	a open                        opens a TCP connection and sends nothing
+//	a cut delete /x -1            sends the request once for every truncation of its body
+//	a bytes 12 x'00'              sends unframed bytes, then reads until the server closes the connection
+//	a eof                         reads until the server closes the connection
+//	a drop                        closes the connection, but not the session
+//	a await /x                    waits until /x is deleted
+//	a login bob secret            authenticates by SASL with DIGEST-MD5
+//	a rebase                      restarts the numbering of zxids, after a step where they may differ
+//	a rebase /x                   creates /x, and numbers zxids from that create
+//	a hold                        stops reading a's events after the steps of other connections
+//	a release                     resumes that; hold and release are for events with unpredictable timing
+//	- alone                       stops all servers but home, and waits until home is read-only
+//	- word wchp                   sends a four-letter word on a connection of its own
+//	- keys srvr                   lists the keys in a four-letter word's output
+//	- values srvr Mode Zxid       lists the values of these keys
 type Step struct {
 	ConnName string
 	Verb     string // one of the verbs listed above, "request" or "burst"
@@ -210,10 +210,10 @@ func (s *Script) WaitsForTimers() bool {
 	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.Step != nil && (l.Step.Verb == "await" || l.Step.Verb == "alone") })
 }
 
-// HasValidChecksum reports whether Apache gave these replies to these steps. It is false for a script that was edited since.
+// HasValidChecksum reports whether the script is unchanged since Apache ZooKeeper gave its recorded replies.
 func (s *Script) HasValidChecksum() bool { return s.Checksum == sum(s.text()) }
 
-// UpdateChecksum records that Apache gave these replies.
+// UpdateChecksum marks the script's current text as confirmed by Apache ZooKeeper.
 func (s *Script) UpdateChecksum() { s.Checksum = sum(s.text()) }
 
 func sum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:16] }

@@ -159,7 +159,8 @@ func play(t *testing.T, p scriptRun, kind servers.Kind) *Script {
 	return played
 }
 
-// TestIntendedDifferences_AreAllInTheManual checks that the manual's page of differences has every explanation.
+// TestIntendedDifferences_AreAllInTheManual checks that the manual's page of differences has a heading for every entry
+// of IntendedDifferences.
 func TestIntendedDifferences_AreAllInTheManual(t *testing.T) {
 	page, err := os.ReadFile("../../cmd/troupe/manual/compatibility.md")
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 	leader = "leader"
 )
 
-// destination takes the argument on=NAME out of a step's arguments.
+// destination splits a step's arguments into the server named by on=NAME, "home" by default, and the other arguments.
 func destination(args []Token) (where string, rest []Token) {
 	where = home
 	for _, arg := range args {
@@ -41,8 +41,8 @@ func (s *Target) dial(where string) (*conn, error) {
 
 var ping = Step{Op: wire.OpPing.String()}
 
-// catchUp pings until a connection's server has caught up with all others, and renders the events meanwhile and the
-// last reply.
+// catchUp pings on a connection until its server has reached the highest zxid seen on any connection. It returns the
+// rendered watch events that arrived meanwhile, followed by the last ping reply.
 func (s *Target) catchUp(name string) ([]string, error) {
 	var lines []string
 	for deadline := time.Now().Add(replyTimeout); ; time.Sleep(catchUpEvery) {

@@ -11,8 +11,8 @@ import (
 	"troupe/wire"
 )
 
-// cut sends the request with every proper prefix of its body, and merges equal
-// replies of successive lengths. Zxids are shown by their growth.
+// cut sends the request once for every truncation of its body. Successive lengths with equal replies are merged into
+// one line. Zxids are rendered as their increase since the previous reply.
 func (s *Target) cut(step *Step) ([]string, error) {
 	whole, err := body(step.Args, s.last)
 	if err != nil {

@@ -34,8 +34,9 @@ func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 	return c.frame()
 }
 
-// awaitApplied waits until ZooKeeper's leader has applied what its follower has answered; until then it checks hard
-// quotas against stale counts. A stalled leader is left to the next request.
+// awaitApplied waits until Apache ZooKeeper's leader has applied every write that a follower has acknowledged. Until
+// then the leader checks hard quotas against stale counts. If the leader stalls, awaitApplied gives up, and the next
+// request wakes it.
 func (s *Target) awaitApplied() error {
 	if !s.MayStall || s.servers[leader] == "" {
 		return nil

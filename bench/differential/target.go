@@ -19,7 +19,8 @@ type request struct {
 	wakePing bool // a ping that only wakes the server
 }
 
-// Target holds all connections to one server, or one ensemble, of a comparison. It is not safe for concurrent use.
+// Target is one side of a comparison, Apache ZooKeeper or Troupe. It holds all connections to that server or ensemble,
+// and is not safe for concurrent use.
 type Target struct {
 	MayStall   bool // the servers may stall a request until they are pinged
 	StallPings int  // number of pings sent to unblock a stalled server
@@ -54,9 +55,8 @@ func (s *Target) drop(name string) {
 	}
 }
 
-// Run does one step and returns what came back, one line per frame: on the
-// step's connection, then on all others. An error means that the server did not
-// answer in any way.
+// Run executes one step and returns the received frames, one line each: first those of the step's connection, then
+// those of all others. An error means that the server neither replied nor closed the connection.
 func (s *Target) Run(step *Step) ([]string, error) {
 	lines, err := s.run(step)
 	if err != nil {
@@ -143,7 +143,7 @@ func (s *Target) run(step *Step) ([]string, error) {
 	return nil, fmt.Errorf("cannot %s", step.Verb)
 }
 
-// send writes requests in one piece and collects their replies.
+// send sends the requests in a single write, and collects their replies.
 func (s *Target) send(name string, steps []Step) ([]string, error) {
 	c := s.conns[name]
 	out, err := s.enqueueAll(c, nil, steps)
@@ -211,8 +211,8 @@ func (s *Target) collect(name string) ([]string, error) {
 	return lines, nil
 }
 
-// reply renders a frame, or nothing for the reply to a nudge, and reports whether the server closes the connection
-// after it.
+// reply renders a received frame, and reports whether the server closes the connection after it. The line is empty for
+// the reply to a ping that only wakes a stalled server.
 func (s *Target) reply(c *conn, raw []byte) (line string, ends bool) {
 	d := wire.NewDecoder(raw)
 	h := d.ReplyHeader()
@@ -277,8 +277,9 @@ func (s *Target) untilClosed(name string) ([]string, error) {
 	}
 }
 
-// drain pings every connection but the step's, and renders what arrived before the reply. A new connection first learns
-// its server's zxid.
+// drain collects the watch events that a step has caused on other connections. It pings each of them, and renders the
+// frames that arrive before the reply. If the step has opened a connection, drain first pings that one to learn its
+// server's zxid.
 func (s *Target) drain(step *Step) ([]string, error) {
 	before := s.upToDate()
 	if step.connects() && s.conns[step.ConnName] != nil {
@@ -318,7 +319,7 @@ func (step *Step) closes() bool {
 		slices.ContainsFunc(step.Burst, func(s Step) bool { return s.closes() })
 }
 
-// sortEvents sorts runs of events.
+// sortEvents sorts each run of consecutive watch events in place, and leaves the other lines where they are.
 func sortEvents(lines []string) {
 	start := 0
 	for i, line := range lines {

@@ -31,8 +31,8 @@ func zooCfg(spec ServerSpec, port int) []byte {
 	return b.Bytes()
 }
 
-// MergeConfig returns the lines of a zoo.cfg, overridden by the lines in more. A line "key=" without a value removes
-// the key.
+// MergeConfig merges two lists of zoo.cfg lines. A line in the second list replaces those with the same key in the
+// first, and a line "key=" without a value removes the key.
 func MergeConfig(lines, more []string) (merged []string) {
 	for _, line := range lines {
 		k, _ := split(line)

@@ -17,7 +17,7 @@ type EnsembleSpec struct {
 	// Dir is an absolute path, created if missing. It holds a directory server.N for each server; data that
 	// is there already is used.
 	Dir string
-	// Servers is the number of servers with a vote, which come first. Observers is the number of those without.
+	// Servers is the number of voters, and Observers the number of observers. The voters have the lower indexes.
 	Servers, Observers int
 	// Config has further lines of every zoo.cfg, as ServerSpec.Config does. In addition to the lines of ServerSpec, the
 	// server lines, initLimit and syncLimit are generated.
@@ -31,7 +31,8 @@ type EnsembleSpec struct {
 	EnterNamespace func() error
 }
 
-// Ensemble is the specification of an ensemble whose servers all vote and run like s, in directories below s.Dir.
+// Ensemble returns the specification of an ensemble with the given number of voters. Each is configured like s, and has
+// its own directory below s.Dir.
 func (s ServerSpec) Ensemble(servers int) EnsembleSpec {
 	return EnsembleSpec{Kind: s.Kind, Dir: s.Dir, Servers: servers, Config: s.Config, Binary: s.Binary, Args: s.Args, Env: s.Env,
 		ClassPath: s.ClassPath, JVMHeap: s.JVMHeap, EnterNamespace: s.EnterNamespace}
@@ -83,7 +84,7 @@ func StartEnsemble(ctx context.Context, spec EnsembleSpec) (*Ensemble, error) {
 	return e, nil
 }
 
-// StartServers starts a standalone server if servers is 1, and an ensemble otherwise.
+// StartServers starts the given number of servers: one runs standalone, and several form an ensemble.
 func StartServers(ctx context.Context, spec ServerSpec, servers int) (*Ensemble, error) {
 	if servers > 1 {
 		return StartEnsemble(ctx, spec.Ensemble(servers))

@@ -151,7 +151,7 @@ func TestEnsemble_TroupeFailsOver(t *testing.T) {
 	failover(t, EnsembleSpec{Kind: Troupe, Binary: servertest.TroupeBinary(t), Dir: t.TempDir(), Servers: 3, Observers: 1})
 }
 
-// settled waits until one server leads, two follow, and the fourth observes. It returns the leader.
+// settled waits until the ensemble has one leader, two followers and one observer, and returns the leader's index.
 func settled(t *testing.T, e *Ensemble) (leader int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)

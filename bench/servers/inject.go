@@ -23,7 +23,7 @@ const (
 	injectTimeout  = time.Minute   // "disk lose" waits for syncs, which may take long on a busy machine
 )
 
-// ErrNotInjectable is the error for a program that was built without the tag.
+// ErrNotInjectable is the error for a troupe binary that was built without the "faults" build tag.
 var ErrNotInjectable = errors.New("faults cannot be injected")
 
 // CheckFaultsBuild returns nil if faults can be injected into servers that run this troupe program. If they cannot, it

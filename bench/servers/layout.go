@@ -21,7 +21,7 @@ type Member struct {
 // index in Members.
 type Layout struct {
 	Members []Member
-	// RouteVia, if not nil, returns the address at which server from reaches server to.
+	// RouteVia, if not nil, returns the address at which one server (the first index) reaches another (the second).
 	RouteVia func(from, to int) Member
 	// AdjustSpec, if not nil, modifies a server's ServerSpec before it is started.
 	AdjustSpec func(server int, spec *ServerSpec)
@@ -65,7 +65,7 @@ func (e *Ensemble) SpecOf(server int) ServerSpec {
 	return spec
 }
 
-// line returns the server.N line that describes server in the zoo.cfg of the server with index in.
+// line returns the server.N line for one server (the second index) as it appears in the zoo.cfg of another (the first).
 func (e *Ensemble) line(in, server int) string {
 	m, role := e.layout.Members[server], "participant"
 	if e.layout.RouteVia != nil && in != server {

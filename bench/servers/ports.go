@@ -17,9 +17,9 @@ const (
 	portTries   = 200
 )
 
-// claims holds a UDP socket for each TCP port that this process has claimed, until ReleasePorts or its end. A
-// server does not listen before it is started, nor while it is down; the claim keeps other processes that
-// look for a port in the same way from taking this one.
+// claims holds the port reservations of this process. It reserves a TCP port by binding the UDP port with the same
+// number, until ReleasePorts or its exit. A server does not listen before it is started, nor while it is down; the
+// reservation keeps other processes that use this scheme from taking its port.
 var claims struct {
 	sync.Mutex
 	held map[int]net.PacketConn

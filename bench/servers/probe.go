@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// While Apache ZooKeeper starts, it may accept a connection and never answer it, so the first attempt to
-	// get an answer is short. Each later one may take as long as all attempts before it together, since a busy
-	// machine may be slow to answer.
+	// firstAttempt is the timeout of the first probe of a server. It is short, because a starting Apache ZooKeeper may
+	// accept a connection and never answer it. Each later probe may take as long as all earlier ones together, since a
+	// busy machine may be slow to answer.
 	firstAttempt = 50 * time.Millisecond
 )
 
@@ -45,7 +45,8 @@ func (s *Server) WaitListening(ctx context.Context) error {
 	})
 }
 
-// poll calls try until it succeeds, the context ends, or the server exits.
+// poll repeats a probe until it succeeds, the context ends, or the server exits. The string names the awaited action,
+// such as "serve", in errors.
 func (s *Server) poll(ctx context.Context, what string, try func(context.Context) error) error {
 	err := poll(ctx, s.Exited(), try)
 	switch {
@@ -71,7 +72,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// poll tries until try succeeds, the context ends or exited is closed.
+// poll repeats a probe until it succeeds, the context ends, or the channel that signals the process's exit is closed.
 func poll(ctx context.Context, exited <-chan struct{}, try func(context.Context) error) error {
 	if _, bounded := ctx.Deadline(); !bounded {
 		var cancel context.CancelFunc

@@ -41,7 +41,7 @@ type ServerSpec struct {
 	// Config has further lines of zoo.cfg, "key=value". They replace the generated lines with the same key:
 	// tickTime, dataDir, clientPort, clientPortAddress, 4lw.commands.whitelist (all words).
 	Config []string
-	// Binary is the troupe program, or, for Apache, the java program, "java" if empty.
+	// Binary is the path of the troupe binary or, for Apache, of the java executable, which defaults to "java".
 	Binary string
 	// Args are further arguments: of "troupe server", or of the JVM.
 	Args []string
@@ -147,7 +147,7 @@ func (s *Server) Pid() int { return s.current().Pid() }
 // Running reports whether the server's process runs.
 func (s *Server) Running() bool { return s.current().Running() }
 
-// Exited is closed when the server's present process has ended. After a Restart, ask for it again.
+// Exited returns a channel that is closed when the server's current process has exited. After a Restart, call it again.
 func (s *Server) Exited() <-chan struct{} { return s.current().Exited() }
 
 // WaitExited waits until the server's present process has ended.

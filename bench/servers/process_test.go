@@ -148,7 +148,7 @@ func TestServer_KeepsAddressAcrossKillAndRestart(t *testing.T) {
 	}
 }
 
-func TestServer_StopIsSIGTERM(t *testing.T) {
+func TestServer_StopSendsSIGTERM(t *testing.T) {
 	t.Parallel()
 	s := mustStart(t, fakeSpec(t))
 	if err := s.Stop(t.Context()); err != nil {

@@ -79,7 +79,7 @@ func (s *Server) RSS() (int64, error) {
 	return kib << 10, err
 }
 
-// status is a number in the process's /proc/PID/status.
+// status returns the value of the named numeric field in the server's /proc/PID/status.
 func (s *Server) status(name string) (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Pid()))
 	if err != nil {

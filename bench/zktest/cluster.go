@@ -143,7 +143,8 @@ func (c *Cluster) Advance(by time.Duration) {
 	c.awaitSync()
 }
 
-// expire has the leader expire a session, or, if the session is 0, all sessions whose timeout is at most by.
+// expire makes the leader expire a session or, if the id is 0, all sessions whose timeout is at most the given
+// duration. It returns the expired sessions.
 func (c *Cluster) expire(session wire.SessionID, by time.Duration) (over []wire.SessionID) {
 	c.t.Helper()
 	c.onLeader(func(_ *Server, r *instance) (err error) {
@@ -153,7 +154,7 @@ func (c *Cluster) expire(session wire.SessionID, by time.Duration) (over []wire.
 	return over
 }
 
-// onLeader calls do with the leader, and retries with the next leader if do fails.
+// onLeader passes the leader to the callback, and retries with the next leader if the callback fails.
 func (c *Cluster) onLeader(do func(*Server, *instance) error) {
 	c.t.Helper()
 	until(c.t, "the leader has done what the test asked for", func() bool {

@@ -10,8 +10,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestDoc_CodeIsTested: each line of code in the package's documentation is in a test.
-func TestDoc_CodeIsTested(t *testing.T) {
+// TestDoc_EveryExampleLineAppearsInATest: each line of code in the package's documentation is in a test.
+func TestDoc_EveryExampleLineAppearsInATest(t *testing.T) {
 	doc, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)

@@ -69,8 +69,8 @@ func TestServer_EndSessionDeletesEphemerals(t *testing.T) {
 	}
 }
 
-// TestServer_AdvanceSkipsAnHour shows how to fast-forward time.
-func TestServer_AdvanceSkipsAnHour(t *testing.T) {
+// TestServer_AdvanceMovesClockForwardAnHour shows how to fast-forward time.
+func TestServer_AdvanceMovesClockForwardAnHour(t *testing.T) {
 	t.Parallel()
 	server := zktest.Start(t)
 	lazy := connect(t, 30*time.Minute, server.Addr())

@@ -26,7 +26,8 @@ func Ensemble(t TB, n int, options ...Option) *Cluster {
 // waitTimeout limits every wait for a server. On an idle machine, none takes more than a few seconds.
 const waitTimeout = 30 * time.Second
 
-// until polls a condition, which what describes, and fails the test after waitTimeout.
+// until polls a condition, and fails the test after waitTimeout. The string describes the condition in the failure
+// message.
 func until(t TB, what string, reached func() bool) {
 	t.Helper()
 	for end := time.Now().Add(waitTimeout); !reached(); time.Sleep(time.Millisecond) {

@@ -40,8 +40,8 @@ func ephemeral(t *testing.T, path string, addrs ...string) {
 	}
 }
 
-// TestCleanup_LeavesNothing: no goroutine, port or file is left after a test.
-func TestCleanup_LeavesNothing(t *testing.T) {
+// TestCleanup_LeaksNoGoroutinePortOrFile: no goroutine, port or file is left after a test.
+func TestCleanup_LeaksNoGoroutinePortOrFile(t *testing.T) {
 	var addrs []string
 	t.Run("servers in every state", func(t *testing.T) {
 		alone, ensemble := zktest.Start(t), zktest.Ensemble(t, 3)

@@ -17,7 +17,7 @@ import (
 	"troupe/actors/supervise/subprocess"
 )
 
-// mounted returns a disk that has the file "old", and its directory.
+// mounted mounts a disk with one existing file, named "old", and returns the disk and its mount point.
 func mounted(t *testing.T) (*Disk, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -34,7 +34,7 @@ func shell(dir, script string) *exec.Cmd {
 	return exec.Command("sh", "-ec", `cd "$0"; `+script, dir)
 }
 
-// record runs a script on a disk. "sync FILE" is fsync.
+// record runs a shell script on a disk, and returns the recorded operations. In the script, "sync FILE" calls fsync.
 func record(t *testing.T, script string) *Recording {
 	t.Helper()
 	d, dir := mounted(t)

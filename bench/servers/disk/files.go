@@ -39,11 +39,11 @@ const (
 	opSync     operation = "sync"
 )
 
-// Step is one operation that changes or syncs something.
+// Step is one recorded file system operation: a create, remove, rename, write, truncate or sync.
 type Step struct {
 	// At is a time after the previous operation and before this one.
 	At time.Time
-	// Path is that of the file, from the root of the disk; after a rename, the new one.
+	// Path is the file's path relative to the root of the disk. For a rename it is the new path.
 	Path string
 
 	op     operation

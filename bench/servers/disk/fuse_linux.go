@@ -30,7 +30,7 @@ type fileSystem struct {
 	steps    []*Step
 	listings map[uint64][]fuse.DirEntry // contents of the open directories, by handle
 	handles  uint64
-	stalled  string        // see Disk.StallSyncs
+	stalled  string        // path prefix of the files whose syncs block; see Disk.StallSyncs
 	released chan struct{} // closed when that stall ends; nil if there was none
 }
 
@@ -97,7 +97,7 @@ func (f *fileSystem) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.At
 	return fuse.OK
 }
 
-// SetAttr changes sizes. It accepts and forgets modes, owners and times.
+// SetAttr implements truncate. It accepts but ignores changes of mode, owner and times.
 func (f *fileSystem) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
 	defer f.lock()()
 	if size, ok := in.GetSize(); ok {

@@ -96,9 +96,9 @@ func (d *Disk) serve() error {
 	return err
 }
 
-// Enter moves the calling thread into the disk's mount namespace, for servers.ServerSpec.Enter and subprocess.SpawnFrom. The new
-// process's binary and working directory must not be on the disk: this process is suspended while it forks, and could
-// not serve FUSE.
+// Enter moves the calling thread into the disk's mount namespace, for servers.ServerSpec.EnterNamespace and
+// subprocess.SpawnFrom. The new process's binary and working directory must not be on the disk: this process is
+// suspended while it forks, and could not serve FUSE.
 func (d *Disk) Enter() error {
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return os.NewSyscallError("unshare", err)
@@ -115,7 +115,7 @@ func (d *Disk) StallSyncs(prefix string) (release func()) {
 	return sync.OnceFunc(func() { close(released) })
 }
 
-// Steps returns the steps so far.
+// Steps returns the file system operations recorded since the disk was mounted.
 func (d *Disk) Steps() []*Step {
 	defer d.system.lock()()
 	return d.system.steps[d.found:]

@@ -9,7 +9,8 @@ import (
 
 const sector = 512
 
-// LossMode says which unsynced changes a power loss destroys. Values from TornWrites on also seed random choices.
+// LossMode says which unsynced changes a power loss destroys. Every value of at least TornWrites means torn writes, and
+// also serves as the random seed.
 type LossMode int
 
 const (
@@ -21,8 +22,8 @@ const (
 	LoseData
 	// LoseDirEntries loses unsynced directory entries, and keeps the data and sizes.
 	LoseDirEntries
-	// TornWrites keeps a random subset of the directory entries, and of each file a prefix of the writes or random sectors of
-	// them.
+	// TornWrites keeps a random subset of the unsynced directory entries. Of each file's unsynced writes it keeps a
+	// prefix, or random sectors.
 	TornWrites
 )
 
@@ -37,8 +38,8 @@ type Recording struct {
 	found []*Step // synthetic steps that create the files which existed before the mount
 }
 
-// ImageAfterPowerLoss returns what is on the disk if the power fails after the first n steps. Directories at the root of the disk
-// that are named in spared lose nothing, as if they were on another machine.
+// ImageAfterPowerLoss returns the files on the disk if the power fails after the first n steps. The optional names are
+// top-level directories that lose nothing, as if they were on another machine.
 func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) Image {
 	p := &platter{durable: newFiles(), writes: map[inode][]*Step{}}
 	for _, s := range r.found {
@@ -119,8 +120,8 @@ func (p *platter) keepNames(chosen func(*Step) bool) {
 	p.names = slices.DeleteFunc(p.names, func(s *Step) bool { return kept[s] })
 }
 
-// tear applies a random prefix of a file's writes. Either the last of them is cut short, or random sectors miss a write
-// and all later ones.
+// tear simulates torn writes: it applies a random prefix of a file's unsynced writes. Either the last write is cut
+// short, or random sectors miss one write and all later ones.
 func tear(f *file, writes []*Step, random *rand.Rand) {
 	holes, stuck := random.IntN(2) == 0, map[int]bool{}
 	writes = writes[:1+random.IntN(len(writes))]

@@ -16,7 +16,8 @@ const mtu = 65000
 
 const tunDevice = "/dev/net/tun"
 
-// newHost makes a host. Number 0 is in the namespace of this thread, the others are each in a new one.
+// newHost creates the network interface of a host. Host 0 uses this thread's network namespace; every other host gets a
+// new one.
 func newHost(number int) (h *host, err error) {
 	if number == 0 {
 		h = new(host)

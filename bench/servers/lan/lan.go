@@ -12,10 +12,10 @@ import (
 // LinkQuality describes the packet loss and delay from one host to another.
 type LinkQuality struct {
 	Loss          float64       // the share of packets that is lost; 1 loses all
-	Delay, Jitter time.Duration // each packet takes Delay and a random part of Jitter; their order stays the same
+	Delay, Jitter time.Duration // each packet is delayed by Delay plus a random time up to Jitter, in order
 }
 
-// Blackhole is a path that loses all packets.
+// Blackhole is a link quality that drops all packets.
 var Blackhole = LinkQuality{Loss: 1}
 
 // LAN is a set of network namespaces and the user-space switch between them.
@@ -42,7 +42,7 @@ type queue struct {
 	healed <-chan struct{}
 }
 
-// delayed is a packet that is delivered when it is due, or earlier if healed is closed.
+// delayed is a queued packet. It is delivered at its due time, or as soon as LAN.Heal is called.
 type delayed struct {
 	packet []byte
 	due    time.Time
@@ -82,7 +82,7 @@ func New(n int, seed uint64) (*LAN, error) {
 // IP is a host's address.
 func IP(host int) string { return fmt.Sprintf("10.77.0.%d", host+1) }
 
-// SetQuality replaces the path from one host to another.
+// SetQuality sets the packet loss and delay from one host to another.
 func (l *LAN) SetQuality(from, to int, p LinkQuality) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -126,9 +126,9 @@ func dial(t *testing.T, l *LAN, from int, addr string) (c net.Conn) {
 // soon is the timeout for data that must not arrive, and long the timeout for data that must.
 const soon, long = 100 * time.Millisecond, time.Minute
 
-// TestLAN_CutPathDropsPackets: packets on a cut path are lost, other paths still work, and TCP sends the data again
+// TestLAN_PartitionDropsPackets: packets on a cut path are lost, other paths still work, and TCP sends the data again
 // later.
-func TestLAN_CutPathDropsPackets(t *testing.T) {
+func TestLAN_PartitionDropsPackets(t *testing.T) {
 	t.Parallel()
 	l := newLAN(t, 3)
 	first := echo(t, l, 1)

@@ -13,9 +13,9 @@ import (
 // private is an environment variable that Private sets for the process in the new network.
 const private = "TROUPE_PRIVATE_NETWORK"
 
-// Private runs this program again, with the same arguments, in a network namespace of its own, waits until
-// that process has ended, and returns its exit status. In that process Private returns at once, with inside set.
-// It returns an error if this machine does not allow such a namespace.
+// Private re-executes this program, with the same arguments, in a new network namespace. It waits for that child
+// process and returns its exit status. In the child, Private returns at once, and its first result is true. It returns
+// an error if this machine does not allow such a namespace.
 func Private() (inside bool, status int, err error) {
 	if os.Getenv(private) != "" {
 		return true, 0, nil

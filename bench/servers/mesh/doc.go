@@ -1,13 +1,12 @@
-// Package mesh lays out an ensemble of package servers: each server may have lines of zoo.cfg and a number of its own.
-// If Spec.Partitionable is set, the path from any server to any other can be cut, in one direction or both.
+// Package mesh builds on package servers to run an ensemble in which each server may have its own zoo.cfg lines and
+// server id. If Spec.Partitionable is set, any server can be partitioned from any other, in one direction or both.
 //
-// Cuts do not need root's rights. In the zoo.cfg of each server, the addresses of the others are those of
-// proxies in this process, one for each ordered pair of servers. A gate holds back what goes in one direction
-// while it is closed, the ends of connections included, and lets it pass later, as TCP sends lost packets
-// again.
+// Partitions do not need root privileges. In the zoo.cfg of each server, the addresses of the others are those of
+// proxies in this process, one for each ordered pair of servers. Each direction has a gate. A closed gate holds back
+// all traffic, including the closing of connections, and delivers it when it opens, as TCP retransmits lost packets.
 //
 //	server.1 -> link 1>2 -> gate 1>2 -> server.2
 //	         <-          <- gate 2>1 <-
 //
-// With a LAN (package lan) each server is a host of its own instead, and packets on a cut path are lost.
+// With a LAN (package lan) each server is a host of its own instead, and a partition drops packets.
 package mesh

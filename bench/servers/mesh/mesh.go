@@ -19,7 +19,7 @@ type Spec struct {
 	// nil, on that network, where server.1 is host 1, and so on. Kill closes the LAN.
 	Partitionable bool
 	LAN           *lan.LAN
-	// ProxySourceAddr is the source address of the proxies' connections, as those of a service mesh have; 127.0.0.1 if
+	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
 	// empty.
 	ProxySourceAddr string
 	// SecondHost, if not empty, is the host of every server's second address, which has no proxy. It requires
@@ -98,7 +98,7 @@ func (e *Ensemble) route(from, to int) servers.Member {
 	return m
 }
 
-// Addrs is the client addresses of all servers, beginning with that of the server first.
+// Addrs returns the client addresses of all servers, rotated so that the server with the given index comes first.
 func (e *Ensemble) Addrs(first int) []string {
 	var all []string
 	for i := range e.Servers {

@@ -39,9 +39,9 @@ func echo(t *testing.T) (address string) {
 	return l.Addr().String()
 }
 
-// TestLink_ClosedGateDelaysTrafficWithoutLoss: a closed gate holds back data, new connections and the ends of
+// TestLink_PartitionDelaysTrafficWithoutLoss: a closed gate holds back data, new connections and the ends of
 // connections, in either direction, and loses nothing.
-func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
+func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	t.Parallel()
 	forward, back := newGate(), newGate()
 	l, err := newLink(echo(t), "", forward, back)
@@ -96,7 +96,8 @@ func TestLink_ClosedGateDelaysTrafficWithoutLoss(t *testing.T) {
 	}
 }
 
-// TestNew_ConfiguresProxyAddressesPerServer: each server has its own lines and the addresses of the links to the others.
+// TestNew_ConfiguresProxyAddressesPerServer: each server's zoo.cfg has its own extra lines, and lists the other servers
+// by the addresses of their proxies.
 func TestNew_ConfiguresProxyAddressesPerServer(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -5,7 +5,7 @@ import "sync"
 // gate holds back the data from one server to another while it is closed.
 type gate struct {
 	mu   sync.Mutex
-	open chan struct{} // a closed channel while the gate is open
+	open chan struct{} // this channel is closed while traffic may pass, so that receives do not block
 }
 
 func newGate() *gate {

@@ -15,8 +15,8 @@ import (
 // Proxy passes requests on to a Server, and makes some of them fail.
 type Proxy struct {
 	URL string
-	// FailPercent is the share of requests that fail: before the server sees them, after it has carried them out, or in the
-	// middle of the answer.
+	// FailPercent is the percentage of requests that fail. A request fails before the server sees it, after the server
+	// has executed it, or in the middle of the response.
 	FailPercent atomic.Int32
 	// IgnoreConditions strips the preconditions from requests, to simulate a store without conditional writes.
 	IgnoreConditions atomic.Bool

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// shared is what the tests of a package have in common.
+// shared holds the temporary directory and the build results that all tests of a package share.
 var shared struct {
 	sync.Mutex
 	dir   string // temporary directory, removed after the last test
@@ -48,8 +48,8 @@ func once(t testing.TB, name string, build func(ctx context.Context, dir string)
 	return made
 }
 
-// first runs build in dir, unless another package's tests already have. A file beside dir records the result, and
-// serves as the lock.
+// first calls the build function in dir, unless the tests of another package have already done so, and returns the
+// result. A file next to dir stores that result, and serves as the lock.
 func first(dir string, build func(ctx context.Context, dir string) (string, error)) (made string, err error) {
 	list, err := os.OpenFile(dir+".path", os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// Run runs a package's tests from TestMain, calls the cleanup functions ends, and returns the exit status.
+// Run runs a package's tests from TestMain, then calls the given cleanup functions, and returns the exit status.
 func Run(m *testing.M, ends ...func(status int) error) (status int) {
 	dir, err := os.MkdirTemp("", "troupe-test-")
 	if err != nil {

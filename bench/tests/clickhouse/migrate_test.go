@@ -51,7 +51,7 @@ func add(t *testing.T, c *client.Conn, path string, mode wire.CreateMode, acl ..
 	return body.(*wire.PathReply).Path
 }
 
-func TestMigrate_KeepsTheTreeAndItsCounters(t *testing.T) {
+func TestMigrate_PreservesZnodesAndSequenceCounters(t *testing.T) {
 	t.Parallel()
 	from, to := modelKeeper(t), startStandalone(t, "DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=").Addr
 	const auth = "--auth=digest:super:test"

@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// node is a znode of the model. may holds the client's permissions on it.
+// node is a znode of the model. Its field may holds the client's permissions on the znode.
 type node struct {
 	data      string
 	version   int32
@@ -18,8 +18,8 @@ type node struct {
 	may       wire.Perm
 }
 
-// model is a plain reference implementation of Keeper's requests. Its znodes are below the znode top, which has a
-// quota.
+// model is a plain reference implementation of ClickHouse Keeper's requests. All of its znodes are below one root,
+// which has a quota.
 type model struct {
 	nodes  map[string]node
 	used   int      // znode count before the current request, against which a multi's quota is checked
@@ -172,7 +172,7 @@ func (m *model) set(q *wire.SetData) wire.ErrorCode {
 	return wire.OK
 }
 
-// remove removes a znode and its descendants, if the znode exists and decide agrees.
+// remove deletes a znode and its descendants, if the znode exists and the callback allows it.
 func (m *model) remove(p, operation string, decide func(family []string) (bool, wire.ErrorCode)) wire.ErrorCode {
 	if m.need(path.Dir(p), wire.PermDelete) == wire.NoAuth {
 		return wire.NoAuth

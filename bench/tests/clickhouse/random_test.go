@@ -35,7 +35,8 @@ func (c chooser) path() string {
 
 func (c chooser) version() int32 { return int32(c.IntN(3) - 1) }
 
-// write returns an operation that may be in a multi. If alone is not set, the tree may have changed when it is applied.
+// write returns a random write request. If standalone is false, the request is part of a multi, and the tree may have
+// changed by the time it is applied.
 func (c chooser) write(standalone bool) wire.Request {
 	p, data := c.path(), []byte(strings.Repeat("x", c.IntN(4)))
 	switch c.IntN(12) {

@@ -24,7 +24,7 @@ import (
 	"troupe/wire/probe"
 )
 
-// keeper is a server with a Keeper configuration.
+// keeper is a Troupe server that was started from a ClickHouse Keeper configuration file.
 type keeper struct {
 	addr string
 	http int
@@ -32,7 +32,8 @@ type keeper struct {
 	*program
 }
 
-// startKeeper starts server id. raft has the Raft ports of the servers in its file, from server 1 on; settings go into keeper_server.
+// startKeeper starts the server with the given id from a Keeper configuration file. raft has the Raft ports of all
+// servers in that file, from server 1 on. settings is XML for the keeper_server section.
 func startKeeper(t *testing.T, id int, raft []int, settings string) keeper {
 	t.Helper()
 	return startEditedKeeper(t, id, raft, settings, strings.NewReplacer())
@@ -122,7 +123,7 @@ func TestRunbook_SingleServerAnswersKeepersProbes(t *testing.T) {
 			}
 		}
 	}
-	if listener, err := net.Listen("tcp", "[::1]:0"); err == nil { // otherwise the machine has no IPv6, and the server has started all the same
+	if listener, err := net.Listen("tcp", "[::1]:0"); err == nil { // skip this check without IPv6; the server must have started anyway
 		require.NoError(t, listener.Close())
 		if answer, err := probe.FourLetterWord(wait.Context(t), strings.Replace(k.addr, "127.0.0.1", "[::1]", 1), "ruok"); answer != "imok" {
 			t.Errorf("ruok at ::1 = %q, %v; want imok", answer, err)
@@ -130,7 +131,7 @@ func TestRunbook_SingleServerAnswersKeepersProbes(t *testing.T) {
 	}
 }
 
-func TestRunbook_LargeReplyIsReportedOnlyForZooKeeperClients(t *testing.T) {
+func TestRunbook_OversizedReplyWarningIsNotLoggedForClickHouse(t *testing.T) {
 	t.Parallel()
 	for _, clickHouse := range []bool{true, false} {
 		k := startKeeper(t, 1, []int{9234}, "<coordination_settings><max_request_size>1000</max_request_size></coordination_settings>")
@@ -150,7 +151,7 @@ func TestRunbook_LargeReplyIsReportedOnlyForZooKeeperClients(t *testing.T) {
 	}
 }
 
-func TestRunbook_GrowsAndShrinksByKeepersReconfig(t *testing.T) {
+func TestRunbook_KeeperClientReconfigAddsAndRemovesServers(t *testing.T) {
 	t.Parallel()
 	raft, err := servers.FreePorts(3)
 	require.NoError(t, err)
@@ -183,7 +184,7 @@ func TestRunbook_GrowsAndShrinksByKeepersReconfig(t *testing.T) {
 	reconfig("", "3", lines[:2])
 }
 
-func TestClickHouse_ConnectsToLocalhostAndNamesErrors(t *testing.T) {
+func TestClickHouse_ConnectsByLocalhostAndReportsOutOfMemory(t *testing.T) {
 	needEngine(t)
 	k := startKeeper(t, 1, []int{9234}, "")
 	awaitFeatures(t, k.addr)

@@ -63,7 +63,7 @@ insert into d.m values (2)
 rollback
 select * from d.m ~> 1`
 
-// stored checks that a server's tree has the znodes that the statements in everything leave.
+// stored checks that a server's tree has the znodes that the SQL in the constant everything leaves behind.
 func stored(t *testing.T, addr string) {
 	t.Helper()
 	c := connect(t, addr, nil)
@@ -80,7 +80,8 @@ func stored(t *testing.T, addr string) {
 	}
 }
 
-// TestClickHouse_KeeperExtensionsReduceRequestCount: Keeper's additions save seven of eight requests. Pings, whose number depends on time, do not count.
+// TestClickHouse_KeeperExtensionsReduceRequestCount: with Keeper's protocol extensions, ClickHouse needs an eighth of
+// the requests. Pings, whose number depends on time, do not count.
 func TestClickHouse_KeeperExtensionsReduceRequestCount(t *testing.T) {
 	needEngine(t)
 	r := newRecorder(t, startStandalone(t).Addr)
@@ -162,7 +163,7 @@ func TestClickHouse_LosesNoRowWhenLeaderIsKilled(t *testing.T) {
 	}
 }
 
-// neighbours starts kazoo and Apache's client for Java, and waits until both work.
+// neighbours starts kazoo and Apache's Java client as ordinary ZooKeeper clients, and waits until both work.
 func neighbours(t *testing.T, addrs string) []*program {
 	t.Helper()
 	servertest.RequireDependency(t, servers.CheckInstalled(servers.Apache))

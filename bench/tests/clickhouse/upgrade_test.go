@@ -16,9 +16,10 @@ import (
 	"troupe/wire/client"
 )
 
-// TestUpgrade_FeaturesAppearAfterLastServer: a rolling upgrade from an earlier release runs while a client writes. The
-// features appear only after the last server, a watch reports that, and Keeper requests then work on the older data.
-func TestUpgrade_FeaturesAppearAfterLastServer(t *testing.T) {
+// TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded: a rolling upgrade from an earlier release runs while a
+// client writes. The features appear only after the last server, a watch reports that, and Keeper requests then work on
+// the older data.
+func TestUpgrade_KeeperFeaturesAppearOnceAllServersAreUpgraded(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	for _, commit := range []string{"838eb4d", "2588b20"} {

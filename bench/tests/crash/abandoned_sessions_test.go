@@ -18,7 +18,7 @@ import (
 // timeout must expire in the end, and its ephemeral must go with it.
 const (
 	shortTimeout = 500 * time.Millisecond
-	abandonedFor = 2 // kills until a session with a long timeout is resumed
+	abandonedFor = 2 // number of kills after which a session with a long timeout is resumed
 )
 
 // abandoned is a session without a connection, and its ephemeral.
@@ -99,7 +99,8 @@ func (a *abandoned) close(ctx context.Context, addr string) error {
 	return errors.Join(err, conn.Close(ctx))
 }
 
-// TestAbandonedSession_CheckDetectsWrongEphemerals finds errors in the ephemerals of abandoned sessions.
+// TestAbandonedSession_CheckDetectsWrongEphemerals tests the harness: its check must report an abandoned session's
+// ephemeral that is in a wrong state.
 func TestAbandonedSession_CheckDetectsWrongEphemerals(t *testing.T) {
 	there := clients.Node{Data: "/abandoned/a", Stat: wire.Stat{Czxid: 7, EphemeralOwner: 3}}
 	for name, c := range map[string]struct {

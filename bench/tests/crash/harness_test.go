@@ -72,7 +72,7 @@ func newHarness(t *testing.T, spec servers.ServerSpec) *harness {
 	return s
 }
 
-// with calls do with a new connection.
+// with opens a new connection to the server, and passes it to the callback.
 func (s *harness) with(do func(context.Context, *client.Conn) error) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), stepTimeout)
@@ -156,7 +156,7 @@ func (s *harness) remove(ctx context.Context, conn *client.Conn, parent string) 
 	return err
 }
 
-// loadAndKill loads the server with all workers, and kills it when wait returns.
+// loadAndKill loads the server with all workers, and kills the server when the callback returns.
 func (s *harness) loadAndKill(wait func()) {
 	var all sync.WaitGroup
 	for _, w := range s.workers {

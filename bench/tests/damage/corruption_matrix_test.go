@@ -46,8 +46,8 @@ var files = []file{
 	{name: "side file", pattern: "voters", faults: "bit flip, zeroed block, zeroed tail, truncation, empty, deletion"},
 }
 
-// fault changes the content of a file, whose first used bytes are data and the rest preallocated zeros. Returning nil
-// deletes the file.
+// fault is one way to corrupt a file. It gets the file's content and the length of the data in it; the rest is
+// preallocated zeros. It returns the new content, or nil to delete the file.
 type fault struct {
 	name   string
 	change func(r *rand.Rand, b []byte, used int, older []byte) []byte
@@ -132,7 +132,8 @@ func (c *cluster) newest(s *servers.Server, f file) (path string, content []byte
 	return slices.Max(paths), content
 }
 
-// damage applies a fault to a stopped server. versions are earlier contents, oldest first.
+// damage applies a fault to one file of a stopped server. The optional arguments are earlier contents of that file,
+// oldest first.
 func (c *cluster) damage(s *servers.Server, f file, fault fault, versions ...[]byte) {
 	c.Helper()
 	path, b := c.newest(s, f)
@@ -200,7 +201,8 @@ func (c *cluster) recoverStandalone(s *servers.Server, p prediction) {
 	}
 }
 
-// recoverEnsemble starts the servers. order has the former leader first.
+// recoverEnsemble restarts an ensemble after a fault, and checks how it recovers. The list of servers has the former
+// leader first.
 func (c *cluster) recoverEnsemble(victim string, order []*servers.Server, predicted map[*servers.Server]prediction) {
 	var waiting []*servers.Server
 	for _, s := range order {

@@ -94,7 +94,8 @@ func (f *fixture) reset(t *testing.T) *cluster {
 		require.NoError(c.T, os.RemoveAll(filepath.Dir(dataOf(s))))
 		require.NoError(c.T, os.CopyFS(filepath.Dir(dataOf(s)), os.DirFS(filepath.Join(s.Dir, "saved"))))
 
-		// The watermark gets its inode back, or the server would take the files for a copy.
+		// Restore the original inode of the watermark file. Otherwise the server would treat its data directory as a
+		// copy.
 		original := filepath.Join(s.Dir, "watermark")
 		content, err := os.ReadFile(watermarkOf(s))
 		require.NoError(c.T, err)

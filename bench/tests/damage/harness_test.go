@@ -107,7 +107,7 @@ func (c *cluster) serves(s *servers.Server) bool {
 	return err == nil && mode != ""
 }
 
-// with calls do with a new session, and retries on failure, since leaders change on a stalled machine.
+// with runs the callback in a new session, and retries on failure, since leaders change on a stalled machine.
 func (c *cluster) with(s *servers.Server, do func(*client.Conn) error) {
 	c.Helper()
 	var err error
@@ -140,7 +140,8 @@ func (c *cluster) write(s *servers.Server, n int) {
 	})
 }
 
-// pad grows the log without growing the tree. It writes no zeros, in which a zeroed block would be no damage.
+// pad grows the log without growing the tree. Its data contain no zeros, so that zeroing a block always corrupts the
+// log.
 func (c *cluster) pad(s *servers.Server, mebibytes int) {
 	c.Helper()
 	c.with(s, func(conn *client.Conn) (err error) {

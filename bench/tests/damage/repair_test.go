@@ -58,7 +58,7 @@ func TestRepair_StopsAfterThreeAttemptsAndKeepsOneQuarantine(t *testing.T) {
 	c.wantAllWrites(s)
 }
 
-func TestRepair_DisabledLeavesTheFiles(t *testing.T) {
+func TestRepair_FilesAreUntouchedIfAutoRepairIsDisabled(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, "autoRepair.enabled=false")
 	s := c.servers[0]
@@ -74,7 +74,7 @@ func TestRepair_DisabledLeavesTheFiles(t *testing.T) {
 	c.wantAllWrites(s)
 }
 
-func TestRepair_WaitsWhilePeersAreAnotherCluster(t *testing.T) {
+func TestRepair_WaitsWhilePeersHaveAnotherClusterID(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3, "tickTime=200", "initLimit=10")
@@ -94,7 +94,7 @@ func TestRepair_WaitsWhilePeersAreAnotherCluster(t *testing.T) {
 	}
 }
 
-func TestScrub_LeaderKeepsServingUntilAQuorumCanDoWithoutIt(t *testing.T) {
+func TestScrub_CorruptLeaderServesUntilOthersCanFormAQuorum(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, "scrub.interval=50")
 	c.write(c.servers[0], 20)
@@ -119,7 +119,7 @@ func TestScrub_LeaderKeepsServingUntilAQuorumCanDoWithoutIt(t *testing.T) {
 	c.wantAllWrites(c.servers...)
 }
 
-func TestCheck_AgreesOnUnmountedDirectoriesAndPorts(t *testing.T) {
+func TestCheck_PredictsStartFailureForMissingDataDirOrPortInUse(t *testing.T) {
 	t.Parallel()
 	logs := t.TempDir()
 	c := newCluster(t, 1, "dataLogDir="+logs)

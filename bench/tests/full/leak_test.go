@@ -13,8 +13,9 @@ import (
 	"troupe/wire/client"
 )
 
-// TestLeak_OnlyTheLeakingConnectionIsRefused lets one connection add watches or ephemerals until the server refuses it.
-func TestLeak_OnlyTheLeakingConnectionIsRefused(t *testing.T) {
+// TestLeak_OnlyConnectionLeakingWatchesOrEphemeralsIsRefused lets one connection add watches or ephemerals until the
+// server refuses it.
+func TestLeak_OnlyConnectionLeakingWatchesOrEphemeralsIsRefused(t *testing.T) {
 	const limit = 128 // memory limit, in MiB
 	padding := strings.Repeat("x", 400)
 	for resource, leak := range map[string]func(path string) wire.Request{

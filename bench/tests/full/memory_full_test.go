@@ -170,7 +170,7 @@ func stock(t *testing.T, e *servers.Ensemble) {
 	}
 }
 
-// said waits until some server has logged each text.
+// said waits until each of the texts appears in the log of at least one server.
 func said(t *testing.T, e *servers.Ensemble, texts ...string) {
 	t.Helper()
 	for _, text := range texts {

@@ -65,7 +65,8 @@ type outcome struct {
 	refused error // the error of a failed dial
 }
 
-// run attacks an address for the attack's duration. It then waits a little longer for the expected closes and replies.
+// run attacks the server at addr for the given duration. It then waits a little longer for the expected disconnects and
+// replies.
 func (a *attacker) run(ctx context.Context, addr string, lasts, waitTimeout time.Duration) *outcome {
 	o := &outcome{told: make(map[wire.ErrorCode]int)}
 	begun := time.Now()

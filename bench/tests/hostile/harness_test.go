@@ -35,7 +35,8 @@ const (
 // long reports whether attacks run at full size and latencies are measured.
 var long = os.Getenv("TROUPE_HOSTILE") == "long"
 
-// measureApache makes TestLatency_OfABystanderStaysBoundedUnderAttack measure Apache ZooKeeper instead, for comparison.
+// measureApache makes TestLatency_OfNormalClientStaysBoundedUnderAttack measure Apache ZooKeeper instead, for
+// comparison.
 var measureApache = os.Getenv("TROUPE_HOSTILE_TARGET") == "apache"
 
 func TestMain(m *testing.M) {
@@ -62,7 +63,7 @@ func program(t *testing.T) string {
 	return servertest.TroupeBinary(t)
 }
 
-// config removes the limit on connections per address.
+// config holds the zoo.cfg lines of the attacked servers. It removes the limit on connections per address.
 var config = []string{"maxClientCnxns=0", "tickTime=1000"}
 
 // shortHandshakeTimeout makes a server quickly close connections that send no connect request. Do not use it for

@@ -143,7 +143,7 @@ func usage(t *testing.T, s *servers.Server) (u servers.Usage) {
 	return u
 }
 
-// more describes the resources whose usage has grown since an earlier sample.
+// more returns an error that names the resources whose usage has grown since an earlier sample.
 func more(t *testing.T, s *servers.Server, before servers.Usage) error {
 	t.Helper()
 	now, err := s.Usage(wait.Context(t))

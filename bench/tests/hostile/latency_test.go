@@ -11,10 +11,10 @@ import (
 
 const turns = 3 // number of pairs of measurements
 
-// TestLatency_OfABystanderStaysBoundedUnderAttack measures a well-behaved client's p99 latency for every attacker: alternately while a discarding server is
-// attacked (the baseline) and while the client's own server is. It prints the medians, and requires a slowdown below 2,
-// or below the attacker's own limit.
-func TestLatency_OfABystanderStaysBoundedUnderAttack(t *testing.T) {
+// TestLatency_OfNormalClientStaysBoundedUnderAttack measures a well-behaved client's p99 latency for every attacker:
+// alternately while a discarding server is attacked (the baseline) and while the client's own server is. It prints the
+// medians, and requires a slowdown below 2, or below the attacker's own limit.
+func TestLatency_OfNormalClientStaysBoundedUnderAttack(t *testing.T) {
 	if !long {
 		t.Skip("takes minutes; TROUPE_HOSTILE=long")
 	}

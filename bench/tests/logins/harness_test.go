@@ -43,7 +43,7 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-// start starts a server with system properties, which both kinds take from the JVM's flags.
+// start starts Troupe or Apache ZooKeeper with Java system properties, which both read from JVM flags.
 func start(t *testing.T, kind servers.Kind, properties ...string) *servers.Server {
 	t.Helper()
 	return startWith(t, kind, []string{"admin.enableServer=false"}, properties...)
@@ -96,7 +96,7 @@ func said(t *testing.T, s *servers.Server, what string, times int, meanwhile fun
 // provider enables the sasl scheme and DIGEST-MD5 on an Apache server.
 var provider = []string{"-Dzookeeper.authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "-Dzookeeper.fips-mode=false"}
 
-// java runs Logins with some properties, and returns what it prints.
+// java runs the Java client in testdata/Logins.java with the given system properties, and returns its output.
 func java(t *testing.T, properties []string, server string, sections ...string) string {
 	t.Helper()
 	classes, err := servertest.CompileJava("testdata", servertest.ClassPath(t))

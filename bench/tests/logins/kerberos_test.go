@@ -189,7 +189,7 @@ func TestKerberos_RejectsWrongRealmAndClockSkew(t *testing.T) {
 func TestKerberos_IgnoresKeyVersionAliasAndAddresses(t *testing.T) {
 	t.Parallel()
 	k := startKDC(t, "EXAMPLE.COM", "zookeeper/localhost", "alice")
-	for _, p := range []string{"zookeeper/localhost", "zookeeper/alias"} { // this kind of salt makes the same key for all names
+	for _, p := range []string{"zookeeper/localhost", "zookeeper/alias"} { // with this salt type, both principals get the same key
 		k.run(t, "kadmin.local", "-q", "delprinc -force "+p)
 		k.run(t, "kadmin.local", "-q", "addprinc -pw secret -e aes256-cts-hmac-sha1-96:onlyrealm "+p)
 	}

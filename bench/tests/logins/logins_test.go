@@ -46,7 +46,7 @@ func TestDigest_JavaClientBehavesAsOnZooKeeper(t *testing.T) {
 	}
 }
 
-// works is the outcome of a client that is accepted.
+// works is the result that the function outcome returns for a client that the server accepts.
 const works = "works"
 
 // outcome returns a client's identity, or the error of its authentication or first request.

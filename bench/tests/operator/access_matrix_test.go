@@ -147,8 +147,8 @@ func (p *securitySetup) allowed(t *testing.T, endpoint string, may func(principa
 
 const pathHidden, stored = "/hidden", "what a client has stored"
 
-// createZnodes creates the znodes that all columns have: one whose ACL names alice, and one that only she may read if hide is
-// set.
+// createZnodes creates the test znodes of every security setup: one whose ACL names alice and, if hide is set, one that
+// only she may read.
 func (p *securitySetup) createZnodes(t *testing.T, alice wire.ID, hide bool) *client.Conn {
 	t.Helper()
 	c := p.dial(t, p.principals[3])

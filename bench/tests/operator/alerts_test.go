@@ -111,7 +111,7 @@ func prometheus(t *testing.T, program string, all []*server) string {
 	return address
 }
 
-// expected are the names of all alerts.
+// expected returns the names of all alerts that the test must trigger.
 func expected(t *testing.T) (names []string) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/alerts.yml")

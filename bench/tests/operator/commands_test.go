@@ -37,9 +37,9 @@ func load(t *testing.T, all []*server) {
 	}
 }
 
-// TestCommands_HaveZooKeepersFields: every admin command returns the same fields, with the same types, as on Apache
-// ZooKeeper 3.9.6.
-func TestCommands_HaveZooKeepersFields(t *testing.T) {
+// TestCommands_ReturnSameJSONFieldsAsZooKeeper: every admin command returns the same fields, with the same types, as on
+// Apache ZooKeeper 3.9.6.
+func TestCommands_ReturnSameJSONFieldsAsZooKeeper(t *testing.T) {
 	data, err := os.ReadFile("testdata/fields.tsv")
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,8 @@ func flatten(path string, v any, to map[string]string, number func(name string) 
 	}
 }
 
-// numbers finds the fields that have a decimal point in a response's text.
+// numbers returns a function that gives the numeric type of a JSON field, by whether its value in the response text has
+// a decimal point.
 func numbers(text string) func(name string) string {
 	return func(name string) string {
 		if regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `" : -?\d+\.`).MatchString(text) {

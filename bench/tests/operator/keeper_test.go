@@ -64,9 +64,9 @@ func TestKeeper_FourLetterWordsTakeSnapshotAndTransferLeadership(t *testing.T) {
 	}
 }
 
-// TestKeeper_ReadyHasKeepersFormat: the readiness endpoint responds in ClickHouse Keeper's format, which existing
-// probes parse.
-func TestKeeper_ReadyHasKeepersFormat(t *testing.T) {
+// TestKeeper_ReadinessEndpointUsesClickHouseKeeperFormat: the readiness endpoint responds in ClickHouse Keeper's
+// format, which existing probes parse.
+func TestKeeper_ReadinessEndpointUsesClickHouseKeeperFormat(t *testing.T) {
 	all := start(t, 2, nil)
 	wait.Until(t, "both servers are ready", func() bool {
 		roles := ""

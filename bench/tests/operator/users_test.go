@@ -69,7 +69,7 @@ func (u *user) hasToWait(login string) {
 
 // The console applies an edit only for a logged-in user whom the ACLs allow, at the expected version, and never for a
 // cross-origin page.
-func TestUsers_EditOnlyWhatACLsAllow(t *testing.T) {
+func TestUsers_ConsoleEditsAreCheckedAgainstACLs(t *testing.T) {
 	s := start(t, 1, nil)[0]
 	c := connect(t, s)
 	if err := c.AddAuth(t.Context(), "digest", []byte("alice:pw")); err != nil {

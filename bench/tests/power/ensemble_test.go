@@ -18,7 +18,7 @@ import (
 
 const listPath = "/zookeeper/config"
 
-// TestBootstrap_SurvivesPowerLoss: three servers without data begin an ensemble.
+// TestBootstrap_SurvivesPowerLoss: power is lost while three servers without data bootstrap an ensemble.
 func TestBootstrap_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 3)
 	s.mount()
@@ -135,7 +135,7 @@ func logsList(image disk.Image, folder string) bool {
 	return false
 }
 
-// list gives some servers a dynamicConfigFile on the disk, with these members.
+// list writes a dynamicConfigFile with the given members for each of the listed servers.
 func (s *site) list(members []int, which ...int) {
 	s.Helper()
 	for _, i := range which {

@@ -76,7 +76,7 @@ func newSite(t *testing.T, size int, config ...string) *site {
 	return s
 }
 
-// until waits until try succeeds.
+// until retries the callback until it succeeds or the wait times out.
 func (s *site) until(try func(context.Context) error) error {
 	for ctx := wait.WithTimeout(s.T, waitTimeout); ; {
 		err := try(ctx)
@@ -232,7 +232,7 @@ func (s *site) writeAs(o clients.Options) {
 	s.load = l
 }
 
-// more waits until some more writes are acknowledged to each client.
+// more waits until each client has n more acknowledged writes.
 func (s *site) more(n int64) {
 	s.Helper()
 	require.NoError(s.T, s.load.AwaitWritesPerWriter(wait.WithTimeout(s.T, waitTimeout), n))
@@ -282,7 +282,7 @@ func (s *site) have(accounts map[string]clients.RequestLog, which ...int) error 
 	return nil
 }
 
-// recovers is the default check of a cut: all servers start, and have every acknowledged write.
+// recovers is the default check after a simulated power loss: all servers start, and have every acknowledged write.
 func (s *site) recovers(c cut) error {
 	if err := s.start(s.all()...); err != nil {
 		return err

@@ -37,7 +37,7 @@ type cut struct {
 	at    time.Time // the last moment before the next step
 }
 
-// trial selects the cuts that a test tries.
+// trial selects the points at which a test simulates a power loss (cuts), and says how to check the recovery.
 type trial struct {
 	from   int      // earlier steps are setup, and get no cuts
 	few    int      // number of random cuts in the short form; thorough tests try three times as many
@@ -48,7 +48,7 @@ type trial struct {
 	judge func(cut) error
 }
 
-// budget returns the number of cuts to try.
+// budget returns the number of simulated power losses to try.
 func (s *site) budget(few int) int {
 	s.Helper()
 	switch value := os.Getenv(variable); {
@@ -73,9 +73,9 @@ func cutAfter(r *disk.Recording, steps int, loss disk.LossMode) cut {
 
 var numbers = regexp.MustCompile(`\d+`)
 
-// cuts returns the cuts that leave distinct files. Among cuts with the same files it takes the last, when the most
-// writes were acknowledged. Every kind of step gets one cut before any gets a second, so that log appends do not
-// dominate. The final cut follows the last step, and loses everything unsynced.
+// cuts selects the power losses (cuts) to simulate, each of which leaves different files. Among cuts with the same
+// files it takes the last, when the most writes were acknowledged. Every kind of step gets one cut before any gets a
+// second, so that log appends do not dominate. The final cut follows the last step, and loses everything unsynced.
 func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 	var all []cut
 	kinds, turn := map[string]int{}, map[cut]int{}
@@ -113,7 +113,7 @@ func (t *trial) cuts(r *disk.Recording, budget int) []cut {
 	return append(chosen, cutAfter(r, len(r.Steps), disk.LoseAll))
 }
 
-// try ends the recording, and judges its cuts.
+// try stops recording disk operations, simulates each power loss that the trial selects, and checks the recovery.
 func (s *site) try(t trial) {
 	s.Helper()
 	require.NoError(s.T, s.load.Stop())
@@ -138,7 +138,7 @@ func (s *site) try(t trial) {
 	}
 }
 
-// after restores the files that a cut has left, runs the check, and stops the servers.
+// after restores the files that a simulated power loss has left, runs the check, and stops the servers.
 func (s *site) after(image disk.Image, c cut, judge func(cut) error) error {
 	s.Helper()
 	require.NoError(s.T, image.Write(s.root()))
@@ -149,7 +149,7 @@ func (s *site) after(image disk.Image, c cut, judge func(cut) error) error {
 	return judge(c)
 }
 
-// lastSteps describes the last steps before a cut, for failure messages.
+// lastSteps describes the last disk operations before a simulated power loss, for failure messages.
 func lastSteps(r *disk.Recording, steps int) (text string) {
 	for n := max(0, steps-30); n < steps; n++ {
 		text += fmt.Sprintf("%6d %v\n", n+1, r.Steps[n])
@@ -157,10 +157,10 @@ func lastSteps(r *disk.Recording, steps int) (text string) {
 	return text
 }
 
-// steps returns the number of steps so far.
+// steps returns the number of disk operations recorded so far.
 func (s *site) steps() int { return len(s.disk.Steps()) }
 
-// happens waits until a step with an index of at least from matches a regular expression.
+// happens waits until a disk operation, at the given index or later, matches a regular expression.
 func (s *site) happens(from int, pattern string) {
 	s.Helper()
 	want := regexp.MustCompile(pattern)

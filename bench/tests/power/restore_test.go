@@ -86,9 +86,9 @@ func TestBackup_SurvivesPowerLoss(t *testing.T) {
 func TestRestore_SurvivesPowerLoss(t *testing.T)                   { testRestore(t, "data") }
 func TestRestore_SurvivesPowerLossWithSeparateLogDir(t *testing.T) { testRestore(t, "log") }
 
-// testRestore replaces a server's data by a backup, and starts it. After the cut the server has the backup, and a
-// second restore brings the earlier data back. If the cut comes before the command has ended, the server may have the
-// earlier data instead.
+// testRestore simulates power losses while a server's data are replaced by a backup and the server starts. Afterwards
+// the server must have the backup, and a second restore must bring the earlier data back. If the power fails before the
+// command has ended, the server may have the earlier data instead.
 func testRestore(t *testing.T, logDir string) {
 	s, backup := withBackups(t)
 	s.set(0, "dataLogDir="+s.path(0, logDir))

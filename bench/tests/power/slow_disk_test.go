@@ -18,9 +18,9 @@ import (
 // a checkpoint that is ahead of its log.
 var slowDiskConfig = []string{"snapCount=10", "syncLimit=60", "autoRepair.enabled=false"}
 
-// TestSlowDisk_FollowerServesAheadOfItsLog: a follower whose WAL completes no sync answers its clients' writes. After a
-// power loss, that follower and any one other server have them all.
-func TestSlowDisk_FollowerServesAheadOfItsLog(t *testing.T) {
+// TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled: a follower whose WAL completes no sync answers its clients'
+// writes. After a power loss, that follower and any one other server have them all.
+func TestSlowDisk_FollowerServesWhileItsWALSyncIsStalled(t *testing.T) {
 	s, leader := startForSlowDisk(t)
 	slow := (leader + 1) % 3
 	s.write(slow)
@@ -32,9 +32,9 @@ func TestSlowDisk_FollowerServesAheadOfItsLog(t *testing.T) {
 	s.try(trial{from: from, few: 1, after: []int{stalled}, judge: s.recoversWith(slow)})
 }
 
-// TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown: a leader whose WAL completes no sync answers its clients, and then
-// transfers leadership.
-func TestSlowDisk_LeaderServesAheadOfItsLogAndStepsDown(t *testing.T) {
+// TestSlowDisk_LeaderWithStalledWALServesAndStepsDown: a leader whose WAL completes no sync answers its clients, and
+// then transfers leadership.
+func TestSlowDisk_LeaderWithStalledWALServesAndStepsDown(t *testing.T) {
 	s, slow := startForSlowDisk(t)
 	conn, err := client.Dial(wait.WithTimeout(s.T, waitTimeout), client.Options{Servers: []string{s.addr(slow)}, SessionTimeout: waitTimeout})
 	require.NoError(s.T, err)

@@ -13,7 +13,8 @@ import (
 // checkpoint matches the step that makes a checkpoint durable.
 const checkpoint = `^sync .*/state[.0-9]*/MANIFEST`
 
-// TestFirstStart_SurvivesPowerLoss: a server makes its directories, with their parents, and serves its first clients.
+// TestFirstStart_SurvivesPowerLoss: power is lost while a new server creates its directories, with their parents, and
+// serves its first clients.
 func TestFirstStart_SurvivesPowerLoss(t *testing.T) {
 	s := newSite(t, 1)
 	s.set(0, "dataDir="+s.path(0, "var/lib/data"), "dataLogDir="+s.path(0, "fast/lib/log"))
@@ -65,8 +66,8 @@ func TestSegmentRollover_SurvivesPowerLoss(t *testing.T) {
 	s.try(trial{from: from, judge: s.recovers})
 }
 
-// TestPowerLoss_CheckerFindsMissingSync: a server with forceSync=no acknowledges writes that it has not synced. It has them after a
-// kill, and the judge misses them after a power loss.
+// TestPowerLoss_CheckerFindsMissingSync: a server with forceSync=no acknowledges writes that it has not synced. They
+// survive a kill, but the check must report them as lost after a power loss.
 func TestPowerLoss_CheckerFindsMissingSync(t *testing.T) {
 	s := newSite(t, 1)
 	require.NoError(s.T, s.start(0)) // start once, so that the files exist and only the writes can be lost

@@ -126,8 +126,8 @@ func TestTakeover_OfRunningEnsembleSurvivesPowerLoss(t *testing.T) {
 	}})
 }
 
-// handedOver starts the new servers after the command has succeeded. The operator may have stopped the old one
-// permanently.
+// handedOver checks a power loss after a successful takeover: it starts only the new servers, since the operator may
+// have stopped the old one permanently.
 func (o *old) handedOver() error {
 	if err := o.start(0, 1, 2); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (o *old) handedOver() error {
 	return o.result()
 }
 
-// interrupted starts all servers after a cut before the command has ended, and does what the manual says.
+// interrupted checks a power loss during the takeover: it starts all servers, and follows the manual's recovery steps.
 func (o *old) interrupted() error {
 	unlogged := o.mentions("zoo.cfg.dynamic.next") && !o.mentions("version-2/log.*")
 	apache := o.run()

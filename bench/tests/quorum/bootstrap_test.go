@@ -83,7 +83,7 @@ const (
 	beyond  = 6 * time.Second
 )
 
-// hurried configures servers to bootstrap without a missing one.
+// hurried shortens initLimit, so that the servers soon bootstrap without waiting for a missing one.
 func hurried(spec mesh.Spec) mesh.Spec {
 	spec.Config = append(spec.Config, tick, hasty)
 	return spec
@@ -150,9 +150,10 @@ func TestBootstrap_NewServersWaitForStandaloneData(t *testing.T) {
 // clusterIDMismatch matches the message about two ensembles that both have data.
 const clusterIDMismatch = `cluster id mismatch: server \d \(serving with a quorum, \d+ znodes, zxid .*, last write .*\) and server \d \(not serving, \d+ znodes`
 
-// TestBootstrap_LateServerKeepsItsData: two of three servers have lost their disks. The third is unreachable for initLimit, so they
-// bootstrap again, and a client writes. When the third comes back, both sides keep their data and give advice.
-func TestBootstrap_LateServerKeepsItsData(t *testing.T) {
+// TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt: two of three servers have lost their disks. The third
+// is unreachable for initLimit, so they bootstrap again, and a client writes. When the third comes back, both sides
+// keep their data and give advice.
+func TestBootstrap_ServerKeepsItsDataIfWipedPeersBootstrapWithoutIt(t *testing.T) {
 	t.Parallel()
 	trusting, limit := false, waiting
 	e := start(t, mesh.Spec{PerServerConfig: func(i int) []string {

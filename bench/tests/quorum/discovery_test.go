@@ -95,7 +95,7 @@ func (m *managed) holds(want map[string]bool, which ...int) {
 	}
 }
 
-// speaksAsSelfManaged fails if a server has given advice about static configuration.
+// speaksAsSelfManaged fails the test if a server's messages give advice that applies only to a static configuration.
 func (m *managed) speaksAsSelfManaged() {
 	m.Helper()
 	for i := range m.at {
@@ -177,9 +177,9 @@ func TestConvert_StaticToSelfManagedByRollingRestart(t *testing.T) {
 	l.account(m.agree())
 }
 
-// TestUpgrade_SelfManagedFromRelease upgrades under load with the cluster version held, rolls back, and upgrades permanently. Then it
-// restores a backup that the release has taken.
-func TestUpgrade_SelfManagedFromRelease(t *testing.T) {
+// TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack upgrades under load with the cluster version held, rolls back,
+// and upgrades permanently. Then it restores a backup that the release has taken.
+func TestUpgrade_SelfManagedEnsembleUpgradesAndRollsBack(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	m, released := manage(t, 3), servertest.ReleasedBinary(t, "a337e7b8")

@@ -60,9 +60,9 @@ func TestWipe_WipedServerFormsNoQuorumWithStaleOne(t *testing.T) {
 	}
 }
 
-// TestWipe_TwoOfFiveDoNotVote: two wiped servers and a stale one form no quorum. Nor do two wiped ones and two with data, since
-// the wiped ones may have been needed for an acknowledged write.
-func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
+// TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum: two wiped servers and a stale one form no quorum. Nor do two
+// wiped ones and two with data, since the wiped ones may have been needed for an acknowledged write.
+func TestWipe_TwoWipedOfFiveServersDoNotCountTowardQuorum(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})
@@ -83,8 +83,8 @@ func TestWipe_TwoOfFiveDoNotVote(t *testing.T) {
 	}
 }
 
-// TestWipe_TwoOfFiveRejoinWhileOthersServe: both wiped servers rejoin.
-func TestWipe_TwoOfFiveRejoinWhileOthersServe(t *testing.T) {
+// TestWipe_TwoWipedOfFiveServersRejoinWhileOthersServe: both wiped servers rejoin.
+func TestWipe_TwoWipedOfFiveServersRejoinWhileOthersServe(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Servers: 5}})

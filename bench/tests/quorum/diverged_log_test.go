@@ -18,7 +18,7 @@ import (
 // data is a server's dataDir.
 func (e *ensemble) data(server int) string { return filepath.Join(e.Dir(server), "data") }
 
-// puts creates znodes below a path through a server.
+// puts creates n znodes below a path, through the given server.
 func (e *ensemble) puts(server int, path string, n int) {
 	e.Helper()
 	e.put(server, path)

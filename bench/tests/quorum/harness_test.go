@@ -243,8 +243,8 @@ func (e *ensemble) elections(i int) int {
 	return strings.Count(e.log(i), "the ensemble has a leader; serving clients")
 }
 
-// rejoins waits until a server that was down serves again. elections is its count from before. It usually follows, but
-// may have won another election.
+// rejoins waits until a restarted server serves again. The second argument is the server's election count from before
+// it went down. The server usually follows, but may have won another election.
 func (e *ensemble) rejoins(i, elections int) {
 	e.Helper()
 	e.until(fmt.Sprintf("server.%d is back", i+1), waitTimeout, func() bool {
@@ -407,7 +407,7 @@ func (e *ensemble) begin(which ...int) {
 	require.NoError(e.T, e.StartWithoutWaitingForQuorum(e.within(waitTimeout), which...))
 }
 
-// exchange replaces a server's data by that in another server's directory.
+// exchange replaces a server's data with the data in another server's directory.
 func (e *ensemble) exchange(server int, dir string) {
 	e.Helper()
 	own := filepath.Join(e.Dir(server), "data")

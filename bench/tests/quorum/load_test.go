@@ -33,7 +33,7 @@ func (e *ensemble) load(writers, bytes int) *load {
 	return &load{l, e}
 }
 
-// more waits until some more writes were acknowledged.
+// more waits until n more writes have been acknowledged.
 func (l *load) more(n int64) {
 	l.e.Helper()
 	l.moreWithin(n, waitTimeout)
@@ -44,7 +44,7 @@ func (l *load) moreWithin(n int64, d time.Duration) {
 	require.NoError(l.e.T, l.AwaitWrites(l.e.within(d), n))
 }
 
-// end ends the load.
+// end stops the writers.
 func (l *load) end() {
 	l.e.Helper()
 	if err := l.Stop(); err != nil {

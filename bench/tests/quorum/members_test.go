@@ -42,9 +42,9 @@ func TestServerIDs_AnyValuesWork(t *testing.T) {
 	}
 }
 
-// TestSidecar_PeersLinkThroughProxy: all peer connections come from an unlisted address, as in a service mesh or behind NAT. The servers
-// link, also after a kill.
-func TestSidecar_PeersLinkThroughProxy(t *testing.T) {
+// TestSidecar_PeersConnectThroughProxy: all peer connections come from an unlisted address, as in a service mesh or
+// behind NAT. The servers link, also after a kill.
+func TestSidecar_PeersConnectThroughProxy(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	e := start(t, mesh.Spec{EnsembleSpec: servers.EnsembleSpec{Observers: 1}, Partitionable: true, ProxySourceAddr: "127.0.0.6"})

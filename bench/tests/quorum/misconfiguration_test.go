@@ -89,8 +89,9 @@ func (e *ensemble) exchangeID(server, id int) {
 	require.NoError(e.T, os.WriteFile(filepath.Join(e.Dir(server), "data", "myid"), fmt.Appendln(nil, id+1), 0o644))
 }
 
-// TestMembership_OneExtraVoterWarns: a server whose list has one voter more than the others' warns and works.
-func TestMembership_OneExtraVoterWarns(t *testing.T) {
+// TestMembership_ServerListingOneExtraVoterWarnsAndServes: a server whose zoo.cfg lists one more voter than the others'
+// logs a warning, and still serves.
+func TestMembership_ServerListingOneExtraVoterWarnsAndServes(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	more := []string{"server.4=" + unused(t)}
@@ -108,9 +109,9 @@ func TestMembership_OneExtraVoterWarns(t *testing.T) {
 	}
 }
 
-// TestMembership_TwoExtraVotersAreRejected: a server whose membership has two more voters is rejected, with both memberships in the log. It
-// keeps running, and the others serve.
-func TestMembership_TwoExtraVotersAreRejected(t *testing.T) {
+// TestMembership_ServerListingTwoExtraVotersIsRejected: a server whose membership has two more voters is rejected, with
+// both memberships in the log. It keeps running, and the others serve.
+func TestMembership_ServerListingTwoExtraVotersIsRejected(t *testing.T) {
 	t.Parallel()
 	more := []string{"server.4=" + unused(t), "server.5=" + unused(t)}
 	e := plan(t, hurried(mesh.Spec{PerServerConfig: func(server int) []string {
@@ -130,7 +131,7 @@ func TestMembership_TwoExtraVotersAreRejected(t *testing.T) {
 	}
 }
 
-// keepsOut checks that the third server is rejected, and that it joins after mend.
+// keepsOut checks that the third server is rejected, and that it joins once the callback has fixed its configuration.
 func (e *ensemble) keepsOut(third int, who string, mend func()) {
 	e.Helper()
 	e.begin(third)

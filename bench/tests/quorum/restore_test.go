@@ -62,7 +62,7 @@ func withBackup(t *testing.T) (m *managed, backup string) {
 	return m, backup
 }
 
-func TestRestore_SelfManagedInPlaceAndUndo(t *testing.T) {
+func TestRestore_SelfManagedEnsembleRestoresInPlaceAndCanUndo(t *testing.T) {
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0, 1, 2)
@@ -79,7 +79,7 @@ func TestRestore_SelfManagedInPlaceAndUndo(t *testing.T) {
 	m.speaksAsSelfManaged()
 }
 
-func TestRestore_OneServerIsRefusedUntilUndone(t *testing.T) {
+func TestRestore_PeersRejectSoleRestoredServerUntilRestoreIsUndone(t *testing.T) {
 	t.Parallel()
 	m, backup := withBackup(t)
 	m.stop(0)
@@ -110,7 +110,7 @@ func TestRestore_SelfManagedOnEmptyDisks(t *testing.T) {
 	}
 }
 
-func TestRestore_DrillNeverContactsProduction(t *testing.T) {
+func TestRestore_TestCopyNeverContactsProductionEnsemble(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	production, _ := withBackup(t)
@@ -141,7 +141,7 @@ func TestRestore_DrillNeverContactsProduction(t *testing.T) {
 	}
 }
 
-func TestRestore_DifferentBackupsAreNotReplaced(t *testing.T) {
+func TestRestore_ServersRestoredFromDifferentBackupsKeepTheirData(t *testing.T) {
 	thoroughOnly(t)
 	t.Parallel()
 	m, monday := withBackup(t)

@@ -40,9 +40,9 @@ func TestSelfManaged_NewServersWaitForTheOriginalServer(t *testing.T) {
 	}
 }
 
-// TestSelfManaged_KilledWhileLeavingRejoins: two of three servers, including the leader, are killed while they leave. The quorum
-// may be lost, but the membership never forks. After a restart all three are members.
-func TestSelfManaged_KilledWhileLeavingRejoins(t *testing.T) {
+// TestSelfManaged_ServersKilledWhileLeavingRejoin: two of three servers, including the leader, are killed while they
+// leave. The quorum may be lost, but the membership never forks. After a restart all three are members.
+func TestSelfManaged_ServersKilledWhileLeavingRejoin(t *testing.T) {
 	t.Parallel()
 	g := planSelfManaged(t, 3, 3)
 	g.up()

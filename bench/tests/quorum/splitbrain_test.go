@@ -39,7 +39,7 @@ var rollBacks = map[string]func(g *selfManaged, snapshot string){
 	"old snapshot": func(g *selfManaged, snapshot string) { g.exchange(0, snapshot) },
 }
 
-// runStandalone runs a server without its ensemble's configuration, and stops it again.
+// runStandalone runs a member as a standalone server while the callback runs, and then stops it.
 func (e *ensemble) runStandalone(server int, use func()) {
 	e.Helper()
 	_, port, _ := strings.Cut(e.Addr(server), ":")
@@ -148,7 +148,7 @@ func (e *ensemble) troupe(args ...string) (string, error) {
 	return string(out), err
 }
 
-func TestBootstrap_StandaloneDataWaitForAllServers(t *testing.T) {
+func TestBootstrap_ServerWithStandaloneDataWaitsForAllPeers(t *testing.T) {
 	t.Parallel()
 	for _, written := range []bool{false, true} {
 		t.Run(fmt.Sprint("written=", written), func(t *testing.T) {
@@ -201,7 +201,7 @@ func TestBootstrap_DifferentStandaloneTreesAreNotMerged(t *testing.T) {
 	}
 }
 
-func TestBootstrap_StartAsFollowerOnlyJoins(t *testing.T) {
+func TestBootstrap_StartAsFollowerJoinsButNeverBootstraps(t *testing.T) {
 	t.Parallel()
 	e := plan(t, mesh.Spec{PerServerConfig: func(i int) []string { return []string{fmt.Sprint("startAsFollower=", i > 0), tick, "initLimit=2"} }})
 	e.begin(1, 2)

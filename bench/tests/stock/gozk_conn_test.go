@@ -132,7 +132,7 @@ func (c *conn) mustGet(path string) (string, zk.Stat) {
 	return string(data), *stat
 }
 
-// mustSet writes a node whatever its version.
+// mustSet sets a znode's data unconditionally, and fails the test on an error.
 func (c *conn) mustSet(path, data string) zk.Stat {
 	c.t.Helper()
 	stat, err := c.Set(path, []byte(data), -1)

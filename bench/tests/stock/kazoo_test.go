@@ -9,7 +9,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// Debian's Python; another one on the path would not see Debian's packages.
+// python is Debian's interpreter. Another Python in PATH would not find Debian's kazoo package.
 const python = "/usr/bin/python3"
 
 // kazooMissing returns the missing dependency, if any, of kazoo's suite.

@@ -114,7 +114,8 @@ func (p *proxy) cut() {
 	p.conns = nil
 }
 
-// refuse cuts the client's connections and, until allowed, every new one.
+// refuse makes the proxy close the client's connections and reject new ones, or, if the argument is false, accept them
+// again.
 func (p *proxy) refuse(shut bool) {
 	p.mu.Lock()
 	p.shut = shut

@@ -188,7 +188,7 @@ func expire(t *testing.T, z *conn, clients []*survivor) {
 	}
 }
 
-// kept is what a server must have after a restart.
+// kept records the znodes that a server must still have after a restart.
 type kept struct {
 	data map[string]string
 	stat map[string]zk.Stat

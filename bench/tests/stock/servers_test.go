@@ -38,7 +38,8 @@ func onEachDeployment(t *testing.T, test func(t *testing.T, f deployment)) {
 // group is one server, or an ensemble.
 type group struct {
 	*servers.Ensemble
-	// here and there are two client addresses: of two followers, or both of the standalone server.
+	// The fields here and there are the client addresses of two different followers. For a standalone server both are
+	// its address.
 	here, there string
 }
 

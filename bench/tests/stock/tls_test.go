@@ -47,8 +47,8 @@ func startTLS(t *testing.T) *tlsRig {
 	return &tlsRig{t, dir, port}
 }
 
-// java returns the zkCli command for a key store. If named is set, zkCli verifies the server's host name, which does
-// not match.
+// java returns the zkCli command for a key store. The boolean makes zkCli verify the server's host name, which does not
+// match its certificate.
 func (r *tlsRig) java(ctx context.Context, store string, named bool, command ...string) *exec.Cmd {
 	password := "-Dzookeeper.ssl.keyStore.password=" + certtest.Password
 	if strings.HasSuffix(store, ".pem") {

@@ -31,7 +31,7 @@ var zkCliDialect = dialect{
 	},
 }
 
-// openZkCli starts the shell. Dates are compared with those of the epoch, so the zone is fixed.
+// openZkCli starts zkCli with a fixed time zone, because the expected output contains the date of the Unix epoch.
 func openZkCli(t *testing.T, addr string, args ...string) *console {
 	t.Helper()
 	cmd := exec.Command(zkCli, append([]string{"-server", addr}, args...)...)

@@ -14,10 +14,10 @@ import (
 	"troupe/wire"
 )
 
-// TestTakeover_DetectsForgottenClientPort: the operator lists a wrong port, and the old server's real client port stays open. While
-// clients write there, the takeover is refused. If they write there only after the takeover, the new servers stop and
-// report the split brain.
-func TestTakeover_DetectsForgottenClientPort(t *testing.T) {
+// TestTakeover_DetectsWritesOnOldClientPortLeftOpen: the operator lists a wrong port, and the old server's real client
+// port stays open. While clients write there, the takeover is refused. If they write there only after the takeover, the
+// new servers stop and report the split brain.
+func TestTakeover_DetectsWritesOnOldClientPortLeftOpen(t *testing.T) {
 	t.Parallel()
 	o := newOldEnsemble(t, "3.9.6", 1)
 	o.leader()
@@ -72,7 +72,7 @@ func (s *site) waits(text string) (why string) {
 	return why
 }
 
-// unfollow removes follow from the servers' configuration.
+// unfollow removes the key "follow" from the new servers' zoo.cfg, and adds the given lines instead.
 func (h *newServers) unfollow(instead ...string) {
 	for _, s := range h.sites {
 		var kept []string

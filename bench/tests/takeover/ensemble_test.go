@@ -313,8 +313,9 @@ func (s *site) logged(path string) bool {
 	})
 }
 
-// TestEnsemble_OneImportSeedsEmptyServers: one server with ZooKeeper's data and two empty ones serve that data, in any start order.
-func TestEnsemble_OneImportSeedsEmptyServers(t *testing.T) {
+// TestEnsemble_EmptyServersGetDataThatOneServerImported: one server with ZooKeeper's data and two empty ones serve that
+// data, in any start order.
+func TestEnsemble_EmptyServersGetDataThatOneServerImported(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()
 	c := newCluster(t, 3)

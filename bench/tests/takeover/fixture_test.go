@@ -26,7 +26,8 @@ type fixture struct {
 	next  string          // the name of the next sequential znode below /seq
 }
 
-// fill creates every kind of data that a server stores. containers and ttl say what the ZooKeeper version supports.
+// fill creates every kind of data that a server stores. The two flags say whether this ZooKeeper version supports
+// containers and TTL znodes.
 func (s *site) fill(containers, ttl bool) *fixture {
 	s.Helper()
 	f := &fixture{site: s}

@@ -136,7 +136,7 @@ func (l *load) pauses() (longest time.Duration) {
 	return longest
 }
 
-// writes waits until each client has written once more, and one has had the lock.
+// writes waits until each client has one more acknowledged write, and some client has acquired the lock.
 func (l *load) writes() {
 	l.Helper()
 	rounds := l.rounds.Load()
