@@ -65,7 +65,7 @@ var (
 	sans  = font.Font{Typeface: "Liberation", Variant: "Sans"}
 )
 
-// plot is the lines with their axes, and the legend. The Y axis has no label here: draw writes it above the axis,
+// plot builds the chart's lines and axes, and its legend. The Y axis has no label here: draw writes it above the axis,
 // since the library centres labels by value, which is far from the middle of a logarithmic axis.
 func (c *Chart) plot() (*plot.Plot, plot.Legend, error) {
 	p, legend := plot.New(), plot.NewLegend()
@@ -149,7 +149,8 @@ func (c *Chart) axes(p *plot.Plot) {
 	p.Y.Tick.Marker = plot.TickerFunc(logTicks)
 }
 
-// bounds are the lowest and the highest value above 0 in the chart. An empty chart has bounds, too.
+// bounds returns the lowest and the highest positive Y value in the chart, including error bars. For an empty chart it
+// returns 0.1 and 1.
 func (c *Chart) bounds() (low, high float64) {
 	low, high = math.Inf(1), 0
 	for _, l := range c.Lines {

@@ -35,7 +35,7 @@ func madeUp(targets []string, sizes, reads []int) *sweep.Report {
 	return r
 }
 
-func TestFromSweep_DrawsEveryLine(t *testing.T) {
+func TestFromSweep_DrawsALinePerTargetAndEnsembleSize(t *testing.T) {
 	r := madeUp([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100})
 	charts := FromSweep(r)
 	lines := map[string]int{"throughput-reads": 6, "cpu-reads": 6, "throughput-servers-0": 2, "latency-0": 6,
@@ -56,7 +56,7 @@ func TestFromSweep_DrawsEveryLine(t *testing.T) {
 	}
 }
 
-func TestFromModel_IncludesThePapersResults(t *testing.T) {
+func TestFromModel_IncludesZooKeeperPaperResults(t *testing.T) {
 	charts := FromModel(madeUp([]string{load.Troupe, load.Apache}, []int{1, 3, 7}, []int{0, 50, 100}))
 	lines := map[string]int{"model-0": 3, "model-100": 3, "model-observers": 4}
 	if len(charts) != len(lines) {

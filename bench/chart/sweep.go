@@ -107,8 +107,8 @@ func byPercentile(r *sweep.Report, percent int) Chart {
 	return c
 }
 
-// eachLine calls f for each target and ensemble size with an empty line, whose colour stands for the size and whose
-// kind stands for the target.
+// eachLine calls f with an empty line for each target and ensemble size. The line's colour identifies the size, and its
+// style identifies the target.
 func eachLine(r *sweep.Report, f func(*sweep.SizeResult, string, Line)) {
 	for _, target := range r.Targets() {
 		for i := range r.Sizes {
@@ -143,7 +143,7 @@ func share(percent int) string {
 	return fmt.Sprintf("%d %% reads", percent)
 }
 
-// how describes the load for a chart's title.
+// how returns the part of a chart's title that describes the load: a fixed rate, or full load.
 func how(r *sweep.Report) string {
 	if r.Settings.Rate > 0 {
 		return fmt.Sprintf("at %s operations per second", number(r.Settings.Rate))

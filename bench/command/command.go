@@ -51,7 +51,7 @@ other work at the same time; CPU time per operation is more reliable.`
 // classPathFlag selects the release of Apache ZooKeeper. All subcommands inherit it.
 const classPathFlag = "classpath"
 
-// flags are flags that need to be converted into options.
+// flags holds the command-line values that need parsing or conversion before they become load.Options.
 type flags struct {
 	workloads, shapes   []string
 	seconds, lead, warm float64

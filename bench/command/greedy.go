@@ -9,7 +9,8 @@ import (
 	"troupe/bench/scenario/greedy"
 )
 
-// newGreedy is the command that the scenario overload starts as a process for each greedy application.
+// newGreedy returns the hidden command that runs one greedy client application. The "overload" scenario starts it as a
+// child process.
 func newGreedy() *cobra.Command {
 	return &cobra.Command{
 		Use:          greedy.Command + " LOAD SESSIONS FROM SERVERS",

@@ -6,7 +6,8 @@ import (
 	"troupe/bench/scenario/swarm"
 )
 
-// newSwarm is the command that the size scenarios start as client processes.
+// newSwarm returns the hidden command that runs thousands of sessions. The large-scale scenarios, such as "storm",
+// start it as their client processes.
 func newSwarm() *cobra.Command {
 	return &cobra.Command{
 		Use:          swarm.Subcommand + " PLAN",

@@ -14,7 +14,7 @@ import (
 // Fault is the name of a fault.
 type Fault string
 
-// The faults.
+// The faults whose write outage the benchmark can measure.
 const (
 	KillLeader      Fault = "kill-leader"    // the leader gets SIGKILL
 	StopLeader      Fault = "stop-leader"    // the leader gets SIGTERM

@@ -48,7 +48,7 @@ func (o *Options) measure(ctx context.Context, r *Report) error {
 	return nil
 }
 
-// rows measures some faults on the same ensembles.
+// rows starts one ensemble per target, measures the given faults on these ensembles, and returns a row for each fault.
 func (o *Options) rows(ctx context.Context, faults []Fault) (rows []Row, err error) {
 	var targets []*target
 	defer func() {

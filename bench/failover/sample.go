@@ -15,7 +15,8 @@ type Sample struct {
 	// the fault, as a measure of the machine's noise.
 	WriteGapMillis    float64 `json:"gapMs"`
 	BaselineGapMillis float64 `json:"gapBeforeMs"`
-	// P99 of the latencies of writes that ended in the window before the fault, and that began in the window after it.
+	// P99Before is the p99 latency of the writes that ended in the window before the fault. P99After is that of the
+	// writes that began in the window after it.
 	P99Before float64 `json:"p99BeforeMs"`
 	P99After  float64 `json:"p99AfterMs"`
 	// WritesPerSecond is successful writes per second in the window before the fault.

@@ -27,7 +27,7 @@ const (
 // writers is a group of sessions that write synchronously.
 type writers struct {
 	clients []*clients.Client
-	sets    []wire.Request  // what each client writes
+	sets    []wire.Request  // the setData request that each client repeats
 	expired []clients.Entry // per client, the write that it could not send because its session had expired
 	workers *loadgen.WorkerGroup
 

@@ -33,7 +33,7 @@ func ClickHouseDefaults() Options {
 // ClickHouseReport is a Report with a table layout for ClickHouse's workloads.
 type ClickHouseReport struct{ *Report }
 
-// RunClickHouse is like Run, for the workloads in ClickHouse.
+// RunClickHouse is like Run, for ClickHouse Keeper's workloads. The variable ClickHouse lists them.
 func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	var wrong report.OptionErrors
 	report.CheckNames(&wrong, "target", o.Targets, []string{Troupe, Apache}, "")
@@ -76,7 +76,7 @@ func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 	return sample, t.clear(ctx, tree.paths())
 }
 
-// clear deletes a tree. parents are all of its znodes that may have children, each before those below it.
+// clear deletes a subtree. parents must list every znode of the subtree that may have children, ancestors first.
 func (t *target) clear(ctx context.Context, parents []string) (err error) {
 	conn, err := client.Dial(ctx, client.Options{Servers: t.addrs, SessionTimeout: loadgen.SessionTimeout, MaxFrame: 1 << 30})
 	if err != nil {

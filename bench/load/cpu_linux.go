@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// userHZ is how many ticks a second has in /proc, whatever the kernel's own clock is.
+// userHZ is the number of clock ticks per second in /proc (USER_HZ). It does not depend on the kernel's timer
+// frequency.
 const userHZ = 100
 
-// cpuTime is the CPU time that a process has spent, to 10 ms.
+// cpuTime returns the CPU time that a process has used, with a resolution of 10 ms.
 func cpuTime(pid int) (time.Duration, error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -20,7 +21,7 @@ func cpuTime(pid int) (time.Duration, error) {
 	}
 	// The second field is the program's name in parentheses, which may hold anything.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	const user, system = 14 - 3, 15 - 3 // as proc(5) counts, from the third
+	const user, system = 14 - 3, 15 - 3 // indexes of utime and stime: fields 14 and 15 in proc(5), less the offset
 	if len(fields) <= system {
 		return 0, fmt.Errorf("CPU time of process %d: %q", pid, stat)
 	}

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limit restricts the processes that are started after a call of the returned enter function to some CPUs. A whole number pins them to this
-// process's first CPUs, which this process then avoids; a fraction is a shared cgroup quota. Call undo after they have
-// exited.
+// limit sets up a CPU limit for servers. Processes started from a thread that has called the returned enter function
+// are subject to it. A whole number of CPUs pins them to this process's first CPUs, which this process then avoids; a
+// fraction is a shared cgroup quota. Call the returned undo function after they have exited.
 func limit(processors float64) (enter, undo func() error, err error) {
 	if processors == 0 {
 		return nil, func() error { return nil }, nil
@@ -99,8 +99,8 @@ func ration(processors float64) (enter, undo func() error, err error) {
 	return func() error { return write(group, "tasks", unix.Gettid()) }, undo, nil
 }
 
-// cpuGroup is the directory of the control group that limits this process's CPU time. It needs version 1, where a
-// group with processes may have others below it.
+// cpuGroup returns the directory of this process's CPU cgroup. It requires cgroup v1, where a cgroup with processes may
+// have child cgroups.
 func cpuGroup() (string, error) {
 	text, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {

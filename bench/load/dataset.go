@@ -36,7 +36,7 @@ func newDataset(keys *loadgen.KeyChooser, value, sessions int) *dataset {
 	return d
 }
 
-// script makes the requests of one session.
+// script returns the request generator of one session for a workload.
 func (d *dataset) script(w Workload, session int) loadgen.Script {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
 	get := func() wire.Request { return d.gets[d.keys.Next(rng)] }
@@ -83,7 +83,7 @@ func (d *dataset) script(w Workload, session int) loadgen.Script {
 // family returns the znode whose children the getChildren workload lists.
 func (d *dataset) family() string { return d.root + "/family" }
 
-// parent is the znode below which a session creates others.
+// parent returns the path of the znode below which a session creates its znodes.
 func (d *dataset) parent(session int) string { return d.root + "/c" + strconv.Itoa(session) }
 
 // child is the newest znode that a session has created.
@@ -103,7 +103,7 @@ func (d *dataset) undo(session int) loadgen.Script {
 	}
 }
 
-// setUp creates the root, the parents, the keys and the family, parents first.
+// setUp returns a script that creates all znodes of the dataset, parents before their children.
 func (d *dataset) setUp() loadgen.Script {
 	rng := rand.New(rand.NewPCG(0, 1))
 	var reqs []wire.Request
@@ -116,7 +116,7 @@ func (d *dataset) setUp() loadgen.Script {
 	return loadgen.ScriptOf(reqs)
 }
 
-// tearDown deletes all znodes of setUp, children first.
+// tearDown returns a script that deletes the znodes that setUp creates, children first.
 func (d *dataset) tearDown() loadgen.Script {
 	all := append(d.inner(), d.leaves()...)
 	slices.Reverse(all)

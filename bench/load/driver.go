@@ -11,7 +11,8 @@ import (
 // Driver runs workloads against servers that the caller has started.
 type Driver struct{ t *target }
 
-// NewDriver creates keys znodes with value bytes of data each, for the workloads to choose from.
+// NewDriver creates the znodes from which the workloads choose, and returns a driver for them. The last two arguments
+// are the number of znodes and the data size of each in bytes.
 func NewDriver(ctx context.Context, addrs []string, keys, value int) (*Driver, error) {
 	t := &target{addrs: addrs, data: newDataset(loadgen.NewKeyChooser(keys, 0), value, warmShape.Sessions)}
 	return &Driver{t}, loadgen.Execute(ctx, addrs, t.data.setUp())
@@ -26,8 +27,8 @@ func NewLocalDriver(ctx context.Context, s *servers.Server, keys, value int) (*D
 	return r, err
 }
 
-// Measure performs one run with 10 sessions x 40 outstanding requests: a warm-up of lead, then a measurement of long.
-// rate is the requests per second of an open loop; 0 selects a closed loop.
+// Measure performs one run with 10 sessions x 40 outstanding requests. lead is the duration of the warm-up, and long
+// that of the measurement. rate is the requests per second of an open loop; 0 selects a closed loop.
 func (r *Driver) Measure(ctx context.Context, w Workload, rate float64, lead, long time.Duration) (Sample, error) {
 	return r.t.measure(ctx, run{Workload: w, Concurrency: warmShape, rate: rate, lead: lead, long: long})
 }

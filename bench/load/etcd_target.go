@@ -90,7 +90,7 @@ func (t *target) playEtcd(ctx context.Context, r run) (sample Sample, err error)
 	return sample, err
 }
 
-// withEtcdClients calls use with n clients, which are spread over the members.
+// withEtcdClients opens n clients, spread over the members, passes them to the callback, and then closes them.
 func (t *target) withEtcdClients(n int, use func([]*etcd.Client) error) (err error) {
 	clients := make([]*etcd.Client, n)
 	for i := range clients {

@@ -15,7 +15,7 @@ import (
 const (
 	stopTimeout = 30 * time.Second // how long a server may take to exit after SIGTERM before it is killed
 	fillData    = 100              // bytes of each znode
-	// Memory is stable when this many readings in a row differ by at most this share.
+	// Memory counts as stable once stableReadings successive readings differ by at most the fraction stableWithin.
 	stableReadings = 8
 	stableWithin   = 0.01
 )
@@ -46,7 +46,7 @@ func (f *Footprint) PerZnode(resident, empty int64) float64 {
 	return float64(resident-empty) / float64(f.Znodes)
 }
 
-// footprint measures the targets that store znodes.
+// footprint measures the memory and startup time of the targets that store znodes, Troupe and Apache ZooKeeper.
 func (o *Options) footprint(ctx context.Context) (f *Footprint, err error) {
 	f = &Footprint{Znodes: o.Znodes, DataBytes: fillData}
 	var all []*servers.Server
@@ -99,7 +99,8 @@ func (f *Footprint) measure(ctx context.Context, all []*servers.Server, o *Optio
 	if err := f.weigh(ctx, all, o, func(t *TargetFootprint) *int64 { return &t.FilledRSS }); err != nil {
 		return err
 	}
-	// Kills come first, so that one start finds the log as it was written while the tree was filled.
+	// Measure restarts after SIGKILL first, so that one of them has to recover from the log written while the tree was
+	// filled.
 	if err := starts(stopKill, func(t *TargetFootprint) *[]float64 { return &t.CrashStartMillis }); err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (f *Footprint) weigh(ctx context.Context, all []*servers.Server, o *Options
 	return nil
 }
 
-// fill creates the znodes.
+// fill grows a server's tree to o.Znodes znodes, and records the create rate and the mean path length.
 func (f *Footprint) fill(ctx context.Context, addr string, t *TargetFootprint, o *Options) error {
 	tree, err := loadgen.NewTree(ctx, []string{addr}, fillData)
 	if err != nil {
@@ -139,8 +140,8 @@ func (f *Footprint) fill(ctx context.Context, addr string, t *TargetFootprint, o
 	return o.Progressf("%-9s filled with %d znodes, %.0f/s", t.Target, o.Znodes, t.FillRate)
 }
 
-// MeasureRestart ends a server with the function end, starts it, and returns how many milliseconds passed from its
-// start until the first read of a new session was answered.
+// MeasureRestart stops a server with the given function and starts it again. It returns the milliseconds from the start
+// until the first read of a new session is answered.
 func MeasureRestart(ctx context.Context, s *servers.Server, end func(context.Context, *servers.Server) error) (float64, error) {
 	if err := end(ctx, s); err != nil {
 		return 0, err

@@ -14,8 +14,8 @@ import (
 // a fixed rate.
 const ClickHouseProduction Workload = "production"
 
-// The ClickHouseProduction workload at full scale. A group has 3,021 znodes: its root, its lists, their children, and some
-// further children.
+// Parameters of the ClickHouseProduction workload at full scale. Its tree consists of groups of 3,021 znodes: a root
+// with groupOthers leaves and groupLists directories, each of which has listLength children.
 const (
 	productionGroups   = 1242
 	productionSessions = 226
@@ -39,7 +39,7 @@ func listPath(group, list int) string {
 	return fmt.Sprintf("%s/%d/list%d", productionRoot, group, list)
 }
 
-// fillProduction creates the tree, a list at a time.
+// fillProduction creates the tree of the ClickHouseProduction workload, with one multi per directory.
 func (t *target) fillProduction(ctx context.Context, scale float64) error {
 	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(0, 1))
 	family := func(parent string, children int) wire.Request {

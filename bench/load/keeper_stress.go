@@ -10,11 +10,11 @@ import (
 // stress is a workload of ClickHouse's Keeper stress test (tests/stress/keeper). Its tree is a root with the children
 // hot, churn and pool, and 64 children of pool.
 type stress struct {
-	get, list, create, set, multi int // weights of the requests
+	get, list, create, set, multi int // relative frequencies of the request types
 	parts, bytes                  span
 	removes                       float64 // the chance that an earlier znode is deleted in place of a create
-	wide                          bool    // creates also go below churn and pool, and sets to hot
-	onlyHot                       bool    // only hot is read
+	wide                          bool    // creates also go below /churn and /pool, and sets also to /hot
+	onlyHot                       bool    // reads go only to the znode /hot
 }
 
 // span is an inclusive range of integers.
@@ -37,7 +37,7 @@ var stresses = map[Workload]stress{
 	"multi-large":    {multi: 100, parts: span{10, 30}, bytes: smallValues, removes: 0.3},
 }
 
-// stressTree is the paths that are there when a run begins.
+// stressTree holds the paths of the znodes that exist when a run of a stress workload begins.
 type stressTree struct {
 	stress
 	values                 loadgen.ValueGenerator
@@ -73,7 +73,8 @@ func name(rng *rand.Rand, length int) string {
 
 func one(rng *rand.Rand, of []string) string { return of[rng.IntN(len(of))] }
 
-// script makes the requests of one session. It deletes only what it has created itself, so no request has to fail.
+// script returns the request generator of one session. A session deletes only znodes that it has created, so no request
+// is expected to fail.
 func (t *stressTree) script(session int) loadgen.Script {
 	rng := rand.New(rand.NewPCG(uint64(session), 0))
 	read, parents, written := []string{t.hot, t.churn, t.pool}, t.pooled, t.pooled

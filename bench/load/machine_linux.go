@@ -18,12 +18,12 @@ func flushes(dir string) uint64 {
 	if unix.Stat(dir, &s) != nil {
 		return 0
 	}
-	const completed = 15 // as the kernel's Documentation/block/stat.rst counts, from 0; since Linux 5.5
+	const completed = 15 // index of the flush count; see the kernel's Documentation/block/stat.rst (Linux 5.5)
 	return field(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(s.Dev), unix.Minor(s.Dev)), "", completed)
 }
 
-// field returns the i-th number, from 0, of the first line in a /proc or /sys file that starts with begin, or of the
-// first long enough line if begin is "". It returns 0 if there is none.
+// field returns column i, counted from 0, of a /proc or /sys file as a number. It uses the first line that has this
+// column and whose first word equals the second argument; "" matches any line. It returns 0 if there is no such line.
 func field(file, begin string, i int) uint64 {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -69,7 +69,7 @@ func (s *Settings) security() string {
 	return " Clients use TLS 1.3 with a client certificate; keys are 2048-bit RSA."
 }
 
-// summary is a table with a line for each row, which compares the targets.
+// summary writes a table that compares the targets' throughput, with a line for each workload and concurrency.
 func (r *Report) summary(b *report.Markdown) {
 	if len(r.Rows) == 0 {
 		return
@@ -96,7 +96,7 @@ func (r *Report) summary(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-// details is a table with a line for each row and target.
+// details writes a table of throughput, latency and CPU time, with a line for each workload, concurrency and target.
 func (r *Report) details(b *report.Markdown) {
 	b.Header("row", "target", "ops/s", "spread", "p50 us", "p90 us", "p99 us", "p99.9 us", "longest us",
 		"server CPU us/op", "client CPU us/op", "client cores")

@@ -10,7 +10,7 @@ import (
 	"troupe/bench/report"
 )
 
-// Sample is one run of one row against one target.
+// Sample holds the results of one run of a workload against one target.
 type Sample struct {
 	Seconds float64 `json:"seconds"`
 	Ops     uint64  `json:"ops"`
@@ -74,8 +74,8 @@ type run struct {
 	lead, long time.Duration // durations of the warm-up and of the measurement
 }
 
-// measure does one run against one target. Operations that end in the measured part count; in an
-// open loop, those that are due in it.
+// measure performs one run against one target. It counts the operations that complete during the measurement period or,
+// in an open loop, that are scheduled in it.
 func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 	if slices.Contains(ClickHouse, r.Workload) {
 		return t.measureClickHouse(ctx, r)
@@ -109,7 +109,8 @@ func (t *target) play(ctx context.Context, r run) (Sample, error) {
 	return t.playScripts(ctx, r, nil, func(session int) loadgen.Script { return t.data.script(r.Workload, session) })
 }
 
-// playScripts does one run, with a script for each session. See loadgen.Run for errors.
+// playScripts performs one run, in which each session sends the requests of its script. If the error counter is not
+// nil, failed requests are counted there instead of ending the run.
 func (t *target) playScripts(ctx context.Context, r run, errors *atomic.Int64, script func(session int) loadgen.Script) (Sample, error) {
 	scripts := make([]loadgen.Script, r.Sessions)
 	for i := range scripts {

@@ -31,10 +31,10 @@ type Options struct {
 	Duration          time.Duration // measured duration of a run
 	Warmup            time.Duration // unmeasured time at the start of a run
 	InitialWarmup     time.Duration // warm-up of every target before the first row
-	SettleTimeout     time.Duration // maximum wait before a run for the servers to be idle; twice that for stable memory
+	SettleTimeout     time.Duration // maximum wait for idle servers before a run; doubled for stable memory
 	ValueBytes        int           // bytes of data per znode
 	Keys              int           // znodes that get and set choose from
-	ZipfExponent      float64       // exponent of Zipf's law for that choice; 0 chooses evenly
+	ZipfExponent      float64       // exponent of the Zipf distribution of those znodes; 0 is uniform
 	Rate              float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
 	ProductionScale   float64       // size and rate of the ClickHouseProduction workload, relative to the original
 	BurstInterval     time.Duration // interval at which all sessions send at once; 0 for a steady load
@@ -45,7 +45,7 @@ type Options struct {
 	// rest; a fraction is a cgroup quota; 0 is no limit.
 	CPUs              float64
 	SlowRequestMillis int          // threshold in milliseconds at which troupe logs a request's stages; 0 disables that
-	enter             func() error // see servers.ServerSpec.Enter
+	enter             func() error // applies the CPU limit; see servers.ServerSpec.EnterNamespace
 }
 
 // Defaults are the options that the published tables are measured with.
@@ -58,7 +58,7 @@ func Defaults() Options {
 }
 
 const (
-	maxValue  = 128 << 10 // bytes; such a write fits the ceiling's input buffer
+	maxValue  = 128 << 10 // bytes; a write of this size fits the baseline server's input buffer
 	maxKeys   = 1000000
 	maxZnodes = 10000000
 	maxSkew   = 10.0

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// rowOf is a row whose targets have these rates in their runs.
+// rowOf returns a report row in which each target has one sample for each of its given rates.
 func rowOf(rates map[string][]float64) Row {
 	row := Row{Workload: Set, Concurrency: Concurrency{1, 1}}
 	for _, name := range []string{Troupe, Apache, NoOpBaseline} {
@@ -24,7 +24,7 @@ func rowOf(rates map[string][]float64) Row {
 	return row
 }
 
-func TestRow_VerdictComparesWithApacheAndBaseline(t *testing.T) {
+func TestRow_ThroughputGoalIsRelativeToApacheOrNoOpBaseline(t *testing.T) {
 	for name, c := range map[string]struct {
 		rates   map[string][]float64
 		servers int

@@ -65,7 +65,7 @@ func (t *target) describe(ctx context.Context, m *report.Machine) error {
 	return err
 }
 
-// rates measures all rows.
+// rates starts the targets, and measures every workload at every concurrency level. It returns one row for each.
 func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err error) {
 	targets, err := o.startAll(ctx)
 	defer func() {
@@ -96,7 +96,7 @@ func (o *Options) rates(ctx context.Context, m *report.Machine) (rows []Row, err
 	return rows, err
 }
 
-// startAll starts the targets. If one of them fails, it returns those that run and the error.
+// startAll starts the targets. If one fails to start, it returns the error together with the targets that already run.
 func (o *Options) startAll(ctx context.Context) ([]*target, error) {
 	if o.ExternalServers != "" {
 		return []*target{{name: ExternalTarget, addrs: strings.Split(o.ExternalServers, ","), client: o.Client, stop: func() error { return nil }}}, nil
@@ -138,7 +138,7 @@ func (o *Options) prepare(ctx context.Context, t *target) error {
 	}
 	for _, w := range o.Workloads {
 		share := warmup / time.Duration(len(o.Workloads))
-		if share == 0 || w == ClickHouseProduction { // its large tree would slow down all other rows
+		if share == 0 || w == ClickHouseProduction { // the large production tree would slow down other workloads
 			continue
 		}
 		if _, err := t.measure(ctx, run{Workload: w, Concurrency: warmShape, lead: share / 2, long: share / 2}); err != nil {

@@ -54,7 +54,8 @@ func (s *SlowRequestStats) String() string {
 	return text
 }
 
-// slow reads what the servers have logged since the last call; nil if that is nothing about slow requests.
+// slow returns the statistics of the slow requests that the servers have logged since the last call; nil if there are
+// none.
 func (t *target) slow() (*SlowRequestStats, error) {
 	if len(t.told) == 0 {
 		t.told = make([]int64, len(t.servers))
@@ -72,7 +73,8 @@ func (t *target) slow() (*SlowRequestStats, error) {
 	return found, nil
 }
 
-// read adds the slow requests in a server's log from an offset on. It returns the length of the whole lines there.
+// read adds the slow requests in a server's log file, starting at a byte offset. It returns the number of bytes
+// consumed, which excludes an incomplete last line.
 func (s *SlowRequestStats) read(path string, from int64) (n int64, err error) {
 	file, err := os.Open(path)
 	if err != nil {

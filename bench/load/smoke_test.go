@@ -209,7 +209,7 @@ func TestRun_SupportsBursts(t *testing.T) {
 	o := brief(t, load.Troupe)
 	o.Binary, o.Workloads, o.ConcurrencyLevels = servertest.TroupeBinary(t), []load.Workload{load.Set}, []load.Concurrency{{Sessions: 20, Outstanding: 5}}
 	o.Duration, o.BurstInterval, o.SlowRequestMillis, o.Znodes = 100*time.Millisecond, 20*time.Millisecond, 1, 0
-	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.ValueBytes *= 2 { // until one of 100 sets at once has taken a millisecond
+	for ctx, told := wait.WithTimeout(t, 5*time.Minute), false; !told; o.ValueBytes *= 2 { // repeat with larger values until a set is slow enough to be logged
 		o.Dir = t.TempDir()
 		report, err := load.Run(ctx, o)
 		if err != nil {

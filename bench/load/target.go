@@ -46,7 +46,7 @@ type target struct {
 
 	servers []*servers.Server // only for Troupe and Apache
 	leader  int               // index of the ensemble's leader in pids; -1 if there is none
-	told    []int64           // per server, how far slow has read its log
+	told    []int64           // per server, the log offset up to which slow requests have been read
 	dir     string            // holds the servers' data
 }
 
@@ -93,8 +93,8 @@ func (o *Options) spec(name, dir string) servers.ServerSpec {
 	return s
 }
 
-// StartBaseline starts the no-op baseline for an ensemble of some servers, and returns its client address. Its reads
-// return value bytes. self is as in Options.
+// StartBaseline starts the no-op baseline for an ensemble of the given size, and returns its client address. self is
+// the binary to run, as in Options.HelperBinary. The last argument is the data size of each read reply, in bytes.
 func StartBaseline(dir, self string, servers, value int) (addr string, stop func() error, err error) {
 	t, err := startCeiling(dir, &Options{Options: runner.Options{HelperBinary: self}, Servers: servers, ValueBytes: value})
 	if err != nil {
@@ -132,7 +132,7 @@ func startCeiling(dir string, o *Options) (*target, error) {
 	return t, nil
 }
 
-// spawnCeiling starts one process of the ceiling and reads its address, the first line of its output.
+// spawnCeiling starts one process of the no-op baseline, and reads its address from the first line of its output.
 func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, "", err
@@ -159,14 +159,14 @@ func spawnCeiling(dir string, o *Options, args []string) (*subprocess.Child, str
 	return child, strings.TrimSpace(line), nil
 }
 
-// options are the options of a measured client.
+// options returns the client options of the sessions that load this target.
 func (t *target) options() client.Options {
 	o := t.client
 	o.SessionTimeout = loadgen.SessionTimeout
 	return o
 }
 
-// explain adds the status and the end of the log to an error if a server has ended.
+// explain adds a server's exit status and log tail to an error, if one of the target's servers has exited.
 func (t *target) explain(err error) error {
 	for _, s := range t.servers {
 		if !s.Running() {
@@ -189,8 +189,8 @@ func (t *target) leads(ctx context.Context) int {
 	return -1
 }
 
-// awaitIdle waits until all targets together have used less than a tenth of a core for a while, since
-// they may go on working after a run. It does not wait for longer than atMost.
+// awaitIdle waits until all targets together use less than a tenth of a core during one polling interval, since they
+// may go on working after a run. The two durations are that interval and the maximum wait.
 func awaitIdle(ctx context.Context, targets []*target, while, atMost time.Duration) error {
 	deadline := time.Now().Add(atMost)
 	ticker := time.NewTicker(while)
@@ -219,8 +219,8 @@ func awaitIdle(ctx context.Context, targets []*target, while, atMost time.Durati
 	return nil
 }
 
-// verify checks that the target returns the data that was written, and that a multi succeeds: a run does not
-// look into replies.
+// verify checks that the target returns data of the size that was written, and that a multi succeeds. The measured runs
+// do not inspect the bodies of replies.
 func (t *target) verify(ctx context.Context, asked []Workload) error {
 	o := t.options()
 	o.Servers = t.addrs

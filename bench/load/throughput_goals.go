@@ -2,8 +2,9 @@ package load
 
 import "fmt"
 
-// MinBaselineShare is the fraction of the no-op baseline's throughput that meets any target: where the machine is the
-// bottleneck, no server can be several times faster than Apache's.
+// MinBaselineShare is the fraction of the no-op baseline's throughput at which a workload counts as meeting its goal,
+// whatever its ratio to Apache ZooKeeper. Where the machine is the bottleneck, no server can be several times faster
+// than Apache's.
 const MinBaselineShare = 0.6
 
 // aims are the throughput targets, as multiples of Apache's, on one server and on three. They apply to creates of 100

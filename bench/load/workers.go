@@ -25,7 +25,7 @@ func (t *target) playWorkers(ctx context.Context, r run, n int, operation func(c
 		return err
 	})
 	t.leader = t.leads(ctx)
-	// Pause fails only if a worker has failed, and Stop returns that error.
+	// Sleep fails only if a worker has failed or the context has ended, and Stop returns that error.
 	_ = servers.Sleep(workers, time.Until(start))
 	before, err := t.usage()
 	_ = servers.Sleep(workers, time.Until(start.Add(r.long)))

@@ -62,7 +62,7 @@ func CloseAll[C Client](ctx context.Context, all []C) error {
 	return errors.Join(errs...)
 }
 
-// parallel calls do for 0 to n-1, maxParallelDials of them at the same time.
+// parallel calls the function once for each index from 0 to n-1, with at most maxParallelDials calls at a time.
 func parallel(n int, do func(i int)) {
 	var all sync.WaitGroup
 	for first := range min(n, maxParallelDials) {

@@ -11,7 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// ManyChildrenParent is the parent of every fifth znode of a LargeTree. The others are in directories of perDirectory.
+// ManyChildrenParent is the parent of every fifth znode of a LargeTree. The other znodes are spread over directories
+// with perDirectory children each.
 const ManyChildrenParent = "/large-wide"
 
 const (
@@ -24,10 +25,10 @@ const (
 // fraction of the time.
 type LargeTree struct {
 	ValueGenerator
-	has int // znodes, without their parents
+	has int // number of znodes, not counting their parents
 }
 
-// NewLargeTree returns an empty tree, whose znodes will have value bytes of data each.
+// NewLargeTree returns an empty tree. The argument is the data size of each znode, in bytes.
 func NewLargeTree(value int) *LargeTree { return &LargeTree{ValueGenerator: NewValueGenerator(value)} }
 
 // Len returns the number of znodes.
@@ -63,7 +64,7 @@ func (t *LargeTree) GrowTo(ctx context.Context, addr string, n int) error {
 	})
 }
 
-// narrowIndex numbers the znodes that are not under ManyChildrenParent.
+// narrowIndex returns the position of znode i among the znodes that are not children of ManyChildrenParent.
 func narrowIndex(i int) int { return i - i/wideEvery - 1 }
 
 func largePath(i int) string {

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	maxLatency = time.Minute // longer latencies count as this one
+	maxLatency = time.Minute // longer latencies are recorded as this value
 	digits     = 2           // significant digits: latencies are exact to 1 %
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestLatencies_CountsOutliers(t *testing.T) {
+func TestLatencies_RecordsOutOfRangeValues(t *testing.T) {
 	l := NewLatencies()
 	if l.PercentileMicros(50) != 0 {
 		t.Error("an empty histogram has a median")

@@ -26,7 +26,7 @@ type pace struct {
 	ended  bool       // the session's end has been sent to workers.ended
 }
 
-// pacer makes the sessions' requests due, round robin.
+// pacer controls the goroutine that schedules the requests of an open loop, round robin over the sessions.
 type pacer struct {
 	quit atomic.Bool
 	done chan struct{}
@@ -46,7 +46,7 @@ func (c *workers) beginPaced(rate float64, outstanding int) {
 	go c.keepTime(start, interval, func(k int) { c.sessions[k%len(c.sessions)].tick() })
 }
 
-// beginBursts starts the workers. At each interval, all sessions send so many requests at once.
+// beginBursts starts a bursty load: at each interval, every session sends the given number of requests at once.
 func (c *workers) beginBursts(interval time.Duration, requests int) {
 	start := time.Now()
 	for _, s := range c.sessions {
@@ -75,7 +75,8 @@ func newPacedSlot(s *session) *slot {
 	return slot
 }
 
-// keepTime calls due at each interval, with the number of earlier calls, until the pacer is stopped.
+// keepTime is the pacer's goroutine. It invokes the callback once per interval, passing the number of earlier calls,
+// until the pacer is stopped.
 func (c *workers) keepTime(start time.Time, interval time.Duration, due func(k int)) {
 	defer close(c.pacer.done)
 	usePreciseTimers()
@@ -123,7 +124,8 @@ func (s *session) advance(change func(*pace)) {
 	}
 }
 
-// take is the next request that is due and a free slot for it; nil if there is no request or no slot.
+// take returns the session's next due request, and a free slot to send it in. It returns nil if no request is due or no
+// slot is free.
 func (s *session) take() (*slot, wire.Request) {
 	p := s.pace
 	if p.owed == 0 || len(p.idle) == 0 || p.ended {
@@ -166,7 +168,8 @@ func (s *session) fail(err error) {
 	}
 }
 
-// paced handles a reply in an open loop. Requests that were due in the measured part count, however late they are.
+// paced handles a reply in an open loop. It records the latency of every request that was scheduled during the
+// measurement period, however late its reply is.
 func (s *slot) paced(r client.Reply) {
 	ok, err := s.outcome(&r)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"troupe/wire/client"
 )
 
-// gated is a listener whose connections deliver no data while a test holds the gate.
+// gated is a listener whose connections a test can block, to simulate a stalled server.
 type gated struct {
 	net.Listener
 	gate sync.RWMutex
@@ -102,8 +102,9 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 	}
 }
 
-// TestOpenLoop_BurstsAreEvenAcrossSessions: all sessions send equally many requests at each interval, and latencies count from its beginning.
-func TestOpenLoop_BurstsAreEvenAcrossSessions(t *testing.T) {
+// TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst: all sessions send equally many requests at each interval,
+// and latencies count from its beginning.
+func TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)
@@ -139,8 +140,9 @@ func TestOpenLoop_BurstsAreEvenAcrossSessions(t *testing.T) {
 	}
 }
 
-// TestOpenLoop_EndsWithTheScript: a session ends when its script does, or with an error if its connection is lost.
-func TestOpenLoop_EndsWithTheScript(t *testing.T) {
+// TestOpenLoop_SessionEndsWhenItsRequestsRunOut: a session ends when its script does, or with an error if its
+// connection is lost.
+func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	g := serveGated(t)

@@ -20,7 +20,7 @@ type ValueGenerator struct {
 	Size  int // in bytes
 }
 
-// NewValueGenerator makes values of size bytes.
+// NewValueGenerator returns a generator of values with the given size in bytes.
 func NewValueGenerator(size int) ValueGenerator {
 	v := ValueGenerator{make([]byte, noiseSize+size), size}
 	for i := range v.noise {
@@ -48,10 +48,11 @@ type Tree struct {
 	addrs  []string
 	root   string
 	values ValueGenerator
-	has    int // znodes, without their parents
+	has    int // number of znodes, not counting their parents
 }
 
-// NewTree begins an empty tree, whose znodes will have value bytes of data each.
+// NewTree creates the root and the parent znodes of an empty tree. The last argument is the data size of each znode
+// that GrowTo adds, in bytes.
 func NewTree(ctx context.Context, addrs []string, value int) (*Tree, error) {
 	t := &Tree{addrs: addrs, root: UniqueRoot(), values: NewValueGenerator(value)}
 	inner := []wire.Request{CreateRequest(t.root, nil)}

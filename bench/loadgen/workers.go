@@ -26,7 +26,7 @@ func ScriptOf(reqs []wire.Request) Script {
 	}
 }
 
-// Run is one measured run of scripts.
+// Run holds the parameters of one measurement, in which each session sends the requests of a Script.
 type Run struct {
 	Outstanding      int           // requests that each session keeps outstanding; the maximum in an open loop
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
@@ -37,8 +37,8 @@ type Run struct {
 }
 
 // Measure opens a session per script, and returns the latencies of the requests that complete during the measurement
-// or, in an open loop, are due in it. It calls mark, which returns the time, at the start and the end of the
-// measurement.
+// or, in an open loop, are scheduled in it. It invokes the callback at the start and at the end of the measurement; the
+// callback returns the current time.
 func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scripts []Script, mark func() (time.Time, error)) (Latencies, error) {
 	w, err := openSessions(ctx, o, addrs, scripts)
 	if err != nil {
@@ -83,13 +83,14 @@ func ExecuteWith(ctx context.Context, o client.Options, addrs []string, scripts 
 	return cmp.Or(err, w.closeSessions(ctx))
 }
 
-// SessionTimeout is the timeout of the sessions that load a server. It is long enough for one that answers late.
+// SessionTimeout is the timeout of the sessions that load a server. It is long enough to survive an overloaded server's
+// late replies.
 const SessionTimeout = 30 * time.Second
 
 // The phases of a run.
 const (
-	leadIn    int32 = iota // requests are sent and do not count
-	measuring              // requests that end now count
+	leadIn    int32 = iota // warm-up: requests are sent but not measured
+	measuring              // requests that complete now are measured
 	ending                 // replies are awaited, and no more requests are sent
 )
 
@@ -136,7 +137,8 @@ func openSessions(ctx context.Context, o client.Options, addrs []string, scripts
 	return w, nil
 }
 
-// begin has every session keep the given number of requests outstanding, until its script or the measured part ends.
+// begin starts a closed loop: every session keeps the given number of requests outstanding, until its script or the
+// measurement ends.
 func (c *workers) begin(outstanding int) error {
 	for _, s := range c.sessions {
 		s.open = outstanding
@@ -174,7 +176,7 @@ func (s *slot) send(now time.Time) {
 	}
 }
 
-// outcome reports whether a request has succeeded. The error is one that ends the session.
+// outcome reports whether a request has succeeded. It returns an error only if the failure must end the session.
 func (s *slot) outcome(r *client.Reply) (ok bool, err error) {
 	w := s.session.workers
 	if err = r.Err(); err == nil && s.multi && w.errors != nil {
@@ -186,7 +188,8 @@ func (s *slot) outcome(r *client.Reply) (ok bool, err error) {
 	return err == nil, err
 }
 
-// multiError is the error of a multi that has failed, which the header of its reply does not tell.
+// multiError returns the error of a failed multi. It decodes the body, because the reply header does not carry that
+// error.
 func multiError(r *client.Reply) error {
 	body, err := r.Body()
 	if m, ok := body.(*wire.MultiReply); ok {
@@ -199,7 +202,8 @@ func multiError(r *client.Reply) error {
 	return err
 }
 
-// count counts an error if the run does so, and returns it otherwise.
+// count adds an error to Run.Errors and returns nil, so that the run continues. Without that counter it returns the
+// error.
 func (c *workers) count(err error) error {
 	if err == nil || c.errors == nil {
 		return err
@@ -254,7 +258,7 @@ func (c *workers) watch(ctx context.Context, r Run, mark func() (time.Time, erro
 	if _, err := c.during(ctx, r.Duration); err != nil {
 		return err
 	}
-	if c.pacer != nil { // all requests that were due count, so wait for them
+	if c.pacer != nil { // in an open loop every scheduled request is measured, so wait for them
 		c.stop()
 		err = c.wait(ctx)
 	}
@@ -268,7 +272,8 @@ func (c *workers) watch(ctx context.Context, r Run, mark func() (time.Time, erro
 	return c.wait(ctx)
 }
 
-// during waits for a while. It returns early if a session fails or, with exhausted, if a session's script has ended.
+// during lets the load run for the duration d. It returns early if a session fails or its script ends, and then sets
+// the first result to true.
 func (c *workers) during(ctx context.Context, d time.Duration) (exhausted bool, err error) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// TestMeasure_CountsErrors: in a closed and in an open loop, a failed request and a failed multi are errors and no operations. A lost
-// session is one error.
+// TestMeasure_CountsErrors: in a closed and in an open loop, a failed request or multi counts as an error, not as an
+// operation. A lost session counts as one error.
 func TestMeasure_CountsErrors(t *testing.T) {
 	o := client.Options{SessionTimeout: SessionTimeout}
 	failing := []wire.Request{&wire.GetData{Path: "/none"}, &wire.Multi{Ops: []wire.Request{CreateRequest("/a", nil), CreateRequest("/none/a", nil)}}}

@@ -18,13 +18,14 @@ type Comparison struct {
 // RelativeError returns the predicted throughput's deviation, as a fraction of the measured one.
 func (c Comparison) RelativeError() float64 { return c.Rate/c.MeasuredRate - 1 }
 
-// CompareWithSweep compares the model with the sweep, for each size and share of reads. The model's rate keeps all cores busy
-// with the servers' CPU time by the model and the clients' CPU time as measured.
+// CompareWithSweep compares the model's predictions with the sweep's measurements, for each ensemble size and read
+// percentage. The predicted rate is the one that keeps all cores busy, given the servers' modelled CPU time and the
+// clients' measured CPU time per operation.
 func CompareWithSweep(r *sweep.Report, target string) (all []Comparison) {
 	for _, percent := range r.ReadPercents() {
 		c, err := Fit(r, target, min(percent, most(r)))
 		if err != nil {
-			continue // too few ensemble sizes have this share
+			continue // too few ensemble sizes were measured at this read percentage
 		}
 		for i := range r.Sizes {
 			size := &r.Sizes[i]

@@ -42,7 +42,7 @@ func Fit(r *sweep.Report, target string, percent int) (Costs, error) {
 			continue
 		}
 		m := &mixed.Median
-		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) } // the cost of a write, given that of all operations and of a read
+		of := func(all, read float64) float64 { return (all - share*read) / (1 - share) } // cost of a write, from the mean cost of an operation and the cost of a read
 		wires.add(others, of(m.WireBytes, c.ReadBytes))
 		if size.Servers == 1 {
 			leaders.add(0, of(m.ServerCPU, c.ReadCPU))
@@ -84,7 +84,7 @@ func (l *line) fit() (at0, slope float64) {
 	if at0 = y - slope*x; at0 >= 0 {
 		return at0, slope
 	}
-	var through, square float64 // the best line through 0
+	var through, square float64 // the intercept would be negative, so fit a line through the origin
 	for i := range l.x {
 		through, square = through+l.x[i]*l.y[i], square+l.x[i]*l.x[i]
 	}

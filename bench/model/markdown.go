@@ -19,7 +19,7 @@ var (
 // VotersWithObservers is the number of voters in predictions with observers.
 const VotersWithObservers = 3
 
-// Assumptions are the assumptions of all predictions.
+// Assumptions lists what the model assumes, as Markdown. It is printed above the predictions.
 const Assumptions = `- Each server has a machine of its own, with cores as fast as those of the sweep, and uses all cores equally.
 - Costs per operation depend on the ensemble size in two ways only: the leader's grow with each other server, and those of
   another server with its share of the clients. They are the costs at full load and at the given share of reads, with the
@@ -58,7 +58,7 @@ func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) e
 	return err
 }
 
-// costs writes the table of costs.
+// costs writes the table of CPU time and network bytes per operation, with a column for each target.
 func costs(b *report.Markdown, all []Costs) {
 	columns := []string{"per operation"}
 	for _, c := range all {

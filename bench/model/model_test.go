@@ -112,7 +112,7 @@ func TestPredict_FindsEachBottleneck(t *testing.T) {
 	}
 }
 
-func TestWriteMarkdown_IncludesThePapersResults(t *testing.T) {
+func TestWriteMarkdown_IncludesZooKeeperPaperResults(t *testing.T) {
 	r := made(truth, 1, 3, 5)
 	var b bytes.Buffer
 	if err := WriteMarkdown(&b, r, Machine{Cores: 2, BytesPerSecond: 125e6, FsyncTime: time.Millisecond}, 2000); err != nil {

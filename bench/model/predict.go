@@ -28,7 +28,7 @@ type Ensemble struct {
 // Bottleneck is the resource that limits the throughput.
 type Bottleneck string
 
-// The limits.
+// The resources that can limit an ensemble's throughput.
 const (
 	LeaderBound   Bottleneck = "leader's cores"
 	FollowerBound Bottleneck = "other servers' cores"

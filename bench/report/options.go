@@ -16,7 +16,7 @@ func (w *OptionErrors) CheckRange(what string, n, low, high int) {
 	}
 }
 
-// CheckNames adds an error for each name that is unknown or repeated. more is appended to the message.
+// CheckNames adds an error for each name that is unknown or repeated. The last argument is appended to each message.
 func CheckNames[Name ~string](w *OptionErrors, what string, names, known []Name, more string) {
 	for i, name := range names {
 		if !slices.Contains(known, name) || slices.Contains(names[:i], name) {

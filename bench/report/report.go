@@ -56,10 +56,10 @@ func Collect[Sample any](samples []Sample, figure func(*Sample) float64) (all []
 	return all
 }
 
-// Millis is a time in milliseconds.
+// Millis converts a duration to milliseconds.
 func Millis(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// Micros is a time in microseconds.
+// Micros converts a duration to microseconds.
 func Micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
 // Markdown builds a report in Markdown.
@@ -71,10 +71,10 @@ func (t *Markdown) Header(columns ...string) {
 	t.WriteString("|" + strings.Repeat("---|", len(columns)) + "\n")
 }
 
-// Row is a line of a table.
+// Row writes one row of a table.
 func (t *Markdown) Row(cells ...string) { t.WriteString("| " + strings.Join(cells, " | ") + " |\n") }
 
-// Rowf is a line of a table whose cells are formatted together: in the format, " | " separates them.
+// Rowf writes one row of a table from a format string, in which " | " separates the cells.
 func (t *Markdown) Rowf(format string, args ...any) { t.Row(fmt.Sprintf(format, args...)) }
 
 // WriteTo writes the text.

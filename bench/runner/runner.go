@@ -30,7 +30,8 @@ func Defaults(targets []string, rounds int) Options {
 	return Options{Targets: slices.Clone(targets), Rounds: rounds, JVMHeap: "1g", Progress: io.Discard}
 }
 
-// Validate adds the errors in the options to wrong. known lists the targets that the benchmark supports.
+// Validate appends an error to the given list for each invalid option. The last argument lists the targets that the
+// benchmark supports.
 func (o *Options) Validate(wrong *report.OptionErrors, known []string) {
 	wrong.CheckRange("rounds", o.Rounds, 1, 1000)
 	report.CheckNames(wrong, "target", o.Targets, known, "")

@@ -17,7 +17,7 @@ const (
 	warming   = 8 * time.Second  // unmeasured load before each measurement, for the JVM
 	maximumOf = 5 * time.Second  // how long Apache's peak throughput is measured
 	away      = 5 * time.Second  // how long a killed follower stays down
-	rejoining = 20 * time.Second // measured load in rejoin; the kill comes a second after its beginning
+	rejoining = 20 * time.Second // measured duration of the "rejoin" scenario; the kill comes a second into it
 )
 
 // checkpoints measures the latency of writes at a fixed rate, for each size of the tree, while the

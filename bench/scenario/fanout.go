@@ -80,14 +80,14 @@ func (w *Env) tell(ctx context.Context, n int) (lasts []float64, err error) {
 	return lasts, nil
 }
 
-// countdown reports the time of the last of n calls of done.
+// countdown waits for a given number of calls to its done method, and reports the time of the last call.
 type countdown struct {
 	mu   sync.Mutex
 	left int
 	all  chan time.Time
 }
 
-// begin expects n calls of done. The channel gets the time of the last one.
+// begin resets the countdown to n. The returned channel receives the time at which the count reaches zero.
 func (c *countdown) begin(n int) <-chan time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

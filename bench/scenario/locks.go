@@ -77,7 +77,7 @@ func (c *contender) event(wire.WatchEvent) {
 	}
 }
 
-// work takes the lock once and gives it back.
+// work acquires the lock once and releases it.
 func (c *contender) work(ctx context.Context, l *lock) error {
 	own, err := c.Create(ctx, lockPath+"/n-", nil, wire.OpenACL, wire.ModeEphemeralSequential)
 	if err != nil {
@@ -94,7 +94,7 @@ func (c *contender) work(ctx context.Context, l *lock) error {
 	return c.Delete(ctx, own, client.AnyVersion)
 }
 
-// await waits until the client's own znode is the first one.
+// await waits until the client holds the lock, that is, until its znode has the lowest sequence number.
 func (c *contender) await(ctx context.Context, own string) error {
 	for {
 		names, _, err := c.Children(ctx, lockPath, false)

@@ -11,7 +11,7 @@ import (
 	"troupe/bench/runner"
 )
 
-// Targets are the kinds of servers that can be started. The no-op baseline runs only in scenarios that set ceiling.
+// Targets are the kinds of servers that can be started. The no-op baseline runs only in the scenarios that support it.
 var Targets = load.Targets
 
 // Options configure the scenarios.
@@ -78,7 +78,7 @@ func ceilingTakesPart(name string) bool {
 	return s.ceiling
 }
 
-// paced reports whether a scenario needs a fixed rate.
+// paced reports whether one of the selected scenarios writes at a fixed rate, and so needs Options.Rate.
 func (o *Options) paced() bool {
 	return slices.Contains(o.Scenarios, "checkpoints") || slices.Contains(o.Scenarios, "rejoin")
 }

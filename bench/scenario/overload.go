@@ -29,11 +29,12 @@ const (
 )
 
 const (
-	quietInterval = 10 * time.Millisecond // between two reads, and two writes, of the quiet client
-	quietTimeout  = 10 * time.Second      // a request that takes longer counts as taking this long
+	quietInterval = 10 * time.Millisecond // time between two reads, and between two writes, of the low-rate client
+	quietTimeout  = 10 * time.Second      // latencies are capped at this value
 )
 
-// overload measures what each greedy load costs a quiet client, and how two saturating clients share the servers.
+// overload measures the latency of a low-rate client while each greedy load runs, and how two saturating clients share
+// the servers' throughput.
 func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	c, err := client.Dial(ctx, client.Options{Servers: w.Addrs, Dial: greedy.Dialer(greedyAddress)})
 	if err != nil {
@@ -68,7 +69,7 @@ func overload(ctx context.Context, w *Env) (results []Result, err error) {
 	return results, nil
 }
 
-// LoadNames returns the parts of the scenario overload.
+// LoadNames returns the names of the loads that the "overload" scenario can run.
 func LoadNames() (names []string) {
 	for _, l := range greedy.SaturatingLoads {
 		names = append(names, l.Name+"-share")
@@ -83,8 +84,8 @@ func (w *Env) wantsLoad(name string) bool {
 	return len(w.OverloadKinds) == 0 || slices.Contains(w.OverloadKinds, name)
 }
 
-// share returns the part of all operations that an application with 10 connections to one server gets beside one with 200
-// connections to all servers.
+// share runs the same saturating load from two applications, one with 10 connections and one with 200. It returns the
+// smaller application's fraction of all completed operations.
 func (w *Env) share(ctx context.Context, load string) (share float64, err error) {
 	small, err := w.spawn(load, 10, quietAddress, w.Addrs[:1])
 	if err != nil {
@@ -107,7 +108,8 @@ func (w *Env) share(ctx context.Context, load string) (share float64, err error)
 	return rates[0] / max(rates[0]+rates[1], 1), nil
 }
 
-// beside measures a quiet client beside a greedy load.
+// beside measures the p99 read and write latency of a low-rate client while a greedy load runs, and that load's
+// throughput.
 func (w *Env) beside(ctx context.Context, l greedy.Load) (results []Result, err error) {
 	requests := []wire.Request{&wire.GetData{Path: "/quiet"}, &wire.SetData{Path: "/quiet", Data: []byte("x"), Version: -1}}
 	conns := make([]*client.Conn, len(requests))
@@ -158,7 +160,8 @@ func settle(ctx context.Context, c *client.Conn) error {
 	return nil
 }
 
-// during lets the applications warm up, and returns their operations per second while measure runs.
+// during waits for the applications to warm up, calls the given function, and returns each application's operations per
+// second during that call.
 func (w *Env) during(ctx context.Context, measure func() error, apps ...*application) ([]float64, error) {
 	rates := make([]float64, len(apps))
 	count := func(sign float64) error {
@@ -184,8 +187,8 @@ func (w *Env) during(ctx context.Context, measure func() error, apps ...*applica
 	return rates, nil
 }
 
-// quiet sends a request on a fixed schedule. Latency counts from the time at which a request was due, so that a stall
-// counts for all the requests that it holds up.
+// quiet runs the low-rate client: it repeats a request on a fixed schedule, and returns the p99 latency. Latency counts
+// from the time at which a request was due, so that a stall counts for all the requests that it holds up.
 func quiet(ctx context.Context, c *client.Conn, q wire.Request, length time.Duration) (p99 time.Duration, err error) {
 	n, began := max(int(length/quietInterval), 1), time.Now()
 	type result struct {

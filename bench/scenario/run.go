@@ -64,20 +64,20 @@ func (o *Options) play(ctx context.Context, s Scenario, target string) (results 
 	}
 	defer func() { err = errors.Join(err, end(err == nil)) }()
 	results, err = s.run(ctx, w)
-	for _, f := range results { // also those before a failure: a size scenario may have run for minutes
+	for _, f := range results { // also print partial results after a failure, since a scenario may have run for minutes
 		if err := o.Progressf("%-16s %-9s %-44s %12.2f %s", s.Name, target, f.Name, f.Value, f.Unit); err != nil {
 			return nil, err
 		}
 	}
 	if err != nil && target == load.Apache && isSizeScenario(s.Name) && ctx.Err() == nil {
-		// Apache ZooKeeper is measured as far as it gets.
+		// Apache ZooKeeper may fail at these sizes. Keep its partial results, and continue.
 		err = o.Progressf("%-16s %-9s did not finish: %v", s.Name, target, err)
 	}
 	return results, err
 }
 
-// world starts a target's servers, with no connection limit and otherwise default settings. With collector they log
-// their garbage collections. end kills them and, unless the run has failed, removes their data.
+// world starts a target's servers, with no connection limit and otherwise default settings. If collector is set, they
+// log their garbage collections. The returned function kills them and, unless the run has failed, removes their data.
 func (o *Options) world(ctx context.Context, target string, collector bool) (w *Env, end func(succeeded bool) error, err error) {
 	w = &Env{Options: *o, Target: target, collector: collector}
 	w.Dir = filepath.Join(o.Dir, target)

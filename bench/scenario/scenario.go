@@ -68,13 +68,13 @@ type Env struct {
 	Options
 	Target  string
 	Addrs   []string          // where clients connect
-	Servers []*servers.Server // none for the ceiling
+	Servers []*servers.Server // empty for the no-op baseline
 
-	ensemble  *servers.Ensemble // of Servers
+	ensemble  *servers.Ensemble // the ensemble that Servers belong to
 	collector bool              // the servers log the work of their garbage collector
 }
 
-// Descriptions has a line for each scenario.
+// Descriptions returns the help text that lists all scenarios, one per line.
 func Descriptions() string {
 	var b strings.Builder
 	for _, s := range Scenarios {

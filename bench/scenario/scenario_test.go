@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(servertest.Run(m))
 }
 
-func TestRow_ComparesMediansWithTheirTargets(t *testing.T) {
+func TestRow_ReportsWhetherMedianMeetsPerformanceTarget(t *testing.T) {
 	r := &Report{EnsembleSize: 1}
 	for _, v := range []float64{30, 10, 20} {
 		r.add("fan-out", "troupe", []Result{{"last of 1000 told", "ms", v}})
@@ -50,8 +50,9 @@ func TestRow_ComparesMediansWithTheirTargets(t *testing.T) {
 	}
 }
 
-// TestLock_CountWaitsForTheFirstAcquisition: the count goes on until the lock has been taken.
-func TestLock_CountWaitsForTheFirstAcquisition(t *testing.T) {
+// TestLock_MeasurementLastsUntilLockIsAcquiredOnce: the measurement is extended until some client has acquired the
+// lock.
+func TestLock_MeasurementLastsUntilLockIsAcquiredOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l lock
 		time.AfterFunc(3*time.Second, func() { l.handed.Add(2) })

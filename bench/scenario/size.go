@@ -12,7 +12,8 @@ import (
 	"troupe/bench/servers"
 )
 
-// sizeScenarios take minutes and gigabytes, so they run only if they are named.
+// sizeScenarios are the large-scale scenarios, with tens of thousands of sessions or millions of znodes or watches.
+// They take minutes and gigabytes, so they run only if --scenarios names them.
 var sizeScenarios = []Scenario{
 	{Name: "failover", Description: "the leader is killed under many sessions with many watches", least: 3, most: maxServers, run: failover},
 	{Name: "storm", Description: "many sessions connect at once, beside established clients", least: 1, most: maxServers, run: storm},
@@ -25,7 +26,7 @@ func isSizeScenario(name string) bool {
 	return slices.ContainsFunc(sizeScenarios, func(s Scenario) bool { return s.Name == name })
 }
 
-// Sizes configure the size scenarios.
+// Sizes holds the numbers of sessions, watches and znodes for the large-scale scenarios in sizeScenarios.
 type Sizes struct {
 	FailoverSessions, FailoverWatches int
 	StormSessions                     int
@@ -36,7 +37,7 @@ type Sizes struct {
 	SessionTimeout                    time.Duration
 }
 
-// defaultSizes are those of the project's targets.
+// defaultSizes returns the sizes for which the project's scalability targets are defined.
 func defaultSizes() Sizes {
 	return Sizes{FailoverSessions: 36_000, FailoverWatches: 10_000_000, StormSessions: 50_000, Watches: []int{5_000_000, 20_000_000, 50_000_000},
 		TreeZnodes: []int{5_000_000, 50_000_000}, JoinZnodes: 10_000_000, JoinRate: 2000, SessionTimeout: 30 * time.Second}
@@ -62,7 +63,7 @@ func (s *Sizes) check(wrong *report.OptionErrors) {
 	}
 }
 
-// The names of the results that have a target end with these.
+// Name suffixes of the results that have a performance target in sizeTargets.
 const (
 	allBack       = "until all are back with their watches"
 	expired       = "expired"
@@ -128,7 +129,7 @@ func (w *Env) without(i int) []*servers.Server { return slices.Delete(slices.Clo
 func microsEach(d time.Duration, n int) float64 { return d.Seconds() * 1e6 / float64(max(n, 1)) }
 
 // awaitIdle waits until the servers have finished their checkpoints and compactions, which would otherwise count as the
-// cost of what is measured next. It gives up after ten times w.Settle.
+// cost of what is measured next. It gives up after ten times Options.SettleTimeout.
 func (w *Env) awaitIdle(ctx context.Context, all []*servers.Server) error {
 	window := min(2*time.Second, w.Duration)
 	for deadline := time.Now().Add(10 * w.SettleTimeout); time.Now().Before(deadline); {

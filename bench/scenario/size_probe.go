@@ -12,8 +12,8 @@ import (
 	"troupe/wire/client"
 )
 
-// probe is established clients that read and write at a fixed rate, whether or not earlier requests have been answered.
-// Each server has one session that reads and one that writes.
+// probe is a set of already connected clients that measure latency during a scenario. They read and write at a fixed
+// rate, whether or not earlier requests have been answered. Each server has one session that reads and one that writes.
 type probe struct {
 	conns   []*client.Conn
 	keys    []string
@@ -31,7 +31,7 @@ type probeSample struct {
 	write bool
 }
 
-// startProbe begins to send rate requests per second.
+// startProbe connects the probe's clients, and starts sending the given number of requests per second.
 func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err error) {
 	p = new(probe)
 	var creates []wire.Request

@@ -112,9 +112,9 @@ func failover(ctx context.Context, w *Env) (results []Result, err error) {
 	}, nil
 }
 
-// fireRest sets all znodes but the first of each group, and returns the status once their events have arrived or have
-// stopped coming. It takes at least 1.5 times w.For, by default a session timeout, so that sessions which the new leader
-// does not hear from have time to expire.
+// fireRest triggers the remaining watches by setting all znodes but the first of each group. It returns the sessions'
+// status once the events have arrived or have stopped coming. It takes at least 1.5 times Options.Duration, by default
+// a session timeout, so that sessions which the new leader does not hear from have time to expire.
 func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
 	began := time.Now()
 	if err := setWatched(ctx, addrs, p, 1, p.Watches); err != nil {

@@ -9,8 +9,9 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestSizeScenarios_Smoke runs the size scenarios with real servers and tiny sizes. It checks counts, and no timings.
-func TestSizeScenarios_Smoke(t *testing.T) {
+// TestSizeScenarios_RunOnRealServersAtTinySizes runs the size scenarios with real servers and tiny sizes. It checks
+// counts, and no timings.
+func TestSizeScenarios_RunOnRealServersAtTinySizes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
@@ -46,13 +47,13 @@ func TestSizeScenarios_Smoke(t *testing.T) {
 	}
 }
 
-func TestSizeScenarios_RunOnlyIfNamed(t *testing.T) {
+func TestSizeScenarios_AreNotRunByDefault(t *testing.T) {
 	if got := slices.Concat(Names(1), Names(3)); slices.ContainsFunc(got, isSizeScenario) {
 		t.Errorf("the default scenarios are %v, want no size scenario", got)
 	}
 }
 
-func TestSizes_CheckNamesTheWrongFlag(t *testing.T) {
+func TestSizes_ValidationErrorNamesTheInvalidFlag(t *testing.T) {
 	for flag, spoil := range map[string]func(*Sizes){
 		"failover-sessions": func(s *Sizes) { s.FailoverSessions = 0 },
 		"failover-watches":  func(s *Sizes) { s.FailoverSessions = 1 },

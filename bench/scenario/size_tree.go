@@ -49,8 +49,8 @@ func largeTree(ctx context.Context, w *Env) (results []Result, err error) {
 	return results, nil
 }
 
-// measureTree grows the tree to n znodes and measures it. empty is the server's memory without znodes, and small has
-// the costs of treeWrites in a small tree.
+// measureTree grows the tree to n znodes, and measures memory, disk space, write costs and restart time. The last two
+// arguments are baselines: the empty server's memory, and the costs of treeWrites in a small tree.
 func (w *Env) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, empty int64, small []float64) (results []Result, err error) {
 	s, added := w.Servers[0], n-tree.Len()
 	add := func(what, unit string, value float64) {

@@ -23,11 +23,11 @@ var aims = []struct {
 	{"checkpoints", "1000000 znodes, *: p99.9", 1.0 / 5},
 }
 
-// maxOverFloor is the target for a watch fan-out, as a multiple of the time that the ceiling takes, which only writes the
-// events to the sockets.
+// maxOverFloor is the target for the time of a watch fan-out, as a multiple of the no-op baseline's time. The baseline
+// only writes the events to the sockets.
 const maxOverFloor = 1.25
 
-// aim returns a row's target, and reports whether it has one.
+// aim returns the row's performance target as a fraction of Apache's result, and reports whether the row has one.
 func (r *Row) aim() (most float64, is bool) {
 	for _, a := range aims {
 		begin, end, star := strings.Cut(a.name, "*")
@@ -62,7 +62,8 @@ func (r *Row) wanted() string {
 	return fmt.Sprintf("<= %.2f: not met", aim)
 }
 
-// wantedAbsolutely is like wanted, for the aims of overload isolation and of size, which do not refer to Apache.
+// wantedAbsolutely returns the table cell for a row whose target is an absolute value rather than a ratio to Apache, as
+// in the overload and large-scale scenarios. It reports whether the row has such a target.
 func (r *Row) wantedAbsolutely() (cell string, is bool) {
 	var least, most float64
 	switch limit, sized := r.sizeTarget(); {

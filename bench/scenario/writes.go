@@ -74,7 +74,7 @@ func writes(ctx context.Context, w *Env) (results []Result, err error) {
 	return results, nil
 }
 
-// logCollector has a server log each garbage collection.
+// logCollector configures a server to log each garbage collection.
 func logCollector(spec *servers.ServerSpec) {
 	if spec.Kind == servers.Apache {
 		spec.Args = append(spec.Args, "-Xlog:gc+cpu")
@@ -97,7 +97,8 @@ func collected(s *servers.Server) (each []float64, err error) {
 	return append(collections(goCollection, string(log)), collections(javaCollection, string(log))...), err
 }
 
-// collections finds the lines of one kind of collector in a log.
+// collections returns the CPU time, in milliseconds, of each garbage collection in a log. The regular expression
+// selects Go's or Java's log format.
 func collections(lines *regexp.Regexp, log string) (each []float64) {
 	unit := 1.0
 	if lines == javaCollection {

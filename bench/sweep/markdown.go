@@ -57,7 +57,8 @@ func (r *Report) pivot(b *report.Markdown, what string, cell func(*SizeResult, i
 	b.WriteByte('\n')
 }
 
-// The paper has these two sizes; its rate of writes is a third lower with the larger one.
+// The ensemble sizes whose write throughput the report compares. In the ZooKeeper paper, seven servers reach a third
+// less than three.
 const few, many = 3, 7
 
 // losses describes how much write throughput drops with more servers.

@@ -15,7 +15,8 @@ type Options struct {
 	EnsembleSizes []int
 	// ReadPercents are the shares of reads, in percent.
 	ReadPercents []int
-	// Load has the options of each run, with exactly one shape. Run sets EnsembleSizes, Workloads and Znodes itself.
+	// Load has the options of each run, with exactly one concurrency level. Run overrides its Servers, Workloads and
+	// Znodes.
 	Load load.Options
 }
 
@@ -51,7 +52,7 @@ func (o *Options) check() error {
 	return errors.Join(wrong...)
 }
 
-// size is the options for one ensemble size.
+// size returns the options of the load benchmark for one ensemble size.
 func (o *Options) size(servers int) load.Options {
 	l := o.Load
 	l.Servers, l.Znodes, l.Workloads = servers, 0, nil
@@ -61,5 +62,5 @@ func (o *Options) size(servers int) load.Options {
 	return l
 }
 
-// connected is the number of servers in Load.Connect.
+// connected returns the number of servers in Load.ExternalServers.
 func (o *Options) connected() int { return 1 + strings.Count(o.Load.ExternalServers, ",") }

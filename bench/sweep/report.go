@@ -55,7 +55,7 @@ func (r *Report) ReadPercents() (percents []int) {
 	return percents
 }
 
-// Series is the runs with a share of reads against a target; nil if there are none.
+// Series returns a target's runs at the given read percentage; nil if there are none.
 func (s *SizeResult) Series(percent int, target string) *load.Series {
 	row := s.row(percent)
 	if row == nil {

@@ -48,7 +48,7 @@ func main() {
 	}
 }
 
-// dial opens a new session, which also works after a restore has taken the zxid back.
+// dial opens a new session. Unlike resuming a session, that also works after a restore has rolled back the zxid.
 func dial(ctx context.Context, server string) (*client.Conn, error) {
 	o := client.Options{Servers: []string{server}, SessionTimeout: requestTimeout, ConnectTimeout: 2 * time.Second}
 	if name, password, ok := strings.Cut(*user, ":"); ok {
@@ -153,7 +153,7 @@ func check(servers []string) error {
 	return nil
 }
 
-// millis returns the time at which a znode was written, which is its name.
+// millis parses a znode's name, which is the Unix time in milliseconds at which the znode was written.
 func millis(name string) (t int64) {
 	_, _ = fmt.Sscan(name, &t) // cannot fail: write formatted the name
 	return t

@@ -30,7 +30,7 @@ type journal struct {
 // batch is the writes that one sync makes durable.
 type batch struct {
 	buf  []byte
-	lead chan struct{} // holds a token when one of the waiting goroutines has to do the sync
+	lead chan struct{} // receives a value to make one of the waiting goroutines do the sync
 	done chan struct{} // closed when the batch is durable or has failed with err
 	err  error
 }

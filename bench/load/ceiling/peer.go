@@ -20,8 +20,9 @@ const (
 	peerInput = 1 << 20 // bytes of a peer's input buffer
 )
 
-// ServePeer replicates the journal of each server that connects, one at a time, into a file of journal bytes in dir. It
-// returns when the listener is closed or the journal fails. Batches that arrive during an fsync share the next one.
+// ServePeer runs a replica of the baseline server's journal. It accepts one server at a time, and writes that server's
+// batches to a file in dir, whose size in bytes is the second argument. It returns when the listener is closed or the
+// journal fails. Batches that arrive during an fsync share the next one.
 func ServePeer(dir string, journal int64, l net.Listener) error {
 	j, err := openJournal(dir, journal)
 	if err != nil {
@@ -81,7 +82,7 @@ func readBatch(in *bufio.Reader, to []byte) ([]byte, error) {
 // peers are the replicas of the baseline server's journal.
 type peers struct {
 	sockets []net.Conn
-	// Only the goroutine that syncs the journal uses these two.
+	// Only the goroutine that syncs the journal uses sent and buf.
 	sent uint64 // number of batches
 	buf  []byte
 

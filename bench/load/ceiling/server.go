@@ -28,8 +28,8 @@ type Server struct {
 	session atomic.Int64
 }
 
-// Open returns a server that answers reads with value bytes of data. It keeps a journal of journal bytes in dir,
-// replicated to the given peers.
+// Open returns a baseline server. It keeps a journal file in dir, replicated to the given peers. The two numbers are
+// sizes in bytes: of the journal file, and of the data in each getData reply.
 func Open(dir string, journal int64, value int, peers ...string) (*Server, error) {
 	j, err := openJournal(dir, journal)
 	if err != nil {
@@ -83,11 +83,12 @@ func (s *Server) Serve(l net.Listener) error {
 
 var errJournal = errors.New("journal failed")
 
-// turn holds the frames of one socket read, which are answered together.
+// turn holds the state of one batch of a connection's requests: the frames of one socket read, which are answered
+// together.
 type turn struct {
 	socket net.Conn
 	writes []byte        // the frames of writes
-	set    []string      // paths whose data the writes set; left out while there are no watches
+	set    []string      // paths of the setData requests; not recorded while there are no watches
 	out    *wire.Encoder // the replies
 	last   bool          // the client has closed its session
 }
@@ -146,7 +147,7 @@ func (s *Server) hello(socket net.Conn, in *bufio.Reader) error {
 	return err
 }
 
-// next reads one frame and adds its reply to the turn.
+// next reads one request, and appends its reply to the current batch of replies.
 func (s *Server) next(in *bufio.Reader, t *turn) error {
 	frame, err := peekFrame(in)
 	if err != nil {

@@ -43,8 +43,9 @@ func dial(t *testing.T, valueSize int) (c *client.Conn, dir string) {
 	return c, dir
 }
 
-// TestServer_AnswersHaveTheSizeOfRealOnes also checks that a write is in the journal by the time it is answered.
-func TestServer_AnswersHaveTheSizeOfRealOnes(t *testing.T) {
+// TestServer_RepliesAreAsLargeAsARealServers: the baseline's replies are as large as a real server's, and a write is in
+// the journal by the time it is answered.
+func TestServer_RepliesAreAsLargeAsARealServers(t *testing.T) {
 	t.Parallel()
 	c, dir := dial(t, 1000)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -74,7 +75,7 @@ func TestServer_AnswersHaveTheSizeOfRealOnes(t *testing.T) {
 	}
 }
 
-// TestServer_WatchesFireOnce also checks that only watches on the written path fire.
+// TestServer_WatchesFireOnce: a write fires the watches on its own path once, and no others.
 func TestServer_WatchesFireOnce(t *testing.T) {
 	t.Parallel()
 	s, err := Open(t.TempDir(), journalSize, 10)

@@ -55,8 +55,8 @@ func (w *watches) take(path string) []net.Conn {
 	return conns
 }
 
-// tell writes the event to all connections that watch the path, one after the other. The goroutine
-// that reads from a connection notices if it is broken.
+// tell fires the watches on a path: it writes a NodeDataChanged event to each watching connection in turn. It ignores
+// write errors, since the connection's reading goroutine notices a broken connection.
 func (w *watches) tell(path string) {
 	conns := w.take(path)
 	if len(conns) == 0 {

@@ -13,8 +13,8 @@ import (
 // client library would be linked into the server's binary, and would appear in its vulnerability scans.
 const (
 	fieldKey          = 1
-	fieldValue        = 2 // of PutRequest
-	fieldSerializable = 7 // of RangeRequest
+	fieldValue        = 2 // field of PutRequest
+	fieldSerializable = 7 // field of RangeRequest
 )
 
 // Client is one gRPC connection to one member. It is safe for concurrent use.
@@ -37,8 +37,8 @@ func (c *Client) Put(ctx context.Context, key string, value []byte) error {
 	return c.conn.Invoke(ctx, "/etcdserverpb.KV/Put", protowire.AppendBytes(request, value), &reply)
 }
 
-// Get reads a key, and fails if the reply is too short to hold a value of size bytes. The read is serializable: like a
-// ZooKeeper read, it is answered from the member's own state.
+// Get reads a key, and fails if the reply is too short to hold a value of the expected size. The read is serializable:
+// like a ZooKeeper read, it is answered from the member's own state.
 func (c *Client) Get(ctx context.Context, key string, size int) error {
 	request := protowire.AppendTag(encodeKey(key), fieldSerializable, protowire.VarintType)
 	var reply []byte

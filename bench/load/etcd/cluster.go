@@ -40,8 +40,8 @@ func Version(ctx context.Context) (string, error) {
 	return line, nil
 }
 
-// Start starts a cluster of n members with their data and logs in dir, and waits until every member accepts writes.
-// enter is as in servers.ServerSpec.
+// Start starts a cluster of n members with their data and logs in dir, and waits until every member accepts writes. The
+// callback, if not nil, runs on the thread that starts each process, like servers.ServerSpec.EnterNamespace.
 func Start(ctx context.Context, dir string, n int, enter func() error) (_ *Cluster, err error) {
 	c := &Cluster{}
 	defer func() {

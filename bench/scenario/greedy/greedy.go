@@ -1,5 +1,5 @@
-// Package greedy generates the loads of an application that takes all that it can get. Each runs in a process of its
-// own, so that it does not delay the goroutines of the client that is being measured.
+// Package greedy generates the loads of an application that sends requests as fast as the servers accept them. Each
+// load runs in its own process, so that it does not delay the goroutines of the client that is being measured.
 package greedy
 
 import (
@@ -100,9 +100,9 @@ func (r *runner) open(session int) (*conn, error) {
 	return c, err
 }
 
-// RunLoad runs a load from a local address, with its sessions spread over the servers. It writes a line when all sessions are
-// connected, and then answers each line of in with the number of operations so far. It returns at the end of in, or when
-// a session fails; the process has to exit then.
+// RunLoad runs the named load from a local address, with its sessions spread over the servers. It writes a line when
+// all sessions are connected, and then answers each input line with the number of operations so far. It returns when
+// the input ends or a session fails; the process must then exit.
 func RunLoad(name string, sessions int, from string, servers []string, in io.Reader, out io.Writer) error {
 	var load *Load
 	for _, l := range append(Loads[:len(Loads):len(Loads)], SaturatingLoads...) {
@@ -185,7 +185,8 @@ func churn(r *runner, session int) error {
 	return err
 }
 
-// herd lists a directory again at each change. Session 0 makes 20 changes a second.
+// herd runs one session of a thundering herd: it lists a watched directory again after every change. Session 0 makes
+// the changes, 20 per second.
 func herd(r *runner, session int) error {
 	c, err := r.open(session)
 	if path := fmt.Sprint("/greedy/herd/x", os.Getpid()); session == 0 {

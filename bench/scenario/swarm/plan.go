@@ -12,7 +12,7 @@ type Plan struct {
 	First, Sessions int // the sessions are numbered from First
 	Timeout         time.Duration
 
-	// Session i watches the paths 0 to Watches-1 of group i modulo Groups: see Path.
+	// Each session watches Watches paths of one group. Session i uses group i modulo Groups; see Path.
 	Watches, Groups int
 	Exist           bool // the paths do not exist, and get exist watches instead of data watches
 }
@@ -53,7 +53,7 @@ type Status struct {
 	LastReady  time.Time // when a session last became ready
 	Reconnects int       // sessions that were resumed
 	Failures   int       // connections that could not be opened, or were lost
-	LastError  string    // of those
+	LastError  string    // the error of the latest such failure
 	Expired    int
 	Registered int // watches that a server has confirmed, including those registered again
 	Events     int // watches that have fired as expected

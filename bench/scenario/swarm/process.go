@@ -35,8 +35,8 @@ type process struct {
 	statuses *json.Decoder
 }
 
-// Start starts the processes. self is a binary with the Subcommand. The sessions connect, all at once, at the first call of
-// Status or Await.
+// Start starts the child processes that run a plan. self is the path of a binary that has the swarm subcommand. The
+// sessions connect, all at once, at the first call of Status or Await.
 func Start(self string, p Plan) (*Swarm, error) {
 	s := &Swarm{servers: len(p.Servers)}
 	for left := (p.Sessions + maxPerProcess - 1) / maxPerProcess; left > 0; left-- {
@@ -76,7 +76,7 @@ func (s *Swarm) spawn(self string, p Plan) error {
 	return started.statuses.Decode(new(Status))
 }
 
-// Status returns the sum over all sessions.
+// Status queries all child processes, and returns the sum of their counters.
 func (s *Swarm) Status() (Status, error) {
 	sum := Status{Ready: make([]int, s.servers)}
 	for _, p := range s.processes {
@@ -94,8 +94,8 @@ func (s *Swarm) Status() (Status, error) {
 	return sum, nil
 }
 
-// Await returns the first status for which done is true. It gives up with ErrStalled, and the last status, once no
-// count of sessions, watches or events has reached a new high for stallTimeout.
+// Await polls the status until it satisfies the predicate, and returns it. If no count of sessions, watches or events
+// reaches a new high for stallTimeout, it returns the last status and ErrStalled.
 func (s *Swarm) Await(ctx context.Context, done func(*Status) bool) (Status, error) {
 	var best [3]int
 	for progressed := time.Now(); ; {

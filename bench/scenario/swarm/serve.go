@@ -12,8 +12,8 @@ import (
 // Subcommand is the hidden subcommand of "troupe bench scenario" that calls Serve.
 const Subcommand = "swarm"
 
-// startBatch is how many sessions start before those that have connected get a turn. Otherwise all would dial before the
-// first sends its connect request, seconds later, which no fleet of separate clients does.
+// startBatch is how many sessions are started before the loop yields to those that have already connected. Otherwise
+// all would dial before the first sends its connect request, seconds later, which no fleet of separate clients does.
 const startBatch = 128
 
 // fleet is what the sessions of one process share.

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	maxBackoff      = time.Second // before each reconnect, as in the Java client
-	setWatchesBytes = 128 << 10   // of paths in one request, as in the Java client
+	maxBackoff      = time.Second // maximum delay before a reconnect, as in the Java client
+	setWatchesBytes = 128 << 10   // bytes of paths per setWatches request, as in the Java client
 	readBuffer      = 2 << 10     // holds any frame that a session gets
 )
 
@@ -116,7 +116,7 @@ func (s *session) register() error {
 	for from := 0; from < s.Watches; from += setWatchesBytes / PathBytes {
 		count := 0
 		if err := s.call(func(e *wire.Encoder) { count = s.encodeWatches(e, since, from) }); err != nil {
-			s.hello.LastZxidSeen = since // the remaining watches have seen nothing later
+			s.hello.LastZxidSeen = since // register the remaining watches from the old zxid next time
 			return err
 		}
 		s.update(func(st *Status) { st.Registered += count })
@@ -202,7 +202,8 @@ func (s *session) awaitReply() error {
 	}
 }
 
-// event returns 1 for the first change of one of the session's paths. It counts any other event as unexpected.
+// event handles a watch event. It returns 1 if this is the first change of one of the session's paths. Otherwise it
+// counts the event as unexpected and returns 0.
 func (s *session) event(body []byte) int {
 	const pathAt = 12 // after the type, the state and the length
 	if s.fired == nil {
