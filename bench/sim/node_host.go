@@ -66,11 +66,11 @@ func (n *node) StartRole(f lifecycle.StartRole) { n.startRole(f.Leader, f.Joiner
 func (n *node) Serve(lifecycle.Serve) { n.startServing() }
 
 // StopRole implements lifecycle.Host.
-func (n *node) StopRole() {
+func (n *node) StopRole(f lifecycle.StopRole) {
 	term := n.roleID
 	n.after(n.w.randUpTo(maxActorDelay), func() {
 		if n.roleID == term {
-			n.step(zab.Shutdown{})
+			n.step(zab.Shutdown{Handover: f.Handover, Now: n.now()})
 		}
 	})
 }

@@ -168,11 +168,28 @@ func (n *node) perform(f zab.Effect) {
 	case zab.LogDiverged:
 		n.forked = true
 		n.w.checkDiverged(n, f)
+	case zab.PauseClients:
+		n.pauseClients()
 	case zab.StepDown:
 		n.drive(n.machine.StepDown(false))
 	case zab.RoleEnded:
 		n.endRole(f)
 	}
+}
+
+// pauseClients makes the connections hold their writes, and tells the leader or follower once they do.
+func (n *node) pauseClients() {
+	for _, c := range n.conns {
+		if n.serving && !c.readOnly {
+			c.in(&c.fromServer, n.w.randUpTo(maxActorDelay), c.PauseWrites)
+		}
+	}
+	term := n.roleID
+	n.after(2*maxActorDelay, func() {
+		if n.roleID == term {
+			n.step(zab.ClientsPaused{})
+		}
+	})
 }
 
 // inherit stores the leader's tenure history, once the server has received it.

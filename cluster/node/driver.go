@@ -28,7 +28,7 @@ type Host interface {
 	StartRole(StartRole)
 	Serve(Serve)
 	Suspend()
-	StopRole()
+	StopRole(StopRole)
 	StopReadOnlyRole()
 	EndReadOnlyMode()
 
@@ -91,8 +91,9 @@ type (
 	StopReadOnlyRole struct{}
 	// EndReadOnlyMode stops the read-only role, if there is one, without a successor.
 	EndReadOnlyMode struct{}
-	// StopRole shuts the leader or follower down gracefully; answered by RoleEnded.
-	StopRole struct{}
+	// StopRole shuts the leader or follower down gracefully; answered by RoleEnded. Handover marks a planned stop, before
+	// which a leader lets the writes in flight on all servers finish. A fenced or superseded leader accepts no more.
+	StopRole struct{ Handover bool }
 	// SuspendCandidacy asks the host to call ResumeCandidacy after Duration. Until then, this server cannot be elected.
 	SuspendCandidacy struct{ Duration time.Duration }
 	// NextTick calls Tick after a delay.
@@ -126,7 +127,7 @@ func (ResignLeadership) perform(_ *Machine, h Host)      { h.ResignLeadership() 
 func (Suspend) perform(_ *Machine, h Host)               { h.Suspend() }
 func (StopReadOnlyRole) perform(_ *Machine, h Host)      { h.StopReadOnlyRole() }
 func (EndReadOnlyMode) perform(_ *Machine, h Host)       { h.EndReadOnlyMode() }
-func (StopRole) perform(_ *Machine, h Host)              { h.StopRole() }
+func (f StopRole) perform(_ *Machine, h Host)            { h.StopRole(f) }
 func (f SuspendCandidacy) perform(m *Machine, h Host)    { h.After(f.Duration, m.ResumeCandidacy) }
 func (f Probe) perform(_ *Machine, h Host)               { h.Probe(f.Address) }
 func (Discover) perform(_ *Machine, h Host)              { h.Discover() }

@@ -78,7 +78,7 @@ func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 	s := start(t, 0)
 	s.elect(self)
 	s.does(s.Yield(true))
-	s.does(s.Yield(false), StopRole{}, SuspendCandidacy{yieldTime})
+	s.does(s.Yield(false), StopRole{Handover: true}, SuspendCandidacy{yieldTime})
 	s.RoleEnded(zab.RoleEnded{})
 	s.does(s.Flushed(whole), StartElection{ElectionID: 2, Disk: whole, Ineligible: true})
 	s.does(s.ResumeCandidacy(), AwaitLog{})
@@ -94,7 +94,7 @@ func TestStepDown_ResumesCandidacyIfNobodyTookOver(t *testing.T) {
 func TestShutdown_StopsTheRoleFirst(t *testing.T) {
 	s := start(t, 0)
 	s.elect(other)
-	s.does(s.Shutdown(), StopRole{})
+	s.does(s.Shutdown(), StopRole{Handover: true})
 	s.does(s.Fence(Fence{Reason: "too late"}))
 	s.does(s.RoleEnded(zab.RoleEnded{}), Leave{})
 	s.does(s.Shutdown())

@@ -11,7 +11,7 @@ func (m *Machine) Yield(alone bool) []Effect {
 	if m.leader != m.o.Self || m.shuttingDown || alone {
 		return nil
 	}
-	return []Effect{StopRole{}, m.suspendCandidacy()}
+	return []Effect{StopRole{Handover: true}, m.suspendCandidacy()}
 }
 
 // StepDown makes this server ineligible for yieldTime, because another server has requested leadership.
@@ -41,7 +41,7 @@ func (m *Machine) ResumeCandidacy() []Effect {
 // server.
 func (m *Machine) Shutdown() []Effect {
 	if m.shuttingDown = true; m.hasRole() {
-		return []Effect{StopRole{}}
+		return []Effect{StopRole{Handover: true}}
 	}
 	return m.leave(nil)
 }

@@ -27,6 +27,8 @@
 //	MemoryReport        learner -> leader                   the learner's memory usage
 //	ProgressReport      leader -> learner                   every learner's replication lag, for operators
 //	TransferLeadership  both ways                           the given voter should lead next
+//	PauseWrites         leader to learner                   hold new writes: the leader is about to step down
+//	PauseWritesAck      learner to leader                   no more writes follow
 //	Leave               both ways                           the sender ends the relationship, with a reason
 //
 // The leader finds the last record that it shares with a learner by comparing the last zxid of each epoch in both logs

@@ -73,8 +73,12 @@ type (
 	}
 	// SetRecordFlags changes Options.Flags for subsequent records.
 	SetRecordFlags struct{ Flags schema.RecordFlags }
-	// Shutdown makes the leader step down once everything proposed is committed.
-	Shutdown struct{}
+	// Shutdown makes the leader step down once everything proposed is committed. With Handover, it first has all
+	// servers pause their clients' writes: see handover.
+	Shutdown struct {
+		Handover bool
+		Now      time.Duration
+	}
 	// RequestLeadership makes a follower ask the leader to transfer leadership to it.
 	RequestLeadership struct{}
 )
@@ -159,6 +163,7 @@ type Timer int
 const (
 	CommitDelayTimer Timer = iota
 	SlowAckTimer
+	PauseTimer
 )
 
 // Effects of a follower.

@@ -108,6 +108,8 @@ func (f *Follower) Step(e Event, out []Effect) []Effect {
 		}
 	case MemoryUsage:
 		return f.reportMemory(e, out)
+	case ClientsPaused:
+		return append(out, Send{f.m.Leader, &peermsg.PauseWritesAck{JoinID: f.m.JoinID}})
 	case RequestLeadership:
 		return f.requestTransfer(f.m.Self, out)
 	case TransferLeadership:
@@ -183,6 +185,8 @@ func (f *Follower) onReceived(m peermsg.PeerMessage, out []Effect) []Effect {
 		return append(out, LogDiverged{m.LearnerZxid, m.LeaderZxid})
 	case *peermsg.TransferLeadership:
 		return append(out, StepDown{m.Server})
+	case *peermsg.PauseWrites:
+		return append(out, PauseClients{})
 	case *peermsg.SnapshotBegin:
 		f.receiving = true // the driver receives a snapshot, and rebuilds the tree
 	case *peermsg.Leave:
@@ -199,6 +203,8 @@ func leadersJoin(m peermsg.PeerMessage) peermsg.JoinID {
 	case *peermsg.LogDiverged:
 		return m.JoinID
 	case *peermsg.TransferLeadership:
+		return m.JoinID
+	case *peermsg.PauseWrites:
 		return m.JoinID
 	case *peermsg.Propose:
 		return m.JoinID

@@ -199,7 +199,10 @@ func (l *Leader) Step(e Event, out []Effect) []Effect {
 	case TransferLeadership:
 		return l.transferTo(e.To, out)
 	case Shutdown:
-		return l.onShutdown(out)
+		return l.onShutdown(e, out)
+	case ClientsPaused:
+		l.handover.selfPaused = true
+		return out
 	}
 	panic("zab: unknown event")
 }
@@ -242,6 +245,8 @@ func (l *Leader) onReceived(e Received, out []Effect) []Effect {
 		return l.digests.onDigest(n, m, out)
 	case *peermsg.MemoryReport:
 		n.filled = MemoryUsage{Percent: int(min(m.UsedPercent, math.MaxInt32)), Full: m.Full}
+	case *peermsg.PauseWritesAck:
+		n.pause = pauseConfirmed
 	case *peermsg.TransferLeadership:
 		return l.transferTo(m.Server, out)
 	case *peermsg.Leave:
@@ -272,6 +277,8 @@ func joinOf(m peermsg.PeerMessage) peermsg.JoinID {
 	case *peermsg.MemoryReport:
 		return m.JoinID
 	case *peermsg.TransferLeadership:
+		return m.JoinID
+	case *peermsg.PauseWritesAck:
 		return m.JoinID
 	case *peermsg.Leave:
 		return m.JoinID
@@ -323,12 +330,27 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 	for _, id := range l.order {
 		out = l.replicator.replicate(l.learners[id], out)
 	}
-	out = l.watchDisk(out)
+	out = l.continueHandover(l.watchDisk(out))
 	if l.learnerLost { // report at once, or a follower might still tell operators that it is safe to stop
 		out = l.reporter.send(out)
 	}
-	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed && (l.learnersCaughtUp(l.pipeline.committed) || l.now-l.retiredAt > drainTimeout) {
+	if l.phase == retiring && l.pipeline.committed == l.pipeline.proposed && l.pipeline.applied == l.pipeline.proposed {
+		return l.endIfDrained(out)
+	}
+	return out
+}
+
+// endIfDrained ends a retiring leader's role once the learners have its last records, or after drainTimeout.
+func (l *Leader) endIfDrained(out []Effect) []Effect {
+	drained := l.learnersCaughtUp(l.pipeline.committed)
+	if drained && l.handover.started {
+		out, drained = l.confirmLastCommit(out)
+	}
+	switch {
+	case drained && !l.handover.timedOut:
 		return l.end(RoleEnded{Reason: "handed over"}, out)
+	case drained || l.now-l.retiredAt > drainTimeout:
+		return l.end(RoleEnded{Reason: "handed over, but a server did not answer in time"}, out)
 	}
 	return out
 }
@@ -337,9 +359,13 @@ func (l *Leader) onFlush(out []Effect) []Effect {
 // clients get their replies.
 const drainTimeout = 500 * time.Millisecond
 
-func (l *Leader) onShutdown(out []Effect) []Effect {
+func (l *Leader) onShutdown(e Shutdown, out []Effect) []Effect {
+	l.now = max(l.now, e.Now)
 	if l.phase != broadcasting {
 		return l.end(RoleEnded{Reason: "stopped"}, out)
+	}
+	if e.Handover && l.canPauseWrites() {
+		return l.onFlush(l.startHandover(out))
 	}
 	l.phase, l.retiredAt = retiring, l.now
 	return l.onFlush(out)

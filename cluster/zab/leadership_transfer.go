@@ -37,7 +37,7 @@ func (f *Follower) requestTransfer(to wire.ServerID, out []Effect) []Effect {
 // transferTo transfers leadership to a learner, if it is a serving voter.
 func (t *tenure) transferTo(to wire.ServerID, out []Effect) []Effect {
 	n := t.learners[to]
-	if t.phase != broadcasting || n == nil || n.stage != serving || !n.voter {
+	if t.phase != broadcasting || t.handover.started || n == nil || n.stage != serving || !n.voter {
 		return out
 	}
 	for _, id := range t.order {

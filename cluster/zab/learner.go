@@ -73,6 +73,7 @@ type learner struct {
 	confirmed uint64
 	digest    *uint64     // its answer to the current digest request, or nil
 	filled    MemoryUsage // its last reported memory usage
+	pause     pauseState
 }
 
 // flight is a Propose message that has not been acknowledged.

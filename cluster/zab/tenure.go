@@ -33,6 +33,7 @@ type tenure struct {
 	now          time.Duration
 	lastProgress time.Duration // time of Start, or of the last message from a learner
 	retiredAt    time.Duration // when phase became retiring
+	handover     handover
 
 	// Invariant: while config.Next != nil, quorum is the joint quorum and no client request is proposed.
 	config quorum.Config // the membership according to this server's log, including uncommitted records

@@ -188,6 +188,11 @@ type (
 		JoinID JoinID
 		Zxid   wire.Zxid
 	}
+	// PauseWrites announces that the leader is about to step down, and asks a learner to hold its clients' writes for the
+	// next leader.
+	PauseWrites struct{ JoinID JoinID }
+	// PauseWritesAck answers PauseWrites. It follows the last write that the learner forwards to this leader.
+	PauseWritesAck struct{ JoinID JoinID }
 	// VerifyLeader asks a learner whether it still follows this leader, before a sync is answered (Raft's ReadIndex).
 	VerifyLeader struct {
 		JoinID JoinID
@@ -365,6 +370,8 @@ func (*TenureHistory) kind() uint8      { return 33 }
 func (*LogDiverged) kind() uint8        { return 34 }
 func (*TransferLeadership) kind() uint8 { return 35 }
 func (*QuorumCommit) kind() uint8       { return 36 }
+func (*PauseWrites) kind() uint8        { return 37 }
+func (*PauseWritesAck) kind() uint8     { return 38 }
 
 // newMessages has a function for each kind that returns an empty message.
 var newMessages = func() map[uint64]func() PeerMessage {
@@ -376,7 +383,7 @@ var newMessages = func() map[uint64]func() PeerMessage {
 		newMessage[SubmitRequest], newMessage[OpenSessionRequest], newMessage[OpenSessionReply], newMessage[SyncRequest], newMessage[SyncReply],
 		newMessage[TouchSessions], newMessage[SessionMovedNotice], newMessage[SnapshotBegin], newMessage[SnapshotChunk], newMessage[SnapshotCredit],
 		newMessage[ProgressReport], newMessage[MemoryReport], newMessage[TenureHistory], newMessage[LogDiverged], newMessage[TransferLeadership],
-		newMessage[QuorumCommit],
+		newMessage[QuorumCommit], newMessage[PauseWrites], newMessage[PauseWritesAck],
 	} {
 		all[uint64(f().kind())] = f
 	}

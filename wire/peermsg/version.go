@@ -10,6 +10,8 @@ var since = map[uint8]uint8{
 	(*LogDiverged)(nil).kind():        schema.ClusterVersionHistory,
 	(*TransferLeadership)(nil).kind(): schema.ClusterVersionTransfer,
 	(*QuorumCommit)(nil).kind():       7,
+	(*PauseWrites)(nil).kind():        7,
+	(*PauseWritesAck)(nil).kind():     7,
 }
 
 // MinClusterVersion returns the cluster version that must be active before a message is sent. An existing kind never gains a field,

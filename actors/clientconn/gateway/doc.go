@@ -3,7 +3,7 @@
 // failure in one ends its own connection, and no other.
 //
 //	listener --Accepted--> gateway --spawns--> session
-//	server   --Serve, LeaderLost, StopServing--> gateway
+//	server   --Serve, PauseWrites, LeaderLost, StopServing--> gateway
 //
 // The port is open from the start. While the server does not serve, it answers four-letter words,
 // and closes the connections of clients. When the replica ends or is rebuilt, all connections are

@@ -63,6 +63,11 @@ type (
 		TreePID, RolePID *actor.PID
 		Service          connection.ServiceLevel
 	}
+	// PauseWrites makes all connections hold new writes until the next LeaderLost. Once they do, Reply is sent to RolePID.
+	PauseWrites struct {
+		RolePID *actor.PID
+		Reply   any
+	}
 	// LeaderLost reports that there is no leader. Connections stay open and wait for the next one.
 	LeaderLost struct{}
 	// StopServing closes all connections because the tree has stopped. ShuttingDown is set if the server is shutting down.
@@ -111,6 +116,7 @@ type Gateway struct {
 	next      watch.ConnID
 	free      func(*client)      // forgets a connection; may be called from any goroutine
 	sessions  map[string]*client // connections by the id of their actor's PID
+	pause     *pause             // nil unless writes are paused
 }
 
 // client is a connection and its actor.
@@ -173,13 +179,17 @@ func (g *Gateway) Receive(c actor.Context) {
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.LeaderFound{Tree: m.TreePID, Role: m.RolePID})
 		}
+	case *PauseWrites:
+		g.onPauseWrites(c, m)
+	case *session.WritesPaused:
+		g.confirmPause(c, m.PID)
 	case *LeaderLost:
-		g.serve = nil
+		g.serve, g.pause = nil, nil
 		for _, s := range g.sessions {
 			c.Send(s.pid, &session.LeaderLost{})
 		}
 	case *StopServing:
-		g.serve = nil
+		g.serve, g.pause = nil, nil
 		why := error(disconnects.NewError(rebuilding))
 		if m.ShuttingDown {
 			why = errStopping
@@ -195,8 +205,10 @@ func (g *Gateway) Receive(c actor.Context) {
 		}
 	case *session.Ended:
 		g.forget(m.PID)
+		g.confirmPause(c, m.PID)
 	case *supervise.ChildFailed:
 		g.onFailed(c, m)
+		g.confirmPause(c, m.Child)
 	case *listenerFailed:
 		g.o.OnListenerError(m.err)
 	case *actor.Started:
@@ -328,7 +340,7 @@ func (g *Gateway) onAccepted(c actor.Context, m *accepted) {
 	}
 	s := &client{id: g.next, conn: m.conn, remote: remote.Addr(), since: time.Now(), stats: g.o.Metrics.AddConnection(uint64(g.next), remote), free: g.free}
 	o := session.Options{Settings: g.settings, Gateway: c.Self(), Conn: m.conn, ReleaseSlot: s.leave, ID: g.next, Identities: identities,
-		RemoteIP: tlsserver.JavaAddress(remote.Addr().Unmap()), Stats: s.stats}
+		RemoteIP: tlsserver.JavaAddress(remote.Addr().Unmap()), Stats: s.stats, WritesPaused: g.pause != nil}
 	o.Stats.TLS.Store(socket != m.conn)
 	if g.serve != nil {
 		o.Tree, o.Role, o.Service = g.serve.TreePID, g.serve.RolePID, g.serve.Service

@@ -26,15 +26,16 @@ import (
 // Options configure the actor of a connection.
 type Options struct {
 	*Settings
-	Conn        net.Conn
-	ReleaseSlot func() // frees the connection's slot in the connection limits; called before Conn is closed
-	ID          watch.ConnID
-	RemoteIP    string
-	Identities  []wire.ID // from the client's certificate
-	Gateway     *actor.PID
-	Tree, Role  *actor.PID // Role is the leader, follower or read-only actor. Both are nil while not serving
-	Service     connection.ServiceLevel
-	Stats       *metrics.Connection
+	Conn         net.Conn
+	ReleaseSlot  func() // frees the connection's slot in the connection limits; called before Conn is closed
+	ID           watch.ConnID
+	RemoteIP     string
+	Identities   []wire.ID // from the client's certificate
+	Gateway      *actor.PID
+	Tree, Role   *actor.PID // Role is the leader, follower or read-only actor. Both are nil while not serving
+	Service      connection.ServiceLevel
+	Stats        *metrics.Connection
+	WritesPaused bool // the connection starts as if it had received PauseWrites
 }
 
 // Settings are the same for all connections.
@@ -107,6 +108,9 @@ func New(o Options) *Session {
 	ids := append([]wire.ID{{Scheme: "ip", ID: o.RemoteIP}}, o.Identities...)
 	s := &Session{o: o, window: NewFlowWindow(o.MaxOutstanding, o.SharedLimits, o.Stats.Client(), ids)}
 	s.conn = connection.New(o.ID, &o.Settings.Limits, s, ids...)
+	if o.WritesPaused {
+		s.conn.PauseWrites()
+	}
 	return s
 }
 
@@ -163,8 +167,8 @@ func (s *Session) Receive(c actor.Context) {
 	case *Close:
 		s.o.Role = nil // the role has stopped, too
 		s.stop(c, m.Reason)
-	case *LeaderLost:
-		do = s.onLeaderLost(c, do)
+	case *PauseWrites, *LeaderLost, *LeaderFound:
+		do = s.onLeaderChange(c, do)
 	case *responder.AnsweredCount:
 		do = s.conn.OnAnsweredCount(m.Answered, do)
 	case *tree.Drained:
@@ -173,9 +177,6 @@ func (s *Session) Receive(c actor.Context) {
 		do = s.conn.OnSessionRefused(do)
 	case *responder.Redirect:
 		do = s.conn.OnRedirect(do)
-	case *LeaderFound:
-		s.o.Tree, s.o.Role, s.o.Service = m.Tree, m.Role, connection.ServeAll
-		do = s.conn.LeaderFound(do)
 	case *delayed:
 		do = s.conn.AuthDelayElapsed(do)
 	case *waited:
@@ -334,6 +335,21 @@ func (s *Session) answerPing(c actor.Context, at time.Time, last int64, interval
 	e := wire.Encoder{Xid64: s.xid64()}
 	e.ReplyFrame(&wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing, Zxid: wire.Zxid(s.o.Stats.LastZxid.Load())}})
 	s.write(c, e.Bytes())
+}
+
+// onLeaderChange handles the gateway's messages about a change of leader.
+func (s *Session) onLeaderChange(c actor.Context, do []connection.Effect) []connection.Effect {
+	switch m := c.Message().(type) {
+	case *PauseWrites:
+		s.conn.PauseWrites()
+		c.Send(s.o.Gateway, &WritesPaused{c.Self()})
+	case *LeaderLost:
+		return s.onLeaderLost(c, do)
+	case *LeaderFound:
+		s.o.Tree, s.o.Role, s.o.Service = m.Tree, m.Role, connection.ServeAll
+		return s.conn.LeaderFound(do)
+	}
+	return do
 }
 
 func (s *Session) onLeaderLost(c actor.Context, do []connection.Effect) []connection.Effect {

@@ -108,6 +108,8 @@ func (f *Follower) Receive(c actor.Context) {
 		f.step(c, zab.RequestLeadership{})
 	case *role.TransferLeadership:
 		f.step(c, zab.TransferLeadership{To: m.To})
+	case *role.ClientsPaused:
+		f.step(c, zab.ClientsPaused{})
 	case *role.Shutdown:
 		f.step(c, zab.Shutdown{})
 	case *actor.Started:
@@ -191,6 +193,8 @@ func (f *Follower) perform(c actor.Context, x zab.Effect) {
 		c.Request(f.o.Tree, &tree.DigestAt{Zxid: x.Zxid})
 	case zab.ProgressReport:
 		f.o.OnProgress(x.Learners)
+	case zab.PauseClients:
+		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
 	case zab.StepDown:
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:

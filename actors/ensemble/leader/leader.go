@@ -154,15 +154,25 @@ func (l *Leader) Receive(c actor.Context) {
 	case *SetRecordFlags:
 		l.o.Zab.Flags = m.Flags
 		l.step(c, zab.SetRecordFlags{Flags: m.Flags})
-	case *role.TransferLeadership:
-		l.step(c, zab.TransferLeadership{To: m.To})
-	case *role.Shutdown:
-		l.flushWrites(c)
-		l.step(c, zab.Shutdown{})
+	case *role.TransferLeadership, *role.Shutdown, *role.ClientsPaused:
+		l.receiveStepDown(c)
 	case *actor.Started:
 		l.onStarted(c)
 	case *actor.Stopping:
 		l.onStopping(c)
+	}
+}
+
+// receiveStepDown handles the messages that lead up to the end of this server's leadership.
+func (l *Leader) receiveStepDown(c actor.Context) {
+	switch m := c.Message().(type) {
+	case *role.TransferLeadership:
+		l.step(c, zab.TransferLeadership{To: m.To})
+	case *role.Shutdown:
+		l.flushWrites(c)
+		l.step(c, zab.Shutdown{Handover: m.Handover, Now: l.now()})
+	case *role.ClientsPaused:
+		l.step(c, zab.ClientsPaused{})
 	}
 }
 
@@ -261,6 +271,8 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 	case zab.SlowDisk:
 		l.o.Logger.Warn().Str("code", "leader_disk_slow").Int64("server", int64(f.To)).Dur("write_ms", f.Latency).Dur("quorum_ms", f.QuorumLatency).
 			Msg("the leader's disk is much slower than the quorum's: transferring leadership")
+	case zab.PauseClients:
+		c.Send(c.Parent(), &role.PauseClients{Role: c.Self()})
 	case zab.StepDown:
 		c.Send(c.Parent(), &role.StepDown{Role: c.Self()})
 	case zab.ClusterVersionChanged:
@@ -269,6 +281,7 @@ func (l *Leader) perform(c actor.Context, f zab.Effect) {
 		l.beginTransfer(c, f)
 	case zab.RoleEnded:
 		l.over = true
+		l.outbox.Flush(c) // learners must get the last commits before the elector tells them that the leader is gone
 		c.Send(c.Parent(), &role.Ended{Role: c.Self(), Reason: f.Reason, NeedSnapshot: f.NeedSnapshot, Halt: f.Halt, SuspendCandidacy: f.SuspendCandidacy,
 			CarryOver: l.zab.CarryOver(), CreatedSessions: l.clients.End()})
 	}

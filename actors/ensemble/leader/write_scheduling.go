@@ -58,7 +58,7 @@ func (l *Leader) onApplied(c actor.Context, m *tree.Applied) {
 	l.proceedQueued(c)
 }
 
-// flushWrites proposes all queued writes, before this server stops accepting any.
+// flushWrites proposes all queued writes, and queues no later ones, because this server is about to stop accepting any.
 func (l *Leader) flushWrites(c actor.Context) {
 	l.writes.Flush()
 	l.proceedQueued(c)

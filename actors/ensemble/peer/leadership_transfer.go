@@ -20,6 +20,8 @@ func (p *Peer) receiveLead(c actor.Context) {
 		if m.Role.Equal(p.role) {
 			p.perform(c, p.node.StepDown(len(p.links) == 0))
 		}
+	case *role.PauseClients:
+		c.Send(c.Parent(), m)
 	case *leader.MembershipRequest:
 		if !p.leads() {
 			c.Respond(&leader.MembershipReply{PendingReason: "this server is not the leader"})

@@ -81,7 +81,7 @@ func (h host) Suspend() {
 }
 
 // StopRole implements node.Host.
-func (h host) StopRole() { h.c.Send(h.role, &role.Shutdown{}) }
+func (h host) StopRole(f node.StopRole) { h.c.Send(h.role, &role.Shutdown{Handover: f.Handover}) }
 
 // StopReadOnlyRole implements node.Host.
 func (h host) StopReadOnlyRole() { h.c.Stop(h.readOnly) }

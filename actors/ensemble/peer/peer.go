@@ -135,7 +135,7 @@ func (p *Peer) Receive(c actor.Context) {
 		p.receiveNode(c)
 	case *statusReportDue:
 		p.onStatusReport(c, m)
-	case *StepDown, *RequestLeadership, *role.StepDown, *leader.MembershipRequest:
+	case *StepDown, *RequestLeadership, *role.StepDown, *role.PauseClients, *leader.MembershipRequest:
 		p.receiveLead(c)
 	case *Shutdown:
 		p.perform(c, p.node.Shutdown())

@@ -20,6 +20,7 @@ import (
 	"troupe/actors/ensemble/link"
 	"troupe/actors/ensemble/peer"
 	"troupe/actors/ensemble/reason"
+	"troupe/actors/ensemble/role"
 	"troupe/actors/inject"
 	"troupe/actors/supervise"
 	"troupe/actors/telemetry/metrics"
@@ -203,6 +204,8 @@ func (r *Replica) Receive(c actor.Context) {
 		}
 	case *peer.Unavailable:
 		r.o.Metrics.SetUnavailableReason(m.Why)
+	case *role.PauseClients:
+		r.notifyParent(c, m)
 	case *peer.Suspended:
 		r.notifyParent(c, &Suspended{})
 	case *peer.RestartFromSnapshot:

@@ -1,7 +1,7 @@
 // Package role defines the messages between the peer and its role actor, a leader or a follower, and the Outbox by
 // which roles send to other servers. A role actor lives from one election to the next.
 //
-//	peer --Received, PeerDisconnected, Shutdown--> role --Serving, Ended--> peer
+//	peer --Received, PeerDisconnected, Shutdown--> role --Serving, PauseClients, Ended--> peer
 package role
 
 import (
@@ -23,8 +23,10 @@ type (
 	// PeerDisconnected says that another server is no longer reachable. If a leader receives it with its own id, it
 	// means that a quorum follows another leader.
 	PeerDisconnected struct{ Peer wire.ServerID }
-	// Shutdown asks the role to end gracefully; answered by Ended.
-	Shutdown struct{}
+	// Shutdown asks the role to end gracefully; answered by Ended. For Handover, see zab.Shutdown.
+	Shutdown struct{ Handover bool }
+	// ClientsPaused answers PauseClients. It follows the last write that a connection sends to the role.
+	ClientsPaused struct{}
 	// RequestLeadership tells a follower to ask the current leader to transfer leadership to it.
 	RequestLeadership struct{}
 	// TransferLeadership requests a leadership transfer to the voter To.
@@ -59,6 +61,9 @@ type (
 	// StepDown tells the peer that another server should lead next. A leader steps down, and a follower stays out of
 	// the next election.
 	StepDown struct{ Role *actor.PID }
+	// PauseClients asks the connections to hold new writes until Role has ended. It is passed on to the gateway along
+	// the same path as Serving and the role's end, so that it keeps its place between the two.
+	PauseClients struct{ Role *actor.PID }
 	// ClusterVersionChanged says that the first record of a higher cluster version was committed.
 	ClusterVersionChanged struct{ zab.ClusterVersionChanged }
 	// ConfigChanged says that a reconfiguration was committed.

@@ -76,6 +76,7 @@ type Conn struct {
 	queue      []Frame      // requests that wait for pending ones, for the session, or for a leader
 	authResult *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
 	losses     int          // number of times that a leader was lost
+	paused     bool         // writes wait for the next leader: see PauseWrites
 	reads      bool         // read-only mode; the session is local
 	local      bool         // no other server knows the session
 	forKeeper  bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations

@@ -6,10 +6,15 @@ import (
 	"troupe/actors/data/tree/responder"
 )
 
+// PauseWrites holds new writes, and the requests behind them, for the next leader, because the current one is about to
+// step down. LeaderLost must follow: it ends the pause, and bounds the wait.
+func (c *Conn) PauseWrites() { c.paused = true }
+
 // LeaderLost makes the client's requests wait for the next leader, for a limited time, since another server may have
 // one. A client with an unanswered write is disconnected, because the write's outcome is unknown. Syncs and dry runs
 // change nothing, and are sent again.
 func (c *Conn) LeaderLost(do []Effect) []Effect {
+	c.paused = false
 	if c.reads && c.state < Ending {
 		return c.stop(because(NotServing), do)
 	}
@@ -98,13 +103,13 @@ func (c *Conn) OnSyncsAnswered(syncs int, do []Effect) []Effect {
 
 // DryRunPassed proposes a large write whose dry run has shown that it changes the tree.
 func (c *Conn) DryRunPassed(do []Effect) []Effect {
-	switch c.state {
-	case Serving, ClientClosed:
+	switch {
+	case c.state == Serving && !c.paused, c.state == ClientClosed:
 		var b batch
 		c.propose(c.pending[0].(*responder.DryRun).Record, &b)
 		c.pending = nil
 		return c.routeQueued(b.send(c, do))
-	case LeaderLost, Resuming, AwaitingLeader:
+	case c.state.attached(): // paused, or without a leader
 		c.forwarded++ // the tree counts this dry run as answered, but it will be sent again
 	}
 	return do

@@ -109,10 +109,13 @@ func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	return b.send(c, do)
 }
 
-// mustWait reports whether a request has to wait for an earlier sync, dry run or delayed authentication. Syncs do not
-// wait for each other.
+// mustWait reports whether a request has to wait for an earlier sync, dry run or delayed authentication, or for the
+// next leader. Syncs do not wait for each other.
 func (c *Conn) mustWait(f *Frame) bool {
 	if c.authResult != nil && c.authResult.Delay > 0 {
+		return true
+	}
+	if c.paused && (f.Op.IsWrite() || f.Op == wire.OpCloseSession) {
 		return true
 	}
 	return len(c.pending) > 0 && (f.Op != wire.OpSync || c.inDryRun())

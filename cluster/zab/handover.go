@@ -1,0 +1,105 @@
+package zab
+
+import (
+	"time"
+
+	"troupe/wire"
+	"troupe/wire/peermsg"
+)
+
+// A retiring leader drops the writes that reach it, and their clients are disconnected because the outcome is unknown to
+// their server. So before a planned step-down, the leader has every server hold new writes for the next leader, and
+// keeps proposing until all have confirmed that they forward no more. Safety does not depend on the pause: until it
+// retires, the leader is an ordinary leader, and a held write has never been sent.
+//
+// Invariant: a pause is never cancelled. The leader retires within pauseTimeout, and the pause ends with each server's
+// role.
+
+// pauseTimeout is how long a leader waits for all servers to confirm the pause.
+const pauseTimeout = 500 * time.Millisecond
+
+// PauseClients makes this server's connections hold new writes until the role has ended; answered by ClientsPaused.
+type PauseClients struct{}
+
+func (PauseClients) effect() {}
+
+// ClientsPaused says that all writes that this server's connections sent before the pause have been submitted or
+// forwarded.
+type ClientsPaused struct{}
+
+func (ClientsPaused) event() {}
+
+// handover is the state of the pause that precedes a planned step-down.
+type handover struct {
+	started    bool
+	deadline   time.Duration
+	selfPaused bool   // this server's own connections have paused
+	timedOut   bool   // the leader has retired without all confirmations
+	lastRound  uint64 // the VerifyLeader round that follows the last commit; 0 until it has started
+}
+
+// pauseState is a learner's part in a handover.
+type pauseState int
+
+const (
+	notPaused pauseState = iota
+	pauseRequested
+	pauseConfirmed
+)
+
+// canPauseWrites reports whether any learner serves clients, and all understand PauseWrites.
+func (l *Leader) canPauseWrites() bool {
+	return len(l.present()) > 1 && l.version.active >= peermsg.MinClusterVersion(&peermsg.PauseWrites{})
+}
+
+func (l *Leader) startHandover(out []Effect) []Effect {
+	if l.handover.started {
+		return out
+	}
+	l.handover = handover{started: true, deadline: l.now + pauseTimeout}
+	return append(out, PauseClients{}, FlushWithin{Delay: pauseTimeout, Timer: PauseTimer})
+}
+
+// continueHandover asks the serving learners to pause, including any that have joined meanwhile, and retires once all
+// servers have confirmed or the deadline has passed.
+func (l *Leader) continueHandover(out []Effect) []Effect {
+	if !l.handover.started || l.phase != broadcasting {
+		return out
+	}
+	confirmed := l.handover.selfPaused
+	for _, id := range l.order {
+		n := l.learners[id]
+		if n.stage != serving {
+			continue
+		}
+		if n.pause == notPaused {
+			n.pause = pauseRequested
+			out = append(out, Send{id, &peermsg.PauseWrites{JoinID: n.join}})
+		}
+		confirmed = confirmed && n.pause == pauseConfirmed
+	}
+	if !confirmed && l.now < l.handover.deadline {
+		return out
+	}
+	l.phase, l.retiredAt, l.handover.timedOut = retiring, l.now, !confirmed
+	return append(out, FlushWithin{Timer: PauseTimer}) // the pending batch may have been waiting for more requests
+}
+
+// confirmLastCommit reports whether every serving learner has received the last commit, without which it cannot answer
+// its clients. Having sent the commit is not enough, because a server that exits discards what its links have buffered.
+// Links are FIFO, so the answer to a later VerifyLeader proves that the commit has arrived.
+func (l *Leader) confirmLastCommit(out []Effect) (_ []Effect, confirmed bool) {
+	if l.handover.lastRound == 0 {
+		l.readIndex.round++
+		l.handover.lastRound = l.readIndex.round
+		l.Each(func(id wire.ServerID, join peermsg.JoinID) {
+			out = append(out, Send{id, &peermsg.VerifyLeader{JoinID: join, Round: l.handover.lastRound}})
+		})
+	}
+	for _, n := range l.learners {
+		if n.stage == serving && n.confirmed < l.handover.lastRound {
+			return out, false
+		}
+	}
+	return out, true
+}
