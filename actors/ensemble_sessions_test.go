@@ -140,8 +140,8 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 		for i, q := range []wire.Request{
 			rawCreate(name+"/child", large), // fails, because the parent does not exist yet
 			rawCreate(name, nil),
-			rawCreate(name+"/child", large),
-			&wire.SetData{Path: name + "/child", Data: large, Version: 7},
+			&wire.SetData{Path: name, Data: large, Version: 7},
+			rawCreate(name+"/child", large), // comes after the failures, because a success ends the dry runs
 			&wire.SetData{Path: name + "/child", Data: []byte("x"), Version: 0},
 			&wire.Exists{Path: name + "/child"},
 		} {
@@ -152,7 +152,7 @@ func TestEnsemble_RefusedLargeWriteIsNotLogged(t *testing.T) {
 		for i, want := range []struct {
 			err  wire.ErrorCode
 			zxid wire.Zxid // relative to the first request's zxid
-		}{{wire.NoNode, 0}, {wire.OK, 1}, {wire.OK, 2}, {wire.BadVersion, 2}, {wire.OK, 3}, {wire.OK, 3}} {
+		}{{wire.NoNode, 0}, {wire.OK, 1}, {wire.BadVersion, 1}, {wire.OK, 2}, {wire.OK, 3}, {wire.OK, 3}} {
 			h, _ := r.reply()
 			if i == 0 {
 				begun = h.Zxid
