@@ -208,9 +208,9 @@ func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 
 func printTaken(out io.Writer, to string, t *backup.Result) {
 	if t.GapReason != "" {
-		fmt.Fprintf(out, "A new snapshot was copied: %s.\n", t.GapReason)
+		fmt.Fprintf(out, "All data were copied again: %s.\n", t.GapReason)
 	} else if t.FailedSources != "" {
-		fmt.Fprintf(out, "Copied from %s, after these servers failed: %s.\n", t.Source, t.FailedSources)
+		fmt.Fprintf(out, "This comes from %s. Before it were asked: %s.\n", t.Source, t.FailedSources)
 	}
 	switch {
 	case t.CopiedSnapshot:
@@ -221,6 +221,6 @@ func printTaken(out io.Writer, to string, t *backup.Result) {
 		fmt.Fprintf(out, "%s has all data at zxid %s: %d transactions were added, %d bytes.\n", to, t.Zxid, t.Records, t.Bytes)
 	}
 	if t.PrunedFiles > 0 {
-		fmt.Fprintf(out, "Removed %d older files that are no longer needed.\n", t.PrunedFiles)
+		fmt.Fprintf(out, "%d older files were not needed any more and are removed.\n", t.PrunedFiles)
 	}
 }

@@ -109,7 +109,7 @@ func backUp(t *testing.T, s *servers.Server, to string) {
 	t.Helper()
 	for ctx := wait.WithTimeout(t, testTimeout); ; time.Sleep(100 * time.Millisecond) {
 		status, out, errs := caughtUp(t, configOf(s), "--to", to)
-		if strings.Contains(out, "new snapshot was copied") {
+		if strings.Contains(out, "copied again") {
 			t.Errorf("got %q, want an incremental backup", out)
 		}
 		if status == 0 {

@@ -249,7 +249,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	expect(t, 0, "has the backup", "restore", configOf(s), "--from", to, "--zxid", fmt.Sprint(uint64(first)+1), "--replace")
 	restart(t, s)
 	add(s, "/e")
-	expect(t, 0, "A new snapshot was copied", "backup", configOf(s), "--to", to)
+	expect(t, 0, "All data were copied again", "backup", configOf(s), "--to", to)
 	for ctx := wait.WithTimeout(t, testTimeout); ; { // a session that ends is a transaction, too
 		_, out, errs := command(t, "backup", configOf(s), "--to", to)
 		if strings.Contains(out, "nothing was written since") {
@@ -289,7 +289,7 @@ func TestBackup_FailsOverToOtherServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(t, e)
-	expectBackup(t, "Copied from server 2, after these servers failed: server 1: ", configOf(e.Servers[0]), "--to", to)
+	expectBackup(t, "This comes from server 2. Before it were asked: server 1: ", configOf(e.Servers[0]), "--to", to)
 	add("/b")
 	if err := e.Servers[1].Kill(); err != nil {
 		t.Fatal(err)
@@ -321,7 +321,7 @@ func TestBackup_FailsOverBetweenServersOnOneMachine(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "backup")
 	first, second, third := configOf(e.Servers[0]), configOf(e.Servers[1]), configOf(e.Servers[2])
 	expect(t, 1, "does not belong to another server", "backup", first, first, "--to", to)
-	expect(t, 0, "Copied from server 2, after these servers failed: server 1: ", "backup", first, second, third, "--to", to)
+	expect(t, 0, "This comes from server 2. Before it were asked: server 1: ", "backup", first, second, third, "--to", to)
 	expect(t, 0, "has all data", "backup", "--config", third, second, "--to", to)
 }
 

@@ -228,9 +228,9 @@ func checkOldData(cfg *config.Config, out, errs io.Writer) error {
 	}
 	tree, err := takeover.CheckImport(cfg, persistence.Options{}, problemLog(errs))
 	if tree != nil {
-		fmt.Fprintf(out, "It would import the data of Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
+		fmt.Fprintf(out, "It would take over the data of an Apache ZooKeeper: %d znodes and %d sessions at zxid %v.\n",
 			tree.Counts().Nodes, tree.Counts().Sessions, tree.AppliedZxid())
-		fmt.Fprintf(errs, "warning: after the import, %s\n", takeover.StaleFilesWarning)
+		fmt.Fprintf(errs, "warning: after the takeover %s\n", takeover.StaleFilesWarning)
 	}
 	return err
 }

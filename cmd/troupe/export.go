@@ -98,7 +98,7 @@ func export(cfg *config.Config, to string, out, errs io.Writer) error {
 		fmt.Fprintf(out, "A server of an ensemble does not start there without its number in %s.\n", filepath.Join(dir, "myid"))
 	}
 	if e.UnresumableSessions > 0 {
-		fmt.Fprintf(out, "%d sessions will expire, because Apache ZooKeeper derives session passwords from session ids; their clients get new sessions.\n", e.UnresumableSessions)
+		fmt.Fprintf(out, "%d sessions will not continue there, since Apache ZooKeeper derives passwords from session ids; their clients get new sessions.\n", e.UnresumableSessions)
 	}
 	if e.TTLNodes > 0 {
 		fmt.Fprintf(out, "There are %d TTL nodes: start the server with -Dzookeeper.extendedTypesEnabled=true, or it deletes them.\n", e.TTLNodes)

@@ -257,7 +257,7 @@ running. Stop the removed servers after this command has succeeded.`,
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Remove(ctx, ids)
 				if err == nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; you can stop the removed servers now\n", strings.Join(args, ", "))
+					fmt.Fprintf(cmd.OutOrStdout(), "removed: %s; what was removed may be stopped now\n", strings.Join(args, ", "))
 				}
 				return err
 			})
@@ -282,7 +282,7 @@ returns when the new server has caught up. Until then, that server does not vote
 			return r.do(cmd, func(ctx context.Context, e *members.Ensemble) error {
 				err := e.Replace(ctx, args[0])
 				if err == nil {
-					fmt.Fprintln(cmd.OutOrStdout(), "the new server is serving")
+					fmt.Fprintln(cmd.OutOrStdout(), "the new server serves")
 				}
 				return err
 			})

@@ -17,7 +17,7 @@ import (
 )
 
 // lost is the warning of 'troupe export' about sessions that cannot be resumed.
-const lost = "sessions will expire"
+const lost = "sessions will not continue there"
 
 // export runs 'troupe export' on a stopped server, into the directory of another site.
 func (s *site) export(to *site) string {

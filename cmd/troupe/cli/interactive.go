@@ -13,7 +13,7 @@ import (
 func runTerminal(ctx context.Context, s settings, in, out *os.File) error {
 	history, err := openHistory()
 	if err != nil {
-		fmt.Fprintf(out, "Warning: the history cannot be saved: %s\n", plain(err.Error()))
+		fmt.Fprintf(out, "No history is kept: %s\n", plain(err.Error()))
 	}
 	t := &terminal{in: in, out: out, history: history}
 	p := newPrinter(t, t)

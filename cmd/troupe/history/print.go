@@ -20,18 +20,18 @@ func (h *History) Print(out io.Writer) error {
 		if h.bounded {
 			during = " in that time"
 		}
-		fmt.Fprintf(out, "The log has no request for %s%s.\n", quoteIfNeeded(h.Path), during)
+		fmt.Fprintf(out, "Nothing in the log is about %s%s.\n", quoteIfNeeded(h.Path), during)
 	} else if err := h.table(out); err != nil {
 		return err
 	}
 	switch {
 	case h.FirstZxid == "":
-		fmt.Fprintln(out, "The log is empty: earlier changes are only in the snapshot, which keeps no history.")
+		fmt.Fprintln(out, "The log is empty: earlier changes are in a checkpoint, which has only their result.")
 	case !h.Complete:
-		fmt.Fprintf(out, "The log begins at %s, of %s. Earlier requests have been purged.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
+		fmt.Fprintf(out, "The log begins at %s, of %s. What was before is not in it.\n", h.FirstZxid, h.Since.Local().Format(timeForm))
 	}
 	for _, gap := range h.Gaps {
-		fmt.Fprintf(out, "The backup has a gap between %s and %s.\n", gap.After, gap.Before)
+		fmt.Fprintf(out, "What was between %s and %s is not in the backup.\n", gap.After, gap.Before)
 		if gap.Reason != "" {
 			fmt.Fprintf(out, "The reason: %s.\n", gap.Reason)
 		}
