@@ -62,7 +62,7 @@ var Invariants = []struct {
 	{SessionSemantics, "a session lives as long as its client, and not much longer"},
 	{WatchSemantics, "a client that watches a znode is told of a change before an answer shows it"},
 	{ClusterVersions, "servers of different versions understand each other, and evaluate records alike"},
-	{MembershipSafety, "among servers without a list, a number belongs to one disk for good; in the end all are in the list, and an odd number votes"},
+	{MembershipSafety, "in a self-managed ensemble, a server id belongs to one disk permanently; eventually all servers are members, and the number of voters is odd"},
 	{Progress, "once all faults are over, all servers serve, and end up with equal trees"},
 	{Soundness, "nothing panics, and what servers write can be read"},
 
