@@ -34,12 +34,12 @@ func TestArch_ActorsHandleExactlyTheirDeclaredMessages(t *testing.T) {
 		}
 		for name := range handled {
 			if !accepted[name] && !strings.Contains(name, ".") {
-				t.Errorf("%s handles %s, which its catalogue does not have among what it accepts", p.ImportPath, name)
+				t.Errorf("%s handles %s, which is not declared among its accepted messages", p.ImportPath, name)
 			}
 		}
 	})
 	if looked < 7 {
-		t.Errorf("%d packages with messages", looked)
+		t.Errorf("checked %d packages with actors, want at least 7", looked)
 	}
 }
 
@@ -147,6 +147,6 @@ func TestArch_SupervisionTreeMatchesDoc(t *testing.T) {
 		}
 	}
 	if len(drawn) < 7 || !maps.Equal(drawn, spawned) {
-		t.Errorf("doc.go draws %v, a server has %v", slices.Sorted(maps.Keys(drawn)), slices.Sorted(maps.Keys(spawned)))
+		t.Errorf("the supervision tree in doc.go is %v, but a running server has %v", slices.Sorted(maps.Keys(drawn)), slices.Sorted(maps.Keys(spawned)))
 	}
 }

@@ -33,7 +33,7 @@ func TestArch_DocCommentsStartWithTheDeclaredName(t *testing.T) {
 			}
 			looked++
 			if first != name && unicode.IsLower(rune(first[0])) {
-				t.Errorf("%s: the comment on %s begins with %q", files.Position(d.Pos()), name, first)
+				t.Errorf("%s: the comment on %s begins with %q, want the declared name", files.Position(d.Pos()), name, first)
 			}
 		}
 		return nil

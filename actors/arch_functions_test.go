@@ -30,7 +30,7 @@ func TestArch_FunctionsAreShort(t *testing.T) {
 			}
 			looked++
 			if n := files.Position(f.End()).Line - files.Position(f.Pos()).Line + 1; n > longest {
-				t.Errorf("%s has %d lines: %s", f.Name, n, files.Position(f.Pos()))
+				t.Errorf("%s has %d lines (%s), want at most %d", f.Name, n, files.Position(f.Pos()), longest)
 			}
 		}
 		return nil

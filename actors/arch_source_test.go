@@ -65,7 +65,7 @@ func TestArch_NoAccessToOtherModulesInternals(t *testing.T) {
 		return nil
 	})
 	if err != nil || looked < 500 || !found {
-		t.Errorf("%d files, %v; %s is for the race detector only, and is the exception: %v", looked, err, unsafeException, found)
+		t.Errorf("checked %d files, error %v, found the race-only exception %s: %v; want at least 500, no error, true", looked, err, unsafeException, found)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestArch_NoTypeAliases(t *testing.T) {
 		for _, f := range parse(t, p) {
 			ast.Inspect(f, func(n ast.Node) bool {
 				if s, ok := n.(*ast.TypeSpec); ok && s.Assign.IsValid() {
-					t.Errorf("%s: %s is another name for a type", p.ImportPath, s.Name)
+					t.Errorf("%s: %s is a type alias, which is not allowed", p.ImportPath, s.Name)
 				}
 				return true
 			})
@@ -117,7 +117,7 @@ func TestArch_FilesAreShort(t *testing.T) {
 		looked++
 		b, err := os.ReadFile(path)
 		if n := strings.Count(string(b), "\n"); n > longest {
-			t.Errorf("%s has %d lines", path, n)
+			t.Errorf("%s has %d lines, want at most %d", path, n, longest)
 		}
 		return err
 	})

@@ -101,7 +101,7 @@ func TestArch_ImportsRunOneWay(t *testing.T) {
 		}
 	})
 	if len(seen) != len(below) {
-		t.Errorf("only %v are looked at", slices.Sorted(maps.Keys(seen)))
+		t.Errorf("checked only the top-level directories %v, want %d", slices.Sorted(maps.Keys(seen)), len(below))
 	}
 }
 
@@ -187,7 +187,7 @@ func TestArch_BinaryHasNoTestCode(t *testing.T) {
 	all := module(t)
 	for _, of := range []string{"testing", "troupe/bench/sim", "troupe/actors/actortest", "troupe/bench/servers/servertest", "troupe/bench/servers/disk"} {
 		if all[of] == nil || slices.Contains(all["troupe/cmd/troupe"].Deps, of) {
-			t.Errorf("the program has %s, or nothing does", of)
+			t.Errorf("the test-only package %s is linked into the binary, or no longer exists", of)
 		}
 	}
 }

@@ -42,7 +42,8 @@ func New(t testing.TB) *Harness {
 	return s
 }
 
-// Recorder starts a Recorder, whose name appears in failure messages. answer, if not nil, is called for each message.
+// Recorder starts an actor that records the messages it receives. The name appears in failure messages. The callback,
+// if not nil, is called for each message, so that the actor can reply.
 func (s *Harness) Recorder(name string, answer func(actor.Context)) *Recorder {
 	r := &Recorder{t: s.t, name: name, got: make(chan any, 1000)}
 	r.PID = s.system.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) { r.receive(c, answer) }))

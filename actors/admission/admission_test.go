@@ -25,8 +25,8 @@ func open(c *Controller, address string) *Conn {
 
 func reads(n int) Batch { return Batch{Requests: n, Operations: n, AnsweredLocally: true} }
 
-// compete runs closed-loop connections against one simulated CPU, and returns the operations that each address got.
-// It must run in a synctest bubble.
+// compete runs closed-loop connections against one simulated CPU, and returns how many operations each client address
+// completed. Call it inside synctest.Test, for the fake clock.
 func compete(c *Controller, b Batch, connections map[string]int, d time.Duration, meanwhile func()) map[string]int {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -192,16 +192,16 @@ func TestMemoryPressure_SparesClientsWithStableUsage(t *testing.T) {
 	needed := int64(50e6)
 	c := New(Options{MemoryFullPercent: 90, Log: zerolog.Nop(), SampleMemory: func() Memory { return Memory{UsedBytes: needed, LimitBytes: 100e6} }})
 	conn := open(c, "10.0.0.1")
-	conn.SetHooks(Hooks{Evict: func(why error) { t.Errorf("evicted: %v", why) }})
+	conn.SetHooks(Hooks{Evict: func(why error) { t.Errorf("the connection was evicted (%v), want it kept", why) }})
 	conn.ReportUsage(ResourceAmount{6000, 6e6}, ResourceAmount{}, ResourceAmount{})
 	c.tick(time.Minute)
 	needed = 95e6
 	if c.tick(2 * time.Minute); conn.IsRefused(Watches) {
-		t.Error("a client that has held 6 % all along is refused")
+		t.Error("a client with stable usage of 6 % of the memory is refused, want it allowed")
 	}
 	conn.ReportUsage(ResourceAmount{8500, 85e5}, ResourceAmount{}, ResourceAmount{})
 	if c.tick(3 * time.Minute); !conn.IsRefused(Watches) {
-		t.Error("a client that has gained 2.5 % while memory is short is not refused")
+		t.Error("a client whose usage grew by 2.5 % under memory pressure is allowed, want it refused")
 	}
 }
 
@@ -241,8 +241,8 @@ func TestPathTable_AggregatesColdPathsAndKeepsHotOnes(t *testing.T) {
 	}
 }
 
-// TestController_BacklogPassesThePollGate uses the real pollGate, which does I/O and so cannot run in a synctest
-// bubble.
+// TestController_BacklogPassesThePollGate checks that queued requests are admitted although the CPU lane pauses for
+// network polls. Those do real I/O, so the test cannot use synctest.
 func TestController_BacklogPassesThePollGate(t *testing.T) {
 	c := New(Options{MaxOutstanding: 1000})
 	c.Start()

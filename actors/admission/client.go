@@ -18,12 +18,12 @@ type client struct {
 	flows  [lanes]fair.Flow[*waiter]
 	bucket fair.TokenBucket
 	limit  atomic.Int64  // the client's rate limit, which is the token bucket's rate
-	gate   chan struct{} // held by the connection that is next to pass the rate limit; the others queue for it
+	gate   chan struct{} // mutex for the token bucket: the client's connections take it in FIFO order
 	conns  int
 	seen   time.Duration // when the client's last connection closed
 
-	slot  time.Duration // index of the current 2 ms interval; see bursts
-	burst int           // number of admissions in the current burst slot
+	slot  time.Duration // index of the current 2 ms interval, for burst detection
+	burst int           // number of batches admitted in the current 2 ms interval
 
 	counters [counters]float64
 	rates    [counters]rate
@@ -67,8 +67,8 @@ func (c *Controller) configure(cl *client, now time.Duration) {
 	cl.limit.Store(int64(limit))
 }
 
-// bursts counts an admitted batch, and reports whether the client has exceeded maxBurst batches in the current
-// burstSlot. Such a client can saturate a CPU even if each batch is small.
+// bursts counts an admitted batch, and reports whether the client has sent too many batches in the current 2 ms
+// interval. Such a client can saturate a CPU even if each batch is small.
 func (cl *client) bursts(now time.Duration) bool {
 	const burstSlot, maxBurst = 2 * time.Millisecond, 48
 	if slot := now / burstSlot; slot > cl.slot {

@@ -10,8 +10,8 @@ import (
 	"troupe/wire"
 )
 
-// WaitTick is the interval at which a connection's blocked reader goroutine calls Hooks.OnWaiting. While Admit waits in
-// a lane's queue, the interval is the session timeout divided by ticksPerTimeout, if that is longer.
+// WaitTick is how often a reader goroutine that is blocked by admission control calls Hooks.OnWaiting. In a fair queue
+// the interval is longer for sessions with a long timeout: see ticksPerTimeout.
 const WaitTick = 200 * time.Millisecond
 
 const ticksPerTimeout = 16
@@ -48,13 +48,13 @@ type Conn struct {
 	session  wire.SessionID
 	timeout  time.Duration
 	created  bool    // this connection has created its session, and has not closed it
-	grants   []Grant // the connection's grants, summed by owner, lane and epoch
+	grants   []Grant // the capacity that the connection holds, summed by client, lane and stall epoch
 	held     ResourceUsage
-	shared   int64 // the bytes of shared replies that are included in held
+	shared   int64 // bytes of shared replies that are charged to this connection
 	requests int64
 	rate     rate
 	usage    fair.Usage
-	shut     bool // nothing more is admitted
+	shut     bool // the connection has stopped admitting requests
 	closed   bool
 	evicted  bool
 }
@@ -64,7 +64,7 @@ type Conn struct {
 type Grant struct {
 	owner *client
 	lane  Lane
-	epoch uint32 // value of Controller.epoch when the grant was issued
+	epoch uint32 // number of CPU lane stalls when the grant was issued; a later stall makes the grant stale
 	cost  int
 	// prepaid is the part of cost that is an estimate of the reply bytes. ChargeAndRelease replaces the estimate with
 	// the actual cost.
@@ -81,8 +81,8 @@ type Batch struct {
 	Bytes            int
 	ReplyCost        int  // estimated cost of the replies' bytes
 	AnsweredLocally  bool // this server answers all of the requests at once, without the leader
-	IsControlRequest bool // a lone ping, auth or close; queued only if its connection holds grants or its client floods
-	AlreadyThrottled bool // a large request that has passed Throttle
+	IsControlRequest bool // a single ping, auth or close request, which normally bypasses the queue
+	AlreadyThrottled bool // a large request that was already charged to the rate limit by Conn.Throttle
 	NewSession       bool // a connect request that creates a session
 }
 
@@ -90,8 +90,8 @@ type Batch struct {
 type waiter struct {
 	conn  *Conn
 	grant Grant
-	ready chan bool   // wakes the blocked reader goroutine; nil if turn is set
-	turn  func(Grant) // called instead if the waiter is an actor; must not block
+	ready chan bool   // wakes a blocked reader goroutine; nil if the waiter is an actor
+	turn  func(Grant) // callback that delivers the grant to a waiting actor; must not block
 }
 
 // admitted delivers the grant to the waiter. It returns false if the connection has stopped admitting requests.
@@ -175,7 +175,7 @@ func (n *Conn) MaxBatch() int {
 // Admission is the result of Admit.
 type Admission struct {
 	Grant
-	QueuedFor, ThrottledFor time.Duration // how long the batch has waited for its lane, and for the client's rate limit
+	QueuedFor, ThrottledFor time.Duration // time spent in the fair queue, and waiting for the client's rate limit
 }
 
 // Admit blocks until the rate limit and the fair queue let a batch enter the server. at is the time when the batch was
@@ -208,7 +208,7 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 	heavy := c.contended.Load() && a.lane == LaneCPU && (cl.bursts(now) || a.cost >= yieldCost)
 	w, interval := n.acquire(&a.Grant), max(WaitTick, n.timeout/ticksPerTimeout)
 	if b.NewSession {
-		interval = 0 // there is no session to keep alive, and tens of thousands may be waiting
+		interval = 0 // no keep-alive callbacks: there is no session yet, and tens of thousands of connections may be waiting
 	}
 	c.mu.Unlock()
 	switch {
@@ -216,8 +216,8 @@ func (n *Conn) Admit(b Batch, at time.Time) (a Admission, ok bool) {
 		a.QueuedFor, ok = n.await(w, interval, nil)
 		a.Grant = w.grant
 	case heavy:
-		// Without a yield, each of the client's reader goroutines would run its batch to completion in turn, and the
-		// lane would never fill. Yielding lets the other readers reach the queue, where they are scheduled fairly.
+		// Yield the CPU, so that the client's other reader goroutines enter the fair queue too. Otherwise each would
+		// run its batch to completion in turn, and the queue would never see the contention.
 		runtime.Gosched()
 	}
 	return a, ok
@@ -404,7 +404,8 @@ func (n *Conn) await(w *waiter, interval time.Duration, tick func(now time.Time)
 	}
 }
 
-// TryEventTurn is like AcquireWriteTurn for writing watch events, but returns false instead of queueing.
+// TryEventTurn acquires CPU capacity for writing watch events to the socket. Unlike AcquireWriteTurn, it returns false
+// instead of queueing.
 func (n *Conn) TryEventTurn() (Grant, bool) {
 	if !n.c.contended.Load() {
 		return Grant{}, true
@@ -412,9 +413,9 @@ func (n *Conn) TryEventTurn() (Grant, bool) {
 	return n.TryAcquire(LaneCPU, eventCost)
 }
 
-// AcquireWriteTurn requests permission to write to the socket, without blocking. If it returns false, the caller may
-// write at once and holds no grant. Otherwise turn is called when the caller may write; turn must not block or call the
-// Controller. bulk is true if the caller has a full batch of replies to write, and false if it has only watch events.
+// AcquireWriteTurn asks the fair scheduler for permission to write to the socket, without blocking. If it returns
+// false, the caller may write at once and holds no grant. Otherwise the callback delivers the grant; it must not block
+// or call the Controller. bulk is true for a full batch of replies, and false for watch events only.
 func (n *Conn) AcquireWriteTurn(bulk bool, turn func(Grant)) (wait bool) {
 	c := n.c
 	if !c.contended.Load() {

@@ -41,8 +41,9 @@ const (
 	MaxBatchCost = 128
 	// maxConnects is the capacity of the Connects lane: the number of sessions that may be created concurrently.
 	maxConnects = 96
-	// stallAfter is how long LaneCPU may go without a release before its grants count as stale. Their holders must be
-	// blocked on something other than the CPU, so stale grants no longer count against the lane's reduced capacity.
+	// stallAfter is how long the CPU lane may go without any capacity being released before it counts as stalled. The
+	// requests in it must then be blocked on something other than the CPU, so their grants become stale and no longer
+	// count against the lane's capacity under contention.
 	stallAfter = 10 * time.Millisecond
 	// tickEvery is the interval at which rates are computed and idle clients are forgotten.
 	tickEvery = time.Second
@@ -74,15 +75,15 @@ type Controller struct {
 	clients    map[fair.Client]*client
 	conns      map[*Conn]struct{}
 	opened     uint64
-	everyone   client // owns all requests in the lanes while fairness is disabled
+	everyone   client // the single pseudo-client that all requests are charged to while fair scheduling is disabled
 	contention fair.ContentionDetector
-	progress   bool        // the CPU lane has had a release since the stall timer was set
+	progress   bool        // some CPU lane capacity was released since the stall timer was set
 	epoch      uint32      // number of CPU lane stalls so far; CPU grants from earlier epochs are stale
-	stale      int         // Invariant: the sum of the stale grants
+	stale      int         // Invariant: the total cost of unreleased CPU grants from before the last stall
 	gate       *pollGate   // nil unless Start has been called and Stop has not
 	unpolled   int         // cost admitted from the CPU lane's queue since the last network poll
 	paused     bool        // the CPU lane is paused until the next network poll; see pollGate
-	stallTimer *time.Timer // nil unless it is running
+	stallTimer *time.Timer // detects a stalled CPU lane; nil unless it is running
 	ticker     *time.Timer // nil unless Start has been called and Stop has not
 	ticked     time.Duration
 	totals     Totals
@@ -210,7 +211,8 @@ func (c *Controller) resizeCPU() {
 	c.dispatch(LaneCPU)
 }
 
-// watchStall keeps the stall timer running while requests are queued for the CPU lane under contention. See stallAfter.
+// watchStall keeps the timer that detects a stalled CPU lane running while requests are queued for that lane under
+// contention. See stallAfter.
 func (c *Controller) watchStall() {
 	if c.stallTimer != nil || c.narrow+c.stale >= c.o.MaxOutstanding || !c.contended.Load() || !c.lanes[LaneCPU].Backlogged() {
 		return

@@ -17,9 +17,9 @@ type Memory struct {
 // These constants are percentages of the memory limit. The refusal and eviction thresholds are below memory.fullAt, so
 // that the client that uses the most memory is stopped before other clients' writes are refused.
 const (
-	refuseMargin = 10 // this far below fullAt, the largest memory consumer is refused further resources
-	evictMargin  = 4  // this far below fullAt, the largest memory consumer's connections are closed
-	hysteresis   = 3  // a refusal ends once usage is this far below its threshold
+	refuseMargin = 10 // percentage points below memory.fullAt at which the largest memory consumer is refused further resources
+	evictMargin  = 4  // percentage points below memory.fullAt at which the largest memory consumer's connections are closed
+	hysteresis   = 3  // percentage points by which usage must fall below the threshold before a refusal ends
 	// A client can be refused or evicted only if it holds largeHolding percent of the memory limit, or has gained
 	// minHolding percent since memory pressure began (twice that for an eviction). So ordinary clients are not affected
 	// when znodes fill the memory.
@@ -47,21 +47,21 @@ const ReasonEvicted disconnects.Reason = "connection closed: memory is nearly fu
 // memoryGuard is the state for refusing or evicting the client that uses the most memory under memory pressure.
 type memoryGuard struct {
 	total     int64 // Invariant: the sum of all clients' holdings, in bytes
-	checked   int64 // the lowest total since the last check
+	checked   int64 // the clients' lowest total memory usage since the last check
 	checkedAt time.Duration
 	step      int64
 
 	collections int64
-	collected   int64 // value of total at the last garbage collection
+	collected   int64 // the clients' total memory usage at the last garbage collection
 
-	shared map[any]*sharedReply // by the key that was passed to HoldShared
+	shared map[any]*sharedReply // reply data that several connections share, by the key passed to HoldShared
 
 	short         bool    // memory was low at the last check
 	refusedClient *client // the client that is being refused resources; nil if there is none
 	loggedAt      time.Duration
 	logged        *client
 	evictedAt     time.Duration
-	evictedDown   int64 // value of total after the last eviction
+	evictedDown   int64 // the clients' total memory usage after the last eviction
 }
 
 func (c *Controller) heldChanged(bytes int64, now time.Duration) {
@@ -108,9 +108,9 @@ func (h *ResourceUsage) evictable() int64 {
 	return h[Watches].Bytes + h[Replies].Bytes + h[Connections].Bytes
 }
 
-// largestSuspect returns the client that holds the most by size, among those that hold or have gained enough to be the
-// cause of the memory pressure. A client's longest list of children does not count: when znodes have filled the memory,
-// an operator must still be able to list them in order to delete them.
+// largestSuspect returns the client that is most likely to cause the memory pressure: the largest consumer, by the
+// given size function, among those whose usage is high or has grown enough. Each client's largest getChildren reply is
+// exempt, so that an operator can still list znodes in order to delete them when they have filled the memory.
 func (c *Controller) largestSuspect(gain, percent int64, size func(*ResourceUsage) int64) (largest *client) {
 	atLeast, exempt := minHolding*percent, c.longestLists()
 	for _, cl := range c.clients {

@@ -109,8 +109,8 @@ func (t PathTable) Rows() []PathUsage {
 // pathSampler estimates per-path request rates from a sample of the requests.
 type pathSampler struct {
 	skip     atomic.Int64 // one request in skip+1 is sampled
-	samples  int          // samples since the last rotation or change of the sampling rate
-	interval PathTable    // sums since the last rotation
+	samples  int          // samples taken since the rates were last updated or the sampling rate changed
+	interval PathTable    // load by path since the rates were last updated
 	rates    PathTable
 }
 

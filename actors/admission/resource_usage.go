@@ -103,7 +103,7 @@ func (n *Conn) detach(now time.Duration) {
 	cl.detached[i].Count++
 	cl.detached[i].Bytes += d.Bytes
 	cl.held.add(ResourceUsage{Sessions: d.ResourceAmount}, 1)
-	n.c.guard.total += d.Bytes // Close checks the memory afterwards
+	n.c.guard.total += d.Bytes // the caller, Conn.Close, then checks for memory pressure
 }
 
 func (c *Controller) expireDetached(cl *client, now time.Duration) {

@@ -54,7 +54,8 @@ func (n *Conn) releaseAllShared() {
 	}
 }
 
-// changeHolders removes holders of a shared reply, and moves the charge to the first one that remains.
+// changeHolders removes connections from those that refer to a shared reply. If the connection that is charged for the
+// reply's memory is removed, the charge moves to the oldest remaining one.
 func (c *Controller) changeHolders(key any, remove func([]*Conn) []*Conn) {
 	r := c.guard.shared[key]
 	charged := r.holders[0]

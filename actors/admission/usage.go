@@ -149,8 +149,8 @@ func (c *Controller) Sessions() []SessionUsage {
 	return all
 }
 
-// leaders returns the rows that are in the top n by any of the keys, in descending order of the first key. Except for
-// the first key, a key selects only rows for which its value is positive.
+// leaders returns the rows that rank in the top n by any of the key functions, sorted by the first key in descending
+// order. The other keys select only rows with a positive value.
 func leaders[T any](rows []T, n int, keys ...func(*T) float64) []T {
 	order, chosen := make([]int, len(rows)), make([]bool, len(rows))
 	for i := range order {

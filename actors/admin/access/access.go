@@ -63,7 +63,7 @@ type Rules struct {
 	RootACL        []wire.ACL // the ACL of the root znode
 	// HasPrivateZnodes reports whether any ACL denies anonymous clients read access.
 	HasPrivateZnodes bool
-	// ResetIsPublic reports whether statistics may be reset without authentication. They may if the equivalent
+	// ResetIsPublic reports whether statistics may be reset without authentication. That is allowed if the equivalent
 	// four-letter word, such as srst, is whitelisted.
 	ResetIsPublic bool
 }

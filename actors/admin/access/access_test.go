@@ -28,7 +28,7 @@ func TestAuthorization_RequiresAuthenticationOnceDataIsProtected(t *testing.T) {
 		name  string
 		rules Rules
 		right Right
-		may   string // one letter for each caller
+		may   string // which callers are allowed: one letter per caller
 	}{
 		{"open", open, RightReadAll, "yyyy"}, {"open", open, RightControl, "yyyy"}, {"open", open, Reset, "nnyy"},
 		{"closed root", closed, RightReadAll, "nnyy"}, {"closed root", closed, RightControl, "nnyy"}, {"closed root", closed, RightReadMetrics, "yyyy"}, {"closed root", closed, RightListPaths, "yyyy"},

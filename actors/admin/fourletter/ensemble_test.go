@@ -14,7 +14,7 @@ import (
 const members = "initLimit=10\nsyncLimit=5\nserver.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n" +
 	"server.4=d:2888:3889:observer\nquorumSecret=correct horse battery staple\n"
 
-// member returns a fixture whose server is a member of an ensemble, in a role.
+// member returns a four-letter word handler and tree statistics for an ensemble member with the given id and role.
 func member(t *testing.T, id wire.ServerID, role string) (*Words, *responder.TreeStats) {
 	t.Helper()
 	cfg, _, err := config.Parse(strings.NewReader(zooCfg+members), "zoo.cfg")
@@ -43,7 +43,8 @@ func has(t *testing.T, what, answer string, wanted, unwanted []string) {
 	}
 }
 
-// TestAnswer_MatchesZooKeeperInEachRole has the lines that depend on a server's role, as Apache ZooKeeper 3.8.0 answered them.
+// TestAnswer_MatchesZooKeeperInEachRole checks the output lines that depend on a server's role against those of Apache
+// ZooKeeper 3.8.0.
 func TestAnswer_MatchesZooKeeperInEachRole(t *testing.T) {
 	leaderOnly := []string{"roposal_size", "synced_followers", "leader_uptime", "learners", "pending_syncs", "Proposal sizes"}
 	for _, c := range []struct {
@@ -83,7 +84,8 @@ func TestAnswer_MatchesZooKeeperInEachRole(t *testing.T) {
 	}
 }
 
-// TestAnswer_MatchesZooKeeperInReadOnlyMode has the lines of a server that serves only reads, as Apache ZooKeeper 3.9.6 answered them.
+// TestAnswer_MatchesZooKeeperInReadOnlyMode checks the output of a read-only server against that of Apache ZooKeeper
+// 3.9.6.
 func TestAnswer_MatchesZooKeeperInReadOnlyMode(t *testing.T) {
 	w, d := member(t, 1, "")
 	w.Metrics.SetReadOnly()
@@ -111,10 +113,10 @@ func TestAnswer_ReportsLeaderlessMember(t *testing.T) {
 	conf := string(w.Answer("conf", nil, d))
 	if !strings.Contains(conf, "\nserverId=1\ninitLimit=10\n") || !strings.HasSuffix(conf, "\nserver.4=d:2888:3889:observer\nversion=0") ||
 		strings.Contains(conf, "horse") {
-		t.Errorf("conf reveals the quorum secret:\n%s", conf)
+		t.Errorf("conf output has wrong ensemble settings, or reveals the quorum secret:\n%s", conf)
 	}
 	w.Metrics.Ensemble.Membership.Store(&metrics.Membership{Servers: "server.1=a:1:2:participant\nserver.2=b:1:2:participant\n", Version: 0x100000002})
 	if conf := string(w.Answer("conf", nil, d)); !strings.HasSuffix(conf, "\nserver.2=b:1:2:participant\nversion=100000002") {
-		t.Errorf("conf after a change of the servers:\n%s", conf)
+		t.Errorf("conf after a reconfig:\n%s\nwant it to end with the new members and version", conf)
 	}
 }

@@ -77,7 +77,7 @@ type Words struct {
 	Audit func(audit.AdminEvent) // nil without an audit log
 }
 
-// New returns the Words of a server with this configuration and these counters.
+// New returns the four-letter word handler for a server with the given configuration and metrics.
 func New(cfg *config.Config, m *metrics.Registry) *Words {
 	return NewFromServerInfo(monitor.New(cfg, m))
 }
@@ -130,7 +130,7 @@ func (w *Words) AnswerIgnoringWhitelist(name string, arg []byte, d *responder.Tr
 	switch {
 	case !ok:
 		return nil
-	case known.needs != nothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // a member without a leader has no mode
+	case known.needs != nothing && known.needs != optionalTreeStats && (d == nil || w.Mode() == ""): // Mode is "" while this server has no leader
 		return []byte(refusal(name))
 	}
 	a := answer{arg: arg, tree: d}

@@ -37,7 +37,7 @@ tickTime=2000
 
 const recordedSession = wire.SessionID(0x100003d9a6c0001)
 
-// everyWord has all words but stmk, which has an argument.
+// everyWord lists all four-letter words except stmk, which takes an argument.
 var everyWord = slices.DeleteFunc(slices.Sorted(maps.Keys(table)), func(word string) bool { return word == "stmk" })
 
 // TestWhitelist_CoversEveryFourLetterWord: the whitelist knows exactly the words that are answered.
@@ -99,7 +99,7 @@ func fixture(t *testing.T) (*Words, *responder.TreeStats) {
 	}
 }
 
-// running is a no-op monitor.ServerControl.
+// running is a stub of monitor.ServerControl whose methods do nothing.
 type running struct{}
 
 func (running) RequestLead()                 {}
@@ -170,7 +170,7 @@ func TestAnswer_RefusesWhileNotServing(t *testing.T) {
 		if expected, ok := want[name]; ok && got != expected {
 			t.Errorf("%s: got %q, want %q", name, got, expected)
 		} else if !ok && (got == "" || strings.Contains(got, sentence)) {
-			t.Errorf("%s, which needs no tree, answers %q", name, got)
+			t.Errorf("%s = %q, want a normal answer, since it does not need the data tree", name, got)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func TestAnswer_RefusesWordsOutsideTheWhitelist(t *testing.T) {
 		case got != want:
 			t.Errorf("%s answers %q, want %q", name, got, want)
 		case needsStats || lists:
-			t.Errorf("%s is refused, and still asks the tree for its description", name)
+			t.Errorf("%s is refused, but still requests the tree's statistics", name)
 		}
 	}
 	if mask := w.TraceMask.Load(); mask != 306 {
@@ -214,11 +214,11 @@ func TestAnswer_TraceMaskCanBeSetAndReadBack(t *testing.T) {
 			t.Errorf("stmk %d = %q, want %q", mask, got, want)
 		}
 		if got := string(w.Answer("gtmk", nil, d)); got != want {
-			t.Errorf("gtmk after stmk %d answers %q", mask, got)
+			t.Errorf("gtmk after stmk %d = %q, want %q", mask, got, want)
 		}
 	}
 	if got := w.Answer("stmk", []byte{1, 2}, d); len(got) != 0 {
-		t.Errorf("stmk with two bytes answers %q", got)
+		t.Errorf("stmk with a 2-byte argument = %q, want no response", got)
 	}
 }
 

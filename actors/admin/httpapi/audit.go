@@ -16,7 +16,7 @@ func callerNames(c access.Caller) (names []string) {
 	for _, id := range c.IDs {
 		name := authn.UserName(id)
 		switch {
-		case id.Scheme == "ip", id.Scheme == "super" && name == "": // the super user has another identity with a name
+		case id.Scheme == "ip", id.Scheme == "super" && name == "": // skip identities without a user name
 			continue
 		case id.Scheme == "digest" && id.ID == c.UnverifiedDigest:
 			name += responder.UnverifiedSuffix

@@ -150,7 +150,7 @@ func (s *authService) byDigest(q *query, credential string) (status int, why str
 		return s.unauthenticated()
 	}
 	named, right := s.claimedUser(q.tree, ids)
-	if named == "" && s.needsAuthentication(q) { // not the super user, and not in the root ACL: look for the user in other ACLs
+	if named == "" && s.needsAuthentication(q) { // the user is neither the super user nor in the root ACL, so search the other ACLs
 		named, _, _ = strings.Cut(credential, ":")
 		known, err := s.o.IsKnownUser("/", ids, treeTimeout)
 		if err != nil {
@@ -221,9 +221,9 @@ func (s *authService) saslIDs(user string) []wire.ID {
 	return ids
 }
 
-// throttle rate-limits password attempts for a user after failures from the same address. An attempt with the correct
-// password is refused too during the backoff, or the difference would reveal the password. id identifies the user and
-// password that were tried, and the last argument says whether they were correct.
+// throttle rate-limits password guessing for one user from one address. During the backoff even the correct password is
+// refused, because accepting it would tell the attacker which guess was right. id identifies the attempted credential,
+// and the last argument says whether it was correct.
 func (s *authService) throttle(q *query, user, id string, right bool) (status int, why string) {
 	from := s.logins.source(q.Request, user)
 	from.user = user
@@ -237,7 +237,7 @@ func (s *authService) throttle(q *query, user, id string, right bool) (status in
 		s.logins.trust(q.out, q.Request, user)
 	default:
 		s.o.Info.Metrics.AuthFailed.Add(1)
-		if s.logins.wrong(from, id) { // a repeated wrong password has been logged before
+		if s.logins.wrong(from, id) { // log each wrong password only once
 			s.o.Log.Warn().Str("code", "admin_auth_failed").Stringer("client", origin(q.Request).Addr()).Str("command", q.URL.Path).Msg("admin authentication failed: wrong password or unknown user")
 		}
 	}
@@ -250,8 +250,8 @@ func claimed(ids []wire.ID) string {
 	return ids[i].ID // the digest scheme always yields a digest identity
 }
 
-// claimedUser checks the caller's digest identity against the super user and the root ACL. It returns the user name if
-// either has that name, otherwise "", and whether the password is correct.
+// claimedUser looks up the caller's digest user name in the superDigest setting and in the root ACL. It returns that
+// name, or "" if neither has it, and whether the caller's password hash matches.
 func (s *authService) claimedUser(d *responder.TreeStats, ids []wire.ID) (named string, right bool) {
 	c := s.o.Info.Config.WithCurrentCredentials()
 	known := []string{c.SuperDigest}

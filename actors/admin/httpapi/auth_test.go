@@ -58,10 +58,10 @@ func TestAuthorize_ThrottlesPasswordGuessingPerAddress(t *testing.T) {
 		}
 	}
 	q := &query{Request: httptest.NewRequest("GET", "/commands/znode", nil), out: httptest.NewRecorder(), tree: &responder.TreeStats{RootACL: wire.OpenACL}}
-	for i, want := range []int{200, 200, 200, 200, 429} { // the right password may give access to other znodes, even if the root is open
+	for i, want := range []int{200, 200, 200, 200, 429} { // the fifth wrong password is throttled, even though the root ACL is open: a guess could unlock other znodes
 		q.Header.Set("Authorization", fmt.Sprint("digest super:guess", i))
 		if got, why := s.auth.authorize(q); got != want {
-			t.Errorf("%d %s, want %d", got, why, want)
+			t.Errorf("status = %d (%s), want %d", got, why, want)
 		}
 	}
 }
@@ -96,14 +96,14 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 	}
 	for range 3 {
 		if guess(); ask("test") == 200 {
-			t.Error("other clients at the address don't wait")
+			t.Error("an untrusted client at the guessing address got status 200, want it to be throttled")
 		}
 		if got := ask("test", jar[0]); got != 200 {
-			t.Errorf("a client that has sent the right password before gets %d", got)
+			t.Errorf("trusted client: status = %d, want 200", got)
 		}
 		guess(jar[0])
 		if got := ask("test", jar[0]); got != 429 {
-			t.Errorf("after its own guesses, it gets %d", got)
+			t.Errorf("trusted client after its own wrong guesses: status = %d, want 429", got)
 		}
 		now = now.Add(2 * backoffResetAfter)
 	}
@@ -111,10 +111,10 @@ func TestAuthorize_TrustedClientIsExemptFromBackoff(t *testing.T) {
 	now = now.Add(firstDelay)
 	for range 20 {
 		if got := ask("old"); got != 403 {
-			t.Errorf("an old password gets %d", got)
+			t.Errorf("outdated password: status = %d, want 403", got)
 		}
 		if got := ask("test"); got != 200 {
-			t.Errorf("beside an old password, the right one gets %d", got)
+			t.Errorf("correct password after a repeated outdated one: status = %d, want 200", got)
 		}
 		now = now.Add(firstDelay)
 	}

@@ -6,8 +6,8 @@ import (
 	"troupe/actors/admin/httpapi/overload"
 )
 
-// backend is what all handlers of the admin server share: access to the ZooKeeper server, and the HTTP server with its
-// overload protection.
+// backend holds what all admin HTTP handlers share: access to the ZooKeeper server, and the overload-protected HTTP
+// server.
 type backend struct {
 	o     Options
 	tree  *treeStatsFetcher

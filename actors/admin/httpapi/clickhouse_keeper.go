@@ -114,7 +114,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 		s.o.Info.KeeperDenies(name):
 		return http.StatusForbidden, "Command is disabled. Check server settings."
 	}
-	if r.Header.Get("Authorization") == "" { // Keeper requires no credentials
+	if r.Header.Get("Authorization") == "" { // ClickHouse Keeper serves these commands without credentials
 		r = r.Clone(r.Context())
 		r.Header.Set("Authorization", "ip")
 	}
@@ -128,7 +128,7 @@ func (s *commandService) word(w http.ResponseWriter, r *http.Request, name strin
 			return http.StatusServiceUnavailable, err.Error()
 		}
 	}
-	if q.tree == nil && right.IsAudited() { // the root ACL is unavailable
+	if q.tree == nil && right.IsAudited() { // without the tree's statistics, the root ACL is unknown
 		return http.StatusServiceUnavailable, monitor.NotServing
 	}
 	d := q.tree // saved, because authorize may replace q.tree

@@ -90,7 +90,7 @@ type query struct {
 	caller access.Caller
 	out    http.ResponseWriter
 	status int
-	sent   bool // the command has written the response itself
+	sent   bool // the command has already written the HTTP response
 }
 
 // fail sets the status and the error of the answer.
@@ -233,7 +233,7 @@ func (s *commandService) run(c *command, q *query, o *object) {
 		}
 	}
 	if why := s.disabledBy(c.right); why != "" {
-		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // for these commands, Apache ZooKeeper's response has no reason
+		if q.status = http.StatusServiceUnavailable; c.name != "snapshot" && c.name != "restore" { // ZooKeeper gives no error text when snapshot or restore is disabled
 			o.put("error", why)
 		}
 		return

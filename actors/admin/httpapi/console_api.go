@@ -208,7 +208,7 @@ func (s *consoleService) change(w http.ResponseWriter, r *http.Request, c access
 		refuse(w, http.StatusBadRequest, "path", "the znode does not exist")
 		return
 	}
-	const besides = 20 // minimum size of a request apart from path and data
+	const besides = 20 // minimum encoded size of a request in bytes, excluding its path and data
 	if len(e.Path)+len(e.Data)+besides > s.o.Info.Config.JuteMaxBuffer {
 		s.refuseSize(w)
 		return
@@ -239,7 +239,7 @@ func (s *consoleService) applyEdit(r *http.Request, e *edit, acl []wire.ACL, ids
 	ctx, cancel := context.WithTimeout(r.Context(), editTime)
 	defer cancel()
 	c, err := client.Dial(ctx, client.Options{Servers: []string{"this one"}, SessionTimeout: editSession,
-		Dial: func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids[1:]) }}) // the server adds the address itself
+		Dial: func(context.Context, string) (net.Conn, error) { return s.o.DialInProcess(origin(r), ids[1:]) }}) // ids[0], the IP identity, is omitted because the server adds it
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ const (
 const (
 	// loginCookie is the name of the cookie with the token of a login.
 	loginCookie = "troupe-login"
-	// trustedCookie is the name of a cookie that marks a client as having authenticated before. Such a client is not
+	// trustedCookie names the cookie that marks a client that has logged in successfully before. Such a client is not
 	// throttled when others at the same IP address fail to log in.
 	trustedCookie = "troupe-trusted"
 	// trustedFor is the lifetime of trustedCookie. A restart of the server invalidates the cookie earlier.

@@ -26,14 +26,14 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 		}
 	}
 	if l.of(with(idle)) != nil || l.of(with(busy)) != nil || l.of(with("")) != nil || l.of(&http.Request{}) != nil {
-		t.Error("a login has not ended")
+		t.Error("an expired or unknown login token is still accepted")
 	}
 	third := l.begin("c", nil)
 	if got := l.of(with(third)); got == nil || got.user != "c" {
 		t.Errorf("login = %+v, want that of user c", got)
 	}
 	if l.end(with(third)); l.of(with(third)) != nil {
-		t.Error("a login has not ended at the logout")
+		t.Error("the login token is still accepted after logout")
 	}
 	first := l.begin("", nil)
 	now = now.Add(time.Second)
@@ -45,8 +45,8 @@ func TestLogins_ExpireWhenIdleOrOld(t *testing.T) {
 	}
 }
 
-// TestLogins_FailuresThrottleOnlyTheSameAddress: after failed logins from a source, its next ones wait longer and longer, and those from
-// other sources do not.
+// TestLogins_FailuresThrottleOnlyTheSameAddress: failed logins cause a growing delay for their own address, and none
+// for other addresses.
 func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	l, now := newLogins(), time.Now()
 	l.now = func() time.Time { return now }
@@ -54,18 +54,18 @@ func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	bad, near, good := at("2001:db8::1"), at("2001:db8::2"), at("10.0.0.1")
 	for range freeTries {
 		if l.attempt(bad) != 0 {
-			t.Error("the first failures cause a delay")
+			t.Error("one of the first failed logins is delayed, want no delay")
 		}
 	}
 	for _, want := range []time.Duration{1, 2, 4, 8, 16, 30, 30} {
 		if l.attempt(bad) != 0 {
-			t.Fatal("the delay has not ended")
+			t.Fatal("a login is still throttled after its backoff has elapsed")
 		}
 		if got := l.attempt(near); got != want*time.Second {
 			t.Errorf("waits %v, want %d s", got, want)
 		}
 		if l.attempt(good) != 0 {
-			t.Error("another source has to wait")
+			t.Error("a login from another address is throttled, want no delay")
 		}
 		l.succeeded(good)
 		now = now.Add(want * time.Second)
@@ -73,14 +73,14 @@ func TestLogins_FailuresThrottleOnlyTheSameAddress(t *testing.T) {
 	now = now.Add(backoffResetAfter + 1)
 	for range freeTries {
 		if l.attempt(bad) != 0 {
-			t.Error("old failures still count")
+			t.Error("a login is throttled for failures that should have been forgotten")
 		}
 	}
 	for i := range 2 * maxFailing {
 		l.attempt(source{network: clientNetwork(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}))})
 	}
 	if len(l.backoff.failing) > maxFailing+1 {
-		t.Errorf("%d addresses are remembered", len(l.backoff.failing))
+		t.Errorf("the backoff tracks %d addresses, want at most %d", len(l.backoff.failing), maxFailing+1)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestLogins_SuccessDoesNotResetBackoff(t *testing.T) {
 		}
 	}
 	if guesses != freeTries+1 {
-		t.Errorf("%d guesses without a pause", guesses)
+		t.Errorf("%d guesses were allowed without delay, want %d", guesses, freeTries+1)
 	}
 	guesses = 0
 	for range int(backoffResetAfter / time.Second) {
@@ -128,7 +128,7 @@ func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 		l.wrong(guesser(i), fmt.Sprint("super:guess", i))
 	}
 	if l.wait(guesser(2*maxFailing)) <= 0 {
-		t.Error("another address of the guesser's network may guess at once")
+		t.Error("another address in the attacker's network is not throttled")
 	}
 	client := guesser(3 * maxFailing)
 	client.trusted = "super"
@@ -143,6 +143,6 @@ func TestLogins_PasswordGuessingThrottlesOnlyAttackerNetworks(t *testing.T) {
 		l.wrong(at(netip.AddrFrom4([4]byte{byte(i >> 8), byte(i), 1, 1})), fmt.Sprint("super:other", i))
 	}
 	if len(l.backoff.failing) > 2*maxFailing+1 {
-		t.Errorf("%d sources are remembered", len(l.backoff.failing))
+		t.Errorf("the backoff tracks %d sources, want at most %d", len(l.backoff.failing), 2*maxFailing+1)
 	}
 }

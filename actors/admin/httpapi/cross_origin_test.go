@@ -31,12 +31,12 @@ func TestCrossOrigin_BrowserRequestsAreRefused(t *testing.T) {
 		{loopback, "127.0.0.1:8080", nil, false},
 		{loopback, "localhost:8080", nil, false},
 		{loopback, "[::1]:8080", nil, false},
-		{loopback, "zk.example.com", nil, false}, // a probe behind a proxy on this machine
+		{loopback, "zk.example.com", nil, false}, // a health probe through a local reverse proxy
 		{loopback, "zk.example.com", []string{"X-Forwarded-For", "10.0.0.9"}, false},
 		{loopback, "evil.example:8080", []string{"Sec-Fetch-Site", "same-origin", "Sec-Fetch-Mode", "cors"}, true},
 		{loopback, "evil.example:8080", []string{"User-Agent", "Mozilla/5.0"}, true},
 		{loopback, "proxy.example.com", []string{"Sec-Fetch-Site", "same-origin", "Sec-Fetch-Mode", "cors"}, false},
-		{loopback, "127.0.0.1:8080", []string{"Origin", "https://Proxy.example.com"}, false}, // the proxy does not keep the host name
+		{loopback, "127.0.0.1:8080", []string{"Origin", "https://Proxy.example.com"}, false}, // a proxy that rewrites the Host header
 		{loopback, "127.0.0.1:8080", []string{"Origin", "https://evil.example"}, true},
 		{open, "zk1.example.com:8080", nil, false},
 		{open, "zk1.example.com:8080", []string{"Origin", "http://zk1.example.com:8080"}, false},
@@ -44,7 +44,7 @@ func TestCrossOrigin_BrowserRequestsAreRefused(t *testing.T) {
 		{open, "zk1.example.com:8080", []string{"Origin", "null"}, true},
 		{open, "zk1.example.com:8080", []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Mode", "no-cors"}, true},
 		{open, "zk1.example.com:8080", []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Mode", "navigate"}, false},
-		{loopback, "localhost:8080", []string{"Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "no-cors"}, true}, // another port of this machine
+		{loopback, "localhost:8080", []string{"Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "no-cors"}, true}, // a page from another port on this machine
 		{loopback, "localhost:8080", []string{"Origin", "http://localhost:3000"}, true},
 		{loopback, "localhost:8080", []string{"Sec-Fetch-Site", "same-origin", "Sec-Fetch-Mode", "cors"}, false},
 	} {
@@ -72,7 +72,7 @@ func TestCrossOrigin_HealthChecksAreExempt(t *testing.T) {
 			t.Errorf("%s is refused (%s), want it allowed", path, why)
 		}
 		if r.Header.Set("Origin", "https://other.example"); s.origins.crossOriginError(r) == "" {
-			t.Errorf("a page of another site gets %s", path)
+			t.Errorf("a cross-origin request for %s is allowed, want it refused", path)
 		}
 	}
 }
@@ -94,8 +94,8 @@ func TestCrossSite_RequestsCannotResetStatistics(t *testing.T) {
 	}
 }
 
-// TestDNSRebinding_GrantsNoAnonymousAccess: a page of another site, whose host name was given this server's address after it was loaded, gets
-// only what a password allows. Scripts, probes and dashboards may use any name.
+// TestDNSRebinding_GrantsNoAnonymousAccess: a web page whose host name was rebound to this server's IP address gets no
+// access without a password. Clients other than browsers may use any host name.
 func TestDNSRebinding_GrantsNoAnonymousAccess(t *testing.T) {
 	const super = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" // the super digest of super:test
 	members := []serverlist.Server{{ID: 1, Host: "zk1.example.com"}, {ID: 2, Host: "10.0.0.2"}}

@@ -78,7 +78,7 @@ func (s *debugService) serveDebug(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// diagnose returns the answer of a route, or an error with its HTTP status.
+// diagnose returns the response body for a /debug route, or an error with its HTTP status.
 func (s *debugService) diagnose(r *http.Request) (body []byte, status int, err error) {
 	switch name := strings.Trim(strings.TrimPrefix(r.URL.Path, debugPath), "/"); {
 	case name == "" || name == "pprof":

@@ -16,7 +16,8 @@ import (
 // healthPath is the route for the health of the whole ensemble. /readyz is about one server.
 const healthPath = "/health"
 
-// health returns the ensemble's health. If the tree does not answer, the report lacks the cluster version.
+// health returns the ensemble's health report. If the tree actor does not respond, the report has a warning and omits
+// the cluster version.
 func (s *backend) health() health.Report {
 	tree, err := s.tree.describe(false)
 	r := s.o.Info.Health(tree)

@@ -12,7 +12,7 @@ func (s *Server) WarnIfUnprotected(at net.Addr) {
 	}
 	d, err := s.tree.describe(false)
 	if err != nil || d == nil || !s.rules(d, "").AllowsAnonymousExport() {
-		return // the root ACL is unknown; /readyz reports why
+		return // the root ACL cannot be read; /readyz reports the cause
 	}
 	s.o.Log.Warn().Str("code", "admin_server_open").Stringer("address", at).
 		Msg("anybody who reaches the admin server can read all data, since the znode / is open to everybody: give / an ACL, or set admin.serverAddress=127.0.0.1")

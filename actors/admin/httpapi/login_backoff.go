@@ -30,7 +30,7 @@ const maxWrong = 8
 // source is the key by which failed logins are counted and throttled.
 type source struct {
 	network netip.Prefix // the client's network; see clientNetwork
-	user    string       // for an admin command: the privileged user that was tried
+	user    string       // for an admin command: the privileged user name whose password was attempted
 	trusted string       // the user as whom this client has authenticated before
 }
 
@@ -88,7 +88,7 @@ func (d *backoff) attempt(from source, now time.Time) (wait time.Duration) {
 func (d *backoff) succeeded(from source, now time.Time) {
 	f := d.failing[from]
 	if f == nil {
-		return // this source's failures are aggregated under a larger network
+		return // the attempt was counted for a whole network, not for this source
 	}
 	if f.tries--; f.tries <= 0 {
 		delete(d.failing, from)

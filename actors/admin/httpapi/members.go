@@ -23,9 +23,9 @@ func (s *commandService) listServers(_ *query, o *object) {
 	learners, at := f.Metrics.LearnerReports.Load()
 	leader, led := wire.ServerID(f.Metrics.Ensemble.Leader.Load()), wire.ServerID(f.Metrics.Ensemble.LastLeader.Load())
 	if all, when, by := f.Metrics.LearnerReports.Last(); leader == wire.Nobody && led != f.Config.MyID && all != nil {
-		learners, at, led = all, when, by // a later leader may have been lost before its first report
+		learners, at, led = all, when, by // use the last report received, which may be from an earlier leader
 	}
-	told := f.Mode() == monitor.Leader || learners != nil || leader == wire.Nobody && led == f.Config.MyID // a leader without learners has an empty report
+	told := f.Mode() == monitor.Leader || learners != nil || leader == wire.Nobody && led == f.Config.MyID // a leader always has a report, which is empty if it has no learners
 	if !f.Config.Ensemble() {
 		leader, led, told = wire.Nobody, wire.Nobody, false
 	}

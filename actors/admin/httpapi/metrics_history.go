@@ -26,7 +26,8 @@ type requestSample struct {
 	latency  []float64 // p50, p95 and p99 since the previous sample, in microseconds; NaN without requests
 }
 
-// metricsHistory keeps the last minutes of samples, so that the console's charts are filled when it opens.
+// metricsHistory keeps the last few minutes of request counter samples, so that the web console's charts have data as
+// soon as it opens.
 type metricsHistory struct {
 	mu      sync.Mutex
 	samples []requestSample

@@ -73,7 +73,7 @@ func (s *probeService) serveReadiness(w http.ResponseWriter, _ *http.Request) {
 	report(w, "ready", s.readiness()...)
 }
 
-// readiness returns the conditions of serveReadiness.
+// readiness runs the checks of /readyz and returns their results.
 func (s *probeService) readiness() []check {
 	f := s.o.Info
 	leader, current := check{what: "leader"}, check{what: "up to date"}
@@ -129,7 +129,7 @@ type diskProbe struct {
 	dir string
 
 	mu     sync.Mutex
-	trying chan struct{} // closed when the write has ended; nil if there is no write
+	trying chan struct{} // closed when the probe write finishes; nil if none is in progress
 	began  time.Time
 	err    error
 	at     time.Time // when the last probe finished

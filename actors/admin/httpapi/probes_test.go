@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A new probe starts while a request reports that the previous one hangs. The race detector checks the shared start
-// time.
+// A new disk probe starts while another request reports that the previous probe hangs. The race detector checks their
+// access to the probe's start time.
 func TestDiskProbe_HasNoDataRaceOnRestart(t *testing.T) {
 	long := time.Now().Add(-2 * diskTime)
 	d := &diskProbe{dir: "/data", trying: make(chan struct{}), began: long}
@@ -21,7 +21,7 @@ func TestDiskProbe_HasNoDataRaceOnRestart(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("got %v", err)
+			t.Errorf("writes() = %v, want an error saying how long the write has hung", err)
 		})
 	}
 	done := make(chan struct{})

@@ -35,10 +35,10 @@ func TestUpload_SlowBodyTimesOut(t *testing.T) {
 	select {
 	case err := <-ended:
 		if err == nil {
-			t.Error("the upload is taken as complete")
+			t.Error("the slow upload succeeded, want a timeout")
 		}
 	case <-time.After(30 * time.Second):
-		t.Error("the upload goes on")
+		t.Error("the slow upload has not timed out after 30 s")
 	}
-	_ = body.Close() // ends the client
+	_ = body.Close() // stops the client's upload
 }

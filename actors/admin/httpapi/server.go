@@ -128,7 +128,7 @@ func (s *Server) ListenMetrics() (net.Addr, error) {
 // ListenMetricsHTTPS opens the HTTPS metrics port.
 func (s *Server) ListenMetricsHTTPS() (net.Addr, error) {
 	c := s.o.Info.Config.Exporter
-	o, err := tlsserver.NewAdminTLS(c.HTTPS, nil, s.o.Log) // the client port's certificates give no access here
+	o, err := tlsserver.NewAdminTLS(c.HTTPS, nil, s.o.Log) // nil: certificates that are trusted on the client port do not authenticate on the metrics port
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	case under(path, console.Path) && s.consoleAPI.serveConsoleAPI(w, r):
 	case under(path, console.Path):
 		s.front.RunEvictable(r, func() { s.console.ServeHTTP(w, r) })
-	case commands == "": // commands are served at the root, beside the fixed routes above
+	case commands == "": // admin.commandURL is "/", so every remaining path is a command
 		s.commands.serveCommand(w, r)
 	case path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html"): // redirect browsers to the console; other clients get ZooKeeper's 404
 		w.Header().Set("Location", strings.TrimPrefix(console.Path, "/")+"/") // relative, since a proxy may add a path prefix

@@ -37,7 +37,7 @@ func TestRoute_ConsoleAndHealthPathsIgnoreCommandURL(t *testing.T) {
 			w := httptest.NewRecorder()
 			s.route(w, httptest.NewRequest(http.MethodGet, path, nil))
 			if !strings.Contains(w.Body.String(), want) {
-				t.Errorf("commands at %q: %s says %d %s", commands, path, w.Code, w.Body)
+				t.Errorf("with commandURL %q, GET %s = %d %s, want a body containing %q", commands, path, w.Code, w.Body, want)
 			}
 		}
 	}
@@ -66,7 +66,8 @@ func TestRoute_RootRedirectsOnlyBrowsersToConsole(t *testing.T) {
 	}
 }
 
-// TestClientAddress_FallsBackToOwnConfiguration: a server knows its own address for clients, even if the list of servers does not have it.
+// TestClientAddress_FallsBackToOwnConfiguration: a server reports its own client address even if its server.N line has
+// none.
 func TestClientAddress_FallsBackToOwnConfiguration(t *testing.T) {
 	members := []serverlist.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}, {ID: 3, Host: "zk3", ClientPort: 2183}}
 	s := New(Options{Info: monitor.New(&config.Config{MyID: 1, ClientPort: 2181, Servers: members}, metrics.NewRegistry())})

@@ -65,7 +65,7 @@ func (s *commandService) stream(q *query, e *snapshot.Export, size length) {
 	}
 }
 
-// length is a Writer that counts the bytes.
+// length is an io.Writer that discards its input and counts the bytes.
 type length int64
 
 // Write implements io.Writer.

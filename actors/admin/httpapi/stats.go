@@ -122,8 +122,8 @@ func (s *commandService) setTraceMask(q *query, o *object) {
 	o.put("tracemask", mask)
 }
 
-// monitor answers the admin command mntr. It fetches the tree's statistics itself, because the check in run would
-// refuse the command on a server without a leader.
+// monitor answers the admin command mntr. While the server is not serving, it responds with status 200 and an error
+// field, so it fetches the tree's statistics itself.
 func (s *commandService) monitor(q *query, o *object) {
 	d, err := s.tree.describe(false)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// chunkNodes is how many znodes the tree actor measures per message, which takes some hundred microseconds. Between
-	// chunks the scan pauses for pauseFor times as long as the last one took.
+	// chunkNodes is how many znodes the tree actor measures per message, which takes a few hundred microseconds. After
+	// each chunk, the scan sleeps for pauseFor times as long as the chunk took.
 	chunkNodes, pauseFor = 2000, 4
 	// sizesTTL is how long subtree sizes are cached.
 	sizesTTL = time.Minute
@@ -28,7 +28,7 @@ const (
 
 // sizeScanner computes subtree sizes. It scans the tree in small chunks, and concurrent callers share one scan.
 type sizeScanner struct {
-	measure func(from uint32, most int, within time.Duration) (*responder.SubtreeSizes, error) // actors.Server.Measure
+	measure func(from uint32, most int, within time.Duration) (*responder.SubtreeSizes, error) // measures one chunk of the tree; see actors.Server.Measure
 
 	mu      sync.Mutex
 	last    *subtreeSizes // the last complete result; nil before the first

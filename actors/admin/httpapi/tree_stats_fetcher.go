@@ -14,7 +14,7 @@ type treeStatsFetcher struct {
 	turn chan struct{} // semaphore for the request in flight
 
 	mu   sync.Mutex
-	next [2]*describeCall // pending requests: without and with lists
+	next [2]*describeCall // the next request to send: [0] for statistics only, [1] with session and watch lists
 }
 
 type describeCall struct {
@@ -42,7 +42,7 @@ func (a *treeStatsFetcher) describe(lists bool) (*responder.TreeStats, error) {
 		go a.send(q, kind)
 	}
 	a.mu.Unlock()
-	<-q.done // bounded by the timeouts of this request and the previous one
+	<-q.done // cannot block forever: the request in flight and the shared one both time out
 	return q.answer, q.err
 }
 

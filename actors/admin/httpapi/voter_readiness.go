@@ -32,9 +32,9 @@ func (s *probeService) autopilotActive() bool {
 	return err == nil && !list.AutopilotPaused
 }
 
-// promotionPending reports whether this server is about to be promoted: it is not a voter yet, and the ensemble has
-// fewer voters than it should have for its number of members. Observers that are down count as members only up to
-// expectedSize, since they may be joining right now, or be left over from a larger ensemble.
+// promotionPending reports whether the autopilot is about to promote this server: it is not a voter yet, and the
+// ensemble has too few voters for its size. Unreachable observers count towards that size only up to expectedSize,
+// since they may be joining, or may be left over from a scale-down.
 func promotionPending(r health.Report, expectedSize int) bool {
 	candidates := 0
 	for _, m := range r.Members {

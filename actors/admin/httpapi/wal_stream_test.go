@@ -22,7 +22,7 @@ func TestWALStream_RedactsOnlySessionPasswords(t *testing.T) {
 			t.Fatalf("record = %+v (%v), want the same session and body length", after, err)
 		}
 		if kept := bytes.Contains(after.Body, secret); kept != (op == wire.OpSetData) {
-			t.Errorf("%v: the password is there: %v", op, kept)
+			t.Errorf("%v: password kept = %v, want true only for setData", op, kept)
 		}
 		if req, err := wire.DecodeRequest(op, after.Body); op == wire.OpCreateSession && (err != nil || req.(*wire.CreateSession).Timeout != 4000) {
 			t.Errorf("request = %+v (%v), want the timeout unchanged", req, err)

@@ -70,7 +70,7 @@ func (f *ServerInfo) credentialWarnings() (all []string) {
 	for _, e := range c.Expiring {
 		all = append(all, e.String())
 	}
-	if c.ReloadErr != nil { // the reason may quote a line of a file, so it is only in the log
+	if c.ReloadErr != nil { // the error may quote a secret from the file, so the warning only refers to the log
 		all = append(all, "the last reload of the configuration or of a certificate store was refused, and the previous one stays in use: see the log")
 	}
 	return all

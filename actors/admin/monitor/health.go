@@ -27,7 +27,7 @@ func (f *ServerInfo) Health(tree *responder.TreeStats) health.Report {
 	}
 	r := health.Assess(v)
 	r.Standalone = !f.Config.Ensemble()
-	if notice := f.Metrics.PeerWarnings.String(); notice != "" && r.LeaderID != wire.Nobody { // on an unavailable server, the notice is already among the problems
+	if notice := f.Metrics.PeerWarnings.String(); notice != "" && r.LeaderID != wire.Nobody { // without a leader, the peer warning is already reported as a problem
 		r.Warnings = append(r.Warnings, notice)
 	}
 	r.Warnings = append(r.Warnings, f.credentialWarnings()...)

@@ -33,12 +33,12 @@ type Host struct {
 	CertificateExpiry                  uint64       // when the first certificate expires, in seconds since 1970; 0 if there is none
 }
 
-// reuse is the factor between how long a statistic took to compute and how long it is cached. It limits the CPU time
-// spent on counting open files, which takes milliseconds per ten thousand.
+// reuse is how many times longer a statistic is cached than it took to compute. It limits the CPU time spent on
+// counting open files, which takes milliseconds per ten thousand files.
 const reuse = 20
 
-// cached wraps an expensive function with a cache. A result is kept 20 times (the constant reuse) as long as it took to
-// compute, but no shorter than the given duration.
+// cached wraps an expensive function with a cache. A result is kept 20 times as long as it took to compute, and at
+// least for the given duration.
 func cached(least time.Duration, count func() uint64) func() uint64 {
 	var mu sync.Mutex
 	var last uint64

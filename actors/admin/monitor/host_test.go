@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestCachedStatistic_TTLScalesWithComputeTime: calls within a short time share one count. The less time a count takes, the sooner it is repeated.
+// TestCachedStatistic_TTLScalesWithComputeTime: calls in quick succession share one cached result, and a result that
+// was faster to compute expires sooner.
 func TestCachedStatistic_TTLScalesWithComputeTime(t *testing.T) {
 	for _, takes := range []time.Duration{time.Microsecond, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {

@@ -39,6 +39,6 @@ func TestMetricTable_HasAllZooKeeperMetrics(t *testing.T) {
 		}
 	}
 	if n < 140 {
-		t.Errorf("only %d metrics were compared", n)
+		t.Errorf("only %d metrics were compared, want at least 140", n)
 	}
 }

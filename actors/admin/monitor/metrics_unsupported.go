@@ -65,7 +65,8 @@ type lack struct {
 	names []string
 }
 
-// absent returns metrics that are always 0 or empty.
+// absent defines placeholders for the ZooKeeper metrics that do not apply to Troupe. Their values are always 0 or
+// empty.
 func absent(all []lack) (list []Metric) {
 	for _, l := range all {
 		for _, name := range l.names {

@@ -81,7 +81,7 @@ func label(key string) string {
 	return key
 }
 
-// exported returns a value in Prometheus's form.
+// exported converts one value of the metric to a prometheus.Metric.
 func (m *Metric) exported(d *prometheus.Desc, value any, labels []string) prometheus.Metric {
 	switch v := value.(type) {
 	case SummaryValue:

@@ -35,7 +35,8 @@ func TestRegistry_ToleratesInvalidUTF8Labels(t *testing.T) {
 	}
 }
 
-// TestRegistry_HasAllMetricsOfAlertsAndDashboard: all metrics of the alert rules and the dashboard exist.
+// TestRegistry_HasAllMetricsOfAlertsAndDashboard: every metric that the alert rules and the Grafana dashboard query is
+// exported.
 func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 	known := map[string]bool{"up": true, "process_cpu_seconds_total": true}
 	for _, m := range table {
@@ -57,12 +58,13 @@ func TestRegistry_HasAllMetricsOfAlertsAndDashboard(t *testing.T) {
 			}
 		}
 		if len(found) < 10 {
-			t.Errorf("%s reads only %d metrics", file, len(found))
+			t.Errorf("%s queries only %d metrics, want at least 10", file, len(found))
 		}
 	}
 }
 
-// TestHasQuorum_IsZeroInReadOnlyMode: a server without a majority says so, also if it still serves reads.
+// TestHasQuorum_IsZeroInReadOnlyMode: the quorum metric is 0 on a server without a quorum, even if it still serves
+// reads.
 func TestHasQuorum_IsZeroInReadOnlyMode(t *testing.T) {
 	r := metrics.NewRegistry()
 	f := New(&config.Config{Servers: []serverlist.Server{{ID: 1}, {ID: 2}, {ID: 3}}}, r)
@@ -113,6 +115,6 @@ func TestRegistry_ExportsKeeperMetricNames(t *testing.T) {
 	}
 	cfg.Keeper.Hidden = wire.AllFeatures
 	if values := gather(Leader); len(values) > 0 {
-		t.Errorf("with keeper.features=none: %v", values)
+		t.Errorf("Keeper metrics with keeper.features=none = %v, want none", values)
 	}
 }

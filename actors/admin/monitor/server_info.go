@@ -32,17 +32,17 @@ type ServerInfo struct {
 	Config    *config.Config // with the actual client port if it was configured as 0
 	Metrics   *metrics.Registry
 	Version   string
-	TraceMask atomic.Int64 // the value that clients set and read; it has no other effect
+	TraceMask atomic.Int64 // set by the four-letter word stmk and read by gtmk; it has no other effect
 	Host      func() Host
 	Now       func() time.Time
 	// CredentialStatus is the state of certificates and reloads; nil if no reloader runs.
 	CredentialStatus atomic.Pointer[CredentialStatus]
-	server           atomic.Pointer[ServerControl]          // nil until it has started
+	server           atomic.Pointer[ServerControl]          // nil until the server has started
 	denies           atomic.Pointer[func(word string) bool] // the reloaded four_letter_word_allow_list; nil until the first reload
 	words            atomic.Pointer[map[string]bool]        // the reloaded whitelist; nil until the first reload
 }
 
-// ServerControl is what four-letter words need of an actors.Server. No method waits for anything.
+// ServerControl is the part of actors.Server that four-letter words use. Its methods never block.
 type ServerControl interface {
 	RequestLead()
 	Yield()

@@ -64,14 +64,14 @@ func TestAuditEvents_MatchZooKeeperFormat(t *testing.T) {
 		for _, e := range events(c.r, "zk") {
 			got = append(got, e.text)
 			if e.failed != strings.HasSuffix(e.text, "=failure") {
-				t.Errorf("%q has the wrong level", e.text)
+				t.Errorf("event %q: the failed flag does not match its result field", e.text)
 			}
 		}
 		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c.want) {
 			t.Errorf("%T is logged as\n\t%q, not\n\t%q", c.r.Request, got, c.want)
 		}
 		if c.r.here = false; len(events(c.r, "zk")) > 0 {
-			t.Errorf("%T of another server's client is logged", c.r.Request)
+			t.Errorf("a %T request from another server's client was audited, want no event", c.r.Request)
 		}
 	}
 }
@@ -128,13 +128,14 @@ func TestLog_MassExpiryDropsNoLaterEvents(t *testing.T) {
 	l.Close()
 	<-l.done
 	if n := len(f.lines); n != 2*40_000+3 || !strings.Contains(f.lines[n-2], "znode=/behind") {
-		t.Errorf("%d lines, the last but one is %q", n, f.lines[n-2])
+		t.Errorf("got %d lines with %q second to last, want 80003 with the event for /behind", n, f.lines[n-2])
 	}
 }
 
-// file is a fake audit file. Writes block until its channel is closed, and then a given number of them fail.
+// file is a fake audit log file. Writes block until the test closes the channel; after that, a configurable number of
+// writes fail.
 type file struct {
-	hangs atomic.Bool // the log has begun to write
+	hangs atomic.Bool // a write has started, and is blocked
 	free  chan struct{}
 	mu    sync.Mutex
 	fail  int // number of lines that will still fail
@@ -214,7 +215,7 @@ func TestLog_DropsAndCountsEventsWhenTheFileHangs(t *testing.T) {
 		gaps++
 	}
 	if written < 2 || gaps != 2 || written+missing != all {
-		t.Errorf("%d events written, %d missing at %d places, of %d", written, missing, gaps, all)
+		t.Errorf("%d events written and %d reported missing in %d gaps, want 2 gaps and a total of %d", written, missing, gaps, all)
 	}
 	for _, want := range []string{"cannot be written fast enough", "no space left", "can be written again", `"events":3`} {
 		if !strings.Contains(said.String(), want) {

@@ -47,9 +47,9 @@ type Log struct {
 	mu       sync.Mutex
 	changed  sync.Cond // signals a change of the fields below
 	waiting  []event
-	bytes    int       // size of the pending events, without their paths
-	paths    int       // size of the pending events' paths
-	missing  int       // events dropped since the last pending one
+	bytes    int       // bytes of the pending events, excluding the paths of deleted ephemerals
+	paths    int       // bytes of the deleted ephemerals' paths in the pending events
+	missing  int       // number of events dropped since the last one was queued
 	warnedAt time.Time // when the server last warned that the audit file is too slow
 	closed   bool
 

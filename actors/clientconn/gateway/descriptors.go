@@ -19,7 +19,7 @@ func MaxClientSockets(cfg *config.Config) int {
 
 func clientSockets(descriptors int, clientTLS bool) int {
 	const storage = 192 // LevelDB's table caches, WAL segments, snapshots in transit, logs, listeners and peers
-	// The admin server's connections and the clients' TLS handshakes scale with the limit, each up to about 1024.
+	// Also reserve descriptors for admin connections and for pending TLS handshakes, up to about 1024 for each.
 	maxRest := 1024
 	if clientTLS {
 		maxRest *= 2

@@ -76,15 +76,16 @@ type (
 	Ping struct{}
 	// AcceptInProcess adds a connection from within this process. Sent by the server.
 	AcceptInProcess struct{ Conn *InProcessConn }
-	// accepted carries a new connection that is within the limits. Sent by the accept goroutine. If evict is valid,
-	// that address must give up a connection for it.
+	// accepted carries a new connection from the accept goroutine. If its field evict is a valid IP address, one
+	// connection from that address must be closed to make room.
 	accepted struct {
 		conn  net.Conn
 		evict netip.Addr
 	}
 	// SetLimits replaces maxClientCnxns and maxCnxns. Sent by the server.
 	SetLimits struct{ PerAddress, Total int }
-	// caughtUp is closed by the actor, once it has handled the connections before it. Sent by the accept goroutine.
+	// caughtUp is a barrier from the accept goroutine: the actor closes the channel once it has handled all earlier
+	// connections.
 	caughtUp chan struct{}
 	// listenerFailed reports a fatal accept error. Sent by the accept goroutine.
 	listenerFailed struct{ err error }
@@ -112,7 +113,7 @@ type Gateway struct {
 	serve     *Serve // nil while the server does not serve
 	settings  *session.Settings
 	props     *actor.Props     // shared by all session actors
-	spawning  *session.Session // the actor being spawned; props reads it here, since a producer takes no arguments
+	spawning  *session.Session // the session actor being spawned, passed through this field because an actor.Producer takes no arguments
 	next      watch.ConnID
 	free      func(*client)      // forgets a connection; may be called from any goroutine
 	sessions  map[string]*client // connections by the id of their actor's PID
@@ -275,8 +276,9 @@ func (g *Gateway) listen(c actor.Context, ln net.Listener) {
 // acceptBatch is how many connections are accepted between two calls of yieldToActors.
 const acceptBatch = 16
 
-// yieldToActors lets the actors of the accepted connections start. Accepting is cheaper than that, so a connection storm
-// would otherwise put thousands of goroutines into Go's run queue, ahead of the requests of established clients.
+// yieldToActors pauses the accept loop until the actors of the accepted connections have started. Accepting is cheaper
+// than starting an actor, so a connection storm would otherwise put thousands of goroutines into Go's run queue, ahead
+// of the requests of established clients.
 func yieldToActors(root *actor.RootContext, gateway *actor.PID) {
 	done := make(caughtUp)
 	root.Send(gateway, done)
@@ -284,7 +286,7 @@ func yieldToActors(root *actor.RootContext, gateway *actor.PID) {
 	case <-done:
 	case <-time.After(100 * time.Millisecond): // the gateway may have stopped
 	}
-	time.Sleep(time.Millisecond) // unlike Gosched, this frees the P for the goroutines that are queued on others
+	time.Sleep(time.Millisecond) // unlike runtime.Gosched, sleeping lets this P steal goroutines from other Ps' run queues
 }
 
 // admit counts a new connection against the limits. At a limit it first evicts a connection that has sent nothing, so

@@ -12,7 +12,7 @@ import (
 // limits counts connections, for each client address and in total. The accepting goroutine and the actor
 // use it.
 type limits struct {
-	sockets int // what the file descriptor limit allows; 0: no limit
+	sockets int // maximum connections that the file descriptor limit allows; 0 means unlimited
 
 	mu           sync.Mutex
 	perIP, total int // maximum connections per address and in total; 0 means unlimited
@@ -20,7 +20,8 @@ type limits struct {
 	byIP         map[netip.Addr]int
 }
 
-// maxEvicting is how many connections may be admitted in place of others that are still being closed.
+// maxEvicting is by how many connections the file descriptor budget may be exceeded while evicted connections are still
+// closing.
 const maxEvicting = 8
 
 func newLimits(perIP, total, sockets int) *limits {
@@ -33,8 +34,9 @@ func (l *limits) set(perIP, total int) {
 	l.perIP, l.total = perIP, total
 }
 
-// admit counts a new connection. If there are too many, it returns an error that names the limit. When descriptors are
-// short, the address with the most connections has to give one up for a smaller holder: the caller evicts it.
+// admit counts a new connection, or returns an error that names the exceeded limit. When file descriptors run out, a
+// connection from an address with few connections is still admitted; admit then returns the address with the most, and
+// the caller must close one of its connections.
 func (l *limits) admit(ip netip.Addr) (evict netip.Addr, refusal *disconnects.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -35,7 +35,7 @@ func TestLimits_EnforcePerAddressAndTotalMaximum(t *testing.T) {
 		for _, ip := range in {
 			l.leave(ip)
 			if _, refusal := l.admit(ip); refusal != nil {
-				t.Error("refused though a connection has ended")
+				t.Error("a connection was refused although another one had closed")
 			}
 			l.leave(ip)
 		}

@@ -6,7 +6,7 @@ import (
 	"troupe/actors/clientconn/session"
 )
 
-// pause is a PauseWrites in effect.
+// pause tracks which connections have yet to confirm that they hold back writes for a leadership transfer.
 type pause struct {
 	*PauseWrites
 	unconfirmed map[string]bool // connections that may still send a write, by the id of their actor's PID

@@ -31,7 +31,8 @@ func (s *silent) forget(ip netip.Addr) {
 	s.from(ip)
 }
 
-// from prunes an address's list up to its first silent connection, and returns the rest.
+// from returns the tracked connections of an IP address, starting with the oldest that has sent nothing yet. It stops
+// tracking the older ones.
 func (s *silent) from(ip netip.Addr) []*client {
 	list := s.byIP[ip]
 	for len(list) > 0 && !list[0].silent() {

@@ -45,7 +45,8 @@ func TestOpen_AcceptsOnEveryHostUntilClosed(t *testing.T) {
 	}
 }
 
-// TestOpen_BindsTheRightAddressesPerHost records the sockets that are asked for, and opens loopback ones in their place.
+// TestOpen_BindsTheRightAddressesPerHost records the addresses that Open tries to bind, and binds loopback sockets in
+// their place.
 func TestOpen_BindsTheRightAddressesPerHost(t *testing.T) {
 	const missing, taken = "192.0.2.1", "192.0.2.2"
 	for _, c := range []struct {

@@ -13,9 +13,9 @@ import (
 	"troupe/wire"
 )
 
-// admit blocks until admission control lets the next batch of requests in, and returns that batch, a prefix of frames,
-// as a message for the session actor. If frames is a single large request, the second argument has its memory
-// reservation; otherwise it is nil. The last argument is the time at which the requests were read.
+// admit blocks until admission control accepts the next batch of requests, which is a prefix of the given frames, and
+// returns that batch as a message for the session actor. The second argument is the memory reservation of a large
+// request, or nil for ordinary requests. The last one is when the requests were read.
 func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) (*Frames, error) {
 	w := r.window
 	perReply := int(w.replyBytes.Load())
@@ -40,7 +40,7 @@ func (r *reader) admit(frames []connection.Frame, large *arrival, at time.Time) 
 		r.throttled = time.Time{}
 	}
 	if a.QueuedFor > 0 {
-		r.onWait(time.Now(), false) // many short waits add up, so the client's liveness is reported here too
+		r.onWait(time.Now(), false) // keep the session alive here too: many short waits can add up to its timeout
 	}
 	return m, nil
 }
@@ -132,8 +132,8 @@ type pathSample struct {
 	index, stride, bytes int32 // stride is the number of requests that the sample represents; 0 if there is no sample
 }
 
-// samplePath randomly picks at most one request of a batch for the per-path statistics. The sample stands for `stride`
-// requests, or for the whole batch if that is larger, so that the statistics are unbiased.
+// samplePath randomly picks at most one request of a batch for the per-path statistics. On average one in every stride
+// requests is picked, and the sample is weighted accordingly.
 func samplePath(frames []connection.Frame, stride int) pathSample {
 	stride = max(stride, len(frames))
 	i := rand.IntN(stride)

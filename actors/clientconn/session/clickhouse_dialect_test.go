@@ -52,11 +52,11 @@ func TestReader_DecodesEveryClickHouseDialect(t *testing.T) {
 			}
 			for _, f := range frames.Frames {
 				if full := first + int64(len(got)); hello.Dialect.Xid64 && (xids.short(full) != f.Xid || xids.full(f.Xid) != full) {
-					t.Fatalf("%+v: number %d came as %d", hello.Dialect, full, f.Xid)
+					t.Fatalf("%+v: 64-bit xid %d was mapped to %d, which does not map back", hello.Dialect, full, f.Xid)
 				}
 				if f.Trace != nil {
 					if traced--; f.Trace.Span != 7 || len(got)%3 != 0 {
-						t.Errorf("%+v: request %d has the trace %+v", hello.Dialect, len(got), f.Trace)
+						t.Errorf("%+v: request %d has trace context %+v, want span 7, and only on every third request", hello.Dialect, len(got), f.Trace)
 					}
 				}
 				got = append(got, f.Request)
@@ -86,7 +86,7 @@ func TestXidMapper_RoundTrips64BitXids(t *testing.T) {
 	var n xidMapper
 	for _, full := range []int64{1, 2, math.MaxInt32, 1 << 31, 1<<32 - 2, 1 << 32, 1<<40 + 5, -2, -4} {
 		if got := n.full(n.short(full)); got != full || n.short(full) < 0 && full > 0 {
-			t.Errorf("%d came back as %d", full, got)
+			t.Errorf("xid %d round-trips to %d, want the same xid by way of one of the same sign", full, got)
 		}
 	}
 	old := n.short(1<<40 + 6)

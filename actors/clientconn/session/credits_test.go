@@ -14,14 +14,14 @@ import (
 func TestCredits_BalanceMayGoNegative(t *testing.T) {
 	c := NewCredits(4)
 	if !c.Acquire(3) || !c.Acquire(100) {
-		t.Fatal("refused though a credit is free")
+		t.Fatal("Acquire failed although a credit was free")
 	}
 	got := make(chan bool, 1)
 	go func() { got <- c.Acquire(1) }()
 	c.Release(98) // the balance is now -1
 	select {
 	case <-got:
-		t.Fatal("acquired though no credit is free")
+		t.Fatal("Acquire returned although no credit was free")
 	default:
 	}
 	c.Release(2)
@@ -49,7 +49,7 @@ func TestCredits_FirstComeFirstServed(t *testing.T) {
 	for i := range 3 {
 		c.Release(map[bool]int{true: 100, false: 1}[i == 0])
 		if first := wait.For(t, got); first != i {
-			t.Fatalf("number %d is served at place %d", first, i)
+			t.Fatalf("waiter %d was served at position %d, want FIFO order", first, i)
 		}
 	}
 }
@@ -63,11 +63,11 @@ func TestCredits_CloseUnblocksAcquire(t *testing.T) {
 	c.Close()
 	for range 3 {
 		if wait.For(t, got) {
-			t.Error("acquired after Close")
+			t.Error("a blocked Acquire returned true after Close, want false")
 		}
 	}
 	if c.Acquire(1) {
-		t.Error("acquired after Close")
+		t.Error("Acquire after Close = true, want false")
 	}
 }
 

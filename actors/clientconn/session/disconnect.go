@@ -95,7 +95,7 @@ func (s *Session) onBroken(m *ReadFailed, do []connection.Effect) []connection.E
 		s.o.Metrics.BadFrames.Add(1)
 	}
 	if s.state != open || s.conn.State() == connection.Ending && (s.out.draining || len(s.queue) > 0) {
-		return do // the last answer still has to be written
+		return do // keep the connection open until the last reply is written
 	}
 	s.broken = m.Err
 	return s.conn.OnClientClosed(do)
@@ -122,7 +122,8 @@ func (s *Session) inFlightAtLeader() bool {
 	return s.conn.HasForwardedRequests() && len(s.outstanding) > 0 && s.o.Role != nil
 }
 
-// awaitLeader asks the leader to send tree.Drained once it has finished all requests of this connection.
+// awaitLeader asks to be notified, by tree.Drained, once all requests that this connection has forwarded to the leader
+// are finished.
 func (s *Session) awaitLeader(c actor.Context) {
 	c.Send(s.o.Role, &tree.Drain{Actor: c.Self()})
 }

@@ -2,7 +2,7 @@
 //
 //	socket  --frames--> reader --ConnectFrame, Frames--> session
 //	session --Connect, Requests, SetAuth, Detach--> tree
-//	tree    --Verified, Attached, SessionGone, Redirect, Deliver, NeedsProposal, Ended--> session
+//	tree    --ConnectResult, Attached, SessionGone, Redirect, Deliver, NeedsProposal, Ended--> session
 //	session --Admit, Submit, Sync, Revalidate, DryRun, Drain, Touch--> leader
 //	session --bytes--> socket
 //

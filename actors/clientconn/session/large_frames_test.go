@@ -49,7 +49,7 @@ func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 	frame := setDataFrame(300_000)
 	write(t, first, append(hello(), frame...))
 	if _, ok := wait.For(t, firstTold).(*ConnectFrame); !ok {
-		t.Fatal("no hello")
+		t.Fatal("the reader's first message is not a ConnectFrame")
 	}
 	m := frames(t, firstTold)
 	if m.LargeBytes != len(frame) || len(m.Frames) != 1 || len(m.Frames[0].Request.(*wire.SetData).Data) != 300_000 {
@@ -59,11 +59,11 @@ func TestReader_LargeFrameWaitsForMemoryBudget(t *testing.T) {
 	write(t, second, bytes.Join([][]byte{hello(), setDataFrame(1000), frame}, nil))
 	wait.For(t, secondTold)
 	if m := frames(t, secondTold); m.LargeBytes != 0 {
-		t.Fatalf("the small request does not come first: %+v", m)
+		t.Fatalf("got %+v, want the small request first", m)
 	}
 	for range 3 {
 		if m, ok := wait.For(t, secondTold).(*ClientAlive); !ok {
-			t.Fatalf("the actor gets %T while the frame waits", m)
+			t.Fatalf("got %T while the large frame waits, want ClientAlive", m)
 		}
 	}
 	w.ChargeAndRelease(0, m.Grants[:]...)
@@ -89,7 +89,7 @@ func frames(t *testing.T, told chan any) *Frames {
 			return m
 		case *ClientAlive:
 		default:
-			t.Fatalf("the actor gets %T: %+v", m, m)
+			t.Fatalf("got %T %+v, want Frames or ClientAlive", m, m)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestReader_ReportsClientAliveWhileQueued(t *testing.T) {
 	write(t, client, append(hello(), setDataFrame(0)...))
 	wait.For(t, told)
 	if m, ok := wait.For(t, told).(*ClientAlive); !ok {
-		t.Fatalf("the actor gets %T", m)
+		t.Fatalf("got %T, want ClientAlive", m)
 	}
 	other.Close()
 	for {
@@ -120,10 +120,10 @@ func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 	w.ChargeCredits(50)
 	got := make(chan bool, 1)
 	go func() { got <- w.own.Acquire(1) }()
-	w.ReleaseCredits(41) // the balance is now 0
+	w.ReleaseCredits(41) // no credit is free yet: the balance is 0
 	select {
 	case <-got:
-		t.Fatal("acquired though no credit is free")
+		t.Fatal("Acquire returned although no credit was free")
 	default:
 	}
 	w.ReleaseCredits(10)
@@ -136,7 +136,7 @@ func TestWindow_LargeReplyHoldsCreditsUntilWritten(t *testing.T) {
 // session has credits.
 func TestReader_MultiCountsEachOperationForFlowControl(t *testing.T) {
 	all := testShared(1000, 1000, 1<<25)
-	client, told, w := listen(t, all) // with 100 credits
+	client, told, w := listen(t, all) // the connection's window has 100 credits
 	m := &wire.Multi{}
 	for range 150 {
 		m.Ops = append(m.Ops, &wire.Check{Path: "/"})

@@ -12,8 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// TestSession_ZeroCopyRepliesMatchNormalEncoding sends more than the socket takes at once, with small replies in
-// between, and child lists that start at the same address.
+// TestSession_ZeroCopyRepliesMatchNormalEncoding covers replies that exceed the socket buffer, small replies between
+// them, and child lists that share a backing array.
 func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 	client, _, tell := resumed(t)
 	names := make([]string, 60_000)
@@ -40,7 +40,7 @@ func TestSession_ZeroCopyRepliesMatchNormalEncoding(t *testing.T) {
 	if _, err := io.ReadFull(client, got); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got[length[3]:], want.Bytes()) { // behind the connect response
+	if !bytes.Equal(got[length[3]:], want.Bytes()) { // skip the connect response
 		t.Errorf("the %d bytes that the client got differ from the encoded replies", want.Len())
 	}
 }

@@ -17,9 +17,9 @@ const blockedBytes = 32 << 10
 // liveness tracks whether a client is still sending data while its requests wait for admission control.
 type liveness struct {
 	received  int64     // bytes read from the connection
-	seen      int64     // bytes read or readable at the last check
+	seen      int64     // total bytes that had been read or were readable at the last check
 	heard     time.Time // when new bytes last arrived
-	throttled time.Time // since when every batch has waited for the rate limit; zero if the last one did not
+	throttled time.Time // when the client began to be rate-limited continuously; zero if its last batch was not
 	silent    bool      // the client has gone silent, and its backlog is admitted without throttling
 }
 

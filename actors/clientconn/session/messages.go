@@ -27,7 +27,7 @@ type (
 		Frames     []connection.Frame
 		LargeBytes int                // size in bytes if this is a single large request, otherwise 0
 		ExtraOps   int                // operations beyond one per request, as in multis
-		Grants     [2]admission.Grant // capacity reserved until all are answered; [1] is for a large request's bytes
+		Grants     [2]admission.Grant // admission capacity held until all requests are answered: [0] for the batch, [1] for a large request's bytes
 		sample     pathSample
 	}
 	// ClientAlive keeps the session from expiring while the client's requests wait for admission control or arrive

@@ -104,16 +104,16 @@ func (s *Session) replied(m *responder.Deliver, n int, done []admission.Grant) [
 	s.unwritten += n
 	for all := n; n > 0 && len(s.outstanding) > 0; {
 		g := &s.outstanding[0]
-		if g.at.After(now) { // excludeDelay has moved the arrival time past now
+		if g.at.After(now) { // the arrival time is in the future if excludeDelay has shifted it
 			g.at = now
 		}
 		k := min(n, g.n)
-		updates := (g.updates*k + g.n - 1) / g.n // a proportional estimate, whose parts add up to the exact number of writes
+		updates := (g.updates*k + g.n - 1) / g.n // estimate how many of these k requests are writes; the estimates add up to the exact total
 		s.observeLatency(now, g.at, k, updates)
 		if p := &g.sample; p.stride > 0 && p.index >= 0 && int(p.index) < k {
 			s.o.SharedLimits.RecordPath(p.path, int(p.stride), int(p.bytes)+replySize(nthReply(m.Replies, all-n+int(p.index))), now.Sub(g.at))
 		}
-		if g.grants[1] != (admission.Grant{}) && failed(nthReply(m.Replies, all-n)) { // a large request
+		if g.grants[1] != (admission.Grant{}) && failed(nthReply(m.Replies, all-n)) { // after a large write has failed, the next one gets a dry run again
 			s.skipsDryRun = false
 		}
 		g.sample.index -= int32(k)

@@ -102,7 +102,7 @@ func (s *arrivals) relieve(p *pool, now time.Time) {
 	case p == &s.slow || now.Sub(last.heard) > stallTimeout:
 		delete(p.all, last)
 		last.cut()
-	default: // the request is still arriving, and can move once the slow pool has room
+	default: // the slow pool is full: make room there, so that the request can be moved later
 		if slowest := s.slow.mostOverdue(now); slowest != nil {
 			delete(s.slow.all, slowest)
 			slowest.cut()

@@ -28,7 +28,7 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 		now = now.Add(time.Millisecond)
 		if second < 3 {
 			if s.relieve(&s.slow, now); cut != "" {
-				t.Fatalf("%sis cut off after %d seconds", cut, second)
+				t.Fatalf("%sdisconnected after %d seconds, want no disconnection before 3", cut, second)
 			}
 		}
 	}
@@ -36,11 +36,11 @@ func TestSlowUploads_SlowestClientIsDisconnectedFirst(t *testing.T) {
 		s.relieve(&s.slow, now)
 	}
 	if cut != "silent trickle " {
-		t.Errorf("these are cut off: %s", cut)
+		t.Errorf("disconnected uploads = %q, want silent, then trickle", cut)
 	}
 	s.end(slow)
 	if s.relieve(&s.slow, now.Add(time.Hour)); cut != "silent trickle " {
-		t.Errorf("a request that has arrived completely is cut off: %s", cut)
+		t.Errorf("disconnected uploads = %q, want the completed upload to be kept", cut)
 	}
 }
 
@@ -51,12 +51,12 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	all := testShared(1, 1, 4000) // 1000 of these bytes go to the quick pool
 	s, w := all.arrivals, testWindow(1, all)
 	if s.poolFor(time.Millisecond) != &s.quick || s.poolFor(sample*time.Second/20_000) != &s.slow {
-		t.Error("20 KB/s count as quick, or a millisecond for a sample as slow")
+		t.Error("poolFor: want the quick pool for a sample that took 1 ms, and the slow pool at 20 KB/s")
 	}
 	enter := func(name string, p *pool, size int) *arrival {
 		grant, ok := w.TryAcquire(p.lane, size)
 		if !ok {
-			t.Fatalf("no room for %s", name)
+			t.Fatalf("the pool has no capacity for upload %s", name)
 		}
 		return s.begin(p, &arrival{conn: w.Conn, grant: grant, size: size, cut: func() { cut += name }}, now)
 	}
@@ -74,12 +74,12 @@ func TestSlowUploads_YieldTheirMemoryToFastUploads(t *testing.T) {
 	s.progress(second, 1, now)
 	now = now.Add(2 * time.Second)
 	if s.relieve(&s.quick, now); cut != "last " {
-		t.Errorf("%q are cut off to make room in the slow pool", cut)
+		t.Errorf("disconnected uploads = %q, want only the last, to make room in the slow pool", cut)
 	}
 	now = now.Add(stallTimeout)
 	s.progress(first, 2_000_000, now)
 	if s.relieve(&s.quick, now); cut != "last second " {
-		t.Errorf("%q are cut off, though the second has stalled", cut)
+		t.Errorf("disconnected uploads = %q, want the last and the stalled second one", cut)
 	}
 }
 
@@ -106,13 +106,13 @@ func TestReader_DisconnectsAStalledLargeFrame(t *testing.T) {
 	write(t, second, append(hello(), frame...))
 	wait.For(t, secondTold)
 	if m := frames(t, secondTold); m.LargeBytes != len(frame) {
-		t.Errorf("%d bytes come as large, of %d", m.LargeBytes, len(frame))
+		t.Errorf("LargeBytes = %d, want %d", m.LargeBytes, len(frame))
 	}
 	for {
 		if b, ok := wait.For(t, firstTold).(*ReadFailed); ok {
 			var cut *disconnects.Error
 			if !errors.As(b.Err, &cut) || cut.Reason != tooSlow {
-				t.Errorf("the reason is %v", b.Err)
+				t.Errorf("read error = %v, want the disconnect reason tooSlow", b.Err)
 			}
 			break
 		}

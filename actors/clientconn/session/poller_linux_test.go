@@ -85,7 +85,7 @@ func (p *testConn) hello(t *testing.T) {
 	go p.r.run()
 	p.send(t, hello())
 	if _, ok := (<-p.told).(*ConnectFrame); !ok {
-		t.Fatal("no hello")
+		t.Fatal("the reader's first message is not a ConnectFrame")
 	}
 	wait.Until(t, "the poller has the reader", func() bool { return polled(p.r) })
 }
@@ -116,7 +116,7 @@ func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
 			select {
 			case n := <-waits:
 				if n != 0 {
-					t.Errorf("the reader waits with a buffer of %d bytes", n)
+					t.Errorf("the reader waits with a buffer of %d bytes, want none", n)
 				}
 				return true
 			default:
@@ -124,14 +124,14 @@ func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
 			}
 		})
 		if polled(p.r) && p.r.buf != nil {
-			t.Errorf("the poller has a reader with a buffer of %d bytes", len(p.r.buf))
+			t.Errorf("an idle reader in the poller holds a buffer of %d bytes, want none", len(p.r.buf))
 		}
 	}
 	go p.r.run()
 	waiting()
 	p.send(t, hello())
 	if _, ok := (<-p.told).(*ConnectFrame); !ok {
-		t.Fatal("no hello")
+		t.Fatal("the reader's first message is not a ConnectFrame")
 	}
 	rnd := rand.New(rand.NewSource(1))
 	want, stream := requests(rnd, 1)
@@ -149,7 +149,7 @@ func TestReader_HoldsNoBufferWhileWaitingForData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, ok := (<-p.told).(*ReadFailed); !ok || b.Err != io.EOF {
-		t.Errorf("at the end of the connection: %+v", b)
+		t.Errorf("got %+v after the client closed, want ReadFailed with io.EOF", b)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestPoller_IdleClientsHaveNoGoroutine(t *testing.T) {
 	}
 	for _, p := range all {
 		if b, ok := (<-p.told).(*ReadFailed); !ok || b.Err != io.EOF {
-			t.Fatalf("at the end of a connection: %+v", b)
+			t.Fatalf("got %+v after the client closed, want ReadFailed with io.EOF", b)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestPoller_HandlesReusedDescriptors(t *testing.T) {
 	p := idleLine(t)
 	p.r.end()
 	if polled(p.r) || p.r.leaveToPoller() {
-		t.Error("the poller has the reader after its end")
+		t.Error("the reader is still registered with the poller after it has ended")
 	}
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -238,7 +238,7 @@ func TestPoller_HandlesReusedDescriptors(t *testing.T) {
 	}
 	late.r.end()
 	if !polled(next.r) {
-		t.Error("the end of one reader has removed the other from the poller")
+		t.Error("ending a reader removed another reader with the same descriptor from the poller")
 	}
 	_, stream := requests(rand.New(rand.NewSource(1)), 1)
 	next.send(t, stream)

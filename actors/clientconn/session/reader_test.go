@@ -80,10 +80,10 @@ func TestReader_ReassemblesFramesFromAnyFragments(t *testing.T) {
 		pieces := []func() int{func() int { return 1 }, func() int { return 1 + rnd.Intn(9000) }, func() int { return len(input) }}
 		told := play(input, pieces[seed%3])
 		if h, ok := told[0].(*ConnectFrame); !ok || !bytes.Equal(h.Frame, hello()[4:]) {
-			t.Fatalf("the first message is %T", told[0])
+			t.Fatalf("the first message is %T, want a ConnectFrame with the connect request", told[0])
 		}
 		if b, ok := told[len(told)-1].(*ReadFailed); !ok || b.Err != io.EOF {
-			t.Fatalf("the last message is %T", told[len(told)-1])
+			t.Fatalf("the last message is %T, want ReadFailed with io.EOF", told[len(told)-1])
 		}
 		n := 0
 		for _, m := range told[1 : len(told)-1] {
@@ -94,7 +94,7 @@ func TestReader_ReassemblesFramesFromAnyFragments(t *testing.T) {
 			for _, f := range batch {
 				q := f.Request.(*wire.SetData)
 				if f.Err != nil || f.Xid != wire.Xid(n) || q.Version != int32(n) || !bytes.Equal(q.Data, want[n].(*wire.SetData).Data) {
-					t.Fatalf("seed %d: request %d is %+v", seed, n, f)
+					t.Fatalf("seed %d: request %d is %+v, want the request that was sent", seed, n, f)
 				}
 				n++
 			}
@@ -144,7 +144,7 @@ func TestReader_BadLengthsCloseTheConnection(t *testing.T) {
 			}
 		}
 		if hellos != c.hellos || frames != c.frames || bad != c.bad {
-			t.Errorf("%s: %d hellos, %d requests, a bad frame %v", name, hellos, frames, bad)
+			t.Errorf("%s: got %d connect requests, %d requests, bad frame %v; want %d, %d, %v", name, hellos, frames, bad, c.hellos, c.frames, c.bad)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestReader_DeclaredLengthAllocatesNoMemory(t *testing.T) {
 	}
 	runtime.ReadMemStats(&after)
 	if n := (after.TotalAlloc - before.TotalAlloc) / 100; n > 16<<10 {
-		t.Errorf("%d bytes are allocated for a connection that announces %d and sends 3", n, 0x1ffff)
+		t.Errorf("%d bytes are allocated for a connection that announces %d and sends 3, want at most 16 KiB", n, 0x1ffff)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestReader_ReleasesALargeBuffer(t *testing.T) {
 	r := newReader(&Options{Conn: &scriptedConn{left: e.Bytes(), piece: func() int { return 1 << 20 }}, Settings: &Settings{MaxFrame: 1 << 20}},
 		testWindow(10, testShared(10, 10, 1<<25)), func(any) {})
 	if err := r.requests(); err != nil || r.buf != nil || r.size > keepBuffer {
-		t.Errorf("%v, a buffer of %d bytes is kept, the next one will have %d", err, len(r.buf), r.size)
+		t.Errorf("error %v, kept buffer of %d bytes, next buffer size %d; want no error, no buffer and at most %d", err, len(r.buf), r.size, keepBuffer)
 	}
 }
 
@@ -208,7 +208,7 @@ func FuzzReader(f *testing.F) {
 				}
 			case *ReadFailed:
 				if m.Err == nil || i != len(told)-1 {
-					t.Fatalf("broken by %v, message %d of %d", m.Err, i, len(told))
+					t.Fatalf("ReadFailed with error %v is message %d of %d, want a non-nil error in the last message", m.Err, i, len(told))
 				}
 			}
 		}

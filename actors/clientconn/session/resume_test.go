@@ -90,7 +90,7 @@ func must[T any](t *testing.T, from chan any) T {
 			return m
 		case *sessions.Touch:
 		default:
-			t.Fatalf("another message: %T %+v", m, m)
+			t.Fatalf("unexpected message %T %+v", m, m)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func TestSession_AnswersPingsWhileAWriteIsPending(t *testing.T) {
 	ping.RequestFrame(wire.XidPing, &wire.Ping{})
 	write(t, client, ping.Bytes())
 	if b := frame(); int32(binary.BigEndian.Uint32(b)) != int32(wire.XidPing) {
-		t.Errorf("the first answer is %x", b)
+		t.Errorf("the first reply is %x, want the ping reply", b)
 	}
 }
 
@@ -171,13 +171,13 @@ func TestSession_PreChecksLargeWritesBeforeProposing(t *testing.T) {
 	trial := func() {
 		t.Helper()
 		if y := must[*responder.DryRun](t, asked); len(y.Record.Body) < 100_000 {
-			t.Fatalf("a write of %d bytes is tried", len(y.Record.Body))
+			t.Fatalf("got a dry run of %d bytes, want at least 100000", len(y.Record.Body))
 		}
 	}
 	submitted := func(least, most int) {
 		t.Helper()
 		if m := must[*sessions.Submit](t, asked); len(m.Requests) != 1 || len(m.Requests[0].Body) < least || len(m.Requests[0].Body) > most {
-			t.Fatalf("%d writes, the first of %d bytes", len(m.Requests), len(m.Requests[0].Body))
+			t.Fatalf("got %d writes, the first of %d bytes; want one of %d to %d bytes", len(m.Requests), len(m.Requests[0].Body), least, most)
 		}
 	}
 	reply := []wire.Reply{{ReplyHeader: wire.ReplyHeader{Xid: 1, Err: wire.BadVersion}}}
@@ -258,7 +258,7 @@ func TestSession_CloseFlushesEarlierLargeReplies(t *testing.T) {
 		select {
 		case m := <-asked:
 			if _, alive := m.(*sessions.Touch); !alive {
-				t.Fatalf("the connection ends before the last reply: %T", m)
+				t.Fatalf("got %T before the last reply was read, want only Touch", m)
 			}
 		case <-over:
 			over = nil
@@ -337,7 +337,7 @@ func TestSession_LargeRepliesAreLoggedOnce(t *testing.T) {
 		s.encode(new(wire.Encoder), &wire.Reply{Body: &wire.DataReply{Data: make([]byte, 2000)}})
 	}
 	if n := strings.Count(log.String(), "large reply"); n != 1 || registry.LargeReplies.Load() != 10 {
-		t.Errorf("%d lines and %d counted for 10 large replies: %s", n, registry.LargeReplies.Load(), log.String())
+		t.Errorf("10 large replies were logged %d times and counted %d times, want 1 and 10: %s", n, registry.LargeReplies.Load(), log.String())
 	}
 }
 

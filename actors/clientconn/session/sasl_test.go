@@ -61,7 +61,7 @@ func TestSASL_RepliesMatchApache(t *testing.T) {
 			t.Errorf("%s: got %+v with %s, %v, %v; want the error code, identities and token of the test case", c.name, p.Reply, body, p.IDs, p.CloseReason)
 		}
 		if s.saslServer != nil {
-			t.Errorf("%s: the login has not ended", c.name)
+			t.Errorf("%s: the SASL exchange is still in progress, want it finished", c.name)
 		}
 	}
 }

@@ -107,13 +107,13 @@ func TestOutbox_WritesBufferedOutputInOrder(t *testing.T) {
 		}
 	}
 	if d := server.writeDeadline(); !d.IsZero() {
-		t.Errorf("a write deadline is left: %v", d)
+		t.Errorf("write deadline = %v after all output was written, want none", d)
 	}
 	if err := o.write([]byte("end")); err != nil || o.draining {
 		t.Fatalf("got %v, %v; want a synchronous write", err, o.draining)
 	}
 	if b := wait.For(t, got); !bytes.Equal(b[:len(b)-3], want) || string(b[len(b)-3:]) != "end" {
-		t.Error("the client has got other bytes than were written")
+		t.Error("the bytes that the client received differ from those written")
 	}
 }
 
@@ -129,7 +129,7 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		if written > 64<<20 {
-			t.Fatal("there is always room")
+			t.Fatal("the outbox accepted more than 64 MiB for a client that does not read")
 		}
 	}
 	if len(o.next) > maxPendingOutput+len(chunk) {
@@ -143,7 +143,7 @@ func TestOutbox_BoundsOutputForAClientThatDoesNotRead(t *testing.T) {
 			return
 		}
 	}
-	t.Error("the socket has accepted everything")
+	t.Error("the socket accepted all output, want it to block")
 }
 
 // TestOutbox_DisconnectsNonReadingClientAfterTimeout: a client that reads nothing is disconnected after one drainTimeout, not two, however much
@@ -162,7 +162,7 @@ func TestOutbox_DisconnectsNonReadingClientAfterTimeout(t *testing.T) {
 		t.Error(err)
 	}
 	if took := time.Since(began); took < o.timeout || passed() > o.timeout*3/2 {
-		t.Errorf("the client is cut off after %v", took)
+		t.Errorf("the client was disconnected after %v, want about %v", took, o.timeout)
 	}
 }
 
@@ -229,6 +229,6 @@ func TestOutbox_ReusesBuffers(t *testing.T) {
 	}
 	runtime.ReadMemStats(&after)
 	if n := after.TotalAlloc - before.TotalAlloc; n > 4<<20 {
-		t.Errorf("%d bytes are allocated to send %d", n, 1000*len(piece))
+		t.Errorf("%d bytes are allocated to send %d bytes, want at most 4 MiB", n, 1000*len(piece))
 	}
 }

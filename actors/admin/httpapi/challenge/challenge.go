@@ -42,7 +42,7 @@ func nonceAt(uptime time.Duration) string {
 	return at + "-" + sign(nonceKey, at)
 }
 
-// Response answers a challenge.
+// Response is a client's answer to the server's nonce in challenge-response authentication.
 type Response struct {
 	User         string // the SASL user; "" if the key is the quorum secret
 	nonce, proof string

@@ -55,13 +55,13 @@ func TestTranslations_CoverServerMessages(t *testing.T) {
 	for _, k := range known {
 		for _, part := range strings.Split(k[1], "{}") {
 			if !system.MatchString(k[1]) && !strings.Contains(servers, part) {
-				t.Errorf("no server says %q", part)
+				t.Errorf("the translated text %q does not occur in the server's source", part)
 			}
 		}
 	}
 	for _, r := range reason.AllTemplates() {
 		if !strings.Contains(said, "'"+strings.ReplaceAll(r.Text, "'", "’")+"'") {
-			t.Errorf("not translated: %q", r.Text)
+			t.Errorf("the message %q has no translation", r.Text)
 		}
 	}
 }

@@ -20,8 +20,8 @@ import (
 type key []byte
 
 const (
-	ownerHeader = "Troupe-Owner" // the client's proof that it knows the key
-	nonceHeader = "Troupe-Nonce" // the challenge for the server's proof
+	ownerHeader = "Troupe-Owner" // HTTP header with the client's proof that it knows the key
+	nonceHeader = "Troupe-Nonce" // HTTP header with the client's nonce, which the server signs with the key
 	proofHeader = "Troupe-Proof"
 )
 

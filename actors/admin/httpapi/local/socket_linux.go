@@ -41,7 +41,7 @@ func userOf(c *net.UnixConn) (uid uint32, err error) {
 // uid, which is also the uid of the user nobody.
 func known(uid uint32) bool {
 	if ids, err := os.ReadFile("/proc/self/uid_map"); err == nil && strings.Join(strings.Fields(string(ids)), " ") == "0 0 4294967295" {
-		return true // all users are mapped
+		return true // no user namespace hides any uid
 	}
 	text, err := os.ReadFile("/proc/sys/kernel/overflowuid")
 	return err != nil || strings.TrimSpace(string(text)) != fmt.Sprint(uid)

@@ -67,7 +67,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if len(l.key) == 0 {
-			l.key, _ = newKey(l.dataDir) // on an error, IsOwner is false for this connection; the next one retries
+			l.key, _ = newKey(l.dataDir) // if the key cannot be written, this client is not trusted as the owner; the next Accept retries
 		}
 		if uid, err := userOf(c); err == nil {
 			return &conn{c, &Peer{UID: uid, same: uid == 0 || uid == uint32(os.Getuid()), key: l.key}}, nil
@@ -110,8 +110,8 @@ func Dial(ctx context.Context, dataDir string) (net.Conn, error) {
 	return c, nil
 }
 
-// canReadKey reports whether NewTransport can verify the server by the key, in which case an ambiguous uid is harmless. The
-// key is created on the first connection, so until then access to the directory counts.
+// canReadKey reports whether this process can read the key file in dataDir, and so can authenticate the server without
+// relying on its uid. A missing file counts as readable, since the server creates it on the first connection.
 func canReadKey(dataDir string) bool {
 	err := unix.Access(keyPath(dataDir), unix.R_OK)
 	return err == nil || errors.Is(err, unix.ENOENT) // NewTransport fails if the key is still missing after it has connected

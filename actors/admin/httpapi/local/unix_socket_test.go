@@ -26,14 +26,14 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Dial(t.Context(), dir); err == nil {
-		t.Error("somebody answers without a server")
+		t.Error("Dial succeeded although no server listens")
 	}
 	ln, err := Listen(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Listen(link); err == nil {
-		t.Error("two servers of one directory listen")
+		t.Error("a second Listen for the same directory succeeded, want an error")
 	}
 	go func() {
 		_ = http.Serve(ln, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -59,18 +59,18 @@ func TestDial_AuthenticatesBothSidesByUID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := ask(with); got != "127.0.0.1:0 true true" {
-		t.Errorf("the owner is %s", got)
+		t.Errorf("client with the key: server saw %q, want \"127.0.0.1:0 true true\"", got)
 	}
 	// A process in another container may have the same uid without access to the files.
 	without := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return Dial(ctx, link) }}
 	if got := ask(without); got != "127.0.0.1:0 true false" {
-		t.Errorf("without the key it is %s", got)
+		t.Errorf("client without the key: server saw %q, want \"127.0.0.1:0 true false\"", got)
 	}
 	if err := os.WriteFile(keyPath(dir), []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := NewTransport(t.Context(), dir, time.Minute); err == nil {
-		t.Error("a server without the key is trusted")
+		t.Error("NewTransport accepted a server that does not know the key")
 	}
 	if err := ln.Close(); err != nil {
 		t.Error(err)
@@ -123,6 +123,6 @@ func TestDial_RefusesListenerOfAnotherUser(t *testing.T) {
 		t.Fatalf("helper process printed %q, %v; want \"listens\"", line, err)
 	}
 	if _, err := Dial(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "belongs to user 12345") {
-		t.Errorf("it connects to another user: %v", err)
+		t.Errorf("Dial = %v, want an error saying that the socket belongs to user 12345", err)
 	}
 }

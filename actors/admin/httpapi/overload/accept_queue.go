@@ -15,8 +15,7 @@ const (
 	// filesPart limits a port's queued connections to 1/filesPart of the process's file descriptors. The rest is for
 	// ZooKeeper clients.
 	filesPart = 8
-	// While connections are waiting, Accept sleeps for the duration `pause` after every `batch` connections, to leave
-	// CPU time to ZooKeeper clients.
+	// To leave CPU time for ZooKeeper clients, Accept sleeps for 1 ms after every 8 queued connections.
 	batch, pause = 8, time.Millisecond
 	// dismissTimeout is the timeout for writing the 503 response to a rejected connection.
 	dismissTimeout = time.Second

@@ -20,16 +20,16 @@ type connLimiter struct {
 	maxBytes int // limit for all buffered responses
 
 	mu      sync.Mutex
-	waiting []net.Conn          // connections that wait for their clients, the longest first
-	all     map[net.Conn]served // all connections
+	waiting []net.Conn          // connections that are waiting for their client to read or write, oldest first
+	all     map[net.Conn]served // the state of every open connection
 	bytes   int                 // total size of the responses that are being sent
-	left    chan struct{}       // closed when a connection ends; nil if nobody waits for that
+	left    chan struct{}       // closed when any connection ends; nil unless waitForSlot is blocked
 }
 
 // served is what connLimiter knows about one open HTTP connection.
 type served struct {
-	bytes int       // size of the response being sent; -1 (working) while the handler runs
-	since time.Time // since when the connection has waited for its client; zero once the client has read the response
+	bytes int       // size of the response being sent, or -1 while the handler runs
+	since time.Time // when the server began to wait for this client; zero while the connection is idle
 	fresh bool      // the connection has not sent a request yet
 }
 
@@ -47,7 +47,7 @@ func (c *connLimiter) name(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// change follows the states of connections. It is an http.Server's ConnState.
+// change tracks a connection's state transitions. It is used as http.Server.ConnState.
 func (c *connLimiter) change(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,9 +87,9 @@ func (c *connLimiter) waitForSlot(stop <-chan struct{}) bool {
 	}
 }
 
-// evictable picks a connection to close if the connection limit is reached: an idle one, or else the first whose client
-// is too slow. fresh reports that this connection has not sent a request yet. If the limit is reached and no connection
-// can be evicted, evictable returns a channel that is closed when a connection ends.
+// evictable picks a connection to close when the connection limit is reached: an idle one, or else the oldest whose
+// client is too slow. It also reports whether that connection has yet to send a request. If none can be evicted, it
+// returns a channel that is closed when any connection ends.
 func (c *connLimiter) evictable() (over net.Conn, fresh bool, left <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,8 +136,8 @@ func (c *connLimiter) send(r *http.Request, bytes int, run func()) {
 	run()
 }
 
-// set records the size of the response that a request's connection is sending: 0 for none, or the marker `working`
-// while the handler runs. It returns the connections that must be closed to stay within the memory limit.
+// set records the size of the response being sent on a request's connection, or -1 while the handler runs. It returns
+// the slow connections that must be closed to keep buffered responses within the memory limit.
 func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 	conn, _ := r.Context().Value(connKey{}).(net.Conn)
 	c.mu.Lock()
@@ -150,7 +150,7 @@ func (c *connLimiter) set(r *http.Request, bytes int) (over []net.Conn) {
 	for c.bytes > c.maxBytes {
 		i := slices.IndexFunc(c.waiting, func(other net.Conn) bool { return c.all[other].bytes > 0 })
 		if i < 0 {
-			break // this answer is itself larger than the limit
+			break // nothing is left to evict: this response alone exceeds the limit
 		}
 		over = append(over, c.waiting[i])
 		c.forget(c.waiting[i])

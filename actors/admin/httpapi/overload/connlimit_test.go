@@ -53,10 +53,10 @@ func TestSlowClients_DoNotBlockOtherRequests(t *testing.T) {
 	quick := http.Client{Timeout: IOTimeout / 2} // shorter than the time for which the slow clients may stay connected
 	answer, err := quick.Get("http://" + at.String() + "/short")
 	if err != nil {
-		t.Fatalf("a quick client gets no answer: %v", err)
+		t.Fatalf("a fast client got no response while slow clients were connected: %v", err)
 	}
 	if answer.Body.Close(); answer.StatusCode != http.StatusOK { // a request that gets no worker is rejected with an error status
-		t.Errorf("a quick client gets %s", answer.Status)
+		t.Errorf("fast client: status = %s, want 200", answer.Status)
 	}
 }
 
@@ -89,20 +89,20 @@ func TestConnLimiter_EvictsSlowestReaderAtMemoryLimit(t *testing.T) {
 		c.send(ask(1), 30, func() {
 			c.send(ask(2), 50, func() {
 				if got := open(); got != "123" || c.bytes != 80 {
-					t.Errorf("%s are open, and read %d bytes", got, c.bytes)
+					t.Errorf("open connections = %s with %d bytes buffered, want 123 with 80", got, c.bytes)
 				}
 				c.send(ask(3), 1000, func() {
 					if got := open(); got != "3" {
-						t.Errorf("beside a long answer %s are open", got)
+						t.Errorf("open connections during an oversized response = %s, want only 3", got)
 					}
 				})
 			})
 		})
 	})
 	if c.bytes != 0 {
-		t.Errorf("%d bytes are still counted", c.bytes)
+		t.Errorf("buffered bytes = %d after all responses, want 0", c.bytes)
 	}
 	if err := ends[0].SetDeadline(time.Now()); err == nil {
-		t.Error("the slowest client's connection is open")
+		t.Error("the slowest client's connection is still open, want it evicted")
 	}
 }

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// After each response, a worker pauses for pauseFor times as long as the work took, up to maxPause. That leaves
-	// most of the CPU to ZooKeeper clients.
+	// After each response, a worker sleeps for pauseFor times as long as the response took to compute, up to maxPause.
+	// That leaves most of the CPU to ZooKeeper clients.
 	pauseFor = 3
 	maxPause = 50 * time.Millisecond
 	// maxQueued is how many requests may wait for a worker. Further ones are rejected at once.
@@ -42,7 +42,7 @@ func (a *Pool) answer(key string, make func(http.ResponseWriter)) *answer {
 	if !mine {
 		<-j.done
 		if j.answer == nil {
-			panic(http.ErrAbortHandler) // the request that ran the handler logs the panic
+			panic(http.ErrAbortHandler) // the shared handler has panicked; the request that ran it logs the panic
 		}
 		return j.answer
 	}

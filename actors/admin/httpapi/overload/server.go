@@ -21,7 +21,7 @@ import (
 const (
 	// queueTimeout is how long a request may wait for a worker.
 	queueTimeout = 5 * time.Second
-	// maxConnections and maxAnswers (in bytes) are the limits for all ports together.
+	// maxConnections limits open connections, and maxAnswers the bytes of buffered responses, across all ports.
 	maxConnections = 512
 	maxAnswers     = 64 << 20
 	// headTime is the timeout for reading a request's headers.
@@ -43,7 +43,7 @@ type Server struct {
 // New returns a server that does not listen yet.
 func New(log zerolog.Logger, idle time.Duration, files func() uint64) *Server {
 	conns := uint64(maxConnections)
-	if n := files(); n > 0 { // storage needs its reserve of descriptors
+	if n := files(); n > 0 { // use at most 1/16 of the file descriptors, so that storage does not run out
 		conns = min(conns, max(n/16, 1))
 	}
 	return &Server{log: log, idle: idle, files: files, conns: newConnLimiter(int(conns), maxAnswers)}

@@ -28,7 +28,7 @@ func TestServer_LogsPanics(t *testing.T) {
 	}
 	if answer, err := http.Get("http://" + addr.String() + "/bad"); err == nil {
 		answer.Body.Close()
-		t.Error("the bad request has an answer")
+		t.Error("the request whose handler panicked got a response, want a closed connection")
 	}
 	answer, err := http.Get("http://" + addr.String() + "/good")
 	if err != nil {
@@ -37,6 +37,6 @@ func TestServer_LogsPanics(t *testing.T) {
 	answer.Body.Close()
 	s.Close()
 	if said := log.String(); !strings.Contains(said, `"panic":"for the test"`) || !strings.Contains(said, "server_test.go") {
-		t.Errorf("the log has %q", said)
+		t.Errorf("log = %q, want the panic and its stack trace", said)
 	}
 }

@@ -18,7 +18,7 @@ func TestStream_RoundTripsCompressedBlocks(t *testing.T) {
 		before := len(stream)
 		stream, want = AppendBlock(stream, data), append(want, data...)
 		if n := len(stream) - before; len(data) == 1<<20 && data[0] == 0 && n > 10_000 {
-			t.Errorf("a megabyte of zeros takes %d bytes", n)
+			t.Errorf("1 MiB of zeros compresses to %d bytes, want at most 10000", n)
 		}
 	}
 	for name, from := range map[string]io.Reader{"whole": bytes.NewReader(stream), "halves": iotest.HalfReader(bytes.NewReader(stream))} {

@@ -15,17 +15,17 @@ type State int
 
 // The states, in the order in which a connection goes through them.
 const (
-	Connecting             State = iota // the connect request has not come
+	Connecting             State = iota // waiting for the client's connect request
 	VerifyingSession                    // the tree checks whether the client may attach to its session
 	ReverifyingAfterSync                // the tree has rejected the session, and checks again after a sync
-	OpeningSession                      // the leader has been asked for the session
+	OpeningSession                      // waiting for the leader to create or resume the session
 	RecheckingExpiry                    // the leader reports the session expired, and the tree checks again
-	RetryingOpenSession                 // the leader has been asked for the session a second time
+	RetryingOpenSession                 // waiting for the leader's answer to a second request to resume the session
 	ReclaimingLocalSession              // checking whether a local session was being upgraded when the leader was lost
 	Serving
-	LeaderLost     // waiting for the tree to count the requests that the lost leader answered
+	LeaderLost     // the leader is lost; waiting for the tree actor to report how many forwarded requests were answered
 	Resuming       // like LeaderLost, but a new leader is already known
-	AwaitingLeader // the count is known, and there is no new leader yet
+	AwaitingLeader // no write was unanswered when the leader was lost; waiting for a new leader
 	ClientClosed   // the client has closed the connection; its queued requests are still carried out
 	Ending         // the last request has been sent; waiting for the tree to confirm the session's end
 	Ended
@@ -48,7 +48,7 @@ const (
 type Limits struct {
 	MinTimeout, MaxTimeout time.Duration // bounds of the session timeout
 	MaxLeaderWait          time.Duration // how long every client may wait for a leader
-	MaxDisconnectStagger   time.Duration // the extra wait of the last client to give up; see leaderWait
+	MaxDisconnectStagger   time.Duration // the most that is added to MaxLeaderWait, so that clients are not all disconnected at once
 	// RequiredSchemes lists the authentication schemes of which a client must use one before other requests. If it is empty,
 	// authentication is optional.
 	RequiredSchemes []string
@@ -77,10 +77,10 @@ type Conn struct {
 	authResult *AuthResult  // the result of the authentication at the head of the queue, while its reply is delayed
 	losses     int          // number of times that a leader was lost
 	paused     bool         // writes wait for the next leader: see PauseWrites
-	reads      bool         // read-only mode; the session is local
+	reads      bool         // the connection was opened in read-only mode, so its session is local
 	local      bool         // no other server knows the session
 	forKeeper  bool         // the client has asked for the features of ClickHouse Keeper, and may use its operations
-	keeperFlag bool         // all servers could decode schema.FlagKeeper in a forwarded write when the client connected
+	keeperFlag bool         // when the client connected, the cluster version allowed schema.FlagKeeper on forwarded writes
 	end        *CloseReason // why the connection ends, in the state Ending
 }
 
@@ -115,7 +115,7 @@ func (c *Conn) HasForwardedRequests() bool { return c.forwarded > 0 }
 // may attach to the session.
 func (c *Conn) Connect(q *wire.ConnectRequest, has ServiceLevel, now time.Time, do []Effect) []Effect {
 	switch {
-	case has != ServeAll && q.Dialect != (wire.Dialect{}): // ClickHouse then tries another server at once
+	case has != ServeAll && q.Dialect != (wire.Dialect{}): // an explicit refusal makes a ClickHouse client try another server at once
 		do = append(do, &wire.ConnectResponse{Protocol: wire.ProtocolRefused, Password: make([]byte, wire.PasswordSize)})
 		return c.finish(because(NotServing), do)
 	case has == ServeNothing:
@@ -163,14 +163,14 @@ func (c *Conn) OnSessionVerified(v *responder.ConnectResult, do []Effect) []Effe
 	return c.refuse(SessionExpired, do) // this includes sessions that the ensemble has lost along with its data
 }
 
-// recheck asks the tree once more whether the client may attach, after a sync.
+// recheck sends a sync through the leader, after which the tree actor validates the client's session again.
 func (c *Conn) recheck(as State, do []Effect) []Effect {
 	c.state = as
 	return append(do, &responder.Revalidate{Connect: c.ask()})
 }
 
-// admit asks the leader to attach the connection to its session, or to a new one. local says that only this server
-// can know the session. The tree has not checked the password of such a session.
+// admit asks the leader to attach the connection to its session, or to create one. For a local session, which only this
+// server knows, the request carries the password, because the tree actor could not check it.
 func (c *Conn) admit(local bool, do []Effect) []Effect {
 	if c.state == RecheckingExpiry {
 		c.state = RetryingOpenSession
@@ -185,8 +185,8 @@ func (c *Conn) admit(local bool, do []Effect) []Effect {
 	return append(do, q)
 }
 
-// reclaim asks for a local session whose upgrade was in flight when a leader was lost, and which the tree does not have
-// even after a sync.
+// reclaim tries to resume a session as a local one. Its upgrade to a global session was in flight when the leader was
+// lost, and a sync has shown that the upgrade was not committed.
 func (c *Conn) reclaim(do []Effect) []Effect {
 	do = c.admit(true, do)
 	do[len(do)-1].(*sessions.Admit).MissingAfterSync = true
@@ -194,7 +194,8 @@ func (c *Conn) reclaim(do []Effect) []Effect {
 	return do
 }
 
-// OnSessionRefused handles the leader's answer that the session has ended. The tree may not know this yet.
+// OnSessionRefused handles the leader's answer that the session has expired or was closed. This server may not have
+// applied that yet.
 func (c *Conn) OnSessionRefused(do []Effect) []Effect {
 	switch {
 	case c.reads && c.state == OpeningSession, c.state == ReclaimingLocalSession:
@@ -263,7 +264,7 @@ func (c *Conn) OnClientClosed(do []Effect) []Effect {
 		c.state = ClientClosed
 		return do
 	}
-	return c.stop(c.end, do) // c.end is nil unless a request had ended the connection already
+	return c.stop(c.end, do) // the close reason is nil unless an earlier request had already ended the connection
 }
 
 // finish closes the connection once all output has been sent.

@@ -113,7 +113,7 @@ func reason(e *CloseReason) string {
 	return why
 }
 
-// ask sends requests together, numbered from xid.
+// ask sends a batch of requests to the connection, with consecutive xids that start at xid.
 func (r *harness) ask(xid wire.Xid, all ...Frame) {
 	for i := range all {
 		if all[i].Xid = xid + wire.Xid(i); all[i].Request != nil {
@@ -188,14 +188,15 @@ func TestConn_NegotiatesTheTimeout(t *testing.T) {
 	r.do = r.Connect(&wire.ConnectRequest{}, ServeNothing, r.now, nil)
 	r.expect("stop: this server is not serving clients")
 
-	r = newRig(t) // ClickHouse is told that it should try another server
+	r = newRig(t) // without a leader, a ClickHouse client is told to try another server
 	do := r.Connect(&wire.ConnectRequest{Protocol: wire.ProtocolXid64, Dialect: wire.Dialect{Xid64: true}, ReadOnly: true}, ServeReadOnly, r.now, nil)
 	if answer, ok := do[0].(*wire.ConnectResponse); !ok || answer.Protocol != wire.ProtocolRefused || answer.Session != 0 || r.State() != Ended {
 		t.Errorf("got %+v; want a refusal with session 0 and a closed connection", do)
 	}
 }
 
-// TestConn_RoutesRequestsAndWaitsForSyncs: where each request goes, and which ones wait for a sync.
+// TestConn_RoutesRequestsAndWaitsForSyncs checks which requests go to the tree actor and which to the leader, and which
+// ones wait for an earlier sync.
 func TestConn_RoutesRequestsAndWaitsForSyncs(t *testing.T) {
 	r := serving(t)
 	r.ask(1, read, write, read, ping, write)
@@ -227,11 +228,12 @@ func TestConn_LargeWritesAreProposedAfterTheirDryRun(t *testing.T) {
 	r.expect("order 5")
 }
 
-// TestConn_DropsRequestsBehindAFatalOne: some requests end the connection. Those behind them are dropped.
+// TestConn_DropsRequestsBehindAFatalOne: if a request closes the connection, the requests pipelined behind it are
+// dropped.
 func TestConn_DropsRequestsBehindAFatalOne(t *testing.T) {
 	for _, c := range []struct {
 		last   Frame
-		closed bool // the tree reports the end after its last reply
+		closed bool // the connection closes only after the tree actor has sent its last reply
 		want   []string
 	}{
 		{closeLocal, true, []string{"order 1 2", "DroppedRequests 2", "finish: by the client"}},
@@ -319,15 +321,15 @@ func TestConn_DisconnectsAreStaggeredDuringLongElections(t *testing.T) {
 			c := New(watch.ConnID(id+1), &Limits{MaxLeaderWait: maxWait, MaxDisconnectStagger: 3 * maxWait}, password{})
 			c.state, c.timeout = Serving, timeout
 			wait := c.LeaderLost(nil)[1].(WaitForLeader).Timeout
-			const unnoticed = maxWait / 2 // how long the leader may have been lost
+			const unnoticed = maxWait / 2 // the longest time that detecting the leader's loss may take
 			if silent := timeout / 3; wait < maxWait || silent+unnoticed+wait >= timeout+sessions.TimeoutSlack(timeout) {
-				t.Errorf("with a timeout of %v, a client waits %v", timeout, wait)
+				t.Errorf("session timeout %v: the client waits %v for a leader, want at least MaxLeaderWait and less than would expire its session", timeout, wait)
 			}
 			seconds[int(wait/time.Second)]++
 		}
 		for s, n := range seconds {
 			if timeout >= 10*time.Second && n > clients*2/5 {
-				t.Errorf("with a timeout of %v, %d of %d clients leave in second %d", timeout, n, clients, s)
+				t.Errorf("session timeout %v: %d of %d clients are disconnected in second %d, want at most 40 %%", timeout, n, clients, s)
 			}
 		}
 	}
@@ -345,7 +347,7 @@ func TestConn_HangUpStillExecutesQueuedRequests(t *testing.T) {
 	r.expect("order 3", "order 4", "finish: by the client")
 
 	r = serving(t)
-	r.ask(1, sync) // a reply without side effects is not waited for
+	r.ask(1, sync) // a pending sync changes nothing, so the connection closes without waiting for it
 	r.do = r.OnClientClosed(r.do)
 	r.expect("sync 1", "stop: by the client")
 }
@@ -403,6 +405,6 @@ func TestConn_KeepAlivesAreRateLimited(t *testing.T) {
 		told += len(r.KeepAlive(r.now, nil))
 	}
 	if told != 20 { // one touch every half second
-		t.Errorf("told %d times in ten seconds", told)
+		t.Errorf("the session was touched %d times in 10 s, want 20", told)
 	}
 }

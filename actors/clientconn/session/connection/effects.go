@@ -7,25 +7,25 @@ import (
 	"troupe/wire"
 )
 
-// Effect is an action that the caller must perform for the connection, in order. It reports the result by calling the
-// method in parentheses:
+// Effect is an action that the caller must perform for the connection, in order. The caller reports the result by
+// calling the method in parentheses:
 //
 //	*responder.Connect               ask the tree whether the client may attach (OnSessionVerified)
 //	*responder.Requests              send requests to the tree (OnSyncsAnswered)
-//	SetIdentities                       tell the tree the client's identities
+//	SetIdentities                    tell the tree the client's identities
 //	CountAnswered                    ask the tree how many requests the lost leader has answered (OnAnsweredCount)
-//	*sessions.Admit                  ask the leader for a session (AttachSession, Refused, OnRedirect or OnSessionEnded),
-//	                                 with a password for a new one
+//	*sessions.Admit                  ask the leader for a session (AttachSession, OnSessionRefused, OnRedirect or
+//	                                 OnSessionEnded); for a new session, the caller adds the password
 //	*sessions.Submit                 send writes to the leader
 //	*responder.Sync, DryRun          send them to the leader; then the tree answers (OnSyncsAnswered or DryRunPassed)
 //	*responder.Revalidate            send it to the leader; then the tree answers (OnSessionVerified)
 //	*sessions.Touch                  tell the leader that the client is alive
 //	*wire.ConnectResponse            send it to the client
 //	WaitForLeader                    start a timer (LeaderWaitElapsed)
-//	DelayAuthReply                            start a timer (AuthDelayElapsed)
-//	DroppedRequests                          forget the last requests, which get no answer
-//	FlushAndClose                           end the connection when everything that was written has been sent
-//	CloseNow                             end the connection at once
+//	DelayAuthReply                   start a timer (AuthDelayElapsed)
+//	DroppedRequests                  forget the last requests, which get no answer
+//	FlushAndClose                    end the connection when everything that was written has been sent
+//	CloseNow                         end the connection at once
 type Effect any
 
 type (

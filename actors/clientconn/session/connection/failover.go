@@ -45,7 +45,8 @@ func (c *Conn) leaderWait() time.Duration {
 	return first + time.Duration(share*float64(last-first))
 }
 
-// OnAnsweredCount handles the number of requests that were answered under the lost leader.
+// OnAnsweredCount is called after a leader loss, with the number of forwarded requests that were answered. If a write
+// is still unanswered, its outcome is unknown and the connection is closed.
 func (c *Conn) OnAnsweredCount(answered uint64, do []Effect) []Effect {
 	switch {
 	case c.state != LeaderLost && c.state != Resuming:
@@ -109,8 +110,8 @@ func (c *Conn) DryRunPassed(do []Effect) []Effect {
 		c.propose(c.pending[0].(*responder.DryRun).Record, &b)
 		c.pending = nil
 		return c.routeQueued(b.send(c, do))
-	case c.state.attached(): // paused, or without a leader
-		c.forwarded++ // the tree counts this dry run as answered, but it will be sent again
+	case c.state.attached(): // writes are paused, or there is no leader
+		c.forwarded++ // the dry run will be repeated with the next leader, so count it as outstanding again
 	}
 	return do
 }

@@ -2,7 +2,7 @@ package connection
 
 import "testing"
 
-// changeLeader replaces the leader, which has answered that many requests.
+// changeLeader simulates a leader change, in which the old leader has answered the given number of requests.
 func (r *harness) changeLeader(answered uint64) {
 	r.Helper()
 	r.do = r.LeaderLost(r.do)

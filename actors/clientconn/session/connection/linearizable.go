@@ -14,12 +14,12 @@ func (c *Conn) needsBarrier(f *Frame) bool {
 	case wire.OpPing, wire.OpSync, wire.OpAuth, wire.OpSasl, wire.OpCloseSession, wire.OpWhoAmI:
 		return false
 	}
-	return len(c.limits.RequiredSchemes) == 0 || c.authenticated() // otherwise the request is refused, and must cost the quorum nothing
+	return len(c.limits.RequiredSchemes) == 0 || c.authenticated() // an unauthenticated read will be refused anyway, so it must not cost a quorum round trip
 }
 
-// barrier sends a sync of the server's own, and queues the requests behind it. This is Raft's ReadIndex: a quorum confirms the leader after
-// the requests have arrived, and the tree applies all that the leader had proposed by then. One barrier covers all requests that have
-// arrived, so pipelined reads share its round trip. Like any sync, it is sent again to the next leader.
+// barrier issues an internal sync, and queues the reads behind it. This is Raft's ReadIndex: a quorum confirms the
+// leader after the reads have arrived, and the tree applies all that the leader had proposed by then. Pipelined reads
+// share one barrier and its round trip. Like any sync, it is resent to the next leader after a failover.
 func (c *Conn) barrier(waiting []Frame, b *batch) {
 	for i := range waiting {
 		waiting[i].synced = true

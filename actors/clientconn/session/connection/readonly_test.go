@@ -15,7 +15,7 @@ func reading(t *testing.T, session wire.SessionID) *harness {
 	return r
 }
 
-// TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients: which clients a server without a leader accepts.
+// TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients checks which clients a server without a leader accepts.
 func TestConn_ReadOnlyModeAcceptsOnlyReadOnlyClients(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -72,7 +72,7 @@ func TestConn_ReadOnlyModeSendsNothingToALeader(t *testing.T) {
 		r := reading(t, 7)
 		r.do = r.OnSessionVerified(&responder.ConnectResult{ConnectVerdict: responder.NoSession}, r.do)
 		r.do = r.OnRedirect(r.do)
-		r.do = r.OnRedirect(r.do) // the connection has ended
+		r.do = r.OnRedirect(r.do) // no effect is expected: the connection has already ended
 		r.expect("admit 7", "stop: this server has no leader and is read-only, so it cannot resume a global session")
 	})
 	t.Run("a leader is found", func(t *testing.T) {

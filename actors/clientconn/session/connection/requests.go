@@ -26,7 +26,8 @@ type Frame struct {
 	synced          bool              // a read barrier was sent after the request arrived
 }
 
-// reservedItems bounds the room that is made in advance for a batch's reads: a long queue may be routed in small steps.
+// reservedItems caps the capacity that is preallocated for a batch's reads, since only a small part of a long queue may
+// be routed at a time.
 const reservedItems = 64
 
 // batch collects the effects of requests that arrived together. Reads can be sent first, because each carries the
@@ -83,7 +84,7 @@ func (c *Conn) routeQueued(do []Effect) []Effect {
 // advance routes requests, up to the first one that has to wait.
 func (c *Conn) advance(all []Frame, do []Effect) []Effect {
 	var b batch
-	if len(all) > 1 && !all[0].Op.IsWrite() { // requests that arrive together are mostly of one kind
+	if len(all) > 1 && !all[0].Op.IsWrite() { // preallocate: a batch that starts with a read probably has only reads
 		b.items = make([]responder.QueuedRequest, 0, min(len(all), reservedItems))
 	}
 	for i := range all {
