@@ -37,7 +37,7 @@ func TestAlerts_EachRuleHasAFiringTest(t *testing.T) {
 func TestDashboard_EveryQuerySelectsOneNamespace(t *testing.T) {
 	dashboard := readFile(t, "chart/monitoring/dashboard.json")
 	selectors, scoped := strings.Count(dashboard, `job=\"$job\"`), strings.Count(dashboard, `job=\"$job\",namespace=\"$namespace\"`)
-	if want := selectors - 1; scoped != want { // the other one lists the namespaces
+	if want := selectors - 1; scoped != want { // one query has no namespace filter: it lists the namespaces
 		t.Errorf("%d selectors have a namespace, want %d", scoped, want)
 	}
 }

@@ -42,7 +42,7 @@ func (t *tree) file(name string, mode int64, content []byte) {
 	t.add(tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode}, content)
 }
 
-// copy adds the local file at the path in from to the archive, under the given name.
+// copy adds a local file to the archive under the given name.
 func (t *tree) copy(name, from string) {
 	content, err := os.ReadFile(from)
 	if err != nil && t.err == nil {
@@ -63,7 +63,7 @@ func (t *tree) close() error {
 	return t.w.Close()
 }
 
-// binaries adds the binary and its script-name links to a directory.
+// binaries adds the troupe binary to a directory of the archive, with symlinks named after ZooKeeper's scripts.
 func (t *tree) binaries(dir, binary string) {
 	content, err := os.ReadFile(binary)
 	if err != nil {

@@ -31,7 +31,7 @@ func (r *release) versioned(w io.Writer, file string) error {
 	return err
 }
 
-// chart writes the chart as 'helm package' does.
+// chart writes the Helm chart as a .tgz archive, as 'helm package' does.
 func (r *release) chart(w io.Writer) error {
 	z := gzip.NewWriter(w)
 	t := &tree{w: tar.NewWriter(z), at: r.at}
@@ -41,7 +41,7 @@ func (r *release) chart(w io.Writer) error {
 		}
 		var text bytes.Buffer
 		err = r.versioned(&text, path)
-		name, _ := filepath.Rel("chart", path) // cannot fail: path is inside chart
+		name, _ := filepath.Rel("chart", path) // cannot fail: the path is inside the directory "chart"
 		t.file("troupe/"+filepath.ToSlash(name), 0o644, text.Bytes())
 		return err
 	})

@@ -13,7 +13,7 @@ import (
 // oldest is the earliest released commit. Every package has to work with its data and settings.
 const oldest = "838eb4d"
 
-// TestDeb_InstallUpgradeRemovePurge starts with a server that was installed without the package.
+// The test starts from a server that was installed without the Debian package, and installs the package over it.
 func TestDeb_InstallUpgradeRemovePurge(t *testing.T) {
 	m := newMachine(t)
 	output(t, exec.Command("cp", released(t, "*.deb"), filepath.Join(m.shared, "troupe.deb")))
@@ -54,7 +54,7 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	}
 	m.run(`logrotate --force /etc/logrotate.d/troupe; zkServer.sh stop; test -s /var/log/troupe/troupe.log.1`)
 
-	m.run(`dpkg --install /mnt/troupe.deb </dev/null; test "$(head -1 /etc/troupe/zoo.cfg)" = '# mine'`) // an upgrade
+	m.run(`dpkg --install /mnt/troupe.deb </dev/null; test "$(head -1 /etc/troupe/zoo.cfg)" = '# mine'`) // installing again is an upgrade, which must keep the edited zoo.cfg
 	m.run(`dpkg --remove troupe; test -e /var/lib/troupe/myid -o -d /var/lib/troupe/troupe; test -e /etc/troupe/zoo.cfg; ! test -e /usr/bin/zkServer.sh`)
 	m.run(`dpkg --purge troupe; ! getent passwd troupe; ! getent group troupe`)
 	if left := m.run(`find /etc /usr /var -xdev -name '*troupe*'`); left != "" {
@@ -62,10 +62,10 @@ printf '# mine\ndataDir=/var/lib/troupe\nclientPort=2181\nclientPortAddress=127.
 	}
 }
 
-// askSrvr sends the word srvr to a server, as monitoring does.
+// askSrvr is a shell command that sends the four-letter word srvr to the local server.
 const askSrvr = `bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; cat <&3'`
 
-// startUnit runs the ExecStart of the unit as the unit's user.
+// startUnit is a shell script that runs the systemd unit's ExecStart command as the unit's user.
 const startUnit = `
 unit=/usr/lib/systemd/system/troupe.service
 command=$(sed -n 's/^ExecStart=//p' $unit)
@@ -73,7 +73,7 @@ user=$(sed -n 's/^User=//p' $unit)
 chmod 0777 /mnt/notify
 NOTIFY_SOCKET=/mnt/notify setpriv --reuid "$user" --regid "$user" --init-groups $command </dev/null >/dev/null 2>&1 &`
 
-// notifications listens on a socket as systemd would. ready is closed when a server reports READY=1.
+// notifications listens on a socket as systemd would. The returned channel is closed when a server reports READY=1.
 func notifications(t *testing.T, path string) (ready <-chan struct{}) {
 	t.Helper()
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})

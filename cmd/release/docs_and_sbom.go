@@ -49,7 +49,7 @@ func (r *release) generateFiles() error {
 		return err
 	}
 	var packed bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
+	z, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // cannot fail: the compression level is valid
 	_, err = z.Write(page)
 	return errors.Join(err, z.Close(), os.WriteFile(r.generated("troupe.1.gz"), packed.Bytes(), 0o644))
 }
@@ -62,7 +62,7 @@ func (r *release) documents(t *tree, name string) error {
 	const pages = "cmd/troupe/manual/"
 	var manual []string
 	for _, kind := range []string{"*.md", "contributing/*.md", "*.png", "*.svg"} {
-		found, _ := filepath.Glob(filepath.Join(r.root, pages, kind)) // the patterns are valid
+		found, _ := filepath.Glob(filepath.Join(r.root, pages, kind)) // cannot fail: the glob patterns are valid
 		manual = append(manual, found...)
 	}
 	readme, err := os.ReadFile(filepath.Join(r.root, "README.md"))

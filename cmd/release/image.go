@@ -73,7 +73,7 @@ func (r *release) rootFilesystem(arch, binary string) ([]byte, error) {
 	t.dir("etc", 0o755, 0)
 	t.file("etc/passwd", 0o644, []byte("root:x:0:0:root:/:/sbin/nologin\nzookeeper:x:1000:1000::/data:/sbin/nologin\n"))
 	t.file("etc/group", 0o644, []byte("root:x:0:\nzookeeper:x:1000:\n"))
-	t.file("etc/hosts", 0o644, []byte("127.0.0.1 localhost\n::1 localhost\n")) // container runtimes replace it
+	t.file("etc/hosts", 0o644, []byte("127.0.0.1 localhost\n::1 localhost\n")) // container runtimes replace /etc/hosts with their own
 	t.dir("etc/ssl", 0o755, 0)
 	t.dir("etc/ssl/certs", 0o755, 0)
 	t.file("etc/ssl/certs/ca-certificates.crt", 0o644, rootCertificates())
@@ -85,7 +85,8 @@ func (r *release) rootFilesystem(arch, binary string) ([]byte, error) {
 	return files.Bytes(), err
 }
 
-// image writes a container image for 'docker load'. It takes the environment variables of ZooKeeper's official image and of Bitnami's.
+// image writes a container image for 'docker load'. The image accepts the environment variables of ZooKeeper's official
+// image and of Bitnami's.
 func (r *release) image(w io.Writer, arch, binary string) error {
 	files, err := r.rootFilesystem(arch, binary)
 	if err != nil {

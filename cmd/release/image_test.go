@@ -51,7 +51,7 @@ func (c *container) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// start runs the image's default command. It returns a function that stops it by SIGTERM.
+// start runs the image's default command, and returns a function that stops the container with SIGTERM.
 func (c *container) start(t *testing.T) (stop func()) {
 	t.Helper()
 	log := new(bytes.Buffer)
@@ -63,7 +63,7 @@ func (c *container) start(t *testing.T) (stop func()) {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	t.Cleanup(func() {
-		// The server has changed its user, so --kill-child does not end it.
+		// Kill the server explicitly: it has changed its user id, which disables the --kill-child option of unshare.
 		if first := child(t, cmd.Process.Pid); first > 1 {
 			_ = syscall.Kill(first, syscall.SIGKILL)
 		}

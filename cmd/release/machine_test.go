@@ -18,8 +18,8 @@ const testTimeout = 3 * time.Minute
 // network is a test's private network namespace, with only a loopback interface.
 type network struct{ namespace string }
 
-// newNetwork creates a network. The test is skipped if it does not run as root, or if a binary is missing that
-// the tests of the package and the image need.
+// newNetwork creates a network namespace. It skips the test unless it runs as root and finds all tools that the package
+// and image tests need.
 func newNetwork(t *testing.T) *network {
 	t.Helper()
 	missing := ""
@@ -40,8 +40,8 @@ func newNetwork(t *testing.T) *network {
 	return &network{"/proc/" + pid + "/ns/net"}
 }
 
-// hold starts a command with a single child process, waits until that prints a line, and returns the
-// child's id. Both end with the test.
+// hold starts a command that forks one child, waits until the child prints a line, and returns the child's pid. Both
+// processes are killed when the test ends.
 func hold(t *testing.T, cmd *exec.Cmd) (pid string) {
 	t.Helper()
 	said, errs := make(chan struct{}, 1), new(bytes.Buffer)
@@ -69,7 +69,7 @@ func hold(t *testing.T, cmd *exec.Cmd) (pid string) {
 	return strconv.Itoa(child(t, cmd.Process.Pid))
 }
 
-// child returns the id of a process's only child, or 0.
+// child returns the pid of a process's only child, or 0.
 func child(t *testing.T, parent int) int {
 	t.Helper()
 	all, err := filepath.Glob("/proc/[0-9]*/status")

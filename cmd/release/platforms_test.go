@@ -12,8 +12,8 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// TestPlatforms_AllTypeCheck guards the Linux-only files. It only checks types, since a build would take minutes per
-// platform.
+// The test type-checks the code for each release platform, to catch uses of Linux-only code. It does not build, which
+// would take minutes per platform.
 func TestPlatforms_AllTypeCheck(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
@@ -22,7 +22,7 @@ func TestPlatforms_AllTypeCheck(t *testing.T) {
 	for _, platform := range platforms {
 		system, arch, _ := strings.Cut(platform, "/")
 		if platform == "linux/amd64" || platform == "darwin/amd64" {
-			continue // the binary itself has no files that differ between amd64 and arm64
+			continue // arm64 covers these platforms: no source file differs between amd64 and arm64
 		}
 		config := &packages.Config{
 			Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports | packages.NeedDeps |
@@ -33,7 +33,7 @@ func TestPlatforms_AllTypeCheck(t *testing.T) {
 			ParseFile: func(files *token.FileSet, name string, source []byte) (*ast.File, error) {
 				file, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
 				if file != nil && !strings.HasPrefix(name, root) {
-					leaveOutBodies(file) // only the types of other modules matter
+					leaveOutBodies(file) // skip function bodies in dependencies; only their declarations are needed
 				}
 				return file, err
 			},

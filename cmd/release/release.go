@@ -57,12 +57,12 @@ func newRelease(out string) (*release, error) {
 	return r, r.open(top)
 }
 
-// open makes the clone, and reads time and version of the release from it.
+// open clones the repository, and reads the release's commit time and version from the clone.
 func (r *release) open(top string) error {
 	if _, err := run("git", "clone", "--quiet", "--shared", top, r.root); err != nil {
 		return err
 	}
-	if err := os.Chdir(filepath.Join(r.root, "cmd", "release")); err != nil { // for the paths in nfpm.yaml
+	if err := os.Chdir(filepath.Join(r.root, "cmd", "release")); err != nil { // the paths in nfpm.yaml are relative to this directory
 		return err
 	}
 	at, err := run("git", "log", "-1", "--format=%ct")
@@ -91,7 +91,7 @@ func run(name string, args ...string) (string, error) {
 	return string(bytes.TrimSpace(out)), nil
 }
 
-// versionOf reads the version from the binary's source.
+// versionOf reads the release version from the Go source code under root.
 func versionOf(root string) (string, error) {
 	path := filepath.Join(root, "actors", "telemetry", "version", "version.go")
 	source, err := os.ReadFile(path)
@@ -105,7 +105,7 @@ func versionOf(root string) (string, error) {
 	return string(found[1]), nil
 }
 
-// add makes all files of a platform, such as linux/amd64.
+// add builds all release files for one platform, such as linux/amd64.
 func (r *release) add(platform string) error {
 	system, arch, ok := strings.Cut(platform, "/")
 	if !ok || !slices.Contains(platforms, platform) {
@@ -131,12 +131,12 @@ func (r *release) add(platform string) error {
 	return r.save("troupe-"+r.version+"-image-"+arch+".tar", func(w io.Writer) error { return r.image(w, arch, binary) })
 }
 
-// build builds a static binary without debug sections. It uses no build tags or compiler flags, so that a release runs the
-// same code as the tests. module is the directory of the command's module.
+// build builds a static binary without debug sections. It uses no build tags or compiler flags, so that a release runs
+// the same code as the tests. The module argument is the directory of the command's Go module.
 func (r *release) build(system, arch, module, command string) (string, error) {
 	binary := filepath.Join(r.work, system+"-"+arch+"-"+filepath.Base(command))
 	if _, err := os.Stat(binary); err == nil {
-		return binary, nil // already built, to generate the documents
+		return binary, nil // this binary was built earlier, to generate the documentation
 	}
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", binary, command)
 	cmd.Dir = filepath.Join(r.root, module)

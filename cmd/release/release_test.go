@@ -66,7 +66,7 @@ func lastCommit(t *testing.T) string {
 	return "(commit " + output(t, exec.Command("git", "rev-parse", "HEAD"))[:12] + ","
 }
 
-// TestArchive_HasAStaticBinaryAndItsDocuments also checks the checksums, the commit stamp and the SBOM.
+// The test also checks the release's checksums, the commit stamped into the binary, and the SBOM.
 func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 	archive := released(t, "troupe-*-linux-*.tar.gz")
 	sums := exec.Command("sha256sum", "--check", "--strict", "SHA256SUMS")
@@ -91,7 +91,7 @@ func TestArchive_HasAStaticBinaryAndItsDocuments(t *testing.T) {
 			t.Errorf("%s lacks %q: %v", file, want, err)
 		}
 	}
-	pages, _ := filepath.Glob(filepath.Join(home, "doc", "*.md")) // the pattern is valid
+	pages, _ := filepath.Glob(filepath.Join(home, "doc", "*.md")) // cannot fail: the glob pattern is valid
 	pages = append(pages, filepath.Join(home, "doc", "contributing", "testing.md"))
 	shown := 0
 	for _, page := range append(pages, filepath.Join(home, "README.md")) {

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// address is the address of the repository in the tests. Git is configured to find it in a local directory.
+// address is the made-up URL of the repository in these tests. Git is configured to redirect it to a local directory.
 const address = "git.example.invalid/you/troupe"
 
-// TestSource_InstallsFromAClone and TestSource_InstallsByAReplaceDirective install the binary from a bare repository with the last commit, by the two
-// ways in the manual.
+// This test and the next cover the manual's two ways to install from source. Both use a bare repository with the last
+// commit.
 func TestSource_InstallsFromAClone(t *testing.T) {
 	s := newSource(t)
 	clone := filepath.Join(t.TempDir(), "troupe")
@@ -62,7 +62,8 @@ func (s *source) run(t *testing.T, dir, name string, args ...string) {
 	output(t, cmd)
 }
 
-// installed checks that the installed binary knows its commit. It runs the binary outside of any repository.
+// installed checks that the installed binary prints the commit from which it was built, even when it runs outside a git
+// repository.
 func (s *source) installed(t *testing.T) {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(s.bin, "troupe"), "version")

@@ -35,9 +35,9 @@ func jaasLines(t *testing.T, more ...string) []string {
 	return append([]string{"java.security.auth.login.config=" + path}, more...)
 }
 
-// Where authentication is required, an invented digest name cannot export, restore or control anything through the
-// admin server, while real users and super users can. 'troupe backup' works for them, and for the server's own user
-// without a password.
+// When authentication is enforced, the admin server refuses a made-up digest user any command that exports, restores or
+// controls. It accepts real users and super users. 'troupe backup' works for them, and without a password for the
+// server's OS user.
 func TestAdminServer_RequiresRealUserWhenAuthIsEnforced(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
@@ -112,7 +112,7 @@ func editInConsole(t *testing.T, port string) {
 	}
 }
 
-// A process that has taken the admin port before the server receives no password.
+// If another process has bound the admin port before the server could, 'troupe backup' must not send it a password.
 func TestBackup_SendsNoPasswordToImpostor(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)
@@ -161,8 +161,8 @@ func loaded(t *testing.T, s *servers.Server) *config.Config {
 	return &cfg
 }
 
-// An address with a thousand idle connections can still connect clients, without waiting for the idle ones to time out,
-// which takes an hour here.
+// A client can still connect from an IP address that holds a thousand idle connections. It need not wait for those to
+// time out, which takes an hour in this test.
 func TestClients_ConnectDespiteIdleConnections(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false", "nio.sessionlessCnxnTimeout=3600000")

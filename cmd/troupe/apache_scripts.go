@@ -47,7 +47,7 @@ func asScript(program string) func(s *script, args []string) int {
 type script struct {
 	name      string // argv[0]
 	out, errs io.Writer
-	variable  func(name string) string // looks up a variable as the original script would see it
+	variable  func(name string) string // looks up an environment variable as Apache's script would see it
 }
 
 // confDir returns the directory in which Apache's scripts look for zoo.cfg: ZOOCFGDIR, a sibling of the script's

@@ -19,8 +19,7 @@ import (
 
 const cleanupRefusal = "^Usage:\nPurgeTxnLog dataLogDir \\[snapDir\\] -n count\n(.*\n){3}$"
 
-// TestScripts_MatchApacheOutputAndExitStatus: standard output and exit status are those of the scripts of
-// Apache ZooKeeper 3.9.6 in such an installation, except for the version.
+// Standard output and exit status must match those of Apache ZooKeeper 3.9.6's scripts, except for the version.
 func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
 	t.Parallel()
 	home := install(t)
@@ -56,7 +55,7 @@ func TestScripts_MatchApacheOutputAndExitStatus(t *testing.T) {
 		{"zkServer-initialize.sh --configfile=none", 1, "^Unable to find config file at none\n$"},
 		{"zkServer-initialize.sh --bogus", 1, "^Unknown option: --bogus\nusage: "},
 		{"zkServer.sh start", 0, "STARTED\n$"},
-		{"zkServer-initialize.sh --force", 1, "^$"}, // the server runs
+		{"zkServer-initialize.sh --force", 1, "^$"}, // refused, because the server is running
 		{"zkServer.sh stop", 0, "STOPPED\n$"},
 		{"zkCleanup.sh", 1, cleanupRefusal},
 		{"zkCleanup.sh -n 3", 0, "^$"},
@@ -100,8 +99,8 @@ func install(t *testing.T) (home string) {
 	return home
 }
 
-// runScript runs a script of an installation. In the line and in the output, SERVER stands for
-// the server's address.
+// runScript runs a command line with one of the installation's scripts. In the command line and in the output, SERVER
+// stands for the server's address.
 func runScript(t *testing.T, home, line string) (status int, out string) {
 	t.Helper()
 	cfg, err := os.ReadFile(filepath.Join(home, "conf", "zoo.cfg"))
@@ -174,7 +173,7 @@ func TestScripts_RestartWithBadConfigKeepsServerRunning(t *testing.T) {
 	}
 }
 
-// TestScripts_ForegroundKeepsPidAndShowsConfig: the server's command line names its zoo.cfg, and the process is the one that was started.
+// After 'zkServer.sh start-foreground', the server has the script's pid, and its command line shows the zoo.cfg.
 func TestScripts_ForegroundKeepsPidAndShowsConfig(t *testing.T) {
 	t.Parallel()
 	home := install(t)

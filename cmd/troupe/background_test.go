@@ -39,8 +39,7 @@ func logLines(t *testing.T, path string) (lines []logLine) {
 	return lines
 }
 
-// waitLogged waits for a log line whose Message starts with the message argument and whose Text contains the text
-// argument.
+// waitLogged waits for a log line with the given message prefix, whose "text" field contains the given text.
 func waitLogged(t *testing.T, path, message, text string) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); ; time.Sleep(5 * time.Millisecond) {
@@ -157,7 +156,7 @@ func TestCrash_ReportIsLoggedAtNextStart(t *testing.T) {
 	}
 }
 
-// The test plays systemd: it receives the state notifications and watchdog keep-alives.
+// The test acts as systemd, and receives the server's state notifications and watchdog keep-alives.
 func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "notify")
@@ -195,7 +194,7 @@ func TestServer_NotifiesSystemdAndFeedsWatchdog(t *testing.T) {
 	heard("STOPPING=1")
 }
 
-// The server serves clients, and 'troupe start' warns that another process has the admin port.
+// If another process has the admin port, the server still serves clients, and 'troupe start' prints a warning.
 func TestStart_WarnsIfAdminPortIsInUse(t *testing.T) {
 	t.Parallel()
 	const warning = "warning: the admin server is not running"

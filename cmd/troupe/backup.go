@@ -46,7 +46,7 @@ const backupExample = `  troupe backup zoo.cfg --to /backups/zk --keep 30d
   troupe backup list s3://backups/zk
   troupe backup verify s3://backups/zk`
 
-// minInterval is the shortest --every. Each backup makes a server write a checkpoint.
+// minInterval is the lowest value of --every. It is limited because each backup makes a server write a checkpoint.
 const minInterval = 100 * time.Millisecond
 
 type backupFlags struct {
@@ -193,8 +193,8 @@ func backupWarnings(done *backup.Result) []string {
 }
 
 // loadAsAnyUser loads a zoo.cfg even if this OS user cannot read the server's dataDir and secret files, which a user
-// with credentials does not need. In that case it loads only a part of the settings, and returns the error of the full
-// load as unread, because it may explain a later failure.
+// with credentials does not need. It then loads only some settings. The second result is the error of the full load,
+// which may explain a later failure.
 func loadAsAnyUser(path string) (cfg *config.Config, unread, err error) {
 	found, _, unread := config.Load(path)
 	if unread == nil {

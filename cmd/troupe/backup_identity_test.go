@@ -8,7 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// If clients have replaced every znode of the backup's snapshot, the backup's log still identifies the ensemble.
+// Even if clients have replaced every znode in the backup's snapshot, the next backup recognizes the ensemble by the
+// backup's log.
 func TestBackup_ContinuesAfterRestoreWithOnlyNewZnodes(t *testing.T) {
 	t.Parallel()
 	s, to := foreground(t, "admin.serverAddress=127.0.0.1", adminPort(t)), filepath.Join(t.TempDir(), "backup")

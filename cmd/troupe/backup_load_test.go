@@ -18,7 +18,7 @@ import (
 	"troupe/wire"
 )
 
-// ownAdminPorts gives each server of an ensemble an admin port.
+// ownAdminPorts gives each server of an ensemble its own admin port.
 func ownAdminPorts(t *testing.T, e *servers.Ensemble) {
 	t.Helper()
 	if err := e.Kill(); err != nil {

@@ -58,7 +58,8 @@ func expectS3(t *testing.T, url string, status int, want string, args ...string)
 	return out
 }
 
-// verified returns the report of a backup that is intact and has no gap.
+// verified runs the verification of a backup, and returns the report. The test fails if the backup is damaged or has a
+// gap.
 func verified(t *testing.T, url, location string) (r backup.Report) {
 	t.Helper()
 	out := expectS3(t, url, 0, `"ok"`, "backup", "verify", location, "--json")
@@ -92,7 +93,7 @@ func startWriter(t *testing.T, url, log string, args ...string) *writer {
 	return w
 }
 
-// metric returns the value of troupe_backup_NAME.
+// metric returns the value of the backup process's Prometheus metric troupe_backup_<name>.
 func (w *writer) metric(t *testing.T, name string) (value float64) {
 	t.Helper()
 	wait.NoError(t, func() error {
@@ -277,7 +278,7 @@ func releasedBackup(t *testing.T, store *s3test.Server) {
 	}
 	expect(t, 1, "needs cluster version 7", "restore", configOf(s), "--from", dir, "--path", "/a", "--as", "/c", "--apply")
 	expect(t, 0, "data: \"of /a\"", "export", "--server", s.Addr, "--path", "/")
-	files, _ := filepath.Glob(dir + "/*/*") // the pattern is valid
+	files, _ := filepath.Glob(dir + "/*/*") // cannot fail: the glob pattern is valid
 	for _, file := range append(files, dir+"/manifest.json") {
 		if _, err := store.Client.FPutObject(t.Context(), s3test.Bucket, "released"+strings.TrimPrefix(file, dir), file, minio.PutObjectOptions{}); err != nil {
 			t.Fatal(err)

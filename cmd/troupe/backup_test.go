@@ -63,7 +63,7 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	}
 	to := filepath.Join(t.TempDir(), "backup")
 	taken := 0
-	for _, s := range e.Servers { // the servers share one admin port, and one of them has bound it
+	for _, s := range e.Servers { // all servers have the same admin port, so only the one that has bound it can be backed up
 		status, out, errs := caughtUp(t, configOf(s), "--to", to)
 		switch {
 		case status == 0 && strings.Contains(out, "has all data at zxid") && errs == "":
@@ -102,7 +102,8 @@ func TestBackup_RestoresEnsembleToBackupTime(t *testing.T) {
 	if c.LastZxid().Epoch() <= seen.Epoch()+1 {
 		t.Errorf("after the restore the zxid is %v, and before it was %v", c.LastZxid(), seen)
 	}
-	// If only one server is restored, it reports the conflict, and the others keep serving their newer data.
+	// If only one server is restored from the backup, that server reports the conflict, and the others keep serving
+	// their newer data.
 	awaitOnAllDisks(t, e, "/next")
 	if err := e.Servers[0].Kill(); err != nil {
 		t.Fatal(err)
@@ -168,7 +169,7 @@ func TestRestore_RefusalLeavesDataUnchanged(t *testing.T) {
 	expect(t, 1, "the admin server does not answer", "backup", configOf(s), "--to", to+"2")
 	expect(t, 1, "belongs to a different ensemble", "restore", configOf(other), "--from", to, "--replace")
 	expect(t, 1, "is not a backup", "restore", configOf(s), "--from", t.TempDir(), "--replace")
-	expect(t, 1, "the backup is older", "restore", configOf(s), "--from", to) // although the two have no znode in common
+	expect(t, 1, "the backup is older", "restore", configOf(s), "--from", to) // recognized as the same ensemble, although backup and server share no znode
 	found, err := filepath.Glob(filepath.Join(to, "version-2", "snapshot.*"))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("got %v, %v, want exactly one file", found, err)
@@ -250,7 +251,7 @@ func TestBackup_CopiesSnapshotAfterLogGap(t *testing.T) {
 	restart(t, s)
 	add(s, "/e")
 	expect(t, 0, "All data were copied again", "backup", configOf(s), "--to", to)
-	for ctx := wait.WithTimeout(t, testTimeout); ; { // a session that ends is a transaction, too
+	for ctx := wait.WithTimeout(t, testTimeout); ; { // retry until a backup finds nothing new: closing a session is also a transaction
 		_, out, errs := command(t, "backup", configOf(s), "--to", to)
 		if strings.Contains(out, "nothing was written since") {
 			break

@@ -12,8 +12,8 @@ import (
 	"troupe/actors/security/certtest"
 )
 
-// Where client certificates are required, a user who can read neither the server's keys nor its data authenticates with
-// one.
+// If the admin server requires client certificates, a user can take a backup with such a certificate, without read
+// access to the server's keys or data.
 func TestBackup_AuthenticatesWithClientCertificate(t *testing.T) {
 	t.Parallel()
 	ca, dir := certtest.NewCA(t, "ca"), t.TempDir()

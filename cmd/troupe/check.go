@@ -70,7 +70,7 @@ type checkReport struct {
 	Notes       []string `json:"notes"`
 	NotVerified []string `json:"not_verified"`
 
-	out, errs io.Writer // receive notes and warnings as text
+	out, errs io.Writer // writers for the text output: notes go to out, warnings to errs
 }
 
 func newCheck() *cobra.Command {
@@ -194,7 +194,7 @@ func isNew(cfg *config.Config) bool {
 	return errors.Is(own, fs.ErrNotExist) && errors.Is(old, fs.ErrNotExist)
 }
 
-// checkDescriptors warns if the file descriptor limit, after the server's reserve, allows only few client connections.
+// checkDescriptors warns if the file descriptor limit leaves room for only a few client connections.
 func checkDescriptors(cfg *config.Config, sockets int, errs io.Writer) {
 	const usual = 1000
 	if sockets > 0 && sockets < cmp.Or(cfg.MaxCnxns, usual) {
@@ -213,7 +213,7 @@ func compareLists(cfg *config.Config, errs io.Writer) {
 	}
 }
 
-// checkDirs returns the error that datadir.Create would return, but creates no directory.
+// checkDirs returns an error if a start could not create or write the data directories. It creates nothing.
 func checkDirs(cfg *config.Config) error {
 	if !cfg.DataDirAutocreate {
 		return datadir.Create(cfg)

@@ -53,8 +53,8 @@ func (r *checkReport) checkData(cfg *config.Config, full bool) error {
 	return r.checkSpace(cfg, map[string]int64{cfg.DataDir: v.DataBytes, cfg.DataLogDir: v.LogBytes})
 }
 
-// checkSpace checks that each data directory has enough free space for a start. The written map has the bytes that the
-// simulated recovery wrote, by directory.
+// checkSpace checks that each data directory has enough free space for a start. The map argument has the bytes that the
+// simulated recovery wrote to each directory.
 func (r *checkReport) checkSpace(cfg *config.Config, written map[string]int64) error {
 	return datadir.ForEachDir(cfg, func(key, dir string) error {
 		free, err := persistence.FreeBytes(dir)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCheck_ReportsWarningsAndErrors(t *testing.T) {
-	dir, err := os.MkdirTemp("", "check") // messages shorten long values, and t.TempDir has the test's name in it
+	dir, err := os.MkdirTemp("", "check") // use a short path: t.TempDir includes the test's name, and error messages truncate long values
 	if err != nil {
 		t.Fatal(err)
 	}

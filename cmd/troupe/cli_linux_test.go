@@ -41,7 +41,8 @@ func TestCLI_CreateMakesParentsAndDuSumsSubtrees(t *testing.T) {
 	}
 }
 
-// streaming starts a command, and returns a function that reads its output and errors up to a text.
+// streaming starts a troupe command, and returns a function that reads the command's stdout and stderr until a given
+// text appears.
 func streaming(t *testing.T, stdin io.Reader, args ...string) (cmd *exec.Cmd, await func(text string)) {
 	t.Helper()
 	cmd = exec.CommandContext(wait.WithTimeout(t, testTimeout), binary(t), args...)

@@ -94,11 +94,11 @@ func TestSnapshotDisabled_BlocksAllDataExport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	other := write(t, strings.Replace(string(text), key, "", 1)) // the file has changed since the start
+	other := write(t, strings.Replace(string(text), key, "", 1)) // the zoo.cfg on disk no longer has the setting that the running server uses
 	expect(t, 1, key, "backup", other, "--to", to)
 }
 
-// Other users cannot read an export.
+// The file that 'troupe export' writes must not be readable by other OS users.
 func TestExport_IsNotWorldReadable(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")

@@ -20,7 +20,7 @@ import (
 	"troupe/bench/servers"
 )
 
-// freeBase returns a base port for an ensemble, below the range that outgoing connections use.
+// freeBase returns a free base port for an ensemble, below the ephemeral port range.
 func freeBase(t *testing.T) int {
 	t.Helper()
 	for base := 17000 + os.Getpid()%5000; base < 32000; base += 5 {
@@ -111,7 +111,7 @@ func awaitExit(t *testing.T, pid int) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); syscall.Kill(pid, 0) == nil; time.Sleep(5 * time.Millisecond) {
 		if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && strings.Contains(string(stat), ") Z ") {
-			return // the process is a zombie, which no parent reaps here
+			return // the process has exited, and is a zombie that nothing reaps in this environment
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("process %d is left", pid)
@@ -134,8 +134,8 @@ func TestEnsemble_SurvivesLeaderKillAndStopsCleanly(t *testing.T) {
 	}
 	e.wait(fmt.Sprintf(`^server\.[^%d]  127\.0\.0\.1:\d+  leader$`, leader))
 	killed := filepath.Join(e.dir, fmt.Sprintf("server.%d", leader))
-	killAtEnd(t, filepath.Join(killed, "data"))                          // the ensemble command would not kill it
-	expect(t, 0, "STARTED\n", "start", filepath.Join(killed, "zoo.cfg")) // the command that "troupe ensemble" has printed
+	killAtEnd(t, filepath.Join(killed, "data"))                          // the restarted server is not a child of 'troupe ensemble', so the test must kill it
+	expect(t, 0, "STARTED\n", "start", filepath.Join(killed, "zoo.cfg")) // restart the killed server with the command that 'troupe ensemble' suggests
 	e.wait(fmt.Sprintf(`^server\.%d  127\.0\.0\.1:\d+  follower$`, leader))
 	e.pids[leader-1] = holder(t, filepath.Join(killed, "data"))
 	if err := e.child.Signal(syscall.SIGINT); err != nil {
@@ -231,7 +231,7 @@ func TestStart_MemberDoesNotWaitForQuorum(t *testing.T) {
 	}
 	killAtEnd(t, dir)
 	expect(t, 0, fmt.Sprintf("listens on 127.0.0.1:%d, ", base), "start", cfg)
-	wait.NoError(t, func() error { // the status is a little behind /readyz
+	wait.NoError(t, func() error { // retry, because 'troupe status' may lag slightly behind /readyz
 		_, _, errs := command(t, "status", cfg)
 		_, why, _ := strings.Cut(strings.TrimSpace(errs), "runs, but does not serve clients: ")
 		if !strings.HasPrefix(why, fmt.Sprintf("too few voters can be reached; server 2: connection refused at 127.0.0.1:%d; ", base+101)) || !strings.Contains(why, "(unreachable: 2; ") {

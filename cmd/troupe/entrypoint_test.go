@@ -30,14 +30,14 @@ type pod struct {
 func newPod(t *testing.T, env ...string) *pod {
 	t.Helper()
 	program := binary(t)
-	dir, err := os.MkdirTemp("", "troupe-pod-") // unlike that of t.TempDir, another user may enter it
+	dir, err := os.MkdirTemp("", "troupe-pod-") // unlike t.TempDir, this directory can be made accessible to another user
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	copied := filepath.Join(dir, "troupe")
-	// A child process makes the copy. A file that this process has open for writing is inherited by other tests' forks,
-	// and cannot be executed meanwhile (ETXTBSY).
+	// Copy the binary with cp. If this process opened it for writing, forks of other tests would inherit the
+	// descriptor, and executing the copy would fail with ETXTBSY.
 	if err := errors.Join(exec.Command("cp", program, copied).Run(), os.Chmod(copied, 0o755), os.Chmod(dir, 0o755)); err != nil {
 		t.Fatal(err)
 	}
@@ -83,8 +83,8 @@ func (p *pod) awaitOutput(want, name string, args ...string) {
 	}
 }
 
-// TestEntrypoint_StartsWithBitnamiChartVariables starts a server as Bitnami's chart does, with its variables and logins from files. The new tree belongs to
-// the chart's users.
+// The test starts a server as Bitnami's chart does, with its variables and with passwords from files. Only the chart's
+// users may access the new tree.
 func TestEntrypoint_StartsWithBitnamiChartVariables(t *testing.T) {
 	t.Parallel()
 	ports, err := servers.FreePorts(2)

@@ -129,7 +129,7 @@ func (e *faultyEnsemble) recoverAll() {
 	e.write()
 	for _, s := range e.Servers {
 		for err := e.checkZnodes(ctx, s); err != nil; err = e.checkZnodes(ctx, s) {
-			if ctx.Err() != nil { // a server that loses its leader closes its connections
+			if ctx.Err() != nil { // retry until the timeout: a server that loses its leader closes its client connections
 				e.Fatal(err)
 			}
 		}

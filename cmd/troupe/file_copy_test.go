@@ -18,7 +18,7 @@ import (
 	"troupe/wire/client"
 )
 
-// copyFiles copies a directory file by file, as backup programs do: a file that has gone since it was listed is left out.
+// copyFiles copies a directory file by file, as backup programs do. It skips files that disappear during the copy.
 func copyFiles(t *testing.T, from, to string) {
 	t.Helper()
 	var names []string
@@ -55,7 +55,7 @@ func TestFileCopy_StartsConsistentOrIsRefused(t *testing.T) {
 	if n, err := strconv.Atoi(os.Getenv("TROUPE_COPIES")); err == nil {
 		rounds = n
 	}
-	for name, size := range map[string]int{"small writes": 1, "large writes": 200_000} { // with large ones, files come and go during a copy
+	for name, size := range map[string]int{"small writes": 1, "large writes": 200_000} { // with large writes, the server creates and deletes files during a copy
 		t.Run(name, func(t *testing.T) { tryCopies(t, rounds, size) })
 	}
 }
@@ -77,7 +77,7 @@ func tryCopies(t *testing.T, rounds, size int) {
 		}
 	}
 	written := make(chan error, 1)
-	go func() { // b is never ahead of a, and at most one behind
+	go func() { // the client writes a counter to znode a and then to b, so b equals a or is one behind
 		for i := 1; ; i++ {
 			for _, path := range []string{"/a", "/b"} {
 				if _, err := c.Set(ctx, path, value(i), -1); err != nil {

@@ -28,7 +28,7 @@ func TestLongFlags_MayHaveOneDash(t *testing.T) {
 func TestWarnings_ArePrintedToStderr(t *testing.T) {
 	t.Parallel()
 	cfg, _ := backgroundConfig(t, "nosuchkey=1")
-	const warning = ":6: nosuchkey: " // five lines are the test's own
+	const warning = ":6: nosuchkey: " // the unknown key is on line 6, after five lines that the test harness writes
 	for _, name := range []string{"start", "restart"} {
 		status, _, errs := command(t, name, cfg)
 		if status != 0 || strings.Count(errs, warning) != 1 || !strings.HasPrefix(errs, "warning: ") {

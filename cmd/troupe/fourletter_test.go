@@ -16,7 +16,7 @@ import (
 // in the replies may include connections of earlier words that the server has not closed yet.
 func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 	t.Parallel()
-	s := foreground(t, "maxSessionTimeout=600000") // so that no ping is counted
+	s := foreground(t, "maxSessionTimeout=600000") // a long session timeout, so that no pings appear in the request counts
 	ctx, o := wait.WithTimeout(t, testTimeout), optionsOf(s.Addr)
 	o.SessionTimeout = 10 * time.Minute
 	c, err := client.Dial(ctx, o)
@@ -50,7 +50,7 @@ func TestServer_AnswersEveryFourLetterWord(t *testing.T) {
 		"gtmk": `^306$`,
 		"none": `^$`,
 	} {
-		wait.NoError(t, func() error { // a reply may be counted after the client has got it
+		wait.NoError(t, func() error { // retry, because the server may count a reply only after the client has received it
 			if answer, err := s.FourLetterWord(ctx, word); err != nil || !regexp.MustCompile(pattern).MatchString(answer) {
 				return fmt.Errorf("%s: %v\n%s\nwant %s", word, err, answer, pattern)
 			}

@@ -68,7 +68,7 @@ func restart(t *testing.T, s *servers.Server) {
 	ready(t, s)
 }
 
-// restartEnded starts the servers of an ensemble that do not run, and waits until all are ready.
+// restartEnded restarts the ensemble's stopped servers, and waits until all are ready.
 func restartEnded(t *testing.T, e *servers.Ensemble) {
 	t.Helper()
 	if err := e.Restart(wait.WithTimeout(t, testTimeout)); err != nil {
@@ -77,8 +77,8 @@ func restartEnded(t *testing.T, e *servers.Ensemble) {
 	ready(t, e.Servers...)
 }
 
-// ready waits until servers have logged that they serve clients, since their last start. The client port answers earlier, when the
-// admin server may not listen yet.
+// ready waits until each server has logged, since its last start, that it serves clients. Probing the client port would
+// not do: it answers before the admin server listens.
 func ready(t *testing.T, all ...*servers.Server) {
 	t.Helper()
 	for _, s := range all {
@@ -92,8 +92,8 @@ func ready(t *testing.T, all ...*servers.Server) {
 	}
 }
 
-// settled waits until a session has been opened and closed on each running server, so that all have one leader and all
-// earlier writes. A server's mode would not show that: it may not have noticed its leader's exit yet.
+// settled opens and closes a session on each running server, which proves that all have the same leader and all earlier
+// writes. The mode in srvr would not prove it, because a server may not have noticed its leader's exit yet.
 func settled(t *testing.T, e *servers.Ensemble) {
 	t.Helper()
 	for _, s := range e.Servers {
@@ -110,8 +110,8 @@ func settled(t *testing.T, e *servers.Ensemble) {
 	}
 }
 
-// awaitOnAllDisks waits until every server's WAL has a change of a path. An acknowledgement proves that only for a
-// quorum.
+// awaitOnAllDisks waits until every server's WAL has a write to the given path. The reply to a write proves that only
+// for a quorum.
 func awaitOnAllDisks(t *testing.T, e *servers.Ensemble, path string) {
 	t.Helper()
 	for _, s := range e.Servers {
@@ -141,7 +141,7 @@ func abandon(t *testing.T, c *client.Conn, timeout time.Duration) {
 	switch again, err := client.Dial(t.Context(), o); {
 	case err == nil:
 		again.Abandon()
-	case !errors.Is(err, client.ErrSessionExpired): // the timeout may be over before the answer is sent
+	case !errors.Is(err, client.ErrSessionExpired): // the short session may expire before the server has replied
 		t.Error(err)
 	}
 }

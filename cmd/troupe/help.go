@@ -50,8 +50,8 @@ The exit status is 1 if one of the words does not occur in the manual.`,
 	}
 }
 
-// showHelp prints a page, or the help of a command followed by the related sections of the manual: somebody who asks for
-// "restore" may want the procedure rather than the flags.
+// showHelp prints a manual page, or a command's help followed by the related sections of the manual. A user who asks
+// for "restore" may want the procedure rather than the flags.
 func showHelp(about *cobra.Command, query string) error {
 	about.InitDefaultHelpFlag()
 	if err := about.Help(); err != nil || !about.Runnable() || query == "" {

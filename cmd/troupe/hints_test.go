@@ -24,7 +24,7 @@ func closingPort(t *testing.T, answer string) string {
 			}
 			asked := make([]byte, 4)
 			if _, err := io.ReadFull(c, asked); err == nil && string(asked) == "srvr" {
-				_, _ = io.WriteString(c, answer) // the command finds out if it fails
+				_, _ = io.WriteString(c, answer) // a failed write shows in the command's output
 			}
 			c.Close()
 		}
@@ -32,7 +32,7 @@ func closingPort(t *testing.T, answer string) string {
 	return l.Addr().String()
 }
 
-// TestHints_DistinguishTLSPortFromLeaderlessServer: each command that connects as a client tells a port that wants TLS from a server without a leader.
+// The error of each client command must distinguish a port that requires TLS from a server without a leader.
 func TestHints_DistinguishTLSPortFromLeaderlessServer(t *testing.T) {
 	const wantsTLS, noLeader = "require TLS?", "runs, but serves no clients: run 'troupe status' on that server for the reason"
 	secure, serving := closingPort(t, ""), closingPort(t, "Mode: follower\n")

@@ -140,7 +140,8 @@ func TestLog_ShowsSessionExpiry(t *testing.T) {
 	}
 }
 
-// TestLog_InfersResultsBeforeCheckpoint: requests from before the last checkpoint have a result only if the checkpoint shows it.
+// Requests from before the last checkpoint cannot be replayed, so 'troupe log' shows their results only if the
+// checkpoint's znodes reveal them.
 func TestLog_InfersResultsBeforeCheckpoint(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "snapCount=50", "admin.enableServer=false")

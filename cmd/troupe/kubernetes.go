@@ -60,7 +60,7 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	} else {
 		size = fmt.Sprint(p.set.Spec.Replicas)
 		env.Variables = append(env.Variables, sizeVariable+"="+size)
-		if err := os.Setenv(sizeVariable, size); err != nil { // for followStatefulSetSize
+		if err := os.Setenv(sizeVariable, size); err != nil { // the server process later compares this variable with the StatefulSet's size
 			return nil, err
 		}
 	}
@@ -83,9 +83,9 @@ func (s *script) openChartPod(env *container.Environment) (*chartPod, error) {
 	return p, durable.WriteFile(path, value, 0o600)
 }
 
-// followStatefulSetSize restarts the container of a chart's pod if the StatefulSet is scaled while the server still waits to bootstrap
-// or join. Otherwise the server would wait for pods that no longer exist. It returns once the server is a member, for which the size
-// has no meaning. It runs in the server's process, since the entrypoint's goroutines end with its exec.
+// followStatefulSetSize restarts the pod's container if the StatefulSet is scaled while the server still waits to
+// bootstrap or join. Otherwise the server would wait for pods that no longer exist. It returns once the server is a
+// member. It runs in the server's process, because the entrypoint's goroutines do not survive exec.
 func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer) {
 	name, size := os.Getenv(statefulSetVariable), os.Getenv(sizeVariable)
 	if name == "" {
@@ -93,7 +93,7 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 	}
 	api, err := kube.InCluster(kube.ServiceAccountDir)
 	if err != nil {
-		return // the entrypoint has logged a warning
+		return // the container's entrypoint has already logged a warning about this error
 	}
 	for changed := false; ; {
 		select {
@@ -109,7 +109,7 @@ func followStatefulSetSize(ctx context.Context, configPath string, log io.Writer
 			return
 		}
 		set, err := api.StatefulSet(ctx, name)
-		again := changed // act only if seen twice: a Helm rollback changes the size briefly
+		again := changed // restart only if the new size is seen twice, since a Helm rollback changes the size briefly
 		if changed = err == nil && set.Spec.Replicas > 0 && fmt.Sprint(set.Spec.Replicas) != size; changed && again {
 			fmt.Fprintf(log, "troupe: restarting: the StatefulSet was scaled from %s to %d before this server became a member\n", size, set.Spec.Replicas)
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {

@@ -124,7 +124,7 @@ func (s *script) stage(dir kube.StagingDir, args []string, archive io.Reader) (e
 	if zxid == nil {
 		return errors.New("'troupe restore --dry-run' has named no zxid")
 	}
-	// The zxid is pinned, since a backup in S3 keeps growing.
+	// Pin the zxid in the plan, since a backup in S3 keeps growing and all pods must restore the same state.
 	plan := kube.RestorePlan{ID: fmt.Sprintf("%s-%x", zxid[1], hash[:4]), Args: append(source, "--zxid", zxid[1])}
 	if err := dir.Save(plan); err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"troupe/wire/client"
 )
 
-// laterACL is an ACL with an IPv6 entry, which the released version refuses.
+// laterACL is an ACL with an IPv6 entry, which the old release refuses. Upgrade tests use it to see whether the new
+// cluster version is active.
 var laterACL = append([]wire.ACL{{Perms: wire.PermAll, ID: wire.ID{Scheme: "ip", ID: "::1"}}}, wire.OpenACL...)
 
 // startLoad starts clients that write continuously. Their sessions last until the end of the test.
@@ -44,7 +45,8 @@ func newACLCreates(w *clients.Writer) (n int) {
 	return n
 }
 
-// hasWrites checks a server's tree against the clients' recorded histories.
+// hasWrites checks that a server's tree is consistent with the requests and replies that the load clients have
+// recorded.
 func hasWrites(t *testing.T, server string, accounts map[string]clients.RequestLog) {
 	t.Helper()
 	ctx := wait.WithTimeout(t, testTimeout)

@@ -27,7 +27,7 @@ func newLogLevel() *cobra.Command {
 		Long:    logLevelLong,
 		Example: "  troupe log-level zoo.cfg\n  troupe log-level zoo.cfg --set debug --for 10m",
 		PreRunE: func(cmd *cobra.Command, args []string) error {
-			cmd.PreRun(cmd, args) // cobra skips it if there is a PreRunE
+			cmd.PreRun(cmd, args) // cobra skips PreRun if PreRunE is set, so call it here
 			if !cmd.Flags().Changed("set") && duration != 0 || duration < 0 {
 				return &usageError{errors.New("--for needs --set, and a positive duration")}
 			}

@@ -75,7 +75,7 @@ func run(args []string, out, errs io.Writer) int {
 		err = withConfigKeyNames(cmd, err)
 	}
 	if wantsJSON(cmd, args) {
-		_ = cli.PrintJSON(out, remote.ResultOf(err)) // the same error goes to errs, too
+		_ = cli.PrintJSON(out, remote.ResultOf(err)) // ignore a write error: the command's error is also printed to stderr
 	}
 	complain(errs, err)
 	if remote.CodeOf(err) == remote.Usage {
@@ -135,7 +135,7 @@ func knownCommand(root *cobra.Command, args []string) error {
 		return nil
 	}
 	err := fmt.Errorf("there is no command %q", args[0])
-	root.SuggestionsMinimumDistance = max(1, min(2, len(args[0])/2)) // else all short words would be similar
+	root.SuggestionsMinimumDistance = max(1, min(2, len(args[0])/2)) // scale the edit distance with the length, or all short words would count as similar
 	if similar := root.SuggestionsFor(args[0]); len(similar) > 0 {
 		err = fmt.Errorf("%w; did you mean %s?", err, strings.Join(similar, " or "))
 	}

@@ -47,7 +47,7 @@ func TestRun_UsageErrorsExitWithStatus2(t *testing.T) {
 	}
 }
 
-// --server accepts what 'troupe cli' does: no port, and a chroot.
+// The --server flag accepts the same forms as in 'troupe cli': the port may be omitted, and a chroot may follow.
 func TestEnsembleFlags_AcceptChrootAndDefaultPort(t *testing.T) {
 	got, err := (&ensembleFlags{servers: "zk1, zk2:2182/app"}).addresses()
 	if want := []string{"zk1:2181", "zk2:2182"}; err != nil || !slices.Equal(got, want) {
@@ -69,7 +69,7 @@ func TestRun_EveryCommandHasHelp(t *testing.T) {
 	}
 	for _, cmd := range newRoot().Commands() {
 		name := cmd.Name()
-		if !cmd.Runnable() { // a page of the manual
+		if !cmd.Runnable() { // a help topic for a manual page, not a command
 			page := manual.Pages[slices.IndexFunc(manual.Pages, func(p manual.Page) bool { return p.Name == name })]
 			if status, shown, _ := do("help", name); status != 0 || shown != manual.Format(page.Text(), maxPageWidth) {
 				t.Errorf("help %s: status %d, want 0 and the page; got:\n%s", name, status, shown)

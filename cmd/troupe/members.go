@@ -89,7 +89,7 @@ func (r *ensembleFlags) do(cmd *cobra.Command, f func(context.Context, *members.
 	err = f(ctx, e)
 	end, cancelEnd := context.WithTimeout(cmd.Context(), time.Second)
 	defer cancelEnd()
-	_ = e.Close(end) // fails if f has removed the leader; then the session expires
+	_ = e.Close(end) // closing fails if the command has removed the leader; the session then expires
 	return err
 }
 
@@ -164,7 +164,7 @@ func listMembers(ctx context.Context, e *members.Ensemble) memberList {
 		m := listedMember{ID: s.ID, Role: s.Role.String(), ClientPort: s.ClientPort, State: cmp.Or(s.Mode, "not_serving"), Zxid: s.Zxid, Release: seen.Release, server: s.Server}
 		switch {
 		case s.Err == nil:
-		case seen.State == health.Serving || seen.State == health.Lagging: // up, according to the leader
+		case seen.State == health.Serving || seen.State == health.Lagging: // the leader's health report says that the server is up
 			m.State = roleOf(seen, false)
 		case errors.Is(s.Err, members.ErrNoPort) && seen.State != health.Down:
 			m.State = "unknown"

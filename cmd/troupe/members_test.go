@@ -37,7 +37,8 @@ func TestMembers_ListRemoveAddAndReplace(t *testing.T) {
 		return nil
 	})
 	expect(t, 0, "removed: 3", "ensemble", "remove", "3", "--server", one)
-	// The second server's file still lists the removed third one, which is a non-member now and may still follow.
+	// Restart servers 2 and 3. The zoo.cfg of server 2 still lists the removed server 3, which may follow the leader as
+	// a non-member.
 	for _, s := range e.Servers[1:] {
 		restart(t, s)
 	}
@@ -57,7 +58,7 @@ func TestMembers_ListRemoveAddAndReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	delay := time.Second
-	wait.NoError(t, func() error { // the time may be over before the command looks for the server
+	wait.NoError(t, func() error { // retry with a longer --wait, which may expire before the command has probed the new server
 		status, out, errs := command(t, "ensemble", "replace", fmt.Sprintf("2=127.0.0.1:%d:%d;%d", ports[0], ports[1], ports[2]), "--server", one, "--wait", delay.String())
 		if delay += time.Second; status != 1 || !strings.Contains(errs, "server 2 cannot be reached") {
 			return fmt.Errorf("status %d, %s%s", status, out, errs)

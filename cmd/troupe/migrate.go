@@ -91,7 +91,7 @@ func (m *migration) run(ctx context.Context, errs io.Writer) (r migrate.Result, 
 		return r, err
 	}
 	o, auth := id.ClientOptions()
-	o.SessionTimeout, o.MaxFrame = 30*time.Second, 1<<30 // a list of children may be of any length
+	o.SessionTimeout, o.MaxFrame = 30*time.Second, 1<<30 // allow frames of 1 GiB, since a list of children can be very long
 	o.Servers = m.to
 	troupe, err := subtree.Dial(ctx, o, auth)
 	if err != nil {

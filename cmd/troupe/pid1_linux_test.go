@@ -31,7 +31,8 @@ func TestServer_AsPID1ReapsOrphansAndHandlesSIGTERM(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	// The shell becomes the server. Its background process has no parent then, and is a child of process 1.
+	// The shell starts a background process and then execs the server. That process is orphaned, and is reparented to
+	// the server as PID 1.
 	cmd := exec.Command("/bin/sh", "-c", `(sleep 0.1 &) && exec "$@"`, "sh", program, "server", cfg)
 	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Pdeathsig: syscall.SIGKILL}

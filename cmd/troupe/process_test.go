@@ -23,7 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	servertest.SetParallelism(4) // the tests wait about half of the time
+	servertest.SetParallelism(4) // run more tests in parallel than there are CPUs, since they wait about half of the time
 	os.Exit(servertest.Run(m))
 }
 
@@ -102,7 +102,7 @@ func TestServer_SignalsStopItCleanly(t *testing.T) {
 // TestServer_ListensOnPortFlag: a server without a zoo.cfg listens at the port of its command line, and says how to open a shell and the console.
 func TestServer_ListensOnPortFlag(t *testing.T) {
 	t.Parallel()
-	program, port := binary(t), freeBase(t) // the first call builds it, which may take longer than within allows
+	program, port := binary(t), freeBase(t) // build the binary before the timeout starts, since the build may take longer
 	cmd := exec.CommandContext(wait.WithTimeout(t, testTimeout), program, "server", "--port", strconv.Itoa(port))
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "JVMFLAGS=-Dzookeeper.admin.serverPort=0 -Dzookeeper.admin.serverAddress=127.0.0.1")
 	log, err := cmd.StderrPipe()
@@ -174,7 +174,7 @@ func TestServer_LogIsJSONWithoutTerminal(t *testing.T) {
 	if f := said["troupe starts"]; f["mode"] != "standalone" || f["dataDir"] != filepath.Join(s.Dir, "data") {
 		t.Errorf("the startup log line is %v, want the mode and the dataDir", f)
 	}
-	// Package process writes five lines before this one.
+	// The unknown key is on line 6 of the zoo.cfg, after five lines that the test harness writes.
 	if f := said["configuration"]; f["key"] != "nosuchkey" || f["level"] != "warn" || f["line"] != 6.0 {
 		t.Errorf("the configuration log line is %v, want a warning about nosuchkey in line 6", f)
 	}

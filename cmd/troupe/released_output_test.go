@@ -24,7 +24,7 @@ func TestOutput_KeepsLinesThatScriptsParse(t *testing.T) {
 		t.Fatalf("only %d lines were found", len(released))
 	}
 	now := printed(t, ".")
-	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // it has the bench and chaos commands
+	maps.Copy(now, printed(t, filepath.Join("..", "..", "bench"))) // the bench and chaos commands are in this directory
 	for line := range released {
 		if !now[line] {
 			t.Errorf("no command prints %s any more", line)

@@ -25,7 +25,8 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The release has these packages at other paths, and other names for a field and a method.
+	// Adapt the helper program's source to the old release, which has other package paths, and other names for one
+	// field and one method.
 	source = []byte(strings.NewReplacer(`"troupe/actors/data/tree/znode"`, `"troupe/actors/tree/znode"`,
 		`"troupe/wire/schema"`, `schema "troupe/wire"`, "r.DecodeErr", "r.Malformed", "t.ApplyTxn", "t.Perform").Replace(string(source)))
 	dir := filepath.Join(old, "cmd", "apply")
@@ -75,7 +76,7 @@ func TestReleasedBinary_AppliesRecordsIdentically(t *testing.T) {
 	}
 }
 
-// requests generates random requests of clients, for a few paths.
+// requests generates random client requests on a small set of paths.
 type requests struct{ *rand.Rand }
 
 func choose[T any](g *requests, from ...T) T { return from[g.IntN(len(from))] }
@@ -131,7 +132,7 @@ func (g *requests) any() wire.Request {
 	case 0, 1, 2, 3, 4, 5, 10, 11, 12, 13:
 		m := &wire.Multi{}
 		for range g.IntN(5) {
-			if q := g.one(); q.Op() != wire.OpSetACL { // a multi has no setACL
+			if q := g.one(); q.Op() != wire.OpSetACL { // setACL is not allowed in a multi
 				m.Ops = append(m.Ops, q)
 			}
 		}
@@ -150,7 +151,7 @@ func (g *requests) any() wire.Request {
 	return g.one()
 }
 
-// history returns records as a released leader writes them, both decoded and packed.
+// history returns n random WAL records as a leader of the old release writes them, both decoded and encoded.
 func (g *requests) history(n int) (records []*schema.Record, packed []byte) {
 	p := schema.NewPacker()
 	for i := range n {

@@ -33,8 +33,8 @@ func ask(t *testing.T, port, method, command, auth, body string) (status int, an
 	return r.StatusCode, string(b)
 }
 
-// TestRestore_StandaloneAcceptsSnapshotOverHTTP: a standalone server restores a snapshot by HTTP, with the answers of Apache ZooKeeper. It still has the
-// snapshot's data after it was killed.
+// A standalone server accepts a snapshot through the admin server's restore command, and answers as Apache ZooKeeper
+// does. The restored data survive a kill of the server.
 func TestRestore_StandaloneAcceptsSnapshotOverHTTP(t *testing.T) {
 	t.Parallel()
 	port := adminPort(t)

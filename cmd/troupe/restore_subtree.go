@@ -111,7 +111,7 @@ func repeatFlags(cmd *cobra.Command, except ...string) (text string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch list, isList := f.Value.(pflag.SliceValue); {
 		case slices.Contains(except, f.Name):
-		case isList: // --auth
+		case isList: // the only list-valued flag is --auth, which holds passwords
 			for _, one := range list.GetSlice() {
 				parts := strings.SplitN(one, ":", 3)
 				text += " --" + f.Name + " " + shellQuote(strings.Join(parts[:min(2, len(parts))], ":"))

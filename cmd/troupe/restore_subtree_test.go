@@ -44,7 +44,8 @@ func withoutCounters(text string) string {
 
 const sampleExport = "subtree/testdata/sample.yaml"
 
-// The deletion comes after the last backup, so the state before it and the highest counters are only in the server's log.
+// The znodes are deleted after the last backup. So their last state and their highest counters are only in the server's
+// WAL, which the restore must read.
 func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, jaasLines(t, adminPort(t), "admin.serverAddress=127.0.0.1", "extendedTypesEnabled=true", testSuper)...)
@@ -61,7 +62,7 @@ func TestRestoreSubtree_CommandSuggestedByLogUndoesDeletion(t *testing.T) {
 	expect(t, 0, "", "cli", "--server", s.Addr, super, "deleteall", "/app")
 	expect(t, 0, `old: "timeout=30s\n`, "log", "/app/config", cfg, "--values")
 	undo := printedCommand(t, "log", "/app", cfg)
-	undo[3] = dir // in place of BACKUP
+	undo[3] = dir // replace the placeholder BACKUP in the suggested command
 	apply := printedCommand(t, append(undo, super)...)
 	if strings.Contains(strings.Join(apply, " "), "super:test") {
 		t.Errorf("the plan repeats the password: %q", apply)
@@ -135,7 +136,7 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	}
 	const super = "--auth=digest:super:test"
 	text := strings.Replace(string(sample), "sasl:app", "world:anyone", 1)
-	expect(t, 0, "cannot set sequence counters", "import", write(t, text), "--server", apache.Addr) // its ACL excludes this user
+	expect(t, 0, "cannot set sequence counters", "import", write(t, text), "--server", apache.Addr) // an imported znode's ACL excludes this user
 	expect(t, 0, "2 overwritten", "import", write(t, strings.NewReplacer("retries=5", "retries=6", "ip:10.0.0.0/8", "ip:10.0.0.0/16").Replace(text)), "--server", apache.Addr, "--overwrite", super)
 	want, s := exported(t, "--server", apache.Addr, "--path", "/app", super), foreground(t, testSuper)
 	expect(t, 0, "Applied: 5 created", "import", write(t, want), "--server", s.Addr, super)
@@ -144,7 +145,8 @@ func TestImport_CopiesToAndFromApacheZooKeeper(t *testing.T) {
 	}
 }
 
-// The commands are given no credentials, so they use those in zoo.cfg, even while that file's server is down.
+// The commands get no credentials from the user, so they must use those in the zoo.cfg, even while that zoo.cfg's
+// server is down.
 func TestBackup_WorksWithTLSAndRequiredSASL(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	t.Parallel()

@@ -64,7 +64,7 @@ func TestRestore_ToTimeToleratesClockJump(t *testing.T) {
 		}
 		restart(t, s)
 		names, _, err := dial(t, client.Options{Servers: []string{s.Addr}}).Children(wait.WithTimeout(t, testTimeout), "/", false)
-		if err != nil || len(names) != want+3 { // with zookeeper, a and jumped
+		if err != nil || len(names) != want+3 { // plus the znodes "zookeeper", "a" and "jumped"
 			t.Errorf("at %v there are %d of %d znodes, %v", when, len(names)-3, want, err)
 		}
 		if err := s.Kill(); err != nil {

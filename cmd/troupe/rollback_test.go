@@ -14,12 +14,13 @@ import (
 	"troupe/wire/schema"
 )
 
-// previousRelease is the release to which a held upgrade can be rolled back.
+// previousRelease is the commit of the release to which an upgrade can be rolled back until it is finalized.
 const previousRelease = "a337e7b8"
 
 const holdVersion = "upgrade.autoFinalize=false"
 
-// rollAll restarts every server with a binary, as the manual says: one at a time, each when the quorum does not need it.
+// rollAll performs a rolling restart with the given binary, as the manual describes. It stops each server only when the
+// quorum can do without it.
 func (u *upgrade) rollAll(program string) {
 	u.Helper()
 	for i, s := range u.Servers {
@@ -80,7 +81,7 @@ func TestUpgrade_CanBeRolledBackUntilFinalized(t *testing.T) {
 	u.downgrade()
 }
 
-// downgrade follows the manual's procedure for an upgrade that is finalized.
+// downgrade follows the manual's procedure for returning to the previous release after an upgrade was finalized.
 func (u *upgrade) downgrade() {
 	t := u.T
 	expect(t, 0, "Created", "cli", "--server", u.Addrs(), "create", "/after-finalize", "kept")
@@ -118,7 +119,7 @@ func TestUpgrade_StandaloneCanBeRolledBackUntilFinalized(t *testing.T) {
 		restart(t, s)
 	}
 	expect(t, 0, "[n0, n1, n2, zookeeper]", "cli", "--server", s.Addr, "ls", "/")
-	for range 2 { // the second time it is finalized already
+	for range 2 { // finalizing a second time must succeed, too
 		expect(t, 0, fmt.Sprint("cluster version ", schema.MaxClusterVersion), "ensemble", "finalize", configOf(s))
 	}
 	s.SetBinary(old)

@@ -60,8 +60,8 @@ func appendConfig(t *testing.T, s *servers.Server, lines ...string) {
 	writeAtomically(t, configOf(s), string(text)+"\n"+strings.Join(lines, "\n")+"\n")
 }
 
-// TestRotation_QuorumSecretChangesWithoutDowntime restarts a server in the middle of each step, so that handshakes take place
-// between servers that have reloaded and servers that have not.
+// The test restarts a server in the middle of each rotation step, so that servers with the new secrets must
+// authenticate with servers that still have the old ones.
 func TestRotation_QuorumSecretChangesWithoutDowntime(t *testing.T) {
 	t.Parallel()
 	const old, next = "the old quorum secret", "the new quorum secret"
@@ -122,7 +122,7 @@ func TestRotation_PasswordsAreReloaded(t *testing.T) {
 	}
 	expect(t, 0, "Created", "cli", "--server", s.Addr, "create", "/private", "x", "sasl:bob:r")
 
-	logsAfter(t, s, "credentials reloaded", func() { users(`user_bob="newsecret" old_user_bob="bobsecret" user_eve="e"`) }) // without SIGHUP
+	logsAfter(t, s, "credentials reloaded", func() { users(`user_bob="newsecret" old_user_bob="bobsecret" user_eve="e"`) }) // the server notices the changed file without SIGHUP
 	accepts("sasl:bob:bobsecret", true)
 	accepts("sasl:bob:newsecret", true)
 	accepts("sasl:eve:e", false)

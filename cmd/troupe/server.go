@@ -56,7 +56,7 @@ func newServer() *cobra.Command {
 	cmd.Flags().StringVar(&p.LogPath, "log-file", "", "log to this file instead of the standard error; it is rotated at 20 MB")
 	cmd.Flags().IntVar(&p.NotifyFD, starterFlag, 0, "the file descriptor of the pipe on which 'troupe start' waits")
 	if err := cmd.Flags().MarkHidden(starterFlag); err != nil {
-		panic(err) // there is no such flag
+		panic(err) // a programming error: the flag does not exist
 	}
 	return cmd
 }

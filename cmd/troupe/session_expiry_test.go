@@ -19,10 +19,10 @@ import (
 )
 
 // Many sessions with many ephemerals expire together while other clients read and write. Those clients get their
-// replies and keep their connections. The long form adds a session with a million ephemerals: reads do not wait for
-// their removal, and writes do.
+// replies and keep their connections. With TROUPE_LONG=1, one session has a million ephemerals: their removal delays
+// writes, but not reads.
 func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
-	const slowest = time.Second // limit for a reply, measured by the workClock
+	const slowest = time.Second // maximum latency of a reply, measured in the server's CPU time
 	sessions, each, slowestWrite, longest := 20, 5000, slowest, 2*time.Minute
 	if servertest.LongEnabled() {
 		sessions, slowestWrite, longest = 100, 8*time.Minute, 8*time.Minute
@@ -64,7 +64,8 @@ func TestExpiry_MassExpiryDoesNotStallOtherClients(t *testing.T) {
 			}
 		})
 	}
-	// Sessions are closed in batches. If this process is paused it misses a batch, so some more sessions expire later.
+	// The server closes expired sessions in batches, and the test must observe several of them. If this process stalls
+	// and misses some, it repeats with more sessions.
 	for waves := 1; ; waves++ {
 		for _, c := range silent {
 			live.Go(func() { abandon(t, c, time.Second) })
@@ -102,7 +103,7 @@ func watchExpiries(ctx context.Context, t *testing.T, c *client.Conn, counts []i
 		}
 	}
 	slices.Sort(ends)
-	ended := make(map[int]bool) // numbers of sessions
+	ended := make(map[int]bool) // the distinct numbers of expired sessions that the replies have shown
 	for _, z := range seen {
 		n, _ := slices.BinarySearch(ends, z+1)
 		ended[n] = true
@@ -111,15 +112,15 @@ func watchExpiries(ctx context.Context, t *testing.T, c *client.Conn, counts []i
 	return len(ended)
 }
 
-// workClock counts the server's CPU time while this process was also running. It is never faster than real time, and
-// stops if a busy machine pauses either process.
+// workClock is a clock that advances with the server's CPU time, and only while this process also runs. It is never
+// faster than real time, and stops if a busy machine stalls either process.
 type workClock struct{ passed atomic.Int64 }
 
 func (k *workClock) now() time.Duration { return time.Duration(k.passed.Load()) }
 
 // run keeps the clock going until the context ends.
 func (k *workClock) run(ctx context.Context, pid int) error {
-	const step, tick = 20 * time.Millisecond, 10 * time.Millisecond // the kernel counts in ticks
+	const step, tick = 20 * time.Millisecond, 10 * time.Millisecond // the kernel reports CPU time in ticks of 10 ms
 	var used time.Duration
 	for last := time.Now(); servers.Sleep(ctx, step) == nil; {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

@@ -37,12 +37,12 @@ func writeLarge(w io.Writer, megabytes int) error {
 // A snapshot that does not fit in memory is refused, over HTTP and at startup, instead of being loaded until the OOM
 // killer ends the server.
 func TestSnapshot_RefusedIfItExceedsMemory(t *testing.T) {
-	const limit, data = "GOMEMLIMIT=100MiB", 150 // megabytes
+	const limit, data = "GOMEMLIMIT=100MiB", 150 // the snapshot has 150 MB of data, more than the memory limit
 	port := adminPort(t)
 	s := startServer(t, servers.ServerSpec{Binary: binary(t), Config: []string{"admin.serverAddress=127.0.0.1", port}, Env: []string{limit}})
 	create(t, dial(t, client.Options{Servers: []string{s.Addr}}), "/a", wire.ModePersistent)
 	r, w := io.Pipe()
-	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server ends the request before that
+	go func() { _ = w.CloseWithError(writeLarge(w, data)) }() // the server refuses the request before the whole snapshot is written
 	q, err := http.NewRequestWithContext(wait.WithTimeout(t, testTimeout), http.MethodPost, "http://127.0.0.1:"+strings.TrimPrefix(port, "admin.serverPort=")+"/commands/restore", r)
 	if err != nil {
 		t.Fatal(err)

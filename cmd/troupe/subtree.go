@@ -32,9 +32,9 @@ type clientFlags struct {
 	server string
 	login  remote.Flags
 
-	// Set by dial.
+	// The dial method sets the following fields.
 	id  *remote.Identity
-	cfg *config.Config // nil with --server alone
+	cfg *config.Config // nil if only --server was given
 }
 
 func (f *clientFlags) bind(cmd *cobra.Command) {
@@ -154,7 +154,7 @@ func (f *planFlags) parse() (err error) {
 	return err
 }
 
-// applyPlan carries out a plan that was printed, and reports the result.
+// applyPlan carries out an import or restore plan after it was printed, and reports the result.
 func applyPlan(ctx context.Context, plan *subtree.Plan, out io.Writer) error {
 	const maxListed = 20
 	done, err := plan.Apply(ctx)

@@ -49,7 +49,8 @@ const takeoverExample = `  troupe takeover zoo.cfg --closed old1:2181,old2:2181,
   troupe takeover zoo.cfg --reconfigure
   troupe takeover zoo.cfg --result`
 
-// handoverTimeout is how long the old ensemble may take to hand over.
+// handoverTimeout is how long the old Apache ZooKeeper ensemble may take to stop accepting writes and hand over to
+// Troupe.
 const handoverTimeout = 20 * time.Second
 
 // takeoverOptions holds the flags of 'troupe takeover'.
@@ -128,7 +129,7 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 			"Leave the old servers running, because another new server may still need their last writes, and check again with 'troupe takeover --result'", apache.ErrInProgress)
 	}
 	defer warnStaleFiles(out)
-	if last == 0 { // unknown to a server that was down during the handover
+	if last == 0 { // the old ensemble's last zxid is unknown to a server that was down during the handover
 		fmt.Fprintln(out, "Taken over. Stop the old servers now, and remove follow= here.")
 		return nil
 	}
@@ -136,7 +137,8 @@ func reportOutcome(ctx context.Context, cfg *config.Config, last wire.Zxid, err 
 	return nil
 }
 
-// warnStaleFiles reminds the operator that the old servers' files no longer change.
+// warnStaleFiles reminds the operator that the old ZooKeeper servers' data files no longer receive writes after the
+// takeover.
 func warnStaleFiles(out io.Writer) {
 	fmt.Fprintln(out, "Backup jobs that copy the old servers' version-2 now get stale data: use 'troupe backup' instead.")
 }
@@ -159,7 +161,8 @@ func awaitLeader(ctx context.Context, cfg *config.Config) bool {
 	}
 }
 
-// takeOver asks the server to take over, and returns the old ensemble's last zxid.
+// takeOver asks the local Troupe server to take over from the Apache ZooKeeper ensemble, and returns that ensemble's
+// last zxid.
 func takeOver(ctx context.Context, cfg *config.Config, o takeoverOptions, out io.Writer) (wire.Zxid, error) {
 	interrupted, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -59,8 +59,7 @@ func TestTakeover_InterruptWhileAwaitingLeaderReportsState(t *testing.T) {
 	}
 }
 
-// After a takeover that was started on another server, the command reports neither "nothing has changed" nor "in
-// progress".
+// After a takeover that was started on another server, 'troupe takeover' on this server must report it as complete.
 func TestTakeover_ReportsCompletionOnEveryServer(t *testing.T) {
 	t.Parallel()
 	s := foreground(t, "admin.enableServer=false")

@@ -41,7 +41,7 @@ type target struct {
 	server, http string
 	login        remote.Flags
 
-	// Set by open.
+	// The open method sets the following fields.
 	id      *remote.Identity
 	cfg     *config.Config // nil with --server or --admin
 	servers []string       // the addresses from --server
@@ -86,7 +86,7 @@ func (c *configFlag) loadFullOrPartial() (*config.Config, error) {
 }
 
 // admin returns a client for the target's admin API. With --server, it asks all listed servers for their health, and
-// uses the one whose report members.FetchHealth prefers.
+// uses the best informed one, preferably the leader.
 func (t *target) admin(ctx context.Context) (*remote.Admin, error) {
 	switch {
 	case t.cfg != nil:
@@ -130,7 +130,7 @@ func (t *target) isLocal() bool {
 		return isLoopback(u.Hostname())
 	}
 	return !slices.ContainsFunc(t.servers, func(addr string) bool {
-		host, _, _ := net.SplitHostPort(addr) // ParseServers has added a port
+		host, _, _ := net.SplitHostPort(addr) // cannot fail: ParseServers has added a port to each address
 		return !isLoopback(host)
 	})
 }
@@ -161,8 +161,8 @@ func (t *target) admins(ctx context.Context) ([]memberAdmin, error) {
 	return all, nil
 }
 
-// health returns the ensemble's health, and the id of the target itself, or wire.Nobody if that is not known. A target
-// without a leader may be partitioned from a healthy ensemble, so the other members are asked then.
+// health returns the ensemble's health and the target server's id, which is wire.Nobody if unknown. If the target has
+// no leader, the other members are asked too, because the target may be partitioned from a healthy ensemble.
 func (t *target) health(ctx context.Context) (self wire.ServerID, r health.Report, err error) {
 	self = wire.Nobody
 	if t.cfg != nil && t.cfg.MyID != 0 {

@@ -188,7 +188,7 @@ func (t *topCommand) collect(ctx context.Context) (r topResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	ask := func(admin *remote.Admin, err error) error {
-		const spare = 4 // fetch extra rows: the server ranks paths by a combined measure
+		const spare = 4 // fetch four times as many rows, since the server ranks paths by a combined measure
 		if err != nil {
 			return err
 		}

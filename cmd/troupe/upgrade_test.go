@@ -139,8 +139,8 @@ func (u *upgrade) equal() {
 	}
 }
 
-// checkVersions checks the cluster versions in a stopped server's WAL: records up to before have the released version,
-// and the last record has the current one.
+// checkVersions checks the cluster versions in a stopped server's WAL. Records up to the given zxid must have the old
+// release's version, and the last record the current one.
 func (u *upgrade) checkVersions(server int, before wire.Zxid) {
 	u.Helper()
 	dirs, err := persistence.Locate(filepath.Join(u.Servers[server].Dir, "data"), "", persistence.Options{})
@@ -191,7 +191,7 @@ func TestUpgrade_RollingLosesNoWriteOrSession(t *testing.T) {
 			u.run(first, u.new, killed) // so that a server with the released binary leads
 			u.run((first+1)%n, u.new, stopped)
 			if servertest.TestsAllReleases() {
-				u.run(first, u.old, emptied) // roll back and forward; each time it gets a snapshot from a server of the other release
+				u.run(first, u.old, emptied) // roll back and forward with an empty disk, so that snapshots are sent between releases in both directions
 				u.run(first, u.new, emptied)
 			}
 			for i := 2; i < n-1; i++ {
@@ -261,7 +261,7 @@ func (u *upgrade) refusesReleased(server int) {
 	go func() { ended <- s.Restart(ctx) }()
 	why := fmt.Sprintf("server %d runs an earlier release of Troupe", server+1)
 	for !u.has(server, why) && ctx.Err() == nil {
-		_ = servers.Sleep(ctx, 10*time.Millisecond) // the loop sees the context's end
+		_ = servers.Sleep(ctx, 10*time.Millisecond) // ignore the error: the loop checks the context
 	}
 	cancel()
 	if err := <-ended; err == nil || !u.has(server, why) {

@@ -15,7 +15,7 @@ import (
 // scripts expect and strip it.
 func (s *script) cli(args []string) int {
 	out, errs := s.out, s.errs
-	_ = os.Setenv("ZOOCFGDIR", s.confDir()) // as zkEnv.sh does; only a bad name could fail
+	_ = os.Setenv("ZOOCFGDIR", s.confDir()) // set it as zkEnv.sh does; Setenv fails only for an invalid name
 	f, ok := out.(*os.File)
 	server, command := zkCliServer(args)
 	if !command || ok && term.IsTerminal(int(f.Fd())) {
@@ -25,7 +25,7 @@ func (s *script) cli(args []string) int {
 	connected := &zkCliPreamble{w: out}
 	status := run(append([]string{"cli"}, args...), connected, errs)
 	if status == 0 {
-		connected.greet() // in case the command has printed nothing
+		connected.greet() // print zkCli's preamble even if the command has printed nothing
 	}
 	return status
 }

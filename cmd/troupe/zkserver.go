@@ -45,7 +45,7 @@ func (s *script) server(args []string) int {
 		return s.stop(&b.configFlag)
 	case "restart":
 		if _, err := b.check(io.Discard); err != nil {
-			return s.start(b) // fails with the configuration errors, and leaves the running server alone
+			return s.start(b) // this prints the configuration errors and fails, without stopping the running server
 		}
 		s.stop(&b.configFlag)
 		return s.start(b)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// render returns the chart's manifests with some values.
+// render returns the manifests that Helm renders from the chart with the given values.
 func (n *namespace) render(values string, flags ...string) (string, error) {
 	return n.try([]byte(values), *helmPath, append([]string{"template", "zk", n.chart(), "--values", "-"}, flags...)...)
 }
@@ -64,7 +64,7 @@ func TestChart_RefusesBadValuesByName(t *testing.T) {
 	}
 }
 
-// Server-side apply refuses unknown fields and duplicate variables.
+// The test uses server-side apply, which refuses unknown fields and duplicate environment variables.
 func TestChart_APIServerAcceptsEveryOption(t *testing.T) {
 	n := newNamespace(t)
 	manifests := n.must(n.render(`

@@ -16,7 +16,8 @@ type composeService struct {
 	Volumes     []struct{ Target string }
 }
 
-// composeConfig has Docker Compose validate and resolve the release's file, which needs no Docker engine.
+// composeConfig runs 'docker compose config' on the release's Compose file, and returns its services. That needs no
+// Docker engine.
 func (n *namespace) composeConfig(env []string, flags ...string) (map[string]composeService, error) {
 	cmd := exec.Command(*composePath, append(flags, "--file", n.releaseFile(*releaseDir, "*-compose.yaml"), "config", "--format", "json")...)
 	var stderr bytes.Buffer
@@ -30,7 +31,8 @@ func (n *namespace) composeConfig(env []string, flags ...string) (map[string]com
 	return project.Services, err
 }
 
-// composeUp runs each service as a pod whose name the others can resolve, as with Docker's DNS, and waits for the health checks.
+// composeUp emulates 'docker compose up': it runs each service as a pod that the others can resolve by name, and waits
+// for the health checks.
 func (n *namespace) composeUp(wantServices int, flags ...string) {
 	n.Helper()
 	services, err := n.composeConfig([]string{"TROUPE_QUORUM_SECRET=0123456789abcdef0123"}, flags...)
@@ -46,7 +48,7 @@ func (n *namespace) composeUp(wantServices int, flags ...string) {
 		for key, value := range s.Environment {
 			env = append(env, map[string]string{"name": key, "value": value})
 		}
-		variables, _ := json.Marshal(env) // strings only
+		variables, _ := json.Marshal(env) // cannot fail: env holds only strings
 		probe, _ := json.Marshal(s.Healthcheck.Test[1:])
 		fmt.Fprintf(&manifests, `---
 {apiVersion: v1, kind: Service, metadata: {name: %[1]s}, spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {service: %[1]s}}}
@@ -68,7 +70,7 @@ spec:
 	n.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--timeout="+timeout.String())
 }
 
-// The steps are those at the top of the Compose file. Docker itself is not involved.
+// The test follows the instructions in the Compose file's header comment. The services run as pods, without Docker.
 func TestCompose_ServicesGrowShrinkAndRestart(t *testing.T) {
 	if *composePath == "" {
 		t.Skip("-compose names no binary")

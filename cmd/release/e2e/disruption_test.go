@@ -38,7 +38,8 @@ func TestPods_ComeBackAfterDeletion(t *testing.T) {
 	n.verify(3)
 }
 
-// The StatefulSet controller deletes zk-2 although zk-0 is down.
+// During a rolling update, the StatefulSet controller deletes pod zk-2 even while zk-0 is down. zk-2 must keep running
+// until the quorum can do without it.
 func TestRollingUpdate_WaitsForAVoterThatIsDown(t *testing.T) {
 	n := newNamespace(t)
 	n.start(3)
@@ -63,11 +64,12 @@ func TestRollingUpdate_HandsOverTheVoteIfAVoterStaysDown(t *testing.T) {
 }
 
 func TestDrain_KeepsTheQuorum(t *testing.T) {
-	n := exclusiveNamespace(t) // it cordons a node
+	n := exclusiveNamespace(t) // the test cordons a node, which affects all other tests
 	n.start(3, "podLabels.drain="+n.name)
 	node := n.get("pod/zk-0", "{.spec.nodeName}")
 	t.Cleanup(func() { n.kubectl("uncordon", node) })
-	// On a single node the drain cannot finish: the evicted pod has nowhere to go, and the budget protects the other two.
+	// On a single-node cluster the drain must fail: the evicted pod cannot be rescheduled, and the PodDisruptionBudget
+	// protects the other two pods.
 	if _, err := n.try(nil, "kubectl", "drain", node, "--pod-selector=drain="+n.name, "--delete-emptydir-data", "--timeout=30s"); err != nil {
 		n.refused(err, "disruption budget")
 	}

@@ -33,7 +33,8 @@ var (
 // timeout is long, since the machine may be busy. No test asserts on timing.
 const timeout = 6 * time.Minute
 
-// namespace is a test's own namespace, with the Pod Security level restricted. Its release is called zk.
+// namespace is a test's own Kubernetes namespace, with the Pod Security level "restricted". The Helm release in it is
+// called zk.
 type namespace struct {
 	*testing.T
 	name, home  string
@@ -41,7 +42,7 @@ type namespace struct {
 	port        int
 }
 
-// newNamespace returns a namespace for a test that may run beside others.
+// newNamespace returns a namespace for a test that may run in parallel with others.
 func newNamespace(t *testing.T) *namespace {
 	t.Parallel()
 	return exclusiveNamespace(t)
@@ -64,7 +65,7 @@ func exclusiveNamespace(t *testing.T) *namespace {
 	return n
 }
 
-// tools returns a way to run kubectl and helm, without creating a namespace.
+// tools returns a namespace value that can run kubectl and helm, without creating a Kubernetes namespace.
 func tools(t *testing.T) *namespace {
 	if os.Getenv("TROUPE_KUBECONFIG") == "" {
 		t.Skip("TROUPE_KUBECONFIG names no cluster: cmd/release/e2e/run starts one")
@@ -320,7 +321,7 @@ func podNames(replicas int) (names []string) {
 	return names
 }
 
-// verify waits for the rollout, and checks the writes on every server.
+// verify waits for the rollout, and checks that every server has all acknowledged writes.
 func (n *namespace) verify(replicas int) {
 	n.Helper()
 	n.awaitRollout(replicas)
@@ -363,7 +364,7 @@ func (n *namespace) awaitPodsGone() {
 	n.awaitOutput("[]", "get", "pods", "-l", "app.kubernetes.io/name=troupe", "-o", "jsonpath={.items}")
 }
 
-// uninstall removes the release, and keeps its volume claims.
+// uninstall removes the Helm release, and keeps its PersistentVolumeClaims.
 func (n *namespace) uninstall() {
 	n.Helper()
 	n.step("helm uninstall")

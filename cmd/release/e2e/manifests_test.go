@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// template renders a chart as Argo CD does, so that 'lookup' finds nothing.
+// template renders a chart with 'helm template', as Argo CD does. Helm's 'lookup' function then finds no existing
+// objects.
 func (n *namespace) template(chart, image string, values ...string) string {
 	n.Helper()
 	return n.helm(slices.Concat([]string{"template", "zk", chart, "--skip-tests"}, sets(imageValues(image), smallRequests), sets(values...))...)
@@ -34,7 +35,8 @@ func TestTemplate_ApplyingAgainKeepsTheQuorumSecret(t *testing.T) {
 	}
 }
 
-// The previous chart has rendered a random quorum secret, which the running servers use.
+// The previous release's chart has generated a random quorum secret. The upgrade must keep it, because the running
+// servers use it.
 func TestTemplate_UpgradeFromThePreviousReleaseAndAddABackupVolume(t *testing.T) {
 	if *previousDir == "" {
 		t.Skip("-previous names no release")

@@ -26,7 +26,7 @@ func (n *namespace) restoreScript(pod, stdin string, args ...string) (string, er
 	return n.try([]byte(stdin), "kubectl", slices.Concat([]string{"exec", "-i", pod, "-c", "backup", "--", "restore.sh"}, args)...)
 }
 
-// stage stages a restore in three pods, and returns its id.
+// stage stages a restore in each of the three pods, and returns the restore's id.
 func (n *namespace) stage(archive string, args ...string) (id string) {
 	n.Helper()
 	for _, pod := range podNames(3) {
@@ -64,7 +64,7 @@ func (n *namespace) awaitBackup(flags ...string) {
 	})
 }
 
-// exportWith exports the backup of zk-0 as soon as it contains a zxid.
+// exportWith waits until the backup of pod zk-0 contains the given zxid, and then exports that backup.
 func (n *namespace) exportWith(zxid string) string {
 	n.Helper()
 	n.awaitBackup("--zxid", zxid)
@@ -172,7 +172,7 @@ func TestRestore_CanBeAbandonedAfterFailingAtPodStart(t *testing.T) {
 	_, err := n.restoreScript("zk-0", archive, "stage", "--time", "2001-01-01T00:00:00Z")
 	n.refused(err, "nothing is staged")
 	id := strings.TrimSpace(n.must(n.restoreScript("zk-0", archive, "stage", "--time", "2999-01-01T00:00:00Z")))
-	n.exec("zk-0", "rm", "-r", "/backups/staged/backup") // the source becomes unreadable after its validation
+	n.exec("zk-0", "rm", "-r", "/backups/staged/backup") // make the staged backup unreadable after it was validated
 	n.stopAll()
 	n.kubectl("annotate", "statefulset/zk", "troupe/restore="+id)
 	n.scale(1)
@@ -199,7 +199,7 @@ func TestRestore_FromS3AfterAllVolumesAreLost(t *testing.T) {
 	})
 	n.contains("the backup's metrics", n.exec("zk-0", "curl", "-s", "localhost:9142/metrics"), "troupe_backup_last_success_timestamp_seconds")
 
-	n.kubectl("delete", "pod", "writer") // data that clients have written to a new ensemble is never replaced
+	n.kubectl("delete", "pod", "writer") // stop the writing client: a restore refuses to replace a new ensemble's data once clients have written to it
 	n.uninstall()
 	n.kubectl("delete", "pvc", "--all")
 	n.install("backup.secret=zk-s3")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// When the new pods start, the DNS cache still lists only the first pod.
+// The test scales up from one server. When the new pods start, the cluster's DNS cache still lists only the first pod.
 func TestScale_FromOneServerAndRollBack(t *testing.T) {
 	n := newNamespace(t)
 	n.start(1)
@@ -68,7 +68,7 @@ func (n *namespace) limitPods(pods int) (lift func()) {
 	n.awaitOutput(fmt.Sprint(pods), "get", "quota/pods", "-o", "jsonpath={.status.hard.pods}")
 	return func() {
 		n.kubectl("delete", "quota", "pods")
-		n.kubectl("annotate", "statefulset/zk", "retry=now") // ends the controller's backoff
+		n.kubectl("annotate", "statefulset/zk", "retry=now") // any change to the StatefulSet makes its controller retry at once
 	}
 }
 
@@ -79,7 +79,7 @@ func TestScale_FirstPodWithAnEmptyDiskDoesNotBootstrap(t *testing.T) {
 	n.verify(3)
 	n.stopAll()
 	n.kubectl("delete", "pvc", "data-zk-0")
-	lift := n.limitPods(2) // the writer and zk-0
+	lift := n.limitPods(2) // room for only the writing client and zk-0
 	n.scale(3)
 	n.awaitOutput("ensemble.size=3", "exec", "zk-0", "--", "cat", "/conf/zoo.cfg")
 	n.exec("zk-0", "bash", "-c", "for i in {1..20}; do ! curl -fs localhost:7000/readyz || exit; sleep 1; done")

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// issuer is a CA that writes the Secret zk-tls as cert-manager does.
+// issuer is a test CA that writes certificates to the Kubernetes Secret zk-tls, as cert-manager does.
 type issuer struct {
 	*namespace
 	key *ecdsa.PrivateKey
@@ -89,7 +89,7 @@ func TestLogins_ToolsKeepWorkingAfterAUserIsAdded(t *testing.T) {
 	_, err := n.tryExec("writer", "zkCli.sh", "-server", "zk:2181", "create", "/anonymous")
 	n.refused(err, "Insufficient permission")
 
-	n.upgrade("logins.users.alice=second") // sorts before bob, and has no permissions
+	n.upgrade("logins.users.alice=second") // add alice, who sorts before bob but has no permissions; the tools must still authenticate as bob
 	n.verify(3)
 	n.exec("zk-1", "zkCli.sh", "create", "/after")
 	n.contains("the log of helm test", n.helm("test", "zk", "--logs"), "written")

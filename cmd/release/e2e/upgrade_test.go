@@ -33,7 +33,7 @@ func TestUpgrade_ExpandsVolumes(t *testing.T) {
 	n.verify(1)
 	n.contains("the claim's size", n.get("pvc/data-zk-0", "{.spec.resources.requests.storage}"), "2Gi")
 	n.contains("the pod's uid", n.get("pod/zk-0", "{.metadata.uid}"), uid)
-	n.upgrade("podAnnotations.revision=third") // Helm still owns the fields of the recreated StatefulSet
+	n.upgrade("podAnnotations.revision=third") // this upgrade works only if Helm still owns the fields of the recreated StatefulSet
 	n.verify(1)
 }
 
@@ -46,12 +46,13 @@ func TestUpgrade_FromThePreviousReleaseAndBack(t *testing.T) {
 		sets(imageValues(*previousImage), smallRequests, "backup.every=24h", "replicas=1"))...)
 	n.startWriter()
 	n.verify(1)
-	n.scale(3) // with a stale DNS cache, that release registers the new pods by IP address
+	n.scale(3) // with a stale DNS cache, the previous release registers the new pods by IP address
 	n.verify(3)
 	n.awaitOutput("3", "exec", "zk-0", "--", "bash", "-c", `n=0; for l in $(zkCli.sh get /zookeeper/config | grep participant); do ((++n)); done; echo $n`)
 	hosts, _, err := n.members()
 	n.step("members: " + n.must(strings.Join(hosts, " "), err))
-	// That chart has no hooks, so a rollback to it needs a revision with the live number of replicas.
+	// The previous release's chart has no Helm hooks. Record a Helm revision with the current number of replicas, so
+	// that the later rollback keeps that number.
 	n.helm("upgrade", "zk", n.releaseFile(*previousDir, "*-chart.tgz"), "--reuse-values")
 
 	n.upgrade(imageValues(*image), "upgrade.autoFinalize=false")

@@ -36,7 +36,8 @@ func findExecSites(file *syntax.File) execSites {
 	return p
 }
 
-// call is an interp.CallHandlerFunc that replaces the shell's process if the command is one of these exec calls.
+// call is an interp.CallHandlerFunc. If the command is an exec at one of the positions in p, it replaces the shell's
+// process by execve.
 func (p execSites) call(ctx context.Context, args []string) ([]string, error) {
 	here := interp.HandlerCtx(ctx)
 	if len(args) < 2 || args[0] != "exec" || !p[here.Pos] || here.Stdin != os.Stdin || here.Stdout != os.Stdout || here.Stderr != os.Stderr {

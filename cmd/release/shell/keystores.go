@@ -31,7 +31,7 @@ func options(args []string, flags ...string) map[string]string {
 	return given
 }
 
-// openssl converts PEM files to a PKCS12 key store.
+// openssl emulates the openssl command, only to convert PEM files to a PKCS12 key store.
 func openssl(args []string) error {
 	o := options(args, "-export", "-nodes")
 	if o["command"] != "pkcs12" || o["-export"] == "" {
@@ -62,7 +62,7 @@ func storeWriter(path string) func([]byte, error) error {
 	}
 }
 
-// keytool copies a PKCS12 key store, or makes a trust store of a PEM file.
+// keytool emulates Java's keytool, only to copy a PKCS12 key store or to build a trust store from a PEM file.
 func keytool(args []string) error {
 	o := options(args, "-importkeystore", "-import", "-importcert", "-noprompt", "-trustcacerts")
 	switch {

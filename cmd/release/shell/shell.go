@@ -133,7 +133,8 @@ func interactive(r *interp.Runner, parser *syntax.Parser) error {
 	}
 }
 
-// withPasswords copies key store passwords from NAME_FILE into NAME, where the scripts of Bitnami's chart expect them.
+// withPasswords reads key store passwords from the files that NAME_FILE variables point to, and sets them as NAME
+// variables, which the scripts of Bitnami's chart expect.
 func withPasswords(environment []string) []string {
 	for _, pair := range environment {
 		name, path, _ := strings.Cut(pair, "=")

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// shells returns a directory with links to this binary, named as in the image.
+// shells returns a directory of symlinks to the test binary, named after the image's commands, such as bash and cat.
 func shells(t *testing.T) string {
 	t.Helper()
 	program, err := os.Executable()
@@ -39,7 +39,7 @@ func shells(t *testing.T) string {
 	return dir
 }
 
-// run runs the shell with only its own commands.
+// run runs the image's shell with only the image's commands in its PATH.
 func run(t *testing.T, dir, input string, args ...string) (status int, said string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), filepath.Join(dir, "bash"), args...)

@@ -80,7 +80,7 @@ func addFile(w *tar.Writer, path string) error {
 		return err
 	}
 	defer f.Close()
-	_, err = io.CopyN(w, f, h.Size) // a log may grow meanwhile
+	_, err = io.CopyN(w, f, h.Size) // copy exactly the size in the tar header, since a log file may grow meanwhile
 	return err
 }
 

@@ -81,7 +81,7 @@ func FinishActivation(cfg *config.Config) (aside []string, err error) {
 func switchIn(dir, suffix string) error {
 	fresh, used, apache := filepath.Join(dir, staging, "troupe"), filepath.Join(dir, "troupe"), filepath.Join(dir, snapshotDir)
 	if !exists(fresh) {
-		_, err := os.Lstat(used) // missing if the disk is not mounted
+		_, err := os.Lstat(used) // fail if the data directory is missing, as when its disk is not mounted
 		return errors.Join(err, durable.SyncDir(dir))
 	}
 	if exists(used) {
@@ -89,7 +89,7 @@ func switchIn(dir, suffix string) error {
 			return err
 		}
 	}
-	if exists(used + suffix) { // the server may once have imported Apache ZooKeeper data
+	if exists(used + suffix) { // also move aside any Apache ZooKeeper data that the server once imported
 		if err := durable.Rename(apache, apache+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

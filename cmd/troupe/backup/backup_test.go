@@ -17,7 +17,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// TestRead_RestoresBackupsOfEarlierFormats restores backups that earlier commits have written, to each of their transactions.
+// The test restores sample backups that earlier releases wrote, once for each zxid in them.
 func TestRead_RestoresBackupsOfEarlierFormats(t *testing.T) {
 	for dir, paths := range map[string]map[Zxid]string{
 		"format1": {9: "/old /old/a"},
@@ -88,7 +88,6 @@ func TestRebuild_ErrorNamesDamagedFile(t *testing.T) {
 	}
 }
 
-// TestRead_RefusesTruncatedManifest: a truncated manifest is refused.
 func TestRead_RefusesTruncatedManifest(t *testing.T) {
 	dir, _ := sampleBackup(t)
 	path := filepath.Join(dir, manifestFile)
@@ -106,7 +105,8 @@ func TestRead_RefusesTruncatedManifest(t *testing.T) {
 	}
 }
 
-// gapped returns a manifest whose log has a gap after 0x20, and which has a snapshot in the middle of its second log.
+// gapped returns a backup manifest with snapshots at 0x10, 0x40 and 0x50, and logs that lack the zxids between 0x20 and
+// 0x40.
 func gapped() *Manifest {
 	at := func(minute int) time.Time { return time.Date(2026, 3, 1, 12, minute, 0, 0, time.UTC) }
 	return &Manifest{Time: at(50), Zxid: 0x60,
@@ -170,7 +170,6 @@ func TestReplay_VisitsEachTransactionOnce(t *testing.T) {
 	}
 }
 
-// TestParse_AcceptsCommonZxidTimeAndDurationFormats reads zxids, times and durations as people write them.
 func TestParse_AcceptsCommonZxidTimeAndDurationFormats(t *testing.T) {
 	for s, want := range map[string]wire.Zxid{"0x10000002a": 0x10000002a, "0X10000002A": 0x10000002a, "10000002a": 0x10000002a, "4294967338": 0x10000002a, " 42 ": 42, "": 0, "0": 0, "0x": 0, "-1": 0, "zxid": 0, "0xffffffffffffffff": 0} {
 		if z, err := ParseZxid(s); z != want || (err == nil) != (want > 0) {
@@ -214,7 +213,7 @@ func TestSource_ExplainsConcurrentSnapshot(t *testing.T) {
 	}
 }
 
-// TestSource_HonoursRetryAfter: a request is sent again after the time in Retry-After.
+// The backup repeats a throttled request after the delay in the Retry-After header.
 func TestSource_HonoursRetryAfter(t *testing.T) {
 	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -234,7 +233,7 @@ func TestSource_HonoursRetryAfter(t *testing.T) {
 	}
 }
 
-// The TxnID comes from the newest snapshot up to the given zxid, even if there is a later one.
+// findTxnID uses the newest snapshot at or before the given zxid, even if the backup has a later one.
 func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
 	dir, m := sampleBackup(t)
 	m.Snapshots = append(m.Snapshots, SnapshotFile{FileEntry: FileEntry{File: snapshotName(0x20)}, Zxid: 0x20})
@@ -243,7 +242,8 @@ func TestFindTxnID_IgnoresLaterSnapshots(t *testing.T) {
 	}
 }
 
-// With a retention of 20 minutes, the files needed to restore that period are kept, and a new snapshot is due after 10.
+// With a retention of 20 minutes, pruning keeps the files needed to restore that period, and a new snapshot is due
+// after 10 minutes.
 func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
 	k := &run{Options: Options{Retention: 20 * time.Minute}, m: gapped()}
 	now := time.Date(2026, 3, 1, 13, 3, 0, 0, time.UTC)
@@ -260,7 +260,7 @@ func TestPrune_KeepsFilesWithinRetention(t *testing.T) {
 	}
 }
 
-// A server without a quorum responds with status 200 and an error in the body. The source returns that error.
+// A server without a quorum responds with status 200 and an error in the body. The backup must return that error.
 func TestSource_ReportsUnavailableServer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write([]byte(`{"command": "configuration", "error": "This ZooKeeper instance is not currently serving requests"}`))

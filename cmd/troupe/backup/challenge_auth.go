@@ -18,7 +18,7 @@ type secret struct {
 
 // secretsOf returns the quorum secret and the SASL passwords of a configuration, the most privileged first.
 func secretsOf(cfg *config.Config) (all []secret) {
-	const maxUsers = 8 // each costs a request
+	const maxUsers = 8 // limits the SASL users to try, since each attempt is an HTTP request
 	if len(cfg.QuorumSecret) > 0 {
 		all = append(all, secret{key: cfg.QuorumSecret})
 	}

@@ -21,21 +21,19 @@ type point struct {
 }
 
 // timeSearch finds the last transaction up to a target time, given the transactions in zxid order. Their timestamps
-// come from the leader's clock, which may have jumped, so transactions after the target may be followed by earlier
-// ones:
+// come from the leader's clock. If that clock has jumped, the timestamps may form these groups:
 //
-//	up to the target | later | up to the target again | later
+//	1: up to the target | 2: later | 3: up to the target again | 4: later
 //
-// Either the clock was ahead during the second group, or behind during the third. A clock that was wrong for a while
-// jumps twice, away and back. So the third group is excluded only if the clock jumped forward after it, and not before
-// the second group.
+// Either the clock was ahead during group 2, or behind during group 3. A clock that was wrong for a while jumps twice,
+// away and back. So group 3 is excluded only if the clock jumped forward after group 3, and not before group 2.
 type timeSearch struct {
 	until int64
 	kept  point // the last transaction up to the target time; zxid 0 if there is none
 
-	begun, end point // first and last transaction of the second group; zxid 0 if it is empty
-	up         int64 // how far the clock advanced just before the second group
-	back, last point // first and last transaction of the third group
+	begun, end point // first and last transaction of the run that is later than the target time; zxid 0 if there is none
+	up         int64 // how far the clock advanced just before the first transaction that is later than the target time
+	back, last point // first and last transaction of the run whose timestamps fall back before the target time
 
 	jump ClockJump // the largest jump seen
 }
@@ -45,7 +43,7 @@ type ClockJump struct {
 	First, Last   wire.Zxid
 	Time          time.Time // timestamp of the last transaction
 	ClockWasAhead bool      // the clock was ahead; otherwise it was behind
-	by            int64     // milliseconds
+	by            int64     // size of the jump, in milliseconds
 }
 
 // String describes the jump, and what it means for the restored state.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Times are in minutes, and each transaction's zxid is its position.
+// Each case lists transaction timestamps in minutes. The nth transaction has zxid n.
 func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 	for name, c := range map[string]struct {
 		times string
@@ -15,7 +15,7 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 		until int64
 		want  Zxid
 		later bool
-		jump  string // the wrong transactions
+		jump  string // the transactions that must be reported as having wrong timestamps
 	}{
 		"no jump":                       {"10 11 12 13 14", 15, 12, 3, true, ""},
 		"up to the end":                 {"10 11 12 13 14", 15, 14, 5, false, ""},
@@ -58,12 +58,12 @@ func TestTimeSearch_ToleratesClockJumps(t *testing.T) {
 	}
 }
 
-// TestRetention_ClockJumpDoesNotExpireSnapshots: a clock that has jumped makes no snapshot older than it is.
+// A clock jump must not make a snapshot look older than it is, or retention would delete it early.
 func TestRetention_ClockJumpDoesNotExpireSnapshots(t *testing.T) {
 	const day = 24 * time.Hour
 	now := time.Date(2026, 3, 30, 0, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
-		taken []int // days before now
+		taken []int // when each snapshot was taken, in days before now
 		want  []int
 	}{
 		"a backup a day":              {[]int{4, 3, 2, 1}, []int{4, 3, 2, 1}},

@@ -8,8 +8,8 @@ import (
 	"troupe/cmd/troupe/progress"
 )
 
-// Logs are merged in tiers: mergeFiles adjacent logs of one level become one log of the next level. A month of backups every 20 s
-// then has about a hundred files, and each byte is rewritten at most three times.
+// A backup's log files are merged in tiers: a fixed number of adjacent files of one level become one file of the next
+// level. A month of backups every 20 s then has about a hundred files, and each byte is rewritten at most three times.
 const (
 	mergeFiles = 32
 	// maxMergeBytes keeps a merge short, because the next backup waits for it.
@@ -79,7 +79,7 @@ func (m *Manifest) compact(dir storage) (int, error) {
 	merged.FileEntry, err = putFile(dir, m.uniqueName(logName(merged.AfterZxid)), from)
 	from.Close()
 	<-stopped
-	if errors.Is(err, errDamaged) { // mark the log; publishing fails if another writer has merged it away meanwhile
+	if errors.Is(err, errDamaged) { // mark the log file as damaged in the manifest; publishing fails if another writer has merged the file meanwhile
 		failed.Damaged = true
 		if unpublished := m.store(dir); unpublished != nil {
 			return 0, unpublished

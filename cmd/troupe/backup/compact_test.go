@@ -41,7 +41,7 @@ func TestCompaction_ThirtyDaysOfBackupsLeaveFewFiles(t *testing.T) {
 	}
 }
 
-// manyLogs returns a copy of the sample with enough further logs for a merge, of one transaction each.
+// manyLogs returns a copy of the sample backup, extended with enough one-transaction log files to trigger a merge.
 func manyLogs(t *testing.T) (directory, *Manifest) {
 	path, m := sampleBackup(t)
 	for range mergeFiles {

@@ -47,7 +47,7 @@ func (c *Scheduler) Handler() http.Handler {
 // backoff up to the interval.
 func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Context) (*Result, error)) {
 	c.log.Info().Str("code", "backup_started").Stringer("to", store).Dur("every_ms", c.every).Msg("continuous backup started")
-	if m, err := read(store); err == nil { // initialize the metric, so that it survives a restart
+	if m, err := read(store); err == nil { // initialize the last-success metric from the existing backup, so that it survives a restart
 		c.lastSuccess.Set(float64(m.Time.Unix()))
 	}
 	for backoff := time.Second; ; {
@@ -56,7 +56,7 @@ func (c *Scheduler) Run(ctx context.Context, store *Store, take func(context.Con
 		if ctx.Err() != nil {
 			break
 		}
-		wait := c.every - rand.N(c.every/10+1) - time.Since(began) // the jitter separates competing writers
+		wait := c.every - rand.N(c.every/10+1) - time.Since(began) // random jitter keeps concurrent backup processes from colliding repeatedly
 		if err != nil {
 			c.failures.Inc()
 			// Wait at least as long as the failed attempt took, so that repeated snapshot copies do not keep a server

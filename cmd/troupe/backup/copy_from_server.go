@@ -17,7 +17,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// logGapError means that no server's WAL continues the backup, so a new snapshot is needed.
+// logGapError means that no server's WAL still reaches back to the end of the backup, so a new snapshot is needed.
 type logGapError struct{ why string }
 
 func (e *logGapError) Error() string { return e.why }
@@ -48,7 +48,7 @@ func (t *run) copySnapshot(ctx context.Context) error {
 				_, err := io.Copy(io.Discard, r.Body)
 				return err
 			}
-			t.m.Snapshots = t.m.Snapshots[:n-1] // the new copy replaces it
+			t.m.Snapshots = t.m.Snapshots[:n-1] // drop the manifest entry of the damaged snapshot, which the new copy replaces
 		}
 	}
 	meter(t.dir).Start("Copying the snapshot", r.ContentLength, progress.UnitBytes)
@@ -65,7 +65,7 @@ func (s *SnapshotFile) intact(dir storage) bool {
 	return s.read(dir, func(io.Reader) error { return nil }) == nil
 }
 
-// upload writes a snapshot or a log.
+// upload writes a snapshot or log file to the backup's storage, and returns its manifest entry.
 func (t *run) upload(name string, from io.Reader) (FileEntry, error) {
 	name = t.m.newName(t.dir, name)
 	p, err := putFile(t.dir, name, from)
@@ -154,7 +154,7 @@ func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 			return err
 		}
 		t.done.GapReason = fmt.Sprintf("%v, so some earlier states cannot be restored", torn)
-		if mark == nil { // there is no transaction to continue from, and the snapshot includes the new ones
+		if mark == nil { // the backup has no known last transaction to continue from, and the new snapshot already has the new ones
 			t.m.LastTxn = t.fresh
 			return nil
 		}
@@ -168,9 +168,9 @@ func (t *run) extend(ctx context.Context, known Zxid, began time.Time) error {
 	return t.tryEachServer(ctx, func(ctx context.Context) error { return t.copyLog(ctx, mark, known, began) })
 }
 
-// copyLog copies the transactions after the backup's last zxid (the known argument) from one server. To verify that
-// server and backup share one history, it requests the WAL from a transaction that the backup already has (the mark
-// argument). With mark=5 and known=7, the server must send 5, 6 and 7, and the backup stores what follows.
+// copyLog copies the transactions after the backup's last zxid from one server. To verify that server and backup share
+// one history, it requests the WAL from a transaction that the backup already has. For example, with mark=5 and
+// known=7, the server must send 5, 6 and 7, and the backup stores what follows.
 func (t *run) copyLog(ctx context.Context, mark *TxnID, known Zxid, began time.Time) error {
 	meter(t.dir).Start("Copying the log", 0, progress.UnitBytes)
 	body, err := t.transactions(ctx, mark.Zxid, 0)
@@ -197,8 +197,8 @@ func (t *run) copyLog(ctx context.Context, mark *TxnID, known Zxid, began time.T
 	return t.storeLog(c, upto)
 }
 
-// storeLog writes the transactions that c reads to a new log file in the backup. It fails unless the last one has the
-// given zxid.
+// storeLog writes the transactions from a server's WAL to a new log file in the backup. It fails unless the last one
+// has the given zxid.
 func (t *run) storeLog(c *logReader, upto Zxid) error {
 	piece, err := t.upload(logName(c.log.AfterZxid), c)
 	if err == nil && c.log.LastZxid != upto {
@@ -250,7 +250,7 @@ func (t *run) sameEnsemble() error {
 	if n := len(t.m.Logs); n > 0 {
 		logEnd = t.m.Logs[n-1].LastZxid
 	}
-	var newest TxnID // the latest create of a znode that the logs may have
+	var newest TxnID // the newest transaction that created a znode of the snapshot and lies within the backup's logs
 	some, common := false, false
 	err = t.m.Snapshots[last].scan(t.dir, func(path string, z *schema.Znode) {
 		if !isClientZnode(path, z) {
@@ -298,7 +298,8 @@ func newestFingerprints(dir storage, all []SnapshotFile) (f fingerprints, found 
 	return nil, false, nil
 }
 
-// markIdleUntil records that no transaction was committed after the newest one until now.
+// markIdleUntil records in the manifest that the ensemble has committed nothing between the backup's last transaction
+// and the given time.
 func (m *Manifest) markIdleUntil(now time.Time) {
 	if n := len(m.Logs); n > 0 && m.Logs[n-1].LastZxid == m.last() {
 		m.Logs[n-1].Time = now.UTC()
@@ -308,7 +309,7 @@ func (m *Manifest) markIdleUntil(now time.Time) {
 // logReader validates a WAL that a server sends, and yields the bytes to store.
 type logReader struct {
 	in      *bufio.Reader
-	log     LogFile   // describes what was read
+	log     LogFile   // the manifest entry for the records read so far
 	mark    TxnID     // the last record with a timestamp; initially the record that the log must start with
 	at      wire.Zxid // zxid of the last record read
 	records int
@@ -319,8 +320,8 @@ type logReader struct {
 // backup.
 const otherHistory = "the ensemble does not have the last transactions of this backup: it was restored to a time before them"
 
-// skipKnown skips the transactions that the backup already has. It fails if the WAL does not start with c.mark, or
-// lacks the backup's last transaction.
+// skipKnown skips the transactions that the backup already has. It fails if the server's WAL does not start with the
+// expected transaction, or lacks the backup's last transaction.
 func (c *logReader) skipKnown() error {
 	known := wire.Zxid(c.log.LastZxid)
 	for c.at < known {

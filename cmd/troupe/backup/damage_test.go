@@ -78,7 +78,7 @@ func TestTake_CopiesSnapshotAfterTruncatedFile(t *testing.T) {
 	tears := map[string]func(path string) error{"is missing": os.Remove, "has 3 bytes": func(path string) error { return os.Truncate(path, 3) }}
 	for what, tear := range tears {
 		dir, _ := sampleBackup(t)
-		for _, name := range []string{"transactions/after.9", "version-2/snapshot.c"} { // round 1 creates file 2
+		for _, name := range []string{"transactions/after.9", "version-2/snapshot.c"} { // the backup after the first damage writes the second file
 			if err := tear(filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
 			}
@@ -106,7 +106,7 @@ func TestTake_RecoversFromDamagedSnapshotWithoutLog(t *testing.T) {
 	cfg := fakeServer(t, false)
 	for what, harm := range map[string]func(path string) error{"missing": os.Remove, "spoiled": corruptFile} {
 		dir, m := sampleBackup(t)
-		for _, name := range []string{"version-2/snapshot.9", "version-2/snapshot.c"} { // round 1 creates file 2
+		for _, name := range []string{"version-2/snapshot.9", "version-2/snapshot.c"} { // the backup after the first damage writes the second file
 			m.LastTxn = nil
 			if err := errors.Join(m.store(directory(dir)), harm(filepath.Join(dir, name))); err != nil {
 				t.Fatal(err)
@@ -125,7 +125,7 @@ func TestTake_RecoversFromDamagedSnapshotWithoutLog(t *testing.T) {
 	}
 }
 
-// A state that does not need the truncated file is restored, and the result names that file.
+// If the requested state does not need the truncated backup file, the restore succeeds, and its result names that file.
 func TestRestore_WarnsAboutUnneededDamagedFile(t *testing.T) {
 	dir, m := sampleBackup(t)
 	if err := os.Truncate(filepath.Join(dir, m.Logs[0].File), 3); err != nil {
@@ -163,7 +163,7 @@ func TestRestore_FallsBackToEarlierSnapshot(t *testing.T) {
 func TestReplay_ReportsDamageAsGaps(t *testing.T) {
 	for _, c := range []struct {
 		harm       string
-		whole      bool // there is a snapshot at the end, too
+		whole      bool // the backup also ends with a snapshot
 		gaps, want string
 	}{
 		{harm: "transactions/after.9", gaps: "0x9-0xc"},

@@ -22,7 +22,7 @@ import (
 type existingData struct {
 	cfg    *config.Config
 	begun  bool  // the directories hold data
-	unread error // why the data cannot be read; nil if they can
+	unread error // why the existing data cannot be read; nil if they are readable
 	at     wire.Zxid
 	epoch  wire.Epoch // the highest epoch that the server has taken part in
 	znodes fingerprints
@@ -35,7 +35,7 @@ type existingData struct {
 	announced wire.Zxid
 
 	identity metadata.Membership
-	unserved metadata.RestoreRecord // the restore that created these data, if never served since
+	unserved metadata.RestoreRecord // the earlier restore that created these data, if no client was served since
 }
 
 // readExisting reads the data in a server's directories, and changes nothing.
@@ -73,8 +73,8 @@ func readExisting(cfg *config.Config, log zerolog.Logger) (*existingData, error)
 	return p, nil
 }
 
-// checkReplaceable returns an error if the server has data that the restore must not replace: because they belong to
-// another ensemble, or because replace is false. If tree is nil, the ensemble check is skipped.
+// checkReplaceable returns an error if the restore must not replace the server's data: they belong to another ensemble,
+// or the user has not passed --replace. A nil tree skips the ensemble check.
 func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znode.Tree, replace bool) error {
 	if !p.begun {
 		return nil
@@ -99,8 +99,8 @@ func (p *existingData) checkReplaceable(zxid wire.Zxid, at time.Time, tree *znod
 	return fmt.Errorf("%s. Nothing was changed; --replace moves those data aside and restores the backup", what)
 }
 
-// unrelated reports whether the backup is from another ensemble: both trees have client znodes but share none, and the
-// WAL lacks the create of the backup's newest znode.
+// unrelated reports whether the backup is from another ensemble. That is so if both trees have client-created znodes
+// but share none, and the server's WAL lacks the request that created the backup's newest znode.
 func (p *existingData) unrelated(backup *znode.Tree) (bool, error) {
 	if backup == nil {
 		return false, nil

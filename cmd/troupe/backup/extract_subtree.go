@@ -37,7 +37,7 @@ type ExtractedSubtree struct {
 	Nodes            []subtree.Node
 	Zxid             wire.Zxid
 	Time             time.Time // time of the last transaction
-	EndsBeforeTarget bool      // the requested time is after the last transaction that is known
+	EndsBeforeTarget bool      // the requested time is after the last known transaction
 	ClockJump        *ClockJump
 	// Gaps describes the parts of the log after the recovery target that were not available.
 	Gaps []string
@@ -98,8 +98,7 @@ func (s *Store) Extract(ctx context.Context, q SubtreeSelection, cfg *config.Con
 	return &x.ExtractedSubtree, ctx.Err()
 }
 
-// replay loads the latest snapshot at or before the given zxid, and passes all later transactions of the backup to
-// x.step.
+// replay loads the latest snapshot at or before the given zxid, and applies all later transactions of the backup to it.
 func (x *extraction) replay(s *Store, m *Manifest, from Zxid) error {
 	if base, err := m.base(from); err == nil {
 		s.Progress.Start("Reading the backup", m.bytes(base.Zxid, m.Zxid), progress.UnitBytes)
@@ -183,7 +182,7 @@ func (x *extraction) capture() {
 		if raise(&n, z); to == path {
 			n.Czxid = z.Czxid
 		}
-		if _, taken := x.index[path]; !taken { // the target may be inside the source
+		if _, taken := x.index[path]; !taken { // do not overwrite an entry: the destination path may lie inside the source subtree
 			x.index[path] = len(x.Nodes)
 		}
 		x.index[to], x.Nodes = len(x.Nodes), append(x.Nodes, n)

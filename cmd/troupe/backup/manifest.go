@@ -24,9 +24,10 @@ const (
 	// snapshotDir is the backup's subdirectory for snapshots. Its name is the one that Apache ZooKeeper expects.
 	snapshotDir = "version-2"
 	logDir      = "transactions"
-	// A manifest is written in the earliest format that can express it, so that earlier releases can read it.
-	firstFormat = 1 // a single snapshot
-	listFormat  = 2 // files that are named by their zxid alone
+	// A backup's manifest is written in the earliest format version that can express it, so that earlier releases can
+	// read it.
+	firstFormat = 1 // the backup is a single snapshot
+	listFormat  = 2 // lists of snapshots and logs, whose file names have no unique suffix
 	format      = 3
 )
 
@@ -40,11 +41,11 @@ type Manifest struct {
 	// Membership is the data of /zookeeper/config if a reconfig has changed it. Releases up to 2588b20 ignore this
 	// field.
 	Membership    string `json:"servers,omitempty"`
-	*FileEntry           // the snapshot; only in the first format
-	LastTxnMillis int64  `json:"newest,omitempty"` // SnapshotFile.LastTxnMillis; only in the first format
+	*FileEntry           // the backup's only snapshot, in manifest format 1
+	LastTxnMillis int64  `json:"newest,omitempty"` // timestamp of the snapshot's last transaction, in manifest format 1
 
-	Digest string `json:"digest,omitempty"` // SnapshotFile.Digest; only in the first format
-	// Generation counts the manifests that were published.
+	Digest string `json:"digest,omitempty"` // data digest of the snapshot, in manifest format 1
+	// Generation is incremented each time a new manifest is published.
 	Generation uint64 `json:"generation,omitempty"`
 
 	Snapshots []SnapshotFile `json:"snapshots,omitempty"`
@@ -67,8 +68,8 @@ type FileEntry struct {
 type SnapshotFile struct {
 	FileEntry
 	Zxid Zxid      `json:"zxid"`
-	Time time.Time `json:"time"` // when TakeBackup asked for it
-	// LastTxnMillis is the timestamp of its last transaction, in Unix milliseconds; 0 if unknown.
+	Time time.Time `json:"time"` // when the backup requested the snapshot
+	// LastTxnMillis is the timestamp of the snapshot's last transaction, in Unix milliseconds; 0 if unknown.
 	LastTxnMillis int64 `json:"newest,omitempty"`
 	// Digest is the server's znode.Tree.DataDigest at Zxid, in hex; "" if the server did not report it.
 	Digest string `json:"digest,omitempty"`
@@ -79,11 +80,11 @@ type LogFile struct {
 	FileEntry
 	AfterZxid    Zxid      `json:"after"` // the zxid before its first transaction
 	LastZxid     Zxid      `json:"last"`
-	MaxTxnMillis int64     `json:"newest"`            // the latest time of a transaction in it
+	MaxTxnMillis int64     `json:"newest"`            // the highest transaction timestamp in the file, in Unix milliseconds
 	Time         time.Time `json:"time"`              // no transaction after LastZxid was committed before this time
 	Digest       string    `json:"digest,omitempty"`  // data digest at LastZxid; see SnapshotFile.Digest
-	MergeLevel   int       `json:"level,omitempty"`   // how often its transactions were merged
-	Damaged      bool      `json:"damaged,omitempty"` // a merge has found that it does not match its checksum
+	MergeLevel   int       `json:"level,omitempty"`   // how many merges the file's transactions have gone through
+	Damaged      bool      `json:"damaged,omitempty"` // a merge found that the file does not match its checksum
 }
 
 // TxnID identifies a transaction by zxid and timestamp. The timestamp tells it apart from a transaction with the same
@@ -115,10 +116,12 @@ func logName(after Zxid) string { return fmt.Sprintf("%s/after.%x", logDir, uint
 // uniqueSuffix matches what uniqueName appends.
 var uniqueSuffix = regexp.MustCompile(`\.(\d+)-[0-9a-f]{16}$`)
 
-// uniqueName returns a name that no other writer uses, for a file that the next manifest is to list.
+// uniqueName returns a file name that no concurrent backup process uses. The name includes the next manifest's
+// generation number.
 //
-// Invariant: a file is first listed by the manifest of the generation in its name, or never. So a file that a published manifest
-// of that or a later generation does not list is garbage, whichever writer is still uploading it, and no clock is needed.
+// Invariant: a file is first listed by the manifest whose generation is in its name, or never. So once that manifest or
+// a later one is published without the file, the file is garbage, even if it is still being uploaded. No clock is
+// needed.
 func (m *Manifest) uniqueName(name string) string {
 	return fmt.Sprintf("%s.%d-%016x", name, m.Generation+1, rand.Uint64())
 }
@@ -203,7 +206,7 @@ func noBackup(path string) error {
 	return fmt.Errorf("%s %w: it has no %s%s", path, errNoBackup, manifestFile, hint)
 }
 
-// valid checks names and zxids of the files that the manifest lists.
+// valid reports whether the files in the manifest have valid names and zxids.
 func (m *Manifest) valid() bool {
 	for i, s := range m.Snapshots {
 		if plainName(s.File) != snapshotName(s.Zxid) || i > 0 && s.Zxid <= m.Snapshots[i-1].Zxid {
@@ -218,7 +221,7 @@ func (m *Manifest) valid() bool {
 	return len(m.Snapshots) > 0 && m.Zxid == m.last()
 }
 
-// last returns the newest zxid.
+// last returns the newest zxid in the backup.
 func (m *Manifest) last() Zxid {
 	z := m.Snapshots[len(m.Snapshots)-1].Zxid
 	if len(m.Logs) > 0 {
@@ -238,7 +241,7 @@ func (m *Manifest) files() (all []*FileEntry) {
 	return all
 }
 
-// bytes returns the total size of the files that cover the zxids from one to another.
+// bytes returns the total size of the backup's snapshots and logs within a range of zxids.
 func (m *Manifest) bytes(from, to Zxid) (n int64) {
 	for _, s := range m.Snapshots {
 		if from <= s.Zxid && s.Zxid <= to {
@@ -253,7 +256,7 @@ func (m *Manifest) bytes(from, to Zxid) (n int64) {
 	return n
 }
 
-// store publishes the manifest as the next generation, in one step. All files that it lists must be durable.
+// store atomically publishes the manifest with the next generation number. All files that it lists must be durable.
 func (m *Manifest) store(dir storage) error {
 	m.Zxid, m.Format, m.FileEntry, m.LastTxnMillis, m.Digest = m.last(), listFormat, nil, 0, ""
 	if slices.ContainsFunc(m.files(), func(p *FileEntry) bool { return generationOf(p.File) > 0 }) {

@@ -115,8 +115,8 @@ func readMoved(cfg *config.Config, dir string, log zerolog.Logger) (_ *movedData
 	t.Membership, t.MembershipVersion = old.Tree.Membership()
 	m := &movedData{RestoredTree: t, made: made, point: old.UnusedRestore.RestorePoint, identity: identity}
 	if m.point.ID == "" {
-		// Members stop at different zxids of one history, so they share one restore point, and an election picks the
-		// longest log.
+		// The servers' moved data end at different zxids of one history. So all get the same restore point id, and the
+		// election picks the server with the longest log.
 		m.point = peermsg.RestorePoint{ID: "undo", Time: made.UnixMilli()}
 		if n := len(old.ClusterIDs); n > 0 {
 			m.point.ID += "-" + old.ClusterIDs[n-1]

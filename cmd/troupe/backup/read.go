@@ -54,8 +54,8 @@ func (s *scan) Insert(path string, z *schema.Znode) bool {
 // OpenSession implements zookeeper.Tree.
 func (s *scan) OpenSession(wire.SessionID, int32) {}
 
-// each calls the callback for every record of the log file after the given zxid. The callback can stop early by
-// returning errEnough.
+// each calls the callback for every record of the log file after the given zxid. To stop early, the callback returns
+// errEnough.
 func (l *LogFile) each(dir storage, after wire.Zxid, do func(*schema.Record) error) error {
 	err := l.read(dir, func(in io.Reader) error { return l.parse(dir, in, after, do) })
 	if _, gone := errors.AsType[*missing](err); !gone {

@@ -34,7 +34,7 @@ func (m *Manifest) contiguousEnd(s *SnapshotFile) (end Zxid, until time.Time) {
 	return end, until
 }
 
-// base returns the latest snapshot from which contiguous logs reach a zxid.
+// base returns the latest snapshot from which the backup's logs reach the given zxid without a gap.
 func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 	for i := len(m.Snapshots) - 1; i >= 0; i-- {
 		s := &m.Snapshots[i]
@@ -53,8 +53,8 @@ func (m *Manifest) base(z Zxid) (*SnapshotFile, error) {
 	return nil, fmt.Errorf("%v is not in the backup, which begins at %v", z, m.Snapshots[0].Zxid)
 }
 
-// restorableRange is a snapshot and the logs that continue it without a gap. Every state from the snapshot to the last
-// zxid can be restored, and that last state was still current at the time in the until field.
+// restorableRange is a snapshot and the logs that continue it without a gap. Every state in the range can be restored.
+// The range also records until when its last state was still current.
 type restorableRange struct {
 	*SnapshotFile
 	end   Zxid
@@ -125,11 +125,11 @@ func (m *Manifest) findTime(dir storage, t time.Time) (f resolvedTarget, err err
 // search passes the transactions of a range to the time search c, and reports whether any follow the one found. It
 // skips logs that end before the target time, and logs that begin long after it.
 func (m *Manifest) search(dir storage, s restorableRange, c *timeSearch) (later bool, err error) {
-	since := s.Time // all transactions not yet fed to c were committed after this time
+	since := s.Time // all transactions that the search has not seen yet were committed after this time
 	for i := range m.Logs {
 		l := &m.Logs[i]
 		if l.LastZxid <= s.Zxid || l.AfterZxid >= s.end {
-			continue // outside this range
+			continue // this log file is outside the restorable range
 		}
 		if since.UnixMilli() > c.until+maxClockSkew.Milliseconds() {
 			break

@@ -13,7 +13,7 @@ import (
 type Gap struct {
 	After  string `json:"after"`
 	Before string `json:"before"`
-	Reason string `json:"why,omitempty"` // the damage; "" if the log was never copied
+	Reason string `json:"why,omitempty"` // the damage that caused the gap; "" if this part of the log was never copied
 }
 
 // Replay passes every transaction of the backup to the callback, in order, together with the tree as it was before. The
@@ -26,8 +26,8 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 	}
 	s.Progress.Start("Reading the backup", m.bytes(0, m.Zxid), progress.UnitBytes)
 	defer s.Progress.Stop()
-	var harm error            // the latest damage
-	at := m.Snapshots[0].Zxid // transactions up to here are done
+	var harm error            // error of the most recent damaged file
+	at := m.Snapshots[0].Zxid // zxid up to which transactions have been replayed
 	gap := func(before Zxid) {
 		g := Gap{After: at.String(), Before: before.String()}
 		if harm != nil {
@@ -39,7 +39,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 	for i := range m.Snapshots {
 		snapshot := &m.Snapshots[i]
 		if begun && at >= snapshot.Zxid {
-			continue // already reached through the logs
+			continue // the replay of the logs has already reached this snapshot's zxid
 		}
 		r, err := snapshot.load(s)
 		if errors.Is(err, errDamaged) {
@@ -66,7 +66,7 @@ func (s *Store) Replay(do func(*znode.Tree, *schema.Record) error) (gaps []Gap, 
 }
 
 // replayFrom passes the transactions after snapshot s to the callback, up to a gap or a damaged file. It returns the
-// last zxid reached and, as harm, the error of a damaged file.
+// last zxid reached and, separately from other errors, the error of the damaged file.
 func (m *Manifest) replayFrom(dir storage, s *SnapshotFile, tree *znode.Tree, do func(*znode.Tree, *schema.Record) error) (at Zxid, harm, err error) {
 	end, _ := m.contiguousEnd(s)
 	for i := range m.Logs {

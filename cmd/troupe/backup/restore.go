@@ -30,7 +30,8 @@ type RestoreResult struct {
 	MovedAside []string
 	// Damage names a damaged backup file that this state did not need; nil if there is none.
 	Damage error
-	// DigestVerified means that the tree has the digest that a server reported for this zxid. Only the states at the end of a file have one.
+	// DigestVerified means that the restored tree has the digest that a server reported for this zxid. Digests are
+	// recorded only for the last zxid of each backup file.
 	DigestVerified bool
 	// DigestMismatch is set if the tree's digest differs from the recorded one. The tree is restored anyway, because no
 	// better copy may exist.
@@ -41,7 +42,7 @@ type RestoreResult struct {
 	UndoDir string
 	// Membership compares the restored membership with the zoo.cfg.
 	Membership MembershipDiff
-	// ID is the id that a server of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
+	// ID is the server id that a member of a self-managed ensemble keeps; 0 if it has to bootstrap or join.
 	ID wire.ServerID
 	// Undone means that this restore has reverted an earlier one whose data were never served, so the server's files
 	// are exactly as they were before.
@@ -51,17 +52,18 @@ type RestoreResult struct {
 // restore holds the state of one call of Restore.
 type restore struct {
 	cfg          *config.Config
-	staged       config.Config // cfg with the staging directories
+	staged       config.Config // a copy of the configuration that points to the staging directories
 	from         *Store
 	dir          string // the source's directory or URL
 	existingData *existingData
-	movedData    *movedData // nil if dir is a backup
+	movedData    *movedData // the source, if it is data that an earlier restore moved aside; nil for a backup
 	log          zerolog.Logger
 	done         RestoreResult
 }
 
 // Restore creates a stopped server's data directories from a backup, or from data that an earlier Restore has moved
-// aside. Existing data are moved aside if replace is set, and are an error otherwise.
+// aside. If the server already has data, Restore moves them aside when the replace argument is true, and fails
+// otherwise.
 func Restore(cfg *config.Config, from *Store, at RecoveryTarget, replace bool, log zerolog.Logger) (_ *RestoreResult, err error) {
 	dir := from.String()
 	defer from.Progress.Stop()

@@ -29,7 +29,8 @@ func (r *restore) stage(rebuilt *takeover.RestoredTree, aside string) (err error
 	var o persistence.Options
 	var identity metadata.Membership
 	if r.cfg.Gather.Enabled() {
-		// The membership stays out of the tree, which has to be equal on servers that kept their disks and on those that did not.
+		// Keep the membership out of the restored tree. The tree must be identical on all servers, but only those that
+		// kept their disks know the membership.
 		identity, rebuilt.Membership = r.identity(), ""
 	} else if r.done.Membership, err = r.existingData.chooseMembership(rebuilt); err != nil {
 		return err

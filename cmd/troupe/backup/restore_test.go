@@ -12,7 +12,7 @@ import (
 	"troupe/persistence"
 )
 
-// A second restore within the same second does not reuse the suffix of moved data.
+// Two restores within one second must move the previous data to directories with different names.
 func TestAsideDirSuffix_IsUniqueWithinOneSecond(t *testing.T) {
 	log, data, now := t.TempDir(), t.TempDir(), time.Unix(0, 0)
 	for _, want := range []string{".before-19700101T000000Z", ".before-19700101T000000Z-2", ".before-19700101T000000Z-3"} {
@@ -30,8 +30,8 @@ func TestAsideDirSuffix_IsUniqueWithinOneSecond(t *testing.T) {
 	}
 }
 
-// If the second disk fails during the switch, the staged data are kept, and FinishActivation completes once the cause is
-// removed.
+// If the disk of the second data directory fails while restored data are activated, the staged data are kept.
+// FinishActivation completes the restore once the disk works again.
 func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 	cfg := &config.Config{DataDir: t.TempDir(), DataLogDir: t.TempDir()}
 	for _, dir := range dataDirs(cfg) {
@@ -39,7 +39,7 @@ func TestRestoreActivation_ResumesAfterDiskFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	obstacle := filepath.Join(cfg.DataDir, "troupe.before-1") // a directory can't replace it
+	obstacle := filepath.Join(cfg.DataDir, "troupe.before-1") // a plain file at this path makes the directory rename fail
 	if err := errors.Join(os.WriteFile(switchPath(cfg), []byte(".before-1"), 0o600), os.WriteFile(obstacle, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -158,7 +158,7 @@ func (t *run) update(ctx context.Context, b *bucket) (err error) {
 		if !errors.Is(err, errConflict) || attempt == maxAttempts || t.done.CopiedSnapshot && attempt >= maxSnapshots {
 			break
 		}
-		t.close() // forces a new sync, since the other writer may have seen later zxids
+		t.close() // reconnect and sync with the leader again, since the competing backup may have seen later zxids
 		select {
 		case <-ctx.Done():
 			return err

@@ -31,22 +31,22 @@ type source struct {
 	// remote means that the server runs on another machine, where its dataDir may have another path.
 	remote bool
 
-	ticket   func(of *config.Config, server string) (string, error) // Options.KerberosHeader; may be nil
+	ticket   func(of *config.Config, server string) (string, error) // returns a Kerberos Authorization header; may be nil
 	ticketed bool                                                   // requests carry a Kerberos ticket
 
-	certificate func(of *config.Config, host string) (*tls.Config, error) // Options.TLS; may be nil
+	certificate func(of *config.Config, host string) (*tls.Config, error) // returns TLS settings with the user's client certificate; may be nil
 	certified   bool                                                      // requests present the user's certificate
 
 	nonce        string // the server's latest challenge
 	nonceTime    time.Time
-	secretsTried int // how many of secretsOf(cfg) were tried; the last of them answers challenges
+	secretsTried int // number of zoo.cfg secrets tried for authentication; the last one tried is in use
 
-	checkTimeout time.Duration // 0 for the default
+	checkTimeout time.Duration // how long the server may take to identify itself; 0 for the default
 
 	safe    bool   // the server has proved its identity, by TLS or its local socket
-	reached bool   // the right server has answered
+	reached bool   // the server has answered, and is the expected one
 	stale   error  // why the server could not be synced with its leader
-	end     func() // ends the session of Options.CatchUp
+	end     func() // closes the client session that synced the server with its leader
 	list    string
 	// clockAhead is how far this machine's clock is ahead of the server's; 0 if that is less than maxClockSkew.
 	clockAhead time.Duration
@@ -130,7 +130,7 @@ func (s *source) verifyServer(ctx context.Context) error {
 			return fmt.Errorf("the password is not sent, because any process could be listening at %s. The server can authenticate itself with admin.forceHttps=true or, "+
 				"if it runs this release on this machine, through its dataDir: %w", s.url, err)
 		}
-		return nil // no password would be exposed
+		return nil // no password would be sent in clear text, so no verification is needed
 	}
 	s.safe, s.url = true, "http://localhost"+s.cfg.Admin.CommandURL
 	s.client = http.Client{Transport: transport}
@@ -218,7 +218,7 @@ func (s *source) authenticated(ctx context.Context, command string) (*http.Respo
 		s.nonce, s.nonceTime = nonce, time.Now()
 	}
 	if refused && s.auth == "ip" {
-		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != "" // the request only fetched a new challenge
+		again := s.secretsTried > 0 && header == s.auth && r.Header.Get(challenge.NonceHeader) != "" // the request had no proof, and only fetched a new challenge
 		if !again {
 			again, err = s.nextAuthMethod()
 		}
@@ -265,8 +265,8 @@ func (s *source) compareClocks(date string) {
 	}
 }
 
-// toServerTime converts a local time to the server's clock if the two differ much. A clock that is ahead would make
-// retention delete too much.
+// toServerTime converts a local time to the server's clock, if the two clocks differ by more than maxClockSkew. A local
+// clock that is ahead would make retention delete too much.
 func (s *source) toServerTime(t time.Time) time.Time { return t.Add(-s.clockAhead) }
 
 // send sends a request and honours Retry-After, with which the server throttles an address after wrong passwords.
@@ -277,11 +277,11 @@ func (s *source) send(q *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		wait, err := strconv.ParseUint(r.Header.Get("Retry-After"), 10, 6) // up to a minute
+		wait, err := strconv.ParseUint(r.Header.Get("Retry-After"), 10, 6) // accept delays of up to 63 seconds, which fit in 6 bits
 		if err != nil || n == tries {
 			return r, nil
 		}
-		_ = r.Body.Close() // this answer is not needed
+		_ = r.Body.Close() // discard the throttled response before the retry
 		select {
 		case <-time.After(time.Duration(wait) * time.Second):
 		case <-q.Context().Done():

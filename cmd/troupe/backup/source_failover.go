@@ -68,8 +68,8 @@ func MemberConfigs(cfg *config.Config) []*config.Config {
 	return all
 }
 
-// onAnotherMachine reports whether an address belongs to another machine, as it does if the zoo.cfg was copied from
-// there.
+// onAnotherMachine reports whether an address belongs to another machine, as happens when a zoo.cfg was copied from
+// that machine.
 func onAnotherMachine(address string) bool {
 	ip := net.ParseIP(address)
 	if ip == nil || ip.IsUnspecified() || ip.IsLoopback() {
@@ -107,8 +107,8 @@ func knowsOwnID(cfg *config.Config) bool {
 	return !cfg.Ensemble() || slices.ContainsFunc(cfg.Servers, func(one serverlist.Server) bool { return one.ID == cfg.MyID })
 }
 
-// learnID takes the server id from the admin server's response, with the client ports of its server line, if this user
-// cannot read myid.
+// learnID takes the server id from the admin server's response if this user cannot read the myid file. It also takes
+// the client ports from that id's server.N line.
 func (s *source) learnID(told wire.ServerID) {
 	if knowsOwnID(s.cfg) {
 		return

@@ -17,8 +17,8 @@ import (
 	"troupe/actors/config/serverlist"
 )
 
-// fakeSource returns a source whose admin server gives these answers. "ZXID has DATA" is a snapshot; with " and more"
-// appended, the connection breaks before it is complete.
+// fakeSource returns a backup source whose fake admin server gives the given answers. An answer "ZXID has DATA" is a
+// snapshot; with " and more" appended, the connection breaks before the snapshot is complete.
 func fakeSource(t *testing.T, answers map[string]string) *source {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -38,8 +38,8 @@ func fakeSource(t *testing.T, answers map[string]string) *source {
 	return &source{cfg: &config.Config{ClientPort: 2181}, url: server.URL, auth: "ip"}
 }
 
-// A server that may lag its leader is tried last. It is not asked for its log if a current server no longer has it: a
-// snapshot is then copied from the current one.
+// A server that may lag its leader is tried last. If an up-to-date server has already purged the needed log, the backup
+// copies that server's snapshot rather than the lagging server's log.
 func TestFailover_TriesLaggingServerLast(t *testing.T) {
 	ready := map[string]string{"configuration": `{"client_port":2181,"error":null}`}
 	behind, current := fakeSource(t, ready), fakeSource(t, ready)
@@ -81,8 +81,8 @@ func TestNewBackup_RemovesPartialSnapshot(t *testing.T) {
 	}
 }
 
-// If a first backup finds, after locking the directory, that another has just completed there, it leaves that backup
-// unchanged and removes its own temporary directory.
+// Two first backups to one directory race. The slower one must leave the finished backup unchanged, and remove its own
+// temporary directory.
 func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	to, m := sampleBackup(t)
 	unfinished := filepath.Join(t.TempDir(), "unfinished")
@@ -100,7 +100,7 @@ func TestNewBackup_KeepsConcurrentlyCompletedBackup(t *testing.T) {
 	}
 }
 
-// A remote server may have its dataDir at another path; the local one may not.
+// A remote server may report another dataDir than the zoo.cfg has. For the local server, that is an error.
 func TestCheck_RemoteServerMayHaveOtherDataDir(t *testing.T) {
 	servers := []serverlist.Server{{ID: 1, Host: "zk1"}, {ID: 2, Host: "zk2"}}
 	cfg := &config.Config{MyID: 1, Servers: servers, DataDir: "/data/1", Admin: config.Admin{Enabled: true, Snapshot: true, Port: 8080}}

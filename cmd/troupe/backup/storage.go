@@ -76,7 +76,7 @@ func meter(p storage) *progress.Meter {
 
 // putFile writes a file of a backup, and returns its manifest entry.
 func putFile(to storage, name string, from io.Reader) (FileEntry, error) {
-	h, all := sha256.New(), &io.LimitedReader{R: from, N: math.MaxInt64} // N counts down
+	h, all := sha256.New(), &io.LimitedReader{R: from, N: math.MaxInt64} // N counts down from MaxInt64, which yields the number of bytes copied
 	err := to.put(name, io.TeeReader(all, io.MultiWriter(h, meter(to))))
 	return FileEntry{File: name, Bytes: math.MaxInt64 - all.N, SHA256: hex.EncodeToString(h.Sum(nil))}, err
 }

@@ -18,7 +18,7 @@ import (
 // Options are the options of TakeBackup.
 type Options struct {
 	Auth        string // scheme:credential; "" to authenticate by IP address alone
-	Destination string // the directory
+	Destination string // the directory that holds the backup
 	// Store, if not nil, is used instead of Destination.
 	Store *Store
 	// Continuous means that the next backup follows soon: unresponsive servers time out sooner, small logs are merged,
@@ -51,7 +51,7 @@ type Result struct {
 	CleanupErr     error  // why files could not be merged or removed; the backup itself is complete
 
 	Source, FailedSources string        // the server that was used, and the errors of those tried before it; "" if the first one succeeded
-	SyncErr               error         // why that server may lack the latest writes
+	SyncErr               error         // why the source server could not be synced with its leader, and so may lack the latest writes
 	ClockAhead            time.Duration // how far this machine's clock is ahead of the server's, if that is implausibly far
 }
 
@@ -59,7 +59,7 @@ type Result struct {
 type run struct {
 	Options
 	servers []*source
-	*source         // the server in use
+	*source         // the server from which data are being copied
 	dir     storage // where the backup's files are written
 	m       *Manifest
 	// fresh identifies the last transaction of the snapshot that this run has copied; nil if there is none.
@@ -202,7 +202,7 @@ func unfinishedName(name string) string {
 	return "." + name + unfinished
 }
 
-// add continues the backup in a directory.
+// add appends to the existing backup in a directory.
 func (t *run) add(ctx context.Context) error {
 	release, err := lockDir(t.Destination)
 	if err != nil {
@@ -230,7 +230,7 @@ func (t *run) add(ctx context.Context) error {
 func (t *run) advance(ctx context.Context) (err error) {
 	known, began := t.m.last(), time.Now()
 	if t.ForceSnapshot = t.ForceSnapshot || t.snapshotDue(began); t.ForceSnapshot {
-		err = t.tryEachServer(ctx, t.copySnapshot) // before the log, so that the log includes the snapshot's zxid
+		err = t.tryEachServer(ctx, t.copySnapshot) // copy the snapshot before the log, so that the log includes the snapshot's zxid
 	}
 	if err == nil {
 		err = t.extend(ctx, known, began)
@@ -267,7 +267,7 @@ func (t *run) compactAndClean() {
 	if t.Continuous || !t.dir.exclusive() {
 		t.done.MergedLogs, err = t.m.compact(t.dir)
 	}
-	if err == nil { // otherwise t.m may differ from what is published
+	if err == nil { // after a failed merge, the manifest in memory may differ from the published one
 		err = t.m.clear(t.dir)
 	}
 	if !errors.Is(err, errConflict) { // after a conflict, the other writer cleans up
@@ -279,7 +279,8 @@ func (t *run) compactAndClean() {
 // snapshot.
 const minReplayBytes = 512 << 20
 
-// snapshotDue reports whether it is time for another snapshot, so that old files can be removed, or that a restore stays fast.
+// snapshotDue reports whether the backup needs a new snapshot, either so that retention can remove old files or to keep
+// restores fast.
 func (t *run) snapshotDue(now time.Time) bool {
 	newest := len(t.m.Snapshots) - 1
 	if s := &t.m.Snapshots[newest]; t.Continuous {

@@ -12,9 +12,10 @@ import (
 	"troupe/persistence/durable"
 )
 
-// An undo normally is another restore: clients have seen the zxids of the restored ensemble, so the previous data need a later epoch and
-// a new cluster id. But if the restored data were never served, as when only one server was restored and the others refused it, the
-// previous files come back unchanged. The server then rejoins its ensemble as if it had merely been stopped.
+// Undoing a restore normally takes another restore: clients have seen the restored ensemble's zxids, so the previous
+// data need a later epoch and a new cluster id. If the restored data were never served, for example because the other
+// servers refused the only restored one, the previous files are put back unchanged instead. The server then rejoins its
+// ensemble as after a normal restart.
 
 // undoesUnserved reports whether this restore reverts an earlier one whose data this ensemble member has never served.
 // The source must be the directory that the earlier restore moved aside.

@@ -19,8 +19,8 @@ type RestorePoint struct {
 	Time time.Time `json:"time"`
 }
 
-// Range is a span of a backup's history. In Report.Ranges, every state in it can be restored. In Report.Gaps, no state
-// between its ends can.
+// Range is a span of a backup's history between two zxids. It describes either restorable states (Report.Ranges) or a
+// gap (Report.Gaps).
 type Range struct {
 	From      RestorePoint `json:"from"`
 	To        RestorePoint `json:"to"`
@@ -37,7 +37,7 @@ type Report struct {
 	Ranges    []Range  `json:"ranges"`
 	Gaps      []Range  `json:"gaps"`
 	Damage    []string `json:"damage"`
-	// Replay is set by Verify.
+	// Replay holds the results of replaying the backup; only Verify sets it.
 	Replay *ReplayStats `json:"replay,omitempty"`
 }
 
@@ -57,7 +57,8 @@ type ReplayStats struct {
 // damage maps the name of each unusable backup file to the reason.
 type damage map[string]string
 
-// List reports the ranges of a backup. It checks that all files exist and have their size, and reads none.
+// List reports the restorable ranges of a backup. It checks that all files exist and have the right size, without
+// reading them.
 func (s *Store) List() (*Report, error) {
 	m, bad, err := s.survey()
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *Store) survey() (m *Manifest, bad damage, err error) {
 				bad[l.File] = l.File + " does not match its checksum"
 			}
 		}
-		if len(bad) == 0 || !m.superseded(s) { // a running backup removes the files that it has merged
+		if len(bad) == 0 || !m.superseded(s) { // otherwise retry: a concurrent backup may have merged and removed the missing files
 			break
 		}
 	}

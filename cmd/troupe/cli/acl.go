@@ -7,8 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// parseACL reads scheme:id:perms[,...]. As in zkCli, it warns about a part that it
-// cannot read, and leaves that part out.
+// parseACL parses an ACL of the form scheme:id:perms[,...]. Like zkCli, it skips an invalid entry with a warning.
 func (c *call) parseACL(s string) (acl []wire.ACL) {
 	for part := range strings.SplitSeq(s, ",") {
 		first, last := strings.IndexByte(part, ':'), strings.LastIndexByte(part, ':')

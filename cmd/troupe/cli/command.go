@@ -10,12 +10,12 @@ import (
 
 // command is one of the shell's commands.
 type command struct {
-	usage    string // what follows the name
-	options  string // explains the options in usage, if they need it
+	usage    string // the arguments as shown in the usage line, after the command's name
+	options  string // explanation of the options in the usage line; may be empty
 	flags    flagSet
 	min, max int  // number of arguments; a max of -1 means any number
 	offline  bool // works without a connection
-	streams  bool // runs until it is stopped
+	streams  bool // the command runs until it is interrupted, like watch
 	run      func(*call) error
 }
 
@@ -39,7 +39,8 @@ func (c *call) path() (string, error) {
 // warn prints a warning on the standard error.
 func (c *call) warn(s string) { c.out.complain(s) }
 
-// commands has all commands by name. init sets it, since help refers to it and would cause an initialization cycle.
+// commands maps each name to its shell command. It is set in init, because the help command refers to it, which would
+// be an initialization cycle.
 var commands map[string]command
 
 func init() {

@@ -52,11 +52,11 @@ func askSrvr(server string, settings func(host string) *tls.Config) (result stri
 		return "", false
 	}
 	if settings != nil {
-		host, _, _ := net.SplitHostPort(server) // the address was dialed, so it has a port
+		host, _, _ := net.SplitHostPort(server) // cannot fail: the address was just dialed, so it has a port
 		c = tls.Client(c, settings(host))
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(probeTimeout)) // if it fails, so does the next call
+	_ = c.SetDeadline(time.Now().Add(probeTimeout)) // if this fails, the next read or write fails too
 	if _, err := io.WriteString(c, "srvr"); err != nil {
 		return "", false
 	}
@@ -64,5 +64,5 @@ func askSrvr(server string, settings func(host string) *tls.Config) (result stri
 	if len(b) == 0 {
 		return "", !errors.Is(err, os.ErrDeadlineExceeded)
 	}
-	return string(b), b[0] < ' ' // TLS answers with an alert, if at all
+	return string(b), b[0] < ' ' // a control byte is the start of a TLS alert, not a text reply
 }

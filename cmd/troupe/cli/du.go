@@ -20,7 +20,7 @@ type usage struct {
 	Znodes int64  `json:"znodes"`
 }
 
-// duNode is a znode that du still has to read, and the subtree to whose total it counts.
+// duNode is a znode that the du command has yet to read. It points to the subtree total to which its size is added.
 type duNode struct {
 	path string
 	of   *usage
@@ -30,8 +30,8 @@ type duNode struct {
 	err      error
 }
 
-// du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports a
-// znode that it may not read, prints the rest, and then fails.
+// du implements the du command, which prints the sizes of subtrees from the znodes' stats. Like du(1), it reports each
+// znode that it lacks permission to read, prints the rest, and then fails.
 func du(c *call) error {
 	path, err := c.path()
 	if err != nil {
@@ -72,7 +72,7 @@ func du(c *call) error {
 }
 
 // measure walks the given znodes and their descendants, and adds their sizes to their subtrees' totals. It returns the
-// number of znodes that it may not read. The walk is depth first, to keep few paths in memory.
+// number of znodes that it lacks permission to read. The walk is depth first, to keep few paths in memory.
 func (c *call) measure(todo []duNode) (denied int, err error) {
 	for len(todo) > 0 {
 		rest := max(0, len(todo)-duInFlight)

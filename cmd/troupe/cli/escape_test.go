@@ -13,7 +13,7 @@ import (
 	"troupe/cmd/troupe/remote"
 )
 
-// hostile has characters that control a terminal.
+// hostile is a test string with escape sequences and control characters that would affect a terminal.
 const hostile = "a\x1b[31mb\x07\rc\x9b31md\u009b31m\u202ee\u2066f\x7f\xff"
 
 func TestEscapeForTerminal_EscapesControlCharacters(t *testing.T) {

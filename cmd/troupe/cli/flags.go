@@ -10,7 +10,7 @@ type flagSet struct {
 	letters   string   // one-letter flags: "sv:" means -s, and -v with a value
 	names     []string // flags with longer names, all of which have a value
 	exclusive bool     // at most one flag may be given
-	required  string   // if not "", a flag is required, and the error quotes this text
+	required  string   // if not "", at least one flag must be given; the error message quotes this text
 }
 
 func (f flagSet) has(c byte) bool { return c != ':' && strings.IndexByte(f.letters, c) >= 0 }

@@ -25,8 +25,9 @@ func TestMain(m *testing.M) {
 	os.Exit(servertest.Run(m))
 }
 
-// printed is a shell's output. Watch events are kept apart, since zkCli prints them from another thread in varying
-// order. So is the output of create, which zkCli prints to stderr and this shell to stdout.
+// printed holds a shell's output, split into parts that are compared separately. Watch events are separate because
+// zkCli prints them from another thread, in varying order. The output of create is separate because zkCli prints it to
+// stderr, and this shell to stdout.
 type printed struct{ stdout, stderr, events, created string }
 
 var (

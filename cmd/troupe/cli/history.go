@@ -82,7 +82,7 @@ func (h *historyFile) Add(line string) {
 		return
 	}
 	if _, err := h.file.WriteString(line + "\n"); err != nil {
-		// The user can go on without a stored history.
+		// Stop saving the command history after a write error; the shell works without it.
 		h.file.Close()
 		h.file = nil
 	}

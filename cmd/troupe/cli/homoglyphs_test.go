@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// TestHomoglyphs_OnlyAmbiguousNamesAreEscaped checks that other names are unchanged.
 func TestHomoglyphs_OnlyAmbiguousNamesAreEscaped(t *testing.T) {
 	for _, c := range []struct{ names, want []string }{
 		{[]string{"a", "b"}, []string{"a", "b"}},
@@ -18,7 +17,7 @@ func TestHomoglyphs_OnlyAmbiguousNamesAreEscaped(t *testing.T) {
 		{[]string{"no", "n\u0585"}, []string{"no", `"n\u0585"`}},
 		{[]string{"a, b", "a", "b"}, []string{`"a, b"`, "a", "b"}},
 		{[]string{"a\x07", `a\x07`}, []string{`"a\a"`, `"a\\x07"`}},
-		{[]string{"a\u200e", "a"}, []string{"a\u200e", "a"}}, // the terminal gets it escaped
+		{[]string{"a\u200e", "a"}, []string{"a\u200e", "a"}}, // no quoting needed: the printer escapes the direction mark on a terminal anyway
 	} {
 		if got := disambiguate(c.names); !slices.Equal(got, c.want) {
 			t.Errorf("%q is shown as %q, want %q", c.names, got, c.want)

@@ -7,7 +7,8 @@ import (
 	"troupe/wire/client"
 )
 
-// maxPrefetch limits the znodes in one recursive list, and so the shell's memory and how long the server's writes wait.
+// maxPrefetch limits the number of znodes in one recursive list request. That bounds the shell's memory, and the time
+// for which the request delays writes on the server.
 const maxPrefetch = 1 << 21
 
 // lister lists children for commands that walk a tree. If the server supports recursive lists, it prefetches whole
@@ -15,13 +16,13 @@ const maxPrefetch = 1 << 21
 type lister struct {
 	*call
 	watch      bool
-	conn       *client.Conn        // the connection on which features was read
+	conn       *client.Conn        // the connection whose server features are cached in the next field
 	features   wire.Features       // without recursive lists, each znode is listed separately
 	prefetched map[string][]string // prefetched child names, by parent path
 }
 
-// newLister returns a lister, and asks the server whether it supports recursive lists. With watch it skips that,
-// because a recursive list sets no watches.
+// newLister returns a lister, and asks the server whether it supports recursive lists. If the caller wants watches,
+// recursive lists are not used, because they set none.
 func (c *call) newLister(watch bool) *lister {
 	l := &lister{call: c, watch: watch, prefetched: map[string][]string{}}
 	if watch {

@@ -34,7 +34,7 @@ func serveTrees(t *testing.T, features string) string {
 	create("/secret/1/5/unreadable", wire.PermAll&^wire.PermRead)
 	create("/fixed/1/parent", wire.PermAll&^wire.PermDelete)
 	create("/fixed/1/parent/child", wire.PermAll)
-	create("/leaf/1/5/readonly", wire.PermRead) // a recursive removal checks this ACL; a delete checks only the parent's
+	create("/leaf/1/5/readonly", wire.PermRead) // a recursive removal checks this znode's ACL, while a plain delete checks only its parent's
 	create("/keeper", wire.PermAll)
 	create("/keeper/mine", wire.PermAll)
 	if err := loadgen.Execute(t.Context(), []string{addr}, loadgen.ScriptOf(all)); err != nil {
@@ -47,7 +47,7 @@ func serveTrees(t *testing.T, features string) string {
 func runCounted(t *testing.T, s settings, addr, chroot, script string) (printed string, requests int) {
 	t.Helper()
 	proxy := record(t, addr)
-	s.server, s.timeout = proxy.addr()+chroot, time.Hour // no pings
+	s.server, s.timeout = proxy.addr()+chroot, time.Hour // a long session timeout, so that no pings are counted as requests
 	var out bytes.Buffer
 	if err := run(t.Context(), s, nil, strings.NewReader(script), &out, &out); err != nil && !errors.Is(err, ErrFailed) {
 		t.Fatal(err)

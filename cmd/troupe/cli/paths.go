@@ -6,8 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// checkPath returns an error if a path is not valid. Positions in it count UTF-16 units, as
-// zkCli counts them.
+// checkPath returns an error if a znode path is not valid. The error gives the position in UTF-16 code units, as zkCli
+// does.
 func checkPath(path string) error {
 	switch {
 	case wire.ValidPath(path):

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// printer prints the shell's output. Several goroutines may use it: lines of commands and watch
-// events are not mixed.
+// printer prints the shell's output. It is safe for concurrent use, and never interleaves lines of command output and
+// watch events.
 type printer struct {
 	mu       sync.Mutex
 	out      *bufio.Writer

@@ -68,8 +68,8 @@ func ls(c *call) error {
 	return nil
 }
 
-// visit calls the callback for path and each descendant, children before grandchildren, passing the znode's path and
-// its display form. Znodes that are deleted concurrently may be skipped.
+// visit calls the callback for a znode and each descendant, children before grandchildren. The callback gets each path
+// and its printable form. Znodes that are deleted concurrently may be skipped.
 func (c *call) visit(path string, l *lister, see func(path, shown string) error) error {
 	if _, _, err := c.Get(c.ctx, path, l.watch); err != nil {
 		return explain(err, path)

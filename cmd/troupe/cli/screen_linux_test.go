@@ -67,7 +67,7 @@ func (s *screen) put(text string) int {
 	return len(all.Value())
 }
 
-// String returns the text on the screen, with a bar at the cursor.
+// String returns the text on the screen, with "|" marking the cursor.
 func (s *screen) String() string {
 	var b strings.Builder
 	s.at(s.row)
@@ -81,7 +81,7 @@ func (s *screen) String() string {
 	return b.String()
 }
 
-// shows waits until the screen shows a text.
+// shows waits until the emulated screen shows the wanted text.
 func (p *pty) shows(width int, want string) {
 	p.t.Helper()
 	var got string
@@ -97,8 +97,7 @@ func (p *pty) shows(width int, want string) {
 	p.t.Fatalf("the screen shows\n%s, want\n%s", got, want)
 }
 
-// TestTerminal_CursorTracksWideCharacters edits a line with wide characters, and with characters of several
-// code points, in two rows.
+// The test edits a line that wraps over two rows, and has wide characters and characters of several code points.
 func TestTerminal_CursorTracksWideCharacters(t *testing.T) {
 	const width = 10
 	p := openPty(t)
@@ -138,8 +137,7 @@ func TestTerminal_CursorTracksWideCharacters(t *testing.T) {
 	}
 }
 
-// TestTerminal_EventAfterEnterStartsAtColumnZero covers an event that arrives after a line has ended, while the
-// terminal is still in raw mode.
+// A watch event arrives after the user has pressed Enter, while the terminal is still in raw mode.
 func TestTerminal_EventAfterEnterStartsAtColumnZero(t *testing.T) {
 	p := openPty(t)
 	if _, err := term.MakeRaw(int(p.device.Fd())); err != nil {
@@ -168,7 +166,7 @@ func TestDecodeKey_WaitsForIncompleteSequences(t *testing.T) {
 	}
 }
 
-// TestPrinter_EscapesOnlyOnATerminal has stderr on a terminal, and stdout in a file.
+// In this test stderr is a terminal and stdout is a file, so only stderr must be escaped.
 func TestPrinter_EscapesOnlyOnATerminal(t *testing.T) {
 	p := openPty(t)
 	var out bytes.Buffer

@@ -27,7 +27,7 @@ func TestPicture_RendersShellScreenshotForTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() {
-		_ = run(t.Context(), settings{server: server.Addr(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device) // it ends with the terminal
+		_ = run(t.Context(), settings{server: server.Addr(), timeout: 30 * time.Second}, nil, p.device, p.device, p.device) // returns when the terminal is closed
 	}()
 	typed := []string{"create /jobs", `create -s /jobs/build- "make all"`, "create -e /jobs/lock worker-1", "ls -R /jobs", "get /jobs/l\t", "help delete", "delete /jobs", "create /tasks/first"}
 	for i, line := range typed {
@@ -41,7 +41,7 @@ func TestPicture_RendersShellScreenshotForTheManual(t *testing.T) {
 	}
 }
 
-// drawing returns a picture of a terminal with these lines.
+// drawing returns an SVG picture of a terminal that shows the given lines.
 func drawing(width int, lines []string) string {
 	const size, height, edge = 16, 24, 20
 	var b strings.Builder
@@ -63,7 +63,7 @@ func (p *pty) drawn(width int, last string) string {
 		p.mu.Lock()
 		s.write(p.seen)
 		p.mu.Unlock()
-		text := strings.TrimSuffix(s.String(), "\n") // with a bar at the cursor
+		text := strings.TrimSuffix(s.String(), "\n") // the text has "|" at the cursor position
 		if shown, ended := strings.CutSuffix(text, last+"|"); ended {
 			return shown
 		}

@@ -28,12 +28,13 @@ type settings struct {
 	client   javaConfig
 }
 
-// shell executes commands on one goroutine. Other goroutines may call only its methods event and changed.
+// shell executes commands on one goroutine. Other goroutines may call only its handlers for watch events and session
+// state changes.
 type shell struct {
 	settings
 	out         *printer
 	interactive bool
-	session     *client.Session // nil after close
+	session     *client.Session // nil after the close command
 	state       atomic.Int32    // the session's client.State
 	chroot      string
 	printEvents atomic.Bool
@@ -43,7 +44,7 @@ type shell struct {
 
 	authenticated bool                   // the session has the credentials of --auth
 	hasWatch      bool                   // a command has left a watch on the session
-	expired       chan struct{}          // has an element after the session has expired
+	expired       chan struct{}          // receives a value when the session expires
 	stream        atomic.Pointer[stream] // the stream of the watch command, while that runs
 }
 
@@ -221,7 +222,7 @@ func (s *shell) authenticate(ctx context.Context) error {
 	return nil
 }
 
-// whyNoServer returns the error code for a failure to connect, given the error and the explanation from noServer.
+// whyNoServer returns the --json error code for a failure to connect, given the error and its explanation.
 func whyNoServer(err error, why string) remote.Code {
 	if strings.Contains(why, servesNoClients) {
 		return remote.Unavailable
@@ -229,7 +230,8 @@ func whyNoServer(err error, why string) remote.Code {
 	return remote.CodeOf(err)
 }
 
-// redo returns the words of an earlier line. In the history, that line replaces the current one.
+// redo implements zkCli's redo command: it returns the words of the numbered history line, which replaces the redo line
+// in the history.
 func (s *shell) redo(number string) ([]string, error) {
 	n, err := strconv.Atoi(number)
 	if err != nil {
@@ -304,7 +306,7 @@ func (s *shell) printEvent(state, kind, path string, zxid wire.Zxid) {
 		if zxid != noZxid {
 			event["zxid"] = zxid.String()
 		}
-		_ = s.out.object(event) // the next command's flush returns the error
+		_ = s.out.object(event) // the next command reports any write error when it flushes its output
 		return
 	}
 	s.out.text(fmt.Sprintf("\nWATCHER::\n\nWatchedEvent state:%s type:%s path:%s zxid: %d\n", state, kind, path, int64(zxid)))

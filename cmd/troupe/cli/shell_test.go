@@ -18,7 +18,7 @@ import (
 	"troupe/wire/client"
 )
 
-// TestShell_JSONMatchesGoldenFiles gives the recorded answers to the shell with --json.
+// The test runs the shell with --json against Apache ZooKeeper's recorded replies.
 func TestShell_JSONMatchesGoldenFiles(t *testing.T) {
 	for _, script := range scripts(t) {
 		t.Run(filepath.Base(script), func(t *testing.T) {
@@ -114,8 +114,7 @@ func TestShell_ReportsAnUnreachableServer(t *testing.T) {
 	}
 }
 
-// TestShell_SuggestsTLSIfThePortClosesSilently also checks that a port that answers four-letter words gets no such
-// hint.
+// The test also checks that the shell gives no TLS hint if the port answers four-letter words.
 func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 	for result, asks := range map[string]bool{"": true, "\x15\x03\x01": true, "This ZooKeeper instance is not currently serving requests\n": false} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -131,7 +130,7 @@ func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 				}
 				asked := make([]byte, 4)
 				if _, err := io.ReadFull(c, asked); err == nil && string(asked) == "srvr" {
-					_, _ = io.WriteString(c, result) // the shell finds out if it fails
+					_, _ = io.WriteString(c, result) // a failed write shows in the shell's output
 				}
 				c.Close()
 			}
@@ -143,7 +142,7 @@ func TestShell_SuggestsTLSIfThePortClosesSilently(t *testing.T) {
 	}
 }
 
-// TestShell_InterruptFailsAWaitingScript: an interrupt ends a shell that waits for the next line of its input, and is a failure.
+// An interrupt ends a shell that is waiting for the next line of a script, and the shell reports failure.
 func TestShell_InterruptFailsAWaitingScript(t *testing.T) {
 	in, feed := io.Pipe()
 	defer feed.Close()

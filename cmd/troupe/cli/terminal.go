@@ -12,12 +12,11 @@ import (
 	"golang.org/x/term"
 )
 
-// terminal is a line editor on a terminal. Text that is written to it while the user
-// edits a line appears above that line.
+// terminal is a line editor on a terminal. Text that is written to it while the user edits a line appears above that
+// line.
 //
-// To place the cursor, it draws the whole line, and then once more up to the cursor. So the
-// terminal itself finds the column. Widths of characters are needed only to find the row in which a
-// long line ends.
+// To position the cursor, the editor draws the whole line, and then draws it again up to the cursor. So it needs
+// character widths only to find the row in which a long line ends, never to find a column.
 type terminal struct {
 	in, out  *os.File
 	history  *historyFile
@@ -103,7 +102,7 @@ func (t *terminal) press(text string, k key) (done bool, err error) {
 		t.search.on = false
 		t.mu.Unlock()
 		t.redraw()
-		completed := t.complete(t.line) // without the lock, since it may call Write
+		completed := t.complete(t.line) // call this without holding the mutex, since tab completion may call Write
 		t.mu.Lock()
 		t.line = completed
 		t.mu.Unlock()
@@ -226,15 +225,15 @@ func up(rows int) string {
 func (t *terminal) put(b *strings.Builder, text string) (row int) {
 	b.WriteString(text)
 	row, column := t.extent(text)
-	if column == t.width { // a terminal wraps only at the next character
+	if column == t.width { // a terminal wraps only when the next character arrives, so force the line break now
 		b.WriteString("\r\n")
 		row++
 	}
 	return row
 }
 
-// extent returns the row and the column at which text ends if it begins at the left edge. A
-// character that is too wide for the rest of a row is in the next one.
+// extent returns the row and the column at which a text ends if it begins at the left edge. A wide character that does
+// not fit at the end of a row moves to the next row.
 func (t *terminal) extent(text string) (row, column int) {
 	for all := displaywidth.StringGraphemes(text); all.Next(); column += all.Width() {
 		if column+all.Width() > t.width {

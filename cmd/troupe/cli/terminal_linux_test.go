@@ -18,7 +18,7 @@ import (
 // pty is a pseudo terminal.
 type pty struct {
 	t            *testing.T
-	user, device *os.File // the user's end, and that of the program
+	user, device *os.File // the pty's master side, where the test types, and its slave side, which the shell uses
 
 	mu   sync.Mutex
 	seen string
@@ -105,7 +105,7 @@ func (p *pty) modes() unix.Termios {
 	return *modes
 }
 
-// smallServer is a server with some children of /. Every request succeeds.
+// smallServer is a fake ZooKeeper server with a few znodes below the root. Every request succeeds.
 type smallServer struct {
 	net.Listener
 	mu   sync.Mutex

@@ -59,7 +59,7 @@ func record(t *testing.T, server string) *recorder {
 
 func (r *recorder) addr() string { return r.l.Addr().String() }
 
-// serve forwards one connection until its end. The shell has only one at a time.
+// serve forwards one connection until it is closed. The shell has only one connection at a time.
 func (r *recorder) serve(client net.Conn) {
 	defer client.Close()
 	server, err := net.Dial("tcp", r.server)
@@ -103,8 +103,8 @@ func (r *recorder) save(t *testing.T, name string) {
 	}
 }
 
-// replay is a server that answers as in a transcript. The test fails if the client sends other
-// frames. replay returns the address.
+// replay starts a fake server that answers as in a recorded transcript, and returns its address. The test fails if the
+// client sends other frames than the recorded ones.
 func replay(t *testing.T, name string) string {
 	t.Helper()
 	b, err := os.ReadFile(name)

@@ -14,10 +14,11 @@ import (
 	"troupe/wire/client"
 )
 
-// stream prints the events of the watch command. Its methods event and changed run on the client library's goroutines.
+// stream prints the events of the watch command. Its handlers for events and session state changes run on the client
+// library's goroutines.
 type stream struct {
 	shell *shell
-	left  atomic.Int64  // events until the command ends; negative for no end
+	left  atomic.Int64  // number of events to print before the command ends; negative for no limit
 	wake  chan struct{} // signals that the command has to check its state
 }
 
@@ -101,8 +102,8 @@ func watch(c *call) error {
 	return err
 }
 
-// follow waits until the stream ends. A client learns of its session's expiry only from a server, so a session
-// counts as lost, too, when it has been disconnected for its whole timeout.
+// follow waits until the watch command ends. Only a server can report a session's expiry, so the session also counts as
+// lost once it has been disconnected for its whole timeout.
 func (w *stream) follow(c *call, stopped <-chan struct{}, timeout time.Duration) error {
 	var lost <-chan time.Time
 	for {
@@ -131,5 +132,5 @@ func (w *stream) follow(c *call, stopped <-chan struct{}, timeout time.Duration)
 // endWatch removes the stream's watch, so that later commands of the session do not print its events.
 func (c *call) endWatch(path string) {
 	c.ForgetWatches(path, wire.WatcherAny)
-	_ = c.Go(&wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}, func(client.Reply) {}) // without a connection, the server has dropped it
+	_ = c.Go(&wire.Watches{Kind: wire.OpRemoveWatches, Path: path, Type: wire.WatcherAny}, func(client.Reply) {}) // ignore errors: if the connection is lost, the server has already dropped the watch
 }

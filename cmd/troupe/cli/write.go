@@ -143,7 +143,7 @@ func (c *call) createParents(path string) error {
 // noParent returns the error for a path whose parent does not exist.
 func (c *call) noParent(path string) error {
 	missing := "create its parent " + path[:strings.LastIndexByte(path, '/')] + " first"
-	if strings.LastIndexByte(path, '/') == 0 { // only the chroot can be missing
+	if strings.LastIndexByte(path, '/') == 0 { // the parent is the root, which can be missing only if the chroot znode does not exist
 		missing = "create " + c.shell.chroot + " first, which --server names"
 	}
 	return &commandError{"Node does not exist: " + path + "; " + missing, remote.CodeOf(wire.NoNode)}
@@ -169,7 +169,7 @@ func (c *call) pathAndVersion() (path string, version int32, err error) {
 	return path, version, err
 }
 
-// changed prints the result of set and setAcl.
+// changed prints the result of the commands set and setAcl.
 func (c *call) changed(path string, st wire.Stat, err error) error {
 	if err != nil {
 		return explain(err, path)
@@ -205,9 +205,9 @@ func deleteNode(c *call) error {
 	return explain(c.Delete(c.ctx, path, version), path)
 }
 
-// defaultBatch is the number of znodes that deleteall deletes per transaction. Other clients' writes interleave between
-// batches, and the audit log names each znode. A recursive removal offers neither, so it is used only if the user asks
-// for larger batches.
+// defaultBatch is the number of znodes that deleteall deletes per multi request. Other clients' writes can run between
+// batches, and the audit log names each znode. Keeper's removeRecursive request offers neither, so it is used only if
+// the user asks for larger batches.
 const defaultBatch = 1000
 
 func deleteAll(c *call) error {

@@ -13,7 +13,7 @@ import (
 
 // Node is a znode as clients see it.
 type Node struct {
-	DataHash [sha256.Size]byte // the hash of its data
+	DataHash [sha256.Size]byte // SHA-256 of the znode's data
 	ACL      string
 	Stat     wire.Stat
 }
@@ -35,8 +35,8 @@ func (t *Tree) add(path string, data []byte, acl []wire.ACL, stat wire.Stat) {
 	}
 }
 
-// hideVirtual removes znodes stored at or below Keeper's virtual paths. A data directory and Apache ZooKeeper show
-// them, but Troupe hides them from clients, even in the parent's Stat.
+// hideVirtual removes znodes stored at or below ClickHouse Keeper's virtual paths, such as /keeper/api_version. A data
+// directory and Apache ZooKeeper show them, but Troupe hides them from clients, even in the parent's Stat.
 func (t *Tree) hideVirtual() {
 	for _, path := range znode.VirtualPaths {
 		if _, stored := t.Nodes[path]; !stored {

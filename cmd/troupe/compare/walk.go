@@ -17,12 +17,12 @@ import (
 // batchSize is the number of znodes that are read concurrently.
 const batchSize = 500
 
-// visit is the state of reading one znode. The replies fill in all fields but path.
+// visit holds the state of reading one znode. The server's replies fill in all fields except the path.
 type visit struct {
 	path string
 
 	node    Node
-	hasData bool // node has its data and Stat, possibly from the parent's child list
+	hasData bool // the znode's data and Stat are known, possibly from the parent's child list
 	kids    []visit
 	listed  bool
 	err     error
@@ -41,7 +41,7 @@ func (t *Tree) readAll(ctx context.Context, conn *client.Conn, features wire.Fea
 			v := &visits[i]
 			switch {
 			case errors.Is(v.err, wire.NoNode) && v.path != "/":
-				continue // it was deleted in the meantime
+				continue // the znode was deleted during the walk
 			case errors.Is(v.err, wire.NoAuth):
 				return fmt.Errorf("%s: %w; authenticate as a user who may read it, with --auth digest:USER:PASSWORD", v.path, v.err)
 			case v.err != nil:
@@ -77,7 +77,8 @@ func readNodes(ctx context.Context, conn *client.Conn, features wire.Features, v
 	return exchange(ctx, conn, visits, (*visit).applyReply, func(v *visit) []wire.Request { return v.list(&wire.GetChildren{Path: v.path}) })
 }
 
-// list returns q as a one-element slice if the znode has children that were not listed yet, and otherwise nil.
+// list returns the given list request as a one-element slice if the znode has children that were not listed yet, and
+// otherwise nil.
 func (v *visit) list(q wire.Request) []wire.Request {
 	if v.err != nil || v.node.Stat.NumChildren == 0 || v.listed {
 		return nil
@@ -85,8 +86,8 @@ func (v *visit) list(q wire.Request) []wire.Request {
 	return []wire.Request{q}
 }
 
-// exchange pipelines the requests that the ask callback returns for each znode, passes each reply to the note callback,
-// and waits for all replies.
+// exchange pipelines requests for a batch of znodes, and waits for all replies. One callback builds each znode's
+// requests, and the other handles each reply.
 func exchange(ctx context.Context, conn *client.Conn, visits []visit, note func(*visit, client.Reply), ask func(*visit) []wire.Request) error {
 	var left sync.WaitGroup
 	for i := range visits {
@@ -140,8 +141,9 @@ func (v *visit) noteNames(names []string) {
 	}
 }
 
-// applyListWithData stores a list with Stats and data. Such a list fails if it is too long or a child is unreadable;
-// the plain list that follows then reports any real error.
+// applyListWithData stores the reply to ClickHouse Keeper's request that lists children with their Stats and data. That
+// request fails if the reply is too long or a child is unreadable; the getChildren that follows then reports any real
+// error.
 func (v *visit) applyListWithData(r client.Reply) {
 	body, err := r.Body()
 	b, ok := body.(*wire.ChildrenReply)

@@ -15,7 +15,7 @@ import (
 	"troupe/wire/client"
 )
 
-// countingConn records the xid of its last request, which is the bodyless closeSession.
+// countingConn counts a client's requests by recording the xid of the last one, closeSession, which has no body.
 type countingConn struct {
 	net.Conn
 	requests *atomic.Int32
@@ -28,8 +28,8 @@ func (c countingConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// Keeper's list-with-data gives the same tree as single reads with half the requests, also where such a list fails.
-// Neither shows virtual paths.
+// Reading with ClickHouse Keeper's list-with-data request gives the same tree as reading each znode separately, with
+// half the requests. That also holds where the list request fails. Neither way shows Keeper's virtual znodes.
 func TestRead_KeeperListWithDataGivesSameTree(t *testing.T) {
 	addr := zktest.Start(t).Addr()
 	all := []wire.Request{loadgen.CreateRequest("/keeper", nil), loadgen.CreateRequest("/keeper/mine", []byte{}), loadgen.CreateRequest("/long", nil)}

@@ -28,8 +28,8 @@ import (
 // connectivityTimeout limits the connectivity checks of 'troupe check'.
 const connectivityTimeout = 5 * time.Second
 
-// Check warns about clients and peers that would be refused although the server would start. It resolves
-// names, and connects only to itself, in process.
+// Check warns about clients and peers that would be refused although the server would start. It resolves host names,
+// and tests TLS handshakes in memory; it connects to no other server.
 func Check(ctx context.Context, path string, cfg *config.Config, lookup func(ctx context.Context, host string) ([]string, error), errs io.Writer) {
 	ctx, cancel := context.WithTimeout(ctx, connectivityTimeout)
 	defer cancel()
@@ -47,7 +47,7 @@ func checkCRLSources(cfg *config.Config) (all []string) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
 		own, err := tlsstore.Open(pairs[key][0], pairs[key][1])
-		if err != nil || !pairs[key][1].Revocation.CRL { // the stores were readable when the configuration was loaded
+		if err != nil || !pairs[key][1].Revocation.CRL { // errors are ignored: loading the configuration has already checked the key and trust stores
 			continue
 		}
 		for _, k := range own.Current().Keys {
@@ -87,7 +87,7 @@ func checkPeerTLS(ctx context.Context, cfg *config.Config) []string {
 func checkClientAuth(ctx context.Context, cfg *config.Config) (all []string) {
 	hosts := hostsOf(cfg.Self())
 	if cfg.Secure.TLSEnabled() {
-		for _, host := range append(hosts, "")[:max(len(hosts), 1)] { // without a server line, the host name is unknown
+		for _, host := range append(hosts, "")[:max(len(hosts), 1)] { // check at least once: without a server.N line, the host name is ""
 			if err := tlsserver.CheckServer(ctx, cfg.Secure.Settings, host); err != nil {
 				all = append(all, fmt.Sprintf("TLS clients that trust the same CAs and connect to %s would reject this server: %v", cmp.Or(host, "any name"), err))
 			}

@@ -100,7 +100,7 @@ func TestCheck_WarnsAboutSwappedMyidFiles(t *testing.T) {
 	}
 	for _, c := range []struct {
 		self int
-		all  bool // it listens on all addresses
+		all  bool // the server listens on all IP addresses (quorumListenOnAllIPs)
 		want string
 	}{{1, false, ""}, {2, false, "myid names server 2, but this machine does not have that server's address, 192.0.2.1"}, {2, true, ""}} {
 		cfg := config.Default()

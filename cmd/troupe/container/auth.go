@@ -42,8 +42,8 @@ func (s *Setup) clientAuth(v *variables) {
 	jaas += "    ;\n};\n"
 	user, password := v.value("ZOO_CLIENT_USER"), v.value("ZOO_CLIENT_PASSWORD")
 	if len(names) > 0 && (user == "" || password == "") {
-		// Default to the first user as listed, not as sorted, because a user added later has no permissions on the
-		// existing tree.
+		// zkCli.sh authenticates as the first user in ZOO_SERVER_USERS by default. Sorting the names would be wrong: a
+		// user added later has no permissions on the existing tree.
 		user = cmp.Or(user, v.list("ZOO_SERVER_USERS")[0])
 		password = users[user]
 	}

@@ -2,8 +2,8 @@ package container
 
 import "strings"
 
-// certificates configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables, as whom is "CLIENT" or "QUORUM".
-// The prefix argument is that of the zoo.cfg keys for the key and trust stores.
+// certificates configures TLS from the ZOO_TLS_CLIENT_* or ZOO_TLS_QUORUM_* variables. Its arguments are "CLIENT" or
+// "QUORUM", and the prefix of the zoo.cfg keys for the key and trust stores.
 func (s *Setup) certificates(v *variables, whom, prefix string) {
 	name := "ZOO_TLS_" + whom + "_"
 	if !v.enabled(name + "ENABLE") {
@@ -13,7 +13,7 @@ func (s *Setup) certificates(v *variables, whom, prefix string) {
 		s.line("secureClientPort", v.or("ZOO_TLS_PORT_NUMBER", "3181"))
 		s.line(prefix+"clientAuth", v.or(name+"AUTH", "need"))
 	} else {
-		s.line("sslQuorum", "true") // ZOO_TLS_QUORUM_CLIENT_AUTH needs no key: peers always present certificates
+		s.line("sslQuorum", "true") // ZOO_TLS_QUORUM_CLIENT_AUTH needs no zoo.cfg setting, because peers always present certificates
 	}
 	for variable, key := range map[string]string{"KEYSTORE": "keyStore", "TRUSTSTORE": "trustStore"} {
 		file := v.get(name + variable + "_FILE")

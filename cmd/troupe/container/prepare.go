@@ -50,7 +50,7 @@ func (s *Setup) write() error {
 	}
 	for name, content := range s.CredentialFiles {
 		path := filepath.Join(s.ConfDir, name)
-		if err == nil && (written || exists(path)) { // the secrets may have changed since the last start
+		if err == nil && (written || exists(path)) { // always rewrite the credential files, since the secrets may have changed since the last start
 			err = os.WriteFile(path, []byte(content), 0o600)
 		}
 	}
@@ -66,7 +66,7 @@ func (s *Setup) write() error {
 	return err
 }
 
-// generatedMark ends a zoo.cfg that the next start may replace.
+// generatedMark is the last line of a generated zoo.cfg. A file that ends with it may be replaced at the next start.
 const generatedMark = "# Generated from the environment at every start.\n"
 
 // writeZooCfg writes the zoo.cfg, unless the user has provided one.

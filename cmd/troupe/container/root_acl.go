@@ -13,8 +13,8 @@ import (
 	"troupe/wire/client"
 )
 
-// ownersFile exists in the data directory until the root ACL of a new tree has been restricted. It lists one owner per
-// line.
+// ownersFile names a file in the data directory that lists the users who get all permissions on a new tree, one per
+// line. It exists only until the root ACL has been restricted.
 const ownersFile = "owners"
 
 // NeedsRootACL reports whether RestrictRootACL still has to run.
@@ -23,8 +23,8 @@ func (s *Setup) NeedsRootACL() bool { return exists(filepath.Join(s.DataDir, own
 // initialZnodes are the znodes of a new tree.
 var initialZnodes = []string{"/", "/zookeeper", "/zookeeper/quota"}
 
-// RestrictRootACL gives the owners all permissions on a new tree, and others none, as Bitnami's image does. It waits
-// until the server is serving. An ACL that has already been changed is left alone.
+// RestrictRootACL gives the configured SASL users all permissions on a new tree, and others none, as Bitnami's image
+// does. It waits until the server is serving. An ACL that has already been changed is left alone.
 func RestrictRootACL(ctx context.Context, dataDir, port string) error {
 	path := filepath.Join(dataDir, ownersFile)
 	text, err := os.ReadFile(path)

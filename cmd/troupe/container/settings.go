@@ -6,7 +6,7 @@ import "strings"
 type setting struct {
 	key       string
 	variables []string
-	official  string // the official image's default; "" for no line
+	official  string // the default in ZooKeeper's official image; "" means that no zoo.cfg line is written
 	bitnami   string // the default of Bitnami's image
 	inert     string // a value that has no effect, and so is not written
 }

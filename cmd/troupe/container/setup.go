@@ -54,7 +54,7 @@ func Read(e Environment) (*Setup, error) {
 	}
 	v := &variables{get: func(name string) string { return all[name] }}
 	s := &Setup{CredentialFiles: map[string]string{}, at: map[string]int{}}
-	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these
+	s.Bitnami = e.Bitnami || v.value("ALLOW_ANONYMOUS_LOGIN") != "" || v.value("ZOO_ENABLE_AUTH") != "" // Bitnami's image requires one of these variables, so they identify a Bitnami setup
 	s.directories(v, e.Exists)
 	s.set(v, leadingSettings)
 	s.servers(v, e.Hostname)
@@ -82,14 +82,14 @@ func (s *Setup) line(key, value string) {
 	s.lines[at] = key + "=" + value
 }
 
-// Bitnami's image keeps its data in a volume, which exists only if it is mounted.
+// Bitnami's image keeps its data in a volume. These paths exist only if that volume is mounted.
 const (
 	bitnamiVolume = "/bitnami"
 	bitnamiData   = "/bitnami/zookeeper/data"
 )
 
-// directories determines the data, WAL and configuration directories. Data in the location of an earlier version stays
-// there.
+// directories determines the data, WAL and configuration directories. If an earlier release has put data in another
+// directory, that directory stays in use.
 func (s *Setup) directories(v *variables, exists func(path string) bool) {
 	data, log := "/data", "/datalog"
 	if s.Bitnami && exists(bitnamiVolume) && !exists("/data/myid") {

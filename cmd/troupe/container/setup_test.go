@@ -77,7 +77,7 @@ metricsProvider.httpPort=7070
 	}
 }
 
-// TestRead_DerivesServerIDFromHostname gives several containers the same variables.
+// In this test, several containers have the same environment variables and differ only in their host names.
 func TestRead_DerivesServerIDFromHostname(t *testing.T) {
 	official := "server.1=zk-0.zk.default.svc:2888:3888;2181 server.2=zk-1.zk.default.svc:2888:3888;2181 server.3=0.0.0.0:2888:3888:observer;2181"
 	for _, servers := range []string{official, "zk-0.zk.default.svc:2888:3888,zk-1.zk.default.svc:2888:3888"} {
@@ -90,7 +90,6 @@ func TestRead_DerivesServerIDFromHostname(t *testing.T) {
 	}
 }
 
-// TestRead_HonorsBitnamiVariables: the variables of Bitnami's image have their effect.
 func TestRead_HonorsBitnamiVariables(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "password")
 	if err := os.WriteFile(secret, []byte("hidden\n"), 0o600); err != nil {
@@ -163,7 +162,6 @@ func TestRead_PutsDataOnMountedVolumes(t *testing.T) {
 	}
 }
 
-// TestRead_RefusesAndNamesUnsupportedVariables covers variables that cannot be honored.
 func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 	login := []string{"ZOO_ENABLE_AUTH", "yes", "ZOO_SERVER_USERS", "a", "ZOO_SERVER_PASSWORDS", "b"}
 	for named, env := range map[string][]string{
@@ -192,7 +190,7 @@ func TestRead_RefusesAndNamesUnsupportedVariables(t *testing.T) {
 	}
 }
 
-// TestRead_SelfManagedEnsembleHasNoServerLines also checks that a pod added later never bootstraps.
+// The test also checks that a pod added after the installation never bootstraps an ensemble.
 func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 	plain := []string{"TROUPE_ENSEMBLE_SERVERS=_quorum._tcp.zk.", "TROUPE_ENSEMBLE_SIZE=3"}
 	for host, size := range map[string]string{"zk-0": "3", "zk-2.zk.ns": "3", "zk-3": "0", "zk-a-11": "0", "machine": "3", "7": "3", "zk-9 outside": "3"} {
@@ -210,7 +208,7 @@ func TestRead_SelfManagedEnsembleHasNoServerLines(t *testing.T) {
 	}
 }
 
-// TestRead_WarnsAboutUnknownVariables exempts the variables that Kubernetes sets.
+// Unknown ZOO_* variables cause a warning, except those that Kubernetes injects for Services.
 func TestRead_WarnsAboutUnknownVariables(t *testing.T) {
 	s := read(t, map[string]string{"ZOO_SEVERS": "a", "ZOO_KEEPER_SERVICE_HOST": "10.0.0.1", "ZOO_PORT_2181_TCP_ADDR": "10.0.0.1", "ZOO_PORT": "tcp://10.0.0.1:2181", "ZOO_HEAP_SIZE": "2048"})
 	if all := strings.Join(s.Warnings, "\n"); len(s.Warnings) != 2 || !strings.Contains(all, "ZOO_SEVERS") || !strings.Contains(all, "ZOO_HEAP_SIZE") {

@@ -12,7 +12,7 @@ import (
 // variables reads the environment of a container.
 type variables struct {
 	get func(string) string
-	// refused are the reasons why the server must not start.
+	// refused collects the errors about invalid or unsupported variables, which prevent the server from starting.
 	refused []error
 }
 
@@ -54,7 +54,7 @@ func (v *variables) first(names ...string) string {
 	return ""
 }
 
-// or returns a variable, or a default if it is not set.
+// or returns the value of a variable, or the given default if the variable is not set.
 func (v *variables) or(name, other string) string { return cmp.Or(v.value(name), other) }
 
 // enabled reports whether a boolean variable is true.

@@ -22,8 +22,8 @@ import (
 
 const timeout = 20 * time.Second
 
-// The test binary also runs as other processes: with "hold", as one that holds a data
-// directory until its standard input ends; with "server", as the server that Launch starts.
+// TestMain lets the test binary act as a helper process. With the argument "hold", it locks a data directory until its
+// standard input ends. With "server", it acts as the server that Launch starts.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "hold" {
 		p, err := LockDataDir(os.Args[2])
@@ -67,7 +67,7 @@ func startHolder(t *testing.T, dir string) (child *subprocess.Child, end func())
 		if err := child.Kill(); err != nil {
 			t.Error(err)
 		}
-		runtime.KeepAlive(feed) // the garbage collector would close it, which ends the process
+		runtime.KeepAlive(feed) // otherwise the garbage collector would close the child's stdin pipe, which ends the child
 	})
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || line != "<nil>\n" {
 		t.Fatalf("the other process cannot hold %s: %q, %v", dir, line, err)
@@ -130,7 +130,7 @@ func TestTerminate_WaitsForExit(t *testing.T) {
 	wantHolder(t, dir, 0)
 }
 
-// fakePort listens on a port, and answers each connection's first bytes with what answers returns.
+// fakePort listens on a client port, and replies to each connection's first bytes with the callback's result.
 func fakePort(t *testing.T, answers func(request string) string) *config.Config {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -258,7 +258,7 @@ func TestLaunch_HandlesEveryStartupNotification(t *testing.T) {
 	}
 }
 
-// Only a server that has failed leaves an exit reason.
+// An exit reason is recorded in the status file only if the server has failed.
 func TestExitReason_SetOnlyByFailedServer(t *testing.T) {
 	dir := t.TempDir()
 	for _, step := range []struct {
@@ -332,7 +332,7 @@ func TestIsExiting_TrueOnlyForKilledProcess(t *testing.T) {
 	}
 }
 
-// TestNotifier_SendsStateToSystemd reads the notices at a socket, as systemd does.
+// The test reads the sd_notify messages from a socket, as systemd does.
 func TestNotifier_SendsStateToSystemd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -375,7 +375,7 @@ func TestNotifier_SendsStateToSystemd(t *testing.T) {
 		}
 		return asked == 2 && within == 10*time.Millisecond
 	})
-	if err != nil || asked < 3 { // the next tick may be there when the context ends
+	if err != nil || asked < 3 { // one more check is possible if a tick is pending when the context ends
 		t.Errorf("the watchdog checked %d times, error %v; want at least 3", asked, err)
 	}
 	want("WATCHDOG=1")

@@ -17,9 +17,10 @@ const exiting = 0x4
 func isExiting(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return false // it has ended, or is not visible from here
+		return false // the process has exited, or is not visible in this PID namespace
 	}
-	// The state follows the command name, which may contain any character. The flags come six fields later.
+	// In /proc/PID/stat, the state follows the command name, which may contain any character. The flags come six fields
+	// later.
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) < 7 {
 		return false

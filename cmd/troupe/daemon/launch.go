@@ -15,13 +15,13 @@ import (
 
 const (
 	pollEvery = 20 * time.Millisecond
-	quoted    = 4 << 10 // bytes of a crashed server's output that an error quotes
+	quoted    = 4 << 10 // maximum bytes of a crashed server's output to include in an error
 )
 
 // LaunchResult describes a server process that Launch has started.
 type LaunchResult struct {
 	Pid   int
-	Ready bool // it serves clients or, as an ensemble member, has recovered its data
+	Ready bool // the server serves clients or, as an ensemble member, has recovered its data
 	// Warning names a feature that failed to start, such as the admin server; "" if there is none.
 	Warning string
 }
@@ -55,9 +55,9 @@ func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, e
 		return LaunchResult{}, fmt.Errorf("pipe to the server: %w", err)
 	}
 	defer r.Close()
-	const descriptor = 3 // the first of ExtraFiles
+	const descriptor = 3 // the child's file descriptor number for cmd.ExtraFiles[0]
 	cmd := exec.Command(program, append([]string{"server", "--log-file", logPath, "--starter", strconv.Itoa(descriptor)}, args...)...)
-	cmd.Args[0] = "troupe" // this process may have been called by the name of a script
+	cmd.Args[0] = "troupe" // this process may have been invoked as zkServer.sh, but the server must not be
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = out, out, []*os.File{w}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	err = cmd.Start()
@@ -72,7 +72,7 @@ func Launch(logPath string, wait time.Duration, args ...string) (LaunchResult, e
 		return s, err
 	}
 	if holds {
-		printed = 0 // the server has moved earlier output into the log
+		printed = 0 // read the output file from its start: the server has emptied it into the log
 	}
 	if err = cmd.Wait(); err == nil {
 		return s, errors.New("the server was stopped before it served clients")
@@ -85,7 +85,7 @@ var errSilent = errors.New("the server exited without reporting a reason")
 
 // readNotices decodes a server's notices. The channel closes with the pipe.
 func readNotices(r io.Reader) <-chan notice {
-	c := make(chan notice, 8) // large enough for all, so that the goroutine ends even if nobody reads them
+	c := make(chan notice, 8) // buffers all notices of a start, so that the goroutine ends even if nobody reads them
 	go func() {
 		defer close(c)
 		for d := json.NewDecoder(r); ; {
@@ -99,8 +99,9 @@ func readNotices(r io.Reader) <-chan notice {
 	return c
 }
 
-// await reads the server's startup notices until the server is ready or, once the wait duration has passed, until it
-// has locked the data directory. The result holds reports that lock. Any warning from the server is stored in *warning.
+// await reads the server's startup notices until the server is ready. After the wait duration, it returns as soon as
+// the server has locked the data directory. The first result reports whether the server has that lock. Any warning from
+// the server is stored in *warning.
 func await(told <-chan notice, wait time.Duration, warning *string) (holds, ready bool, err error) {
 	late, stuck := time.After(wait), time.After(wait+2*killedTimeout)
 	for {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// notice is a JSON line from a server to 'troupe start'. Ready or Failed is the last one.
+// notice is a JSON line that a starting server sends to 'troupe start'. The last notice has Ready or Failed set.
 type notice struct {
 	Locked  bool          `json:"holds,omitempty"`   // the server has locked the data directory
 	Warning string        `json:"warning,omitempty"` // a feature that failed to start
@@ -25,7 +25,7 @@ type notice struct {
 // Notifier reports this server's state to its parent: to 'troupe start' through a pipe, and to systemd through
 // sd_notify. Without either it does nothing.
 type Notifier struct {
-	starter *os.File // the pipe; nil if there is none, or after the last notice
+	starter *os.File // the pipe to 'troupe start'; nil if there is none, or after the last notice
 }
 
 // NewNotifier returns this process's Notifier. A descriptor above 0 is the pipe to 'troupe start'.

@@ -64,7 +64,7 @@ func LockDataDir(dataDir string) (*PidFile, error) {
 			}
 			return &PidFile{f}, nil
 		}
-		// The last holder has removed the file after this process had opened it.
+		// The previous lock holder removed the pid file after this process had opened it, so close it and try again.
 		if err := f.Close(); err != nil {
 			return nil, fmt.Errorf("pid file: %w", err)
 		}
@@ -83,7 +83,7 @@ func lock(f *os.File, dataDir string) error {
 	return nil
 }
 
-// current reports whether f is still the file at path.
+// current reports whether the open file is still the one at the given path, and has not been removed or replaced.
 func current(f *os.File, path string) bool {
 	mine, err := f.Stat()
 	if err != nil {

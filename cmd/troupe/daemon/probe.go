@@ -21,7 +21,7 @@ const (
 	maxConnectReply = 256      // size limit for a connect response, which has at most 41 bytes
 )
 
-// noSession is a session id that cannot exist: no server has the id 255.
+// noSession is a session id that cannot exist: its top byte, the server id, is 255, which no server has.
 const noSession = wire.SessionID(-1)
 
 var modeLine = regexp.MustCompile(`(?m)^Mode: ([\w-]+)$`)
@@ -56,7 +56,8 @@ func Mode(ctx context.Context, cfg *config.Config) (string, error) {
 	return "standalone", nil // the caller knows whether the server is a member of an ensemble
 }
 
-// serves returns an error unless the server answers a connect request for noSession, as only a serving one does.
+// serves returns an error unless the server answers a connect request for a nonexistent session. Only a server that
+// serves clients answers it.
 func serves(ctx context.Context, cfg *config.Config) error {
 	var e wire.Encoder
 	e.ConnectRequestFrame(&wire.ConnectRequest{Session: noSession, Password: make([]byte, wire.PasswordSize)})

@@ -62,7 +62,7 @@ func ExitReasonLost(dataDir string) bool {
 // UnavailableReason returns why the server of dataDir is unavailable, or "".
 func UnavailableReason(dataDir string) string { return Status(dataDir).Text }
 
-// Status returns what SetStatus has recorded.
+// Status reads the server's status file, and returns its unavailability reason or warnings.
 func Status(dataDir string) health.Reason {
 	b, err := os.ReadFile(filepath.Join(dataDir, statusFileName))
 	if err != nil {

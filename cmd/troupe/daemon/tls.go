@@ -31,7 +31,7 @@ func dial(ctx context.Context, cfg *config.Config) (net.Conn, error) {
 	return conn, nil
 }
 
-// TLS returns the client settings for a configuration's Address, or nil if that port is plaintext.
+// TLS returns the client TLS settings for the port that Address returns, or nil if that port is plaintext.
 func TLS(cfg *config.Config) (*tls.Config, error) {
 	if !cfg.Secure.Only {
 		return nil, nil

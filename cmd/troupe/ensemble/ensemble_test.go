@@ -25,7 +25,7 @@ import (
 
 const waitTimeout = 20 * time.Second
 
-// The test binary also runs as the servers: see serve.
+// TestMain lets the test binary also act as the fake servers that the tests start.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == "server" {
 		if err := serve(os.Args[2]); err != nil {
@@ -37,9 +37,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serve is a server that only answers srvr: server.2 is the leader. At SIGTERM it appends
-// its number to the file ../ended, which then shows the order. With a file "fail" beside the
-// zoo.cfg it does not start.
+// serve runs a fake server that only answers srvr; server 2 reports that it is the leader. On SIGTERM it appends its id
+// to the file ../ended, which records the shutdown order. If a file "fail" lies beside its zoo.cfg, it fails to start.
 func serve(path string) error {
 	dir := filepath.Dir(path)
 	if _, err := os.Stat(filepath.Join(dir, "fail")); err == nil {
@@ -87,7 +86,7 @@ func serve(path string) error {
 	return f.Close()
 }
 
-// basePort returns a base port for some servers, below the range that outgoing connections use.
+// basePort returns a free base port for the given number of servers, below the ephemeral port range.
 func basePort(t *testing.T, servers int) int {
 	t.Helper()
 	for base := 11000 + os.Getpid()%5000; base < 32000; base += 7 {
@@ -103,7 +102,8 @@ func basePort(t *testing.T, servers int) int {
 	return 0
 }
 
-// claimed claims all ports on which the servers will listen, until the test ends. If one is taken, it claims none.
+// claimed reserves all ports of the given servers until the test ends, and reports success. If one port is taken, it
+// reserves none.
 func claimed(t *testing.T, all []member) bool {
 	var ports []int
 	for _, m := range all {
@@ -309,7 +309,7 @@ func TestRun_KeepsExistingFiles(t *testing.T) {
 }
 
 func TestRun_RejectsBadPlansAndBusyPorts(t *testing.T) {
-	first, second := basePort(t, 1), basePort(t, 1) // the error names all ports that are taken, so the others must not be
+	first, second := basePort(t, 1), basePort(t, 1) // reserve all ports, because the expected error must name only the two that the test binds
 	for _, port := range []int{first, second + portStep} {
 		busy, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 		if err != nil {

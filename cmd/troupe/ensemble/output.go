@@ -38,7 +38,7 @@ type output struct {
 	log      io.Writer
 	console  zerolog.ConsoleWriter
 	stopping *atomic.Bool // while set, only errors are shown, because servers warn when their peers stop
-	line     []byte       // the last line, until it is complete
+	line     []byte       // the incomplete last line, buffered until its newline arrives
 }
 
 func newOutput(name string, log, console io.Writer, plain bool, stopping *atomic.Bool) *output {
@@ -77,7 +77,7 @@ func (o *output) show(line []byte) {
 	_, _ = o.console.Write(line) // fails if the user has closed the output
 }
 
-// tail returns the last lines of a log, which may be too large to read all of it.
+// tail returns the last lines of a log file, without reading the whole file.
 func tail(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

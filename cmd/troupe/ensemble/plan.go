@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// portStep is the distance between a server's ports. It is also the largest
-	// number of servers, since the ports of server N are N-1 higher than those of server 1.
+	// portStep is the distance between a server's client, quorum, election and admin ports. It also limits the number
+	// of servers, since consecutive servers have consecutive ports.
 	portStep = 100
 	host     = "127.0.0.1"
 )

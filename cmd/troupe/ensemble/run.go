@@ -21,7 +21,7 @@ import (
 const (
 	pollInterval = 200 * time.Millisecond
 	pollTimeout  = time.Second      // timeout of a status poll
-	stopTimeout  = 15 * time.Second // timeout of a server's shutdown; its own limit is ten seconds
+	stopTimeout  = 15 * time.Second // how long to wait for a server to stop; the server's own shutdown timeout is ten seconds
 )
 
 // Options are the options of Run.
@@ -30,7 +30,7 @@ type Options struct {
 	// Command returns the command that runs the server of a zoo.cfg in the foreground.
 	Command        func(zooCfg string) *exec.Cmd
 	Stdout, Stderr io.Writer
-	NoColor        bool // without colours
+	NoColor        bool // disables colored output
 }
 
 // child is a server that was started.
@@ -46,7 +46,7 @@ type child struct {
 type ensemble struct {
 	o        Options
 	children []*child
-	complete bool // all servers have served clients at the same time, since the first start or the last pause
+	complete bool // all servers were serving at the same time, at some point since the start or since all were stopped
 	paused   bool // the user has stopped all servers, and may start them again
 	stopping atomic.Bool
 }

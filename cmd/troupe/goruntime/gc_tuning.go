@@ -17,10 +17,10 @@ const (
 	// has hardly any pointers.
 	smallGC, largeGC = 100, 10
 	largeHeap        = 32 << 20
-	// Under load, GOGC is raised until it allows 96 MiB of garbage (burst), but not above 300 (burstGC).
+	// Under load, GOGC is raised until it allows 96 MiB of garbage, but not above 300.
 	burst, burstGC = 96 << 20, 300
-	// During startup, and for 50 checks afterwards (settleChecks), garbage is limited to 12 MiB (startBurst): a server
-	// that was OOM-killed must not need more memory to restart.
+	// During startup, and for 50 GOGC adjustments afterwards, garbage is limited to 12 MiB: a server that was
+	// OOM-killed must not need more memory to restart.
 	startBurst, settleChecks = 12 << 20, 50
 	// perPercent is the allocation rate, in bytes per second, that raises GOGC by one: about 20 MB/s gives 100.
 	perPercent = 200 << 10
@@ -30,15 +30,15 @@ const (
 	// decay smooths the peak allocation rate: at each check, the peak moves 1/decay of the way down to the current
 	// rate.
 	decay = 20
-	// After load and releaseAfter idle checks, free memory is returned to the OS. The next release is at least
-	// releaseAgain checks later, unless the heap has doubled.
+	// When load has ended, free memory is returned to the OS after 15 idle checks. The next release is at least 100
+	// checks later, unless the heap has doubled.
 	releaseAfter, releaseAgain = 15, 100
-	// The container's memory limit can change at run time, and is reread every limitCheckEvery checks.
+	// The container's memory limit can change at run time, so it is reread at every 100th GOGC check.
 	limitCheckEvery = 100
 )
 
 // TuneGC adapts GOGC to the heap size and the allocation rate until ctx ends. It does nothing if the user has set GOGC.
-// The caller sets the serves flag when startup is over.
+// The caller sets the boolean argument when startup is over.
 func TuneGC(ctx context.Context, serves *atomic.Bool) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -78,9 +78,9 @@ type gcPercent struct {
 	rate      float64 // recent peak allocation rate, in bytes per second
 	now       float64 // allocation rate between the last two checks
 	live      uint64  // bytes in use after the last collection
-	given     uint64  // s.allocated when memory was last released to the OS
-	held      uint64  // s.live when memory was last released to the OS
-	quiet     int     // consecutive idle checks; negative for a while after a release
+	given     uint64  // total bytes allocated when memory was last released to the OS
+	held      uint64  // live heap size when memory was last released to the OS
+	quiet     int     // consecutive checks without load; negative during the cooldown after memory was released
 }
 
 // shouldRelease returns true once after each period of load, when free memory should be returned to the OS.

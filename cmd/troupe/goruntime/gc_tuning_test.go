@@ -2,7 +2,7 @@ package goruntime
 
 import "testing"
 
-// The test follows a server that is filled, goes idle, and is busy again.
+// The test simulates the heap of a server that is filled with data, goes idle, and gets busy again.
 func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 	s := gcPercent{percent: smallGC, burst: burst}
 	allocated := uint64(0)
@@ -15,7 +15,7 @@ func TestGCPercent_FollowsHeapAndAllocationRate(t *testing.T) {
 		}
 		return changes
 	}
-	const busy = 10 << 20 // bytes between two checks
+	const busy = 10 << 20 // bytes allocated between two GOGC checks under load
 	const small, large = 10 << 20, 400 << 20
 	if n := look(100, small, 1000); n != 0 || s.percent != smallGC {
 		t.Errorf("a small heap: %d changes, %d", n, s.percent)
@@ -68,7 +68,7 @@ func TestGCPercent_ReleasesMemoryOnceAfterLoad(t *testing.T) {
 		}
 		return rests
 	}
-	const busy, little = 10 << 20, 1000 // bytes between two checks
+	const busy, little = 10 << 20, 1000 // bytes allocated between two GOGC checks, under load and when idle
 	for _, c := range []struct {
 		what   string
 		looks  int

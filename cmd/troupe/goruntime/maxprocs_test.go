@@ -15,7 +15,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// setMaxProcs runs KeepSpareProcs with this GOMAXPROCS variable until the test ends.
+// setMaxProcs sets the GOMAXPROCS environment variable, and runs KeepSpareProcs until the test ends.
 func setMaxProcs(t *testing.T, value string) {
 	t.Helper()
 	before := runtime.GOMAXPROCS(0)
@@ -34,7 +34,7 @@ func TestSpareProcs_GOMAXPROCSExceedsCPUsByOne(t *testing.T) {
 	setMaxProcs(t, "")
 	runtime.SetDefaultGOMAXPROCS()
 	processors := runtime.GOMAXPROCS(0)
-	for range 2 { // a second check does not add another P
+	for range 2 { // repeating the adjustment must not raise GOMAXPROCS again
 		setMaxProcs(t, "")
 		if n := runtime.GOMAXPROCS(0); n != processors+spare {
 			t.Errorf("%d places for %d processors", n, processors)
@@ -59,7 +59,7 @@ func (n slowSyncDir) Create(fd storage.FileDesc) (storage.Writer, error) {
 }
 
 func (nappingFile) Sync() error {
-	_ = syscall.Nanosleep(&syscall.Timespec{Nsec: 1000}, nil) // a signal may end it early
+	_ = syscall.Nanosleep(&syscall.Timespec{Nsec: 1000}, nil) // ignore the error: a signal may interrupt the sleep
 	return nil
 }
 
@@ -84,7 +84,7 @@ func TestSpareProcs_GoroutinesRunDuringFsync(t *testing.T) {
 	}()
 	defer quit.Store(1)
 	const rounds, syncs, enough = 100, 25, 25
-	served := make(map[int]int) // by GOMAXPROCS
+	served := make(map[int]int) // number of syncs during which the other goroutine ran, by GOMAXPROCS
 	z := wire.Zxid(0)
 	for range rounds {
 		for _, places := range []int{1, 1 + spare} {

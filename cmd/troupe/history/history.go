@@ -71,7 +71,7 @@ func (q Query) hasPath(path string) bool {
 	return q.Recursive && (q.Path == "/" || len(path) > len(q.Path) && path[len(q.Path)] == '/' && path[:len(q.Path)] == q.Path)
 }
 
-// change makes a Change from a record.
+// change builds a Change from a WAL record.
 func change(r *schema.Record, operation, path, result string) Change {
 	c := Change{Time: time.UnixMilli(r.Time).UTC(), Zxid: r.Zxid.String(), Identity: []string{}, Operation: operation, Path: path, Result: result}
 	if r.Session != 0 {

@@ -12,7 +12,7 @@ import (
 type inferrer struct {
 	Query
 	node func(path string) *schema.Znode // returns a znode of the checkpoint, or nil
-	// owned has the paths of the ephemerals that each session tried to create, as far as the log reaches back.
+	// owned has the paths of the ephemeral znodes that each session tried to create within the available log.
 	owned map[wire.SessionID][]string
 }
 
@@ -41,7 +41,7 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 			continue
 		}
 		if q, ok := op.(*wire.Create); ok && q.Mode.Sequential() {
-			continue // the log does not record the sequential suffix of the name
+			continue // skip it: the log has only the prefix of a sequential znode's name
 		} else if ok && q.Mode.Ephemeral() {
 			j.owned[r.Session] = append(j.owned[r.Session], path)
 		}
@@ -50,7 +50,8 @@ func (j *inferrer) infer(r *schema.Record) (list []Change) {
 	return list
 }
 
-// resultFrom infers the result of op, whose zxid is at. z is the checkpoint's znode at op's path, or nil.
+// resultFrom infers whether an operation with the given zxid succeeded. z is the checkpoint's znode at the operation's
+// path, or nil.
 func resultFrom(op wire.Request, at wire.Zxid, z *schema.Znode) string {
 	_, creates := op.(*wire.Create)
 	_, sets := op.(*wire.SetData)
@@ -58,7 +59,7 @@ func resultFrom(op wire.Request, at wire.Zxid, z *schema.Znode) string {
 	switch {
 	case z == nil || at < z.Czxid:
 		return Unknown
-	case at == z.Czxid, sets && at == z.Mzxid: // for a multi, too: it succeeds or fails as a whole
+	case at == z.Czxid, sets && at == z.Mzxid: // the znode has this transaction's zxid, so the operation succeeded; a multi is atomic
 		return "ok"
 	case creates || deletes || sets && at > z.Mzxid:
 		return "failed"

@@ -41,7 +41,7 @@ func Read(dataDir, dataLogDir string, q Query) (h *History, err error) {
 		if err != nil {
 			return nil, err
 		}
-		defer func() { _ = os.RemoveAll(parent) }() // only links in a temporary directory
+		defer func() { _ = os.RemoveAll(parent) }() // the temporary directory holds only symlinks, so no data are removed
 		dataDir, dataLogDir = state, log
 	}
 	for range attempts {
@@ -185,7 +185,7 @@ func (s *scan) record(r *schema.Record) {
 	}
 	for _, c := range found {
 		s.deletions.add(s.Query, &c, s.previous)
-		above := !subtree.IsWithin(c.Path, s.Path) // a recursive removal of an ancestor
+		above := !subtree.IsWithin(c.Path, s.Path) // the change is a recursive removal of an ancestor of the queried path
 		if c.Committed = r.Zxid <= s.committed; s.hasTime(c.Time) && (above || s.hasPath(c.Path)) {
 			s.h.Changes = append(s.h.Changes, c)
 		}

@@ -35,7 +35,7 @@ func (q Query) results(r *schema.Record, txn *znode.Txn, out *znode.Outcome) (li
 	return q.removed(r, txn)
 }
 
-// removed lists changes without a path in the request, such as ephemerals that were deleted with their session.
+// removed lists the deletions of znodes that the request does not name, such as ephemerals deleted with their session.
 func (q Query) removed(r *schema.Record, txn *znode.Txn) (list []Change) {
 	for _, c := range txn.Changes {
 		if (c.Kind == znode.Remove || c.Kind == znode.Set) && q.hasPath(c.Path) {
@@ -45,7 +45,8 @@ func (q Query) removed(r *schema.Record, txn *znode.Txn) (list []Change) {
 	return list
 }
 
-// operation returns the name of a record's operation. If the client did not close a session itself, it is "expireSession".
+// operation returns the name of a record's operation. A closeSession that the client did not request is named
+// "expireSession".
 func operation(r *schema.Record) string {
 	if r.Op == wire.OpCloseSession && r.SessionGeneration == 0 {
 		return "expireSession"
@@ -66,7 +67,7 @@ func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode
 			continue
 		case reply == nil:
 		case reply.Results[i].Op == wire.OpError:
-			if res = result(reply.Results[i].Err); reply.Results[i].Err == wire.OK { // a later operation has failed
+			if res = result(reply.Results[i].Err); reply.Results[i].Err == wire.OK { // this operation was rolled back because a later one in the multi failed
 				res = RolledBack
 			}
 		case op.Op() == wire.OpDelete || isOptionalRemove(op):
@@ -83,8 +84,8 @@ func (q Query) multi(r *schema.Record, m *wire.Multi, txn *znode.Txn, out *znode
 	return list
 }
 
-// removedUpTo splits a multi's changes into the paths that its next operation, a removal of path, has removed, and the
-// remaining changes. A recursive removal removes its own path last.
+// removedUpTo splits off, from the start of a multi's changes, the paths that one removal operation has deleted. They
+// end with the operation's own path, which a recursive removal deletes last.
 func removedUpTo(changes []znode.Change, path string) (paths []string, rest []znode.Change) {
 	for i, c := range changes {
 		if c.Kind != znode.Remove {

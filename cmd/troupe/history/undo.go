@@ -29,19 +29,19 @@ type deletion struct {
 
 // deletions groups deletes into series, to find the latest deletion that a query can offer to undo.
 type deletions struct {
-	open   map[string]*deletion // by session
+	open   map[string]*deletion // the unfinished series of deletes of each session
 	latest *Undo
-	whole  bool // latest includes the path of the query itself
+	whole  bool // the latest deletion includes the queried path itself, not only descendants
 }
 
-// add records a change at or below the query's path. before is the zxid of the preceding transaction.
+// add records a change at or below the query's path. The last argument is the zxid of the preceding transaction.
 func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 	operation := strings.TrimPrefix(c.Operation, "multi ")
 	if c.Result != "ok" && c.Result != Unknown || c.ephemeral || before == 0 {
 		return
 	}
 	if operation != wire.OpDelete.String() && operation != wire.OpTryRemove.String() && operation != wire.OpRemoveRecursive.String() {
-		delete(d.open, c.Session) // any other write ends the series
+		delete(d.open, c.Session) // any other write of the session ends its series of deletes
 		return
 	}
 	one := d.open[c.Session]
@@ -57,6 +57,6 @@ func (d *deletions) add(q Query, c *Change, before wire.Zxid) {
 		d.latest, d.whole = &undo, whole
 	}
 	if subtree.IsWithin(q.Path, c.Path) {
-		delete(d.open, c.Session) // a later deletion concerns a new znode
+		delete(d.open, c.Session) // the queried znode is gone, so any later delete concerns a recreated znode and starts a new series
 	}
 }

@@ -104,12 +104,12 @@ func (c *Client) callOnce(ctx context.Context, method, resource string, in, out 
 	if err != nil {
 		return err
 	}
-	token, err := os.ReadFile(filepath.Join(c.account, "token")) // the kubelet rotates it
+	token, err := os.ReadFile(filepath.Join(c.account, "token")) // reread the token for each request, because the kubelet rotates it
 	if err != nil {
 		return err
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
-	request.Header.Set("User-Agent", "troupe") // the field manager's name
+	request.Header.Set("User-Agent", "troupe") // the API server uses the user agent as the field manager's name
 	request.Header.Set("Content-Type", "application/json")
 	if method == http.MethodPatch {
 		request.Header.Set("Content-Type", "application/merge-patch+json")

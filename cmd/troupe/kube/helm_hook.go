@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// replicasAnnotation has the chart value "replicas" of the active revision.
+	// replicasAnnotation is the StatefulSet annotation that records the Helm value "replicas" of the active revision.
 	replicasAnnotation = "troupe/replicas"
 	// keepAnnotation is set on the StatefulSet during a Helm rollback. It has the replica count to preserve and the
 	// rollback's start as a Unix time, as in "5@1767225600".
@@ -26,7 +26,7 @@ type Revision struct {
 	Name          string
 	Replicas      int             // spec.replicas in the revision's manifest
 	ReplicasValue int             // the chart value "replicas"
-	Claims        json.RawMessage // its volumeClaimTemplates
+	Claims        json.RawMessage // the StatefulSet's volumeClaimTemplates
 }
 
 // RunHelmHook runs a Helm hook, such as "pre-upgrade".
@@ -104,8 +104,9 @@ func (c *Client) restoreReplicas(ctx context.Context, name string, log io.Writer
 	if err := c.scale(ctx, name, keep); err != nil {
 		return err
 	}
-	// Keep the annotation while pods that the rollback deleted are terminating: they need it to tell the rollback from
-	// a deliberate restart of all servers. The controller deletes the highest ordinal first, and that pod stops first.
+	// Keep the replica-count annotation until the pods that the Helm rollback deleted are gone. They need it to
+	// distinguish the rollback from a deliberate restart of all servers. The controller deletes the highest ordinal
+	// first, and that pod stops first.
 	err = poll(ctx, func() (bool, error) {
 		p, err := c.pod(ctx, fmt.Sprintf("%s-%d", name, set.Spec.Ordinals.Start+max(keep, 1)-1))
 		return p == nil || !p.Metadata.terminating(), err

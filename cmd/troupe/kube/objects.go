@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// object is JSON whose unknown fields have to survive a round trip.
+// object is a generic JSON object, used where unknown fields must survive a read-modify-write.
 type object map[string]any
 
 type metadata struct {
@@ -86,7 +86,7 @@ func splitPodName(host string) (set string, ordinal int, ok bool) {
 	return name[:max(i, 0)], ordinal, i > 0 && err == nil
 }
 
-// StatefulSet gets a StatefulSet.
+// StatefulSet fetches the named StatefulSet from the Kubernetes API.
 func (c *Client) StatefulSet(ctx context.Context, name string) (*StatefulSet, error) {
 	set := &StatefulSet{}
 	return set, c.call(ctx, http.MethodGet, "statefulsets/"+name, nil, set)
@@ -102,7 +102,7 @@ func (c *Client) AwaitStatefulSet(ctx context.Context, name string, timeout time
 	}
 }
 
-// pod gets a pod, or nil if there is none.
+// pod fetches the named pod from the Kubernetes API. It returns nil if the pod does not exist.
 func (c *Client) pod(ctx context.Context, name string) (*pod, error) {
 	p := &pod{}
 	err := c.call(ctx, http.MethodGet, "pods/"+name, nil, p)

@@ -26,9 +26,9 @@ type action string
 
 const (
 	stop     action = "stopping"
-	wait     action = "waiting"                 // the quorum needs the server
+	wait     action = "waiting"                 // keep running, because the quorum needs this server
 	leave    action = "leaving the ensemble"    // hand over the vote by a reconfiguration, then stop
-	transfer action = "transferring leadership" // then decide again, as a follower
+	transfer action = "transferring leadership" // transfer leadership, then decide again as a follower
 )
 
 // termination is the state of the StatefulSet and the ensemble from which a terminating server decides its next action.
@@ -38,7 +38,7 @@ type termination struct {
 	// pods has the StatefulSet's pods by name. A pod that does not exist is nil, and one that cannot be read has no entry.
 	pods        map[string]*pod
 	health      *health.Report // nil if the server does not answer
-	leaderless  time.Duration  // since a leader was last seen
+	leaderless  time.Duration  // time since a leader was last seen
 	overdue     bool           // half of the grace period has passed
 	rollback    bool           // the pod is terminating because of a Helm rollback
 	transferred bool           // a leadership transfer was attempted
@@ -76,9 +76,9 @@ func (t termination) decide() (action, string) {
 	case t.health.Status == health.Unavailable:
 		return stop, "the server is not part of a quorum"
 	case len(voters) > t.health.Voters/2 && self.Leader && !t.transferred:
-		// The report shows only that the followers reach this server. They may not reach each other, for example while
-		// one node's DNS cache still has a restarted pod's old address. So transfer leadership first: the next leader's
-		// report reveals that.
+		// The leader's health report shows only that the followers reach the leader. They may not reach each other, for
+		// example while a DNS cache has a restarted pod's old address. So transfer leadership before stopping: the next
+		// leader's report reveals such a problem.
 		return transfer, "the server is the leader"
 	case len(voters) > t.health.Voters/2:
 		return stop, "the other voters are a quorum"
@@ -112,7 +112,8 @@ func (t termination) staying() (voters []health.Member, standbys int) {
 	return voters, standbys
 }
 
-// successor returns the next leader: the staying voter with the highest ordinal, which a rolling update has replaced first.
+// successor picks the next leader: of the voters that keep running, the one with the highest ordinal, because a rolling
+// update replaces that pod first.
 func (t termination) successor() wire.ServerID {
 	ordinal := func(m health.Member) int {
 		_, ordinal, _ := splitPodName(m.Host)
@@ -138,7 +139,7 @@ func (t termination) stays(host string) bool {
 	case other == nil:
 		return false
 	case !other.Metadata.terminating():
-		return other.ready() // the leader's report may still describe the previous pod of that name
+		return other.ready() // also require readiness: the leader's health report may describe an earlier pod of the same name
 	case own == nil:
 		return false
 	}
@@ -151,7 +152,7 @@ type Server struct {
 	Hostname string
 	Health   func(context.Context) (*health.Report, error)
 	Leave    func(context.Context) error
-	Transfer func(to wire.ServerID) // logs a failure
+	Transfer func(to wire.ServerID) // transfers leadership to the given server; a failure is only logged
 	Log      io.Writer
 }
 
@@ -221,13 +222,13 @@ func (c *Client) PreStop(ctx context.Context, s Server) error {
 func (c *Client) observe(ctx context.Context, name string, t *termination) error {
 	set, err := c.StatefulSet(ctx, name)
 	if transient(err) && t.set != nil {
-		return nil // an API outage must not end the wait
+		return nil // ignore the error: a Kubernetes API outage must not end the preStop hook's wait
 	} else if err != nil {
 		return err
 	}
 	if keep, since, ok := keptReplicas(set); ok && time.Since(since) < rollbackTimeout {
 		t.rollback = true
-		if set.Spec.Replicas != keep && c.scale(ctx, name, keep) == nil { // otherwise the post-rollback hook does it
+		if set.Spec.Replicas != keep && c.scale(ctx, name, keep) == nil { // if scaling fails here, the post-rollback Helm hook restores the replica count
 			set.Spec.Replicas = keep
 		}
 	}

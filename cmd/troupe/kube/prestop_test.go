@@ -9,9 +9,9 @@ import (
 	"troupe/wire"
 )
 
-// terminationOf returns the state that the terminating pod zk-1 sees. members has one letter per ordinal: v for a voter
-// or o for an observer, in upper case if the server is down. pods has one character per ordinal: r (ready), u
-// (unready), m (missing), or a digit for the second of the pod's deletion.
+// terminationOf builds the state that the terminating pod zk-1 sees. Both strings have one character per pod ordinal.
+// In the first, v is a voter and o an observer, in upper case if the server is down. In the second, r is a ready pod, u
+// an unready one, m a missing one, and a digit the second at which the pod was deleted.
 func terminationOf(replicas int, members, pods string) termination {
 	t := termination{self: "zk-1", set: &StatefulSet{}, pods: map[string]*pod{}, health: &health.Report{Status: health.Healthy, ReportedBy: 2}}
 	t.set.Metadata.Name, t.set.Spec.Replicas = "zk", replicas

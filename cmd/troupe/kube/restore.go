@@ -16,14 +16,14 @@ import (
 	"troupe/persistence/durable"
 )
 
-// RestoreAnnotation commits a staged restore: a starting pod carries out its staged restore if this annotation of the
-// StatefulSet has the restore's id. The annotation is stored outside the pods, so a restore can be cancelled while no
-// container runs.
+// RestoreAnnotation is the StatefulSet annotation that commits a staged restore. A starting pod carries out its staged
+// restore if the annotation has that restore's id. Since it is stored outside the pods, a restore can be cancelled
+// while no container runs.
 const RestoreAnnotation = "troupe/restore"
 
 // RestorePlan is a restore that has been validated.
 type RestorePlan struct {
-	// ID names the source and the zxid. Pods with equal ids restore the same state.
+	// ID identifies the backup and the zxid to restore. Pods with equal ids restore the same state.
 	ID string `json:"id"`
 	// Args are the flags for 'troupe restore'.
 	Args []string `json:"args"`
@@ -31,7 +31,7 @@ type RestorePlan struct {
 
 // StagingDir is the directory with a pod's staged restore.
 //
-// Invariant: the plan exists only if its source is complete and validated.
+// Invariant: the directory has a RestorePlan only if the backup to restore is complete and validated.
 type StagingDir string
 
 func (s StagingDir) planPath() string { return filepath.Join(string(s), "plan.json") }
@@ -54,7 +54,7 @@ func (s StagingDir) RestorePlan() (*RestorePlan, error) {
 	return p, nil
 }
 
-// Save stages a plan.
+// Save writes the restore plan to the staging directory.
 func (s StagingDir) Save(p RestorePlan) error {
 	text, err := json.Marshal(p)
 	if err != nil {

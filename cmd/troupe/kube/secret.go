@@ -17,7 +17,8 @@ type secret struct {
 // cannot generate it when it is rendered without access to the cluster, because every rendering would produce a new
 // value.
 //
-// legacy names the Secret in which earlier charts kept the value. If that Secret still has one, it is reused.
+// The last argument names the Secret in which earlier charts kept the value. If that Secret still has one, it is
+// reused.
 func (c *Client) QuorumSecret(ctx context.Context, name, legacy string) ([]byte, error) {
 	for {
 		var current, old secret

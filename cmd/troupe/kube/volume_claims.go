@@ -40,7 +40,8 @@ func findClaim(claims []claim, name string) (claim, bool) {
 	return claims[i], true
 }
 
-// compareClaims reports whether two lists of claim templates differ. It returns an error if the change would strand data.
+// compareClaims reports whether two lists of volume claim templates differ. It returns an error if the change would
+// leave a server's data on a volume that is no longer used.
 func compareClaims(live, want []claim) (differ bool, err error) {
 	for _, c := range slices.Concat(live, want) {
 		name := c.Metadata.Name
@@ -65,7 +66,7 @@ func (c *Client) syncClaims(ctx context.Context, r Revision, log io.Writer) erro
 	}
 	set, err := c.StatefulSet(ctx, r.Name)
 	if statusOf(err) == http.StatusNotFound {
-		return nil // Helm creates it
+		return nil // the StatefulSet does not exist yet, and Helm will create it
 	} else if err != nil {
 		return err
 	}
@@ -121,8 +122,8 @@ func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 	}
 	set.Spec["volumeClaimTemplates"] = r.Claims
 	if _, kept := findClaim(want, optionalClaim); !kept && unmount(set.Spec, optionalClaim) {
-		// OnDelete keeps pods from restarting for this temporary template. Helm applies the final one next, with the
-		// usual strategy.
+		// The OnDelete strategy keeps pods from restarting for this temporary pod template. Helm then applies the final
+		// template, with the usual strategy.
 		set.Spec["updateStrategy"] = object{"type": "OnDelete"}
 	}
 	replacement := object{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": set.Metadata, "spec": set.Spec}
@@ -141,7 +142,7 @@ func (c *Client) recreate(ctx context.Context, r Revision, want []claim) error {
 		} else if statusOf(err) != http.StatusConflict {
 			return true, err
 		}
-		current, err := c.StatefulSet(ctx, r.Name) // a conflict: the old StatefulSet is still orphaning its pods, or an earlier POST succeeded
+		current, err := c.StatefulSet(ctx, r.Name) // after a conflict, either the old StatefulSet is still being deleted or an earlier POST has succeeded
 		return err == nil && !current.Metadata.terminating(), nil
 	})
 	if err != nil {

@@ -5,7 +5,7 @@ package license
 import (
 	"bytes"
 	"compress/gzip"
-	_ "embed" // for the texts
+	_ "embed" // for the embedded licence texts
 	"fmt"
 	"io"
 )

@@ -28,9 +28,9 @@ type File struct {
 	mu      sync.Mutex
 	path    string
 	file    *os.File
-	old     lumberjack.Logger // renames the full file, and compresses and removes older ones
+	old     lumberjack.Logger // rotates the log: renames the full file, and compresses and removes older ones
 	maxSize int64             // size limit in bytes
-	lost    int               // lines that could not be written since the last one that was
+	lost    int               // number of lines lost to write errors since the last successful write
 }
 
 // Open opens the file at path, or creates it.

@@ -56,7 +56,7 @@ func TestFile_SurvivesRenameRemovalAndTruncation(t *testing.T) {
 	wantContent(t, path+".1", "{\"n\":1}\n")
 	wantContent(t, path, "{\"n\":2}\n")
 
-	if err := os.Rename(path, path+".2"); err != nil { // without a Reopen
+	if err := os.Rename(path, path+".2"); err != nil { // rename the log again, this time without calling Reopen
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -165,7 +165,7 @@ func TestFile_LogsNumberOfLostLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.log")
 	f := open(t, path)
 	whole := f.file
-	broken, err := os.Open(path) // for reading only
+	broken, err := os.Open(path) // a read-only descriptor, so that writes fail
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -122,7 +122,8 @@ func TestPages_ShowRealCommands(t *testing.T) {
 	}
 }
 
-// private lists the environment variables that need no documentation, because they only instruct a child process.
+// private lists the environment variables that need no documentation, because they are only passed internally to child
+// processes.
 var private = []string{"TROUPE_FAULTS", "TROUPE_HOSTILE_DISCARD", "TROUPE_HOSTILE_NEIGHBOUR", "TROUPE_PRIVATE_NETWORK",
 	"TROUPE_GENERATED_SECRET", "TROUPE_STATEFULSET", "TROUPE_STOCK_MODE", "TROUPE_STOCK_SPREAD"}
 

@@ -82,7 +82,8 @@ type logEvent struct {
 
 var levels = map[string]string{"Info": "info", "Warn": "warn", "Error": "error"}
 
-// eventsIn finds the log events of a file. An event that is built in several statements gets the next message of the file.
+// eventsIn finds the zerolog events in a Go file. An event that is built in several statements is paired with the next
+// Msg call in the file.
 func eventsIn(file *ast.File) (events []logEvent) {
 	ast.Inspect(file, func(n ast.Node) bool {
 		e, calls := logEvent{}, 0

@@ -48,7 +48,7 @@ func pageNamed(t *testing.T, name string) Page {
 	return Pages[i]
 }
 
-// picture matches an HTML image. As in the regexp link, the second group is the target.
+// picture matches an HTML image tag. Its second group is the target, as in the regexp for Markdown links.
 var picture = regexp.MustCompile(`<img (src)="([^"]+)"`)
 
 func TestPages_HaveNoBrokenLinks(t *testing.T) {

@@ -24,14 +24,14 @@ const (
 
 	headingWeight = 3.0
 	keywordWeight = 2.6
-	pageWeight    = 0.7 // the page's title, which all of its sections inherit
+	pageWeight    = 0.7 // weight of a match in the page's title, which counts for all of its sections
 
-	// The changelog mentions every feature, but explains none.
+	// Rank the changelog lower, because it mentions every feature but explains none.
 	changelogFactor = 0.4
 )
 
-// Search ranks the sections of the operator's manual for a query, best first. unknown lists the words of the query that occur
-// nowhere in the manual; the hits then match only the other words.
+// Search ranks the sections of the operator's manual for a query, best first. It also returns the query words that
+// occur nowhere in the manual; the hits then match only the other words.
 func Search(query string) (hits []SearchHit, unknown []string) {
 	all := sections()
 	var (
@@ -86,10 +86,10 @@ func resolve(word string, all []*section) string {
 type section struct {
 	page  Page
 	title string
-	lines []string // without code
+	lines []string // the section's lines, without code blocks
 	code  []string
 
-	// The terms of each field, in order.
+	// The stemmed search terms of the section's heading, of its page's title, and of its body.
 	heading, inherited, body []string
 	keywords                 [][]string
 }

@@ -13,7 +13,7 @@ type printer struct {
 	width     int
 	out       strings.Builder
 	paragraph []string // the source lines of the current paragraph
-	indent    string   // of the current paragraph, if it is nested in a list item
+	indent    string   // indentation of the current paragraph, if it is nested in a list item
 	head      []string // the column names of the current table
 	code      bool     // inside a fenced code block
 }
@@ -24,7 +24,7 @@ var (
 	rule     = regexp.MustCompile(`^\|[-:| ]+\|$`)
 )
 
-// explains is the header of the table column whose cells are printed without the header as a label.
+// explains is the header of a table's description column. On a terminal, its cells are printed without a label.
 const explains = "what it does"
 
 // hidden reports whether a line is an image or a comment, which a terminal does not show.

@@ -26,9 +26,8 @@ const syncTimeout = 10 * time.Second
 // restore.
 const sessionTimeout = 4 * time.Second
 
-// ConfigureBackup sets the callbacks with which a backup authenticates to the servers. cfg is the first zoo.cfg. With
-// closeSessions, sessions are closed instead of left to expire, which would show in the servers' metrics at every
-// backup.
+// ConfigureBackup sets the callbacks with which a backup authenticates to the servers, given the first zoo.cfg. With
+// closeSessions, the backup closes its client sessions; otherwise they expire, which shows in the servers' metrics.
 func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity, closeSessions bool) {
 	own := func(of *config.Config) bool { return of == cfg || slices.Contains(o.OtherServers, of) }
 	o.CatchUp = func(ctx context.Context, of *config.Config) (string, func(), error) {
@@ -42,15 +41,15 @@ func ConfigureBackup(o *backup.Options, cfg *config.Config, id *remote.Identity,
 		return list, func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 			defer cancel()
-			_ = conn.Close(ctx) // otherwise it expires
+			_ = conn.Close(ctx) // if closing fails, the session expires
 		}, err
 	}
 	o.KerberosHeader = func(of *config.Config, server string) (string, error) { return ticketHeader(of, own(of), server) }
 	o.TLS = func(of *config.Config, host string) (*tls.Config, error) { return UserTLS(id, of, own(of), host), nil }
 }
 
-// CatchUp syncs a server with its leader, and returns the membership if a reconfig has changed it. own reports whether
-// cfg is that server's own zoo.cfg. auth holds the user's credentials; see SASLLogin.
+// CatchUp syncs a server with its leader, and returns the membership if a reconfig has changed it. The boolean argument
+// says whether cfg is that server's own zoo.cfg.
 //
 // The session stays open until the caller ends it, so the backup contains it. That is deliberate: a restored ensemble
 // refuses clients that have seen later zxids until it commits a write, and this session's expiry is such a write.

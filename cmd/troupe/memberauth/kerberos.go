@@ -12,7 +12,8 @@ import (
 )
 
 // kerberosLogin returns the Kerberos client for a server: the user's own, as 'troupe cli' configures it, or else one
-// with the server's keytab. It returns nil if there is neither. own reports whether cfg is that server's own zoo.cfg.
+// with the server's keytab. It returns nil if there is neither. The boolean argument says whether cfg is that server's
+// own zoo.cfg.
 func kerberosLogin(cfg *config.Config, own bool) (config.SASLClientFactory, error) {
 	k, java := cfg.Secure.Login.Kerberos, config.ClientSystemProperties(os.Getenv("ZOOCFGDIR"))
 	if k != nil && own && java["zookeeper.server.principal"] == "" {
@@ -51,7 +52,7 @@ func ticketHeader(cfg *config.Config, own bool, server string) (string, error) {
 		return "", err
 	}
 	token, _, err := begun.Step(nil)
-	if err != nil || len(token) == 0 { // DIGEST-MD5 begins with an empty token
+	if err != nil || len(token) == 0 { // an empty first token means DIGEST-MD5 rather than Kerberos
 		return "", err
 	}
 	return "Negotiate " + base64.StdEncoding.EncodeToString(token), nil

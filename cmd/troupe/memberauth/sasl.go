@@ -25,7 +25,7 @@ func SASLLogin(cfg *config.Config, own bool, auth string) (func(string) (client.
 		return func(server string) (client.Login, error) { return login(server) }, err
 	}
 	if !given {
-		user = slices.Min(slices.Collect(maps.Keys(l.Users))) // any user may sync
+		user = slices.Min(slices.Collect(maps.Keys(l.Users))) // any SASL user will do for a sync request, so pick the first
 		if i := slices.IndexFunc(l.SuperUsers, func(name string) bool { return len(l.Users[name]) > 0 }); i >= 0 {
 			user = l.SuperUsers[i] // prefer a super user, who can read znodes with any ACL
 		}

@@ -12,8 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// findPorts determines which server answers at each address in options. It is needed only if the server.N lines lack
-// client ports.
+// findPorts asks each address given in --server for its server id, to learn the members' client ports. It is needed
+// only if the server.N lines lack client ports.
 func (e *Ensemble) findPorts(ctx context.Context) {
 	e.found = make(map[wire.ServerID]string)
 	if !slices.ContainsFunc(e.list.Servers, func(s serverlist.Server) bool { return s.ClientPort == 0 }) {
@@ -34,8 +34,8 @@ func (e *Ensemble) findPorts(ctx context.Context) {
 	}
 }
 
-// serverIDAt returns the id of the server at these addresses. It is Nobody if the server does not answer, or conf is
-// not in its four-letter word whitelist.
+// serverIDAt returns the id of the server at these addresses, from the four-letter word conf. It returns wire.Nobody if
+// the server does not answer, or conf is not whitelisted.
 func (e *Ensemble) serverIDAt(ctx context.Context, addrs []string) wire.ServerID {
 	answer, err := e.askFirst(ctx, addrs, "conf")
 	if err != nil {

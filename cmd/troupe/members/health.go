@@ -69,13 +69,14 @@ func askHealth(ctx context.Context, settings func(host string) *tls.Config, addr
 	return r, nil
 }
 
-// FromMembership returns an ensemble without a session, whose members are known from a configuration. Only States and Health work.
+// FromMembership returns an Ensemble for a known membership, without opening a session. Only its States and Health
+// methods may be used.
 func FromMembership(list serverlist.Membership, o client.Options) *Ensemble {
 	return &Ensemble{list: list, options: o}
 }
 
-// Health returns the ensemble's health. states is the result of States. If no server answers hlth, as in earlier
-// releases, the report is derived from states, and lacks the replication lag.
+// Health returns the ensemble's health. If no server answers the four-letter word hlth, as in earlier releases, the
+// report is derived from the given server states, and lacks the replication lag.
 func (e *Ensemble) Health(ctx context.Context, states []State) health.Report {
 	addrs := append([]string{}, e.options.Servers...)
 	for _, s := range states {

@@ -29,17 +29,17 @@ type Ensemble struct {
 	auth    []string
 	list    serverlist.Membership
 	version int64
-	found   map[wire.ServerID]string // addresses for clients, from findPorts
+	found   map[wire.ServerID]string // client addresses by server id, discovered by findPorts
 }
 
 // State is a server's state as it reports it.
 type State struct {
 	serverlist.Server
-	Mode string // "" if it serves no clients
+	Mode string // the mode from srvr, such as leader; "" if the server is not serving
 	Zxid string
-	// Version is its release, "" if it has not answered with one.
+	// Version is the server's release, or "" if the server has not reported it.
 	Version string
-	Err     error // why it did not answer
+	Err     error // why the server did not answer
 }
 
 // serves reports whether a server is part of a quorum. A read-only server is partitioned, and does not count.
@@ -216,9 +216,8 @@ func clientAddresses(s serverlist.Server) []string {
 	return slices.Compact(hosts)
 }
 
-// checkQuorum returns an error unless the running voters of a membership form a quorum. The server whose id is in
-// without is not counted. Servers that cannot be queried count as running: if they are not, the leader rejects the
-// change.
+// checkQuorum returns an error unless the running voters of a membership, not counting the given server, form a quorum.
+// Servers that cannot be queried count as running; if they are down, the leader rejects the change.
 func (e *Ensemble) checkQuorum(ctx context.Context, l serverlist.Membership, without wire.ServerID) error {
 	voters, serving, missing := 0, make(map[wire.ServerID]bool), []string(nil)
 	for _, s := range e.ask(ctx, l.Servers) {

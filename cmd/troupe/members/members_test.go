@@ -52,8 +52,8 @@ func TestMemberState_QueryFallsBackToSecondAddress(t *testing.T) {
 	}
 }
 
-// TestCheckReplacement_AcceptsReadOnlyServer checks that a replacement at a new address may be read-only, since it
-// cannot follow the leader until the membership has that address.
+// A replacement server at a new address may be read-only, since it cannot follow the leader until the membership has
+// that address.
 func TestCheckReplacement_AcceptsReadOnlyServer(t *testing.T) {
 	speaks, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -53,8 +53,8 @@ func (e *Ensemble) Remove(ctx context.Context, ids []wire.ServerID) error {
 	return e.reconfig(ctx, next, &wire.Reconfig{Leaving: leaving[:len(leaving)-1]})
 }
 
-// Replace replaces a failed server by a new one with the same id. line is the id if the address stays the same, and
-// otherwise as in Add. Replace returns when the new server serves clients.
+// Replace replaces a failed server by a new one with the same id, and returns when the new server serves clients. The
+// argument is a server line as for Add, or only the id if the address stays the same.
 func (e *Ensemble) Replace(ctx context.Context, line string) error {
 	s, err := parse(line)
 	i := slices.IndexFunc(e.list.Servers, func(o serverlist.Server) bool { return fmt.Sprint(o.ID) == line || err == nil && o.ID == s.ID })
@@ -62,7 +62,7 @@ func (e *Ensemble) Replace(ctx context.Context, line string) error {
 		return errors.Join(fmt.Errorf("no member matches %q", line), err)
 	}
 	old := e.list.Servers[i]
-	if err != nil { // line is only the id
+	if err != nil { // the argument is only a server id, so keep the old address
 		s = old
 	}
 	there := e.withClientPort(old)
@@ -107,7 +107,7 @@ func (e *Ensemble) checkReplacement(ctx context.Context, s serverlist.Server) er
 	return e.awaitFollower(ctx, s)
 }
 
-// awaitState asks a server for its state until enough returns true.
+// awaitState polls a server's state until the callback accepts it.
 func (e *Ensemble) awaitState(ctx context.Context, s serverlist.Server, enough func(State) bool) (State, error) {
 	for {
 		state := e.askOne(ctx, s)
@@ -159,8 +159,8 @@ func (e *Ensemble) awaitFollower(ctx context.Context, s serverlist.Server) error
 	return nil
 }
 
-// reconfig requests a change of the membership that read has loaded. With groups it sends the complete new membership,
-// because the leader rejects incremental changes then.
+// reconfig sends a reconfig request for the membership version that was last read. With hierarchical quorum groups it
+// sends the complete new membership, because the leader then rejects incremental changes.
 func (e *Ensemble) reconfig(ctx context.Context, next serverlist.Membership, q *wire.Reconfig) error {
 	if next.Groups.IsHierarchical() {
 		q = &wire.Reconfig{NewMembers: strings.TrimSpace(next.String())}

@@ -41,7 +41,7 @@ type Result struct {
 type tree struct {
 	nodes     []subtree.Node
 	stats     []wire.Stat    // the Stat of each element of nodes
-	index     map[string]int // into nodes, by path
+	index     map[string]int // position in the nodes slice, by path
 	ephemeral []string
 }
 
@@ -92,7 +92,7 @@ const startOver = "do not use this copy: start Troupe with empty directories, an
 func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progress.Meter) (*tree, error) {
 	meter.Start(stage, 0, "znodes")
 	t := &tree{index: map[string]int{}}
-	invalid := "" // a path that Troupe cannot store; Walk would take a znode with a non-UTF-8 name for deleted
+	invalid := "" // a path that Troupe cannot store; Walk would mistake a znode with a non-UTF-8 name for a deleted one
 	skip := func(path string) bool {
 		if !wire.ValidKeeperPath(path) {
 			invalid = path
@@ -115,12 +115,12 @@ func read(ctx context.Context, keeper *subtree.Conn, stage string, meter *progre
 	return t, err
 }
 
-// maxCounter is the highest sequence counter that is copied. It leaves a 31-bit counter room for a billion more
-// children.
+// maxCounter is the highest sequential-znode counter that is copied. It leaves room for a billion more children in a
+// 31-bit counter.
 const maxCounter = 1 << 30
 
-// setCounters applies the given sequence counters, and checks the others. Keeper does not expose its counters, but
-// raises a znode's cversion with each increment, so cversion is an upper bound until it overflows.
+// setCounters applies the user's overrides of sequential-znode counters, and checks the other counters. Keeper does not
+// expose them, but raises a znode's cversion with each increment, so cversion is an upper bound until it overflows.
 func (t *tree) setCounters(given map[string]int32) error {
 	for path, counter := range given {
 		i, exists := t.index[path]
@@ -138,7 +138,8 @@ func (t *tree) setCounters(given map[string]int32) error {
 	return nil
 }
 
-// plan checks that Troupe is empty, or holds a part of this copy, and plans the rest.
+// plan checks that the Troupe ensemble is empty, or holds only an interrupted copy of this tree, and plans the
+// remaining writes.
 func (t *tree) plan(ctx context.Context, troupe *subtree.Conn, meter *progress.Meter) (*subtree.Plan, error) {
 	notEmpty := func(path string) error {
 		return remote.Errorf(remote.PreconditionFailed, "the target is not empty: its znode %s is not a copy of Keeper's. Start Troupe with empty directories", subtree.Printable(path))

@@ -69,7 +69,7 @@ func DescribeListener(port int) string {
 	if len(sockets) == 0 {
 		return ""
 	}
-	files, _ := filepath.Glob("/proc/[0-9]*/fd/*") // the pattern is valid
+	files, _ := filepath.Glob("/proc/[0-9]*/fd/*") // cannot fail: the glob pattern is valid
 	for _, file := range files {
 		if to, err := os.Readlink(file); err == nil && sockets[to] {
 			return describeProcess(filepath.Dir(filepath.Dir(file)))

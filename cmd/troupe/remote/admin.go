@@ -22,7 +22,7 @@ const maxAnswer = 16 << 20
 type Admin struct {
 	id       *Identity
 	root     string // scheme and host
-	commands string // the path of the commands
+	commands string // URL path of the admin commands, such as /commands
 	verified bool   // the server is authenticated, by TLS or by its local socket
 	client   http.Client
 }
@@ -129,7 +129,7 @@ func (a *Admin) Command(ctx context.Context, method, command string, answer any)
 	return nil
 }
 
-// errorIn returns the field error of a JSON object, "" if there is none.
+// errorIn returns the "error" field of a JSON object, or "" if there is none.
 func errorIn(body []byte) string {
 	var answer struct{ Error string }
 	if json.Unmarshal(body, &answer) != nil {
@@ -172,7 +172,7 @@ func (a *Admin) authorization() (string, error) {
 		return "", WithCode(AuthFailed, err)
 	}
 	token, _, err := login.Step(nil)
-	if err != nil || len(token) == 0 { // DIGEST-MD5 begins with an empty token
+	if err != nil || len(token) == 0 { // an empty first token means DIGEST-MD5 rather than Kerberos
 		return "ip", WithCode(AuthFailed, err)
 	}
 	return "Negotiate " + base64.StdEncoding.EncodeToString(token), nil

@@ -26,7 +26,7 @@ type AuthFlags struct {
 	file   string
 }
 
-// Bind adds the flags to a command. about says what the credentials are for.
+// Bind adds the flags to a command. The string argument is help text that says what the credentials are for.
 func (a *AuthFlags) Bind(cmd *cobra.Command, about string) {
 	cmd.Flags().StringArrayVar(&a.Values, "auth", nil, about+"; without the password, as in digest:super, the command prompts for it")
 	cmd.Flags().StringVar(&a.file, "auth-file", "", "a file with such credentials, one per line; or set $"+AuthVariable)

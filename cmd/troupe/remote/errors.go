@@ -27,7 +27,7 @@ const (
 	AuthFailed         Code = "AuthFailed"    // the credentials were refused
 	NoAuth             Code = "NoAuth"        // the identity lacks a permission
 	PreconditionFailed Code = "Refused"       // a precondition does not hold, and nothing was changed
-	Timeout            Code = "Timeout"       // the outcome is unknown
+	Timeout            Code = "Timeout"       // the command timed out, and its outcome is unknown
 	Interrupted        Code = "Interrupted"   // a signal ended the command
 	Failed             Code = "Failed"        // any other cause
 )
@@ -52,7 +52,7 @@ func Errorf(code Code, format string, args ...any) error {
 	return WithCode(code, fmt.Errorf(format, args...))
 }
 
-// zooKeeperNames has the names of the errors for which wire.ErrorCode prints another text.
+// zooKeeperNames maps error codes to their ZooKeeper names, for those codes whose wire.ErrorCode text differs.
 var zooKeeperNames = map[wire.ErrorCode]Code{
 	wire.NotEmpty: "NotEmpty", wire.SessionExpired: "SessionExpired", wire.SessionMoved: "SessionMoved",
 	wire.NoWatcher: "NoWatcher", wire.QuotaExceeded: "QuotaExceeded", wire.ThrottledOp: "ThrottledOp",

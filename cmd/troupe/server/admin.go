@@ -20,8 +20,9 @@ import (
 )
 
 // serveAdmin starts the admin server and the Prometheus endpoint, if the zoo.cfg enables them, and returns a function
-// that stops them. note writes to the audit log, and is nil without one. A port that is in use is only logged, because
-// clients can be served without it. For the admin port, to which operators send passwords, warn is also called.
+// that stops them. A port that is in use is only logged, because clients can be served without it. For the admin port,
+// to which operators send passwords, the warning callback is also called. The audit callback is nil without an audit
+// log.
 func serveAdmin(path string, loaded *config.Config, f *monitor.ServerInfo, s *actors.Server, note func(audit.AdminEvent), warn func(error), j serverlog.Log) (end func()) {
 	log := j.Logger
 	var slowSync atomic.Int64
@@ -88,7 +89,7 @@ func openKeeperHTTPS(a *httpapi.Server, log zerolog.Logger) {
 	log.Info().Str("code", "admin_https_listening").Stringer("address", addr).Msg("the admin server is listening for HTTPS")
 }
 
-// openExporter opens a Prometheus metrics port. key names its setting in the warning about a failure.
+// openExporter opens a Prometheus metrics port. If that fails, it logs a warning that names the given zoo.cfg key.
 func openExporter(open func() (net.Addr, error), key string, log zerolog.Logger) {
 	addr, err := open()
 	if err != nil {
@@ -98,8 +99,8 @@ func openExporter(open func() (net.Addr, error), key string, log zerolog.Logger)
 	log.Info().Str("code", "metrics_listening").Stringer("address", addr).Msg("serving Prometheus metrics")
 }
 
-// logSlowSyncs returns a callback for the duration of each WAL write. It counts writes that take longer than bound, and
-// logs at most one per second.
+// logSlowSyncs returns a callback that receives the duration of each WAL write. The callback counts writes that exceed
+// the threshold, and logs at most one per second.
 func logSlowSyncs(bound *atomic.Int64, r *metrics.Registry, log zerolog.Logger) func(wire.Zxid, int, time.Duration) {
 	var logged time.Time // needs no lock: only the WAL writer calls the callback
 	return func(z wire.Zxid, records int, took time.Duration) {

@@ -16,8 +16,8 @@ import (
 	"troupe/cmd/troupe/logfile"
 )
 
-// openAudit opens the audit log in the directory of logPath, if the configuration enables it. tell records client
-// writes, and note records admin server actions.
+// openAudit opens the audit log in the directory of logPath, if the configuration enables it. It returns one callback
+// that records client writes, and one that records admin server actions.
 func openAudit(cfg *config.Config, logPath string, log zerolog.Logger) (tell responder.Audit, note func(audit.AdminEvent), closeLog func() error, err error) {
 	if !cfg.Secure.Audit.Enabled {
 		return nil, nil, func() error { return nil }, nil

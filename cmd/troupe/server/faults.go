@@ -101,8 +101,8 @@ func (f *faults) handleConn(c net.Conn) {
 	then()
 }
 
-// execute carries out a command. An action that may end the process is stored in then, for the caller to run after it
-// has replied.
+// execute carries out a fault command. If the fault may end the process, execute returns the action through its last
+// argument, for the caller to run after it has replied.
 func (f *faults) execute(words []string, then *func()) error {
 	at := func(i int) string {
 		if i < len(words) {

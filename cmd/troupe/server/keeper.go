@@ -12,7 +12,7 @@ import (
 	"troupe/actors/admin/monitor"
 )
 
-// restrictUmask adds the bits of a Keeper configuration's umask to those of the process.
+// restrictUmask adds the umask from a ClickHouse Keeper configuration to the process's umask.
 func restrictUmask(bits int) {
 	if bits != 0 {
 		syscall.Umask(bits | syscall.Umask(0o777))
@@ -21,7 +21,8 @@ func restrictUmask(bits int) {
 
 const (
 	leadershipCheckInterval = time.Second
-	// transferBackoff limits the elections if a transfer fails, or if the servers' files disagree about the priorities.
+	// transferBackoff is the pause between leadership transfers. It limits the elections if a transfer fails, or if the
+	// servers' configurations disagree about priorities.
 	transferBackoff = 10 * time.Second
 )
 

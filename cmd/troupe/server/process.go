@@ -81,7 +81,7 @@ func (p *Process) Run(ctx context.Context, errs io.Writer) (err error) {
 func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) error {
 	cfg, warnings, err := p.LoadConfig()
 	if p.NotifyFD == 0 && (err != nil || p.LogPath != "" || p.log.HidesWarnings()) {
-		serverlog.PrintWarnings(errs, warnings) // in the other cases, the log on the terminal shows them
+		serverlog.PrintWarnings(errs, warnings) // otherwise the warnings reach the terminal through the log
 	}
 	if err != nil {
 		return err
@@ -103,12 +103,12 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	}
 	p.notices.DataDirLocked()
 	p.log.LogCrashOutput(p.LogPath)
-	defer p.log.LogCrashOutput(p.LogPath) // afterwards the .out file is empty unless this server crashes
+	defer p.log.LogCrashOutput(p.LogPath) // after this, the stdout/stderr file stays empty unless this server crashes
 	logStartup(p.log.Logger, p.ConfigPath, cfg, warnings)
 	if backup.ActivationInProgress(cfg) {
 		aside, err := backup.FinishActivation(cfg)
 		if err == nil {
-			cfg, _, err = p.LoadConfig() // a self-managed server's id is part of the restored data
+			cfg, _, err = p.LoadConfig() // reload the configuration: a self-managed server's id is part of the restored data
 		}
 		if err != nil {
 			return errors.Join(err, pid.Release())
@@ -132,8 +132,8 @@ func (p *Process) load(ctx context.Context, errs io.Writer, restore func()) erro
 	}
 }
 
-// serve runs a server in a locked data directory. restore resets signal handling, after which a second signal kills the
-// process at once.
+// serve runs a server in a locked data directory. The callback resets signal handling, so that a second signal kills
+// the process at once.
 func (p *Process) serve(ctx context.Context, cfg *config.Config, restore func()) (err error) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
@@ -244,8 +244,8 @@ const (
 	bindTimeout = 2 * time.Second
 )
 
-// start starts the server, retrying while its host name does not resolve or a port is in use. path names the zoo.cfg in
-// errors.
+// start starts the server, retrying while its host name does not resolve or a port is in use. The zoo.cfg path is used
+// only in error messages.
 func start(ctx context.Context, path string, cfg *config.Config, o actors.Options) (*actors.Server, error) {
 	for begun, warned := time.Now(), false; ; {
 		s, err := actors.Start(cfg, o)

@@ -38,16 +38,16 @@ type reloader struct {
 	log      zerolog.Logger
 
 	mu       sync.Mutex        // held during a reload
-	active   config.Config     // as loaded, with all changes that have been applied
+	active   config.Config     // the configuration in effect, including reloaded settings
 	atStart  map[string]string // the values in the zoo.cfg when the server started
 	files    []string          // the credential files to watch
-	loaded   string            // the state of these files when they were last loaded
-	seen     string            // their state at the last check
+	loaded   string            // sizes and modification times of the credential files when they were last loaded
+	seen     string            // sizes and modification times of the credential files at the last check
 	refused  error             // why the last reload failed
 	reported map[string]time.Time
 }
 
-// start watches for SIGHUP and for changed credential files until the returned function is called. loaded is the
+// start watches for SIGHUP and for changed credential files until the returned function is called. Its argument is the
 // configuration that the server started with.
 func (r *reloader) start(loaded *config.Config) (end func()) {
 	r.active, r.atStart, r.files = *loaded, valuesIn(r.path), loaded.CredentialFiles
@@ -62,7 +62,7 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 			case <-over:
 				return
 			case <-asked:
-				_, _, _ = r.reload("SIGHUP") // it logs the outcome
+				_, _, _ = r.reload("SIGHUP") // reload logs its own outcome
 			case <-tick.C:
 				r.mu.Lock()
 				r.watchFiles()
@@ -74,8 +74,8 @@ func (r *reloader) start(loaded *config.Config) (end func()) {
 	return func() { signal.Stop(asked); close(over) }
 }
 
-// load reads the configuration, and applies its credentials. cause names the trigger, for the log. If ok is false,
-// r.refused has the error.
+// load reads the configuration, and applies its credentials. Its argument names the trigger, such as SIGHUP, for the
+// log. If it fails, it stores the error in r.refused.
 func (r *reloader) load(cause string) (next config.Config, changed []string, ok bool) {
 	next, warnings, err := config.Load(r.path)
 	if err == nil && r.active.Secure.Login.SASL() && !next.Secure.Login.SASL() {
@@ -118,7 +118,7 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	if next.Gather.Enabled() { // the membership and the server id are state, not configuration
 		next.Servers, next.Groups, next.MyID = r.active.Servers, r.active.Groups, r.active.MyID
 	}
-	next.Version, next.File = r.active.Version, r.active.File // neither is a setting
+	next.Version, next.File = r.active.Version, r.active.File // these two fields are not settings, so they must not count as changes
 	f.SetWhitelist(next.FourLetterWords)
 	f.SetKeeperAllowList(next.KeeperDeniesCommand)
 	f.Metrics.SlowRequests.ThresholdNanos.Store(int64(next.Admin.Slow.Request))
@@ -135,8 +135,8 @@ func (r *reloader) reload(cause string) (changed, waiting []string, err error) {
 	return changed, waiting, f.CredentialStatus.Load().ReloadErr // a certificate store may have been refused
 }
 
-// watchFiles reloads credentials once their files have changed, and then stayed the same for one check: a file that
-// is still being written may look valid. The first load covers changes since the server read them at its start.
+// watchFiles reloads credentials once their files have changed and then stayed the same for one check interval, because
+// a half-written file may look valid. Its first check always reloads, to catch changes made since the server started.
 func (r *reloader) watchFiles() {
 	now := r.fileStates()
 	settled := now == r.seen
@@ -193,8 +193,8 @@ func isReloaded(key string) bool {
 	return slices.Contains(reloadedKeys, key) || strings.HasPrefix(key, "fairness.") || config.IsCredentialKey(key)
 }
 
-// needRestart names the changed settings that take effect only after a restart. active is the running configuration,
-// including reloaded settings. before and after are the values in the zoo.cfg at the start and now.
+// needRestart names the changed settings that take effect only after a restart. It compares the running configuration
+// with the new one, and the zoo.cfg's values at the server's start with its current values.
 func needRestart(active, next config.Config, before, after map[string]string) (names []string) {
 	if reflect.DeepEqual(active, next) {
 		return nil
@@ -212,7 +212,8 @@ func needRestart(active, next config.Config, before, after map[string]string) (n
 			names = append(names, key)
 		}
 	}
-	// These settings can change without a change of the zoo.cfg, or through a key that is otherwise reloadable.
+	// The following settings can change without a change of the zoo.cfg, or through a key that is otherwise reloadable,
+	// so compare them directly.
 	a, n := active.Secure.Login, next.Secure.Login
 	for name, differs := range map[string]bool{
 		"java.security.auth.login.config": a.SASL() != n.SASL() || (a.Kerberos == nil) != (n.Kerberos == nil),

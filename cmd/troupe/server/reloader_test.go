@@ -35,7 +35,7 @@ func TestNeedRestart_NamesSettingsThatCannotBeReloaded(t *testing.T) {
 	} {
 		a, before := load(c.before...)
 		b, after := load(c.after...)
-		b.Admin.Slow = a.Admin.Slow // applied at once
+		b.Admin.Slow = a.Admin.Slow // the reloader applies this setting before it calls needRestart
 		if got := needRestart(a, b, before, after); !slices.Equal(got, c.want) {
 			t.Errorf("from %q to %q: %q, want %q", c.before, c.after, got, c.want)
 		}

@@ -37,7 +37,7 @@ func (s *statusReporter) report() {
 	}
 	s.last = now
 	s.notices.Status(now)
-	_ = daemon.SetStatus(s.dataDir, status) // fails only if the disk does, which the server logs
+	_ = daemon.SetStatus(s.dataDir, status) // this fails only on a disk error, which the server logs elsewhere
 }
 
 // clear removes the status file, which would otherwise outlive the server.
@@ -46,6 +46,6 @@ func (s *statusReporter) clear() { _ = daemon.SetUnavailableReason(s.dataDir, ""
 // end records why the server has failed. err is nil after a requested stop.
 func (s *statusReporter) end(err error) {
 	if s.clear(); err != nil {
-		_ = daemon.SetExitReason(s.dataDir, err.Error()) // fails if the disk has failed, which may be the very reason
+		_ = daemon.SetExitReason(s.dataDir, err.Error()) // ignore the error: a disk failure may be the very reason for the exit
 	}
 }

@@ -75,5 +75,5 @@ func (j *Log) HidesWarnings() bool { return j.terminal != nil && !j.Control.Samp
 // UseKeyNamesOf makes later messages name settings as cfg's file does, which matters for a Keeper configuration.
 func (j *Log) UseKeyNamesOf(cfg *config.Config) { j.keeperNames.use(cfg) }
 
-// WithKeyNames is WithConfigKeyNames for the configuration that was passed to UseKeyNamesOf.
+// WithKeyNames rewords an error with ClickHouse Keeper's key names, if the server has a Keeper configuration.
 func (j *Log) WithKeyNames(err error) error { return WithConfigKeyNames(j.keeperNames.config(), err) }

@@ -31,7 +31,7 @@ type Conn struct {
 	conn *client.Conn
 
 	troupe, keeper bool // the kind of server; both false for Apache ZooKeeper, and if it is not known
-	kinds          bool // the server answers getKind
+	kinds          bool // the server supports Troupe's getKind request
 }
 
 // Dial connects to the first of opts.Servers that answers. auth has credentials, each as scheme:credential.
@@ -58,7 +58,7 @@ func (c *Conn) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !c.keeper { // Keeper resumes no sessions
+	if !c.keeper { // ClickHouse Keeper cannot resume sessions
 		c.opts.Session, c.opts.Password = conn.SessionID(), conn.Password()
 	}
 	for _, one := range c.auth {
@@ -67,7 +67,7 @@ func (c *Conn) connect(ctx context.Context) error {
 			err = conn.AddAuth(ctx, scheme, []byte(credential))
 		}
 	}
-	if err == nil && c.troupe { // Keeper's operations and paths are enabled per connection
+	if err == nil && c.troupe { // Troupe enables ClickHouse Keeper's operations and paths per connection
 		_, err = conn.Features(ctx)
 	}
 	if err == nil {
@@ -97,8 +97,8 @@ func (c *Conn) reconnect(ctx context.Context) error {
 	}
 }
 
-// identify detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that the
-// last two would treat as an error.
+// identify detects whether the server is Troupe, ClickHouse Keeper or Apache ZooKeeper. It sends no request that Keeper
+// or ZooKeeper would treat as an error.
 func (c *Conn) identify(ctx context.Context) error {
 	features, err := c.conn.Features(ctx)
 	if err != nil {
@@ -107,7 +107,7 @@ func (c *Conn) identify(ctx context.Context) error {
 	if c.troupe = features != 0; c.troupe {
 		_, err := c.conn.Do(ctx, &wire.GetKind{Path: "/"})
 		if c.kinds = !errors.Is(err, wire.Unimplemented) && !lost(err); !c.kinds {
-			return c.reconnect(ctx) // an earlier release closes the connection on getKind
+			return c.reconnect(ctx) // earlier Troupe releases close the connection when they receive getKind
 		}
 		return nil
 	}
@@ -122,7 +122,7 @@ func (c *Conn) identify(ctx context.Context) error {
 func (c *Conn) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	_ = c.conn.Close(ctx) // the session owns nothing, and expires otherwise
+	_ = c.conn.Close(ctx) // ignore the error: the session has no ephemerals, and expires anyway
 }
 
 // Zxid returns the latest zxid that the connection has seen.
@@ -131,7 +131,8 @@ func (c *Conn) Zxid() wire.Zxid { return c.conn.LastZxid() }
 // SupportsGetKind reports whether Walk can tell containers and TTL znodes from persistent ones. ZooKeeper's protocol does not show that.
 func (c *Conn) SupportsGetKind() bool { return c.kinds }
 
-// CanRaiseCounters reports whether the ensemble accepts wire.RaiseCounters. It asks with a multi that changes nothing.
+// CanRaiseCounters reports whether the ensemble supports Troupe's request that raises a znode's versions and sequence
+// counter. It probes with a multi that changes nothing.
 func (c *Conn) CanRaiseCounters(ctx context.Context) (bool, error) {
 	if c.keeper { // Keeper closes the connection on an unknown operation
 		return false, nil
@@ -165,7 +166,7 @@ type reply struct {
 	code wire.ErrorCode
 }
 
-// result returns the code of a multi with one operation.
+// result returns the error code from the reply to a multi that has one operation.
 func (r reply) result() wire.ErrorCode {
 	if m, ok := r.body.(*wire.MultiReply); ok && len(m.Results) == 1 {
 		return m.Results[0].Err
@@ -252,7 +253,7 @@ func (c *Conn) inspect(ctx context.Context, paths []string) ([]state, error) {
 			s.code = replies[2*i].code
 		case !hasACL:
 			s.code = replies[2*i+1].code
-		default: // keep the first read's Stat, so that a write between the two reads causes a conflict later
+		default: // keep the Stat from the first of the two reads, so that a write between them is later detected as a conflict
 			s.data, s.stat, s.acl = data.Data, data.Stat, acl.ACL
 		}
 		if s.code != wire.OK && s.code != wire.NoNode && s.code != wire.NoAuth {

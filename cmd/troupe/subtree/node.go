@@ -23,8 +23,8 @@ type Node struct {
 	ACL  []wire.ACL
 	Kind wire.NodeKind
 	TTL  int64 // in milliseconds
-	// Version and Aversion are the lowest versions that the copy may have, and NextSequence the lowest number of its next
-	// sequential child.
+	// Version and Aversion are the lowest data and ACL versions that the copied znode may have. NextSequence is the
+	// lowest number of its next sequential child.
 	Version, Aversion, NextSequence int32
 	// Czxid, unless 0, is the czxid of the original znode. If that znode still exists on the server, its counters are
 	// not raised.
@@ -42,7 +42,7 @@ func IsWithin(path, root string) bool {
 	return ok && (rest == "" || rest[0] == '/' || root == "/")
 }
 
-// Rebase returns the new path of a znode when its subtree is moved from the root from to the root to.
+// Rebase returns the new path of a znode when its subtree is moved from one root path to another.
 func Rebase(path, from, to string) string {
 	if path == from {
 		return to
@@ -85,7 +85,8 @@ func Printable(path string) string {
 	return path
 }
 
-// masked reports whether a server has hidden the password hash of an entry, as it does from users without the ADMIN permission.
+// masked reports whether a server has hidden the password hash of an ACL entry, as it does from users without the ADMIN
+// permission.
 func masked(a wire.ACL) bool { return a.ID.Scheme == "digest" && strings.HasSuffix(a.ID.ID, ":x") }
 
 // sameACL reports whether the live ACL equals the wanted one, ignoring order and any password hashes that the server
@@ -100,8 +101,9 @@ func sameACL(live, want []wire.ACL) bool {
 	return slices.Equal(live, want) || within(live, want) && within(want, live)
 }
 
-// A znode's ACL may forbid the operator to create its children. Such a znode is created with a staging ACL: its own, followed by
-// two entries for the operator. Splitting the permissions marks the ACL, so that a later run recognizes and replaces it.
+// A znode's ACL may forbid the operator to create its children. Such a znode is first created with a staging ACL: its
+// final ACL plus two entries for the operator. The permissions are split over two entries so that a rerun can recognize
+// the staging ACL and replace it.
 const stagingCreate, stagingAdmin = wire.PermCreate, wire.PermRead | wire.PermAdmin
 
 func needsStaging(acl []wire.ACL) bool { return !znode.Permitted(acl, wire.PermCreate, nil) }
@@ -110,7 +112,8 @@ func staging(acl []wire.ACL, operator wire.ID) []wire.ACL {
 	return append(slices.Clip(acl), wire.ACL{Perms: stagingCreate, ID: operator}, wire.ACL{Perms: stagingAdmin, ID: operator})
 }
 
-// isStaging reports whether live is the staging ACL for want. The server gives each of the operator's identities both entries.
+// isStaging reports whether a znode's live ACL is the wanted ACL plus the temporary entries for the operator. The
+// server expands those entries for each of the operator's identities.
 func isStaging(live, want []wire.ACL) bool {
 	has := func(perms wire.Perm, id wire.ID) bool { return slices.Contains(live, wire.ACL{Perms: perms, ID: id}) }
 	own := slices.DeleteFunc(slices.Clone(live), func(a wire.ACL) bool {

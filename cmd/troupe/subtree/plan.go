@@ -19,7 +19,8 @@ type Options struct {
 	Overwrite bool
 	// UnchangedSince, unless 0, protects znodes that were created, and data that were written, after this zxid.
 	UnchangedSince wire.Zxid
-	// Protected, which may be nil, reports further znodes that must be neither created nor overwritten.
+	// Protected reports whether a path must be neither created nor overwritten, in addition to those that
+	// UnchangedSince protects. It may be nil.
 	Protected func(path string) bool
 	// ExactSequenceCounters makes a sequence counter end at exactly Node.NextSequence: it is raised to that value minus
 	// the number of children to be created. Otherwise it is raised to Node.NextSequence first, so that clients may add
@@ -33,16 +34,16 @@ type Options struct {
 // Action is what a plan does about a znode.
 type Action string
 
-// The actions.
+// These are the actions that a plan can take on a znode.
 const (
 	Create    Action = "create"
 	Overwrite Action = "overwrite"
-	Adjust    Action = "adjust" // raise a counter, or replace a staging ACL
+	Adjust    Action = "adjust" // raise a version or sequence counter, or replace a temporary ACL with the final one
 	Differs   Action = "differs"
 	Skip      Action = "skip"
 )
 
-// Change is a line of a plan.
+// Change describes what a plan will do to one znode.
 type Change struct {
 	Action Action `json:"action"`
 	Path   string `json:"path"`
@@ -55,12 +56,13 @@ type Plan struct {
 	Zxid           wire.Zxid
 	Changes        []Change
 	UnchangedCount int
-	// CanRaiseCounters reports whether the ensemble can raise counters. If not, versions and sequence numbers start at 0.
+	// CanRaiseCounters reports whether the ensemble can raise a znode's versions and sequence counter. If not, they
+	// start at 0 in the copies.
 	CanRaiseCounters bool
 
 	conn    *Conn
 	opts    Options
-	writes  []*step // parents first
+	writes  []*step // creates and data writes, parents before children
 	aclLast []*step // ACL changes, which run last because a new ACL may forbid creates
 }
 
@@ -135,7 +137,7 @@ type parent struct {
 	blocked bool // the znode will not exist, or cannot have children
 }
 
-// add plans one znode.
+// add plans the writes for one znode, given its state on the server and the plan for its parent.
 func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	note := func(a Action, detail string) { p.Changes = append(p.Changes, Change{a, n.Path, detail}) }
 	missing := live.code == wire.NoNode
@@ -166,9 +168,9 @@ func (p *Plan) add(n *Node, live *state, up *parent) *parent {
 	return &parent{missing: missing, blocked: true}
 }
 
-// protected reports whether writing a node would undo a client's write after Options.UnchangedSince, or
-// Options.Protected forbids it. A later write of the wanted data does not count: an interrupted run made it, and may
-// not have set the ACL yet.
+// protected reports whether a znode must be left alone: a client has written it after Options.UnchangedSince, or
+// Options.Protected forbids writing it. A later write that stored the wanted data does not count, because it came from
+// an interrupted run, which may not have set the ACL yet.
 func (p *Plan) protected(n *Node, live *state, dataDiffer bool) bool {
 	since := p.opts.UnchangedSince
 	return since != 0 && (live.stat.Czxid > since || dataDiffer && live.stat.Mzxid > since) || p.opts.Protected != nil && p.opts.Protected(n.Path)

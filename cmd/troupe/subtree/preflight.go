@@ -11,13 +11,14 @@ import (
 	"troupe/wire"
 )
 
-// missingParent is a path whose create always fails, after the server has checked the request's mode and ACL.
+// missingParent is a path whose parent never exists. Creating it makes the server validate the request's mode and ACL
+// without changing anything.
 const missingParent = "/zookeeper/none/none"
 
 // preflight returns an error, before anything is written, if the server would refuse a znode of the plan because of its
 // size, kind or ACL. Permissions and quotas are not checked.
 func (p *Plan) preflight(ctx context.Context) error {
-	const maxProbes = readBatch // each is a failed write in the server's log
+	const maxProbes = readBatch // limits the probes, since each one adds a failed write to the server's WAL
 	if p.conn.keeper || p.Empty() {
 		return nil
 	}
@@ -52,7 +53,8 @@ const (
 	defaultMaxRequest = 1<<20 - 1
 	// setDataOverhead is the size of a setData request without its path and data.
 	setDataOverhead = 20
-	// multiMargin is room for the rest of a multi: a staging ACL, and the container whose first child the step creates.
+	// multiMargin is the space reserved in a multi request for what accompanies a create: a temporary ACL, and the
+	// create of a parent container.
 	multiMargin = 4 << 10
 )
 

@@ -102,7 +102,7 @@ func (r *reader) chunk(text string) error {
 		if err != nil {
 			line, why := 1, err.Error()
 			if m := yamlError.FindStringSubmatch(why); m != nil {
-				line, _ = strconv.Atoi(m[1]) // the library leaves out the first line's number
+				line, _ = strconv.Atoi(m[1]) // yields 0 for an error on line 1, whose number the YAML library omits
 				why = why[len(m[0]):]
 			}
 			return &LineError{r.offset + max(line, 1), "invalid YAML: " + why + pasteHint(text)}
@@ -202,7 +202,7 @@ func (r *reader) field(n *Node, key, value *yaml.Node) error {
 			return r.errorf(value, "typographic quotes do not quote: use straight ones, or put the whole text in straight quotes")
 		}
 		if !isNull(value) {
-			n.Data = append([]byte{}, text...) // as written, also if it looks like a number
+			n.Data = append([]byte{}, text...) // keep the text as written, even if it looks like a number
 		}
 	case "base64":
 		data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))

@@ -22,7 +22,8 @@ const (
 
 var kindNames = map[wire.NodeKind]string{wire.Persistent: "persistent", wire.Ephemeral: "ephemeral", wire.Container: "container", wire.TTL: "ttl"}
 
-// Writer writes znodes as text that Read reads. Equal trees give equal text: it has no times or zxids.
+// Writer writes znodes in the YAML export format, which Read parses. The format has no times or zxids, so equal trees
+// give equal text.
 type Writer struct {
 	out *bufio.Writer
 	// IncludeVersions also writes the versions of data and ACLs, which an import then preserves.
@@ -36,7 +37,7 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{out: out}
 }
 
-// Write adds a znode to the export. children is its number of children.
+// Write adds a znode to the export. The second argument is the znode's number of children.
 func (w *Writer) Write(n Node, children int32) error {
 	const maxImplicitKey = 1000 // YAML limits a key without "? " to 1,024 characters
 	if key := scalar(n.Path); len(key) > maxImplicitKey {
@@ -58,7 +59,7 @@ func (w *Writer) Write(n Node, children int32) error {
 			fmt.Fprintf(w.out, "    - %s\n", scalar(formatACL(a)))
 		}
 	}
-	if n.NextSequence > children { // otherwise creating the children sets it
+	if n.NextSequence > children { // write the sequence counter only if creating the children would not restore it
 		fmt.Fprintf(w.out, "  sequence: %d\n", n.NextSequence)
 	}
 	if w.IncludeVersions && n.Version > 0 {
@@ -133,5 +134,5 @@ func scalar(text string) string {
 	case printable(text, "") && strings.ContainsAny(text, `"\`):
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 	}
-	return strings.ReplaceAll(strconv.Quote(text), "\ufffd", `\ufffd`) // Go's escapes are also YAML's
+	return strings.ReplaceAll(strconv.Quote(text), "\ufffd", `\ufffd`) // Go's string escapes are also valid in YAML
 }

@@ -20,7 +20,7 @@ import (
 type Options struct {
 	Servers int
 	Config  []string // lines of a zoo.cfg
-	Log     bool     // write the servers' logs to errs
+	Log     bool     // write the servers' logs to the standard error
 }
 
 // Run starts the servers, prints their ports to out, and executes the commands from in until EOF.
@@ -68,7 +68,7 @@ func answer(t *test, c *zktest.Cluster, words []string) string {
 	return said
 }
 
-// command executes a command. more is the text after "ok" in the reply.
+// command executes one control command, and returns the text that follows "ok" in the reply.
 func command(t *test, c *zktest.Cluster, name string, args []string) (more string) {
 	servers := map[string]func(*zktest.Server){"kill": (*zktest.Server).Kill, "pause": (*zktest.Server).Pause,
 		"cut-off": (*zktest.Server).CutOff, "restore": (*zktest.Server).Restore}

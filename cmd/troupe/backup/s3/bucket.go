@@ -26,7 +26,7 @@ const partSize = 16 << 20
 type Bucket struct {
 	core         *minio.Core
 	name, prefix string
-	used         atomic.Pointer[credentials.Value] // the latest credentials, for redact
+	used         atomic.Pointer[credentials.Value] // the latest credentials, kept to redact them from error messages
 }
 
 func (b *Bucket) String() string { return scheme + strings.TrimSuffix(b.name+"/"+b.prefix, "/") }
@@ -61,7 +61,7 @@ func (b *Bucket) redact(text string) string {
 		secrets = append(secrets, last.AccessKeyID, last.SecretAccessKey, last.SessionToken)
 	}
 	for _, secret := range secrets {
-		if len(secret) >= 8 { // shorter ones would match ordinary words
+		if len(secret) >= 8 { // shorter secrets would match ordinary words
 			text = strings.ReplaceAll(text, secret, "[redacted]")
 		}
 	}
@@ -115,7 +115,7 @@ func (d *download) resume() error {
 	}
 	body, _, _, err := d.bucket.core.GetObject(d.ctx, d.bucket.name, d.bucket.prefix+d.name, o)
 	if err == nil {
-		_ = d.ReadCloser.Close() // it is broken
+		_ = d.ReadCloser.Close() // the connection is already broken, so ignore the error
 		d.ReadCloser = body
 	}
 	return err
@@ -169,7 +169,7 @@ func (b *Bucket) Put(ctx context.Context, name string, from io.Reader) error {
 		err = b.failure("write", name, failed)
 	}
 	if err != nil {
-		_ = b.core.AbortMultipartUpload(ctx, b.name, key, upload) // otherwise AbortUploads does it later
+		_ = b.core.AbortMultipartUpload(ctx, b.name, key, upload) // if the abort fails, a later AbortUploads cleans up
 	}
 	return err
 }
@@ -224,7 +224,7 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 // AbortUploads aborts the incomplete multipart uploads that killed writers have left. The callback selects them by
 // object name.
 func (b *Bucket) AbortUploads(ctx context.Context, abandoned func(name string) bool) error {
-	found, err := b.core.ListMultipartUploads(ctx, b.name, b.prefix, "", "", "", 1000) // the next call gets the rest
+	found, err := b.core.ListMultipartUploads(ctx, b.name, b.prefix, "", "", "", 1000) // one page of results; the next call handles any further uploads
 	for _, u := range found.Uploads {
 		if err == nil && abandoned(strings.TrimPrefix(u.Key, b.prefix)) {
 			if err = b.core.AbortMultipartUpload(ctx, b.name, u.Key, u.UploadID); minio.ToErrorResponse(err).Code == minio.NoSuchUpload {

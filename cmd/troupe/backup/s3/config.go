@@ -46,7 +46,7 @@ func IsURL(location string) bool { return strings.HasPrefix(strings.ToLower(loca
 // Open returns a client for the objects below s3://bucket/prefix. It sends no request.
 func Open(location string, o Options) (*Bucket, error) {
 	name, prefix, _ := strings.Cut(location[len(scheme):], "/")
-	if strings.ContainsAny(name, ":@") || strings.Contains(prefix, "?") { // not echoed: it may contain a secret
+	if strings.ContainsAny(name, ":@") || strings.Contains(prefix, "?") { // the error does not quote the URL, which may contain a secret
 		return nil, errors.New("want s3://BUCKET/PREFIX; the endpoint and the credentials come from the AWS_* environment variables")
 	}
 	if err := s3utils.CheckValidBucketName(name); err != nil {

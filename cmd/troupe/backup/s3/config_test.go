@@ -13,8 +13,8 @@ import (
 
 const keyID, secretKey, token = "MOCKACCESSKEYID", "mock-secret-key", "mock-session-token"
 
-// mock stands in, on loopback, for instance metadata, STS, and a store that refuses every request and echoes its headers.
-// All endpoints of the environment point to it. It returns the number of requests for metadata.
+// mock starts a loopback server that fakes EC2 instance metadata, STS, and an S3 store that refuses every request and
+// echoes its headers. It points all AWS endpoint variables to that server, and returns a counter of metadata requests.
 func mock(t *testing.T) *atomic.Int32 {
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
