@@ -237,11 +237,15 @@ func (a *applier) recheck(ctx context.Context, batch []*step, failed *step, repl
 		case s != failed && !s.outdated(live):
 			rest = append(rest, s)
 		default:
-			a.result.Conflicts = append(a.result.Conflicts, s.Path)
+			if !s.createdAlready(live) {
+				a.result.Conflicts = append(a.result.Conflicts, s.Path)
+			} else if isStaging(live.acl, s.ACL) {
+				a.staged = append(a.staged, s.Node)
+			}
 			if live.code == wire.NoNode {
 				a.gone[s.Path] = true
 			} else if s.kind == createNode && s.children > 0 && s.NextSequence > 0 && a.CanRaiseCounters {
-				// A client has created the parent. Its new sequential children must not collide with the restored ones.
+				// Somebody else has created the parent. New sequential children must not collide with the restored ones.
 				rest = append(rest, &step{Node: s.Node, kind: raiseSequence, children: s.children})
 			}
 		}

@@ -164,6 +164,25 @@ func TestApply_SurvivesLostRepliesAndCanBeRerun(t *testing.T) {
 	}
 }
 
+// The last multi of an interrupted run can be committed after the rerun has made its plan.
+func TestApply_FinishesZnodesThatAnInterruptedRunCreatesLate(t *testing.T) {
+	ctx, o := t.Context(), server(t)
+	plan := func() *Plan {
+		return must(NewPlan(ctx, connect(t, o, "digest:operator:secret"), sample(), Options{ExactSequenceCounters: true}))
+	}
+	interrupted, rerun := &applier{Plan: plan(), operator: wire.ID{Scheme: "auth"}}, plan()
+	late := interrupted.writes[:interrupted.batchLength(interrupted.writes)]
+	must(interrupted.send(ctx, late))
+
+	want := Result{Created: len(sample()) - len(late), Conflicts: []string{}}
+	if got := must(rerun.Apply(ctx)); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %d created and %d conflicts, want %+v", got.Created, len(got.Conflicts), want)
+	}
+	if got := withoutAversions(walk(t, connect(t, o, "digest:super:test"), "/app")); !reflect.DeepEqual(got, withoutAversions(sample())) {
+		t.Errorf("got %d znodes from %+v, want the sample", len(got), got[0])
+	}
+}
+
 func TestBatch_KeepsAContainerWithItsFirstChild(t *testing.T) {
 	c := connect(t, server(t))
 	a := &applier{Plan: must(NewPlan(t.Context(), c, sample(), Options{}))}

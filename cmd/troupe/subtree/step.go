@@ -125,6 +125,13 @@ func (s *step) applied(live *state) bool {
 	return bytes.Equal(live.data, s.Data)
 }
 
+// createdAlready reports whether the znode of a create exists with the wanted data and ACL, or with the staging ACL.
+// That is no conflict: the last multi of an interrupted run can be committed after the rerun has made its plan.
+func (s *step) createdAlready(live *state) bool {
+	return s.kind == createNode && live.code == wire.OK && live.stat.EphemeralOwner == 0 && bytes.Equal(live.data, s.Data) &&
+		(sameACL(live.acl, s.ACL) || isStaging(live.acl, s.ACL))
+}
+
 // outdated reports whether a concurrent write has invalidated the step's precondition.
 func (s *step) outdated(live *state) bool {
 	switch s.kind {
