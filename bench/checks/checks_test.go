@@ -101,12 +101,12 @@ func TestWrites_DetectsEveryInjectedError(t *testing.T) {
 		"lost":                 {nil, "/w/s-3", "/w/s-3 is missing"},
 		"twice":                {clients.Tree{"/w/s-20": truth["/w/s-3"]}, "", "more than once"},
 		"unanswered, twice":    {clients.Tree{"/w/s-20": truth["/w/s-9"]}, "", "more than once"},
-		"from nowhere":         {clients.Tree{"/w/s-20": {Data: "what"}}, "", "from nowhere"},
+		"from nowhere":         {clients.Tree{"/w/s-20": {Data: "what"}}, "", "no request created it"},
 		"moved":                {clients.Tree{"/w/s-20": truth["/w/s-3"]}, "/w/s-3", "/w/s-3 is missing"},
 		"other zxid":           {clients.Tree{"/w/s-3": znode("3", 77, 77, 0)}, "", "acknowledged at 0x67"},
 		"other czxid":          {clients.Tree{"/w/s-3": znode("3", 77, 103, 0)}, "", "acknowledged at 0x67"},
 		"half done":            {clients.Tree{"/w/s-3": znode("", 103, 103, 0)}, "", "acknowledged at 0x67"},
-		"a gap":                {clients.Tree{"/w/s-12": znode("12", 112, 112, 0)}, "", "sent before it, has not"},
+		"a gap":                {clients.Tree{"/w/s-12": znode("12", 112, 112, 0)}, "", "but the earlier request"},
 		"late":                 {clients.Tree{"/w/s-11": znode("11", 300, 300, 0)}, "", "sent before it, at 0x12c"},
 		"a set is lost":        {clients.Tree{"/w/counter": znode("4", 101, 104, 1)}, "", "acknowledged at 0x6b"},
 		"a set twice":          {clients.Tree{"/w/counter": znode("7", 101, 107, 3)}, "", "acknowledged at 0x6b"},
@@ -115,18 +115,18 @@ func TestWrites_DetectsEveryInjectedError(t *testing.T) {
 		"a delete is lost":     {clients.Tree{"/w/m5a": truth["/w/m5b"]}, "", "delete /w/m5a"},
 		"half a multi":         {nil, "/w/m10b", "in part"},
 		"other data in a pair": {clients.Tree{"/w/m10b": znode("what", 110, 110, 0)}, "", "no write explains"},
-		"refused and there":    {clients.Tree{"/w/refused": znode("", 108, 108, 0)}, "", "from nowhere"},
+		"refused and there":    {clients.Tree{"/w/refused": znode("", 108, 108, 0)}, "", "no request created it"},
 		"no ephemeral":         {nil, "/w/alive", "/w/alive is missing"},
 		"another owner":        {clients.Tree{"/w/alive": znode("", 102, 102, 0)}, "", "acknowledged at 0x66"},
 	} {
 		if got := judged(a, altered(truth, c.with, c.without)); !strings.Contains(got, c.want) {
-			t.Errorf("%s: want %q in the complaints:\n%s", name, c.want, got)
+			t.Errorf("%s: want %q in the violations:\n%s", name, c.want, got)
 		}
 	}
 }
 
-// TestWrites_MatchesLogAsOfRestorePoint: the tree as of request 3 matches the request log as of any moment before
-// request 4 was answered, and as of a restore to that point. It matches no earlier or later point.
+// TestWrites_MatchesLogAsOfRestorePoint: a tree restored to the zxid of request 3 passes CheckWrites if the request log
+// is cut off at that point, and fails if the log is cut off earlier or later.
 func TestWrites_MatchesLogAsOfRestorePoint(t *testing.T) {
 	a, truth := sampleLog()
 	then := clients.Tree{"/w": truth["/w"], "/w/counter": znode("", 101, 101, 0), "/w/alive": truth["/w/alive"], "/w/s-3": truth["/w/s-3"]}

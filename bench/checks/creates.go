@@ -13,8 +13,8 @@ import (
 	"troupe/bench/clients/history"
 )
 
-// clearOutcomes returns the outcome of each DeleteOld operation by its path: Done, Refused if there was no such znode,
-// or Unknown. Paths without such an operation are not in the map.
+// clearOutcomes returns the outcome of each cleanup delete (history.DeleteOld) by its path: Done, Refused if there was
+// no such znode, or Unknown. Paths without such a delete are not in the map.
 func clearOutcomes(ops []history.Op) map[string]history.Outcome {
 	all := make(map[string]history.Outcome)
 	for i := range ops {
@@ -43,11 +43,11 @@ func checkPresent(e *RunRecord) (found []Violation) {
 			deleted := cleared[path]
 			switch {
 			case there && deleted == history.Done:
-				found = append(found, Violation{Description: fmt.Sprintf("%s, which session %d created at %v and which was deleted later, is on %s", path, o.Session, o.End, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s (created by session %d at %v, and deleted later) still exists on %s", path, o.Session, o.End, server)})
 			case o.Outcome == history.Done && !there && (deleted == "" || deleted == history.Refused):
-				found = append(found, Violation{Description: fmt.Sprintf("%s, which session %d created at %v, is not on %s", path, o.Session, o.End, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s (created by session %d at %v) is missing on %s", path, o.Session, o.End, server)})
 			case o.Outcome == history.NotApplied && o.Kind == history.Create && there:
-				found = append(found, Violation{Description: fmt.Sprintf("%s, whose create session %d saw fail at %v, is on %s", path, o.Session, o.End, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s (whose create by session %d failed at %v) exists on %s", path, o.Session, o.End, server)})
 			}
 		}
 	}
@@ -68,20 +68,20 @@ func checkSequenceNumbers(e *RunRecord) (found []Violation) {
 		}
 		n, err := strconv.ParseInt(o.Result[max(len(o.Result)-digits, 0):], 10, 64)
 		if err != nil || !strings.HasPrefix(o.Result, o.Path) {
-			found = append(found, Violation{Description: fmt.Sprintf("the create of %s has made %s", o.Path, o.Result)})
+			found = append(found, Violation{Description: fmt.Sprintf("the sequential create of %s returned the malformed path %s", o.Path, o.Result)})
 			continue
 		}
 		by[o.Path] = append(by[o.Path], given{n, o})
 	}
 	for path, all := range by {
 		slices.SortFunc(all, func(a, b given) int { return cmp.Compare(a.number, b.number) })
-		latestStart := time.Duration(-1) // when the last of the creates with lower numbers began
+		latestStart := time.Duration(-1) // the latest start time among the creates that got lower sequence numbers
 		for i, g := range all {
 			if i > 0 && all[i-1].number == g.number {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: two znodes have number %d", path, g.number)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s: two znodes have the sequence number %d", path, g.number)})
 			}
 			if g.op.End < latestStart {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: number %d was given at %v, and a create that began later got a lower one", path, g.number, g.op.End)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s: sequence number %d was assigned by %v, but a create that started later got a lower number", path, g.number, g.op.End)})
 			}
 			latestStart = max(latestStart, g.op.Start)
 		}
@@ -99,14 +99,14 @@ func checkCreatedOnce(e *RunRecord) (found []Violation) {
 				continue
 			}
 			if other := by[data]; other != "" {
-				found = append(found, Violation{Description: fmt.Sprintf("%s and %s on %s are from one create, of %q", other, path, server, data)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s and %s on %s both come from one create, with data %q", other, path, server, data)})
 			}
 			by[data] = path
 		}
 		for i := range e.Ops {
 			o := &e.Ops[i]
 			if path := by[o.Value]; o.Kind == history.CreateSequential && o.Result != "" && path != "" && path != o.Result && e.Trees[server][o.Result] == (clients.Node{}) {
-				found = append(found, Violation{Description: fmt.Sprintf("%s on %s is a second znode from the create of %s", path, server, o.Result)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s on %s is a duplicate from the create of %s", path, server, o.Result)})
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func commitOrder(e *RunRecord) (found []Violation) {
 	for _, o := range e.Ops {
 		if o.Kind == history.PipelinedCreate || o.Kind == history.PipelinedWrite {
 			if n, there := tree[o.Path]; o.Kind == history.PipelinedCreate && o.Outcome == history.Unknown && (there || cleared[o.Path] == history.Done) {
-				o.Outcome, o.Zxid = history.Done, n.Stat.Czxid // Czxid is 0 if the znode was deleted later
+				o.Outcome, o.Zxid = history.Done, n.Stat.Czxid // the czxid is unknown (0) if the znode is no longer in the tree
 			}
 			sent[o.Session] = append(sent[o.Session], o)
 		}
@@ -142,7 +142,7 @@ func commitOrder(e *RunRecord) (found []Violation) {
 				continue
 			}
 			if o.Zxid != 0 && o.Zxid <= last.Zxid {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d: %s number %d has zxid %v, but number %d before it has %v",
+				found = append(found, Violation{Description: fmt.Sprintf("session %d: %s request %d has zxid %v, but the earlier request %d has zxid %v",
 					session, o.Kind, o.SendOrder, o.Zxid, last.SendOrder, last.Zxid)})
 			}
 			if o.Zxid != 0 {
@@ -150,7 +150,7 @@ func commitOrder(e *RunRecord) (found []Violation) {
 			}
 			for j := i - 1; j >= 0 && ops[j].Outcome != history.Done && ops[j].ConnNumber == o.ConnNumber; j-- {
 				if skipped(&ops[j]) {
-					found = append(found, Violation{Description: fmt.Sprintf("session %d: number %d on connection %d was carried out, but number %d before it was not (%s)",
+					found = append(found, Violation{Description: fmt.Sprintf("session %d: request %d on connection %d was applied, but the earlier request %d was not (%s)",
 						session, o.SendOrder, o.ConnNumber, ops[j].SendOrder, ops[j].Error)})
 				}
 			}

@@ -20,13 +20,13 @@ func checkExpiry(e *RunRecord) (found []Violation) {
 		case o.Kind == history.CreateTTL && o.Outcome == history.Done:
 			until[o.Path] = o.Start + history.TTL
 		case o.Kind == history.ReadTTL && o.Outcome == history.Done && o.Czxid == 0 && o.End < until[o.Path]:
-			found = append(found, Violation{Description: fmt.Sprintf("%s is gone on %s at %v, and may be deleted from %v on", o.Path, o.Server, o.End, until[o.Path])})
+			found = append(found, Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but does not expire until %v", o.Path, o.Server, o.End, until[o.Path])})
 		case o.Kind == history.CreateInContainer && o.Outcome == history.Refused:
-			found = append(found, Violation{Description: fmt.Sprintf("the container of %s, which never had a child, is gone on %s at %v", o.Path, o.Server, o.End)})
+			found = append(found, Violation{Description: fmt.Sprintf("the container of %s never had a child, but is missing on %s at %v", o.Path, o.Server, o.End)})
 		}
 	}
 	for _, path := range e.OverdueZnodes {
-		found = append(found, Violation{Description: fmt.Sprintf("%s is still there %v after all sessions have ended", path, ExpiryGracePeriod)})
+		found = append(found, Violation{Description: fmt.Sprintf("%s still exists %v after all sessions have ended", path, ExpiryGracePeriod)})
 	}
 	return found
 }

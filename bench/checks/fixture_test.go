@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// good returns the record of a correct run, on which all checks pass.
+// good returns a fixture: the recorded history and final trees of a correct chaos run, on which all checks pass.
 func good() *RunRecord {
 	tree := clients.Tree{
 		"/chaos/made/1.1":               {Stat: wire.Stat{Czxid: 7}, ACL: "[{31 {world anyone}}]"},
@@ -70,7 +70,8 @@ func (e *RunRecord) op(note string) *history.Op {
 	panic("no operation " + note)
 }
 
-// sentInOrder adds a session that loses its connection with two requests in flight, of which the first was applied.
+// sentInOrder extends the fixture with a session that loses its connection with two requests in flight, of which the
+// first was applied.
 func sentInOrder(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 10, Kind: history.PipelinedCreate, Path: "/o/1", ConnNumber: 1, SendOrder: 1, Start: 50, End: 60, Outcome: history.Done, Zxid: 20, Error: "push 1"},
@@ -81,8 +82,8 @@ func sentInOrder(e *RunRecord, tree clients.Tree) {
 	tree["/o/1"], tree["/o/3"], tree["/o/5"] = clients.Node{Stat: wire.Stat{Czxid: 20}}, clients.Node{Stat: wire.Stat{Czxid: 22}}, clients.Node{Stat: wire.Stat{Czxid: 23}}
 }
 
-// transacted adds four multis: one is acknowledged, one is refused, and two have an unknown outcome, of which one was
-// applied.
+// transacted extends the fixture with four multis: one is acknowledged, one is refused, and two have an unknown
+// outcome, of which one was applied.
 func transacted(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 20, Kind: history.GroupWrite, Path: "/g", Value: "first", Start: 70, End: 71, Outcome: history.Done, Version: 1, Zxid: 30, Error: "group 1"},
@@ -99,18 +100,18 @@ func transacted(e *RunRecord, tree clients.Tree) {
 	}
 }
 
-// held adds two sessions that hold a lock, one after the other.
+// held extends the fixture with two sessions that hold a lock in turn.
 func held(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 30, Kind: history.LockAcquired, Path: "/lock", Start: 90, End: 90, Outcome: history.Done, Czxid: 40, Error: "hold 1"},
 		history.Op{Session: 30, Kind: history.GuardedWrite, Path: "/lock", Start: 91, End: 92, Outcome: history.Done, Czxid: 40, Zxid: 41, Error: "guard 1"},
 		history.Op{Session: 30, Kind: history.GuardedWrite, Path: "/lock", Start: 93, End: 99, Outcome: history.Done, Czxid: 40, Zxid: 42, Error: "guard 2"},
-		history.Op{Session: 31, Kind: history.LockAcquired, Path: "/lock", Start: 95, End: 95, Outcome: history.Done, Czxid: 43, Error: "hold 2"}, // the reply to guard 2 was late
+		history.Op{Session: 31, Kind: history.LockAcquired, Path: "/lock", Start: 95, End: 95, Outcome: history.Done, Czxid: 43, Error: "hold 2"}, // session 31 gets the lock before the delayed reply to session 30's last write arrives
 		history.Op{Session: 31, Kind: history.GuardedWrite, Path: "/lock", Start: 96, End: 97, Outcome: history.Done, Czxid: 43, Zxid: 44, Error: "guard 3"},
 		history.Op{Session: 30, Kind: history.GuardedWrite, Path: "/lock", Start: 100, End: 101, Outcome: history.Refused, Czxid: 40, Error: "guard 4"})
 }
 
-// toldOf adds a watch of each kind, which fires before its session sees the change.
+// toldOf extends the fixture with a watch of each kind, which fires before its session sees the change.
 func toldOf(e *RunRecord, _ clients.Tree) {
 	ops := []history.Op{
 		{Kind: history.AddWatch, Path: "/w/f", Value: "persistent"},
@@ -144,7 +145,8 @@ func toldOf(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops, ops...)
 }
 
-// counted adds two acknowledged increments of the counter, and a third with an unknown outcome.
+// counted extends the fixture with two acknowledged increments of the counter znode, and a third with an unknown
+// outcome.
 func counted(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 50, Kind: history.Increment, Path: history.CounterPath, Value: "1", Start: 140, End: 141, Outcome: history.Done, Version: 1, Zxid: 70, Error: "count 1"},
@@ -158,8 +160,8 @@ func counted(e *RunRecord, tree clients.Tree) {
 	tree[history.QuotaRoot+history.QuotaParent+history.QuotaStatsName] = clients.Node{Data: "count=2,bytes=3"}
 }
 
-// lived adds three session lifetimes: session 60 is closed, 61 drops its connection and expires after a leader change,
-// and 62 learns that it has expired.
+// lived extends the fixture with three sessions: session 60 is closed, 61 drops its connection and expires after a
+// leader change, and 62 learns that it has expired.
 func lived(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Leaders = append(e.Leaders, LeaderAt{20 * s, 0}, LeaderAt{21 * s, 2})
@@ -174,7 +176,7 @@ func lived(e *RunRecord, _ clients.Tree) {
 		see("/l/60", 15*s, 0, "closed"),
 		history.Op{Session: 61, Kind: history.CreateEphemeral, Path: "/l/61", Timeout: 4 * s, Start: 15 * s, End: 15 * s, Outcome: history.Done, Zxid: 81},
 		history.Op{Session: 61, Kind: history.DropConnection, Start: 16 * s, End: 16 * s, Outcome: history.Done},
-		see("/l/61", 28*s, 81, "left"), // 12 s after the disconnect, but only 7 s after a leader change
+		see("/l/61", 28*s, 81, "left"), // the ephemeral may still exist: a leader change 7 s ago restarted the session timeout
 		see("/l/61", 31*s, 0, "gone"),
 		history.Op{Session: 62, Kind: history.CreateEphemeral, Path: "/l/62", Timeout: 4 * s, Start: 31 * s, End: 31 * s, Outcome: history.Done, Zxid: 82},
 		see("/l/62", 32*s, 82, "alive"),
@@ -183,8 +185,8 @@ func lived(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 63, Kind: history.CreateEphemeral, Path: "/l/63", Timeout: 4 * s, Start: 38 * s, End: 38 * s, Outcome: history.Unknown})
 }
 
-// cleared adds znodes that are deleted later. The outcome of the delete shows whether a create with an unknown outcome
-// was applied.
+// cleared extends the fixture with znodes that are deleted later. The outcome of the delete shows whether a create with
+// an unknown outcome was applied.
 func cleared(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 70, Kind: history.Create, Path: "/chaos/made/old", Start: 150, End: 151, Outcome: history.Done, Zxid: 90},
@@ -199,7 +201,7 @@ func cleared(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 71, Kind: history.DeleteOld, Path: "/o/b", Start: 162, End: 163, Outcome: history.Unknown})
 }
 
-// laterTold adds a session that receives its watch event, and never reads the znode again.
+// laterTold extends the fixture with a session that receives its watch event, and never reads the znode again.
 func laterTold(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 42, Kind: history.CreateWatched, Path: "/w/late", Start: 170, End: 171, Outcome: history.Done, Zxid: 100, Czxid: 100, ReplyZxid: 100},
@@ -209,8 +211,8 @@ func laterTold(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 41, Kind: history.ReadWatched, Path: "/w/other", Value: history.WatchData, Start: 176, End: 177, Outcome: history.Done, ReplyZxid: 103})
 }
 
-// away adds a znode that is created and deleted while the watching session is disconnected, so that the watch does not
-// fire. The watch fires when the znode is created again.
+// away extends the fixture with a znode that is created and deleted while the watching session is disconnected, so that
+// the watch does not fire. The watch fires when the znode is created again.
 func away(e *RunRecord, _ clients.Tree) {
 	const path = "/w/fleeting"
 	ops := []history.Op{
@@ -230,7 +232,8 @@ func away(e *RunRecord, _ clients.Tree) {
 	e.Ops = append(e.Ops, ops...)
 }
 
-// early adds a session that expires half a second before its timeout, which is allowed during a fault.
+// early extends the fixture with a session that expires half a second before its timeout, which is allowed during a
+// fault.
 func early(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Outages = append(e.Outages, Outage{Start: 40 * s, End: 42 * s})
@@ -239,7 +242,8 @@ func early(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 64, Kind: history.SessionExpired, Start: 44*s + s/2, End: 44*s + s/2, Outcome: history.Done})
 }
 
-// listed adds a znode below the quota that is created, listed and deleted, and a create with an unknown outcome.
+// listed extends the fixture with a child of the quota znode that is created, listed and deleted, and with a create
+// whose outcome is unknown.
 func listed(e *RunRecord, _ clients.Tree) {
 	at := func(name string) string { return history.QuotaParent + "/" + name }
 	e.Ops = append(e.Ops,
@@ -251,7 +255,8 @@ func listed(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 80, Kind: history.QuotaList, Path: history.QuotaParent, Start: 190, End: 191, Outcome: history.Done, Result: "1 8", Zxid: 112, ReplyZxid: 113, Error: "last list"})
 }
 
-// passed adds a TTL znode that exists until its TTL ends, and a container that exists until its only child is deleted.
+// passed extends the fixture with a TTL znode that exists until its TTL ends, and a container that exists until its
+// only child is deleted.
 func passed(e *RunRecord, _ clients.Tree) {
 	const s = time.Second
 	e.Ops = append(e.Ops,
@@ -263,7 +268,7 @@ func passed(e *RunRecord, _ clients.Tree) {
 		history.Op{Session: 90, Kind: history.DeleteInContainer, Path: history.ExpiringRoot + "/box" + history.ContainerChildName, Start: 56 * s, End: 56 * s, Outcome: history.Done, ReplyZxid: 123})
 }
 
-// allowed adds two setACL operations on one znode.
+// allowed extends the fixture with two setACL operations on one znode.
 func allowed(e *RunRecord, tree clients.Tree) {
 	e.Ops = append(e.Ops,
 		history.Op{Session: 95, Kind: history.SetACL, Path: "/chaos/made/of unknown end", Value: "open", Start: 200, End: 201, Outcome: history.Done, Version: 1},
@@ -271,8 +276,8 @@ func allowed(e *RunRecord, tree clients.Tree) {
 	tree["/chaos/made/of unknown end"] = clients.Node{ACL: fmt.Sprint(history.NamedACLs["auth"]), Stat: wire.Stat{Aversion: 2}}
 }
 
-// appendedTo adds appends by session 62 to lists that session 61 has changed. The first is refused, and the second has
-// an unknown outcome.
+// appendedTo extends the fixture with two list-append transactions by session 62 that conflict with those of session
+// 61. The first is refused, and the second has an unknown outcome.
 func appendedTo(e *RunRecord, _ clients.Tree) {
 	const ab, bc = "/chaos/list0-0 /chaos/list0-1", "/chaos/list0-1 /chaos/list0-2"
 	e.Ops = append(e.Ops,

@@ -12,7 +12,8 @@ import (
 	"troupe/bench/clients/history"
 )
 
-// The history is also written for Jepsen's checkers, which read EDN: the transactions on lists for Elle, and each register for Knossos.
+// This file exports a run's history as EDN for Jepsen's checkers: the list-append transactions for Elle, and the
+// operations on each register for Knossos.
 
 // event is the beginning or the end of an operation.
 type event struct {
@@ -85,8 +86,8 @@ func writeEvents(w io.Writer, all []event, what func(*event) string) error {
 	return nil
 }
 
-// elle formats a transaction for Elle's list-append model. An append's reads are as certain as its writes, since it
-// fails if a list has changed.
+// elle formats a transaction for Elle's list-append model. The reads of an append transaction are included, because the
+// append succeeds only if the lists that it read are unchanged.
 func elle(e *event) string {
 	var reads, writes []string
 	got := strings.Fields(e.op.Result)
@@ -124,8 +125,8 @@ func orNil(value string) string {
 	return fmt.Sprintf("%q", value)
 }
 
-// JepsenFiles returns a writer function for each file that Jepsen's checkers read, by name: lists.edn, and one per
-// register in registers.
+// JepsenFiles maps the name of each input file of Jepsen's checkers to a function that writes it. The files are
+// lists.edn and, in the directory registers, one for each register.
 func JepsenFiles(ops []history.Op) map[string]func(io.Writer) error {
 	files := map[string]func(io.Writer) error{
 		"lists.edn": func(w io.Writer) error {

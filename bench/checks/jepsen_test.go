@@ -15,7 +15,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// token matches a token of EDN, in which commas are blanks.
+// token matches a token of EDN, Clojure's data format, in which commas count as whitespace.
 var token = regexp.MustCompile(`[][{}]|"[^"]*"|[^][{}", \n]+`)
 
 // readEDN reads values until a bracket is closed: maps, vectors, strings, keywords (with their colon), integers and nil.
@@ -50,7 +50,8 @@ func readEDN(t *testing.T, tokens *[]string) (all []any) {
 	return all
 }
 
-// operations reads a history as Jepsen's checkers do: a process has one operation at a time, and none after one whose outcome is unknown.
+// operations parses an exported history and enforces Jepsen's rules: a process has at most one operation in flight, and
+// none after an operation with an unknown outcome.
 func operations(t *testing.T, e *RunRecord, file string) (ops []porcupine.Operation) {
 	t.Helper()
 	var text strings.Builder

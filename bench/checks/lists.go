@@ -52,7 +52,7 @@ func checkChildLists(e *RunRecord) (found []Violation) {
 		names := strings.Fields(o.Result)
 		for name, all := range changes {
 			if want, known := wasThere(all, o); known && want != slices.Contains(names, name) {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d has listed %s on %s at %v, as of zxid %v: %s is in the list: %v, but should it be: %v",
+				found = append(found, Violation{Description: fmt.Sprintf("session %d listed %s on %s at %v, as of zxid %v: child %s is listed = %v, want %v",
 					o.Session, o.Path, o.Server, o.End, o.Zxid, name, !want, want)})
 			}
 		}

@@ -11,9 +11,9 @@ import (
 	"troupe/wire"
 )
 
-// checkMutualExclusion looks for two simultaneous holders of a lock. A session certainly holds the lock from when it
-// learns so until it sends its last successful write. The check also looks for writes of a former holder that were
-// committed after those of a later one.
+// checkMutualExclusion looks for two simultaneous holders of a lock. A session is known to hold the lock from the
+// moment it acquires it until it sends its last successful write under that lock. The check also looks for writes of a
+// former holder that were committed after those of a later holder.
 func checkMutualExclusion(e *RunRecord) (found []Violation) {
 	type hold struct {
 		op    history.Op
@@ -39,7 +39,7 @@ func checkMutualExclusion(e *RunRecord) (found []Violation) {
 		var longest *hold
 		for _, h := range holds[path] {
 			if longest != nil && h.op.End < longest.until {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d holds the lock from %v on, but session %d from %v to %v",
+				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d holds the lock from %v, while session %d holds it from %v to %v",
 					path, h.op.Session, h.op.End, longest.op.Session, longest.op.End, longest.until)})
 			}
 			if longest == nil || h.until > longest.until {
@@ -49,7 +49,7 @@ func checkMutualExclusion(e *RunRecord) (found []Violation) {
 		slices.SortFunc(guards[path], func(a, b history.Op) int { return cmp.Compare(a.Zxid, b.Zxid) })
 		for i, o := range guards[path] {
 			if i > 0 && o.Czxid < guards[path][i-1].Czxid {
-				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d has written with token %v at %v, after a write with the later token %v",
+				found = append(found, Violation{Description: fmt.Sprintf("%s: session %d wrote with fencing token %v at %v, after a write with the newer token %v",
 					path, o.Session, o.Czxid, o.Zxid, guards[path][i-1].Czxid)})
 			}
 		}

@@ -20,7 +20,7 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		zxid  wire.Zxid
 		value string
 	}
-	is := make(map[state]content) // the zxid and value that all members of a group must have at a version
+	is := make(map[state]content) // the zxid and value that all znodes updated by the same multi must have, by version
 	meant := make(map[string]bool)
 	type view struct {
 		session int
@@ -43,7 +43,7 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		case o.Kind == history.All:
 			texts := strings.Fields(o.Result)
 			if k := len(slices.Compact(slices.Clone(texts))); k > 1 || k == 1 && len(texts) != len(history.GroupMembers) {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d reads %q in %s at the same moment", o.Session, o.Result, o.Path)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d read the inconsistent values %q from %s in one atomic read", o.Session, o.Result, o.Path)})
 				continue
 			}
 			value = strings.Join(texts[:min(1, len(texts))], "")
@@ -56,18 +56,19 @@ func checkMultiAtomic(e *RunRecord) (found []Violation) {
 		}
 		is[at] = now
 		if value != "" && !meant[value] {
-			found = append(found, Violation{Description: fmt.Sprintf("session %d reads %q in %s, which only a refused multi has written", o.Session, value, o.Path)})
+			found = append(found, Violation{Description: fmt.Sprintf("session %d read %q from %s, a value that only a failed multi wrote", o.Session, value, o.Path)})
 		}
 		v := view{o.Session, group}
 		if o.Version < seen[v] {
-			found = append(found, Violation{Description: fmt.Sprintf("session %d sees %s at version %d, after another member at %d", o.Session, o.Path, o.Version, seen[v])})
+			found = append(found, Violation{Description: fmt.Sprintf("session %d read %s at version %d, after another znode of the same multi at version %d", o.Session, o.Path, o.Version, seen[v])})
 		}
 		seen[v] = max(seen[v], o.Version)
 	}
 	return found
 }
 
-// checkMultiComplete looks for half-created pairs of znodes, missing pairs, and pairs that should not exist.
+// checkMultiComplete checks the multis that create two znodes each. In the final trees, both znodes must exist or
+// neither, in agreement with the multi's reply.
 func checkMultiComplete(e *RunRecord) (found []Violation) {
 	cleared := clearOutcomes(e.Ops)
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
@@ -84,7 +85,7 @@ func checkMultiComplete(e *RunRecord) (found []Violation) {
 			case first != second || a.Stat.Czxid != b.Stat.Czxid,
 				first && (o.Kind == history.FailingMulti || o.Outcome == history.Refused || o.Outcome == history.NotApplied || deleted == history.Done),
 				!first && o.Kind == history.GroupWrite && o.Outcome == history.Done && (deleted == "" || deleted == history.Refused):
-				found = append(found, Violation{Description: fmt.Sprintf("the pair %s of session %d, %s at %v: on %s the first exists: %v (zxid %v), the second: %v (zxid %v)",
+				found = append(found, Violation{Description: fmt.Sprintf("multi %s of session %d, %s at %v: on %s, the first znode exists = %v (zxid %v), the second = %v (zxid %v)",
 					o.Value, o.Session, o.Outcome, o.End, server, first, a.Stat.Czxid, second, b.Stat.Czxid)})
 			}
 		}

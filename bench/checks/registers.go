@@ -17,7 +17,7 @@ import (
 // checkTimeout limits the search for a linearization of one object's operations.
 const checkTimeout = time.Minute
 
-// register is the content of a register, which is a znode.
+// register is the state of a znode that clients use as a read/write register in the linearizability check.
 type register struct {
 	version int32
 	value   string
@@ -72,17 +72,17 @@ func findLinearization(e *RunRecord, model porcupine.Model, kinds []history.Kind
 	for _, name := range slices.Sorted(maps.Keys(objects)) {
 		switch result, info := porcupine.CheckOperationsVerbose(model, objects[name], checkTimeout); result {
 		case porcupine.Illegal:
-			found = append(found, Violation{Description: name + ": no order of its operations explains their answers",
+			found = append(found, Violation{Description: name + ": its history is not linearizable",
 				WriteHTML: func(w io.Writer) error { return porcupine.Visualize(model, info, w) }})
 		case porcupine.Unknown:
-			found = append(found, Violation{Description: fmt.Sprintf("%s: no order of its operations was found within %v", name, checkTimeout)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s: no linearization was found within %v", name, checkTimeout)})
 		}
 	}
 	return found
 }
 
-// monotonic checks that no session reads an older version of a register than before, its own writes included, nor
-// a register in a state that was replaced before the newest zxid that the session has seen.
+// monotonic checks that reads are monotonic. A session must never read an older version of a register than it has read
+// or written before, nor a value that was overwritten before the newest zxid that the session has seen.
 func monotonic(e *RunRecord) (found []Violation) {
 	written := make(map[string][]wire.Zxid)
 	for i := range e.Ops {
@@ -112,7 +112,7 @@ func monotonic(e *RunRecord) (found []Violation) {
 			versions[v] = max(versions[v], o.Version)
 			zxids := written[o.Path]
 			if i, _ := slices.BinarySearch(zxids, o.Zxid+1); i < len(zxids) && zxids[i] <= newest[o.Session] {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d sees %s as of zxid %v (%s at %v), though it has seen zxid %v before and the znode was written at %v",
+				found = append(found, Violation{Description: fmt.Sprintf("session %d read %s as of zxid %v (%s at %v), although it had seen zxid %v and the znode was written at %v",
 					o.Session, o.Path, o.Zxid, o.Kind, o.Start, newest[o.Session], zxids[i])})
 			}
 		}

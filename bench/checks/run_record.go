@@ -15,7 +15,7 @@ type RunRecord struct {
 	Ops           []history.Op
 	Leaders       []LeaderAt
 	Outages       []Outage
-	OverdueZnodes []string                // TTL nodes and containers that were still there when they should have been gone
+	OverdueZnodes []string                // TTL znodes and containers that still existed after their expiry
 	Trees         map[string]clients.Tree // by server, read when all sessions had ended; nil if a server did not serve at the end
 	// Sessions are the ids of each server's sessions when the trees were read, sorted. Only the sessions that read the
 	// trees should be left.
@@ -27,7 +27,7 @@ type RunRecord struct {
 // Outage is the time from the beginning of a fault until all servers served again.
 type Outage struct{ Start, End time.Duration }
 
-// Violation is a case in which a check does not hold.
+// Violation describes one failure of a check.
 type Violation struct {
 	Check       string `json:"check"`
 	Description string `json:"what"`
@@ -35,33 +35,33 @@ type Violation struct {
 	WriteHTML func(io.Writer) error `json:"-"`
 }
 
-// Check is a guarantee that must hold in every run.
+// Check verifies one guarantee against the record of a chaos run.
 type Check struct {
 	Name, Guarantee string
 	find            func(*RunRecord) []Violation
 	NeedsFinalState bool // the check needs the final trees
 }
 
-// AllChecks are the checks of a run.
+// AllChecks lists the guarantees that every chaos run is checked for.
 var AllChecks = []Check{
 	{"returns", "all servers serve again after every fault, and sessions end when they are closed", checkRecovery, false},
-	{"sound", "no server's log tells of an error in the program: an index out of range, a data race", checkNoBugsLogged, false},
-	{"linearizable", "writes, and reads behind a sync (with --linearizable-reads: without one), of each register are linearizable", linearizable, false},
+	{"sound", "no server's log shows a bug, such as an index out of range or a data race", checkNoBugsLogged, false},
+	{"linearizable", "writes, and reads after a sync (with --linearizable-reads: all reads), of each register are linearizable", linearizable, false},
 	{"serializable", "transactions that read several lists and append to them are strictly serializable", serializable, false},
-	{"monotonic", "no session reads an older state than it has seen before, on any server, of one register or several", monotonic, false},
-	{"sequence", "numbers of sequential znodes are given once, and in order", checkSequenceNumbers, false},
-	{"once", "each create of a sequential znode makes one znode", checkCreatedOnce, true},
+	{"monotonic", "no session reads an older state than it has already seen, across servers and registers", monotonic, false},
+	{"sequence", "sequence numbers of sequential znodes are unique, and assigned in order", checkSequenceNumbers, false},
+	{"once", "each sequential create produces exactly one znode", checkCreatedOnce, true},
 	{"order", "the requests of a session are committed in the order in which it sends them, and none is skipped", commitOrder, false},
-	{"lifetimes", "ephemerals exist as long as their sessions, and are soon gone from every server after that", lifetimes, false},
-	{"exclusive", "no lock has two holders, and no election two leaders; a former holder cannot write any more", checkMutualExclusion, false},
-	{"told", "no session sees a change, or anything later, before it gets the event of its watch, for all kinds of watches", checkWatchOrder, false},
-	{"lists", "a list of names has the znodes that exist at that moment, and no others", checkChildLists, false},
-	{"passing", "TTL nodes and containers are there until their time, and gone soon after", checkExpiry, false},
+	{"lifetimes", "ephemeral znodes exist while their session is alive, and are deleted on every server soon after it ends", lifetimes, false},
+	{"exclusive", "no lock has two holders, and no election two leaders; a former holder's writes are fenced", checkMutualExclusion, false},
+	{"told", "a session gets a watch event before it sees the change or any later one, for all kinds of watches", checkWatchOrder, false},
+	{"lists", "getChildren returns exactly the children that exist at that moment", checkChildLists, false},
+	{"passing", "TTL znodes and containers exist until they expire, and are deleted soon after", checkExpiry, false},
 	{"atomic", "clients see all writes of a multi, or none", checkMultiAtomic, false},
 	{"whole", "at the end, every server has all znodes that a multi creates, or none", checkMultiComplete, true},
 	{"present", "at the end, every server has all acknowledged znodes, and none whose create was refused", checkPresent, true},
-	{"counters", "a counter that is increased by compare and set is exact, and so are the numbers in stats", counters, true},
-	{"quotas", "the numbers that are kept for quotas are exact on every server", quotas, true},
+	{"counters", "a counter incremented by compare-and-set is exact, and so are numChildren and dataLength", counters, true},
+	{"quotas", "quota statistics are exact on every server", quotas, true},
 	{"permits", "at the end, every znode has the ACL that was set last", checkACLs, true},
 	{"equal", "at the end, all servers have equal trees, in every field, with ACLs, and equal sessions", equal, true},
 	{"ephemerals", "at the end, when all sessions have ended, there are no ephemerals", ephemerals, true},

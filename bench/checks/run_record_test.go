@@ -22,7 +22,8 @@ func TestCheck_CorrectRunHasNoViolations(t *testing.T) {
 	}
 }
 
-// TestCheck_AllowsMissingZnodeAfterUnansweredDelete: a delete with an unknown outcome may have hidden a create from a session without a connection.
+// TestCheck_AllowsMissingZnodeAfterUnansweredDelete: a disconnected session may miss the creation of a watched znode,
+// if a delete with an unknown outcome may have removed the znode again.
 func TestCheck_AllowsMissingZnodeAfterUnansweredDelete(t *testing.T) {
 	e := good()
 	on("removed meanwhile", func(o *history.Op) { o.Outcome, o.ReplyZxid = history.Unknown, 0 })(e)

@@ -21,7 +21,7 @@ type sessionLife struct {
 	timeout time.Duration
 	made    time.Duration // when the create of the ephemeral was acknowledged
 	heard   time.Duration // when the session sent the last request that was answered
-	closing time.Duration // when it sent the request to close it
+	closing time.Duration // when the client sent closeSession
 	died    time.Duration // when the session ended: by a close, a dropped connection or expiry
 	closed  bool          // the close was acknowledged
 	dead    time.Duration // when the client learned that the session had expired
@@ -57,8 +57,8 @@ func sessionLives(ops []history.Op) map[int]*sessionLife {
 	return all
 }
 
-// lifetimes checks that ephemerals exist while their sessions are alive, are gone when the close has been acknowledged,
-// and otherwise expire in time. A new leader begins every session's timeout again.
+// lifetimes checks that an ephemeral znode exists while its session is alive, and is deleted once the session is closed
+// or has timed out. A leader change restarts every session's timeout.
 func lifetimes(e *RunRecord) (found []Violation) {
 	changes := leaderChanges(e)
 	of := make(map[string]*sessionLife)
@@ -80,12 +80,12 @@ func lifetimes(e *RunRecord) (found []Violation) {
 		due := max(l.died, before(changes, o.Start)) + l.timeout*3/2 + TickTime
 		switch there := o.Czxid != 0; {
 		case there && l.closed && o.Start > l.died:
-			found = append(found, Violation{Description: fmt.Sprintf("%s is on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.died)})
+			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was closed at %v", o.Path, o.Server, o.Start, l.died)})
 		case there && l.died > 0 && o.Start > due:
-			found = append(found, Violation{Description: fmt.Sprintf("%s is on %s at %v, but its session was last heard from at %v and should have expired by %v",
+			found = append(found, Violation{Description: fmt.Sprintf("%s exists on %s at %v, but its session was last heard from at %v and should have expired by %v",
 				o.Path, o.Server, o.Start, l.died, due)})
 		case !there && o.Start > l.made && (l.closing == 0 || o.End < l.closing) && o.End < l.heard+l.timeout-e.expirySlack(l.heard):
-			found = append(found, Violation{Description: fmt.Sprintf("%s is not on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
+			found = append(found, Violation{Description: fmt.Sprintf("%s is missing on %s at %v, but its session was heard from at %v or later and has a timeout of %v",
 				o.Path, o.Server, o.End, l.heard, l.timeout)})
 		}
 	}
@@ -100,13 +100,13 @@ func (e *RunRecord) expirySlack(at time.Duration) time.Duration {
 			return TickTime / 2
 		}
 	}
-	if e.RecoveryErr != nil { // the last fault is not among the outages
+	if e.RecoveryErr != nil { // the run ended during a fault, which e.Outages does not list
 		return TickTime / 2
 	}
 	return 0
 }
 
-// leaderChanges are the times at which there was no leader, or a new one, sorted.
+// leaderChanges returns the sorted times at which the ensemble had no leader or a new leader.
 func leaderChanges(e *RunRecord) (at []time.Duration) {
 	last := 0
 	for _, s := range e.Leaders {
@@ -115,7 +115,7 @@ func leaderChanges(e *RunRecord) (at []time.Duration) {
 		}
 		last = s.Leader
 	}
-	epoch := wire.Epoch(0) // a new epoch is a change, too, even if the same server leads again
+	epoch := wire.Epoch(0) // a new epoch counts as a leader change, even if the same server leads again
 	for i := range e.Ops {
 		if o := &e.Ops[i]; o.Zxid.Epoch() > epoch {
 			epoch = o.Zxid.Epoch()
@@ -126,7 +126,7 @@ func leaderChanges(e *RunRecord) (at []time.Duration) {
 	return at
 }
 
-// before is the last of some sorted times that is not after at; 0 if there is none.
+// before returns the latest of the sorted times that is at or before the given time, or 0 if there is none.
 func before(times []time.Duration, at time.Duration) time.Duration {
 	i, found := slices.BinarySearchFunc(times, at, cmp.Compare)
 	if found {
@@ -143,7 +143,7 @@ func ephemerals(e *RunRecord) (found []Violation) {
 	for _, server := range slices.Sorted(maps.Keys(e.Trees)) {
 		for p, n := range e.Trees[server] {
 			if n.Stat.EphemeralOwner != 0 {
-				found = append(found, Violation{Description: fmt.Sprintf("%s of session %#x is on %s", p, n.Stat.EphemeralOwner, server)})
+				found = append(found, Violation{Description: fmt.Sprintf("ephemeral %s of session %#x still exists on %s", p, n.Stat.EphemeralOwner, server)})
 			}
 		}
 	}

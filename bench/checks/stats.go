@@ -27,7 +27,7 @@ func quotas(e *RunRecord) (found []Violation) {
 				}
 			}
 			if want := fmt.Sprintf("count=%d,bytes=%d", count, bytes); n.Data != want {
-				found = append(found, Violation{Description: fmt.Sprintf("the quota of %s has %s on %s, want %s", of, n.Data, server, want)})
+				found = append(found, Violation{Description: fmt.Sprintf("the quota statistics of %s are %s on %s, want %s", of, n.Data, server, want)})
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func counters(e *RunRecord) (found []Violation) {
 		switch o.Outcome {
 		case history.Done:
 			if other, counted := by[o.Version]; counted || strconv.Itoa(int(o.Version)) != o.Value {
-				found = append(found, Violation{Description: fmt.Sprintf("session %d has increased the counter to %s at version %d, and so has session %d", o.Session, o.Value, o.Version, other)})
+				found = append(found, Violation{Description: fmt.Sprintf("session %d incremented the counter to %s at version %d, and so did session %d", o.Session, o.Value, o.Version, other)})
 			}
 			by[o.Version] = o.Session
 			done++
@@ -70,7 +70,7 @@ func counters(e *RunRecord) (found []Violation) {
 		}
 		for p, z := range tree {
 			if z.Stat.NumChildren != children[p] || int(z.Stat.DataLength) != len(z.Data) {
-				found = append(found, Violation{Description: fmt.Sprintf("%s has %d children and %d bytes on %s, which says %d and %d", p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
+				found = append(found, Violation{Description: fmt.Sprintf("%s has %d children and %d bytes on %s, but its stat says %d and %d", p, children[p], len(z.Data), server, z.Stat.NumChildren, z.Stat.DataLength)})
 			}
 		}
 	}

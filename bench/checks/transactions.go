@@ -42,7 +42,8 @@ var transactionModel = porcupine.Model{
 	DescribeState: func(state any) string { return fmt.Sprint(state) },
 }
 
-// serializable checks that the transactions of each period are strictly serializable.
+// serializable checks that the list-append transactions are strictly serializable. Each period of the workload uses its
+// own lists, and is checked separately.
 func serializable(e *RunRecord) []Violation {
 	return findLinearization(e, transactionModel, []history.Kind{history.ReadLists, history.Append}, func(o *history.Op) string { path, _, _ := strings.Cut(o.Path, "-"); return path })
 }

@@ -19,7 +19,7 @@ func CompareTrees(a, b clients.Tree) (violations []string) {
 	return violations
 }
 
-// equal compares the tree and the sessions of each server with those of the first.
+// equal checks that all servers have the same final tree and the same sessions.
 func equal(e *RunRecord) (found []Violation) {
 	servers := slices.Sorted(maps.Keys(e.Trees))
 	for _, other := range servers[min(1, len(servers)):] {

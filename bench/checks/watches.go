@@ -10,7 +10,7 @@ import (
 	"troupe/wire"
 )
 
-// changed returns the zxids of all changes of watched znodes that are known, sorted, by path and kind of watch.
+// changed returns the sorted zxids of all known changes to watched znodes, keyed by path and kind of watch.
 func changed(ops []history.Op) map[string][]wire.Zxid {
 	all := make(map[string][]wire.Zxid)
 	for i := range ops {
@@ -48,12 +48,13 @@ type watcher struct {
 	away     bool                     // the session has had no reply since it lost its connection
 	absent   map[string]*history.Op   // the reads that have set watches on znodes that did not exist, by path and kind
 	since    map[string]wire.Zxid     // the server's last zxid when each one-time watch was set
-	armed    map[string]wire.Zxid     // one-time watches, by path and kind: the zxid of the state that was read with them
+	armed    map[string]wire.Zxid     // pending one-time watches, by path and kind: the zxid of the state that the watching read returned
 	stay     []history.Op             // the operations that set persistent watches
 	last     map[string]*sighting     // the last read of each znode with a persistent watch, on this connection
 }
 
-// sighting is a state of a znode that was read, and the number of events since then.
+// sighting is the last state of a znode that a session read, and the number of watch events that it has received for
+// the znode since.
 type sighting struct {
 	made    wire.Zxid
 	version int32
@@ -92,7 +93,7 @@ func (y *watcher) take(o *history.Op) string {
 	case o.Kind == history.Watch || o.Kind == history.ReadWatched:
 		return y.sees(o)
 	case o.Kind == history.CreateWatched || o.Kind == history.WriteWatched:
-		o := *o // the reply has the znode's new stat
+		o := *o // a write's reply shows the znode's new stat, so treat it as a read
 		o.Value = history.WatchData
 		return y.sees(&o)
 	}
@@ -184,7 +185,7 @@ func (y *watcher) sees(o *history.Op) (wrong string) {
 		case g.made == now.made:
 			changes = int(now.version - g.version)
 		default:
-			changes = 1 // at least one change
+			changes = 1 // the znode was deleted or recreated, which is at least one change
 		}
 		if g.events < changes {
 			wrong = fmt.Sprintf("%s went from version %d (created at %v) to %d (%v) with only %d events", o.Path, g.version, g.made, now.version, now.made, g.events)

@@ -27,7 +27,7 @@ func CheckWrites(accounts map[string]clients.RequestLog, tree clients.Tree) (vio
 		j.znodes()
 		j.order()
 		for _, path := range slices.Sorted(maps.Keys(j.rest)) {
-			j.report("%s has come from nowhere: %s", path, show(j.rest[path], true))
+			j.report("%s exists, but no request created it: %s", path, show(j.rest[path], true))
 		}
 		violations = append(violations, j.violations...)
 	}
@@ -48,7 +48,7 @@ type outcome struct {
 	zxid              wire.Zxid // 0 if the tree does not reveal the request's zxid
 }
 
-// write is a create, set or delete, alone or in a multi.
+// write is a create, setData or delete, on its own or as part of a multi.
 type write struct {
 	entry int
 	req   wire.Request
@@ -80,7 +80,7 @@ func (j *logChecker) writes() (all []write) {
 	return all
 }
 
-// znodes checks each znode that was written.
+// znodes compares each znode that the client wrote with the writes in its request log.
 func (j *logChecker) znodes() {
 	byData, byPath := map[string][]string{}, map[string][]write{}
 	for _, path := range slices.Sorted(maps.Keys(j.rest)) {
@@ -119,7 +119,7 @@ func (j *logChecker) sequential(w write, found []string) {
 		}
 	}
 	if len(found) > 1 {
-		j.report("%s is there more than once: %q", clients.Describe(w.req), found)
+		j.report("%s was applied more than once: %q", clients.Describe(w.req), found)
 	}
 	j.znode(path, []write{w})
 }
@@ -183,10 +183,10 @@ func (j *logChecker) order() {
 			continue
 		}
 		if f.happened && f.missing {
-			j.report("%v is there in part", e)
+			j.report("%v was applied only in part", e)
 		}
 		if (f.happened || e.Answered) && lost != nil && lost.ConnNumber == e.ConnNumber {
-			j.report("%v has happened, and %v, sent before it, has not", e, lost)
+			j.report("%v was applied, but the earlier request %v was not", e, lost)
 		}
 		if f.missing {
 			lost = e
@@ -196,7 +196,7 @@ func (j *logChecker) order() {
 			continue
 		}
 		if zxid <= lastZxid {
-			j.report("%v (connection %d) has happened at %v, and %v (connection %d), sent before it, at %v", e, e.ConnNumber, zxid, last, last.ConnNumber, lastZxid)
+			j.report("%v (connection %d) was applied at %v, but %v (connection %d), sent before it, at %v", e, e.ConnNumber, zxid, last, last.ConnNumber, lastZxid)
 		}
 		last, lastZxid = e, zxid
 	}

@@ -25,20 +25,21 @@ type apacheEnsemble struct {
 	lines     []*apacheConn
 }
 
-// apacheConn is a server's connection to the old leader.
+// apacheConn is a Troupe server's connection to the leader of the Apache ZooKeeper ensemble.
 type apacheConn struct {
 	n        *node
 	inc      int
 	votes    bool // the server acknowledges proposals
-	synced   bool // it receives the leader's proposals
-	ready    bool // it has acknowledged the leader's history
-	upToDate bool // it has received UPTODATE
+	synced   bool // the server receives the leader's proposals
+	ready    bool // the server has acknowledged the leader's history
+	upToDate bool // the server has received UPTODATE
 	acked    wire.Zxid
 	closed   bool
 	free     [2]time.Duration // delivery time of the last packet, to the leader and to the server
 }
 
-// newServerQuorum is how many of the three new servers must acknowledge the reconfiguration that removes all old ones.
+// newServerQuorum is how many of the three Troupe servers must acknowledge the reconfiguration that removes all Apache
+// ZooKeeper servers.
 const newServerQuorum = 2
 
 func newApacheEnsemble(w *world) *apacheEnsemble {
@@ -48,17 +49,18 @@ func newApacheEnsemble(w *world) *apacheEnsemble {
 	return o
 }
 
-// ends reports whether a record is the old ensemble's cutover.
+// ends reports whether a record is the cutover from the Apache ensemble to Troupe: a reconfiguration, or a cutover
+// marker.
 func ends(t *peermsg.ApacheTxn) bool {
 	return len(t.Servers) > 0 || apache.IsMarker(t.Session, apache.MarkerCutover)
 }
 
-// dissolved reports whether the old ensemble has committed a reconfiguration that leaves none of its servers.
+// dissolved reports whether the Apache ensemble has committed a reconfiguration that removes all its servers.
 func (o *apacheEnsemble) dissolved() bool {
 	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return len(t.Servers) > 0 })
 }
 
-// over reports whether the old ensemble has handed over.
+// over reports whether the Apache ensemble has committed the cutover to the Troupe servers.
 func (o *apacheEnsemble) over() bool {
 	return slices.ContainsFunc(o.log[:o.done], func(t peermsg.ApacheTxn) bool { return ends(&t) })
 }
@@ -85,7 +87,8 @@ func (o *apacheEnsemble) count(fits func(*apacheConn) bool) (n int) {
 	return n
 }
 
-// elect starts a new old-ensemble leader. Once the reconfiguration is logged, that needs the votes of the new servers.
+// elect elects a new leader of the Apache ensemble. Once the reconfiguration that hands over to Troupe is logged, the
+// election needs the votes of the Troupe servers.
 func (o *apacheEnsemble) elect() {
 	if o.leads || o.dissolved() {
 		return
@@ -110,13 +113,13 @@ func (o *apacheEnsemble) elect() {
 	if o.backed {
 		o.done = len(o.log)
 	}
-	if !o.over() { // before the cutover, the checks treat an old leader as a Zab primary
-		o.w.chain.primaries = append(o.w.chain.primaries, primary{name: "an old leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
+	if !o.over() { // until the cutover, the invariant checks treat an Apache leader like any Zab primary
+		o.w.chain.primaries = append(o.w.chain.primaries, primary{name: "an Apache leader", id: wire.Nobody, epoch: o.epoch, began: o.inherited})
 	}
 	o.w.tracef("OLD leader of epoch %d, %d records, pending %d", o.epoch, len(o.log), o.pending())
 }
 
-// lose makes the old ensemble lose its leader.
+// lose simulates the failure of the Apache ensemble's leader.
 func (o *apacheEnsemble) lose() {
 	if !o.leads {
 		return
@@ -176,7 +179,7 @@ func (o *apacheEnsemble) commit() {
 		}
 		o.done++
 		if o.w.result.Leaderships > 0 && !o.over() {
-			o.w.fail(OneLeader, "the old ensemble commits %v, and the new servers have a leader of their own", t.Zxid)
+			o.w.fail(OneLeader, "the Apache ensemble commits %v, although the Troupe servers have their own leader", t.Zxid)
 		}
 		for _, l := range o.lines {
 			switch {
@@ -200,7 +203,7 @@ func (o *apacheEnsemble) resign() {
 	}
 }
 
-// heard handles a packet from a new server.
+// heard handles a packet that the Apache leader receives from a Troupe server.
 func (o *apacheEnsemble) heard(l *apacheConn, p *peermsg.Packet) {
 	switch p.Kind {
 	case peermsg.PacketFollowerInfo, peermsg.PacketObserverInfo:
@@ -261,7 +264,7 @@ func (o *apacheEnsemble) admit() {
 	}
 }
 
-// asked handles a request that a new server has forwarded.
+// asked handles a request that a Troupe server has forwarded to the Apache leader.
 func (o *apacheEnsemble) asked(session wire.SessionID, cxid wire.Xid, op wire.OpCode) {
 	r := schema.Record{Session: session, Cxid: cxid}
 	switch {

@@ -21,7 +21,7 @@ import (
 // memberRuntime is the in-memory state of a self-managed member.
 type memberRuntime struct {
 	autopilot     *autopilot.Autopilot
-	autopilotTerm int                   // the roleID for which the autopilot was created
+	autopilotTerm int                   // the leadership (node.roleID) for which the autopilot was created
 	wanted        serverlist.Membership // the last membership that the autopilot proposed
 	leaving       bool                  // this process has asked to leave
 	locating
@@ -33,12 +33,13 @@ func (n *node) list() (serverlist.Membership, wire.Zxid) {
 	return c.list, version
 }
 
-// runsAutopilot reports whether the server leads, and has an autopilot.
+// runsAutopilot reports whether the server is the leader and runs the autopilot, which adds, promotes and removes
+// members automatically.
 func (n *node) runsAutopilot() bool {
 	return n.leader != nil && n.autopilot != nil && n.autopilotTerm == n.roleID
 }
 
-// runAutopilot proposes the autopilot's next change, if this server is the leader.
+// runAutopilot proposes the next automatic membership change, if this server is the leader.
 func (n *node) runAutopilot() {
 	if n.leader == nil || !n.managed || n.standalone {
 		return
@@ -52,7 +53,7 @@ func (n *node) runAutopilot() {
 		return
 	}
 	n.tracef("changes the list: %s", c.Reason)
-	n.w.summarize("server %d changes the list: %s", n.id, c.Reason)
+	n.w.summarize("server %d changes the membership: %s", n.id, c.Reason)
 	_, version := n.list()
 	q := c.ReconfigRequest(version)
 	n.wanted = n.w.parse(q.NewMembers)
@@ -60,7 +61,7 @@ func (n *node) runAutopilot() {
 	n.w.maybeCrash(n)
 }
 
-// view returns the leader's view for the autopilot.
+// view returns the leader's view of the ensemble, from which the autopilot decides on membership changes.
 func (n *node) view() autopilot.LeaderView {
 	c, version := n.config()
 	v, progress := autopilot.LeaderView{Now: n.now(), Members: make([]membership.Member, 0, len(c.endpoints)), LastID: c.list.LastID, NotFinal: !n.w.o.Mutation.final(version, n.leader.LastCommitted())}, n.leader.Stats().Progress
@@ -85,7 +86,7 @@ func (n *node) validateAutopilotReconfig(q *wire.Reconfig) zab.ReconfigValidated
 	}
 	var err error
 	if v.NewMembership, err = serverlist.Reconfigure(v.OldMembership, q, serverlist.Rules{AssignsIDs: true}); err != nil {
-		n.w.fail(MembershipSafety, "%v asks for a list that is refused: %v", n, err)
+		n.w.fail(MembershipSafety, "%v proposes an invalid membership: %v", n, err)
 	}
 	return v
 }
@@ -107,8 +108,8 @@ func (n *node) storeMemberState(serves bool, servedFor time.Duration) {
 	})
 }
 
-// trackPendingLeave is called when the server starts serving. It keeps the membership file current while a request to
-// leave is open.
+// trackPendingLeave is called when the server starts serving. It keeps updating the membership file while the server's
+// request to leave the ensemble is pending.
 func (n *node) trackPendingLeave() {
 	term, since := n.roleID, n.now()
 	var again func()

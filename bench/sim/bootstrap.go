@@ -14,22 +14,22 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// This file drives bootstrap.Bootstrapper, which gives a self-managed server its id and its membership. Until then, its
-// id is 0.
+// This file drives bootstrap.Bootstrapper, which gives a self-managed server its id and its membership. The server's id
+// is 0 until the bootstrap completes.
 
 const (
-	retryPause      = 250 * time.Millisecond // between two attempts of a request
+	retryPause      = 250 * time.Millisecond // delay before a request is retried
 	exchangeTimeout = 500 * time.Millisecond // timeout of a probe
 )
 
 // bootstrapState is the state of a self-managed server that is not a member yet.
 type bootstrapState struct {
-	size         int                     // its ensemble.size
-	bootstrapper *bootstrap.Bootstrapper // nil once it is in an ensemble
-	info         peermsg.NodeInfo        // its answer to probes while it is not a member
+	size         int                     // the server's ensemble.size setting
+	bootstrapper *bootstrap.Bootstrapper // nil once the server is a member of an ensemble
+	info         peermsg.NodeInfo        // the server's answer to discovery probes while it is not a member
 
 	callers     []string       // addresses of the members that have probed this server
-	waiting     bootstrap.Wait // the last reason for waiting
+	waiting     bootstrap.Wait // why the bootstrap was last blocked
 	listenUntil time.Duration
 }
 
@@ -142,7 +142,7 @@ func (n *node) NextRound(pause time.Duration) {
 	})
 }
 
-// restart restarts the server.
+// restart kills the server's process, and boots it again from its disk.
 func (n *node) restart() {
 	n.crash(false)
 	n.boot()
@@ -201,7 +201,7 @@ func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 		return
 	}
 	disk := n.disk.memberState.DiskID
-	w.summarize("the server at %s gets number %d of %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).Quorum().QuorumRuleText(), "\n", " "))
+	w.summarize("the server at %s gets id %d in the membership %s", n.address(), b.ID, strings.ReplaceAll(w.parse(b.Membership).Quorum().QuorumRuleText(), "\n", " "))
 	if len(w.chain.links) == 0 && b.InitialCluster != "" {
 		w.current = w.parse(b.Membership).Quorum()
 		for id := range w.disks {
@@ -211,7 +211,7 @@ func (w *world) checkServerID(n *node, b bootstrap.BecomeMember) {
 		}
 	}
 	if other := w.disks[b.ID]; other != "" && other != disk {
-		w.fail(MembershipSafety, "the server at %s gets number %d, which another disk has had", n.address(), b.ID)
+		w.fail(MembershipSafety, "the server at %s gets id %d, which already belonged to another disk", n.address(), b.ID)
 	}
 	w.disks[b.ID], w.byID[b.ID] = disk, n
 }

@@ -22,7 +22,7 @@ type subtreeAt struct {
 	value string
 }
 
-// subtreeValue returns the subtree's value after a record.
+// subtreeValue returns the value that the model expects in the ClickHouse test subtree as of zxid z.
 func (c *chain) subtreeValue(z wire.Zxid) string {
 	if i := sort.Search(len(c.subtree), func(i int) bool { return c.subtree[i].zxid > z }); i > 0 {
 		return c.subtree[i-1].value
@@ -122,11 +122,11 @@ func (w *world) checkKeeperWrite(r *schema.Record, out znode.Outcome) {
 	switch {
 	case got == wire.SessionExpired, got == wire.SessionMoved, got != wire.OK && r.Flags&schema.FlagMemoryFull != 0:
 	case r.ClusterVersion < schema.ClusterVersionKeeper && got == wire.OK:
-		w.fail(ClusterVersions, "%v %v is carried out, and has cluster version %d", r.Zxid, r.Op, r.ClusterVersion)
+		w.fail(ClusterVersions, "%v %v is applied, although its cluster version is only %d", r.Zxid, r.Op, r.ClusterVersion)
 	case r.ClusterVersion < schema.ClusterVersionKeeper:
 		w.result.EarlyKeeperWrites++
 	case got != want:
-		w.fail(Linearizability, "%v %v comes to %v, want %v", r.Zxid, r.Op, got, want)
+		w.fail(Linearizability, "%v %v has the result %v, want %v", r.Zxid, r.Op, got, want)
 	default:
 		w.result.KeeperWrites++
 		w.chain.subtree = append(w.chain.subtree, subtreeAt{r.Zxid, value})
@@ -139,7 +139,7 @@ func (c *client) keeperAnswered(o *op, a *answer) {
 	case o.kind == gettingFeatures && a.err == wire.OK:
 		c.features = announced
 	case o.kind == building && o.announced && a.err == wire.Unimplemented:
-		c.w.fail(ClusterVersions, "client %d is refused %v, which its server has announced", c.id, o.request.Op())
+		c.w.fail(ClusterVersions, "client %d is refused %v, although its server announces the feature", c.id, o.request.Op())
 	case o.kind == listing:
 		results := []wire.Result{{Err: a.err, Body: a.body}}
 		if all, ok := a.body.(*wire.MultiReadReply); ok {
@@ -147,7 +147,7 @@ func (c *client) keeperAnswered(o *op, a *answer) {
 		}
 		for _, r := range results {
 			if value := c.w.chain.subtreeValue(a.applied); !shows(r, value) {
-				c.w.fail(Linearizability, "client %d lists %s at %v, where it has the value %q: %v, %+v", c.id, subtree, a.applied, value, r.Err, r.Body)
+				c.w.fail(Linearizability, "client %d lists %s at %v, want the value %q: got %v, %+v", c.id, subtree, a.applied, value, r.Err, r.Body)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ type op struct {
 	value        string
 	request      wire.Request
 	watch        bool  // a read that sets a watch
-	announced    bool  // the server's feature flags include Keeper's operations
-	knownVersion int32 // the register's latest known version: a read must see at least this one, and a write must get a higher one
+	announced    bool  // the server's feature flags announced ClickHouse Keeper's operations
+	knownVersion int32 // the register's latest version known at send time; a read must return at least that, and a write more
 }
 
 func (o op) String() string { return fmt.Sprintf("%d: %v %s", o.xid, o.kind, o.path) }
@@ -40,7 +40,7 @@ const (
 )
 
 func (k kind) String() string {
-	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "close the session", "what clients may not ask for"}[k]
+	return []string{"set", "create", "get", "sync", "create an ephemeral", "get the features", "list", "build", "close the session", "a forbidden opcode"}[k]
 }
 
 // frame returns the request as a server decodes it. Some are marked as large, since large writes take a different path.
@@ -53,7 +53,7 @@ func (o *op) frame(w *world) connection.Frame {
 	return connection.Frame{Xid: o.xid, Op: o.request.Op(), Body: e.Bytes(), Request: o.request, IsLarge: w.oneIn(8)}
 }
 
-// answer is a reply, as the checks need it.
+// answer holds the fields of a reply that the invariant checks need.
 type answer struct {
 	xid     wire.Xid
 	err     wire.ErrorCode
@@ -68,26 +68,26 @@ type client struct {
 	w               *world
 	id              int
 	timeout         int32          // session timeout, in milliseconds
-	onlyReads       bool           // writes nothing
+	onlyReads       bool           // the client sends no writes
 	acceptsReadOnly bool           // accepts a read-only server
-	readOnly        bool           // is connected to a read-only server
+	readOnly        bool           // the client is connected to a read-only server
 	session         wire.SessionID // 0 if it has none
-	seen            wire.Zxid      // the last zxid that it has seen
-	xid             wire.Xid       // xid of its last request
+	seen            wire.Zxid      // the last zxid that the client has seen
+	xid             wire.Xid       // xid of the client's last request
 	counter         int            // makes values and paths unique
 
 	conn      *conn
 	features  features
 	ready     bool          // the session is established
-	since     time.Duration // when it connected
+	since     time.Duration // when the client connected
 	lastHeard time.Duration
 	lastSent  time.Duration
 	open      []op                // outstanding requests
 	watched   map[*register]int32 // the version at which each watch on this connection was set
-	saw       map[*register]int32 // the highest version that this session has seen, plus 1; see version
+	saw       map[*register]int32 // the highest version of each register that this session has seen, plus 1, so that 0 means none
 	silent    time.Duration       // the client sends nothing until this time
 
-	// State for the end of a run.
+	// These flags wind the client down at the end of a run.
 	resting  bool // the client only keeps its session alive
 	quitting bool // the client also closes its session
 	finished bool // the client's session has ended, and it opens no other
@@ -256,7 +256,7 @@ func (c *client) createEphemeral() {
 // version returns the highest version of a register that the client's session has seen, or -1 if it has seen none.
 func (c *client) version(r *register) int32 { return c.saw[r] - 1 }
 
-// syncedRead sends a sync and a read, which has to see the latest version that any client knows.
+// syncedRead sends a sync and then a read, which must return at least the latest version that any client has seen.
 func (c *client) syncedRead() {
 	r := pick(c.w, c.w.chain.registers)
 	knownVersion := max(r.done, c.version(r))
@@ -316,7 +316,7 @@ func (c *client) received(r *wire.Reply) {
 	if r.Xid == wire.XidPing {
 		return
 	}
-	a := answer{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // a creation counts as version 0
+	a := answer{xid: r.Xid, err: r.Err, applied: r.Zxid, body: r.Body} // version stays 0 for a create, the version of a new znode
 	if r.Err != wire.OK {
 		a.version = -1
 	}
@@ -336,7 +336,7 @@ func (c *client) received(r *wire.Reply) {
 func (c *client) answered(a answer) {
 	w := c.w
 	if len(c.open) == 0 || c.open[0].xid != a.xid {
-		w.fail(RequestSemantics, "client %d gets an answer to %d, and waits for %v", c.id, a.xid, c.open)
+		w.fail(RequestSemantics, "client %d gets a reply to xid %d, but its outstanding requests are %v", c.id, a.xid, c.open)
 		return
 	}
 	o := c.open[0]
@@ -368,9 +368,9 @@ func (c *client) checkError(o *op, a *answer) {
 	n := c.conn.n
 	switch {
 	case o.kind == forbidden && a.err != wire.Unimplemented:
-		c.w.fail(RequestSemantics, "client %d is answered %v to what clients may not ask for", c.id, a.err)
+		c.w.fail(RequestSemantics, "client %d gets %v in reply to a forbidden opcode", c.id, a.err)
 	case a.err == wire.EphemeralOnLocal && (o.kind != creatingEphemeral || n.upgradingEnabled || !n.localEnabled):
-		c.w.fail(RequestSemantics, "client %d is answered %v by %v", c.id, a.err, n)
+		c.w.fail(RequestSemantics, "client %d gets the unexpected error %v from %v", c.id, a.err, n)
 	}
 }
 

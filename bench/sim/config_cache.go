@@ -11,10 +11,10 @@ import (
 // tick and probe needs one of these forms, and parsing each time would dominate the cost of a run.
 type parsedConfig struct {
 	list      serverlist.Membership
-	text      string // list.String()
+	text      string // the membership in the format of /zookeeper/config
 	quorum    quorum.Config
 	addresses []string // quorum addresses, in the order of list.Servers
-	endpoints []string // server.N lines without id and role, in the same order
+	endpoints []string // server.N lines without id and role, in the order of list.Servers
 }
 
 // parseConfig parses a configuration in the format of /zookeeper/config.
@@ -24,7 +24,7 @@ func (w *world) parseConfig(text string) *parsedConfig {
 	}
 	list, err := serverlist.Parse(text)
 	if err != nil {
-		w.fail(Soundness, "the configuration %q: %v", text, err)
+		w.fail(Soundness, "cannot parse the configuration %q: %v", text, err)
 	}
 	c := &parsedConfig{list: list, text: list.String(), quorum: list.Quorum()}
 	for _, s := range list.Servers {

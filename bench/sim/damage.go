@@ -32,7 +32,7 @@ func (w *world) planDamage() {
 	k := (len(order) - 1) / 2
 	victims, behind, away := order[:k], order[k:2*k], order[2*k]
 	at := w.randBetween(2*time.Second, w.params.faultsUntil)
-	if w.oneIn(2) { // only the victims and one more server get the next writes
+	if w.oneIn(2) { // stop some servers first, so that only one intact server gets the next writes
 		w.at(at, func() { w.stopAll(behind...) })
 	}
 	at += w.randBetween(time.Second, 2*time.Second)
@@ -79,7 +79,7 @@ func (w *world) damage(n *node) {
 		if d.committed = min(d.committed, last); w.oneIn(2) { // an older version of the file also has older epochs
 			d.accepted, d.current = min(d.accepted, last.Epoch()), min(d.current, last.Epoch())
 		}
-		d.crash() // the crash resets the disk's image to the truncated log
+		d.crash() // a simulated crash resets the disk's in-memory view to the truncated log
 		w.summarize("the log of server %d loses the records from %v to %v", n.id, last+1, mark.last)
 	default:
 		w.summarize("a file of server %d fails its checksum", n.id)
@@ -92,14 +92,15 @@ func (w *world) damage(n *node) {
 	w.after(w.randUpTo(repairInterval), n.askForRepair)
 }
 
-// awaitsRepair reports whether recovery finds damage, which keeps the server out of its ensemble.
+// awaitsRepair reports whether the server finds its disk damaged at startup, and must be repaired before it rejoins its
+// ensemble.
 func (n *node) awaitsRepair() bool {
 	last, _ := n.disk.log.last()
 	return n.disk.damage != nil && (n.disk.damage.unreadable || last < n.disk.damage.watermark.last)
 }
 
-// askForRepair probes the peers until their answers allow a repair. As in a real server, the answers are already out of
-// date when the repair starts.
+// askForRepair probes the peers until their answers show that this server can safely discard its damaged data. As in a
+// real server, the answers may be stale by the time the repair starts.
 func (n *node) askForRepair() {
 	w, mark := n.w, n.disk.damage.watermark
 	var peers []repair.Peer

@@ -12,8 +12,8 @@ import (
 // initTimeout is the servers' initLimit: how long empty servers wait for unreachable voters before they bootstrap.
 const initTimeout = 3 * time.Second
 
-// learnPeerData tells the state machine whether a peer has data. A real server learns that from the Hello, just before
-// the link is up.
+// learnPeerData tells the server's state machine whether a peer has data. A real server learns that from the peer's
+// handshake (Hello), just before the link is up.
 func (n *node) learnPeerData(other *node, peer wire.ServerID) {
 	d := other.disk
 	if last, _ := d.log.last(); last != 0 && d.logIntact {

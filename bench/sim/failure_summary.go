@@ -14,10 +14,10 @@ import (
 // Summary is a short account of a run: the leaders, the faults, and the origin of the records that a failure mentions.
 type Summary struct {
 	lines   []string
-	records map[string]string // by zxid, for the last committed records
+	records map[string]string // descriptions of the most recently committed records, by zxid
 }
 
-// summarize adds a line to the Summary, if there is one.
+// summarize adds a line to the run's failure summary, if Options.Summary is set.
 func (w *world) summarize(format string, args ...any) {
 	if s := w.o.Summary; s != nil {
 		s.lines = append(s.lines, fmt.Sprintf("%8.3f s  ", w.now.Seconds())+fmt.Sprintf(format, args...))
@@ -33,7 +33,7 @@ func (s *Summary) commit(n *node, r *schema.Record) {
 		s.records = make(map[string]string)
 	}
 	what := fmt.Sprint(r.Op)
-	request, _ := wire.DecodeRequest(r.Op, r.Body) // nil for records that are no requests
+	request, _ := wire.DecodeRequest(r.Op, r.Body) // request is nil for internal records that hold no client request
 	switch q := request.(type) {
 	case *wire.Create:
 		what += fmt.Sprintf(" %s %q", q.Path, q.Data)
@@ -64,7 +64,7 @@ func (s *Summary) Text(f *Failure) string {
 	}
 	for _, h := range Invariants {
 		if slices.Contains(f.Checks, h.Check) {
-			fmt.Fprintf(&b, "broken: %s: %s\n", h.Check, h.What)
+			fmt.Fprintf(&b, "violated: %s: %s\n", h.Check, h.What)
 		}
 	}
 	return b.String()

@@ -25,7 +25,7 @@ var faults = []fault{
 	{"crash", 2 * time.Second, 0, crash},
 	{"crash", 300 * time.Millisecond, 0, crash},
 	{"power cut", 2 * time.Second, 0, powerCut},
-	{"power cut of all", time.Second, 0, powerCutOfAll},
+	{"power loss on all servers", time.Second, 0, powerCutOfAll},
 	{"pause", 3 * time.Second, 0, func(_ *world, n *node, d time.Duration) { n.pause(d) }},
 	stall,
 	{"cut", 0, 0, cut},
@@ -79,7 +79,7 @@ func (w *world) maybeCrash(n *node) {
 	}
 	lag, disk := w.params.lag, w.params.disk
 	n.after(w.randUpTo(pick(w, []time.Duration{5 * disk, lag + disk, 3 * (lag + disk)})), func() {
-		w.inject(fault{"crash at a bad moment", time.Second, 0, crash}, n)
+		w.inject(fault{"crash at a crash point", time.Second, 0, crash}, n)
 	})
 }
 
@@ -156,7 +156,7 @@ func oneWay(w *world, n *node, d time.Duration) {
 // split partitions the servers into two random groups.
 func split(w *world, _ *node, d time.Duration) { bridge(w, nil, d) }
 
-// bridge is like split, but n still reaches both groups.
+// bridge partitions the servers into two random groups, while server n can still reach both groups.
 func bridge(w *world, n *node, d time.Duration) {
 	side := make([]bool, len(w.nodes)+1)
 	for i := range side {
@@ -253,7 +253,7 @@ func (w *world) ready() {
 	for _, n := range w.nodes {
 		if !n.serving && w.result.Halted == 0 {
 			if w.result.RecoveryTime > recoveryTimeout+60*w.params.lag {
-				w.fail(Progress, "not all serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
+				w.fail(Progress, "not all servers serve %v after the last fault: %s", w.result.RecoveryTime, w.describe())
 			}
 			w.after(20*time.Millisecond, w.ready)
 			return
@@ -304,7 +304,7 @@ func (w *world) unsettled() string {
 	}
 	for _, n := range w.nodes {
 		if n.tree.AppliedZxid() != leader.leader.LastProposed() || n.tree.Digest() != leader.tree.Digest() {
-			return fmt.Sprintf("%v is at %v with %x, the leader at %v with %x", n, n.tree.AppliedZxid(), n.tree.Digest(), leader.tree.AppliedZxid(), leader.tree.Digest())
+			return fmt.Sprintf("%v is at zxid %v with digest %x, the leader at zxid %v with digest %x", n, n.tree.AppliedZxid(), n.tree.Digest(), leader.tree.AppliedZxid(), leader.tree.Digest())
 		}
 	}
 	live, local := 0, 0
@@ -322,7 +322,7 @@ func (w *world) unsettled() string {
 		}
 	}
 	if have := leader.tree.Counts().Sessions - w.markerSessions(leader.tree); have != live {
-		return fmt.Sprintf("%d sessions of %d clients", have, live)
+		return fmt.Sprintf("%d sessions for %d live clients", have, live)
 	}
 	for _, n := range w.nodes {
 		if n.local != nil {
@@ -330,7 +330,7 @@ func (w *world) unsettled() string {
 		}
 	}
 	if local != 0 {
-		return fmt.Sprintf("%d local sessions too few or, if negative, too many", local)
+		return fmt.Sprintf("%d local sessions are missing (negative: surplus)", local)
 	}
 	return ""
 }
@@ -345,7 +345,7 @@ func (w *world) checkEnd() {
 	ephemerals := 0
 	t.Sessions(func(_ wire.SessionID, _ schema.Session, k int) { ephemerals += k })
 	if t.Counts().Ephemerals != ephemerals {
-		w.fail(SessionSemantics, "%d ephemerals, living sessions have %d", t.Counts().Ephemerals, ephemerals)
+		w.fail(SessionSemantics, "the tree has %d ephemerals, but the live sessions own %d", t.Counts().Ephemerals, ephemerals)
 	}
 	for _, r := range w.chain.registers {
 		version := int32(-1)
@@ -353,7 +353,7 @@ func (w *world) checkEnd() {
 			version = z.Version
 		}
 		if version < r.done {
-			w.fail(Linearizability, "%s is at version %d at the end, %d was known", r.path, version, r.done)
+			w.fail(Linearizability, "%s ends at version %d, but a client has seen version %d", r.path, version, r.done)
 		}
 	}
 }

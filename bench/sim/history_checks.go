@@ -20,16 +20,16 @@ type chain struct {
 	primaries  []primary
 	broadcast  map[uint64]origin // the origin of each broadcast record, by its hash
 	sessions   map[wire.SessionID]*sessionState
-	discovered map[wire.Epoch]string // the leader that proposed each epoch
+	discovered map[wire.Epoch]string // the leader that proposed each epoch, by name
 	terms      map[wire.Epoch]string
-	origins    map[wire.Epoch]link       // the last record of the history with which each epoch begins
+	origins    map[wire.Epoch]link       // for each epoch, the last record of the history that its leader started with
 	states     map[peermsg.JoinID]*state // snapshots in transfer
-	synced     map[uint64]uint64         // by an entry's sum: a bit for each server that has ever synced the entry
+	synced     map[uint64]uint64         // for each log entry's cumulative hash, a bitmap of the servers that have ever fsynced it
 	registers  []*register
-	subtree    []subtreeAt // see clickhouse.go
+	subtree    []subtreeAt // the expected values of the subtree that ClickHouse Keeper requests write
 }
 
-// sessionState is the checker's model of a global session. Each slice is indexed by server, and holds what that server
+// sessionState is the checker's model of a global session. Its slices are indexed by server, and hold what each server
 // knew about the session while it was the leader.
 type sessionState struct {
 	timeout time.Duration // the timeout with which the session was created
@@ -38,8 +38,8 @@ type sessionState struct {
 	cxid    wire.Xid                           // cxid of the session's last committed write
 	heard   []time.Duration                    // when the leader last heard of the client
 	granted []time.Duration                    // the timeout that each leader has granted
-	holder  []schema.SessionGeneration         // the generation of the session's connection
-	latest  schema.SessionGeneration           // the highest generation that was attached
+	holder  []schema.SessionGeneration         // the generation (sequence number) of the connection that owns the session
+	latest  schema.SessionGeneration           // the generation of the newest connection that was attached to the session
 	agreed  map[schema.SessionGeneration]int32 // the timeout of each connection, in milliseconds
 }
 
@@ -100,7 +100,7 @@ func (w *world) checkApplied(n *node, r *schema.Record, out znode.Outcome) {
 	switch c := &w.chain; {
 	case n.index < len(c.links):
 		if have := n.tree.Digest(); have != c.trees[n.index] && !w.o.Scenario.corrupts() {
-			w.fail(EqualTrees, "%v has another tree after %v %v than others: %x, not %x", n, l.zxid, r.Op, have, c.trees[n.index])
+			w.fail(EqualTrees, "%v has a different tree after %v %v than other servers: digest %x, want %x", n, l.zxid, r.Op, have, c.trees[n.index])
 		}
 	case n.alive && n.index == len(c.links):
 		c.links, c.trees = append(c.links, l), append(c.trees, n.tree.Digest())
@@ -131,7 +131,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	case r.Flags&schema.FlagLocal != 0:
 		w.locals.committed(w, r, out)
 	case r.Op == wire.OpCreateSession:
-		if l != nil && w.apache == nil { // an Apache ensemble may create a marker session twice
+		if l != nil && w.apache == nil { // in a takeover, the Apache ensemble may create a session that serves as a marker twice
 			w.fail(SessionSemantics, "session %v is created twice", r.Session)
 		}
 		s, _ := n.tree.Session(r.Session)
@@ -144,7 +144,7 @@ func (w *world) committed(n *node, r *schema.Record, out znode.Outcome) {
 	case l == nil:
 	case out.Err == wire.SessionExpired, !l.alive: // the write has no effect
 	case r.Cxid != 0 && r.Cxid <= l.cxid && !isMarkerSession(r.Session):
-		w.fail(RequestSemantics, "session %v: %d is committed after %d", r.Session, r.Cxid, l.cxid)
+		w.fail(RequestSemantics, "session %v: cxid %d is committed after cxid %d", r.Session, r.Cxid, l.cxid)
 	case r.Cxid != 0:
 		l.cxid = r.Cxid
 	}
@@ -211,7 +211,7 @@ func (w *world) checkAdmitted(n *node, a *peermsg.OpenSessionReply) {
 		l.holder[n.slot] = a.Generation
 	}
 	if n.ended[a.Session] {
-		w.fail(SessionSemantics, "%v resumes session %v, whose end it has ordered", n, a.Session)
+		w.fail(SessionSemantics, "%v resumes session %v, although it has proposed to close it", n, a.Session)
 	}
 }
 
@@ -223,7 +223,7 @@ func (w *world) checkAttached(c *conn) {
 		return
 	}
 	if c.generation <= c.floor {
-		w.fail(RequestSemantics, "session %v: a connection has generation %x, an earlier one had %x", c.session, c.generation, c.floor)
+		w.fail(RequestSemantics, "session %v: a connection has generation %x, want more than the earlier %x", c.session, c.generation, c.floor)
 	}
 	l.latest = max(l.latest, c.generation)
 	l.agreed[c.generation] = int32(c.Timeout() / time.Millisecond)
@@ -234,7 +234,7 @@ func (w *world) checkExpired(n *node, id wire.SessionID) {
 	w.result.ExpiredSessions++
 	n.tracef("session %v is over", id)
 	if l := w.chain.sessions[id]; l != nil && l.alive && w.now-l.heard[n.slot] < l.granted[n.slot]*95/100 {
-		w.fail(SessionSemantics, "%v ends session %v of %v, which was heard of at %v", n, id, l.granted[n.slot], l.heard[n.slot])
+		w.fail(SessionSemantics, "%v expires session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, l.granted[n.slot], l.heard[n.slot])
 	}
 }
 
@@ -245,13 +245,14 @@ func (w *world) checkSessionExpired(c *client) {
 		return // a leaderless server reports every session that it does not know as expired
 	}
 	if l := w.chain.sessions[c.session]; l != nil && l.alive && l.begun < c.since {
-		w.fail(SessionSemantics, "client %d is told that session %v is over", c.id, c.session)
+		w.fail(SessionSemantics, "client %d is told that its live session %v has expired", c.id, c.session)
 	}
 }
 
-func (n *node) termName() string { return fmt.Sprintf("%v, its term %d.%d", n, n.inc, n.roleID) }
+func (n *node) termName() string { return fmt.Sprintf("%v, leadership %d.%d", n, n.inc, n.roleID) }
 
-// checkEnter checks that a server that enters an epoch is its leader, or has the history with which the epoch begins.
+// checkEnter is called when a server persists a new current epoch. It checks that the server is that epoch's leader, or
+// has the leader's initial history.
 func (w *world) checkEnter(n *node, e wire.Epoch) {
 	j := &n.disk.image
 	if n.leader != nil && w.startsNewEpochs() {
@@ -261,7 +262,7 @@ func (w *world) checkEnter(n *node, e wire.Epoch) {
 	}
 	o, known := w.chain.origins[e]
 	if sum, ok := j.sumAt(o.zxid); known && o.zxid >= j.low && (!ok || sum != o.sum) {
-		w.fail(Synchronization, "%v enters epoch %d without %v, with which it began", n, e, o.zxid)
+		w.fail(Synchronization, "%v enters epoch %d without %v, the last record of the leader's initial history", n, e, o.zxid)
 	}
 }
 
@@ -283,7 +284,7 @@ func (w *world) startsNewEpochs() bool { return len(w.voters) > 1 || w.nodes[0].
 func (w *world) claim(epochs map[wire.Epoch]string, n *node, e wire.Epoch) {
 	name := n.termName()
 	if other, taken := epochs[e]; taken && other != name {
-		w.fail(OneLeader, "epoch %d is of %s, and of %s", e, other, name)
+		w.fail(OneLeader, "epoch %d has two leaders: %s and %s", e, other, name)
 	}
 	epochs[e] = name
 }
@@ -302,7 +303,7 @@ func (w *world) checkServe(n *node, e wire.Epoch) {
 		w.claim(w.chain.terms, n, e)
 	}
 	if !n.sessions.HasBegun() && n.index < len(w.chain.links) && w.chain.links[n.index].zxid.Epoch() < e {
-		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, %v was committed", n, e, n.tree.AppliedZxid(), w.chain.last())
+		w.fail(PrimaryIntegrity, "%v leads epoch %d with history up to %v, but %v was committed", n, e, n.tree.AppliedZxid(), w.chain.last())
 	}
 }
 
@@ -321,11 +322,11 @@ func (w *world) checkAcked(n *node, from wire.ServerID, join peermsg.JoinID, z w
 	case z < f.disk.log.low:
 		return // the record has been trimmed meanwhile
 	case !ok:
-		w.fail(Durability, "%v has acknowledged %v to %v: it is not in its log", f, z, n)
+		w.fail(Durability, "%v has acknowledged %v to %v, but the record is not in its log", f, z, n)
 		return
 	}
 	if mine, ok := n.disk.image.sumAt(z); !ok && z > n.disk.image.low || ok && mine != sum {
-		w.fail(Durability, "%v has acknowledged %v to %v, whose log is another there", f, z, n)
+		w.fail(Durability, "%v has acknowledged %v to %v, but their logs differ up to that zxid", f, z, n)
 	}
 }
 
@@ -335,7 +336,7 @@ func (w *world) checkTruncate(n *node, after wire.Zxid) {
 	last, _ := j.last()
 	w.summarize("server %d removes the records after %v from its log, which ended at %v", n.id, after, last)
 	if i := j.behind(after); i < len(j.entries) && w.chain.has(j.entries[i].zxid, j.entries[i].sum) {
-		w.fail(Durability, "%v truncates its log to %v, %v was committed", n, after, j.entries[i].zxid)
+		w.fail(Durability, "%v truncates its log to %v, but %v was committed", n, after, j.entries[i].zxid)
 	}
 }
 
@@ -355,19 +356,19 @@ func (w *world) checkRoleEnded(n *node, o zab.RoleEnded) {
 	}
 }
 
-// wrote checks the answer to a write. Its version must be new, and higher than all versions that were known when the
-// write was sent.
+// wrote checks the reply to a write. The resulting version must be unique, and higher than all versions that were known
+// when the write was sent.
 func (r *register) wrote(w *world, o *op, version int32) {
 	if version <= o.knownVersion {
-		w.fail(Linearizability, "%s: %q has version %d, and version %d was known before it was sent", r.path, o.value, version, o.knownVersion)
+		w.fail(Linearizability, "%s: the write of %q gets version %d, but version %d was known before it was sent", r.path, o.value, version, o.knownVersion)
 	}
 	r.note(w, version, o.value)
 }
 
-// seen checks the answer to a read. Its version must be at least the one that the read has to see.
+// seen checks that a read has returned no older version than the latest one known when the read was sent.
 func (r *register) seen(w *world, o *op, version int32, value string) {
 	if version < o.knownVersion {
-		w.fail(Linearizability, "%s: read at version %d, and version %d was known before", r.path, version, o.knownVersion)
+		w.fail(Linearizability, "%s: a read returns version %d, but version %d was known before it was sent", r.path, version, o.knownVersion)
 	}
 	if version >= 0 {
 		r.note(w, version, value)
@@ -377,7 +378,7 @@ func (r *register) seen(w *world, o *op, version int32, value string) {
 // note records the value of a register's version, and checks that no client has seen a different value for it.
 func (r *register) note(w *world, version int32, value string) {
 	if other, known := r.values[version]; known && other != value {
-		w.fail(Linearizability, "%s: version %d is %q, and %q", r.path, version, other, value)
+		w.fail(Linearizability, "%s: version %d has two values, %q and %q", r.path, version, other, value)
 	}
 	r.values[version] = value
 	r.done = max(r.done, version)

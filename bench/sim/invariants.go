@@ -13,10 +13,11 @@ import (
 	"troupe/wire/schema"
 )
 
-// fenceTime is how long two groups may both accept writes once they can reach each other.
+// fenceTime is how long a split brain may last after its two sides can reach each other.
 const fenceTime = 10 * time.Second
 
-// operatorChecks are the invariants that must hold even after an operator's mistakes have created several histories.
+// operatorChecks are the invariants that must hold even after an operator's mistakes have made the servers' histories
+// diverge.
 var operatorChecks = []Check{OneWritableGroup, Bootstrap, LastCopyKept, IntactMajority, RemediesWork, SameTree, Soundness}
 
 // ledger records the acknowledged writes of the scenario OperatorMistakes. Each creates a znode below the root.
@@ -25,7 +26,7 @@ type ledger struct {
 	acked                    map[string]time.Duration // the time of each write's acknowledgement, by its znode's name
 	firstMistake             time.Duration
 	setAside                 []disk // data that a server or a remedy has moved aside
-	lastLeader, formerLeader string // the last two leaderships that have acknowledged writes
+	lastLeader, formerLeader string // the last two leaders that have acknowledged writes, by address and leadership
 }
 
 // write submits a write to every serving leader, twice a second.
@@ -51,19 +52,20 @@ func (w *world) noteApplied(n *node, r *schema.Record) {
 	}
 }
 
-// checkInterleaved detects two groups that acknowledge writes alternately, which only a partition can excuse.
+// checkInterleaved detects a split brain in which two leaders acknowledge writes alternately. That is allowed only if
+// the two groups could not reach each other.
 func (w *world) checkInterleaved(n *node) {
 	switch term := n.address() + " " + n.termName(); {
 	case n.standalone || term == w.lastLeader:
 	case term == w.formerLeader && !w.separated && w.twoGroups():
-		w.fail(OneWritableGroup, "two groups accept writes, although nothing has separated them: %s", w.describeAll())
+		w.fail(OneWritableGroup, "split brain: two groups accept writes, although they were never partitioned: %s", w.describeAll())
 	default:
 		w.lastLeader, w.formerLeader = term, w.lastLeader
 	}
 }
 
 func written(r *schema.Record) string {
-	q, _ := wire.DecodeRequest(r.Op, r.Body) // nil for records that are no requests
+	q, _ := wire.DecodeRequest(r.Op, r.Body) // q is nil for internal records that hold no client request
 	if c, ok := q.(*wire.Create); ok {
 		return strings.TrimPrefix(c.Path, "/")
 	}
@@ -143,7 +145,7 @@ func (w *world) checkBootstrap(n *node, b bootstrap.BecomeMember) {
 		named := slices.Contains(n.discoveryAddresses(), o.address()) && w.now > n.staleUntil+time.Second
 		calls := !w.separated && o.member() && slices.Contains(o.lineage().Members, n.address())
 		if named || calls {
-			w.fail(Bootstrap, "%s bootstraps an ensemble, although it could know of the member %s", n.address(), o.address())
+			w.fail(Bootstrap, "%s bootstraps an ensemble, although it could discover the member %s", n.address(), o.address())
 		}
 	}
 	w.separated = w.separated || w.unknownToMembers(n)
@@ -204,9 +206,9 @@ func (w *world) copies(committed bool) map[string]bool {
 	return all
 }
 
-// forgetDestroyedWrites exempts the writes that the operator has just destroyed from the durability check. A copy that
-// its server does not know to be committed looks like any abandoned proposal, so nothing can protect it once the rest
-// of its quorum is gone.
+// forgetDestroyedWrites exempts from the durability check the writes whose last committed copy the operator has just
+// destroyed. A remaining copy that its server does not know to be committed cannot be told from an uncommitted
+// proposal, so the server may truncate it.
 func (w *world) forgetDestroyedWrites() {
 	copies := w.copies(true)
 	maps.DeleteFunc(w.acked, func(name string, _ time.Duration) bool { return !copies[name] })
@@ -230,8 +232,8 @@ func (w *world) checkLastCopies() {
 	}
 }
 
-// intact reports whether a majority of the original servers is untouched by the mistakes, so that it must serve without
-// an operator.
+// intact reports whether the operator's mistakes have left a majority of the original servers unaffected. Such a
+// majority must resume serving without manual repair.
 func (w *world) intact() bool {
 	grown := slices.ContainsFunc(w.nodes[w.plan.Servers:], func(n *node) bool { return n.tree != nil && !n.isClone })
 	made := func(kinds ...MistakeKind) bool {
@@ -239,12 +241,13 @@ func (w *world) intact() bool {
 	}
 	switch {
 	case w.plan.Setup == GrownFromOne && w.damaged[w.nodes[0]] && made(MoveServer, SwapAddresses, MoveAllServers, CloneServer):
-		return false // see "A stray ensemble that grows" in the manual
+		return false // a documented limitation: the first server may bootstrap a second ensemble that others then join
 	}
 	return w.plan.Setup != FromStandalone && len(w.damaged) <= (w.plan.Servers-1)/2 && !(grown && len(w.damaged) > 1)
 }
 
-// lacksOriginal returns a write from before the first mistake that a leader lacks, or "".
+// lacksOriginal returns the name of a write that was acknowledged before the operator's first mistake and that the
+// leader lacks, or "" if there is none.
 func (w *world) lacksOriginal(leader *node) string {
 	names := leader.names()
 	for _, name := range slices.Sorted(maps.Keys(w.acked)) {
@@ -255,8 +258,8 @@ func (w *world) lacksOriginal(leader *node) string {
 	return ""
 }
 
-// settleTime is how long one group must have served on all running servers before a run ends early. It is long enough
-// for a round of discovery probes and for the autopilot's timeouts, which could still disturb the group.
+// settleTime is how long all running servers must have served under one leader before a run ends early. It covers a
+// round of discovery probes and the autopilot's timeouts, which could still change the membership.
 const settleTime = 5 * time.Second
 
 // awaitHealing calls checkHealed at the deadline, or earlier once all running servers have served under one leader for
@@ -273,7 +276,8 @@ func (w *world) awaitHealing(deadline, wholeFor time.Duration) {
 	w.at(min(w.now+step, deadline), func() { w.awaitHealing(deadline, wholeFor+step) })
 }
 
-// checkHealed is called fenceTime after the last mistake and the last partition.
+// checkHealed checks that no split brain is left, and that an unaffected majority serves. It is called fenceTime after
+// the operator's last mistake and the last partition.
 func (w *world) checkHealed() {
 	w.tracef("HEALED: %s", w.describeAll())
 	if w.twoGroups() {
@@ -283,11 +287,12 @@ func (w *world) checkHealed() {
 		w.fail(IntactMajority, "the intact majority does not serve its data: %s", w.describeAll())
 	}
 	w.checkLastCopies()
-	w.separated = true // a remedy restarts servers
+	w.separated = true // the operator's remedies restart servers, which can briefly allow a split brain
 	w.remedy(maxRemedies)
 }
 
-// checkRemedied runs the final checks, once every running server is serving after the remedies.
+// checkRemedied runs the final checks, once the simulated operator's repairs have made every running server serve
+// again.
 func (w *world) checkRemedied() {
 	w.finish = done
 	w.checkLastCopies()

@@ -20,46 +20,46 @@ type knownBug struct {
 
 // knownBugs are the published replication, session, watch and storage bugs that could apply to Troupe.
 var knownBugs = []knownBug{
-	{"ZOOKEEPER-1551", "an observer ignored what was committed between its copy of the data and the moment from which it served",
-		"the word that a server may serve repeats the last commit, and a record must follow the one before it", SkipCommitsDuringSync, Ordinary},
-	{"ZOOKEEPER-2355", "a server that lost its leader while it joined claimed to have everything, and kept an ephemeral for ever",
-		"a server says of its log what its disk has", VoteWithLeadersZxid, Ordinary},
-	{"ZOOKEEPER-2845", "a server took part in an election with records in memory that its log had lost",
-		"removing the end of the log removes it in memory and on disk", KeepTruncatedTail, InterruptedSyncs},
-	{"ZOOKEEPER-3642", "a server kept a part of a state that it had not got whole",
-		"a state is stored aside, and the server starts from it once it is whole", KeepPartialSnapshot, Ordinary},
-	{"ZOOKEEPER-3701", "a server could not remove the end of its log, since the disk was full, and went on",
-		"after an error of the disk, a server reads its files again before it goes on", IgnoreTruncateFailure, Ordinary},
-	{"ZOOKEEPER-3769", "a server that got half a vote heard no others until it was started again",
-		"a message that can't be read ends only its connection, and the servers connect again", IgnoreVotesAfterBadMessage, Ordinary},
+	{"ZOOKEEPER-1551", "an observer ignored the commits between its snapshot and UPTODATE",
+		"the message that lets a learner serve repeats the last commit, and each record must follow its predecessor", SkipCommitsDuringSync, Ordinary},
+	{"ZOOKEEPER-2355", "a server that lost its leader during synchronization claimed the leader's last zxid, and kept an ephemeral znode permanently",
+		"a server reports the log position that is on its disk", VoteWithLeadersZxid, Ordinary},
+	{"ZOOKEEPER-2845", "a server joined an election with records in memory that were no longer in its log",
+		"a truncation removes the records both in memory and on disk", KeepTruncatedTail, InterruptedSyncs},
+	{"ZOOKEEPER-3642", "a server kept a partly received snapshot",
+		"a snapshot is stored separately, and is installed only once it is complete", KeepPartialSnapshot, Ordinary},
+	{"ZOOKEEPER-3701", "a server failed to truncate its log because the disk was full, and continued",
+		"after a disk error, a server reloads its files before it continues", IgnoreTruncateFailure, Ordinary},
+	{"ZOOKEEPER-3769", "a server that received a partial vote ignored all later votes until it was restarted",
+		"a malformed message closes only its connection, and the servers reconnect", IgnoreVotesAfterBadMessage, Ordinary},
 	{"ZOOKEEPER-4646, ZOOKEEPER-3911", "a server acknowledged the history of a new leader before it was on disk",
-		"the answer waits until the epoch is on disk, which is written behind all records", AckNewLeaderBeforeFsync, InterruptedSyncs},
-	{"ZOOKEEPER-4394", "a server that joined did not tell committed records from others",
-		"a server applies only what its leader has declared committed", ApplyUncommittedDuringSync, LeaderFailsDuringSync},
-	{"ZOOKEEPER-4643", "a server crashed when the new epoch was on disk, and the leader's history was not",
-		"the epoch is written behind the history", SetCurrentEpochBeforeSync, InterruptedSyncs},
-	{"ZOOKEEPER-4925", "a leader's list of recent records had a gap, and servers that joined got it",
-		"recent records are a queue without holes, a server refuses a gap within an epoch, and trees are compared", HistoryWithGap, LogGaps},
-	{"ZOOKEEPER-5010", "ephemerals of a session that had ended stayed on some servers",
-		"each server works out the end of a session itself, and the servers compare their trees every second", KeepEphemeralsDuringSync, Ordinary},
-	{"ZOOKEEPER-5094", "a connection was lost while a server removed the end of its log, and memory was ahead of the disk",
-		"each term begins with what the disk has after the removal", VoteWithTruncatedZxid, InterruptedSyncs},
-	{"etcd-12227", "two empty servers began a new cluster, and the third, which had all data, copied their emptiness",
-		"empty servers wait for the others, and their votes don't count beside data", BootstrapWithoutWaiting, MajorityWiped},
-	{"etcd-13766", "data and the number of the last record in them were not stored together, so that a crash left them apart",
-		"a checkpoint has its last zxid in the same transaction", CheckpointZxidAheadOfTree, Ordinary},
+		"the acknowledgement waits until the epoch is on disk, and the epoch is written after all records", AckNewLeaderBeforeFsync, InterruptedSyncs},
+	{"ZOOKEEPER-4394", "a synchronizing server did not distinguish committed from uncommitted records",
+		"a server applies only the records that its leader has committed", ApplyUncommittedDuringSync, LeaderFailsDuringSync},
+	{"ZOOKEEPER-4643", "a server crashed after it had stored the new epoch, but before it had stored the leader's history",
+		"the epoch is written after the history", SetCurrentEpochBeforeSync, InterruptedSyncs},
+	{"ZOOKEEPER-4925", "a leader's cache of recent records had a gap, and synchronizing servers inherited it",
+		"recent records are kept in a contiguous queue, a server rejects a gap within an epoch, and trees are compared", HistoryWithGap, LogGaps},
+	{"ZOOKEEPER-5010", "ephemeral znodes of a closed session remained on some servers",
+		"each server determines a closed session's ephemeral znodes itself, and the servers compare their trees every second", KeepEphemeralsDuringSync, Ordinary},
+	{"ZOOKEEPER-5094", "a connection was lost while a server truncated its log, which left its memory ahead of its disk",
+		"each election starts from what is on disk after the truncation", VoteWithTruncatedZxid, InterruptedSyncs},
+	{"etcd-12227", "two empty servers bootstrapped a new cluster, and the third, which had all data, was overwritten",
+		"empty servers wait for the others, and their votes do not count against a server with data", BootstrapWithoutWaiting, MajorityWiped},
+	{"etcd-13766", "the data and the index of their last record were not stored atomically, so a crash made them inconsistent",
+		"a checkpoint stores its last zxid in the same transaction", CheckpointZxidAheadOfTree, Ordinary},
 	{"etcd-14370", "a single server acknowledged a write before it was on disk",
-		"no server here does, not even a single one", AckBeforeFsync, OneVoter},
-	{"etcd-14571", "a new server evaluated writes without the permissions that the others had in memory",
-		"a record has all that its evaluation needs, such as the client's identities", NondeterministicApply, Ordinary},
-	{"etcd-15271", "after a partition, a client was served by a server that was behind, and went back in time",
+		"every server syncs before it acknowledges, even a standalone server", AckBeforeFsync, OneVoter},
+	{"etcd-14571", "a new server applied writes without the permissions that the others had in memory",
+		"a record contains everything that is needed to apply it, such as the client's identities", NondeterministicApply, Ordinary},
+	{"etcd-15271", "after a partition, a client connected to a lagging server, and saw an older state",
 		"a server refuses clients that have seen a later zxid", IgnoreLastZxidSeen, DeposedLeader},
-	{"etcd-17247", "a client got an event twice", "an event removes its watch", RepeatWatchEvents, Ordinary},
-	{"etcd-17529", "a slow client lost events", "a client that is too slow loses its connection, never a single event", LoseWatchEvents, Ordinary},
-	{"ClickHouse-48595", "Keeper evaluated a create before the login that it needs, on some servers",
-		"a record has the client's identities", NondeterministicApply, Ordinary},
-	{"ClickHouse-81780", "a Keeper leader with wrong data went on, and its followers ended",
-		"the leader's tree is compared like all others, and if it is wrong, another server leads", NeverCompareDigests, CorruptLeader},
+	{"etcd-17247", "a client got a watch event twice", "an event removes its watch", RepeatWatchEvents, Ordinary},
+	{"etcd-17529", "a slow client lost watch events", "a client that is too slow loses its connection, never a single event", LoseWatchEvents, Ordinary},
+	{"ClickHouse-48595", "on some servers, Keeper applied a create before the authentication that it depended on",
+		"a record contains the client's identities", NondeterministicApply, Ordinary},
+	{"ClickHouse-81780", "a Keeper leader with corrupt data kept leading, while its followers exited",
+		"the leader's tree is compared like all others, and if it differs, another server leads", NeverCompareDigests, CorruptLeader},
 }
 
 // seedsIn is the number of seeds that CI runs for each scenario that has its own test. TestSim spreads a thousand seeds
@@ -121,7 +121,7 @@ func (b *knownBug) find(t *testing.T) (runs int, f *Failure, summary string) {
 		if _, err := Run(o); !errors.As(err, &f) {
 			continue
 		}
-		summary = fmt.Sprintf("put in: %v\nrun %d, seed %d:\n%s", b.put, i+1, seed, o.Summary.Text(f))
+		summary = fmt.Sprintf("planted bug: %v\nrun %d, seed %d:\n%s", b.put, i+1, seed, o.Summary.Text(f))
 		o.Mutation = NoMutation
 		if _, err := Run(o); err != nil {
 			t.Errorf("seed %d fails without the bug, too: %v", seed, err)
@@ -137,9 +137,9 @@ func rewrite(text, exampleSummary, rows string) []byte {
 	head, rest, _ := strings.Cut(text, "```text\n")
 	_, rest, _ = strings.Cut(rest, "```\n")
 	middle, _, _ := strings.Cut(rest, "\n| bug |")
-	text = head + "```text\n" + exampleSummary + "```\n" + strings.TrimRight(middle, "\n") + "\n\n| bug | what happened there | why it can't happen here | found by | runs |\n|---|---|---|---|---|\n" + rows +
-		"\n`go test ./persistence/wal -run TestKnown -v` puts in ZOOKEEPER-4882: after a passing error of the disk, a server went on with records that the disk had lost. Here, a server writes its last records again after such an error.\n" +
-		"\n## The checks\n\nThe first seven are the rules of Zab, ZooKeeper's protocol. To deliver a record is to apply it to the tree.\n\n| check | what has to hold |\n|---|---|\n"
+	text = head + "```text\n" + exampleSummary + "```\n" + strings.TrimRight(middle, "\n") + "\n\n| bug | the original bug | why Troupe is not affected | found by | runs |\n|---|---|---|---|---|\n" + rows +
+		"\n`go test ./persistence/wal -run TestKnown -v` plants ZOOKEEPER-4882: after a transient disk error, a server continued with records that the disk had lost. Troupe rewrites its last records after such an error.\n" +
+		"\n## The checks\n\nThe first seven are the properties of Zab, ZooKeeper's protocol. To deliver a record is to apply it to the tree.\n\n| check | invariant |\n|---|---|\n"
 	for _, h := range Invariants {
 		text += fmt.Sprintf("| %s | %s |\n", h.Check, h.What)
 	}

@@ -117,7 +117,7 @@ type local struct {
 	over  bool          // the session has ended, or is global
 }
 
-// welcomed records that a client's session was attached.
+// welcomed updates the checker's model of local sessions when a connection is attached to its session.
 func (l locals) welcomed(c *conn) {
 	if !c.local {
 		return
@@ -129,7 +129,7 @@ func (l locals) welcomed(c *conn) {
 		c.n.w.result.LocalSessions++
 	}
 	if s.n != c.n || s.inc != c.n.inc || s.over {
-		c.n.w.fail(SessionSemantics, "%v has local session %v, which has ended or is one of %v", c.n, c.session, s.n)
+		c.n.w.fail(SessionSemantics, "%v has local session %v, which has ended or belongs to %v", c.n, c.session, s.n)
 	}
 	s.heard = c.n.w.now
 }
@@ -150,7 +150,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 	s.over = true
 	for _, c := range n.w.clients {
 		if c.session == id && n.w.now-s.heard < c.limit()*95/100 {
-			n.w.fail(SessionSemantics, "%v ends local session %v of %v, which was heard of at %v", n, id, c.limit(), s.heard)
+			n.w.fail(SessionSemantics, "%v expires local session %v early: its timeout is %v, and its last heartbeat was at %v", n, id, c.limit(), s.heard)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func (l locals) expired(n *node, id wire.SessionID) {
 func (l locals) committed(w *world, r *schema.Record, out znode.Outcome) {
 	s := l[r.Session]
 	if s == nil || r.Cxid <= s.cxid || w.chain.sessions[r.Session] != nil && out.Err != wire.SessionExpired {
-		w.fail(RequestSemantics, "local session %v: %d is committed after %+v", r.Session, r.Cxid, s)
+		w.fail(RequestSemantics, "local session %v: cxid %d is committed out of order, after %+v", r.Session, r.Cxid, s)
 		return
 	}
 	s.cxid = r.Cxid
@@ -172,7 +172,7 @@ func (l locals) closed(id wire.SessionID) {
 	}
 }
 
-// upgraded notes that a session is global from now on.
+// upgraded records that a local session has been upgraded to a global session.
 func (l locals) upgraded(w *world, r *schema.Record) {
 	if s := l[r.Session]; s != nil {
 		w.result.UpgradedSessions++
@@ -189,7 +189,7 @@ func (l locals) checkGone(c *client) {
 		return
 	}
 	if c.w.now-s.heard < c.limit()/2 {
-		c.w.fail(SessionSemantics, "client %d is told by %v that local session %v is over", c.id, s.n, c.session)
+		c.w.fail(SessionSemantics, "client %d is told by %v that its live local session %v has expired", c.id, s.n, c.session)
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// This file drives package discovery for the members of a self-managed ensemble. Its probes take no time and draw no
-// random numbers, so that they do not change what else happens in a run.
+// This file drives package discovery for the members of a self-managed ensemble. Its probes take no simulated time and
+// use no random numbers, so they do not change the rest of a seeded run.
 
 const locateInterval = 500 * time.Millisecond
 
@@ -24,8 +24,8 @@ type locating struct {
 	woken   bool // a peer has advertised a new address, so search even if all links are up
 }
 
-// relocation overrides a peer's listed address with the one at which it was found. It applies only while the membership
-// still has the listed address.
+// relocation overrides a peer's address in the membership with the address at which discovery found the peer. The
+// override ends when the membership gives the peer another address.
 type relocation struct{ listed, address string }
 
 // addressOf returns the address at which the server dials a member.
@@ -36,7 +36,7 @@ func (n *node) addressOf(id wire.ServerID, listed string) string {
 	return listed
 }
 
-// peers returns the other members, and the server's own listed address.
+// peers returns the other members, and this server's own address in the membership.
 func (n *node) peers() (peers []discovery.Peer, listed string) {
 	c, _ := n.config()
 	for i, s := range c.list.Servers {
@@ -119,7 +119,8 @@ func (n *node) startLocating() {
 	}
 }
 
-// readdress restarts servers at other addresses, and updates DNS and the seeds. A static ensemble is only restarted.
+// readdress restarts servers at new addresses, and updates DNS and ensemble.servers. Servers with a static
+// configuration restart at their old addresses.
 func (w *world) readdress(nodes []*node, hosts []int) {
 	renamed := make(map[string]string)
 	for i, n := range nodes {
@@ -146,7 +147,7 @@ func (w *world) readdress(nodes []*node, hosts []int) {
 	}
 }
 
-// newHosts returns addresses that no machine has had.
+// newHosts returns addresses that no simulated machine has used yet.
 func (w *world) newHosts(count int) (hosts []int) {
 	for range count {
 		w.hostsUsed++

@@ -6,6 +6,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // a run's live heap is tiny, so the default would collect all the time
+	debug.SetGCPercent(800) // a run's live heap is tiny, so the default GOGC would collect constantly
 	m.Run()
 }

@@ -20,7 +20,7 @@ import (
 // alters their inputs or outputs, through hooks that the simulated server calls.
 type Mutation int
 
-// The planted bugs. The table bugs describes them.
+// The planted bugs. The variable bugs has a description of each.
 const (
 	NoMutation Mutation = iota
 	VoteByCommitted
@@ -94,100 +94,100 @@ const (
 	NumMutations // the number of mutations
 )
 
-// bugs says what a server with each mutation does wrong.
+// bugs describes what a server does wrong under each planted bug.
 var bugs = [NumMutations]string{
 	NoMutation: "none",
 
 	// Bugs in elections, and at the start of a leader's epoch.
-	VoteByCommitted:            "servers elect the one with the latest committed record, not the one with the latest logged record",
-	BootstrapWithoutWaiting:    "two empty servers of three elect a leader before the third has said what data it has",
+	VoteByCommitted:            "servers elect the server with the latest committed record, not the latest logged record",
+	BootstrapWithoutWaiting:    "two empty servers of three elect a leader before the third has reported its data",
 	WipedServerVotes:           "a server that may have lost its log votes like any other",
-	VoteWithTruncatedLog:       "a server takes a truncated log for a torn write, and votes with it",
+	VoteWithTruncatedLog:       "a server mistakes a truncated log for a torn write, and votes with it",
 	ServeBeforeQuorumSync:      "a leader serves clients before a quorum has acknowledged its history",
-	LearnerMissesFirstProposal: "a server that joins misses the first record that is proposed after the leader has sent its history",
-	LearnerSkipsTruncation:     "a server that joins keeps records that the leader does not have",
+	LearnerMissesFirstProposal: "a learner misses the first record that is proposed after the leader has sent its history",
+	LearnerSkipsTruncation:     "a learner keeps records that the leader does not have",
 
 	// Bugs in committing.
-	AckBeforeFsync:           "a server acknowledges records before they are safely on its disk",
+	AckBeforeFsync:           "a server acknowledges records before it has synced them to disk",
 	CommitOldEpochByMajority: "a new leader commits records of earlier epochs as soon as a majority has them, before its own epoch has begun",
 	CommitWithoutAcks:        "a leader tells a follower that records are committed when it sends them, before any server has acknowledged them",
 
 	// Bugs with slow disks.
-	ApplyBeforeNeededFsync: "a follower applies records ahead of its log although the quorum for them needs its own copy",
+	ApplyBeforeNeededFsync: "a follower applies records before its own fsync, although their quorum needs its copy",
 	CheckpointAheadOfWAL:   "a server stores a checkpoint with records that its log has not synced",
-	VoteBeforeWALFlush:     "a server that has applied records ahead of its log joins an election before the log has them",
+	VoteBeforeWALFlush:     "a server joins an election before its WAL has synced the records that it has applied",
 
 	// Bugs in hierarchical quorums and cluster versions.
 	IgnoreQuorumGroups:          "a majority of the servers is a quorum, whatever their groups and weights",
-	ForgetOldQuorumRules:        "a server whose file has new groups or weights forgets the former ones, by which others still count",
-	LeadBeforeCutover:           "servers that have only copied the data of an old ensemble lead once their files do not name it any more",
-	ForgetApacheVoterRole:       "after a restart, a server does not know that the old ensemble needs its vote to finish the takeover",
-	MemberRunsStandalone:        "a server goes on alone if its file lists no other one, although it belongs to an ensemble",
-	LinkDespiteDisjointQuorums:  "servers connect although they count votes by rules that allow two leaders",
-	ApplyKeeperOpsBeforeUpgrade: "a server carries out the requests of ClickHouse Keeper before all servers know them",
+	ForgetOldQuorumRules:        "a server with new groups or weights forgets the former quorum rules, which other servers still use",
+	LeadBeforeCutover:           "servers that follow an Apache ensemble elect a leader before the cutover, once their configuration no longer names that ensemble",
+	ForgetApacheVoterRole:       "after a restart, a server forgets that the Apache ensemble needs its vote to finish the takeover",
+	MemberRunsStandalone:        "a member of an ensemble runs standalone if its configuration lists no other server",
+	LinkDespiteDisjointQuorums:  "servers connect although their quorums do not intersect",
+	ApplyKeeperOpsBeforeUpgrade: "a server applies ClickHouse Keeper requests before all servers support them",
 	RaiseClusterVersionEarly:    "the leader writes records of a later cluster version before all servers can read them",
 
-	// Self-managed servers.
-	BootstrapOnDNSFailure:  "a server takes a failed DNS lookup for proof that no ensemble exists",
-	WipedServerKeepsID:     "a server that has lost its disk takes the id, and so the vote, that its address had",
-	LeaverStopsVotingEarly: "a server that leaves stops voting when the new membership is committed, although those that stay may not know that yet",
-	ForgetLeaveRequest:     "a server that is killed while it leaves forgets that at once, although the leader may still remove it",
+	// Bugs of self-managed servers, which discover each other and change the membership automatically.
+	BootstrapOnDNSFailure:  "a server treats a failed DNS lookup as proof that no ensemble exists",
+	WipedServerKeepsID:     "a server that has lost its disk reuses the id, and so the vote, of its address",
+	LeaverStopsVotingEarly: "a leaving server stops voting when the new membership is committed, although the remaining servers may not know that yet",
+	ForgetLeaveRequest:     "a server that is killed while it leaves forgets its request, although the leader may still remove it",
 
 	// Bugs that an operator's mistake exposes.
-	NeverFence:                       "a server that has started an ensemble of its own goes on once a client has written to it",
+	NeverFence:                       "a server that has bootstrapped a second ensemble is never fenced once a client has written to it",
 	FenceBothSides:                   "both sides of a split brain stop",
-	LeadFromStaleSnapshot:            "a sole voter leads from an old snapshot, although the ensemble that it grew into reaches it",
-	BootstrapDespiteProbes:           "a server bootstraps if its discovery names no member, although members call it",
+	LeadFromStaleSnapshot:            "a sole voter leads from an old volume snapshot, although it can reach the ensemble that has grown since",
+	BootstrapDespiteProbes:           "a server bootstraps if its discovery finds no member, although members have probed it",
 	StandaloneBootstrapsWithoutPeers: "a server with standalone data bootstraps without waiting for the expected servers",
-	TrustEqualZxids:                  "servers that each ran standalone take equal zxids for equal trees",
-	DiscardDivergedData:              "a server whose history has forked gets the leader's data without keeping its own",
+	TrustEqualZxids:                  "servers that each ran standalone assume that equal zxids mean equal trees",
+	DiscardDivergedData:              "a server whose log has diverged copies the leader's data without saving its own",
 	DialOnlyConfiguredAddress:        "members are dialed only at their listed addresses",
-	RestoreDropsID:                   "after a restore, every self-managed server takes itself for server 1",
+	RestoreDropsID:                   "after a restore, every self-managed server assumes id 1",
 	DiscardSplitBrainWinner:          "the remedy for a split brain discards the data of the established ensemble",
 
 	// Bugs in session handling.
-	ExpireSessionsAfterPause: "a leader that was paused expires sessions for the time in which it could not hear of them",
-	KeepSilentSessions:       "a leader gives all sessions their whole timeout again after each pause",
+	ExpireSessionsAfterPause: "a leader that was paused counts the pause against session timeouts",
+	KeepSilentSessions:       "a leader restarts all session timeouts after each pause",
 	ResumeWithoutQuorumCheck: "a server resumes sessions although there may be a newer leader, which has moved or ended them",
 	ResumeEndedSessions:      "a client can resume a session that has ended",
-	ForgetResumedTimeouts:    "a new leader is not told the timeouts that clients have asked for when they resumed their sessions",
-	TrustOldConnections:      "a server does not notice that a session has moved to another connection, and goes on serving the old one",
+	ForgetResumedTimeouts:    "a new leader does not learn the timeouts that clients negotiated when they resumed their sessions",
+	TrustOldConnections:      "a server keeps serving a connection whose session has moved to another connection",
 	ForgetLocalSessions:      "a server without a leader forgets the local sessions of its clients",
 
 	// Bugs in replies to clients.
-	SyncWithoutQuorumCheck: "a leader answers a sync without asking a quorum whether it still leads",
+	SyncWithoutQuorumCheck: "a leader answers a sync without confirming its leadership with a quorum",
 	ReuseStaleSyncReply:    "a sync that is sent again to a new leader gets the answer of the former leader",
-	IgnoreUnansweredWrites: "a connection goes on after a change of leader as if all its writes were answered, though some may be lost",
+	IgnoreUnansweredWrites: "a connection stays open after a leader change as if all its writes were answered, although some may be lost",
 	ReadOvertakesWrite:     "a read is answered before the writes that the client sent earlier",
-	WatchEventAfterReply:   "a client is told of a change after the reply that shows it",
+	WatchEventAfterReply:   "a client gets a watch event after the reply that shows the change",
 	ServeReadsEarly:        "a server serves reads before it knows whether its data is complete",
 
-	IgnoreTenureHistory: "servers take records with equal zxids for the same, although a disk has come back as it was before an epoch",
+	IgnoreTenureHistory: "servers assume that records with equal zxids are equal, although a disk was rolled back to an earlier epoch",
 
 	// Published ZooKeeper bugs.
-	AckNewLeaderBeforeFsync:    "a server that joins acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
-	SetCurrentEpochBeforeSync:  "a server that joins stores the new epoch as its current one before it has the leader's history (ZOOKEEPER-4643)",
-	KeepTruncatedTail:          "a server keeps the removed end of its log in memory, until the next leader has been elected (ZOOKEEPER-2845)",
-	VoteWithTruncatedZxid:      "a server that loses its leader after it has removed the end of its log stands for election as if it still had it (ZOOKEEPER-5094)",
-	HistoryWithGap:             "the history that a new leader sends lacks a record, and the server that joins does not notice (ZOOKEEPER-4925)",
-	KeepEphemeralsDuringSync:   "a server that joins keeps the ephemerals of sessions that have ended meanwhile (ZOOKEEPER-5010)",
-	SkipCommitsDuringSync:      "a server that joins ignores what is committed before it serves (ZOOKEEPER-1551)",
-	IgnoreVotesAfterBadMessage: "a server that has got a damaged message in an election hears no other votes until it is started again (ZOOKEEPER-3769)",
+	AckNewLeaderBeforeFsync:    "a learner acknowledges the leader's history before its log is synced (ZOOKEEPER-4646, ZOOKEEPER-3911)",
+	SetCurrentEpochBeforeSync:  "a learner stores the new currentEpoch before it has the leader's history (ZOOKEEPER-4643)",
+	KeepTruncatedTail:          "a server keeps the truncated tail of its log in memory, until the next leader has been elected (ZOOKEEPER-2845)",
+	VoteWithTruncatedZxid:      "a server that loses its leader after a truncation votes with its zxid from before the truncation (ZOOKEEPER-5094)",
+	HistoryWithGap:             "the history that a new leader sends lacks a record, and the learner does not notice (ZOOKEEPER-4925)",
+	KeepEphemeralsDuringSync:   "a synchronizing learner keeps the ephemerals of sessions that have ended meanwhile (ZOOKEEPER-5010)",
+	SkipCommitsDuringSync:      "a learner ignores the commits that arrive before it serves (ZOOKEEPER-1551)",
+	IgnoreVotesAfterBadMessage: "a server that has received a corrupt election message ignores all votes until it restarts (ZOOKEEPER-3769)",
 
-	ApplyUncommittedDuringSync: "a server that joins applies all records that it gets, also those that are not committed (ZOOKEEPER-4394)",
-	IgnoreTruncateFailure:      "a server goes on although it could not remove the end of its log (ZOOKEEPER-3701)",
-	VoteWithLeadersZxid:        "a server that loses its leader while it joins stands for election as if it had all of that leader's history (ZOOKEEPER-2355)",
-	KeepPartialSnapshot:        "a server that loses its leader while it gets its state keeps a part of it (ZOOKEEPER-3642)",
+	ApplyUncommittedDuringSync: "a synchronizing learner applies all records that it receives, including uncommitted ones (ZOOKEEPER-4394)",
+	IgnoreTruncateFailure:      "a server continues although it has failed to truncate its log (ZOOKEEPER-3701)",
+	VoteWithLeadersZxid:        "a server that loses its leader during synchronization votes with that leader's last zxid (ZOOKEEPER-2355)",
+	KeepPartialSnapshot:        "a server that loses its leader during a snapshot transfer keeps the partial snapshot (ZOOKEEPER-3642)",
 
 	// Published etcd and ClickHouse Keeper bugs.
-	CheckpointZxidAheadOfTree: "a checkpoint says that it has later records than its tree has (etcd #13766)",
-	NondeterministicApply:     "a server evaluates records by what only this server knows (etcd #14571, ClickHouse #48595)",
-	IgnoreLastZxidSeen:        "a server that is cut off serves clients that have seen a later state than it has (etcd #15271)",
-	LoseWatchEvents:           "an event is lost when there are many (etcd #17529)",
-	RepeatWatchEvents:         "an event is sent twice (etcd #17247)",
-	NeverCompareDigests:       "a leader with a wrong tree goes on (ClickHouse #81780)",
+	CheckpointZxidAheadOfTree: "a checkpoint claims a later zxid than its tree has applied (etcd #13766)",
+	NondeterministicApply:     "the result of applying a record depends on a server's local state (etcd #14571, ClickHouse #48595)",
+	IgnoreLastZxidSeen:        "a partitioned server serves clients that have seen a later zxid than its own (etcd #15271)",
+	LoseWatchEvents:           "a watch event is lost when there are many (etcd #17529)",
+	RepeatWatchEvents:         "a watch event is sent twice (etcd #17247)",
+	NeverCompareDigests:       "a leader with a corrupt tree keeps leading (ClickHouse #81780)",
 
-	ApplyRequestTwice: "a request is carried out twice",
+	ApplyRequestTwice: "a request is applied twice",
 }
 
 // String describes the planted bug.
@@ -213,7 +213,7 @@ func (m Mutation) bootstrapWait() time.Duration {
 	return initTimeout
 }
 
-// round alters the result of a discovery round.
+// round lets a planted bug alter the result of a round of peer discovery.
 func (m Mutation) round(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
 	if m == BootstrapOnDNSFailure && r.DiscoveryError != "" {
 		n.bootstrapper, r.DiscoveryError = n.disk.memberState.Bootstrapper(peermsg.NodeInfo{ProcessID: n.process(), EnsembleSize: 1}, false), ""
@@ -221,20 +221,21 @@ func (m Mutation) round(n *node, r bootstrap.DiscoveryRound) bootstrap.Discovery
 	return m.bootstraps(n, r)
 }
 
-// final is membership.ConfigIsFinal, unless the mutation lets removed servers stop early.
+// final reports whether a membership change is final, so that a removed server may stop voting. With the planted bug
+// LeaverStopsVotingEarly, it always returns true.
 func (m Mutation) final(version, committed wire.Zxid) bool {
 	return m == LeaverStopsVotingEarly || membership.ConfigIsFinal(version, committed)
 }
 
-// booted is called when a server has started but has not read its disk yet. With ServeReadsEarly, it makes the server
-// believe that its data is complete.
+// booted is called when a server has started but has not read its disk yet. With the planted bug ServeReadsEarly, the
+// server assumes that its data are complete.
 func (m Mutation) booted(n *node) {
 	if m == ServeReadsEarly {
 		n.machine.Flushed(zab.DiskState{LogIntact: true})
 	}
 }
 
-// localSessions returns the local sessions of a server that begins to serve reads.
+// localSessions returns the local sessions that a server keeps when it enters read-only mode.
 func (m Mutation) localSessions(n *node) *sessions.Local {
 	if m == ForgetLocalSessions {
 		return nil
@@ -259,8 +260,8 @@ func (m Mutation) logPosition(p *zab.Position) peermsg.LogPosition {
 	return c
 }
 
-// reads returns the highest cluster version that a server claims to support. With RaiseClusterVersionEarly, all servers
-// claim the latest, so that the leader activates it too early.
+// reads returns the highest cluster version that a server claims to support. With the planted bug
+// RaiseClusterVersionEarly, all servers claim the latest version, so the leader activates it too early.
 func (m Mutation) reads(n *node) uint8 {
 	if m == RaiseClusterVersionEarly {
 		return schema.MaxClusterVersion
@@ -268,7 +269,7 @@ func (m Mutation) reads(n *node) uint8 {
 	return n.maxVersion
 }
 
-// sent mutates a message to another server. It returns nil if the message is dropped.
+// sent lets a planted bug alter a message to another server. It returns nil if the message is dropped.
 func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg.PeerMessage {
 	switch p := p.(type) {
 	case *peermsg.TenureHistory:
@@ -279,11 +280,11 @@ func (m Mutation) sent(n *node, to wire.ServerID, p peermsg.PeerMessage) peermsg
 		if m == VoteByCommitted {
 			p.LogPosition.LastZxid = n.tree.AppliedZxid()
 		}
-	case *peermsg.Truncate: // asks for the removal of records that the leader does not have
+	case *peermsg.Truncate: // tells the learner to remove records that the leader does not have
 		if m == LearnerSkipsTruncation {
 			return nil
 		}
-	case *peermsg.NewLeader: // ends the leader's history
+	case *peermsg.NewLeader: // marks the end of the history that the leader sends to a learner
 		switch {
 		case m == LearnerMissesFirstProposal:
 			n.late = to
@@ -318,9 +319,8 @@ func (n *node) forgeAck(to wire.ServerID, p *peermsg.NewLeader) {
 	})
 }
 
-// leading is called after each step of a leader. With CommitOldEpochByMajority, a leader that is not serving yet
-// commits the records that a majority has, counting both acknowledged records and those that a server has when it
-// joins.
+// leading is called after each step of a leader, and plants the bug CommitOldEpochByMajority: before its own epoch is
+// established, the leader commits any record that a majority has in its logs.
 func (m Mutation) leading(n *node, e zab.Event) {
 	h, heard := e.(zab.Received)
 	if m != CommitOldEpochByMajority || !heard || n.leader.Serving() {
@@ -345,8 +345,8 @@ func (n *node) shared(o *node) wire.Zxid {
 	return 0
 }
 
-// commitByCount notes that a server has the records up to z. It applies them if a majority has them, whatever their
-// epochs.
+// commitByCount implements the planted bug CommitOldEpochByMajority. It notes that a server has the records up to z,
+// and applies them if a majority has them, whatever their epochs.
 func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 	if n.counted.term != n.roleID {
 		n.counted.term, n.counted.has = n.roleID, make(map[wire.ServerID]wire.Zxid)
@@ -365,7 +365,8 @@ func (n *node) commitByCount(from wire.ServerID, z wire.Zxid) {
 	}
 }
 
-// repeats reports whether the leader commits a record that commitByCount has applied already.
+// repeats reports whether the planted bug CommitOldEpochByMajority has already applied a record that the leader now
+// commits.
 func (m Mutation) repeats(n *node, r *schema.Record) bool {
 	return m == CommitOldEpochByMajority && r.Zxid <= n.tree.AppliedZxid()
 }
@@ -385,15 +386,15 @@ func (m Mutation) confirm(n *node, t *sessions.PendingRequest) {
 	}
 }
 
-// admitted mutates the leader's reply to a session resumption. Session 0 in the reply means that there is no such
-// session.
+// admitted lets a planted bug alter the leader's reply to a session resumption. Session 0 in the reply means that there
+// is no such session.
 func (m Mutation) admitted(n *node, id wire.SessionID, f sessions.Effect) {
 	if a := f.(sessions.Send).Message.(*peermsg.OpenSessionReply); m == ResumeEndedSessions && a.Session == 0 {
 		a.Session, a.Generation = id, schema.SessionGeneration(n.leader.Epoch())<<32+1<<31
 	}
 }
 
-// attached mutates the list of connections that a server reports to a leader.
+// attached lets a planted bug alter the list of connections that a server reports to a leader.
 func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSession {
 	for i := range all {
 		if m == ForgetResumedTimeouts {
@@ -403,7 +404,8 @@ func (m Mutation) attached(all []peermsg.AttachedSession) []peermsg.AttachedSess
 	return all
 }
 
-// reached is called with each answer of package sessions. With ReuseStaleSyncReply, it stores sync replies for reuse.
+// reached is called with each of the leader's answers to a session request. The planted bug ReuseStaleSyncReply stores
+// sync replies here, for reuse under a later leader.
 func (m Mutation) reached(n *node, a sessions.Answer) {
 	if r, ok := a.(sessions.AwaitZxid); ok && m == ReuseStaleSyncReply {
 		if n.synced == nil {
@@ -413,8 +415,8 @@ func (m Mutation) reached(n *node, a sessions.Answer) {
 	}
 }
 
-// wanted is called with each effect of a connection, before it is performed. It counts the connection's requests to the
-// leader for IgnoreUnansweredWrites.
+// wanted lets a planted bug observe or alter each effect of a connection before it is performed. For the bug
+// IgnoreUnansweredWrites, it counts the connection's requests to the leader.
 func (m Mutation) wanted(c *conn, f connection.Effect) {
 	switch f := f.(type) {
 	case *responder.Sync:
@@ -429,7 +431,7 @@ func (m Mutation) wanted(c *conn, f connection.Effect) {
 	case *responder.Requests:
 		for i := range f.Items {
 			if m == ReadOvertakesWrite {
-				f.Items[i].PrecedingWrites = 0 // the number of earlier writes to wait for
+				f.Items[i].PrecedingWrites = 0 // the read no longer waits for the session's earlier writes
 			}
 		}
 	}
@@ -441,7 +443,7 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 		for _, c := range n.conns {
 			if c.session == r.Session && c.generation < r.SessionGeneration {
 				stale := *r
-				stale.SessionGeneration = 0 // the responder now takes the old connection for the current one
+				stale.SessionGeneration = 0 // planted bug: the tree no longer notices that the session has moved to a newer connection
 				return &stale
 			}
 		}
@@ -459,7 +461,7 @@ func (m Mutation) applied(n *node, r *schema.Record) *schema.Record {
 	return m.ends(n, r)
 }
 
-// delivered mutates a message from the responder to a connection.
+// delivered lets a planted bug alter a message from the tree's request processor to a connection.
 func (m Mutation) delivered(c *conn, what any) {
 	switch w := what.(type) {
 	case *responder.Deliver:
@@ -468,7 +470,7 @@ func (m Mutation) delivered(c *conn, what any) {
 		}
 		w.Replies = m.events(c.n, w.Replies)
 	case *responder.AnsweredCount:
-		if m == IgnoreUnansweredWrites { // after a change of leader, the connection learns how many of its requests were answered
+		if m == IgnoreUnansweredWrites { // planted bug: after a leader change, claim that all the connection's requests were answered
 			w.Answered = c.sent
 		}
 	}
@@ -482,7 +484,7 @@ func eventsLast(all []wire.Reply) []wire.Reply {
 	return append(replies, events...)
 }
 
-// migrationState alters the migration state that a server reads from its disk.
+// migrationState lets a planted bug alter a server's stored state of the migration from Apache ZooKeeper.
 func (m Mutation) migrationState(d *disk) {
 	if m == ForgetApacheVoterRole {
 		d.votes = false

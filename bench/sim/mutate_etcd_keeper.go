@@ -7,10 +7,11 @@ import (
 	"troupe/wire"
 )
 
-// These mutations are published etcd and ClickHouse Keeper bugs. The table bugs has their issue numbers.
+// The planted bugs in this file reproduce published etcd and ClickHouse Keeper bugs. The variable bugs has their issue
+// numbers.
 
-// stored returns the tree to store in a checkpoint. With CheckpointZxidAheadOfTree, it is sometimes the previous
-// checkpoint's tree, labelled with the current zxid.
+// stored returns the tree to store in a checkpoint. With the planted bug CheckpointZxidAheadOfTree, it is sometimes the
+// previous checkpoint's tree, labelled with the current zxid.
 func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
 	if m == CheckpointZxidAheadOfTree && d.w.oneIn(2) {
 		return copyAt(d.state.tree, t.AppliedZxid())
@@ -18,15 +19,14 @@ func (m Mutation) stored(d *disk, t *znode.Tree) *znode.Tree {
 	return clone(t)
 }
 
-// connecting mutates a client's connect request. With IgnoreLastZxidSeen, the server ignores the client's last seen
-// zxid.
+// connecting plants the bug IgnoreLastZxidSeen: the server ignores the last seen zxid in a client's connect request.
 func (m Mutation) connecting(q *wire.ConnectRequest) {
 	if m == IgnoreLastZxidSeen {
 		q.LastZxidSeen = 0
 	}
 }
 
-// events mutates the replies and watch events that a client gets.
+// events lets a planted bug alter the replies and watch events that a client gets.
 func (m Mutation) events(n *node, all []wire.Reply) []wire.Reply {
 	if m != LoseWatchEvents && m != RepeatWatchEvents {
 		return all

@@ -7,9 +7,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// expired advances the leader's session clock, and returns the expired sessions. Normally a server pause shows as one
-// long clock step, which extends the timeouts. ExpireSessionsAfterPause hides the pause, and KeepSilentSessions
-// restarts all timeouts after it.
+// expired advances the leader's session clock, and returns the expired sessions. A correct leader detects its own pause
+// by the long gap between ticks, and extends the timeouts. The planted bug ExpireSessionsAfterPause hides the gap, and
+// KeepSilentSessions restarts all timeouts after it.
 func (m Mutation) expired(n *node) []wire.SessionID {
 	switch m {
 	case ExpireSessionsAfterPause:
@@ -23,7 +23,8 @@ func (m Mutation) expired(n *node) []wire.SessionID {
 	return n.sessions.Tick(n.now())
 }
 
-// expiredInSmallSteps replays the ticks that the server has missed, which hides the pause.
+// expiredInSmallSteps replays the ticks that a paused server has missed, so that its session tracker does not detect
+// the pause.
 func (n *node) expiredInSmallSteps() (over []wire.SessionID) {
 	for ; n.ticked < n.now(); n.ticked += tickEvery {
 		over = append(over, n.sessions.Tick(n.ticked)...)

@@ -11,7 +11,8 @@ import (
 // The mutations in this file are bugs that only an operator's mistake exposes. Most of them reproduce the behavior of
 // commit a337e7b8.
 
-// compareLineage wraps node.CompareLineage, and alters its verdict for the planted fencing bugs.
+// compareLineage wraps the comparison that decides which side of a split brain is fenced, and alters its verdict for
+// the planted fencing bugs.
 func (m Mutation) compareLineage(self, peer peermsg.Lineage) lifecycle.LineageVerdict {
 	switch v := lifecycle.CompareLineage(self, peer); {
 	case m == NeverFence && v == lifecycle.SplitBrainLost:
@@ -25,7 +26,8 @@ func (m Mutation) compareLineage(self, peer peermsg.Lineage) lifecycle.LineageVe
 	}
 }
 
-// bootstraps alters the result of a discovery round.
+// bootstraps alters the result of a round of peer discovery, for the planted bugs that make a server bootstrap when it
+// must not.
 func (m Mutation) bootstraps(n *node, r bootstrap.DiscoveryRound) bootstrap.DiscoveryRound {
 	switch {
 	case m == BootstrapDespiteProbes:
@@ -37,7 +39,8 @@ func (m Mutation) bootstraps(n *node, r bootstrap.DiscoveryRound) bootstrap.Disc
 	return r
 }
 
-// facts alters a server's description of its disk. With TrustEqualZxids, all standalone logs have the same hashes.
+// facts lets a planted bug alter a server's description of its disk. With TrustEqualZxids, the logs of all standalone
+// servers have the same hashes.
 func (m Mutation) facts(f lifecycle.LocalState) lifecycle.LocalState {
 	if m == TrustEqualZxids && f.StandaloneLog.Zxid != 0 {
 		f.StandaloneLog.FirstRecordHash, f.StandaloneLog.LastRecordHash = 1, 1
@@ -45,7 +48,8 @@ func (m Mutation) facts(f lifecycle.LocalState) lifecycle.LocalState {
 	return f
 }
 
-// loser returns the server whose data a fenced server's remedy tells the operator to move aside.
+// loser returns the server whose data the operator is told to discard after a split brain. Unless a bug is planted,
+// that is the fenced server.
 func (m Mutation) loser(fenced *node) *node {
 	if m == DiscardSplitBrainWinner {
 		return fenced.w.nodeAt(fenced.winner)

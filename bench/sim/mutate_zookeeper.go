@@ -9,9 +9,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// These mutations are published ZooKeeper replication bugs. The table bugs has their issue numbers.
+// The planted bugs in this file reproduce published ZooKeeper replication bugs. The variable bugs has their issue
+// numbers.
 
-// remembered is stale in-memory log state that a server with one of these bugs keeps.
+// remembered is a stale in-memory view of the log, which some planted bugs use instead of the log on disk.
 type remembered struct {
 	inc  int // the process incarnation that holds this state
 	last wire.Zxid
@@ -19,14 +20,14 @@ type remembered struct {
 	tail []*zab.Batch
 }
 
-// truncating is called before a server truncates its log. The server remembers the removed tail until it has the
-// leader's history.
+// truncating is called before a server truncates its log. It saves the removed tail for the planted bugs that keep
+// using it.
 func (Mutation) truncating(n *node) {
 	last, _ := n.disk.image.last()
 	n.stale = remembered{n.inc, last, n.disk.ends(), slices.Clone(n.tail)}
 }
 
-// remembers replaces a server's view of its log by the state before the last truncation.
+// remembers plants stale-state bugs: it replaces a server's view of its log with the state before the last truncation.
 func (m Mutation) remembers(n *node, p *zab.Position) {
 	if n.stale.last == 0 || n.stale.inc != n.inc {
 		return
@@ -53,16 +54,16 @@ func (m Mutation) entering(n *node, f zab.SetCurrentEpoch) {
 	}
 }
 
-// promising is called when a server accepts a new epoch. With SetCurrentEpochBeforeSync, a follower also stores it as
-// its current epoch, too early.
+// promising is called when a server accepts a new epoch. With the planted bug SetCurrentEpochBeforeSync, a follower
+// also stores the epoch as its currentEpoch, before it has the leader's history.
 func (m Mutation) promising(n *node, e wire.Epoch) {
 	if m == SetCurrentEpochBeforeSync && n.follower != nil && !n.serving {
 		n.disk.ask(operation{kind: entering, epoch: e, ensemble: n.disk.ensemble, markIntact: n.disk.logIntact})
 	}
 }
 
-// joins mutates the records that a leader sends to a synchronizing learner. With HistoryWithGap, the first record loses
-// its effect.
+// joins plants the bug HistoryWithGap: the first of the records that a leader sends to a synchronizing learner becomes
+// a no-op.
 func (m Mutation) joins(n *node, to wire.ServerID, p *peermsg.Propose) *peermsg.Propose {
 	if m != HistoryWithGap || len(p.Entries) < 2 || n.leader.Serves(to, p.JoinID) {
 		return p
@@ -83,19 +84,20 @@ func (m Mutation) ignores(n *node, r *schema.Record) bool {
 	return m == SkipCommitsDuringSync && n.follower != nil && !n.serving || m == ApplyUncommittedDuringSync && r.Zxid <= n.tree.AppliedZxid()
 }
 
-// truncates reports whether a log truncation succeeds. With IgnoreTruncateFailure, one in three attempts fails.
+// truncates reports whether a log truncation succeeds. With the planted bug IgnoreTruncateFailure, one in three
+// attempts fails.
 func (m Mutation) truncates(d *disk) bool { return m != IgnoreTruncateFailure || !d.w.oneIn(3) }
 
-// claims mutates the log position that a server reports after it lost its leader during synchronization. With
-// VoteWithLeadersZxid, it reports the leader's position.
+// claims plants the bug VoteWithLeadersZxid: a server that has lost its leader during synchronization reports the
+// leader's log position as its own.
 func (m Mutation) claims(n *node, p *zab.Position) {
 	if m == VoteWithLeadersZxid && n.joined.last != 0 && n.joined.inc == n.inc {
 		p.LastZxid, p.EpochEnds = n.joined.last, n.joined.ends
 	}
 }
 
-// joining is called when a follower receives proposals. With VoteWithLeadersZxid, a synchronizing follower remembers
-// the leader's log position.
+// joining is called when a follower receives proposals. For the planted bug VoteWithLeadersZxid, a synchronizing
+// follower remembers the leader's log position.
 func (m Mutation) joining(n *node) {
 	if m != VoteWithLeadersZxid {
 		return
@@ -105,8 +107,8 @@ func (m Mutation) joining(n *node) {
 	}
 }
 
-// partial is called when a server has received part of its leader's snapshot. With KeepPartialSnapshot, it treats that
-// part as the whole snapshot.
+// partial is called when a server has received part of its leader's snapshot. With the planted bug KeepPartialSnapshot,
+// the server treats that part as the whole snapshot.
 func (m Mutation) partial(n *node, s *state) {
 	if m == KeepPartialSnapshot {
 		n.receiving = false
@@ -125,8 +127,8 @@ func (m Mutation) dropsVote(n *node) bool {
 	return m == IgnoreVotesAfterBadMessage && n.deafSince == n.inc
 }
 
-// submitted mutates the clients' writes. With ApplyRequestTwice, every fifth write is proposed twice, and the client
-// gets the reply to the first.
+// submitted plants the bug ApplyRequestTwice: every fifth write is proposed twice, and the client gets the reply to the
+// first proposal.
 func (m Mutation) submitted(requests []schema.Record) []schema.Record {
 	if m != ApplyRequestTwice {
 		return requests

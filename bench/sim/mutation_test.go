@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// shownBy maps each mutation to the options of a run that detects it. Seed 0 detects the mutations that are not listed.
+// shownBy maps each planted bug to the options of a run that detects it. Seed 0 detects the bugs that are not listed.
 var shownBy = map[Mutation]Options{
 	VoteByCommitted:             {Seed: 79, Scenario: CrashPoints},
 	LearnerMissesFirstProposal:  {Seed: 1},
@@ -62,7 +62,8 @@ func mistake(setup Setup, mistakes ...Mistake) Options {
 	return Options{Scenario: OperatorMistakes, Plan: &Plan{setup, 3, mistakes}}
 }
 
-// scenarioFor maps a mutation to the scenario that detects it soonest, if that is not Ordinary.
+// scenarioFor maps a planted bug to the scenario that detects it soonest. Bugs that are not listed use the scenario
+// Ordinary.
 var scenarioFor = map[Mutation]Scenario{
 	BootstrapWithoutWaiting:     MajorityWiped,
 	WipedServerVotes:            OneDiskWiped,
@@ -122,7 +123,7 @@ func TestMutation_EveryPlantedBugIsDetected(t *testing.T) {
 	}
 }
 
-// finds maps each check to a mutation that violates it.
+// finds maps each invariant to a planted bug that violates it.
 var finds = map[Check]Mutation{
 	Integrity:          HistoryWithGap,
 	Agreement:          LearnerSkipsTruncation,
@@ -172,7 +173,8 @@ func TestChecks_EachDetectsAPlantedBug(t *testing.T) {
 	}
 }
 
-// runFor returns a run of the kind that finds a mutation soonest.
+// runFor returns the options for a run with the given seed and planted bug, in the scenario that detects the bug
+// soonest.
 func runFor(m Mutation, seed int) Options {
 	o := Options{Seed: uint64(seed), Scenario: scenarioFor[m], Mutation: m}
 	if o.Plan = shownBy[m].Plan; o.Plan != nil {
@@ -189,8 +191,8 @@ func broken(err error) []Check {
 	return nil
 }
 
-// search looks for another seed that detects a mutation, since any change to the servers or the simulator may change
-// the known seed's run.
+// search looks for another seed that detects a planted bug. The recorded seed may stop detecting it after any change to
+// the servers or the simulator.
 func search(t *testing.T, m Mutation) (Options, error) {
 	t.Helper()
 	for seed := range 3000 {

@@ -44,7 +44,7 @@ func (w *world) send(from *node, to wire.ServerID, m peermsg.PeerMessage) {
 	if w.oneIn(4) {
 		m = w.roundTrip(m)
 	}
-	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link gets these fields from the Hello
+	if info, joins := m.(*peermsg.FollowerInfo); joins { // a real link fills in these fields from the peer's handshake (Hello)
 		stamped := *info
 		stamped.ClusterVersion = w.o.Mutation.reads(from)
 		m = &stamped
@@ -80,7 +80,7 @@ func (s *stream) deliver(side int, m peermsg.PeerMessage) {
 	})
 }
 
-// sever breaks a stream. seen is the delay after which each side notices.
+// sever breaks a connection between two servers. Side i notices the break after the delay seen[i].
 func (s *stream) sever(seen [2]time.Duration) {
 	if s.broken {
 		return
@@ -136,8 +136,8 @@ func (p *pair) connect() {
 	}
 }
 
-// block holds back all messages to one side for d. If d exceeds peerTimeout, the stream breaks; late delays that
-// further.
+// block holds back all messages to one side of the link for d. If the block outlasts peerTimeout plus the extra delay
+// late, the connection breaks.
 func (p *pair) block(side int, d, late time.Duration) {
 	w := p.w
 	p.blocked[side]++
@@ -145,7 +145,7 @@ func (p *pair) block(side int, d, late time.Duration) {
 		w.after(w.params.peerTimeout+w.randUpTo(50*time.Millisecond)+late, func() {
 			if p.stream == s && p.blocked[side] > 0 {
 				seen := [2]time.Duration{w.randUpTo(w.params.peerTimeout), w.randUpTo(w.params.peerTimeout)}
-				seen[side] = 0 // the server that hears nothing notices first
+				seen[side] = 0 // the server that receives nothing times out first
 				s.sever(seen)
 			}
 		})

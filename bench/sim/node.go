@@ -26,11 +26,11 @@ type node struct {
 	id         wire.ServerID
 	voter      bool
 	file       quorum.Config // the membership in the configuration file
-	quorumRule quorum.Config // file, plus the former quorum rules that still apply
+	quorumRule quorum.Config // the membership in the file, plus the former quorum rules that still apply
 	disk       *disk
 
 	maxVersion       uint8 // the highest cluster version that the running binary supports
-	installedVersion uint8 // the same for the binary that runs after the next restart
+	installedVersion uint8 // the highest cluster version of the binary that runs after the next restart
 
 	alive  bool
 	inc    int      // incremented at each crash; events for an earlier incarnation are dropped
@@ -40,18 +40,18 @@ type node struct {
 	ahead  int64    // how far the wall clock is ahead, in milliseconds
 
 	tree      *znode.Tree
-	index     int                  // index in the chain of the next record to apply
+	index     int                  // index of the next record to apply, in the global committed history
 	delivered link                 // the last record applied
-	responder *responder.Responder // the responder for the server's tree
+	responder *responder.Responder // applies records to the server's tree, and answers reads
 	corrupt   bool
 
 	elector              *election.Elector
 	lastElectorMessageAt time.Duration             // when the elector's last message arrives
 	streams              map[wire.ServerID]*stream // this server's view of the link to each peer; nil if it is down
 	machine              *lifecycle.Machine
-	started              bool                // machine.Start has been called
-	elections            uint64              // ElectionID of the last StartElection
-	has                  peermsg.LogPosition // log position when the role became ready to serve
+	started              bool                // the server's state machine has been started
+	elections            uint64              // id of the latest election that the server has started
+	has                  peermsg.LogPosition // the server's log position when it became ready to serve as leader or follower
 	tail                 []*zab.Batch
 	diverged             bool // the disk has committed records that the other servers have lost: see planStaleDisk
 	trusted              bool // the server was started with trustEmptyServers
@@ -85,19 +85,19 @@ type node struct {
 		term int
 		has  map[wire.ServerID]wire.Zxid
 	}
-	ticked    time.Duration     // ExpireSessionsAfterPause, KeepSilentSessions: time of the last session tick
-	synced    map[any]wire.Zxid // ReuseStaleSyncReply: the answers to syncs
+	ticked    time.Duration     // time of the last session tick; for the planted bugs ExpireSessionsAfterPause and KeepSilentSessions
+	synced    map[any]wire.Zxid // earlier sync replies; for the planted bug ReuseStaleSyncReply
 	stale     remembered        // the log's state before its last truncation
-	joined    remembered        // VoteWithLeadersZxid: the leader's log position when this server joined
-	deafSince int               // IgnoreVotesAfterBadMessage: the incarnation that drops all votes
+	joined    remembered        // the leader's log position when this server joined; for the planted bug VoteWithLeadersZxid
+	deafSince int               // the incarnation that drops all votes; for the planted bug IgnoreVotesAfterBadMessage
 
 	treeConfig treeConfig
 
 	machineConfig
-	forked    bool             // its leader has said that its log has diverged
+	forked    bool             // the leader has reported that this server's log has diverged
 	refusedBy *node            // the last server whose handshake with this one was rejected
 	winner    string           // the address of the server that has fenced this one
-	conflict  *peermsg.Lineage // the peer of the split brain that this server reports
+	conflict  *peermsg.Lineage // the peer on the other side of the split brain that this server reports
 
 	bootstrapState
 	memberRuntime
@@ -109,14 +109,14 @@ type node struct {
 
 // machineConfig is the operator's configuration of a server, apart from its server.N lines.
 type machineConfig struct {
-	host       int           // its address: see addressOf
-	managed    bool          // it has ensemble.servers in place of server.N lines
-	standalone bool          // it has neither ensemble.servers nor server.N lines
-	idle       bool          // while it is standalone, only health checks connect
-	discarded  bool          // the operator has stopped it permanently, as its status advised
-	isClone    bool          // it was started from a snapshot of another machine
-	staleUntil time.Duration // until then, DNS returns only this server's own address
-	seeds      []string      // its ensemble.servers; nil for the DNS name of all servers
+	host       int           // index of the machine's address: see addressOf
+	managed    bool          // the server is self-managed: it has ensemble.servers instead of server.N lines
+	standalone bool          // the server has neither ensemble.servers nor server.N lines
+	idle       bool          // while the server is standalone, only health checks connect to it
+	discarded  bool          // the operator has stopped the server permanently, as its status advised
+	isClone    bool          // the server was started from a volume snapshot of another machine
+	staleUntil time.Duration // until this time, DNS returns only this server's own address
+	seeds      []string      // the server's ensemble.servers; nil stands for the DNS name that resolves to all servers
 }
 
 func newNode(w *world, id wire.ServerID, voter bool) *node {
@@ -330,13 +330,13 @@ func (n *node) arrived(from wire.ServerID, m peermsg.PeerMessage) {
 // received handles a peer's message.
 func (n *node) received(from wire.ServerID, m peermsg.PeerMessage) {
 	if peermsg.MinClusterVersion(m) > n.maxVersion {
-		n.w.fail(ClusterVersions, "%v gets a %T from %d, which its binary can't read", n, m, from)
+		n.w.fail(ClusterVersions, "%v gets a %T from server %d, which its binary cannot decode", n, m, from)
 	}
 	if n.w.tracing() {
 		n.tracef("<- %d %s", from, show(m))
 	}
 	if m, ok := m.(*peermsg.Notification); ok {
-		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // one of the two has received data since the handshake
+		if s := n.streams[from]; n.w.operating != nil && n.refuses(s.p.n[1-s.p.side(n)]) { // the link is no longer allowed: one of the two servers has received data since the handshake
 			s.sever([2]time.Duration{})
 			return
 		}

@@ -12,7 +12,8 @@ import (
 // MistakeKind is an operator action that can harm an ensemble.
 type MistakeKind int
 
-// The kinds of mistakes. In a static ensemble, those that concern discovery only restart the server.
+// The kinds of operator mistakes. In a statically configured ensemble, the mistakes that concern peer discovery only
+// restart the server.
 const (
 	WipeDisk                    MistakeKind = iota
 	RestoreOldestVolumeSnapshot             // restore the server's first volume snapshot
@@ -31,7 +32,7 @@ const (
 	RestoreOneServer                        // restore a backup on this server only
 	RestoreAllServers                       // restore a backup on all servers, in place
 	RestoreOnEmptyDisks                     // restore a backup on all servers, on empty disks
-	NumMistakeKinds                         // the number of kinds
+	NumMistakeKinds
 )
 
 func (k MistakeKind) String() string {
@@ -40,7 +41,7 @@ func (k MistakeKind) String() string {
 		"change the address", "swap addresses", "change all addresses", "restore a backup", "restore a backup on all", "restore a backup on empty disks"}[k]
 }
 
-// Mistake is one step of a Plan.
+// Mistake is one harmful operator action, and the server that it affects.
 type Mistake struct {
 	Kind        MistakeKind
 	Server      int  // the server's index
@@ -59,7 +60,7 @@ const (
 	standaloneTime = 2 * time.Second
 )
 
-// makeMistake carries out a mistake.
+// makeMistake carries out one operator mistake, such as wiping a disk or cloning a server.
 func (w *world) makeMistake(m Mistake) {
 	n := w.nodes[m.Server]
 	w.interruptRestore(m.Kind)
@@ -99,7 +100,7 @@ func (w *world) makeMistake(m Mistake) {
 		w.restoreBackup(w.servers(), m.Kind == RestoreOnEmptyDisks)
 		w.restoring = w.servers()
 		if m.Kind == RestoreOnEmptyDisks && n.managed && slices.ContainsFunc(w.nodes, func(o *node) bool { return o.isClone || w.damaged[o] && !slices.Contains(w.dnsRecords, o.address()) }) {
-			w.interruptRestore(ScaleDown) // the bootstrap needs every server, and no member of the replaced ensemble
+			w.interruptRestore(ScaleDown) // count as damaged: the new bootstrap needs every server, and no leftover member of the old ensemble
 		}
 	}
 	if m.Partitioned && n != nil {
@@ -139,7 +140,7 @@ func (w *world) replaceDisk(n *node, d disk) {
 func (n *node) install(d disk) {
 	*n.disk = d
 	n.disk.n, n.disk.queue = n, nil
-	n.disk.crash() // the crash resets the disk's image to the copied log
+	n.disk.crash() // a simulated crash resets the disk's in-memory view to the copied log
 }
 
 // spare returns a machine that has never run, or nil.
@@ -180,7 +181,7 @@ func (w *world) runStandalone(n *node) {
 	})
 }
 
-// edit restarts a server with a configuration in which it needs no other server.
+// edit restarts a server with a wrong configuration that lets it form an ensemble on its own.
 func (w *world) edit(n *node, kind MistakeKind) {
 	w.stop(n)
 	if n.size = 1; kind == SetSelfAsOnlySeed {

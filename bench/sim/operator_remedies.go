@@ -9,16 +9,16 @@ import (
 	"troupe/wire"
 )
 
-// The simulated operator reads the status of one unavailable server at a time, and follows its advice. Each remedy here
-// implements, literally, the advice that package reason gives for the same cause.
+// The simulated operator reads the status of one unavailable server at a time, and follows the advice in it. Each
+// function here carries out the advice that package reason prints for one cause of unavailability.
 
 const (
 	maxRemedies = 24
-	remedyTime  = 6 * time.Second // how long the operator waits after each remedy
+	remedyTime  = 6 * time.Second // how long the operator waits after each repair step
 )
 
-// remedy carries out one remedy at a time until every running server is serving. It fails the run after left more
-// attempts.
+// remedy follows the repair advice of one unavailable server at a time, until every running server is serving. It fails
+// the run once the remaining attempts are used up.
 func (w *world) remedy(left int) {
 	waiting := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.alive || n.serving })
 	switch {
@@ -26,7 +26,7 @@ func (w *world) remedy(left int) {
 		w.checkRemedied()
 		return
 	case left == 0:
-		w.fail(RemediesWork, "the remedies do not lead to a serving ensemble: %s", w.describeAll())
+		w.fail(RemediesWork, "the remedies do not restore service: %s", w.describeAll())
 		return
 	}
 	for i := range waiting { // skip servers whose remedy has to be applied to another server
@@ -46,7 +46,8 @@ func (n *node) diagnose() lifecycle.Diagnosis {
 	return n.machine.Diagnose(&p)
 }
 
-// followRemedy carries out the remedy of a waiting server, and reports whether there was anything to do.
+// followRemedy follows the repair advice in an unavailable server's status, and reports whether there was anything to
+// do.
 func (n *node) followRemedy() bool {
 	w := n.w
 	if n.bootstrapper != nil {
@@ -85,7 +86,7 @@ func (n *node) followRemedy() bool {
 			w.rejoin(n, true)
 		}
 	default:
-		// a split brain can be reported in addition to any cause
+		// Whatever the cause of the unavailability, the server may also report a split brain.
 		return n.onlyObserversHaveData(d) || n.conflict != nil && n.resolveRefusal()
 	}
 	return true
@@ -172,7 +173,8 @@ func (w *world) publishMembers() (some bool) {
 	return some
 }
 
-// restartIfLost restarts a server with a stale configuration if the peer at address, which had the newer one, is gone.
+// restartIfLost restarts a server whose membership is stale, if the peer that had the newer membership no longer runs
+// at the given address.
 func (n *node) restartIfLost(address string) bool {
 	if o := n.w.nodeAt(address); o != nil && o.alive {
 		return false
@@ -219,8 +221,8 @@ func (w *world) startOver() bool {
 	return true
 }
 
-// resolveRefusal follows the remedy of a server whose links are rejected: a clone is stopped, and a server whose data
-// differ from the serving ensemble's moves them aside.
+// resolveRefusal repairs a server that its peers refuse to connect to. A cloned server is stopped. A server whose data
+// differ from the serving ensemble's moves its data aside and rejoins.
 func (n *node) resolveRefusal() bool {
 	w := n.w
 	clone := slices.IndexFunc(w.nodes, func(o *node) bool { return o.isClone && o.alive && o.id == n.id })
@@ -229,7 +231,7 @@ func (n *node) resolveRefusal() bool {
 		w.stop(w.nodes[clone])
 	case n.conflict != nil && (n.conflict.Serving || n.conflict.IsSoleVoter), n.refusedBy != nil && n.refusedBy.alive && n.refusedBy.member():
 		w.rejoin(n, false)
-	case n.refusedAsDuplicate(): // this error's advice is to empty the directories, not to move them
+	case n.refusedAsDuplicate(): // for a duplicate server id, the advice is to empty the data directories
 		w.stop(n)
 		n.disk.wipe()
 		w.configure(n)

@@ -23,7 +23,7 @@ func operate(t *testing.T, sum *Result, seed int, plan *Plan) {
 	sum.add(r)
 }
 
-// mistakes returns every mistake on some servers, with and without a partition.
+// mistakes returns every kind of operator mistake on each of the given servers, with and without a partition.
 func mistakes(servers ...int) (all []Mistake) {
 	for kind := range NumMistakeKinds {
 		for _, s := range servers {
@@ -47,13 +47,14 @@ func TestOperator_EverySingleMistakeIsSurvived(t *testing.T) {
 	}
 }
 
-// distinct reports whether a mistake is worth testing in a setup, because no other mistake has the same effect there.
+// distinct reports whether an operator mistake is worth testing in a setup, because no other mistake has the same
+// effect there.
 func distinct(setup Setup, m Mistake) bool {
 	switch m.Kind {
-	case ScaleUp: // partitions the new server, not m.Server
+	case ScaleUp: // ScaleUp ignores m.Server, so one server index is enough
 		return setup != Static && m.Server == 0
 	case StaleDNS, SetSizeToOne, ScaleDown:
-		// in a static ensemble, these do nothing or duplicate MoveServer or ScaleDownAbrupt
+		// In a static ensemble, these mistakes have no effect, or the same as MoveServer or ScaleDownAbrupt.
 		return setup != Static
 	case MoveAllServers, RestoreAllServers, RestoreOnEmptyDisks:
 		return m.Partitioned || m.Server == 0
@@ -61,9 +62,9 @@ func distinct(setup Setup, m Mistake) bool {
 	return true
 }
 
-// TestOperator_EveryPairOfMistakesIsSurvived makes pairs of mistakes on the first server, from which a grown ensemble
-// starts, and on the last server, which usually leads in other setups. TROUPE_SIM_PAIRS=n runs every nth pair, starting
-// at TROUPE_SIM_FIRST.
+// TestOperator_EveryPairOfMistakesIsSurvived runs pairs of operator mistakes against two servers: the first, which
+// bootstraps an ensemble that grows from one server, and the last, which usually leads otherwise. TROUPE_SIM_PAIRS=n
+// runs every nth pair, starting at TROUPE_SIM_FIRST.
 func TestOperator_EveryPairOfMistakesIsSurvived(t *testing.T) {
 	every := number(t, "TROUPE_SIM_PAIRS", 29)
 	all, offset := mistakes(0, 2), number(t, "TROUPE_SIM_FIRST", 0)

@@ -29,7 +29,7 @@ func (w *world) interruptSync(n *node) {
 		}
 	})
 	w.after(3*(w.params.lag+w.params.disk), func() {
-		w.summarize("server %d leads again, but only server %d gets its records before both are gone", n.id, gets.id)
+		w.summarize("server %d leads again, but only server %d gets its records before both fail", n.id, gets.id)
 		n.crashFor(3*time.Second, false)
 		isolation(w, gets, 3*time.Second)
 	})

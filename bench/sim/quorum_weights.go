@@ -40,7 +40,7 @@ func (w *world) replaceFile(n *node) {
 	w.restart(n)
 }
 
-// replaceFiles restarts the servers that still run with the old file. It returns false if there are none.
+// replaceFiles restarts the servers that still run with the old configuration file. It returns false if there are none.
 func (w *world) replaceFiles() (some bool) {
 	for _, n := range w.nodes {
 		if n.quorumRule.QuorumRuleText() != w.next.QuorumRuleText() {
@@ -51,7 +51,8 @@ func (w *world) replaceFiles() (some bool) {
 	return some
 }
 
-// quorumsIntersect reports whether two servers' quorum rules allow a link.
+// quorumsIntersect reports whether two servers' quorum rules are compatible (their quorums overlap), so that the
+// servers may connect.
 func (w *world) quorumsIntersect(a, b *node) bool {
 	if a.hasNoPeerLinks() || b.hasNoPeerLinks() {
 		return false
@@ -74,13 +75,13 @@ func (n *node) readRules() {
 		n.quorumRule = aloneIn(n.id)
 		return
 	}
-	if list, _ := n.treeMembership(); n.w.operating != nil && (list != "" || n.bootstrapper != nil) { // no static rule applies
+	if list, _ := n.treeMembership(); n.w.operating != nil && (list != "" || n.bootstrapper != nil) { // the membership is dynamic, so the former rules of the configuration file do not apply
 		n.quorumRule = n.file
 		return
 	}
 	var err error
 	if n.quorumRule, n.disk.rules, err = n.file.CountBy(n.w.o.Mutation.former(n.disk.rules)); err != nil {
-		n.w.fail(Soundness, "%v: the stored rules: %v", n, err)
+		n.w.fail(Soundness, "%v: cannot parse the stored quorum rules: %v", n, err)
 	}
 }
 

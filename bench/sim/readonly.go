@@ -29,7 +29,7 @@ func (n *node) tickReader() {
 	if n.machine.EnterReadOnly(n.now() - n.since) {
 		n.tracef("serves reads")
 		if at := n.position(); at.NeedSnapshot || at.LostLog {
-			n.w.fail(Durability, "%v serves reads, and its data may be lost or wrong: %+v", n, at.LogPosition())
+			n.w.fail(Durability, "%v serves reads, although its data may be incomplete or wrong: %+v", n, at.LogPosition())
 		}
 		n.reader = sessions.NewReadOnlySessions(n.id, n.w.o.Mutation.localSessions(n), n.tree.ClusterVersion(), tickEvery, n.now(), n.wall())
 	}
@@ -91,21 +91,21 @@ func (c *conn) askReader(f connection.Effect) {
 			n.w.locals.closed(id)
 		}
 	default:
-		n.w.fail(RequestSemantics, "%v serves only reads, and a connection asks for %T", n, f)
+		n.w.fail(RequestSemantics, "%v is read-only, but a connection requests %T", n, f)
 	}
 }
 
 // checkRead checks that a read-only server rejects everything but reads.
 func (c *client) checkRead(o *op, a *answer) {
 	if changes := o.kind == setting || o.kind == creating || o.kind == creatingEphemeral || o.kind == building || o.kind == syncing; changes != (a.err == wire.NotReadOnly) {
-		c.w.fail(RequestSemantics, "client %d is answered %v to %v by a server without a leader", c.id, a.err, o.kind)
+		c.w.fail(RequestSemantics, "client %d gets %v in reply to %v from a read-only server", c.id, a.err, o.kind)
 	}
 }
 
 // checkResumed checks that no leader resumes a session that should have ended with read-only mode.
 func (w *world) checkResumed(n *node, a *peermsg.OpenSessionReply) {
 	if a.Session != 0 && !a.IsNew && w.readers[a.Session] {
-		w.fail(SessionSemantics, "%v resumes session %v, which should have ended with the reads", n, a.Session)
+		w.fail(SessionSemantics, "%v resumes session %v, which should have ended with read-only mode", n, a.Session)
 	}
 }
 

@@ -124,7 +124,7 @@ func (w *world) checkChange(n *node, r *schema.Record) {
 			continue
 		}
 		w.after(w.randUpTo(10*time.Millisecond), func() {
-			// A server that has just confirmed that it is reachable may be needed in the next membership.
+			// Keep the removed server running if a recent or pending reconfiguration may add it again.
 			if gone.alive && w.now-w.asked > time.Second && !slices.ContainsFunc(w.pendingConfigs(), func(c quorum.Config) bool { return slices.Contains(c.AllServers(), gone.id) }) {
 				w.tracef("SWITCHED OFF %d", gone.id)
 				gone.crash(w.oneIn(2))
@@ -149,7 +149,7 @@ func (w *world) pendingConfigs() []quorum.Config {
 			lists, err := schema.DecodeChangeServers(e.record.Body)
 			to, err1 := quorum.ParseConfig(lists.NewMembership)
 			if err != nil || err1 != nil {
-				w.fail(Soundness, "a change does not decode: %v, %v", err, err1)
+				w.fail(Soundness, "cannot decode a reconfiguration: %v, %v", err, err1)
 			}
 			all = append(all, to)
 		}

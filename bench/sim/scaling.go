@@ -17,7 +17,7 @@ type scaling struct {
 	disks         map[wire.ServerID]string // the disk id of each server id
 	dnsRecords    []string                 // the addresses in DNS
 	dnsUnreliable bool                     // DNS currently gives wrong answers
-	changing      bool                     // the last record that was committed changes the membership
+	changing      bool                     // the last committed record is a membership change
 	lost          int                      // number of lost disks
 }
 
@@ -76,7 +76,7 @@ func (w *world) scaleDown() {
 		if !n.serving || n.leaving || w.oneIn(2) {
 			continue
 		}
-		w.summarize("server %d is to leave", n.id)
+		w.summarize("server %d is asked to leave", n.id)
 		grace, away := w.randUpTo(pick(w, []time.Duration{300 * time.Millisecond, 4 * time.Second})), w.randUpTo(pick(w, []time.Duration{50 * time.Millisecond, 3 * time.Second}))
 		w.healed = max(w.healed, w.now+grace+away)
 		inc := n.inc
@@ -99,7 +99,7 @@ func (w *world) crashRemainingVoters(n *node, list quorum.Config) {
 	w.after(0, func() {
 		for _, id := range list.Voters {
 			if stays := w.node(id); stays != nil { // a server may not have its id yet
-				w.inject(fault{"crash at a bad moment", time.Second, 0, crash}, stays)
+				w.inject(fault{"crash at a crash point", time.Second, 0, crash}, stays)
 			}
 		}
 	})
@@ -112,7 +112,7 @@ func (w *world) loseDisk() {
 		return
 	}
 	w.result.LostDisks++
-	if w.lost++; w.lost >= len(w.voters) { // so many empty servers could legitimately bootstrap another ensemble
+	if w.lost++; w.lost >= len(w.voters) { // that many wiped servers could legitimately bootstrap a second ensemble
 		n.size = 0
 	}
 	w.healed = max(w.healed, w.now+time.Second)
@@ -124,7 +124,7 @@ func (w *world) survives(lost *node) bool {
 	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.disk.accepted > 0 }) { // there has been no leader yet
 		return w.lost == 0 && len(w.voters) >= 3
 	}
-	if w.changing { // some servers may still need a quorum of the last membership, too
+	if w.changing { // during a membership change, some servers still need a quorum of the previous membership
 		return false
 	}
 	kept, lists := make(map[wire.ServerID]bool), w.pendingConfigs()
@@ -149,11 +149,11 @@ const convergeTimeout = 25 * time.Second
 func (w *world) membershipConverged() bool {
 	why := ""
 	if all := len(w.nodes); len(w.current.AllServers()) != all || len(w.current.Voters) != membership.VoterCount(all) {
-		why = fmt.Sprintf("of %d servers, %v vote and %v observe", all, w.current.Voters, w.current.Observers)
+		why = fmt.Sprintf("of %d servers, %v are voters and %v are observers", all, w.current.Voters, w.current.Observers)
 	}
 	for _, n := range w.nodes {
 		if !n.alive || n.bootstrapper != nil || n.disk.memberState.Leaving || !slices.Contains(w.current.AllServers(), n.id) {
-			why = fmt.Sprintf("the server at %s is no member", n.address())
+			why = fmt.Sprintf("the server at %s is not a member", n.address())
 		}
 	}
 	if why != "" && w.now > max(w.healed, w.params.faultsUntil)+convergeTimeout {

@@ -22,7 +22,7 @@ const (
 	CorruptFollower                     // a follower's tree differs from the others'
 	CorruptLeader                       // the leader's tree differs from the others'
 	OneVoter                            // one voter and one observer
-	CrashPoints                         // servers crash at every crash point
+	CrashPoints                         // servers crash right after every critical step, such as persisting an epoch
 	LeaderPaused                        // the leader is paused repeatedly
 	ReconnectingClients                 // clients often move to other servers, and their earlier requests arrive late
 	Upgrading                           // a rolling upgrade, with some rollbacks
@@ -40,10 +40,10 @@ const (
 	SelfManagedScaling                  // self-managed servers bootstrap an ensemble, which grows, shrinks and heals by itself
 	LeadershipTransfers                 // followers request leadership repeatedly
 	MemberWithStandaloneConfig          // a member gets a configuration file that lists no other server
-	ClickHouse                          // clients send the requests of ClickHouse Keeper, as they do in Upgrading
-	LogGaps                             // like InterruptedSyncs, and a leader's DIFF often lacks a record
+	ClickHouse                          // clients also send ClickHouse Keeper requests
+	LogGaps                             // followers often lose the leader while they synchronize, and a leader's DIFF often lacks a record
 	ApacheTakeover                      // the servers take over from an Apache ZooKeeper ensemble
-	OperatorMistakes                    // an operator makes mistakes, and then follows the remedies
+	OperatorMistakes                    // an operator makes mistakes, and then follows the servers' repair advice
 	DiskCorruption                      // the disks of a minority are damaged
 	SlowDisks                           // syncs take up to a second, and the power fails meanwhile
 	SlowLeader                          // the leader's disk, or every disk, is slow for a long time
@@ -60,7 +60,7 @@ func (s Scenario) configure(w *world, voters, observers *int) {
 		*voters, *observers = pick(w, []int{3, 3, 5}), 0
 	case OneDiskWiped:
 		*voters = 3
-		if w.rnd.IntN(2) == 0 { // the server may then also have lost its accepted epoch
+		if w.rnd.IntN(2) == 0 { // add epoch rollovers, so that the wiped server may also have lost its accepted epoch
 			EpochRollover.configure(w, voters, observers)
 		}
 	case CorruptFollower, CorruptLeader:
@@ -152,7 +152,7 @@ func (s Scenario) planAccident(w *world) {
 	case DeposedLeader:
 		w.injectIntoLeader(fault{"late news", 3 * time.Second, 0, partitionUnnoticed})
 	case LeaderFailsDuringSync:
-		w.injectIntoLeader(fault{"half a start", 100 * time.Millisecond, 4 * time.Second, w.planPartialSync})
+		w.injectIntoLeader(fault{"interrupted synchronization", 100 * time.Millisecond, 4 * time.Second, w.planPartialSync})
 	case OneVoterPaused:
 		w.injectIntoLeader(fault{"halt", 100 * time.Millisecond, 0, func(_ *world, n *node, d time.Duration) { n.pause(time.Second + d) }})
 	case LeadershipTransfers:

@@ -63,7 +63,7 @@ func (n *node) asked(from wire.ServerID, m peermsg.PeerMessage) {
 	n.schedule(forwarded{from, m})
 }
 
-// follow performs the effects of package sessions.
+// follow performs the effects that the session tracker (package sessions) has returned.
 func (n *node) follow(effects []sessions.Effect) {
 	for _, f := range effects {
 		switch f := f.(type) {
@@ -91,19 +91,20 @@ func (n *node) answered(m peermsg.PeerMessage) {
 	n.tellTree(n.clients.Received(m))
 }
 
-// tellTree passes an answer of package sessions on to the responder.
+// tellTree passes the leader's answer to a session request on to the tree's request processor.
 func (n *node) tellTree(answer sessions.Answer) {
 	n.w.o.Mutation.reached(n, answer)
 	n.handle(responder.MessageFor(answer))
 }
 
-// handle gives the responder a message about sessions, and delivers its messages to connections.
+// handle passes a message about sessions to the tree's request processor, and delivers the resulting messages to the
+// connections.
 func (n *node) handle(m any) {
 	n.responder.HandleSessionMessage(m, func(id watch.ConnID) bool { return n.conn(id) != nil })
 	n.deliver()
 }
 
-// deliver passes the responder's messages on to the connections.
+// deliver passes the pending messages of the tree's request processor on to the connections.
 func (n *node) deliver() {
 	n.responder.Flush(func(to watch.ConnID, m any) {
 		if c := n.conn(to); c != nil {

@@ -14,7 +14,7 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// number returns the integer in an environment variable, or otherwise if the variable is not set.
+// number returns the integer in an environment variable, or the given default if the variable is not set.
 func number(t *testing.T, name string, otherwise int) int {
 	t.Helper()
 	v := os.Getenv(name)
@@ -140,7 +140,8 @@ func TestSim_SameSeedGivesSameRun(t *testing.T) {
 	}
 }
 
-// TestSim_InterruptedBootstrapCompletes: a bootstrap that is interrupted at any point can be begun again.
+// TestSim_InterruptedBootstrapCompletes: an ensemble's first start completes even if servers crash at any point during
+// it.
 func TestSim_InterruptedBootstrapCompletes(t *testing.T) {
 	for seed := range number(t, "TROUPE_SIM_STARTS", 10) {
 		if _, err := Run(Options{Seed: uint64(seed), Scenario: InterruptedBootstrap}); err != nil {

@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// planSlowDisks makes disks so slow that their servers apply many records ahead of their logs. Half of the time, the
-// slow server or all servers lose power meanwhile.
+// planSlowDisks makes disks so slow that their servers apply many committed records before their own WAL has synced
+// them. Half of the time, the slow server or all servers lose power meanwhile.
 func (w *world) planSlowDisks() {
 	for range 4 {
 		w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() {
@@ -50,7 +50,7 @@ func (w *world) planSlowLeader() {
 		term := leader.roleID
 		w.at(slowLeaderUntil, func() {
 			if stayed := leader.leader != nil; all && leader.roleID != term || !all && stayed {
-				w.fail(Progress, "%v led when disks became slow (all disks: %v), and leads now: %v", leader, all, stayed)
+				w.fail(Progress, "%v was the leader when disks became slow (all disks = %v); still the leader = %v, want true only if all disks are slow", leader, all, stayed)
 			}
 			for _, n := range w.nodes {
 				n.disk.latency, n.disk.slow = 0, 0
@@ -91,7 +91,7 @@ func (w *world) checkStored(d *disk) {
 	}
 }
 
-// heard mutates an event for a leader or follower.
+// heard lets a planted bug alter an event before a leader or follower handles it.
 func (m Mutation) heard(e zab.Event) zab.Event {
 	if r, ok := e.(zab.Received); ok && m == ApplyBeforeNeededFsync {
 		if c, ok := r.Message.(*peermsg.Commit); ok {
@@ -102,8 +102,8 @@ func (m Mutation) heard(e zab.Event) zab.Event {
 	return e
 }
 
-// flushesFirst reports whether a server flushes its log before an election. With VoteBeforeWALFlush, a server that has
-// applied records ahead of its log skips the flush.
+// flushesFirst reports whether a server flushes its WAL before an election. With the planted bug VoteBeforeWALFlush, a
+// server that has applied records that its WAL has not synced skips the flush.
 func (m Mutation) flushesFirst(n *node) bool {
 	last, _ := n.disk.log.last()
 	return m != VoteBeforeWALFlush || n.tree.AppliedZxid() <= last

@@ -6,8 +6,8 @@ import (
 	"troupe/bench/servers/servertest"
 )
 
-// TestSim_SlowDisksKeepEveryInvariant: all invariants hold while servers apply records ahead of their logs, and
-// leadership moves only from a slow disk to a faster one.
+// TestSim_SlowDisksKeepEveryInvariant: all invariants hold while servers apply records that their own WAL has not
+// synced yet, and leadership moves only from a slow disk to a faster one.
 func TestSim_SlowDisksKeepEveryInvariant(t *testing.T) {
 	seeds := 10
 	if servertest.LongEnabled() {

@@ -26,7 +26,7 @@ func (w *world) planStaleDisk() {
 		w.stop(forked)
 		w.tracef("OLD DISK of %d", v.id)
 		*v.disk = saved
-		v.disk.crash() // the crash resets the disk's image to the copied log
+		v.disk.crash() // a simulated crash resets the disk's in-memory view to the copied log
 		w.resetChecksTo(v, away)
 		forked.diverged = true
 		v.boot()
@@ -62,7 +62,7 @@ func (w *world) resetChecksTo(a, b *node) {
 	}
 	w.chain = w.newChain(w.params.registers)
 	for _, l := range w.locals {
-		l.cxid = 0 // a record that is still in some log may be committed again
+		l.cxid = 0 // reset the order check: a rolled-back write that is still in some log may be committed again
 	}
 	w.chain.links, w.chain.trees = links[:kept:kept], trees[:kept:kept]
 	w.chain.primaries, w.chain.broadcast = primaries, broadcast

@@ -18,23 +18,23 @@ import (
 // actors/ensemble/apache does. An operator requests the takeover until it has happened. Meanwhile servers are killed,
 // often all at once.
 
-// following is a server's in-memory state while it follows the old ensemble.
+// following is a Troupe server's in-memory state while it follows the Apache ZooKeeper ensemble that it will replace.
 type following struct {
 	learner    *apache.Learner
 	apacheConn *apacheConn // nil while there is no leader
-	seeks      bool        // it is searching for the old leader, and votes in its election if necessary
-	asks       bool        // it was asked to take over by a reconfiguration
-	early      bool        // the setting follow was removed before the takeover
+	seeks      bool        // the server is searching for the Apache leader, and votes in the Apache election if necessary
+	asks       bool        // the server was asked to take over by reconfiguring the Apache ensemble
+	early      bool        // the setting "follow" was removed from zoo.cfg before the takeover
 }
 
-// followed is the migration state on a server's disk.
+// followed is a server's stored state of the migration from Apache ZooKeeper.
 type followed struct {
-	isCopy bool      // the data are those of the old ensemble, and no epoch was entered since
-	votes  bool      // the old ensemble may need this server's vote
-	cut    wire.Zxid // the zxid of the cutover
+	isCopy bool      // the data are a copy of the Apache ensemble's, and no Troupe epoch has started since
+	votes  bool      // the Apache ensemble may need this server's vote
+	cut    wire.Zxid // the zxid at which the Apache ensemble handed over
 }
 
-// successors returns the ids that the new servers have in the old ensemble.
+// successors returns the ids that the Troupe servers have as members of the Apache ensemble.
 func (w *world) successors() (ids []wire.ServerID) {
 	for _, n := range w.nodes {
 		ids = append(ids, successor(n.id))
@@ -44,7 +44,7 @@ func (w *world) successors() (ids []wire.ServerID) {
 
 func successor(id wire.ServerID) wire.ServerID { return 200 + id }
 
-// planTakeover creates the old ensemble, and schedules the takeover.
+// planTakeover creates the Apache ZooKeeper ensemble, and schedules its takeover by the Troupe servers.
 func (w *world) planTakeover() {
 	w.apache = newApacheEnsemble(w)
 	for _, n := range w.nodes {
@@ -61,8 +61,8 @@ func (w *world) planTakeover() {
 	w.at(w.randBetween(w.params.faultsFrom, w.params.faultsUntil), func() { w.takeOver(mark) })
 }
 
-// unfollow restarts all servers. If early is true, their configuration lacks the setting follow; otherwise it is
-// restored.
+// unfollow restarts all servers. If early is true, they restart without the setting "follow", which names the Apache
+// ensemble, as if the operator had removed it too early. Otherwise the setting is restored.
 func (w *world) unfollow(early bool) {
 	for _, n := range w.nodes {
 		w.stop(n)
@@ -81,14 +81,14 @@ func (w *world) takeOver(mark apache.MarkerKind) {
 		n.asks = mark == apache.Vote
 		n.stepOld(apache.CreateMarker{MarkerKind: mark})
 		if w.now < w.params.faultsUntil && w.oneIn(2) {
-			w.after(w.randUpTo(20*(w.params.lag+w.params.disk)), func() { w.inject(fault{"kill of all", time.Second, 0, powerCutOfAll}, n) })
+			w.after(w.randUpTo(20*(w.params.lag+w.params.disk)), func() { w.inject(fault{"power loss on all servers", time.Second, 0, powerCutOfAll}, n) })
 		}
 	}
 	w.after(w.randBetween(time.Second, 3*time.Second), func() { w.takeOver(mark) })
 }
 
-// hasTakenOver is called when a server starts, and reports whether it can continue to start as a member of the new
-// ensemble. Otherwise the server follows the old ensemble or, if its disk has the cutover, restarts as a member.
+// hasTakenOver reports whether a starting server can proceed as a member of the Troupe ensemble. If not, it makes the
+// server follow the Apache ensemble or, if its disk records the cutover, restart as a member.
 func (n *node) hasTakenOver() bool {
 	if n.w.apache == nil || !n.disk.isCopy {
 		return true
@@ -107,7 +107,7 @@ func (n *node) hasTakenOver() bool {
 	return false
 }
 
-// learnerOptions returns the options with which this server connects to the old leader.
+// learnerOptions returns the options with which this server connects to the Apache leader.
 func (n *node) learnerOptions() apache.Options {
 	d := n.disk
 	last, _ := d.log.last()
@@ -122,14 +122,14 @@ func (n *node) learnerOptions() apache.Options {
 	return o
 }
 
-// endsMarked reports whether the log ends with the cutover marker. Until a record follows the marker, the new
-// ensemble's cluster id is provisional.
+// endsMarked reports whether the log ends with the record that marks the cutover from Apache ZooKeeper. The new
+// ensemble's cluster id is provisional until another record follows.
 func (d *disk) endsMarked() bool {
 	k := len(d.log.entries)
 	return k > 0 && apache.IsMarker(d.log.entries[k-1].record.Session, apache.MarkerCutover)
 }
 
-// startAsMember starts the server as a member of the new ensemble, once it has all records of the old one.
+// startAsMember starts the server as a member of the Troupe ensemble, once it has all records of the Apache ensemble.
 func (n *node) startAsMember() {
 	n.crash(false)
 	d := n.disk
@@ -139,7 +139,7 @@ func (n *node) startAsMember() {
 	n.boot()
 }
 
-// findOldLeader looks for the old leader.
+// findOldLeader searches for the leader of the Apache ensemble.
 func (n *node) findOldLeader(since time.Duration) {
 	w := n.w
 	n.seeks = true
@@ -158,8 +158,8 @@ func (n *node) findOldLeader(since time.Duration) {
 	}
 }
 
-// joinNewEnsemble makes a server join the other new servers after they have taken over. It keeps its data only if its
-// log ends with the cutover marker.
+// joinNewEnsemble makes a server join the other Troupe servers after they have taken over from Apache ZooKeeper. The
+// server keeps its data only if its log ends with the cutover marker.
 func (n *node) joinNewEnsemble() {
 	if o := n.learnerOptions(); o.EndsWithCutoverMarker() {
 		n.startAsMember()
@@ -179,14 +179,14 @@ func (n *node) writes(l *apacheConn, x apache.Effect) {
 	})
 }
 
-// receiveFromOld handles a packet from the old leader.
+// receiveFromOld handles a packet from the Apache leader.
 func (n *node) receiveFromOld(l *apacheConn, h apache.Received) {
 	if n.apacheConn == l {
 		n.stepOld(h)
 	}
 }
 
-// oldLeaderLost handles the loss of the old leader.
+// oldLeaderLost handles the loss of the connection to the Apache leader.
 func (n *node) oldLeaderLost(l *apacheConn) {
 	if n.apacheConn == l {
 		l.closed, n.apacheConn = true, nil
@@ -232,13 +232,13 @@ func (n *node) performOld(l *apacheConn, x apache.Effect) {
 		n.cutOver(x)
 	case apache.RoleEnded:
 		if x.NeedSnapshot {
-			n.w.fail(Synchronization, "%v: the old leader %s", n, x.Reason)
+			n.w.fail(Synchronization, "%v: the Apache leader %s", n, x.Reason)
 		}
 		n.oldLeaderLost(l)
 	}
 }
 
-// reconfigures asks the old leader for the reconfiguration that removes all old servers.
+// reconfigures asks the Apache leader for the reconfiguration that removes all Apache servers.
 func (n *node) reconfigures() {
 	if n.asks && n.apacheConn != nil && n.learner.Serving() && n.disk.votes {
 		n.after(0, func() {
@@ -249,12 +249,13 @@ func (n *node) reconfigures() {
 	}
 }
 
-// cutOver performs the cutover, once the old ensemble has handed over.
+// cutOver stops following the Apache ensemble once it has handed over, and makes the server a member of the Troupe
+// ensemble.
 func (n *node) cutOver(x apache.Cutover) {
 	if !n.w.apache.over() || n.w.apache.committed() < x.Zxid {
-		n.w.fail(Durability, "%v takes over at %v, which the old ensemble has not committed", n, x.Zxid)
+		n.w.fail(Durability, "%v takes over at %v, which the Apache ensemble has not committed", n, x.Zxid)
 	}
-	n.w.summarize("server %d knows that the old ensemble has handed over at %v", n.id, x.Zxid)
+	n.w.summarize("server %d learns that the Apache ensemble has handed over at %v", n.id, x.Zxid)
 	n.apacheConn.closed, n.apacheConn = true, nil
 	epoch := x.Zxid.Epoch() + 1
 	n.disk.ask(operation{kind: promising, epoch: epoch})
@@ -267,25 +268,26 @@ func (n *node) cutOver(x apache.Cutover) {
 	})
 }
 
-// relayed notes that the old leader of an epoch has broadcast a record.
+// relayed records an Apache leader's proposal as broadcast, for the checks of Zab's properties.
 func (c *chain) relayed(hash uint64, z wire.Zxid) {
 	k := slices.IndexFunc(c.primaries, func(p primary) bool { return p.epoch == z.Epoch() && p.id == wire.Nobody })
 	c.broadcast[hash] = origin{k, int(z.Counter())}
 }
 
-// hasNoPeerLinks reports whether the server has no links to its peers: it still follows the old ensemble, is not a member
-// yet, or has a configuration file that lists no other server.
+// hasNoPeerLinks reports whether the server has no links to its peers: it still follows the Apache ensemble, is not a
+// member yet, or has a configuration file that lists no other server.
 func (n *node) hasNoPeerLinks() bool {
 	return n.hasLoneConfig() || n.bootstrapper != nil || n.w.apache != nil && n.disk.isCopy
 }
 
-// isMarkerSession reports whether a session is a marker, by which a new server signals the others through the old
-// ensemble's log.
+// isMarkerSession reports whether a session is a marker: a session that a Troupe server creates in the Apache ensemble
+// only to signal the other Troupe servers through the log.
 func isMarkerSession(id wire.SessionID) bool {
 	return apache.IsMarker(id, apache.MarkerCutover) || apache.IsMarker(id, apache.Vote)
 }
 
-// markerSessions counts the marker sessions, which expire after a minute.
+// markerSessions counts the sessions that Troupe servers have created as signals during a takeover. They expire after a
+// minute.
 func (w *world) markerSessions(t *znode.Tree) (marks int) {
 	t.Sessions(func(id wire.SessionID, _ schema.Session, _ int) {
 		if isMarkerSession(id) {

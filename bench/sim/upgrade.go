@@ -66,8 +66,8 @@ func (w *world) upgradeAll() bool {
 	return missing
 }
 
-// refuses reports whether a binary that supports cluster versions up to program refuses to start on this disk. The
-// operator then reinstalls the newer binary.
+// refuses reports whether a binary refuses to start on this disk, because the disk has records of a later cluster
+// version than the binary supports. The operator then reinstalls the newer binary.
 func (d *disk) refuses(program uint8) bool {
 	newest := d.state.tree.ClusterVersion()
 	for _, e := range d.log.entries[d.log.behind(d.state.zxid):] {
@@ -86,8 +86,8 @@ func (n *node) asSeenByBinary(r *schema.Record) *schema.Record {
 	if r.ClusterVersion <= n.maxVersion {
 		return r
 	}
-	if n.w.o.Mutation != RaiseClusterVersionEarly { // this mutation must be detected by the comparison of trees
-		n.w.fail(ClusterVersions, "%v applies %v of cluster version %d, and reads up to %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
+	if n.w.o.Mutation != RaiseClusterVersionEarly { // under this planted bug, leave the detection to the comparison of trees
+		n.w.fail(ClusterVersions, "%v applies %v of cluster version %d, but supports only up to version %d", n, r.Zxid, r.ClusterVersion, n.maxVersion)
 	}
 	seen := *r
 	seen.ClusterVersion = n.maxVersion

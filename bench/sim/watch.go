@@ -10,13 +10,13 @@ func (c *client) notified(path string) {
 			return
 		}
 	}
-	c.w.fail(WatchSemantics, "client %d is told that %s has changed, and does not watch it", c.id, path)
+	c.w.fail(WatchSemantics, "client %d gets a watch event for %s, which it does not watch", c.id, path)
 }
 
 // checkWatch checks that a register that the client still watches has not changed: the event must precede any reply
 // that shows the change.
 func (c *client) checkWatch(r *register, version int32) {
 	if at, watched := c.watched[r]; watched && version != at {
-		c.w.fail(WatchSemantics, "client %d sees version %d of %s, and has not been told that it is not %d any more", c.id, version, r.path, at)
+		c.w.fail(WatchSemantics, "client %d sees version %d of %s, but has had no event for the watch that it set at version %d", c.id, version, r.path, at)
 	}
 }

@@ -11,18 +11,19 @@ import (
 // scheduledWrites is the leader's fair.WriteScheduler in a run with Options.ScheduleWrites.
 type scheduledWrites struct {
 	*fair.WriteScheduler[forwarded]
-	term    int  // the leadership that it belongs to
-	polling bool // a call of Applied is due
+	term    int  // the leadership (node.roleID) for which the scheduler was created
+	polling bool // a call of WriteScheduler.Applied is already scheduled
 }
 
-// forwarded is a write or a sync of any server's client.
+// forwarded is a client's write or sync that has reached the leader, from any server.
 type forwarded struct {
 	from    wire.ServerID
 	message peermsg.PeerMessage
 }
 
-// schedule passes a client's request to package sessions, either at once or when the fair scheduler admits it. The
-// simulated clients write little, so their writes get random costs that fill the window, and random identities.
+// schedule passes a client's request to the leader's session tracker, at once or when the fair scheduler admits it.
+// Writes get random costs and client identities, because the real costs of the simulated load would never make the
+// scheduler queue anything.
 func (n *node) schedule(r forwarded) {
 	if !n.w.o.ScheduleWrites {
 		n.follow(n.sessions.Received(r.from, r.message, n.now(), nil))

@@ -24,10 +24,10 @@ type origin struct{ primary, nth int }
 type link struct {
 	zxid   wire.Zxid
 	record uint64 // hash of the record
-	sum    uint64 // hash of the log up to there
+	sum    uint64 // cumulative hash of the log up to and including this record
 }
 
-// order compares two primaries. On a single server, all primaries have the same epoch.
+// order compares two primaries by age. On a standalone server, all primaries have the same epoch.
 func (c *chain) order(p, q int) int {
 	return cmp.Or(cmp.Compare(c.primaries[p].epoch, c.primaries[q].epoch), cmp.Compare(p, q))
 }
@@ -42,7 +42,7 @@ func (w *world) checkBroadcast(n *node, e *entry) {
 		c.primaries = append(c.primaries, primary{name: name, id: n.id, epoch: e.zxid.Epoch(), began: n.index})
 		for i := len(c.links) - 1; i >= n.index; i-- {
 			if l := c.links[i]; c.order(c.broadcast[l.record].primary, k) < 0 {
-				w.fail(PrimaryIntegrity, "%v broadcasts %v, and has not delivered %v of an earlier leader", n, e.zxid, l.zxid)
+				w.fail(PrimaryIntegrity, "%v broadcasts %v, but has not delivered %v of an earlier leader", n, e.zxid, l.zxid)
 				break
 			}
 		}
@@ -64,18 +64,18 @@ func (w *world) checkDelivered(n *node, l link) {
 	if n.index == len(c.links) {
 		for k := range c.primaries {
 			if c.order(from.primary, k) < 0 && c.primaries[k].began <= n.index {
-				w.fail(PrimaryIntegrity, "%v delivers %v, and %s of a later epoch had begun to broadcast without it", n, l.zxid, c.primaries[k].name)
+				w.fail(PrimaryIntegrity, "%v delivers %v, but %s of a later epoch started broadcasting without it", n, l.zxid, c.primaries[k].name)
 			}
 		}
 		return
 	}
 	switch there := c.links[n.index]; {
 	case there.record != l.record && c.place(l) < 0:
-		w.fail(Agreement, "%v delivers %v after %v, where others have delivered %v, and never this one", n, l.zxid, last.zxid, there.zxid)
+		w.fail(Agreement, "%v delivers %v after %v, but other servers delivered %v there, and never this record", n, l.zxid, last.zxid, there.zxid)
 	case there.record != l.record:
-		w.fail(TotalOrder, "%v delivers %v after %v, where others have delivered %v", n, l.zxid, last.zxid, there.zxid)
+		w.fail(TotalOrder, "%v delivers %v after %v, but other servers delivered %v there", n, l.zxid, last.zxid, there.zxid)
 	case there.sum != l.sum:
-		w.fail(PrefixConsistency, "%v delivers %v like others, and its log before that differs from theirs", n, l.zxid)
+		w.fail(PrefixConsistency, "%v delivers %v like the other servers, but its earlier log differs from theirs", n, l.zxid)
 	}
 }
 
@@ -85,18 +85,18 @@ func (w *world) checkOrder(n *node, l link, from origin) {
 	c, last := &w.chain, n.delivered
 	before, any := c.broadcast[last.record]
 	if any && c.order(from.primary, before.primary) < 0 {
-		w.fail(GlobalPrimaryOrder, "%v delivers %v after %v, which a later leader has broadcast", n, l.zxid, last.zxid)
+		w.fail(GlobalPrimaryOrder, "%v delivers %v after %v, which a later leader broadcast", n, l.zxid, last.zxid)
 	}
 	want := 1
 	if any && before.primary == from.primary {
 		want = before.nth + 1
 	}
 	if from.nth != want {
-		w.fail(LocalPrimaryOrder, "%v delivers %v after %v: it is number %d of %s, not number %d", n, l.zxid, last.zxid, from.nth, c.primaries[from.primary].name, want)
+		w.fail(LocalPrimaryOrder, "%v delivers %v after %v: it is broadcast %d of %s, want broadcast %d", n, l.zxid, last.zxid, from.nth, c.primaries[from.primary].name, want)
 	}
 }
 
-// place returns the index of a record in the chain, or -1.
+// place returns the index of a record in the global committed history, or -1.
 func (c *chain) place(l link) int {
 	for i := range c.links {
 		if c.links[i].record == l.record {

@@ -10,10 +10,11 @@ import (
 	"troupe/wire"
 )
 
-// History holds one worker's requests and session state between two restarts of the server.
+// History holds the requests and session state of one worker (a client session that generates load) between two
+// restarts of the server.
 type History struct {
 	Root           string // root of the worker's subtree
-	InitialState   *Model // state of that subtree after the previous restart
+	InitialState   *Model // state of the worker's subtree after the previous restart
 	RequestLog     clients.RequestLog
 	Session        wire.SessionID // 0 if there is none
 	SessionResumed bool           // the session could be resumed after the restart
@@ -32,20 +33,20 @@ type Round struct {
 	Histories      []*History
 }
 
-// Result is the outcome of checking a round.
+// Result is the outcome of checking one round of load, kill and restart.
 type Result struct {
 	Violations        []string
 	States            []*Model // each worker's part of the tree; nil if it has violations
 	AppliedUnanswered int      // number of requests without a reply that were applied
 }
 
-// checker holds the state of checking one round.
+// checker holds the state of checking one round of load, kill and restart.
 type checker struct {
 	*Round
 	Result
 	marks   []mark                       // applied writes to the subtree that all workers share
 	visible map[string]bool              // the set of data values found in that shared subtree
-	taken   map[wire.Zxid]*clients.Entry // the request of each transaction
+	taken   map[wire.Zxid]*clients.Entry // the request that was assigned each zxid
 }
 
 // Check compares the tree with the requests and their replies. The result has no violations if the requests explain the
@@ -71,8 +72,8 @@ func (j *checker) report(format string, args ...any) {
 	j.Violations = append(j.Violations, fmt.Sprintf(format, args...))
 }
 
-// visible returns the set of data values of the znodes that all workers write: the contended znode, and this round's
-// sequential znodes.
+// visible returns the set of data values found in the znodes that all workers write: the znode at ContendedPath, and
+// the sequential znodes created since the previous restart.
 func (r *Round) visible() map[string]bool {
 	seen := map[string]bool{}
 	for path, n := range r.After.Tree.Subtree(SharedRoot) {
@@ -83,9 +84,9 @@ func (r *Round) visible() map[string]bool {
 	return seen
 }
 
-// order checks the order of a worker's replies: none may come after a missing one, zxids must grow with each write
-// and be different for all writes, and they must lie between the server's zxids after the last restart and after this
-// one.
+// order checks the order of a worker's replies. No reply may follow an unanswered request. The zxids of writes must be
+// unique and increasing, and must lie between the server's last zxids after the previous restart and after this
+// restart.
 func (j *checker) order(h *History) {
 	last, lost := j.Before.Zxid, false
 	for i := range h.RequestLog {
@@ -99,16 +100,16 @@ func (j *checker) order(h *History) {
 		case o.DecodeErr != nil:
 			j.report("%s: %v: %v", h.Root, o, o.DecodeErr)
 		case o.Zxid > j.After.Zxid:
-			j.report("%s: acknowledged as %v, but the restarted server is at %v: %v", h.Root, o.Zxid, j.After.Zxid, o)
+			j.report("%s: acknowledged with zxid %v, but the restarted server is at zxid %v: %v", h.Root, o.Zxid, j.After.Zxid, o)
 		}
 		if !o.Request.Op().IsWrite() {
 			if o.Zxid < last {
-				j.report("%s: read at %v after %v: %v", h.Root, o.Zxid, last, o)
+				j.report("%s: a read was answered at zxid %v, after a reply with zxid %v: %v", h.Root, o.Zxid, last, o)
 			}
 			continue
 		}
 		if o.Zxid <= last {
-			j.report("%s: %v does not follow %v: %v", h.Root, o.Zxid, last, o)
+			j.report("%s: the write's zxid %v is not above the previous zxid %v: %v", h.Root, o.Zxid, last, o)
 		}
 		last = o.Zxid
 		j.take(h, o.Zxid, o)
@@ -147,16 +148,16 @@ func (j *checker) sequential() {
 			j.report("%s at %v was acknowledged as %s at %v", path, n.Stat.Czxid, m.path, m.zxid)
 		}
 		if want := fmt.Sprintf("%s%010d", prefix, i); path != want {
-			j.report("there is %s, want %s", path, want)
+			j.report("found %s, want %s", path, want)
 		}
 		if n.Stat.Czxid < last {
-			j.report("%s was created at %v, but the number before it at %v", path, n.Stat.Czxid, last)
+			j.report("%s has czxid %v, but the znode with the previous sequence number has %v", path, n.Stat.Czxid, last)
 		}
 		last = n.Stat.Czxid
 		delete(byData, n.Data)
 	}
 	for _, m := range byData {
-		j.report("%s %q at %v is gone", m.path, m.data, m.zxid)
+		j.report("%s with data %q, created at %v, is missing", m.path, m.data, m.zxid)
 	}
 	parent := j.After.Tree[j.SequenceParent].Stat
 	if n := int32(len(paths)); parent.Cversion != n || parent.NumChildren != n || (n > 0 && parent.Pzxid != last) {
@@ -201,14 +202,14 @@ func (j *checker) contended() {
 	}
 }
 
-// unexplained checks the nodes that no worker writes to: none may appear, change or disappear.
+// unexplained checks that no znode outside the workers' subtrees has appeared, changed or disappeared.
 func (j *checker) unexplained() {
 	ours := func(path string) bool {
 		if path == ContendedPath || path == j.SequenceParent || strings.HasPrefix(path, j.SequenceParent+"/") {
 			return true
 		}
 		if path == AbandonedRoot || strings.HasPrefix(path, AbandonedRoot+"/") {
-			return true // the caller of Check verifies the ephemerals of abandoned sessions
+			return true // the caller of Check verifies ephemerals whose sessions were left to expire
 		}
 		return slices.ContainsFunc(j.Histories, func(h *History) bool {
 			return path == h.Root || strings.HasPrefix(path, h.Root+"/")
@@ -221,14 +222,14 @@ func (j *checker) unexplained() {
 		was, found := j.Before.Tree[path]
 		switch {
 		case !found:
-			j.report("there is %s, which no worker has created: %+v", path, n)
+			j.report("%s exists, but no worker created it: %+v", path, n)
 		case n != was:
-			j.report("%s has changed, and no worker writes to it: from %+v to %+v", path, was, n)
+			j.report("%s has changed, although no worker writes to it: from %+v to %+v", path, was, n)
 		}
 	}
 	for path := range j.Before.Tree {
 		if _, found := j.After.Tree[path]; !found && !ours(path) {
-			j.report("%s is gone, and no worker writes to it", path)
+			j.report("%s is missing, although no worker writes to it", path)
 		}
 	}
 }

@@ -12,11 +12,11 @@ import (
 
 const (
 	maxNodes   = 60  // above this many znodes, a worker mostly deletes
-	maxPadding = 200 // bytes
+	maxPadding = 200 // maximum number of filler bytes in a znode's data
 )
 
-// Generator makes a worker's random requests. It applies them to a model of its own, so that most requests fit
-// the tree and succeed.
+// Generator generates a worker's random requests. It tracks the expected subtree in a Model, so that most requests name
+// existing znodes and succeed.
 type Generator struct {
 	rng    *rand.Rand
 	root   string // the worker's part of the tree
@@ -31,7 +31,7 @@ func NewGenerator(rng *rand.Rand, root, parent string, base *Model) *Generator {
 	return &Generator{rng: rng, root: root, parent: parent, guess: base.clone()}
 }
 
-// Next makes the next request of a session.
+// Next returns the session's next random request.
 func (g *Generator) Next(session wire.SessionID) wire.Request {
 	var req wire.Request
 	switch n := g.rng.IntN(1000); {
@@ -50,7 +50,7 @@ func (g *Generator) Next(session wire.SessionID) wire.Request {
 	return req
 }
 
-// write makes a request that writes, other than a multi.
+// write returns a random write request other than a multi.
 func (g *Generator) write() wire.Request {
 	n := g.rng.IntN(100)
 	if len(g.guess.nodes) > maxNodes && n < 60 {
@@ -133,7 +133,7 @@ func (g *Generator) version(path string) int32 {
 	return g.guess.nodes[path].Stat.Version + 1
 }
 
-// token returns a data value that is unique among all requests of all rounds. It includes the round's parent path.
+// token returns a data value that no other request of the test uses, even across server restarts.
 func (g *Generator) token() string {
 	g.made++
 	return fmt.Sprintf("%s%s#%d", g.parent, g.root, g.made)

@@ -10,14 +10,15 @@ import (
 	"troupe/wire"
 )
 
-// The shared part of the tree, where all workers write: each round has a parent for sequential nodes, and there is
-// one node that all workers set.
+// Paths of the znodes that all workers write: the parents of sequential znodes (a new one after each restart), and one
+// znode that all workers set.
 const (
 	SharedRoot    = "/shared"
 	ContendedPath = "/shared/contended"
 )
 
-// AbandonedRoot holds ephemerals of sessions that may expire at any time. Check leaves them to its caller.
+// AbandonedRoot is the parent of ephemeral znodes whose sessions were left to expire. Check ignores them, since they
+// may disappear at any time.
 const AbandonedRoot = "/abandoned"
 
 func isShared(path string) bool { return strings.HasPrefix(path, SharedRoot+"/") }
@@ -45,8 +46,8 @@ func (s *Model) clone() *Model { return &Model{maps.Clone(s.nodes), s.closed, s.
 // anyBody stands for the body of a reply that the model cannot predict.
 type anyBody struct{ wire.Body }
 
-// apply carries out a request as the server must, as transaction zxid, and returns the reply that the server must
-// send. A request that fails changes nothing.
+// apply executes a request on the model as transaction zxid, and returns the reply that the server must send. A request
+// that fails changes nothing.
 func (s *Model) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) (wire.Body, wire.ErrorCode) {
 	switch r := req.(type) {
 	case *wire.Create:
@@ -73,7 +74,7 @@ func (s *Model) apply(req wire.Request, zxid wire.Zxid, session wire.SessionID) 
 		n, code := s.find(r.Path, -1)
 		return &wire.NamesStatReply{Names: s.children(r.Path), Stat: n.Stat}, code
 	}
-	panic(fmt.Sprintf("the model does not have %v", req.Op()))
+	panic(fmt.Sprintf("the model does not support %v", req.Op()))
 }
 
 // find returns a node, or an error if it does not exist or has another version.
@@ -120,7 +121,7 @@ func (s *Model) create(r *wire.Create, zxid wire.Zxid, session wire.SessionID) (
 	return &wire.PathReply{Path: path}, wire.OK
 }
 
-// created is the znode that a create makes, without an owner.
+// created returns the znode that a create request produces, without its ephemeral owner.
 func created(r *wire.Create, zxid wire.Zxid) clients.Node {
 	return clients.Node{Data: string(r.Data), DataIsNull: r.Data == nil, ACL: fmt.Sprint(r.ACL),
 		Stat: wire.Stat{Czxid: zxid, Mzxid: zxid, Pzxid: zxid, DataLength: int32(len(r.Data))}}
@@ -165,7 +166,7 @@ func (s *Model) set(r *wire.SetData, zxid wire.Zxid) (wire.Body, wire.ErrorCode)
 	return &wire.StatReply{Stat: n.Stat}, wire.OK
 }
 
-// multi carries out all operations or none. Its reply has the results of all, or says which one has failed.
+// multi applies all operations of a multi or none. The reply has each operation's result, or says which one failed.
 func (s *Model) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wire.MultiReply {
 	trial := s.clone()
 	reply := &wire.MultiReply{}
@@ -180,7 +181,7 @@ func (s *Model) multi(r *wire.Multi, zxid wire.Zxid, session wire.SessionID) *wi
 	return reply
 }
 
-// inMulti is an operation's result in the reply to a multi.
+// inMulti converts an operation's reply to its result within a multi reply.
 func (s *Model) inMulti(op wire.OpCode, body wire.Body) wire.Result {
 	if made, ok := body.(*wire.PathStatReply); ok && s.plain {
 		return wire.Result{Op: wire.OpCreate, Body: &wire.PathReply{Path: made.Path}}

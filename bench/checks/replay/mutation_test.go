@@ -15,7 +15,8 @@ import (
 // A falsification injects an error into a simulated round. It returns false if that error cannot occur in this round.
 type falsification func(w *simulation, rng *rand.Rand) bool
 
-// falsifications are errors of servers that lose, split, repeat or confuse writes.
+// falsifications are the injected errors, by name. They imitate servers that lose, partly apply, repeat or reorder
+// writes.
 var falsifications = map[string]falsification{
 	"a node is lost": changed(func(w *simulation, path string, _ *clients.Node) bool {
 		n := w.round.After.Tree[path]
@@ -130,17 +131,17 @@ func at(path string, change func(n *clients.Node)) falsification {
 	}
 }
 
-// randomNode is a node of a worker's part, but not its root.
+// randomNode returns the path of a random znode in a worker's subtree, other than its root.
 func randomNode(w *simulation, rng *rand.Rand) string {
 	paths := slices.Sorted(maps.Keys(w.round.After.Tree))
 	paths = slices.DeleteFunc(paths, func(p string) bool { return !strings.HasPrefix(p, "/w") || strings.Count(p, "/") < 2 })
 	return paths[rng.IntN(len(paths))]
 }
 
-// sharedNode changes a random one of the shared sequential nodes.
+// sharedNode returns a falsification that modifies a random sequential znode below the workers' shared parent.
 func sharedNode(change func(w *simulation, path string, n *clients.Node)) falsification {
 	return func(w *simulation, rng *rand.Rand) bool {
-		paths := slices.Sorted(maps.Keys(w.round.After.Tree.Subtree(simulatedParent)))[1:] // the first is the parent
+		paths := slices.Sorted(maps.Keys(w.round.After.Tree.Subtree(simulatedParent)))[1:] // skip the first path, which is the parent itself
 		if len(paths) == 0 {
 			return false
 		}
@@ -154,7 +155,7 @@ func sharedNode(change func(w *simulation, path string, n *clients.Node)) falsif
 	}
 }
 
-// swappedShared swaps two of the shared sequential nodes.
+// swappedShared injects an error: it swaps two sequential znodes below the workers' shared parent.
 func swappedShared(w *simulation, _ *rand.Rand) bool {
 	first, second := simulatedParent+"/s-0000000000", simulatedParent+"/s-0000000001"
 	nodes := w.round.After.Tree
@@ -233,7 +234,7 @@ func wrongRead(o *clients.Entry) bool {
 	return ok
 }
 
-// swapped swaps the zxids of two writes of a worker.
+// swapped injects an error: it swaps the zxids of two writes of a worker.
 func swapped(w *simulation, rng *rand.Rand) bool {
 	o := acked(w, rng, anyOp)
 	for _, h := range w.round.Histories {
@@ -247,7 +248,7 @@ func swapped(w *simulation, rng *rand.Rand) bool {
 	return false
 }
 
-// sameZxid gives two writes the same zxid.
+// sameZxid injects an error: it gives two writes the same zxid.
 func sameZxid(w *simulation, rng *rand.Rand) bool {
 	a, b := acked(w, rng, anyOp), acked(w, rng, anyOp)
 	same := a == b

@@ -8,8 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// These falsifications show the tree of a server that has not applied what it has acknowledged: they apply a
-// worker's requests again from the beginning of the round, with some changes.
+// The injected errors in this file imitate a server that has not applied what it acknowledged. Each replays a worker's
+// requests with some changes, and presents the result as the server's tree.
 
 // play replays a worker's log on a model, and substitutes the callback's requests for each logged one. Unanswered
 // requests get new zxids.
@@ -30,7 +30,8 @@ func play(w *simulation, h *History, instead func(i int, o *clients.Entry) []wir
 	return s
 }
 
-// except returns a callback for play that keeps the requests before index end, and replaces the one at index place.
+// except returns a callback for play that drops the requests from index end on, and substitutes the given requests for
+// the one at index place.
 func (h *History) except(end, place int, instead ...wire.Request) func(int, *clients.Entry) []wire.Request {
 	return func(i int, o *clients.Entry) []wire.Request {
 		switch {
@@ -43,7 +44,8 @@ func (h *History) except(end, place int, instead ...wire.Request) func(int, *cli
 	}
 }
 
-// show replaces a worker's subtree with the model's state, and reports whether Check must find that wrong.
+// show replaces a worker's subtree in the server's tree with the model's state. It reports whether no correct server
+// could have that state, so that Check must report a violation.
 func (w *simulation) show(h *History, s *Model) bool {
 	for path := range w.round.After.Tree.Subtree(h.Root) {
 		delete(w.round.After.Tree, path)
@@ -55,8 +57,8 @@ func (w *simulation) show(h *History, s *Model) bool {
 	return !w.explicable(h)
 }
 
-// explicable reports whether a worker's part of the tree, without zxids, is a possible result: that of all known requests
-// and the first few unknown ones.
+// explicable reports whether a worker's subtree, ignoring zxids, results from all its answered requests plus some
+// prefix of its unanswered requests.
 func (w *simulation) explicable(h *History) bool {
 	actual := shape(w.round.After.Tree.Subtree(h.Root))
 	for end := h.known(); end <= len(h.RequestLog); end++ {

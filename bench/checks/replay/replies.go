@@ -8,10 +8,10 @@ import (
 	"troupe/wire"
 )
 
-// mark is a write to the subtree that all workers share. Its unique data identify it in the final tree.
+// mark is a write to a znode that all workers share. The write's unique data identify it in the final tree.
 type mark struct {
 	data    string
-	set     bool // a set of the contended node; otherwise a sequential create
+	set     bool // true for a setData of ContendedPath; false for a sequential create
 	zxid    wire.Zxid
 	path    string // path of the created znode, if the reply is known
 	version int32  // version after the set, if the reply is known
@@ -36,7 +36,7 @@ func marks(o *clients.Entry) []mark {
 	return all
 }
 
-// appendMark appends the mark of a single request, if it writes to the shared part.
+// appendMark appends a mark for the request if it writes to a znode that all workers share.
 func appendMark(all []mark, req wire.Request, body wire.Body, zxid wire.Zxid) []mark {
 	switch r := req.(type) {
 	case *wire.Create:

@@ -18,13 +18,13 @@ type simulation struct {
 	zxid   wire.Zxid    // zxid of the last transaction
 	shared clients.Tree // the shared part of the tree, and the nodes that no worker writes to
 	round  *Round
-	truth  []*Model // by worker: its part of the tree
+	truth  []*Model // the correct state of each worker's subtree
 }
 
 const simulatedParent = SharedRoot + "/0"
 
-// simulate makes up a round: each worker has many acknowledged requests, and then some unknown ones, of which the
-// first few are applied.
+// simulate generates a synthetic round of load, kill and restart. Each worker has many acknowledged requests followed
+// by some unanswered ones, of which a prefix is applied.
 func simulate(seed uint64) *simulation {
 	w := &simulation{rng: rand.New(rand.NewPCG(seed, 7)), zxid: 100, shared: clients.Tree{}}
 	for _, path := range []string{"/", SharedRoot, AbandonedRoot, simulatedParent, ContendedPath, "/zookeeper"} {
@@ -44,7 +44,7 @@ func simulate(seed uint64) *simulation {
 		i := w.rng.IntN(len(gens))
 		w.step(i, gens[i], true, true)
 	}
-	left := []int{w.rng.IntN(10), w.rng.IntN(10), w.rng.IntN(10)} // by worker: unknown requests to be carried out
+	left := []int{w.rng.IntN(10), w.rng.IntN(10), w.rng.IntN(10)} // for each worker, how many unanswered requests the server applies
 	for range 90 {
 		i := w.rng.IntN(len(gens))
 		w.step(i, gens[i], left[i] > 0, false)
@@ -81,7 +81,7 @@ func (w *simulation) step(i int, g *Generator, carriedOut, answered bool) {
 	}
 }
 
-// execute carries out a request and returns the reply.
+// execute applies a request and returns the reply.
 func (w *simulation) execute(s *Model, o *clients.Entry) (wire.Body, wire.ErrorCode) {
 	if o.Request.Op().IsWrite() {
 		w.zxid++
@@ -93,7 +93,7 @@ func (w *simulation) execute(s *Model, o *clients.Entry) (wire.Body, wire.ErrorC
 	return body, code
 }
 
-// share carries out a request's writes to the shared part, and returns the complete reply.
+// share applies a request's writes to the znodes that all workers share, and returns the complete reply.
 func (w *simulation) share(req wire.Request, body wire.Body) wire.Body {
 	switch r := req.(type) {
 	case *wire.Multi:

@@ -10,7 +10,7 @@ import (
 )
 
 // After a kill, the replies to a worker's last requests are missing. These requests are called unknown. The server handles
-// a worker's requests in order, so it has applied the first k unknown ones, for some k. The judge finds k by trial: it
+// a worker's requests in order, so it has applied the first k unknown ones, for some k. The checker finds k by trial: it
 // carries out the first k requests on a model of the worker's part of the tree, and compares that with the tree that was read
 // after the restart. For example, the unknown requests are
 //
@@ -26,18 +26,18 @@ import (
 // for. Wherever the model has the same placeholder, the tree must have the same zxid, and the zxids must grow from request to
 // request.
 
-// unknownZxid is the placeholder for the zxid of a worker's unknown request 0, unknownZxid + 1 that of request 1, and so
-// on. No server reaches such zxids.
+// unknownZxid is the first placeholder zxid. The model gives a worker's nth unanswered request the zxid unknownZxid +
+// n, because the real one is not known. No server reaches such zxids.
 const unknownZxid wire.Zxid = 1 << 63
 
-// resolve finds out which of a worker's unknown requests were applied, and returns its part of the tree. It takes the
-// smallest k that explains the tree. A larger one may explain it, too, if the tree shows nothing of the requests in between:
-// they have set the contended node, and a later set has replaced their data. They may have been applied or not.
+// resolve determines how many (k) of a worker's unanswered requests the server applied, and returns the worker's
+// subtree. It picks the smallest k that matches the tree. A larger k can match too, if the additional requests only set
+// the shared znode and were overwritten; those requests count as possibly applied.
 func (j *checker) resolve(h *History) (found *Model) {
 	s := h.InitialState.clone()
 	unknown := j.applyAcknowledged(h, s)
-	var least []difference // differences for the k that comes closest
-	var hidden []mark      // writes after the first k requests, which a larger k would include
+	var least []difference // the differences from the tree for the closest match so far
+	var hidden []mark      // shared writes that may have been applied and then overwritten
 	for k := 0; ; k++ {
 		t := &trial{checker: j, History: h, model: s, unknown: unknown, k: k}
 		switch differences := t.compare(); {
@@ -72,7 +72,7 @@ func (j *checker) unresolved(h *History, unknown clients.RequestLog, least []dif
 	for _, d := range least[:min(most, len(least))] {
 		fmt.Fprintf(&lines, "\t"+d.format+"\n", d.args...)
 	}
-	j.report("%s: no part of the %d unknown requests explains the tree. There are %d differences or more:\n%s%s", h.Root, len(unknown),
+	j.report("%s: no prefix of the %d unanswered requests explains the tree. The closest has %d differences:\n%s%s", h.Root, len(unknown),
 		len(least), &lines, h.tail())
 }
 
@@ -95,7 +95,7 @@ func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.Reque
 	for i := range h.RequestLog {
 		o := &h.RequestLog[i]
 		if !o.Answered {
-			return slices.Clone(h.RequestLog[i:]) // resolve writes the model's replies into them
+			return slices.Clone(h.RequestLog[i:]) // cloned, because resolve stores the model's replies in these entries
 		}
 		body, code := s.apply(o.Request, o.Zxid, o.Session)
 		if code != o.Code || (code == wire.OK && o.DecodeErr == nil && !sameReply(body, o.Body)) {
@@ -108,7 +108,7 @@ func (j *checker) applyAcknowledged(h *History, s *Model) (unknown clients.Reque
 	return nil
 }
 
-// show formats a reply, for violations.
+// show formats a reply for violation messages.
 func show(body wire.Body) string {
 	multi, ok := body.(*wire.MultiReply)
 	if !ok {
@@ -121,19 +121,19 @@ func show(body wire.Body) string {
 	return fmt.Sprint(all)
 }
 
-// trial is the assumption that the server has applied the first k unknown requests, and no others.
+// trial is a hypothesis: the server applied the first k of a worker's unanswered requests, and no others.
 type trial struct {
 	*checker
 	*History
-	model   *Model // model of the worker's subtree after these k requests
+	model   *Model // model of the worker's subtree after the first k unanswered requests
 	unknown clients.RequestLog
 	k       int
-	zxids   []wire.Zxid // zxids of the first k unknown requests, as found in the tree; 0 if not found yet
+	zxids   []wire.Zxid // zxids of the first k unanswered requests, as found in the tree; 0 if not found yet
 	all     []difference
 }
 
-// difference is a difference between the tree and a trial's model. It is formatted only for violations, since most trials
-// have many differences and are dropped.
+// difference is a mismatch between the server's tree and the model. It is formatted lazily, because most mismatches
+// belong to hypotheses that are discarded.
 type difference struct {
 	format string
 	args   []any
@@ -178,9 +178,9 @@ func (t *trial) compare() []difference {
 	return t.all
 }
 
-// bind finds the zxid that a placeholder stands for. want is a zxid in the model, and *got the one in the same place of the
-// tree. If want is a placeholder, the first *got is the request's zxid, and each later one must be equal. bind then sets *got
-// to the placeholder, so that the caller can compare the stats as a whole.
+// bind resolves a placeholder zxid, which the model uses for an unanswered request, to the real zxid in the tree. want
+// is the model's zxid and *got is the tree's. Every occurrence of a placeholder must resolve to the same zxid. bind
+// then sets *got to the placeholder, so that the caller can compare whole stats.
 func (t *trial) bind(path string, want wire.Zxid, got *wire.Zxid) {
 	if want < unknownZxid {
 		return
@@ -195,10 +195,10 @@ func (t *trial) bind(path string, want wire.Zxid, got *wire.Zxid) {
 	*got = want
 }
 
-// checkShared checks that the part of the tree where all workers write has the writes of the first k unknown requests, and
-// not those of the others. Each write is recognized by its data.
+// checkShared checks that the znodes shared by all workers reflect the first k unanswered requests, and none of the
+// later ones. Each write is recognized by its unique data.
 func (t *trial) checkShared() {
-	children := map[string]wire.Zxid{} // by data
+	children := map[string]wire.Zxid{} // czxid of each shared sequential znode, by its data
 	for path, n := range t.After.Tree.Subtree(t.SequenceParent) {
 		if path != t.SequenceParent {
 			children[n.Data] = n.Stat.Czxid
@@ -215,9 +215,9 @@ func (t *trial) checkShared() {
 			}
 			switch {
 			case there && !done:
-				t.differ("%v was not carried out, but its write is there", o)
+				t.differ("%v was not applied, but its write is in the tree", o)
 			case !there && done && !m.set:
-				t.differ("%v was carried out, but its write is missing", o)
+				t.differ("%v was applied, but its write is missing", o)
 			case there:
 				t.bind(m.data, unknownZxid+wire.Zxid(i), &zxid)
 			}
@@ -225,7 +225,7 @@ func (t *trial) checkShared() {
 	}
 }
 
-// checkZxids checks that the first k unknown requests have zxids of their own, in order.
+// checkZxids checks that the first k unanswered requests have unique, increasing zxids.
 func (t *trial) checkZxids() {
 	last := t.Before.Zxid
 	for _, o := range t.RequestLog {
@@ -241,14 +241,14 @@ func (t *trial) checkZxids() {
 			t.differ("%v has zxid %v, want one after %v and up to the server's %v", &t.unknown[i], zxid, last, t.After.Zxid)
 		}
 		if other := t.taken[zxid]; other != nil && other != &t.unknown[i] {
-			t.differ("%v has zxid %v, which is that of %v", &t.unknown[i], zxid, other)
+			t.differ("%v has zxid %v, which belongs to %v", &t.unknown[i], zxid, other)
 		}
 		last = zxid
 	}
 }
 
-// adopt accepts the trial as the explanation of the tree. It records the zxids of the first k unanswered requests, and
-// their writes to the shared subtree. It returns the worker's subtree, from which the next round starts.
+// adopt accepts the hypothesis that the server applied exactly the first k unanswered requests. It records their zxids
+// and their writes to shared znodes, and returns the worker's resulting subtree.
 func (t *trial) adopt() *Model {
 	for i := range t.k {
 		o := &t.unknown[i]
@@ -267,7 +267,7 @@ func (t *trial) adopt() *Model {
 	return t.withZxids()
 }
 
-// withZxids returns a copy of the model with the zxids that were found in place of the placeholders.
+// withZxids returns a copy of the model in which the real zxids of unanswered requests replace their placeholders.
 func (t *trial) withZxids() *Model {
 	resolved := t.model.clone()
 	for path, n := range t.model.nodes {
