@@ -17,26 +17,25 @@ import (
 	"troupe/wire/schema"
 )
 
-// program sends random requests to a log and a snapshot, and remembers which were
+// program is a model-based test driver: it sends random requests to a log and a snapshot, and remembers which were
 // acknowledged.
 type program struct {
 	rnd   *rand.Rand
 	o     Options
 	log   *wal.Log
 	state *snapshot.Snapshot
-	// switching is set while a switch to a new generation is in progress. switched counts the completed switches.
+	// These fields say whether a switch to a received snapshot is in progress, and count the completed switches.
 	switching bool
 	switched  int
 	segments  int // the highest segment number that any log has reached
-	// acked is the content after all acknowledged requests, and wanted also includes the request in progress. After a
-	// crash, the disk must hold one of the two.
+	// These are the expected contents after all acknowledged requests, and after the request in progress as well. After
+	// a crash, the disk must hold one of the two.
 	acked, wanted content
 }
 
-// content is the content of a log and a snapshot. Its maps and slices are never
-// changed.
+// content is the model of what a log and a snapshot hold. Its maps and slices are immutable.
 type content struct {
-	records           []schema.Entry // all records since the start of the generation
+	records           []schema.Entry // all records since the last switch to a received snapshot
 	low               wire.Zxid
 	committed         wire.Zxid
 	accepted, current wire.Epoch
@@ -61,7 +60,8 @@ func (c content) last() wire.Zxid {
 	return c.records[len(c.records)-1].Zxid
 }
 
-// live opens the log and the snapshot, checks them, and sends requests until something fails.
+// live simulates one run of a server: it opens and checks the log and the snapshot, and sends requests until the disk
+// fails.
 func (p *program) live(o Options) error {
 	for {
 		err := p.open(o)
@@ -109,7 +109,7 @@ func wrong(format string, args ...any) error {
 func (p *program) check() error {
 	found := content{low: p.log.TrimmedZxid(), committed: p.log.CommittedZxid(), ensemble: p.log.ClusterID(), integrity: p.log.StoredIntegrity()}
 	found.accepted, found.current = p.log.Epochs()
-	if p.switching { // the active generation is the old or the new one
+	if p.switching { // the crash interrupted a switch to a received snapshot, so either the old or the new data are active
 		if found.low == p.wanted.low {
 			p.acked = p.wanted
 			p.switched++
@@ -164,7 +164,7 @@ func (p *program) checkCursor() error {
 	for len(want) > 0 {
 		es, err := p.log.Read(want[0].Zxid, p.rnd.Intn(10000))
 		if errors.Is(err, faultfs.ErrCrashed) {
-			return err // opening a segment may write
+			return err // even a read can hit the simulated crash, since opening a segment may write
 		}
 		if err != nil || len(es) == 0 || len(es) > len(want) || !disktest.SameEntries(es, want[:len(es)]) {
 			return wrong("%d records read from %s: %v", len(es), want[0].Zxid, err)
@@ -202,7 +202,7 @@ func (p *program) checkRecords(found *content) error {
 			return nil
 		}
 	}
-	// A crash during a truncation may have left some of the segments to remove.
+	// A crash during a truncation may leave some of the log segments that were to be removed.
 	a, w := p.acked.records, p.wanted.records
 	if len(w) < len(a) && disktest.SameEntries(a[:len(w)], w) {
 		for from := range a {
@@ -245,7 +245,7 @@ func (p *program) act() (err error) {
 	case n < 83:
 		p.wanted.low = p.between(p.acked.low, p.acked.applied)
 		p.wanted.committed = max(p.acked.committed, p.wanted.low)
-		// A segment stays until none of its records is needed.
+		// Trim may remove fewer records than asked, because a segment stays until none of its records is needed.
 		if err = p.log.Trim(p.wanted.low + 1); err == nil {
 			p.wanted.low = min(p.wanted.low, p.log.TrimmedZxid())
 			p.wanted.committed = p.log.CommittedZxid()

@@ -17,12 +17,12 @@ var (
 )
 
 const (
-	livesPerSeed = 20  // crashes per history
+	livesPerSeed = 20  // number of simulated crashes for each random seed
 	opsPerLife   = 250 // maximum number of disk operations before a crash
 )
 
-// TestCrash runs random histories of appends, truncations, trims, checkpoints and reopenings. The disk crashes at
-// random operations, and the history continues on the surviving files. After each crash, all acknowledged data must be
+// TestCrash runs random sequences of appends, truncations, trims, checkpoints and reopenings. The disk crashes at
+// random operations, and the sequence continues on the surviving files. After each crash, all acknowledged data must be
 // there, the operation in progress entirely or not at all, and nothing else.
 func TestCrash(t *testing.T) {
 	skipUnderRace(t)
@@ -59,7 +59,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// TestCrash_DetectsMissingSyncs checks that the random crash histories detect a disk that ignores syncs.
+// This test checks the crash test itself: it must detect a disk that ignores syncs.
 func TestCrash_DetectsMissingSyncs(t *testing.T) {
 	skipUnderRace(t)
 	t.Parallel()
@@ -93,7 +93,7 @@ type crashResult struct {
 	err                         error
 }
 
-// crashHistories runs the crash histories of seeds 1 to n, several in parallel.
+// crashHistories runs the random crash test for the seeds 1 to n, several in parallel.
 func crashHistories(n int, spoil func(*faultfs.Disk, *Options)) []crashResult {
 	results := make([]crashResult, n)
 	var wg sync.WaitGroup

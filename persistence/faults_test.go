@@ -26,7 +26,7 @@ func TestOpen_RefusesLockedDirectory(t *testing.T) {
 	})
 }
 
-// TestOpen_SurvivesPowerLossDuringFirstStart loses power at each operation of a first start. The next start must succeed.
+// The test simulates a power loss at each disk operation of a first start. The next start must succeed.
 func TestOpen_SurvivesPowerLossDuringFirstStart(t *testing.T) {
 	for k := 1; ; k++ {
 		disk := faultfs.New(int64(k), nil)

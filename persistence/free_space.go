@@ -27,7 +27,7 @@ func (h dataDirs) checkMounted() error {
 		if _, err := os.Stat(v.dir); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		entries, _ := os.ReadDir(v.other) // the caller reads it again, and reports an error
+		entries, _ := os.ReadDir(v.other) // ignore the error: the caller reads the directory again, and reports it
 		has := func(prefix string) bool {
 			return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), prefix) })
 		}

@@ -12,8 +12,8 @@ import (
 	"troupe/persistence/metadata"
 )
 
-// generation numbers a snapshot directory and the log directory that continues it. The first generation's directories
-// have no number in their names.
+// generation numbers a pair of directories: a snapshot, and the log that continues it. Each snapshot received from the
+// leader starts a new generation. The first generation's directories have no number in their names.
 type generation uint32
 
 const firstGeneration generation = 1
@@ -42,7 +42,8 @@ func parseGeneration(kind, name string) (p generation, ok bool) {
 	return p, ok && err == nil && p > firstGeneration && p.name(kind) == name
 }
 
-// currentFile names the active generation. If the file is missing, the first generation is active.
+// currentFile is the name of the file that says which snapshot and log directories are active. If it is missing, the
+// first generation is active.
 const currentFile = "current"
 
 // currentTemp is written and synced, and then renamed to currentFile.

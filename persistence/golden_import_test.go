@@ -12,8 +12,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// goldenImported is a golden data directory with imported data and one record after them. Its server has not entered an
-// epoch since the import.
+// goldenImported is a sample data directory with imported data, followed by one log record. Its server has not joined
+// an epoch since the import.
 const goldenImported = "testdata/adopted1"
 
 // TestGolden_OpensDataImportedByEarlierRelease opens data that an earlier release has imported, and enters an epoch.

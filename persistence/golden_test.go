@@ -39,7 +39,8 @@ func golden() (records []schema.Entry, nodes map[string]string, sessions map[int
 	return records, nodes, sessions
 }
 
-// The first goldenLow records are trimmed, and the last goldenJournal are in the journal.
+// In the sample logs, the first goldenLow records are trimmed, and the last goldenJournal records are still in
+// LevelDB's journal.
 const goldenLow, goldenJournal = 5, 10
 
 // TestGolden_OpensEveryDiskFormat opens a sample of each disk format, written by the release that introduced the
@@ -98,7 +99,7 @@ func readGolden(t *testing.T, dir string, format int) {
 	goOn(t, logDir, records)
 }
 
-// goOn appends records to a log that another release wrote, until the original records are trimmed.
+// goOn appends records to a log that another release wrote, and trims it until the original records are gone.
 func goOn(t *testing.T, logDir string, records []schema.Entry) {
 	t.Helper()
 	o := quick()
@@ -132,7 +133,7 @@ func writeGolden(t *testing.T, to string) {
 		t.Fatal(err)
 	}
 	stateDir, logDir := dataDirs.Snapshot, dataDirs.Log
-	o := Options{segment: 3 << 10} // small segments, so that the sample has several, as format 2 allows
+	o := Options{segment: 3 << 10} // use small segments, so that the sample log has several
 	l, _ := mustOpenLog(t, logDir, o)
 	disktest.MustAppend(t, l, records[:20], 0)
 	if err := errors.Join(l.SetAcceptedEpoch(4), l.SetCurrentEpoch(3), l.SetClusterID("golden"), l.Trim(records[goldenLow].Zxid)); err != nil {
@@ -148,7 +149,7 @@ func writeGolden(t *testing.T, to string) {
 	mustCommit(t, s, &snapshot.Checkpoint{Zxid: records[30].Zxid, Nodes: disktest.Znodes(disktest.Node{Path: "/gone", Value: []byte("x")}, disktest.Node{Path: "/a", Value: []byte("old")})})
 	s.Close()
 	s = mustOpenState(t, stateDir, Options{})
-	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7} // a checkpoint that needs format 4
+	c := &snapshot.Checkpoint{Zxid: records[35].Zxid, Digest: 0x0123456789abcdef, ClusterVersion: 7} // this cluster version makes the snapshot use disk format 4
 	list := []disktest.Node{{Path: "/gone", Value: nil}}
 	for path, v := range nodes {
 		list = append(list, disktest.Node{Path: path, Value: []byte(v)})
@@ -176,8 +177,8 @@ func copyGolden(t *testing.T, dir, to string) {
 	}
 }
 
-// goldenSwitched is a golden data directory after a snapshot transfer, with version 1 of the file "current". It also
-// has the replaced generation and the received chunks.
+// goldenSwitched is a sample data directory after a snapshot transfer, with version 1 of the file "current". It also
+// has the replaced snapshot and log, and the received chunks.
 const goldenSwitched = "testdata/switched1"
 
 // TestGolden_OpensSnapshotReceivedByEarlierRelease opens a snapshot that an earlier release has received, and receives

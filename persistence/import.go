@@ -26,17 +26,17 @@ type ImportedData struct {
 	UnverifiedImport            bool            // another member may have a different tree at the same zxid
 }
 
-// The marker file "adopting" exists while data are being imported or removed. After a crash, all files of that import
-// may be deleted, unless the file "current" names them. The file "adopted" permanently records the last zxid of the
-// original data.
+// These marker files track an import. "adopting" exists while data are being imported or removed; after a crash, all
+// files of that import may be deleted unless they were already activated. "adopted" permanently records the last zxid
+// of the original data.
 const (
 	importMarkerFile = "adopting"
 	importedFile     = "adopted"
 	importedHeader   = "troupe adopted 1\nzxid "
 )
 
-// importGeneration is the generation that holds imported data. The first generation would not do: it is active without
-// being named in the file "current", so it cannot be activated atomically.
+// importGeneration is the number of the snapshot and log directories that hold imported data. The first generation
+// would not do: it is active without being named in the file "current", so it cannot be activated atomically.
 const importGeneration = firstGeneration + 1
 
 // DirContents describes Troupe's data in a server's data directories.
@@ -113,9 +113,10 @@ func DiscardPartialImport(dataDir, dataLogDir string, o Options) error {
 	return dataDirsOf(dataDir, dataLogDir, o.Files).clearPartialImport()
 }
 
-// Import atomically stores foreign data as the snapshot that the next Open activates, with an empty log. That Open
-// deletes the server's previous data, so the caller must know that there are none (DirContents.HasData), or none worth
-// keeping. It is unknown how much of the imported data was committed, so Log.Committed is 0.
+// Import atomically stores data from Apache ZooKeeper or a backup as the snapshot that the next Open activates, with an
+// empty log. That Open deletes the server's previous data, so the caller must know that there are none
+// (DirContents.HasData), or none worth keeping. The log's committed zxid is 0, because it is unknown how much of the
+// imported data was committed.
 func Import(dataDir, dataLogDir string, o Options, a *ImportedData) error {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	if _, real := h.files.(durable.OS); real {

@@ -14,8 +14,7 @@ import (
 	"troupe/wire"
 )
 
-// adopted is the last zxid of the imported data in these tests. The variable here is the zxid of the resulting
-// snapshot.
+// These are the last zxid of the imported data in these tests, and the zxid of the resulting snapshot.
 var adopted, here = wire.MakeZxid(4, 9), wire.MakeZxid(6, 0)
 
 func adopt(o Options) error {
@@ -31,7 +30,7 @@ func adopt(o Options) error {
 // error.
 func allImported(o Options) (bool, error) {
 	before, err := Inspect("data", "logs", o)
-	if err == nil && !before.HasData { // the next Import starts with this cleanup, too
+	if err == nil && !before.HasData { // remove the leftovers of an interrupted import, as the next Import would
 		err = DiscardPartialImport("data", "logs", o)
 	}
 	if err != nil {
@@ -103,7 +102,6 @@ func TestImport_IsAtomicUnderIOErrors(t *testing.T) {
 	}
 }
 
-// TestImport_RefusesSecondImport checks that a second import does not replace imported data.
 func TestImport_RefusesSecondImport(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := onDisk(disk)
@@ -149,7 +147,6 @@ func TestRemoveImport_IsAtomicUnderCrashes(t *testing.T) {
 	}
 }
 
-// TestRemoveImport_RefusesDataNotImported checks that RemoveImport does not remove data that were not imported.
 func TestRemoveImport_RefusesDataNotImported(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := onDisk(disk)

@@ -14,16 +14,16 @@ import (
 )
 
 // A snapshot from the leader may replace data that no other member has. Such data are not deleted but moved to
-// troupe.before-<time> in dataDir and dataLogDir, as in a restore. The metadata file "aside" records that intent, from
-// before the switch until the move is done: it has the old generation and the directory's suffix. Releases up to commit
-// 2588b20 ignore the file, and delete the data.
+// troupe.before-<time> in dataDir and dataLogDir, as in a restore. The metadata file "aside" records the pending move,
+// so that it is completed after a crash. Releases up to commit 2588b20 ignore the file, and delete the data.
 
 const (
 	asideForm = "pair %d\nsuffix %s\n"
 	before    = ".before-"
 )
 
-// MaxSetAsideDirs is the number of troupe.before-* directories at which a server stops replacing its data.
+// MaxSetAsideDirs limits the troupe.before-* directories, which keep replaced data. At this number, a server refuses to
+// replace its data again.
 const MaxSetAsideDirs = 10
 
 // UnusedAsideSuffix returns the suffix for a new troupe.before-* directory: the time, plus a counter if that name is
@@ -47,9 +47,9 @@ func UnusedAsideSuffix(now time.Time, dataDirs ...string) string {
 	return suffix
 }
 
-// QuarantineOldData makes the current data be moved aside instead of deleted once Finish has replaced them. It returns
-// their future directory in dataDir. It fails if MaxSetAsideDirs such directories exist: they may hold the last copy of
-// some writes, so only an operator may remove them.
+// QuarantineOldData arranges that the server's current data are moved aside instead of deleted when the received
+// snapshot replaces them. It returns their future directory in dataDir. It fails if MaxSetAsideDirs such directories
+// exist: they may hold the last copy of some writes, so only an operator may remove them.
 func (in *IncomingSnapshot) QuarantineOldData() (dir string, err error) {
 	data, log := filepath.Dir(in.home.data), filepath.Dir(in.home.log)
 	kept, err := filepath.Glob(filepath.Join(data, metadata.DirName+before+"*"))
@@ -63,7 +63,7 @@ func (in *IncomingSnapshot) QuarantineOldData() (dir string, err error) {
 	return in.home.data + in.aside, nil
 }
 
-// noteAside durably records that the active generation is to be moved aside.
+// noteAside durably records that the active snapshot and log must be moved aside once they are replaced.
 func (in *IncomingSnapshot) noteAside() error {
 	if in.aside == "" {
 		return nil
@@ -75,11 +75,12 @@ func (in *IncomingSnapshot) noteAside() error {
 	return metadata.AsideFile.Write(in.home.meta(), fmt.Sprintf(asideForm, used, in.aside))
 }
 
-// moveAside moves replaced data to the directory that the file "aside" names. If that file names the active generation
-// p, the switch never happened, and nothing is moved. The moved data remain readable by Inspect and Open.
+// moveAside completes the pending move of replaced data that the metadata file "aside" records. If that file names the
+// active generation p, the data were never replaced, and nothing is moved. The moved data remain readable by Inspect
+// and Open.
 func (h dataDirs) moveAside(p generation) error {
 	if _, real := h.files.(durable.OS); !real {
-		return nil // a read-only view, or an in-memory disk
+		return nil // nothing can be moved in a read-only view or on an in-memory disk
 	}
 	text, err := metadata.AsideFile.Read(h.meta())
 	if err != nil || text == "" {
@@ -95,8 +96,8 @@ func (h dataDirs) moveAside(p generation) error {
 	return errors.Join(h.files.RemoveAll(filepath.Join(h.data, metadata.AsideFile.Name)), h.files.SyncDir(h.data))
 }
 
-// move renames generation p into the directories with the suffix, where it becomes the first generation, and copies the
-// metadata files. If a crash interrupts the move, the next start completes it.
+// move renames the snapshot and log directories of generation p into data directories with the given suffix, and copies
+// the metadata files there. If a crash interrupts the move, the next start completes it.
 func (h dataDirs) move(p generation, suffix string) error {
 	for _, entry := range []struct{ kind, from string }{{logName, h.log}, {stateName, h.data}} {
 		to, from := entry.from+suffix, filepath.Join(entry.from, p.name(entry.kind))

@@ -14,8 +14,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// goldenKept is a golden data directory whose data a received snapshot has replaced, and which the next Open moves
-// aside. Both logs have an epoch history.
+// goldenKept is a sample data directory in which a received snapshot has replaced the old data, which the next Open
+// must move aside. Both the old and the new log have an epoch history.
 const goldenKept = "testdata/kept1"
 
 var keptTerms = peermsg.History{{First: 1, Number: 1 << 60}, {First: 2, Number: 7}}
@@ -49,7 +49,7 @@ func keep(t *testing.T, dataDir, logDir string) (dir string) {
 // checkKept opens the new data, and then the old ones in the directories to which they have been moved.
 func checkKept(t *testing.T, dataDir, logDir string, suffix string) {
 	t.Helper()
-	for range 2 { // nothing is moved twice
+	for range 2 { // the second opening must not move anything again
 		if renewed, err := whichPair(dataDir, logDir, Options{}, nil); err != nil || !renewed {
 			t.Fatalf("new generation active = %v, %v; want true", renewed, err)
 		}
@@ -100,8 +100,7 @@ func TestKeepReplacedData_MovesItAside(t *testing.T) {
 	}
 }
 
-// TestKeepReplacedData_MovesNothingIfTransferIsAborted checks that a crash before the switch leaves the active data in
-// place.
+// If a snapshot transfer ends before the new data are activated, the old data must stay in place.
 func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})
@@ -123,8 +122,8 @@ func TestKeepReplacedData_MovesNothingIfTransferIsAborted(t *testing.T) {
 	}
 }
 
-// TestKeepReplacedData_IsRefusedWithTooManyCopies checks that a server neither fills its disk with replaced data nor
-// deletes them.
+// Once too many copies of replaced data exist, a server refuses another replacement, rather than fill its disk or
+// delete a copy.
 func TestKeepReplacedData_IsRefusedWithTooManyCopies(t *testing.T) {
 	dir := t.TempDir()
 	oldPair(t, dir, dir, Options{})

@@ -50,7 +50,8 @@ func Locate(dataDir, dataLogDir string, o Options) (Directories, error) {
 	return h.directories(p), err
 }
 
-// inUse returns the active generation. named reports whether the file "current" names it.
+// inUse returns the active generation of snapshot and log. The boolean result reports whether the file "current" names
+// it; otherwise it is the first generation by default.
 func (h dataDirs) inUse() (p generation, named bool, err error) {
 	if err := h.checkMounted(); err != nil {
 		return firstGeneration, false, err
@@ -83,9 +84,9 @@ func (h dataDirs) checkNamed(p generation) error {
 	})
 }
 
-// checkUnnamed validates the directories when the file "current" is missing. A numbered generation without the first
-// one is damage: it may be a partial transfer, or a disk may be missing. So is a snapshot without its log, because the
-// log is created first.
+// checkUnnamed validates the data directories when the file "current", which names the active snapshot and log, is
+// missing. Numbered directories without the first generation count as damage: they may be a partial transfer, or a disk
+// may be missing. So does a snapshot without its log, because the log is created first.
 func (h dataDirs) checkUnnamed() error {
 	first, other, begun := true, "", false
 	err := h.eachKind(func(kind, dir string, found map[generation]bool) error {
@@ -108,8 +109,8 @@ func (h dataDirs) checkUnnamed() error {
 	return err
 }
 
-// eachKind calls f twice: with the generations that have a snapshot directory, then with those that have a log
-// directory.
+// eachKind calls f twice: with the generation numbers of the existing snapshot directories, and then with those of the
+// log directories.
 func (h dataDirs) eachKind(f func(kind, dir string, found map[generation]bool) error) error {
 	for _, k := range [][2]string{{stateName, h.data}, {logName, h.log}} {
 		names, err := h.files.ReadDir(k[1])
@@ -129,7 +130,8 @@ func (h dataDirs) eachKind(f func(kind, dir string, found map[generation]bool) e
 	return nil
 }
 
-// clear removes all generations except p, and the temporary files that an interrupted switch has left.
+// clear removes the snapshot and log directories of all generations except p, and the temporary files of an interrupted
+// snapshot transfer.
 func (h dataDirs) clear(p generation) error {
 	remove := func(dir, name string) error {
 		err := h.files.RemoveAll(filepath.Join(dir, name))

@@ -82,8 +82,7 @@ func TestOpenFiles_CreatesDirectories(t *testing.T) {
 	}
 }
 
-// TestOpen_LocksActiveGeneration checks that no other process can open an active generation, or remove directories
-// beside it.
+// While the snapshot and log are open, no other process can open them, or remove directories beside them.
 func TestOpen_LocksActiveGeneration(t *testing.T) {
 	dir := t.TempDir()
 	s, l, _, err := Open(dir, "", Options{})

@@ -11,8 +11,8 @@ import (
 	"troupe/persistence/wal"
 )
 
-// Open opens or creates the active snapshot and log; r describes what the log's recovery found. It refuses a directory
-// with only Apache ZooKeeper's data (CheckNoZooKeeperData), and deletes the inactive generations that a snapshot
+// Open opens or creates the server's snapshot and log, and reports what the log's recovery found. It refuses a
+// directory with only Apache ZooKeeper's data. It deletes the inactive snapshot and log directories that a snapshot
 // transfer leaves.
 func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.Log, r wal.Recovery, err error) {
 	if err := CheckNoZooKeeperData(dataDir, dataLogDir); err != nil {
@@ -24,8 +24,8 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 		return nil, nil, wal.Recovery{}, err
 	}
 	if named {
-		// A killed process may have renamed the file "current" without syncing the directory. A power loss could then
-		// undo the switch to this generation, and lose every write that is acknowledged from now on.
+		// Sync the directory: a killed process may have activated a new snapshot and log by a rename that is not
+		// durable yet. A power loss could then undo the rename, and lose every write that is acknowledged from now on.
 		if err := h.files.SyncDir(h.data); err != nil {
 			return nil, nil, wal.Recovery{}, fmt.Errorf("sync data directory %s: %w", h.data, err)
 		}
@@ -37,8 +37,8 @@ func Open(dataDir, dataLogDir string, o Options) (s *snapshot.Snapshot, l *wal.L
 	return s, l, r, err
 }
 
-// makeRoom frees space on a full disk by deleting quarantined data and inactive generations, because opening the active
-// generation needs to write files.
+// makeRoom frees space on a full disk by deleting quarantined data and inactive snapshots and logs, because even
+// opening the active ones needs to write files.
 func (h dataDirs) makeRoom(p generation, o Options) error {
 	if err := h.checkNamed(p); err != nil {
 		return err // at a first start there is nothing to remove
@@ -69,8 +69,8 @@ func (h dataDirs) open(p generation, o Options) (s *snapshot.Snapshot, l *wal.Lo
 	return s, l, r, nil
 }
 
-// OpenLogInUse opens only the active log, with the checks of Open. Use it instead of OpenLog, which would invalidate
-// that log's high watermark.
+// OpenLogInUse opens only the server's active log, with the checks of Open. Unlike OpenLog, it maintains the
+// high-watermark file, which records how far the log has been synced.
 func OpenLogInUse(dataDir, dataLogDir string, o Options) (*wal.Log, error) {
 	h := dataDirsOf(dataDir, dataLogDir, o.Files)
 	p, _, err := h.inUse()
@@ -116,8 +116,8 @@ func SnapshotBytes(dataDir, dataLogDir string) int64 {
 	return treeBytes(h.directories(h.likelyGeneration()).Snapshot)
 }
 
-// removeUnused removes all generations except p, which this process has locked. It returns an ErrInUse if p is no
-// longer active, because another process switched to a new generation before the lock was taken.
+// removeUnused removes the snapshot and log directories of all generations except p, which this process has locked. It
+// returns an ErrInUse if another process activated a new generation before the lock was taken.
 func (h dataDirs) removeUnused(p generation) error {
 	now, _, err := h.inUse()
 	if err != nil {

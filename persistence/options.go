@@ -14,8 +14,8 @@ import (
 
 // Options configure how a log or a snapshot is opened. The zero value uses the operating system's files.
 type Options struct {
-	// Open opens the storage of a directory; nil is OpenFiles. If what it
-	// returns has a method SyncDir() error, that is called for each new file.
+	// Open opens the LevelDB storage of a directory; nil means OpenFiles. If the storage has a method SyncDir() error,
+	// that method is called after each file creation.
 	Open func(dir string) (storage.Storage, error)
 	// Files accesses the metadata files and directory listings; nil means the operating system's file system. It must
 	// show the directories that Open creates.

@@ -23,10 +23,11 @@ import (
 // Damaged data are not deleted but moved to a sibling of the directory "troupe", in dataDir and in dataLogDir. The new
 // directory's name determines who may remove it.
 const (
-	// quarantinePrefix marks damaged data that a healthy quorum does not need. The server removes them automatically.
+	// quarantinePrefix names directories with damaged data that a healthy quorum does not need. The server removes them
+	// automatically.
 	quarantinePrefix = ".quarantine-"
-	// damagedPrefix marks damaged data that an operator's repair has replaced. They may be the last copy, so only an
-	// operator removes them.
+	// damagedPrefix names directories with damaged data that a manual repair has replaced. They may hold the last copy,
+	// so only an operator removes them.
 	damagedPrefix = ".damaged-"
 
 	suffixTime = "20060102T150405Z"
@@ -35,8 +36,8 @@ const (
 const (
 	// QuarantineRetention is how long quarantined data are kept, unless the disk runs short of space.
 	QuarantineRetention = 7 * 24 * time.Hour
-	// quarantineHeadroom is the free disk space, in addition to the size of the quarantined data, below which they are
-	// removed.
+	// quarantineHeadroom determines when quarantined data are removed early: when the free disk space falls below their
+	// size plus this many bytes.
 	quarantineHeadroom = 128 << 20
 	// maxRepairsKept is the maximum number of entries in metadata.RepairsFile.
 	maxRepairsKept = 100
@@ -59,8 +60,8 @@ func RepairTimes(dataDir string) (times []time.Time, err error) {
 
 // QuarantineOptions describe a repair.
 type QuarantineOptions struct {
-	// ConfirmedByQuorum says that a healthy quorum does not need the data. Such an automatic repair replaces the previous
-	// quarantine, and is counted in RepairTimes.
+	// ConfirmedByQuorum means that the repair is automatic, because a healthy quorum does not need the damaged data.
+	// Such a repair replaces previously quarantined data, and is counted in RepairTimes.
 	ConfirmedByQuorum bool
 	// SelfManaged means that the server's id is stored only in its membership file, not in myid.
 	SelfManaged bool
@@ -84,8 +85,9 @@ func Quarantine(dataDir, dataLogDir string, o QuarantineOptions) (dir string, er
 			return "", err
 		}
 	}
-	stored, _ := metadata.MembershipOf(dataDir, nil) // a damaged file has no id
-	// Create an empty generation. Otherwise the next start would import Apache ZooKeeper's stale files again.
+	stored, _ := metadata.MembershipOf(dataDir, nil) // a damaged membership file yields the zero value, with no server id
+	// Create an empty snapshot and log. With no data at all, the next start would import Apache ZooKeeper's stale files
+	// again.
 	dir, err = h.replace(prefix, o.Now, func(d Directories) error {
 		s, err := OpenSnapshot(d.Snapshot, Options{})
 		if err != nil {
@@ -139,7 +141,7 @@ func (h dataDirs) removeDamagedSideFiles(byOperator bool) error {
 		}
 	}
 	if _, err := Inspect(filepath.Dir(h.data), filepath.Dir(h.log), Options{}); errors.Is(err, diskerr.ErrDamaged) {
-		names = append(names, importedFile) // every other file that Inspect reads is newly written
+		names = append(names, importedFile) // the import marker must be the damaged file, since all others that Inspect reads were just rewritten
 	}
 	if byOperator {
 		names = append(names, metadata.RepairsFile.Name)
@@ -157,7 +159,8 @@ func (h dataDirs) removeNames(dir string, names ...string) (err error) {
 // roots returns Troupe's directories: one, or two if dataLogDir is not dataDir.
 func (h dataDirs) roots() []string { return slices.Compact([]string{h.data, h.log}) }
 
-// lockForRepair excludes other repairs, and a server that has the data open, until unlock is called.
+// lockForRepair locks the data directories against other repairs and against a server, until the returned function is
+// called.
 func (h dataDirs) lockForRepair() (unlock func(), err error) {
 	var held []*os.File
 	unlock = func() {
@@ -190,9 +193,9 @@ func (h dataDirs) lockForRepair() (unlock func(), err error) {
 	return unlock, nil
 }
 
-// replace switches to a new generation, which build fills, and keeps all previous files in directories named with
-// prefix. The files are hard-linked there first, so a crash leaves either the damaged generation active, or the new one
-// together with the kept files.
+// replace activates a new snapshot and log, which the callback builds, and keeps all previous files in directories with
+// the given prefix. The files are hard-linked there first, so a crash leaves either the damaged data active, or the new
+// data together with the kept files.
 func (h dataDirs) replace(prefix string, now time.Time, build func(Directories) error) (dir string, err error) {
 	next := h.likelyGeneration() + 1
 	err = h.eachKind(func(_, _ string, found map[generation]bool) error {
@@ -239,8 +242,8 @@ func (h dataDirs) likelyGeneration() generation {
 	if w, _ := h.readWatermark(0); w != nil {
 		return generation(w.Generation)
 	}
-	oldest := generation(0)                                             // a later generation may be half received
-	_ = h.eachKind(func(_, _ string, found map[generation]bool) error { // without a listing, the first generation is the guess
+	oldest := generation(0)                                             // pick the oldest generation, since a later one may be a partly received snapshot
+	_ = h.eachKind(func(_, _ string, found map[generation]bool) error { // if the directories cannot be listed, assume the first generation
 		for p := range found {
 			if oldest == 0 || p < oldest {
 				oldest = p
@@ -310,7 +313,7 @@ func TrimQuarantine(dataDir, dataLogDir string, now time.Time) (removed []string
 	return removed, err
 }
 
-// pruneQuarantine removes each quarantine directory for which due returns true.
+// pruneQuarantine removes each quarantine directory for which the callback returns true.
 func (h dataDirs) pruneQuarantine(due func(dir string) bool) error {
 	for _, root := range h.roots() {
 		names, err := h.files.ReadDir(filepath.Dir(root))
@@ -326,10 +329,10 @@ func (h dataDirs) pruneQuarantine(due func(dir string) bool) error {
 	return nil
 }
 
-// QuarantinedBytes returns the size of the quarantined data in dataDir or dataLogDir, which a start on a full disk
-// removes.
+// QuarantinedBytes returns the size of the quarantined data in dataDir or dataLogDir. A start on a full disk can free
+// that space.
 func QuarantinedBytes(dir string) (bytes int64) {
-	entries, _ := os.ReadDir(dir) // what can't be listed can't be removed
+	entries, _ := os.ReadDir(dir) // ignore the error: data that cannot be listed cannot be freed either
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), metadata.DirName+quarantinePrefix) {
 			bytes += treeBytes(filepath.Join(dir, e.Name()))
@@ -340,7 +343,7 @@ func QuarantinedBytes(dir string) (bytes int64) {
 
 // treeBytes returns the size of the files below dir that can be listed.
 func treeBytes(dir string) (bytes int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // the function returns no error
+	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // cannot fail: the callback returns no error
 		if err == nil {
 			if info, err := e.Info(); err == nil {
 				bytes += info.Size()
@@ -351,12 +354,12 @@ func treeBytes(dir string) (bytes int64) {
 	return bytes
 }
 
-// GenerationToken returns an opaque value that changes whenever the server's data are replaced. Besides the file
-// "current", it includes the name of the newest troupe.damaged-* directory, because a repair that discards the server's
-// id removes that file.
+// GenerationToken returns an opaque value that changes whenever the server's data are replaced. It combines the file
+// "current", which names the active snapshot and log, with the newest troupe.damaged-* directory, because a repair that
+// discards the server's id removes that file.
 func GenerationToken(dataDir string) string {
 	b, _ := os.ReadFile(dataDirsOf(dataDir, "", nil).current()) // "" for the first generation, or while the file is unreadable
-	entries, _ := os.ReadDir(dataDir)                           // sorted by name, which is by time
+	entries, _ := os.ReadDir(dataDir)                           // ReadDir sorts by name, and the names contain the time, so the newest is last
 	for _, e := range slices.Backward(entries) {
 		if strings.HasPrefix(e.Name(), metadata.DirName+damagedPrefix) {
 			return string(b) + e.Name()

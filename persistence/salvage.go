@@ -33,8 +33,8 @@ type Salvage struct {
 	generation generation
 }
 
-// PlanSalvage determines the longest history that can be rebuilt from damaged files, and changes nothing. verify loads
-// the snapshot in a directory, and returns its zxid.
+// PlanSalvage determines the longest history that can be rebuilt from damaged files, and changes nothing. The callback
+// loads the snapshot in a directory, and returns its zxid.
 func PlanSalvage(dataDir, dataLogDir string, verify func(stateDir string) (wire.Zxid, error)) (*Salvage, error) {
 	h := dataDirsOf(dataDir, dataLogDir, nil)
 	s := &Salvage{home: h, generation: h.likelyGeneration()}

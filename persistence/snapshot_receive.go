@@ -17,13 +17,13 @@ type IncomingSnapshot struct {
 	home       dataDirs
 	generation generation
 	o          Options
-	state      *snapshot.Snapshot // nil once closed, which happens after the last chunk
+	state      *snapshot.Snapshot // the database being filled; nil once it is closed after the last chunk
 	zxid       wire.Zxid
 	chunks     *snapshot.Receiver
 	complete   bool // all chunks have been received
 	received   int64
 	aside      string // suffix of the directory that keeps the replaced data; "" deletes them
-	switched   bool   // Finish may have switched to the new generation, so Abort must not remove it
+	switched   bool   // Finish may have activated the received snapshot, so Abort must not remove it
 }
 
 // ReceiveSnapshot begins to receive the snapshot at zxid. digest is the tree's digest, which is stored unchecked.
@@ -33,7 +33,7 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 	if err != nil {
 		return nil, err
 	}
-	o.NoSync = false // the new generation must be durable before the switch, also on a server that does not sync
+	o.NoSync = false // always sync: the received snapshot must be durable before it is activated, even with forceSync=no
 	s, err := OpenSnapshot(h.directories(p).Snapshot, o)
 	if err != nil {
 		return nil, err
@@ -41,7 +41,8 @@ func ReceiveSnapshot(dataDir, dataLogDir string, o Options, zxid wire.Zxid, dige
 	return &IncomingSnapshot{home: h, generation: p, o: o, state: s, zxid: zxid, chunks: s.Receive(zxid, digest)}, nil
 }
 
-// free returns the next unused generation number. It fails if there is no active generation.
+// free returns the next unused number for a pair of snapshot and log directories. It fails if the server has no active
+// pair.
 func (h dataDirs) free() (p generation, err error) {
 	used, _, err := h.inUse()
 	if err != nil {
@@ -90,11 +91,12 @@ func (in *IncomingSnapshot) StoreCheckpoint(c *snapshot.Checkpoint) error {
 // ReceivedBytes returns the number of bytes in the chunks received so far.
 func (in *IncomingSnapshot) ReceivedBytes() int64 { return in.received }
 
-// Finish atomically makes the received snapshot and a new, empty log the generation that the next Open activates. The
-// log begins after the snapshot's zxid, which counts as committed, and gets the given epochs, cluster id and integrity.
+// Finish atomically activates the received snapshot together with a new, empty log; the next Open uses them. The log
+// begins after the snapshot's zxid, which counts as committed. It stores the given epochs and cluster id, and whether
+// the log is intact.
 //
 // Whatever Finish returns, nothing more may be acknowledged from the old log: after an error, only the next Open shows
-// which generation is active.
+// which log is active.
 func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string, intact bool) error {
 	if !in.complete {
 		return errors.New("switch to a received snapshot: its last chunk is missing")
@@ -116,7 +118,7 @@ func (in *IncomingSnapshot) Finish(accepted, current wire.Epoch, ensemble string
 	return nil
 }
 
-// use atomically activates the complete generation p, by renaming the file "current".
+// use atomically activates the snapshot and log of generation p, by replacing the file "current" that names them.
 func (h dataDirs) use(p generation) error {
 	if err := h.removeWatermark(p); err != nil {
 		return err

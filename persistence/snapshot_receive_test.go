@@ -27,10 +27,10 @@ import (
 // received is the zxid of the snapshot that these tests receive.
 var received = wire.MakeZxid(5, 7)
 
-// chunksOf returns the chunks of a snapshot with n znodes and one session, whose zxid is the variable received.
+// chunksOf returns the transfer chunks of a test snapshot with n znodes and one session.
 func chunksOf(t testing.TB, n, maxBytes int) [][]byte {
 	t.Helper()
-	o := Options{Open: faultfs.New(1, nil).Open} // the default buffer avoids compactions, during which the race detector reports Close
+	o := Options{Open: faultfs.New(1, nil).Open} // use the default write buffer to avoid compactions: closing during one trips the race detector
 	s, err := OpenSnapshot("from", o)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func exportAll(t testing.TB, s *snapshot.Snapshot, maxBytes int) (chunks [][]byt
 	return chunks
 }
 
-// oldPair creates the generation that will be replaced: a snapshot at zxid 3, and a log of 8 records.
+// oldPair creates the data that a received snapshot will replace: a snapshot at zxid 3, and a log of 8 records.
 func oldPair(t testing.TB, dataDir, dataLogDir string, o Options) {
 	t.Helper()
 	s, l, _, err := Open(dataDir, dataLogDir, o)
@@ -80,7 +80,7 @@ func oldPair(t testing.TB, dataDir, dataLogDir string, o Options) {
 	}
 }
 
-// replace receives a snapshot, and switches to it.
+// replace receives a snapshot, and activates it in place of the server's data.
 func replace(dataDir, dataLogDir string, o Options, chunks [][]byte) error {
 	in, err := ReceiveSnapshot(dataDir, dataLogDir, o, received, 77)
 	if err != nil {
@@ -94,11 +94,11 @@ func replace(dataDir, dataLogDir string, o Options, chunks [][]byte) error {
 	if err := in.Finish(6, 5, "new", true); err != nil {
 		return errors.Join(err, in.Abort())
 	}
-	return in.Abort() // this must not remove the new generation
+	return in.Abort() // Abort after Finish must not remove the received snapshot
 }
 
-// whichPair opens the active generation, checks that it is complete, and reports whether it is the new one or the old
-// one. It passes the open log to the callback then.
+// whichPair opens the active snapshot and log, checks that they are complete, and reports whether they are the new or
+// the old ones. It also passes the open log to the callback.
 func whichPair(dataDir, dataLogDir string, o Options, then func(*wal.Log) error) (renewed bool, err error) {
 	s, l, _, err := Open(dataDir, dataLogDir, o)
 	if err != nil {
@@ -426,8 +426,7 @@ func startsAnew(t *testing.T, data, logs string) {
 	}
 }
 
-// TestOpen_DeletesNothingIfActiveGenerationIsUncertain checks that other generations are removed only when it is
-// certain which one is in use.
+// Open deletes inactive snapshot and log directories only when it is certain which ones are active.
 func TestOpen_DeletesNothingIfActiveGenerationIsUncertain(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

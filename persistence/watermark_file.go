@@ -12,8 +12,8 @@ import (
 	"troupe/persistence/wal"
 )
 
-// watermarkFile is the name of the log's high watermark. It sorts before "log", so tools that copy files in name order
-// copy it first, and the copied watermark is never ahead of the copied log.
+// watermarkFile is the name of the file that records how far the log has been synced. It sorts before "log", so tools
+// that copy files in name order copy it first, and the copied watermark is never ahead of the copied log.
 const watermarkFile = "high-watermark"
 
 func (h dataDirs) watermarkPath() string { return filepath.Join(h.log, watermarkFile) }
@@ -53,9 +53,9 @@ func CheckMembershipFileExists(dataDir, dataLogDir string) error {
 	return err
 }
 
-// bindingWatermark returns the watermark that the log of generation p must reach, or nil.
+// bindingWatermark returns the high watermark that applies to the log of generation p, or nil if there is no valid one.
 func (h dataDirs) bindingWatermark(p generation) *wal.Watermark {
-	w, _ := h.readWatermark(p) // an unreadable one proves nothing
+	w, _ := h.readWatermark(p) // an unreadable watermark says nothing about the log
 	if manifest, err := ldb.CurrentManifest(h.directories(p).Log); w != nil && err == nil && w.SupersededBy(manifest) {
 		return nil
 	}
@@ -66,15 +66,15 @@ func (h dataDirs) bindingWatermark(p generation) *wal.Watermark {
 // so that the watermark is not ahead of the log even in a read-only view of a running server.
 func (h dataDirs) watermarkerFor(p generation, o Options) (*wal.Watermarker, error) {
 	if o.Open != nil && o.Files == nil {
-		return nil, nil // the log is not where the watermark would be
+		return nil, nil // no watermark: the log is in a custom storage, not beside the watermark file
 	}
 	found, err := h.readWatermark(p)
-	if o.Files == nil && found == nil && err == nil { // create it before the watermark, or dataDir would look unmounted
+	if o.Files == nil && found == nil && err == nil { // create dataDir/troupe before the watermark, or dataDir would later look like an unmounted volume
 		if err := durable.MakeDir(h.data); err != nil {
 			return nil, diskerr.WrapOpen(h.data, err)
 		}
 	}
-	stored, _ := metadata.MembershipOf(filepath.Dir(h.data), o.Files) // damage in it is found elsewhere
+	stored, _ := metadata.MembershipOf(filepath.Dir(h.data), o.Files) // ignore the error: a damaged membership file is reported elsewhere
 	next := wal.Watermark{Generation: uint32(p), WasMember: stored.ServerID != 0 || found != nil && found.WasMember}
 	return wal.NewWatermarker(h.watermarkPath(), o.storage(), found, next), err
 }

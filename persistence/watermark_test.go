@@ -19,7 +19,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// marked is a data directory whose log has 60 records, one write each.
+// marked is a test data directory with a high watermark, and a log of 60 records written one at a time.
 type marked struct {
 	*testing.T
 	dir     string
@@ -27,12 +27,12 @@ type marked struct {
 	state   *snapshot.Snapshot
 	log     *wal.Log
 	records []schema.Entry
-	older   []byte // the newest journal after 50 records
+	older   []byte // content of the newest journal after the first 50 records, to simulate lost writes
 	newest  string // directory of the newest segment, kept for use after close
 }
 
-// newMarked writes such a data directory, and leaves its log open. With segments, the last records are in a segment
-// that follows a full one.
+// newMarked writes a data directory with 60 log records, and leaves its log open. If the boolean argument is true, the
+// last records are in a segment that follows a full one.
 func newMarked(t *testing.T, segments bool) *marked {
 	m := &marked{T: t, dir: t.TempDir(), o: Options{writeBuffer: disktest.SmallBuffer}, records: disktest.RandomEntries(rand.New(rand.NewSource(1)), wire.MakeZxid(1, 1), 60, 200)}
 	if segments {

@@ -9,8 +9,8 @@ type ChunkedBody interface {
 	// Weight returns the approximate number of bytes that the body retains in memory. It is called often, and must be
 	// cheap.
 	Weight() int
-	// EncodeChunk appends about ChunkSize bytes of the body. at is a cursor: 0 in the first call, then the result of
-	// the previous call. EncodeChunk returns -1 after the last chunk.
+	// EncodeChunk appends about ChunkSize bytes of the body, starting at a cursor. The cursor is 0 in the first call,
+	// and afterwards the result of the previous call. EncodeChunk returns -1 after the last chunk.
 	EncodeChunk(e *Encoder, at int) (next int)
 }
 

@@ -58,7 +58,6 @@ func TestChunkedBody_ChunksConcatenateToWholeBody(t *testing.T) {
 	}
 }
 
-// TestChunkedBody_WeightReflectsMemoryUse: a body that takes much memory has a high Weight.
 func TestChunkedBody_WeightReflectsMemoryUse(t *testing.T) {
 	paths := &PathsReply{}
 	paths.Add(PathList{"/", make([]string, 100)})

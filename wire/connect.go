@@ -23,8 +23,8 @@ type Dialect struct {
 	Traced     bool // each request may end with a trace context
 }
 
-// ConnectExcess returns by how many bytes a connect request exceeds its length prefix, which some versions of
-// ClickHouse's protocol understate.
+// ConnectExcess returns how many bytes of a connect request follow beyond its length prefix. Some versions of
+// ClickHouse's protocol send a prefix that is too small.
 func ConnectExcess(frame []byte) int {
 	switch NewDecoder(frame).Int32() {
 	case ProtocolXid64:

@@ -71,7 +71,7 @@ func (e ErrorCode) Error() string {
 	return "error " + strconv.Itoa(int(e))
 }
 
-// Because returns an error that wraps the code, and whose message is reason alone.
+// Because returns an error that wraps the code, but whose message is only the given reason.
 func (e ErrorCode) Because(reason string) error { return because{e, reason} }
 
 type because struct {

@@ -7,7 +7,7 @@ import (
 	"troupe/wire/internal/wiretest"
 )
 
-// seed adds the valid inputs of a decoder, and some invalid ones.
+// seed adds a decoder's valid inputs, and some invalid ones, to the fuzz corpus.
 func seed(f *testing.F, name string) {
 	for _, b := range encodings()[name] {
 		f.Add(b)

@@ -92,7 +92,7 @@ func (e *Encoder) EndFrame(offset int) {
 type Decoder struct {
 	buf   []byte
 	err   error
-	noACL bool // the last ACL was null, and not just empty
+	noACL bool // the last decoded ACL list was null rather than empty
 }
 
 // nullLength is the encoding of a null vector, buffer or string.

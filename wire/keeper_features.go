@@ -53,7 +53,7 @@ func (fs Features) Each(f func(name string, on bool)) {
 	}
 }
 
-// Names lists the features among fs.
+// Names returns the names of the features in the set.
 func (fs Features) Names() (names []string) {
 	fs.Each(func(name string, on bool) {
 		if on {
@@ -84,8 +84,8 @@ func ParseFeatures(b []byte) (fs Features) {
 	return fs
 }
 
-// APIVersion returns the content of /keeper/api_version, from which older ClickHouse versions derive the first three
-// features.
+// APIVersion returns the content of /keeper/api_version. Older ClickHouse versions read that number instead of the
+// first three feature flags.
 func (fs Features) APIVersion() int {
 	for n := range 3 {
 		if fs&(1<<n) == 0 {

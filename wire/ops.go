@@ -18,7 +18,7 @@ type operation struct {
 	short   string // as in the output of the four-letter words cons and stat
 	kind    opKind
 	access  Access
-	cost    int                // weight in fair scheduling (see Cost); perPart sums the weights of a multi's operations
+	cost    int                // weight in fair scheduling; 0 for a multi, which costs the sum of its operations
 	audited string             // the operation's name in the audit log; "" if the operation is not audited
 	request func() Request     // returns an empty request to decode into; nil if the operation has none
 	reply   func() decodedBody // returns an empty body to decode a reply into; nil if clients get no reply
@@ -28,14 +28,14 @@ type operation struct {
 // It does not apply inside a multi: the check operation, for example, is allowed only there.
 type Access int
 
-// The kinds of access.
+// These values say how the server reacts when a client sends an operation.
 const (
 	AccessRefused    Access = iota // the request is answered with Unimplemented, and the connection ends
 	AccessDisconnect               // the connection is closed without a reply
 	AccessGranted
 )
 
-// The relative costs of operations: see Cost.
+// These are the relative costs of operations, by which the server schedules clients fairly.
 const (
 	perPart = 0
 	plain   = 1
@@ -58,7 +58,7 @@ const (
 	OpNotification  OpCode = 0
 	OpError         OpCode = -1  // the type of an error inside a multi's reply
 	OpNewEpoch      OpCode = -12 // logged at an epoch rollover; does not change the tree
-	OpChangeServers OpCode = -13 // logged by the leader, like OpReconfigured: see ChangeServers
+	OpChangeServers OpCode = -13 // logged by the leader to change the membership; OpReconfigured follows with the client's reply
 	OpReconfigured  OpCode = -14
 )
 
@@ -86,12 +86,12 @@ func table(lists ...[]operation) (all [highestOp - lowestOp]operation) {
 	return all
 }
 
-// noOperation is the row of unknown opcodes.
+// noOperation is the empty entry of the operations table that unknown opcodes map to.
 var noOperation operation
 
-// row returns the operation's row in the table.
+// row returns the opcode's entry in the operations table.
 func (o OpCode) row() *operation {
-	i := int64(o) - int64(lowestOp) // clients may send any number
+	i := int64(o) - int64(lowestOp) // compute in 64 bits, since a client may send any opcode
 	if i < 0 || i >= int64(len(operations)) {
 		return &noOperation
 	}
@@ -120,7 +120,7 @@ func (o OpCode) IsWrite() bool { return o.row().kind >= writes }
 // Access returns whether clients may send the operation outside a multi.
 func (o OpCode) Access() Access { return o.row().access }
 
-// Audited returns the operation's name in the audit log, "" if it is not written there.
+// Audited returns the operation's name in the audit log, or "" if the operation is not audited.
 func (o OpCode) Audited() string { return o.row().audited }
 
 // inMulti reports whether an operation can be part of a multi or a multiRead.

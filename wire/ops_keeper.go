@@ -27,7 +27,7 @@ var keeperOps = []operation{
 // OfKeeper reports whether the operation exists only in ClickHouse Keeper.
 func (o OpCode) OfKeeper() bool { return o >= OpFilteredList && o < highestOp }
 
-// ChildKind selects children in a ListChildren.
+// ChildKind is the filter of a ListChildren request: all children, or only the persistent or the ephemeral ones.
 type ChildKind uint8
 
 // The kinds of children.

@@ -54,7 +54,8 @@ func (r *GetKind) encode(e *Encoder)                        { e.String(r.Path) }
 func (r *GetKind) decode(d *Decoder)                        { r.Path = d.path() }
 func (r *GetKind) withPaths(to func(string) string) Request { return &GetKind{to(r.Path)} }
 
-// KindReply is the reply to a GetKind request: whether the znode is persistent, ephemeral, a container or a TTL node.
+// KindReply is the reply to Troupe's getKind request. It says whether a znode is persistent, ephemeral, a container or
+// a TTL node.
 type KindReply struct {
 	Kind NodeKind
 	TTL  int64 // in milliseconds; 0 for other kinds

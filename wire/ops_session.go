@@ -21,9 +21,9 @@ var sessionOps = []operation{
 	{OpWhoAmI, "whoAmI", "HOMI", reads, AccessGranted, plain, "", request[WhoAmI], reply[WhoAmIReply]},
 }
 
-// CreateSession adds a session to the replicated table.
+// CreateSession is the logged request that adds a session to the replicated session table.
 type CreateSession struct {
-	Timeout  int32 // negotiated, in milliseconds
+	Timeout  int32 // negotiated session timeout, in milliseconds
 	Password []byte
 }
 

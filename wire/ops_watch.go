@@ -19,8 +19,8 @@ var watchOps = []operation{
 	{OpRemoveWatches, "removeWatches", "REMW", reads, AccessGranted, plain, "", func() Request { return &Watches{Kind: OpRemoveWatches} }, noBody},
 }
 
-// SetWatches sets a client's watches again after it has reconnected. It is setWatches2 if Persistent or
-// Recursive may contain paths.
+// SetWatches re-registers a client's watches after a reconnect. Only its setWatches2 form can carry persistent and
+// recursive watches.
 type SetWatches struct {
 	Kind                                      OpCode
 	Relative                                  Zxid

@@ -131,10 +131,10 @@ type (
 	// PathsReply is the reply to ClickHouse Keeper's listRecursive: the paths of a znode's descendants, by parent.
 	PathsReply struct {
 		Lists []PathList
-		Count int // number of all paths
-		Bytes int // length of all paths
+		Count int // total number of paths
+		Bytes int // total length of the paths in bytes
 	}
-	// PathList has the names of one znode's children. Below is that znode's path, with a trailing slash.
+	// PathList has the names of one znode's children, and that znode's path with a trailing slash.
 	PathList struct {
 		Below string
 		Names []string

@@ -31,7 +31,6 @@ func TestReply_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestReply_IsDecodableForEveryClientRequest: clients can decode the reply to every request that they may send.
 func TestReply_IsDecodableForEveryClientRequest(t *testing.T) {
 	seen := map[OpCode]bool{}
 	for _, s := range sampleReplies() {
@@ -88,8 +87,8 @@ func TestReply_BytesOnTheWire(t *testing.T) {
 
 func TestDecodeReply_RejectsInvalidOperationsInMulti(t *testing.T) {
 	for _, body := range []string{
-		"00000007 00 00000000" + "ffffffff 01 ffffffff",          // setACL
-		"0000000e 00 00000000" + "ffffffff 01 ffffffff",          // multi
+		"00000007 00 00000000" + "ffffffff 01 ffffffff",          // setACL, which is not allowed in a multi
+		"0000000e 00 00000000" + "ffffffff 01 ffffffff",          // a nested multi
 		"00000001 00 00000000 7fffffff" + "ffffffff 01 ffffffff", // a path length that exceeds the frame
 	} {
 		if got, err := DecodeReply(OpMulti, NewDecoder(unhex(t, body))); err == nil {

@@ -47,7 +47,6 @@ func TestRequest_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestSampleRequests_CoverEveryOperation: there is a sample for every operation that has a request.
 func TestSampleRequests_CoverEveryOperation(t *testing.T) {
 	seen := map[OpCode]bool{}
 	for _, r := range sampleRequests() {
@@ -180,8 +179,7 @@ func TestDecodeRequest_HandlesNullPathsLikeZooKeeper(t *testing.T) {
 	}
 }
 
-// TestDecodeRequest_RejectsNullACLInMulti: in a multi, the ACL of a create may be empty, but not null. That of a
-// createTTL may be null.
+// In a multi, the ACL of a create may be empty but not null. Only a createTTL may have a null ACL.
 func TestDecodeRequest_RejectsNullACLInMulti(t *testing.T) {
 	for _, c := range []struct {
 		op      OpCode
@@ -245,7 +243,7 @@ func TestDecodeRequest_AcceptsOnlyWellFormedMultis(t *testing.T) {
 	end := "ffffffff 01 ffffffff"
 	for _, c := range []struct {
 		body string
-		ops  int // < 0: malformed
+		ops  int // the expected number of operations; negative if the multi is malformed
 	}{
 		{end, 0}, {"00000001 01 00000000", 0}, {"00000001 ff 00000000 junk"[:20], 0},
 		{"0000000d 00 00000000 00000000 00000001" + end, 1},                     // the err field of a multi header is ignored
@@ -253,11 +251,11 @@ func TestDecodeRequest_AcceptsOnlyWellFormedMultis(t *testing.T) {
 		{"0000000d 00 ffffffff 00000000 000000", -1},                            // truncated
 		{"ffffffff 00 ffffffff" + end, -1},                                      // a terminating header without the done flag
 		{"0000000e 00 ffffffff" + end + end, -1},                                // a multi in a multi
-		{"00000007 00 ffffffff 00000000 00000000 00000000" + end, -1},           // setACL
-		{"00000003 00 ffffffff 00000000 00" + end, -1},                          // exists
-		{"0000000c 00 ffffffff 00000000 00" + end, -1},                          // getChildren2
-		{"fffffff6 00 ffffffff 00000000 00000000" + end, -1},                    // createSession
-		{"00000014 00 ffffffff 00000000 0000000000000000 0000000000000000", -1}, // deleteContainer
+		{"00000007 00 ffffffff 00000000 00000000 00000000" + end, -1},           // setACL is not allowed in a multi
+		{"00000003 00 ffffffff 00000000 00" + end, -1},                          // exists is not allowed in a multi
+		{"0000000c 00 ffffffff 00000000 00" + end, -1},                          // getChildren2 is not allowed in a multi
+		{"fffffff6 00 ffffffff 00000000 00000000" + end, -1},                    // createSession is not allowed in a multi
+		{"00000014 00 ffffffff 00000000 0000000000000000 0000000000000000", -1}, // deleteContainer is not allowed in a multi
 	} {
 		r, err := DecodeRequest(OpMulti, unhex(t, c.body))
 		switch {

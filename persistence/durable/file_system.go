@@ -64,8 +64,8 @@ func MakeDir(dir string) error {
 	case err == nil && !info.IsDir():
 		return fmt.Errorf("%s is not a directory", dir)
 	case err == nil:
-		// A killed process may have created dir without syncing its parent. If the parent is unreadable, Troupe has not
-		// created dir.
+		// Always sync the parent: a killed process may have created the directory without syncing its entry. Ignore a
+		// permission error, since Troupe cannot have created a directory in an unreadable parent.
 		if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}

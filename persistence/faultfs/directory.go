@@ -11,20 +11,20 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// directory is a LevelDB directory of a disk. It is guarded by its disk's mutex.
+// directory is a LevelDB directory on a simulated Disk. The Disk's mutex guards it.
 type directory struct {
 	disk    *Disk
 	base    storage.Storage
 	files   map[storage.FileDesc]*file
 	removed map[storage.FileDesc][]byte // the durable content of files whose removal is not durable
-	held    bool                        // open through a handle
-	closed  bool                        // base is closed; never set for an in-memory storage
+	held    bool                        // the directory is currently open, as if its lock file were held
+	closed  bool                        // the underlying storage is closed; never set for an in-memory storage
 }
 
 // file tracks which parts of a file are durable.
 type file struct {
 	written int64  // the file's length
-	synced  int64  // durable up to this offset, except for lost and dirty
+	synced  int64  // the file is durable up to this offset, except for the lost and dirty ranges
 	lost    []span // ranges that a failed sync has lost
 	dirty   []span // ranges overwritten since the last sync
 	linked  bool   // the directory entry is durable
@@ -49,7 +49,7 @@ func (a *directory) adopt(base storage.Storage) error {
 			return err
 		}
 		f := known[fd]
-		if f == nil || f.written != n { // a file of another length is another file, since the directory was replaced
+		if f == nil || f.written != n { // a different length means that the file was replaced while the directory was closed
 			f = &file{written: n, synced: n, linked: true}
 		}
 		a.files[fd] = f
@@ -119,7 +119,8 @@ func (f *file) durable(b []byte) []byte {
 // unsynced returns the parts that the next sync makes durable.
 func (f *file) unsynced() []span { return append(slices.Clone(f.dirty), span{f.synced, f.written}) }
 
-// reads reports whether reading the file at the offset already returns b, whether or not those bytes are durable.
+// reads reports whether the file's cached content at the offset already equals b, whether or not those bytes are
+// durable.
 func (a *directory) reads(fd storage.FileDesc, b []byte, at int64) bool {
 	r, err := a.base.Open(fd)
 	if err != nil {
@@ -182,7 +183,8 @@ func (d *Disk) PowerLoss() (*Disk, error) {
 	return next, nil
 }
 
-// Kill simulates kill -9: it returns an in-memory disk with everything that was written, whether durable or not.
+// Kill simulates kill -9 of the process: it returns an in-memory disk with everything that was written, whether durable
+// or not.
 func (d *Disk) Kill() (*Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -209,8 +211,8 @@ func (d *Disk) Kill() (*Disk, error) {
 	return next, nil
 }
 
-// after crashes the disk, and builds the disk that survives by calling fill for each open directory. The caller holds
-// d.mu.
+// after crashes the disk, and returns a new disk with the surviving files. The callback fills in each open directory.
+// The caller holds d.mu.
 func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, error) {
 	d.crashed = true
 	next := New(d.rnd.Int63(), nil)
@@ -237,7 +239,7 @@ func (d *Disk) after(fill func(a, next *directory, left *memory) error) (*Disk, 
 // sectorSize is the unit that a disk writes atomically.
 const sectorSize = 512
 
-// What a power loss may leave of a file's unsynced data.
+// These are the possible fates of a file's unsynced data in a power loss.
 const (
 	nothing = iota
 	everything
@@ -246,7 +248,7 @@ const (
 	outcomes // the number of outcomes
 )
 
-// tear returns what a power loss leaves of b, the content of f.
+// tear returns what survives a power loss of a file whose current content is b.
 func (d *Disk) tear(f *file, b []byte) []byte {
 	left := f.durable(b)
 	length := int64(len(left))

@@ -14,7 +14,7 @@ import (
 // Op is a kind of operation that changes what is on the disk.
 type Op int
 
-// The operations that are counted and can fail.
+// These are the disk operations that are counted, and into which faults can be injected.
 const (
 	Create Op = iota
 	Write
@@ -42,26 +42,26 @@ type Disk struct {
 	dirs    map[string]*directory
 	names   names
 	ops     int
-	crashAt int // the disk crashes at this operation; 0: at none
+	crashAt int // number of the operation at which the disk crashes; 0 for never
 	crashed bool
 	faults  []fault
 	broken  [Rename + 1]error // the error that FailAlways has set for each kind of operation, or nil
-	quota   int64             // bytes that fit; < 0: no limit
+	quota   int64             // the disk's capacity in bytes; negative for no limit
 	used    int64
-	slow    time.Duration // added to each Sync
+	slow    time.Duration // delay added to each Sync
 
-	ignoreSync, ignoreSyncDir, ignoreRewrites bool // these operations do nothing
+	ignoreSync, ignoreSyncDir, ignoreRewrites bool // if set, the operation reports success but has no effect
 }
 
-// fault makes the nth operation of a kind from now fail.
+// fault is a scheduled failure of a future disk operation.
 type fault struct {
 	op  Op
 	n   int
 	err error
 }
 
-// New returns a disk whose random choices follow seed. open opens the underlying storages; nil keeps everything in
-// memory.
+// New returns a simulated disk whose random choices depend only on the seed. The callback opens the underlying
+// storages; if it is nil, everything stays in memory.
 func New(seed int64, open func(dir string) (storage.Storage, error)) *Disk {
 	if open == nil {
 		open = func(string) (storage.Storage, error) { return newMemory(), nil }
@@ -164,7 +164,7 @@ func (d *Disk) IgnoreRewrites() {
 	d.ignoreRewrites = true
 }
 
-// OpCount counts the operations so far.
+// OpCount returns the number of disk operations so far.
 func (d *Disk) OpCount() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -185,8 +185,8 @@ func (d *Disk) Crashed() bool {
 	return d.crashed
 }
 
-// step counts an operation and returns its injected error. half is true if the disk crashes at this operation, which
-// may then still take effect. The caller holds d.mu.
+// step counts an operation and returns its injected error. The boolean result is true if the disk crashes at this
+// operation, which may then still take effect. The caller holds d.mu.
 func (d *Disk) step(op Op) (half bool, err error) {
 	if d.crashed {
 		return false, ErrCrashed
@@ -207,8 +207,7 @@ func (d *Disk) step(op Op) (half bool, err error) {
 	return false, err
 }
 
-// do counts an operation, and carries it out with act unless it fails. It is
-// called with d.mu held.
+// do counts an operation and, unless a fault is injected, performs it by calling the callback. The caller holds d.mu.
 func (d *Disk) do(op Op, act func() error) error {
 	half, err := d.step(op)
 	if half && d.coin() {

@@ -59,7 +59,7 @@ func syncDir(t *testing.T, s storage.Storage) {
 	require.NoError(t, s.(interface{ SyncDir() error }).SyncDir())
 }
 
-// outcomes runs many seeds, and counts the contents that a file has after a power loss.
+// outcomes simulates a power loss with many seeds, and counts how often the file ends up with each content.
 func outcomes(t *testing.T, fd storage.FileDesc, run func(d *faultfs.Disk, s storage.Storage)) map[string]int {
 	t.Helper()
 	all := make(map[string]int)
@@ -73,7 +73,7 @@ func outcomes(t *testing.T, fd storage.FileDesc, run func(d *faultfs.Disk, s sto
 	return all
 }
 
-// only checks that got has exactly the outcomes in want.
+// only fails the test unless exactly the wanted outcomes have occurred.
 func only(t *testing.T, got map[string]int, want ...string) {
 	t.Helper()
 	for _, w := range want {
@@ -233,7 +233,6 @@ func TestSlowSync_DelaysSyncs(t *testing.T) {
 	}
 }
 
-// TestDisk_WrapsRealFiles opens a disk on real files several times.
 func TestDisk_WrapsRealFiles(t *testing.T) {
 	dir := t.TempDir()
 	d := faultfs.New(1, func(name string) (storage.Storage, error) { return storage.OpenFile(dir+"/"+name, false) })

@@ -25,7 +25,8 @@ func (u unlocker) Unlock() {
 	u.h.locked = false
 }
 
-// usable locks the disk until done is called. It returns an error if the handle is closed or the disk has crashed.
+// usable locks the disk's mutex, which the handle's done method unlocks. It returns an error if the handle is closed or
+// the disk has crashed.
 func (h *handle) usable() error {
 	h.dir.disk.mu.Lock()
 	switch {
@@ -39,7 +40,7 @@ func (h *handle) usable() error {
 
 func (h *handle) done() { h.dir.disk.mu.Unlock() }
 
-// change carries out an operation with act, as Disk.do does.
+// change performs a modifying operation through the callback, unless the handle is unusable or a fault is injected.
 func (h *handle) change(op Op, act func() error) error {
 	defer h.done()
 	if err := h.usable(); err != nil {
@@ -135,7 +136,8 @@ func (h *handle) Remove(fd storage.FileDesc) error {
 	return h.change(Remove, func() error { return h.dir.remove(fd) })
 }
 
-// Rename is durable at once: LevelDB only uses it for repairs.
+// Rename renames a file, and treats the rename as durable immediately. That simplification is safe because LevelDB
+// renames only during repairs.
 func (h *handle) Rename(from, to storage.FileDesc) error {
 	return h.change(Rename, func() error {
 		if err := h.dir.base.Rename(from, to); err != nil {
@@ -190,8 +192,8 @@ type writer struct {
 	fd   storage.FileDesc
 }
 
-// Write appends p, or as much of it as fits on the disk. If the disk crashes at it,
-// all of p is in the file, but not synced.
+// Write appends p, or as much of it as fits on the disk. If the disk crashes during this write, all of p is in the
+// file, but not synced.
 func (w *writer) Write(p []byte) (n int, err error) {
 	return w.write(p, func() int64 { return w.file.written }, w.Writer.Write)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// memory is a storage in memory that, unlike LevelDB's own, lets a file be
-// read while it is written, as a file system does.
+// memory is an in-memory LevelDB storage. Unlike LevelDB's own, it lets a file be read while it is being written, as a
+// file system does.
 type memory struct {
 	mu    sync.Mutex
 	files map[storage.FileDesc][]byte

@@ -202,8 +202,8 @@ func (d *Disk) survivors() names {
 	return next
 }
 
-// revive restores in next a random subset of the directories whose removal was not durable, each with some of its
-// files. The caller holds d.mu.
+// revive simulates directory removals that a power loss has undone. It restores, on the surviving disk, a random subset
+// of the directories whose removal was not durable, each with some of its files. The caller holds d.mu.
 func (d *Disk) revive(next *Disk) {
 	for _, name := range slices.Sorted(maps.Keys(d.names.gone)) {
 		if next.dirs[name] != nil || !d.coin() {

@@ -13,7 +13,8 @@ import (
 	"troupe/persistence/faultfs"
 )
 
-// leaves runs many seeds, and counts the files and contents that a directory has after a power loss.
+// leaves simulates a power loss or a kill with many seeds, and counts how often the directory ends up with each set of
+// files and contents.
 func leaves(t *testing.T, run func(d *faultfs.Disk), kill bool) map[string]int {
 	t.Helper()
 	all := make(map[string]int)

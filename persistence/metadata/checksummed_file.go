@@ -82,9 +82,9 @@ func (f File) Read(h Dir) (string, error) {
 	return string(text), nil
 }
 
-// IsLaterVersion reports whether a later release has written the file b: its first line is head followed by a version
-// above 1. If the checksum matches with the version set back to 1, the version number is merely corrupt, and the result
-// is false.
+// IsLaterVersion reports whether a later release has written a metadata file: its first line is the given header
+// followed by a version above 1. It returns false if the checksum matches with version 1, because the version number is
+// then merely corrupt.
 func IsLaterVersion(b []byte, head string) bool {
 	line, rest, complete := bytes.Cut(b, []byte("\n"))
 	digits, ok := strings.CutPrefix(string(line), head)

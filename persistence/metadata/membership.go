@@ -14,8 +14,7 @@ type Membership struct {
 	DiskID   string        `json:"Disk"`              // random disk id, generated when the file is first written
 	ServerID wire.ServerID `json:"Number"`            // server id; 0 while the server is no member
 	Config   string        `json:"Servers,omitempty"` // the last known configuration, in the format of /zookeeper/config
-	// InitialCluster is the initial membership with which this server has agreed to bootstrap an ensemble, or has done
-	// so.
+	// InitialCluster is the initial membership with which this server has bootstrapped an ensemble, or has promised to.
 	InitialCluster string `json:"Founding,omitempty"`
 	SeenEnsemble   bool   `json:"Met,omitempty"`     // an ensemble is known to exist, so this server never bootstraps one
 	Leaving        bool   `json:"Leaving,omitempty"` // the server has asked to leave the ensemble

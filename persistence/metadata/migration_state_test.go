@@ -11,8 +11,6 @@ import (
 	"troupe/wire"
 )
 
-// TestMigrationState_RoundTripsAndMatchesGoldenFile checks that the migration state is read back as stored, and that
-// its file equals the golden sample.
 func TestMigrationState_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if got, err := LoadMigrationState(dir, nil); !reflect.DeepEqual(got, MigrationState{}) || err != nil {

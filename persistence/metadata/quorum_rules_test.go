@@ -10,8 +10,6 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// TestQuorumRules_RoundTripAndMatchGoldenFile checks that the rules are read back as stored, and that their file equals
-// the golden sample.
 func TestQuorumRules_RoundTripAndMatchGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if got, err := QuorumRules(dir, nil); got != nil || err != nil {

@@ -9,8 +9,6 @@ import (
 	"troupe/wire"
 )
 
-// TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile checks that the ids are read back as stored, and that their
-// file equals the golden sample.
 func TestUnreachableAtBootstrap_RoundTripsAndMatchesGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, DirName), 0o750); err != nil {

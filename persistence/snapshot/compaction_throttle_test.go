@@ -9,7 +9,7 @@ import (
 	"troupe/persistence/internal/ldb"
 )
 
-// closing is a storage that calls closed when a file that was written is closed.
+// closing is a storage that calls a callback whenever a written file is closed.
 type closing struct {
 	storage.Storage
 	closed func()

@@ -19,7 +19,7 @@ import (
 type Export struct {
 	db             *ldb.DB
 	snap           *leveldb.Snapshot
-	release        func() // releases snap
+	release        func() // releases the LevelDB snapshot
 	parked         *parkedIterators
 	zxid           wire.Zxid
 	digest         uint64
@@ -137,8 +137,8 @@ func (e *Export) Close() {
 // eachBytes is the chunk size in which Each reads.
 const eachBytes = 256 << 10
 
-// Each passes all znodes to node, by path in byte order, and then all sessions to session, as Snapshot.Load does. It
-// may be called again, but not between calls of NextChunk.
+// Each passes all znodes to the first callback, ordered by path, and then all sessions to the second. It may be called
+// repeatedly, but not between calls of NextChunk.
 func (e *Export) Each(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	e.parked.release(e)
 	for e.next, e.number, e.done = []byte{prefixNode}, 0, false; !e.done; {
@@ -148,7 +148,7 @@ func (e *Export) Each(node func(path string, value []byte) error, session func(i
 		}
 		for rest := chunk[chunkHead:]; len(rest) > 0; {
 			var key, value []byte
-			key, value, rest, _ = cutEntry(rest) // NextChunk has just written the chunk
+			key, value, rest, _ = cutEntry(rest) // cannot fail: NextChunk has just encoded this chunk
 			if key[0] == prefixNode {
 				err = node(string(key[1:]), value)
 			} else {

@@ -5,10 +5,10 @@ import (
 	"troupe/wire/schema"
 )
 
-// Disk formats of a snapshot, after the first.
+// These are the snapshot's disk format versions after the first.
 const (
-	clusterVersionFormat = 3 // a snapshot with records of a later cluster version than the first
-	checkedVersionFormat = 4 // a snapshot of a cluster version above lastUncheckedVersion
+	clusterVersionFormat = 3 // used once the cluster version is above 1, so that releases without that version refuse the snapshot
+	checkedVersionFormat = 4 // used from cluster version 7 on, so that releases which do not check the cluster version refuse the snapshot
 )
 
 // lastUncheckedVersion is the last cluster version whose releases do not check a snapshot's cluster version. Later releases
@@ -16,7 +16,7 @@ const (
 const lastUncheckedVersion = 6
 
 const (
-	// writeBuffer bounds the snapshot's journals. It is small to save memory.
+	// writeBuffer is the size of LevelDB's write buffer for the snapshot database. It is small to save memory.
 	writeBuffer = 4 << 20
 
 	// maxManifestBytes is the size from which a snapshot's manifest is replaced by a new one.
@@ -26,7 +26,7 @@ const (
 // keyApplied holds the snapshot's zxid, and the tree's digest at that zxid.
 var keyApplied = ldb.MetaKey("applied")
 
-// keyClusterVersion has the cluster version of the record at the snapshot's zxid.
+// keyClusterVersion holds the cluster version that was active at the snapshot's zxid.
 var keyClusterVersion = ldb.MetaKey("eval")
 
 func decodeClusterVersion(v []byte) (uint8, error) {

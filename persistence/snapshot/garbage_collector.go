@@ -14,19 +14,20 @@ import (
 // takes.
 type garbageCollector struct {
 	db    *ldb.DB
-	slack int64 // bytes of garbage that are not worth a compaction
+	slack int64 // garbage of up to this many bytes never triggers a compaction
 
 	mu       sync.Mutex
 	live     int64         // live bytes, as counted at the last checkpoint
-	share    float64       // bytes in tables for each live byte
-	last     weight        // sizes after the last compaction
+	share    float64       // table bytes per live byte, as measured by the last compaction
+	last     weight        // live bytes and table bytes after the last compaction
 	running  chan struct{} // closed when the compaction in progress ends; nil: there is none
 	canceled chan struct{} // closed by CancelWaits
 }
 
 type weight struct{ live, tables int64 }
 
-// maxShare bounds share, so that an undercount of the live bytes cannot let the garbage grow without limit.
+// maxShare caps the measured ratio of table bytes to live bytes, so that an undercount of the live bytes cannot let the
+// garbage grow without limit.
 const maxShare = 4
 
 func newGarbageCollector(db *ldb.DB, writeBuffer int) *garbageCollector {
@@ -34,7 +35,7 @@ func newGarbageCollector(db *ldb.DB, writeBuffer int) *garbageCollector {
 		canceled: make(chan struct{})}
 }
 
-// loaded sets the live bytes that Load has counted, which hold until the first checkpoint.
+// loaded sets the number of live bytes to what Load has counted. The first checkpoint replaces that number.
 func (w *garbageCollector) loaded(bytes int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -42,7 +43,7 @@ func (w *garbageCollector) loaded(bytes int64) {
 }
 
 // note records the live bytes after a checkpoint, and starts a compaction if there is too much garbage. If compactions
-// cannot keep up, note waits for the running one: this backpressure bounds the disk use.
+// cannot keep up, it waits for the running one: this backpressure bounds the disk use.
 func (w *garbageCollector) note(live int64) {
 	w.mu.Lock()
 	w.live = live
@@ -72,13 +73,13 @@ func (w *garbageCollector) idle() bool {
 func (w *garbageCollector) excess() int64 {
 	tables := w.db.TableBytes()
 	if tables-w.last.tables < w.slack && w.last.live-w.live < w.slack {
-		return 0 // little has changed since the last compaction, so another cannot help, even if the count is wrong
+		return 0 // little has changed since the last compaction, so another would not free space
 	}
 	return tables - int64(1.5*w.share*float64(w.live)) - w.slack
 }
 
-// compact repeats the compaction until there is no excess left. An error stops all writes on the disk,
-// so the next checkpoint reports it.
+// compact repeats the compaction until the garbage is within its limit. An error stops all writes to the database, so
+// the next checkpoint reports it.
 func (w *garbageCollector) compact(done chan struct{}) {
 	defer close(done)
 	for again := true; again; {

@@ -30,10 +30,10 @@ func rounds(short, long int) int {
 // received is the zxid of the snapshot that these tests receive.
 var received = wire.MakeZxid(5, 7)
 
-// chunksOf returns the chunks of a snapshot with n znodes and one session, whose zxid is the variable received.
+// chunksOf returns the transfer chunks of a test snapshot with n znodes and one session.
 func chunksOf(t testing.TB, n, maxBytes int) [][]byte {
 	t.Helper()
-	o := ldb.Options{Open: faultfs.New(1, nil).Open} // the default buffer avoids compactions, during which the race detector reports Close
+	o := ldb.Options{Open: faultfs.New(1, nil).Open} // use the default write buffer to avoid compactions: closing during one trips the race detector
 	s, err := Open("from", o)
 	if err != nil {
 		t.Fatal(err)

@@ -10,8 +10,9 @@ import (
 // maxParked is how long an Export's iterator is kept without use, so that a stalled reader holds no file descriptors.
 const maxParked = time.Second
 
-// parkedIterators keeps the iterator of each Export between two chunks. A new iterator opens every level-0 table, which
-// in a large snapshot costs many times as much as reading a chunk. The database must not be closed while one is parked.
+// parkedIterators keeps each Export's LevelDB iterator open between two chunks. A new iterator opens every level-0
+// table, which in a large snapshot costs many times as much as reading a chunk. The database must not be closed while
+// it holds an iterator.
 type parkedIterators struct {
 	mu  sync.Mutex
 	all map[*Export]parkedIterator

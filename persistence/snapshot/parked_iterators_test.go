@@ -51,6 +51,6 @@ func TestExport_KeepsItsIteratorOnlyWhileItIsRead(t *testing.T) {
 		if err := s.Close(); err != nil || len(parked()) != 0 {
 			t.Errorf("Close = %v, and leaves %d iterators; want nil and 0", err, len(parked()))
 		}
-		time.Sleep(2 * time.Second) // LevelDB's memory pool drains for a second after Close
+		time.Sleep(2 * time.Second) // wait for a LevelDB goroutine that drains its memory pool for a second after Close
 	})
 }

@@ -56,8 +56,8 @@ func (s *Snapshot) setApplied(zxid wire.Zxid, digest uint64, clusterVersion uint
 	return s.db.Commit(s.batch)
 }
 
-// put atomically stores the entries of a chunk. Their keys must ascend from after, which is the last key stored so far.
-// It returns the new last key.
+// put atomically stores the entries of a chunk. Their keys must ascend from the given key, which is the last one stored
+// so far. It returns the new last key.
 func (s *Snapshot) put(p decodedChunk, after []byte) (last []byte, err error) {
 	s.batch.Reset()
 	for rest := p.entries; len(rest) > 0; {

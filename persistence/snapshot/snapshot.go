@@ -29,7 +29,7 @@ type Snapshot struct {
 	batch   *leveldb.Batch
 	garbage *garbageCollector
 	parked  parkedIterators
-	// maxManifestBytes is the size from which the manifest is replaced.
+	// maxManifestBytes is the size at which LevelDB's manifest is rewritten.
 	maxManifestBytes int64
 	zxid             wire.Zxid
 	digest           uint64
@@ -59,9 +59,9 @@ type SessionValue struct {
 func Open(dir string, o ldb.Options) (*Snapshot, error) {
 	lo := o.LevelDBOptions(writeBuffer)
 	lo.Compression = opt.SnappyCompression
-	// Each checkpoint adds level-0 tables. Allowing many more of them than by default, and a larger level below, avoids
-	// most compaction work. Tables are read only at a start, and the garbage collector compacts them when too much in
-	// them is obsolete.
+	// Each checkpoint adds level-0 tables. Allowing many more of them than by default, and a larger level 1, avoids
+	// most compaction work. Reads do not suffer, because tables are read only at startup. The snapshot's garbage
+	// collector compacts them once they hold too much obsolete data.
 	lo.CompactionL0Trigger, lo.WriteL0SlowdownTrigger, lo.WriteL0PauseTrigger = 192, 256, 384
 	lo.CompactionTotalSize = 256 << 20
 	db, err := ldb.Open(dir, ldb.KindSnapshot, o, lo)
@@ -82,7 +82,7 @@ func Open(dir string, o ldb.Options) (*Snapshot, error) {
 		s.clusterVersion, err = s.readClusterVersion()
 	}
 	if err != nil {
-		db.Close() // err is the more useful error
+		db.Close() // ignore the Close error in favor of the earlier one
 		return nil, err
 	}
 	s.garbage = newGarbageCollector(db, lo.WriteBuffer)
@@ -110,14 +110,14 @@ func (s *Snapshot) readClusterVersion() (uint8, error) {
 	return clusterVersion, nil
 }
 
-// Load passes all znodes to node, in the byte order of their paths, so that parents come before their children. It then
-// passes all sessions to session. The callbacks must not retain the values. If one returns an error, Load stops and
-// returns it.
+// Load passes all znodes to the first callback, in the byte order of their paths, so that parents come before their
+// children. It then passes all sessions to the second. The callbacks must not retain the values. If one returns an
+// error, Load stops and returns it.
 func (s *Snapshot) Load(node func(path string, value []byte) error, session func(id int64, value []byte) error) error {
 	return s.LoadBytes(func(path, value []byte) error { return node(string(path), value) }, session)
 }
 
-// LoadBytes is like Load, but node must not keep the path either.
+// LoadBytes is like Load, but passes each path as a byte slice, which the callback must not retain.
 func (s *Snapshot) LoadBytes(node func(path, value []byte) error, session func(id int64, value []byte) error) error {
 	if err := s.db.BeginOp(); err != nil {
 		return err
@@ -261,7 +261,7 @@ func (s *Snapshot) entries(c *Checkpoint) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// ScrubTarget returns the snapshot's files as they are now, for a scrub.
+// ScrubTarget returns a description of the snapshot's current files, whose checksums a scrub can then verify.
 func (s *Snapshot) ScrubTarget() ldb.ScrubTarget { return s.db.Disk.ScrubTarget(s.db.Dir) }
 
 // Closed reports whether Close has been called.

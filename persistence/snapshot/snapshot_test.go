@@ -179,7 +179,7 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, WriteBuffer: writeBuffer / 4}
 	many := 5000
-	if raceDetector || !servertest.LongEnabled() { // use fewer znodes
+	if raceDetector || !servertest.LongEnabled() { // use fewer znodes under the race detector and in short test runs
 		many /= 5
 		o.WriteBuffer /= 4
 	}
@@ -220,7 +220,6 @@ func TestSnapshot_CompactionFreesDiskSpace(t *testing.T) {
 	settles(t, "deleted", s.Size, live*3/4)
 }
 
-// TestSnapshot_CancelWaitsUnblocksCommit checks that CancelWaits ends a Commit that waits for a compaction.
 func TestSnapshot_CancelWaitsUnblocksCommit(t *testing.T) {
 	disk := faultfs.New(1, nil)
 	s := mustOpenState(t, "state", ldb.Options{Open: disk.Open})

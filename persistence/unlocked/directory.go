@@ -34,8 +34,8 @@ func (v *View) newDirectory(path string) *directory {
 	return &directory{path: path, view: v, files: make(map[storage.FileDesc]*content)}
 }
 
-// readDirectory reads the files that may change into memory. It reads the manifest before it lists the files: tables
-// that the server adds in between are not in that manifest, and are ignored.
+// readDirectory copies a LevelDB directory's mutable files (manifest and journals) into memory. It reads the manifest
+// before it lists the files, so tables that the server adds in between are ignored.
 func (v *View) readDirectory(path string) (*directory, error) {
 	d := v.newDirectory(path)
 	current, err := os.ReadFile(filepath.Join(path, "CURRENT"))
@@ -183,7 +183,7 @@ func (d *directory) Reopen(fd storage.FileDesc) (storage.Writer, error) {
 	return resumed(filepath.Join(d.path, fd.String())), nil
 }
 
-// resumed is a journal that refuses writes.
+// resumed is a stub for a reopened journal file, which refuses all writes.
 type resumed string
 
 func (r resumed) Write([]byte) (int, error)          { return 0, refuse("write", string(r)) }

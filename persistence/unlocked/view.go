@@ -14,14 +14,14 @@ import (
 // View is a read-only view of a server's files, which may be in use. It implements durable.FileSystem.
 type View struct {
 	mu      sync.Mutex
-	removed []string         // directories that the view does not show, since they were removed through it
+	removed []string         // directories that were removed through the view; they are only hidden
 	written map[string]int64 // bytes written through the view, by directory
 }
 
 // New returns a new View.
 func New() *View { return &View{written: make(map[string]int64)} }
 
-// blockBytes is the maximum disk space that a file takes in addition to its content.
+// blockBytes is the file system block size assumed when estimating how much disk space a file takes beyond its content.
 const blockBytes = 4096
 
 // WrittenBytes estimates the disk space that the files written through the view below dir would have taken.

@@ -23,7 +23,7 @@ type CommittedLog struct {
 	Digest uint64
 }
 
-// CommittedLog returns a view of the log up to the committed zxid upto.
+// CommittedLog returns a read-only view of the log that ends at the given committed zxid.
 func (l *Log) CommittedLog(upto wire.Zxid) *CommittedLog { return &CommittedLog{log: l, Upto: upto} }
 
 // Read is like Log.Read, but returns no record after c.Upto.

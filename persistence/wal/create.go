@@ -11,8 +11,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// importState records whether a log follows imported data and no epoch was entered since. Until an epoch is entered, it
-// is unknown how much of the data was committed.
+// importState records whether the log continues imported data, and no leader has synchronized the server since. Until
+// then, it is unknown how much of those data was committed.
 type importState byte
 
 const (
@@ -21,7 +21,7 @@ const (
 	ImportUnverified // another member may have a different tree at the same zxid
 )
 
-// keyImported holds the importState. It is deleted when the server enters an epoch.
+// keyImported is the metadata key of the importState. It is deleted when a leader has synchronized the server.
 var keyImported = ldb.MetaKey("adopted")
 
 func decodeImportState(v []byte) (importState, error) {
@@ -34,8 +34,8 @@ func decodeImportState(v []byte) (importState, error) {
 	return notImported, diskerr.BadBytes("invalid value %x, expected 01 or 02", v)
 }
 
-// Imported reports whether the log follows imported data and no epoch was entered since. The second result reports
-// whether another member may have a different tree at the same zxid.
+// Imported reports whether the log continues imported data, and no leader has synchronized the server since. The second
+// result reports whether another member may have a different tree at the same zxid.
 func (l *Log) Imported() (adopted, unverified bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

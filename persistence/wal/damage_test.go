@@ -26,8 +26,8 @@ import (
 // journalRecords is how many records the last journal of a damaged log holds.
 const journalRecords = 50
 
-// makeLog writes a log of 1000 records in tables and journalRecords of 200
-// bytes, one append each, in the journal.
+// makeLog writes a log with 1000 records in LevelDB's tables, followed by 200-byte records that stay in its journal,
+// one per append.
 func makeLog(t *testing.T) (dir string, all []schema.Entry) {
 	t.Helper()
 	dir = t.TempDir()
@@ -38,7 +38,7 @@ func makeLog(t *testing.T) (dir string, all []schema.Entry) {
 		l, _ := mustOpenLog(t, dir, o)
 		disktest.MustAppend(t, l, all[:1000], 0)
 		l.Close()
-		l, _ = mustOpenLog(t, dir, o) // LevelDB writes the journal's records to a table
+		l, _ = mustOpenLog(t, dir, o) // reopening makes LevelDB flush its journal to a table
 		for _, e := range all[1000:] {
 			disktest.MustAppend(t, l, []schema.Entry{e}, e.Zxid-1)
 		}
@@ -102,11 +102,11 @@ func TestDamage_TornTailIsDroppedAndReported(t *testing.T) {
 	}
 }
 
-// TestDamage_PreallocatedZerosAreNotCorruption checks that a preallocated journal ends where its zeros begin, and that
-// missing sectors of the last record, which a crash leaves, are told from the damage of a failing disk.
+// The zeros at the end of a preallocated journal are not corruption. Zeroed sectors within the last record, which a
+// crash leaves, must be distinguished from the damage of a failing disk.
 func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 	whole := makeJournal(t, 10, 3000, 40000)
-	third := len(whole) - 40000 - 2*ldb.FragmentHeader // the last record, in two blocks
+	third := len(whole) - 40000 - 2*ldb.FragmentHeader // offset of the last record, which spans two blocks
 	for _, c := range []struct {
 		name    string
 		edit    func(b []byte)
@@ -114,7 +114,7 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 		tail    ldb.Tail
 	}{
 		{"nothing lost", func([]byte) {}, 3, ldb.TailClean},
-		{"the last record as zeros", func(b []byte) { clear(b[third:]) }, 2, ldb.TailClean}, // as if it was never written
+		{"the last record as zeros", func(b []byte) { clear(b[third:]) }, 2, ldb.TailClean}, // looks as if the record was never written
 		{"its end as zeros", func(b []byte) { clear(b[len(b)-1000:]) }, 2, ldb.TailTorn},
 		{"its second block as zeros", func(b []byte) { clear(b[ldb.BlockSize:]) }, 2, ldb.TailTorn},
 		{"its first sector as zeros", func(b []byte) { clear(b[third:][:2*ldb.SectorSize]) }, 2, ldb.TailTorn},
@@ -134,8 +134,8 @@ func TestDamage_PreallocatedZerosAreNotCorruption(t *testing.T) {
 	}
 }
 
-// TestDamage_ClientDataResemblingJournalIsNotCorruption stores data that look like a journal. If a crash has torn the
-// record that contains them, they must not be taken for later records, which would mean damage.
+// The test stores client data that look like a LevelDB journal. If a crash tears the record that contains them, they
+// must not be mistaken for later records, which would indicate corruption.
 func TestDamage_ClientDataResemblingJournalIsNotCorruption(t *testing.T) {
 	batch := append(binary.LittleEndian.AppendUint64(nil, 5000), 1, 0, 0, 0)
 	text := bytes.Repeat([]byte("text"), 200)
@@ -159,8 +159,8 @@ func TestDamage_ClientDataResemblingJournalIsNotCorruption(t *testing.T) {
 	}
 }
 
-// recordBytes is the size of one append of makeLog in the journal: the headers of the
-// fragment and of the batch, the operation, the key and the value.
+// recordBytes is the journal space that each of makeLog's appends takes: fragment header, batch header, operation type,
+// key and value.
 const recordBytes = ldb.FragmentHeader + ldb.BatchHeader + (1 + 1 + recordKeyLen) + (2 + recordHeader + 200)
 
 // TestDamage_CorruptLogIsRefusedAndLeftUnchanged checks that a log with damaged acknowledged records is refused, and
@@ -264,7 +264,7 @@ func TestDamage_CorruptionFoundByCompactionStopsWrites(t *testing.T) {
 	if err := l.db.LevelDB.CompactRange(util.Range{}); err == nil {
 		t.Fatal("the compaction did not notice the damage")
 	}
-	for e := wire.Epoch(1); err == nil && e < 1e6; e++ { // LevelDB takes a moment to stop
+	for e := wire.Epoch(1); err == nil && e < 1e6; e++ { // keep writing until LevelDB reports the failed compaction, which takes a moment
 		err = l.SetAcceptedEpoch(e)
 	}
 	if !errors.Is(err, diskerr.ErrWriteFailed) || !errors.Is(err, diskerr.ErrDamaged) || !strings.Contains(err.Error(), "is damaged") {

@@ -18,8 +18,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// reopened opens a disk's log after a fault. It checks that all acknowledged records
-// are in it, and no record that was not appended.
+// reopened reopens the log after a disk fault. It checks that the log has all acknowledged records, and no record that
+// was never appended.
 func reopened(t *testing.T, disk *faultfs.Disk, appended []schema.Entry, acked int) *Log {
 	t.Helper()
 	l, _ := mustOpenLog(t, "log", ldb.Options{Open: disk.Open, Files: disk, WriteBuffer: 16 << 10})
@@ -164,8 +164,8 @@ func TestFault_LogReopensAfterAnyIOError(t *testing.T) {
 	})
 }
 
-// anyOperation makes each disk operation fail in turn. It appends five records at a time until the failure, and passes
-// the disk to the callback then.
+// anyOperation makes each disk operation fail in turn. Each time, it appends five records per batch until the failure,
+// and then passes the disk to the callback.
 func anyOperation(t *testing.T, o ldb.Options, all []schema.Entry, then func(disk *faultfs.Disk, acked int)) {
 	for _, op := range []faultfs.Op{faultfs.Create, faultfs.Write, faultfs.Sync, faultfs.SyncDir, faultfs.SetMeta, faultfs.Remove} {
 		stopped := 0
@@ -228,7 +228,7 @@ func TestFault_FullDiskLosesNoAcknowledgedRecord(t *testing.T) {
 	}
 }
 
-// gated is a storage whose syncs send on syncing, and then wait for proceed.
+// gated is a storage whose syncs block: each signals on one channel, and waits on the other for the test to release it.
 type gated struct {
 	storage.Storage
 	syncing, proceed chan bool // nil: syncs do not wait

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identify returns the identity of a file.
+// identify returns a file's inode number and creation time, which distinguish it from a copy.
 func identify(path string) (fileID, error) {
 	var s unix.Stat_t
 	if err := unix.Stat(path, &s); err != nil {

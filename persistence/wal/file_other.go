@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identify returns the identity of a file.
+// identify returns the file system's identifier of a file, which distinguishes it from a copy.
 func identify(path string) (fileID, error) {
 	var s unix.Stat_t
 	if err := unix.Stat(path, &s); err != nil {

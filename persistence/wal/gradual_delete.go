@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// releaseStep is how much of a deleted file's space is freed at once. On a file system with discard, freeing a whole
-// segment stalls the log's syncs for about 15 ms.
+// releaseStep is how many bytes of a deleted log file are freed at once. On a file system with discard (TRIM), freeing
+// a whole segment stalls the log's syncs for about 15 ms.
 const releaseStep = 1 << 20
 
 // removeJournals deletes the journals in a directory, and frees their space gradually. What it cannot delete is left to
@@ -23,7 +23,7 @@ func removeJournals(dir string) {
 			if os.Remove(f.Name()) == nil {
 				release(f)
 			}
-			_ = f.Close() // nothing was written; closing frees the rest
+			_ = f.Close() // nothing was written; closing the unlinked file frees its remaining space
 		}
 	}
 }

@@ -13,9 +13,10 @@ import (
 	"troupe/persistence/internal/ldb"
 )
 
-// openJournal opens a segment that a journalWriter wrote earlier, and passes its records to visit. It bypasses LevelDB,
-// which would sort the whole segment in memory. It returns nil unless the directory has exactly one journal, with
-// records and a clean tail; the caller then falls back to LevelDB, which repairs or reports the problem.
+// openJournal opens a log segment that was written as a single LevelDB journal, and passes its records to the callback.
+// It bypasses LevelDB, which would sort the whole segment in memory. It returns nil unless the directory has exactly
+// one journal, with records and a clean tail; the caller then falls back to LevelDB, which repairs or reports the
+// problem.
 func openJournal(dir string, o ldb.Options, visit func(record) error) (*journalWriter, error) {
 	s, err := ldb.OpenStorage(dir, o)
 	if err != nil {
@@ -32,7 +33,7 @@ func openJournal(dir string, o ldb.Options, visit func(record) error) (*journalW
 	return nil, nil
 }
 
-// load reads the journal in s. usable is false if LevelDB must open the directory instead.
+// load reads the segment's journal from the storage. It returns false if the segment must be opened by LevelDB instead.
 func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record) error) (usable bool, err error) {
 	b, err := ldb.EmptyDatabase()
 	if err != nil {
@@ -53,8 +54,8 @@ func (j *journalWriter) load(s storage.Storage, o ldb.Options, visit func(record
 	return err == nil && j.seq > 0, err
 }
 
-// resumeJournal is like openJournal, but also prepares the segment for appends. Opening it with LevelDB would first
-// rewrite all its records as a table.
+// resumeJournal is like openJournal, but also prepares the segment for appends. That avoids opening it with LevelDB,
+// which would first rewrite all its records as a table.
 func resumeJournal(dir string, o ldb.Options, visit func(record) error) (*journalWriter, error) {
 	j, err := openJournal(dir, o, visit)
 	if j == nil {
@@ -79,8 +80,8 @@ func (j *journalWriter) resume() (err error) {
 	return j.rewriteLast()
 }
 
-// readAll passes the records in the first size bytes of the journal to visit. It leaves j.seq at 0 if the journal has
-// deletions or another format, in which case LevelDB must open it.
+// readAll passes the records in the journal, up to the given size, to the callback. If the journal has deletions or
+// another format, it leaves j.seq at 0, which tells the caller to fall back to LevelDB.
 func (j *journalWriter) readAll(size int64, visit func(record) error) error {
 	j.durable = size
 	p, err := j.read(&ldb.AllKeys)

@@ -15,15 +15,15 @@ import (
 	"troupe/wire"
 )
 
-// TestJournalWriter_ResumesAfterRestart continues the journal after many starts, after a Close or a kill. LevelDB must
-// be able to open the segment afterwards.
+// The log keeps appending to the same journal file across many restarts, after a Close or a kill. LevelDB must be able
+// to open the segment afterwards.
 func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	t.Parallel()
 	rnd := rand.New(rand.NewSource(5))
 	disk := faultfs.New(1, nil)
 	o := ldb.Options{Open: disk.Open, Files: disk, SegmentBytes: 1 << 20}
 	l, _ := mustOpenLog(t, "log", o)
-	all := disktest.RandomEntries(rnd, 1, 1200, 1000) // fills the log's base database
+	all := disktest.RandomEntries(rnd, 1, 1200, 1000) // enough records to fill the log's first database, so that later ones go to a segment
 	disktest.MustAppend(t, l, all, 0)
 	starts := rounds(18, 60)
 	for i := range starts {
@@ -66,7 +66,8 @@ func TestJournalWriter_ResumesAfterRestart(t *testing.T) {
 	}
 }
 
-// withFaultyDisk writes 110 records, the last ten by a journalWriter, on a disk that can fail.
+// withFaultyDisk writes a log of 110 records to a fault-injecting disk. The last ten are in a segment that a
+// journalWriter writes.
 func withFaultyDisk(t *testing.T) (*faultfs.Disk, ldb.Options, *Log, *rand.Rand) {
 	t.Helper()
 	disk, rnd := faultfs.New(1, nil), rand.New(rand.NewSource(6))
@@ -119,8 +120,9 @@ func TestJournalWriter_ResumesAfterFailedSync(t *testing.T) {
 	}
 }
 
-// TestKnown_ZOOKEEPER4882 plants ZooKeeper's bug of that number: after a failed sync, the server trusts the page cache
-// and does not rewrite the batch. A power loss must then lose later acknowledged records.
+// TestKnown_ZOOKEEPER4882 injects the bug ZOOKEEPER-4882: after a failed sync, the server trusts the page cache and
+// does not rewrite the batch. The test checks that a power loss then loses later acknowledged records, which proves
+// that the fault simulation exposes this bug.
 func TestKnown_ZOOKEEPER4882(t *testing.T) {
 	disk, o, l, rnd := withFaultyDisk(t)
 	disk.IgnoreRewrites()
@@ -158,7 +160,6 @@ func afterFailedSync(t *testing.T, disk *faultfs.Disk, o ldb.Options, l *Log, rn
 	return want, l.LastZxid(), nil
 }
 
-// TestJournalWriter_RefusesNewerFormat checks that a segment of a newer format is refused.
 func TestJournalWriter_RefusesNewerFormat(t *testing.T) {
 	l, o, _ := withJournalWriter(t)
 	b := new(leveldb.Batch)

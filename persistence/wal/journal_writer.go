@@ -21,43 +21,45 @@ import (
 
 // journalWriter writes the log's newest segment without running LevelDB. It appends batches to the only journal of an
 // empty database, in LevelDB's own format, so a closed segment is an ordinary LevelDB database. That avoids LevelDB's
-// memtable, which accounts for a sixth of the cost of a write, and only helps readers. The newest segment has few
-// readers, and they get a journalCursor.
+// memtable, which accounts for a sixth of the cost of a write and only helps readers. The newest segment's few readers
+// scan the journal instead.
 type journalWriter struct {
 	dir  string
 	disk *ldb.Disk
 	fd   storage.FileDesc
-	file *ldb.DiskWriter // nil: the journal is only read
+	file *ldb.DiskWriter // nil if the journal is open only for reading
 	out  bytes.Buffer    // the encoded bytes of the next write to file
 	into *journal.Writer
 	seq  uint64 // LevelDB's sequence number of the next operation
 
-	before int64 // bytes that earlier processes wrote; into does not count them
-	final  int64 // offset of the last batch that an earlier process wrote
+	before int64 // size of the journal when it was reopened; the journal encoder counts only the bytes written since
+	final  int64 // offset of the last batch that was written before the journal was reopened
 
 	mu      sync.Mutex
 	durable int64     // bytes of the journal that are synced
-	marks   []mark    // sparse index, ascending
-	removed []removal // truncations, ascending
+	marks   []mark    // sparse index from zxids to journal blocks, in ascending order
+	removed []removal // the log truncations recorded in this journal, in order
 }
 
-// mark is an entry of the journal's sparse index: first is the first record of the first batch that begins in block.
+// mark is an entry of the journal's sparse index. It maps a block to the first zxid of the first batch that begins in
+// that block.
 type mark struct {
 	first wire.Zxid
 	block int64
 }
 
-// removal records a truncation: it deleted all earlier-written records with keys from limit on.
+// removal records a log truncation, which deleted all records written before it whose keys are at or above a limit.
 type removal struct {
 	seq   uint64 // LevelDB sequence number of the deletion
 	limit []byte
 }
 
-// blocksPerMark is the spacing of the sparse index, and so the most blocks that a reader scans before its first record.
+// blocksPerMark is the spacing of the journal's sparse index in blocks. It bounds how many blocks a reader scans to
+// find its first record.
 const blocksPerMark = 4
 
-// newJournalWriter creates a segment in a new directory, and preallocates its journal. Preallocation stops early when
-// wanted is closed.
+// newJournalWriter creates a log segment in a new directory, and preallocates its journal. Preallocation stops early
+// when the channel is closed, which means that an append is waiting.
 func newJournalWriter(dir string, o ldb.Options, wanted <-chan struct{}) (*journalWriter, error) {
 	s, err := ldb.OpenStorage(dir, o)
 	if err != nil {
@@ -110,7 +112,7 @@ func (j *journalWriter) begin(s storage.Storage, o ldb.Options, wanted <-chan st
 // length is the size of the journal in bytes, without the zeros after the last batch.
 func (j *journalWriter) length() int64 { return j.before + j.into.Size() }
 
-// commit appends a batch and syncs it atomically. first is the zxid of its first record.
+// commit atomically appends and syncs a batch, given the zxid of its first record.
 func (j *journalWriter) commit(b *leveldb.Batch, first wire.Zxid) error {
 	at := j.length() / ldb.BlockSize
 	if err := j.write(b); err != nil {
@@ -123,8 +125,8 @@ func (j *journalWriter) commit(b *leveldb.Batch, first wire.Zxid) error {
 	return nil
 }
 
-// mark adds a batch that begins in block to the sparse index, unless the previous entry is fewer than blocksPerMark
-// blocks away.
+// mark adds a batch's first zxid and its block to the sparse index, unless the previous entry is fewer than
+// blocksPerMark blocks away.
 func (j *journalWriter) mark(first wire.Zxid, block int64) {
 	if n := len(j.marks); n == 0 || block >= j.marks[n-1].block+blocksPerMark {
 		j.marks = append(j.marks, mark{first, block})
@@ -189,7 +191,7 @@ func (j *journalWriter) close() (err error) {
 	return errors.Join(err, j.disk.Close())
 }
 
-// read returns a cursor over the records in a range that are synced now.
+// read returns a cursor over the records in a key range, limited to those that are already synced.
 func (j *journalWriter) read(r *util.Range) (*journalCursor, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -214,13 +216,13 @@ type journalCursor struct {
 	in      ldb.JournalReader
 	within  *util.Range
 	removed []removal
-	limit   []byte // exclusive bound: later keys of the current batch are truncated or out of range
+	limit   []byte // exclusive upper bound for the current batch's keys; higher ones were truncated or are out of range
 	batch   leveldb.Batch
 	bytes   []byte      // the current batch, encoded
 	at      int64       // offset in the file where the batch begins
 	next    uint64      // sequence number of the operation after the batch
 	deletes bool        // the journal has operations that delete records
-	ahead   [][2][]byte // keys and values of the batch that Next has not reached
+	ahead   [][2][]byte // key-value pairs of the current batch that Next has not returned yet
 	now     [2][]byte
 	err     error
 }
@@ -247,7 +249,7 @@ func (p *journalCursor) read() bool {
 			return false
 		}
 		if !begun && !c.IsFirst() {
-			continue // a later piece of a batch that began in the block before
+			continue // skip a continuation fragment of a batch that began in the previous block
 		}
 		if !begun {
 			begun, p.at = true, p.in.Offset()-int64(ldb.FragmentHeader+len(c.Payload))
@@ -288,4 +290,4 @@ func (p *journalCursor) Delete([]byte) { p.deletes = true }
 func (p *journalCursor) Key() []byte   { return p.now[0] }
 func (p *journalCursor) Value() []byte { return p.now[1] }
 func (p *journalCursor) Error() error  { return p.err }
-func (p *journalCursor) Release()      { _ = p.file.Close() } // read-only, so no error matters
+func (p *journalCursor) Release()      { _ = p.file.Close() } // the file was only read, so a Close error does not matter

@@ -31,7 +31,7 @@ func withJournalWriter(t *testing.T) (l *Log, o ldb.Options, all []schema.Entry)
 		disktest.MustAppend(t, l, es, 0)
 		all = append(all, es...)
 	}
-	add(1, 1200, 1000) // fills the log's base database
+	add(1, 1200, 1000) // enough records to fill the log's first database, so that later ones go to a segment
 	for _, e := range []wire.Epoch{0, 2, 3} {
 		from := wire.MakeZxid(e, 1201)
 		for range 20 {
@@ -73,8 +73,8 @@ func TestJournalWriter_IsReadWhileItIsWritten(t *testing.T) {
 	}
 }
 
-// TestJournalWriter_BeginsAtTheEndOfABlock writes a batch where a block has room for the header of the
-// batch's first fragment, but for no byte of the batch.
+// The test starts a batch so close to the end of a journal block that only the fragment header fits there, and no
+// payload.
 func TestJournalWriter_BeginsAtTheEndOfABlock(t *testing.T) {
 	l, _, all := withJournalWriter(t)
 	z := all[len(all)-1].Zxid
@@ -189,7 +189,8 @@ func TestJournalWriter_SegmentIsReadableByLevelDB(t *testing.T) {
 	}
 }
 
-// byLevelDB reads with LevelDB the records of a segment that follow low, and returns them with the last one's position.
+// byLevelDB opens a log segment with LevelDB, and returns its records after the given position, and the position of the
+// last one.
 func byLevelDB(t *testing.T, s storage.Storage, low position) (all []schema.Entry, last position) {
 	t.Helper()
 	defer s.Close()
@@ -228,7 +229,7 @@ func TestJournalWriter_SkipsPreallocationOnFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // every journal gets a small preallocation
+	if used := disk.UsedBytes(); used > 3*ldb.PreallocateBytes || tp.disk.Size() != used { // allow for the small preallocation that every journal gets
 		t.Errorf("%d bytes are used, %d counted", used, tp.disk.Size())
 	}
 	disk.SetQuota(2 * size)

@@ -17,8 +17,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Write buffers are small to save memory. tableBuffer holds everything that LevelDB writes to one segment, so that it
-// never flushes a table.
+// These are LevelDB's write buffer sizes, kept small to save memory. A segment's buffer holds everything that LevelDB
+// writes to that segment, so that it never flushes a table.
 const (
 	logBuffer   = 1 << 20
 	tableBuffer = tableBytes + 1<<20
@@ -32,19 +32,19 @@ type Log struct {
 	// OnAppend, if not nil, is called after each append with its last zxid. Set it before the first append.
 	OnAppend func(last wire.Zxid, records int, took time.Duration)
 
-	db *ldb.DB // the base database: the metadata, and the oldest records
+	db *ldb.DB // the base database, which holds the log's metadata and the records before the first segment
 	o  ldb.Options
 
-	next  *next      // the segment that will follow the newest; nil: none is being created
-	write sync.Mutex // guards next; held to write records; Trim holds it for one step at a time
+	next  *next      // the next segment, which is being preallocated in the background; nil if there is none
+	write sync.Mutex // held while writing records, and by Trim for one step at a time; also guards the next field
 	batch *leveldb.Batch
 	key   []byte
 	value []byte
-	mark  *Watermarker // nil if the log has no high watermark
+	mark  *Watermarker // maintains the file that records how far the log is synced; may be nil
 
-	copiedUpTo wire.Zxid // see Recovery.CopiedUpTo
+	copiedUpTo wire.Zxid // the original log's last zxid, if these files are an incomplete copy of a running server's
 
-	cut  sync.RWMutex // exclusive while records are removed, shared while a view is taken; lock after write
+	cut  sync.RWMutex // held exclusively while records are removed, and shared while a reader starts; acquire it after l.write
 	pins map[*wire.Zxid]bool
 
 	mu sync.RWMutex // guards the fields below; never held during disk I/O
@@ -71,20 +71,20 @@ type extent struct {
 
 // Recovery describes what opening a log found, for the server's startup message.
 type Recovery struct {
-	Created       bool      // there was no log
+	Created       bool      // no log existed, so an empty one was created
 	Records       uint64    // records in the log
 	LastZxid      wire.Zxid // 0 when empty
 	CommittedZxid wire.Zxid // last zxid known committed
 	Bytes         int64     // size on disk
-	Tail          ldb.Tail  // how the last write ended
+	Tail          ldb.Tail  // whether the last write was complete, torn or corrupt
 	DroppedBytes  int64     // bytes of a torn or corrupt tail that were dropped
 	// CopiedUpTo is the last zxid of the original log, if the files were copied from a running server and lack some of
 	// its records. Otherwise it is 0.
 	CopiedUpTo wire.Zxid
 }
 
-// logTables is how many tables the log's base database may have before LevelDB compacts them. Each
-// start may add a small one.
+// logTables is how many LevelDB tables the log's base database may have before they are compacted. Each start may add a
+// small one.
 const logTables = 16
 
 // neverCompact is a table count that is never reached. As a LevelDB trigger, it disables compactions and write stalls.
@@ -94,7 +94,8 @@ const neverCompact = 1 << 20
 // and leaves the files unchanged.
 func Open(dir string, o ldb.Options) (*Log, Recovery, error) { return OpenWatermarked(dir, o, nil) }
 
-// OpenWatermarked is like Open, and also verifies and maintains the log's high watermark.
+// OpenWatermarked is like Open, but also checks the log against its high-watermark file, which records how far the log
+// was synced, and keeps that file up to date.
 func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recovery, error) {
 	o.SharedFailure = new(ldb.WriteFailure)
 	lo := levelDBOptions(o, logBuffer)
@@ -108,10 +109,10 @@ func OpenWatermarked(dir string, o ldb.Options, mark *Watermarker) (*Log, Recove
 	l := &Log{db: db, o: o, mark: mark, batch: new(leveldb.Batch), pins: make(map[*wire.Zxid]bool)}
 	l.segments.list = []segment{{store: l.newStore(dir, db)}}
 	if err := l.load(); err != nil {
-		l.Close() // err is the more useful error
+		l.Close() // ignore the Close error in favor of the earlier one
 		return nil, Recovery{}, err
 	}
-	l.prepareSoon() // in the background, while the start continues
+	l.prepareSoon() // preallocate the next segment in the background, while the server starts
 	return l, l.recovery(), nil
 }
 
@@ -150,7 +151,8 @@ func (l *Log) written() []*ldb.DB {
 	return []*ldb.DB{l.db}
 }
 
-// endings returns the worst tail among the writable databases, and the number of bytes dropped.
+// endings reports whether any of the log's writable databases ended with a torn or corrupt write, and how many bytes
+// were dropped.
 func (l *Log) endings() (tail ldb.Tail, dropped int64) {
 	for _, db := range l.written() {
 		tail = max(tail, db.JournalTail.Tail)
@@ -277,12 +279,12 @@ func (l *Log) Close() error {
 		n.want()
 		<-n.done
 		err = n.retire()
-		if l.db.WriteFailure() == nil { // after a failure the segment list may already include it; the next start decides
+		if l.db.WriteFailure() == nil { // after a write failure the preallocated segment may already be listed, so leave it to the next start
 			err = errors.Join(err, l.removeSegment(n.dir))
 		}
 	}
 	for _, s := range list[1:] {
 		err = errors.Join(err, s.retire())
 	}
-	return errors.Join(err, l.closeWatermark(), l.db.Release()) // last, since its lock protects all segments
+	return errors.Join(err, l.closeWatermark(), l.db.Release()) // release the base database last, since its file lock protects all segments
 }

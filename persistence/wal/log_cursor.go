@@ -9,9 +9,9 @@ import (
 	"troupe/wire/schema"
 )
 
-// Read returns consecutive records, starting at the first with a zxid of at least from. It returns about maxBytes, but
-// at least one record if there is any. It verifies the records as Scan does, costs one seek, and may run during an
-// Append.
+// Read returns consecutive records, starting at the first whose zxid is at least the given one. It returns about
+// maxBytes, but at least one record if there is any. It verifies the records as Scan does, costs one seek, and may run
+// during an Append.
 func (l *Log) Read(from wire.Zxid, maxBytes int) ([]schema.Entry, error) {
 	if err := l.db.BeginOp(); err != nil {
 		return nil, err

@@ -14,9 +14,9 @@ import (
 // MaxEpochEnds is the maximum number of zxids that EpochEnds returns.
 const MaxEpochEnds = 64
 
-// EpochEnds returns the last zxid of each epoch, for the records with zxids greater than above: newest first, and at
-// most MaxEpochEnds. Every election needs them, so they are cached in memory and stored with the segment list;
-// otherwise every full segment would have to be read.
+// EpochEnds returns the last zxid of each epoch in the log after the given zxid: newest first, and at most
+// MaxEpochEnds. Every election needs them, so they are cached in memory and stored with the segment list; otherwise
+// every full segment would have to be read.
 func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 	if err := l.db.BeginOp(); err != nil {
 		return nil, err
@@ -43,8 +43,8 @@ func (l *Log) EpochEnds(above wire.Zxid) ([]wire.Zxid, error) {
 	return ends, nil
 }
 
-// epochEnds appends the last zxid of each epoch in this segment to ends, which has those of the later segments. An
-// epoch that continues in the next segment is not added twice.
+// epochEnds appends the last zxid of each epoch in this segment to the list for the later segments. An epoch that
+// continues in the next segment is not added twice.
 func (p *segmentView) epochEnds(ends []wire.Zxid) ([]wire.Zxid, error) {
 	if p.low.zxid.Epoch() == p.end.zxid.Epoch() {
 		return addEnd(ends, p.end.zxid), nil
@@ -69,7 +69,7 @@ func (p *segmentView) findEpochs() error {
 		return err
 	}
 	it, sorted := p.it.(iterator.Iterator)
-	if !sorted { // opening a journal has already found them
+	if !sorted { // a segment that is read as a journal has already collected its epoch ends when it was opened
 		p.ended, _ = p.epochsEnded()
 		return nil
 	}
@@ -83,7 +83,7 @@ func (p *segmentView) findEpochs() error {
 	return nil
 }
 
-// addEnd appends z, unless ends is full or ends with a record of the same epoch.
+// addEnd appends z to a list of the last zxids of epochs, unless the list is full or already ends with that epoch.
 func addEnd(ends []wire.Zxid, z wire.Zxid) []wire.Zxid {
 	if n := len(ends); n == 0 || n < MaxEpochEnds && ends[n-1].Epoch() != z.Epoch() {
 		return append(ends, z)
@@ -91,8 +91,8 @@ func addEnd(ends []wire.Zxid, z wire.Zxid) []wire.Zxid {
 	return ends
 }
 
-// epochsEndedIn finds the last record of each epoch that another epoch follows, in order, with one
-// seek for each.
+// epochsEndedIn returns the last zxid of each epoch in a segment except the newest, in order. It needs one seek per
+// epoch.
 func epochsEndedIn(it iterator.Iterator, dir string) (ended []wire.Zxid, err error) {
 	for ok := it.Last(); ok; ok = it.Prev() {
 		r, err := decodeRecord(it.Key(), it.Value())
@@ -112,8 +112,8 @@ func epochsEndedIn(it iterator.Iterator, dir string) (ended []wire.Zxid, err err
 	return ended, nil
 }
 
-// learn caches the epoch ends that a reader found in a full segment ending at end. It does nothing if the segment has
-// changed since.
+// learn caches the last zxid of each epoch, as a reader has found them in a full segment. It does nothing if the
+// segment no longer ends at the given position.
 func (s *store) learn(ended []wire.Zxid, end position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +122,7 @@ func (s *store) learn(ended []wire.Zxid, end position) {
 	}
 }
 
-// findEpochs finds the epochs that end in the newest segment, which is about to be full.
+// findEpochs finds the last zxid of each epoch that ends in the newest segment, before that segment is closed as full.
 func (s *store) findEpochs() error {
 	if _, known := s.epochsEnded(); known {
 		return nil
@@ -139,9 +139,9 @@ func (s *store) findEpochs() error {
 	return nil
 }
 
-// keyEpochs caches the epoch ends of the full segments: from(u64) to(u64), then in order the last zxid (u64) of each
-// epoch that ends between them. to is the end of the last full segment. If that segment ends elsewhere now, the entry
-// is stale and is ignored.
+// keyEpochs is the metadata key that caches the last zxid of each epoch in the full segments. Its value is a zxid range
+// (two u64), followed by the zxids (u64 each) that end an epoch within that range. The entry is ignored as stale unless
+// the range ends where the last full segment does.
 var keyEpochs = ldb.MetaKey("epochs")
 
 // encodeEpochs encodes the last zxid of each epoch that ends in a full segment. It covers the newest consecutive full
@@ -178,7 +178,7 @@ func decodeEpochs(v []byte) (from, to wire.Zxid, ended []wire.Zxid, err error) {
 	return from, to, ended, nil
 }
 
-// loadEpochs passes the stored epoch ends to the full segments.
+// loadEpochs reads the cached last zxid of each epoch from the log's metadata, and assigns them to the full segments.
 func (l *Log) loadEpochs() error {
 	v, err := l.db.Get(keyEpochs)
 	if err != nil || v == nil {

@@ -10,7 +10,8 @@ import (
 	"troupe/wire/peermsg"
 )
 
-// History returns the epoch history: the leader tenures that produced the log's records, as far as they are known.
+// History returns the epoch history, which identifies the leader of each epoch in the log, as far as that is known.
+// Servers compare it to detect diverged logs.
 func (l *Log) History() peermsg.History {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

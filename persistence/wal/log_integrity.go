@@ -14,7 +14,7 @@ import (
 type Integrity byte
 
 const (
-	IntegrityUnset Integrity = iota // not stored: a log with records is then a standalone server's, and intact
+	IntegrityUnset Integrity = iota // no value is stored; a log with records is then a standalone server's, and counts as intact
 	LogIncomplete
 	LogIntact
 )
@@ -30,8 +30,8 @@ func decodeIntegrity(v []byte) (Integrity, error) {
 }
 
 // IsIntact reports whether the log has every record that its server ever acknowledged, as far as that can be known. A
-// log that was created empty, or has had a corrupt tail (TailCorrupt), is not intact until the server next enters an
-// epoch. A standalone server enters no epochs; its log counts as intact once it has records.
+// log that was created empty, or has had a corrupt tail, is not intact until a leader has synchronized the server
+// (EnterEpoch). A standalone server's log counts as intact once it has records.
 func (l *Log) IsIntact() bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -53,14 +53,15 @@ func (l *Log) EnterEpoch(e wire.Epoch, ensemble string) error {
 	l.batch.Put(keyCurrent, encodeEpoch(e))
 	l.batch.Put(keyEnsemble, []byte(ensemble))
 	l.batch.Put(keyIntegrity, []byte{byte(LogIntact)})
-	if l.importState != notImported { // from now on, the commit point of the imported data is known
+	if l.importState != notImported { // the leader has synchronized this server, so the imported data need no special treatment any more
 		l.batch.Delete(keyImported)
 	}
 	return l.commitMeta(func() { l.current, l.ensemble, l.integrity, l.importState = e, ensemble, LogIntact, notImported })
 }
 
-// ResetEpochs makes an empty log forget its current epoch, history and cluster id, and marks it as not intact. A server
-// does that when a peer turns out to have data older than the cluster it has bootstrapped. The accepted epoch stays.
+// ResetEpochs makes an empty log forget its current epoch, history and cluster id, and marks it as not intact. The
+// accepted epoch stays. A server calls it if, after bootstrapping an empty ensemble, it finds a peer with data from
+// before that bootstrap.
 func (l *Log) ResetEpochs() error {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -78,7 +79,8 @@ func (l *Log) ResetEpochs() error {
 	return l.commitMeta(func() { l.current, l.history, l.ensemble, l.integrity = 0, nil, "", LogIncomplete })
 }
 
-// storeSuspicion marks the log as not intact in its metadata, and removes SuspectMarker.
+// storeSuspicion records in the log's metadata that acknowledged records may be lost, and then removes the marker file
+// that recorded this until now.
 func (l *Log) storeSuspicion() error {
 	var suspects []*ldb.DB
 	for _, db := range l.written() {
@@ -97,7 +99,8 @@ func (l *Log) storeSuspicion() error {
 	l.integrity = LogIncomplete
 	var err error
 	for _, db := range suspects {
-		// Sync the removal: a marker that reappeared after a power loss would undo a later EnterEpoch.
+		// Sync the marker file's removal. If it reappeared after a power loss, a log that has become intact since would
+		// count as incomplete again.
 		err = errors.Join(err, db.Disk.Remove(ldb.SuspectMarker), db.Disk.SyncDir())
 	}
 	return err

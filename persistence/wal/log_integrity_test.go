@@ -25,11 +25,11 @@ func TestLog_StandaloneLogWithRecordsIsIntact(t *testing.T) {
 		}
 		intact(false)
 		disktest.MustAppend(t, l, []schema.Entry{{Zxid: 1}}, 1)
-		intact(true) // a standalone server
+		intact(true) // a standalone server's log is intact once it has records
 		if err := errors.Join(l.SetAcceptedEpoch(1), l.Trim(2)); err != nil {
 			t.Fatal(err)
 		}
-		intact(true) // a standalone server that became a member, all its records in its snapshot
+		intact(true) // still intact after the standalone server became a member and trimmed all its records
 	})
 }
 
@@ -59,8 +59,6 @@ func TestLog_IsIntactOnlyAfterEnteringEpoch(t *testing.T) {
 	})
 }
 
-// TestLog_ResetEpochsKeepsAcceptedEpoch checks that ResetEpochs clears the current epoch and the cluster id, but keeps
-// the accepted epoch.
 func TestLog_ResetEpochsKeepsAcceptedEpoch(t *testing.T) {
 	disktest.OnEachDisk(t, func(t *testing.T, dir string, o ldb.Options) {
 		l, _ := mustOpenLog(t, dir, o)

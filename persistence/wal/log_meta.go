@@ -7,8 +7,8 @@ import (
 	"troupe/wire"
 )
 
-// SetCommitted stores the last zxid known to be committed, as at a clean shutdown. During operation, each record
-// carries that zxid. The value never decreases.
+// SetCommitted stores the last zxid known to be committed, for example at a clean shutdown. In normal operation that is
+// unnecessary, because each appended record carries that zxid. The value never decreases.
 func (l *Log) SetCommitted(z wire.Zxid) error {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -25,8 +25,8 @@ func (l *Log) Epochs() (accepted, current wire.Epoch) {
 	return l.accepted, l.current
 }
 
-// SetAcceptedEpoch durably stores the accepted epoch. It also marks an empty log as not intact, because the leader
-// sends records before the server enters the epoch.
+// SetAcceptedEpoch durably stores the accepted epoch. It also marks an empty log as not intact, so that the records
+// which the leader sends during synchronization do not make it look complete.
 func (l *Log) SetAcceptedEpoch(e wire.Epoch) error {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -61,8 +61,8 @@ func (l *Log) SetClusterID(id string) error {
 	return l.set(keyEnsemble, []byte(id), func() { l.ensemble = id })
 }
 
-// ContainerAgeBase returns the time, in ms since 1970, from which the age of never-used container znodes counts. The
-// first call on a log stores now.
+// ContainerAgeBase returns the time, in Unix milliseconds, from which container znodes that never had a child age
+// towards deletion. The first call on a log stores the given current time.
 func (l *Log) ContainerAgeBase(now int64) (since int64, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -76,14 +76,15 @@ func (l *Log) ContainerAgeBase(now int64) (since int64, err error) {
 	return now, l.set(keySince, binary.BigEndian.AppendUint64(nil, uint64(now)), func() {})
 }
 
-// set durably writes one metadata key, and then calls update to set the corresponding field.
+// set durably writes one metadata key, and then calls the callback to update the corresponding field in memory.
 func (l *Log) set(key, value []byte, update func()) error {
 	l.reset()
 	l.batch.Put(key, value)
 	return l.commitMeta(update)
 }
 
-// commitMeta writes the batch. Once it is durable, update sets the fields that readers see.
+// commitMeta writes the pending batch of metadata. Once it is durable, the callback updates the in-memory fields that
+// readers see.
 func (l *Log) commitMeta(update func()) error {
 	if err := l.db.Commit(l.batch); err != nil {
 		return err

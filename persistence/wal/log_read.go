@@ -9,8 +9,8 @@ import (
 	"troupe/wire/schema"
 )
 
-// Scan passes the records with zxids of at least from (0 means all) to fn, in order, as of the start of the scan. fn
-// may retain them; if it returns an error, Scan stops and returns it. Scan returns ErrDamaged if a record is corrupt or
+// Scan passes the records from the given zxid on (0 means all) to fn, in order, as of the start of the scan. fn may
+// retain them; if it returns an error, Scan stops and returns it. Scan returns ErrDamaged if a record is corrupt or
 // missing, and ErrTrimmed if Trim has removed some of the requested records.
 func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	if err := l.db.BeginOp(); err != nil {
@@ -39,8 +39,7 @@ func (l *Log) Scan(from wire.Zxid, fn func(schema.Entry) error) error {
 	}
 }
 
-// continues checks that no record is missing between r and the position at, which the scan has
-// reached.
+// continues checks that no record is missing between the position that a scan has reached and r.
 func (r record) continues(at position) error {
 	if at.index > 0 {
 		return r.follows(at)
@@ -51,7 +50,7 @@ func (r record) continues(at position) error {
 	return nil
 }
 
-// CheckSnapshotZxid checks that the log covers the snapshot's zxid, applied: the log must neither begin after it nor
+// CheckSnapshotZxid checks that the log covers the given zxid of the snapshot: the log must neither begin after it nor
 // end before it. Otherwise the log or the snapshot was rolled back, which is an ErrDamaged.
 func (l *Log) CheckSnapshotZxid(applied wire.Zxid) error {
 	e := l.bounds()

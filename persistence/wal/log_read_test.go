@@ -127,7 +127,7 @@ func TestLog_EpochEndsListsLastZxidPerEpoch(t *testing.T) {
 		for all[0].Zxid <= l.TrimmedZxid() {
 			all = all[1:]
 		}
-		if len(all) > 30+60 { // at most one more segment may remain
+		if len(all) > 30+60 { // Trim removes whole segments, so up to one segment's worth of older records may remain
 			t.Errorf("%d records remain after the trim, want at most 90", len(all))
 		}
 		check(0, all)

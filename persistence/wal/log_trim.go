@@ -28,7 +28,8 @@ func (l *Log) Pin(z wire.Zxid) (release func()) {
 	}
 }
 
-// unpinned lowers the trim bound so that no pinned record is removed. The caller holds cut.
+// unpinned lowers the zxid up to which Trim removes records, so that no pinned record is removed. The caller holds
+// l.cut.
 func (l *Log) unpinned(below wire.Zxid) wire.Zxid {
 	for z := range l.pins {
 		if *z < below {
@@ -38,7 +39,7 @@ func (l *Log) unpinned(below wire.Zxid) wire.Zxid {
 	return below
 }
 
-// Trim removes the records with zxids less than below, which must be committed, and frees their space. It may run
+// Trim removes the records before the given zxid, which must be committed, and frees their space. It may run
 // concurrently with Append. A segment is removed whole once none of its records is needed, which never blocks Append.
 // Records in the base database are deleted in steps, and Append waits for one step at most.
 func (l *Log) Trim(below wire.Zxid) error {
@@ -59,8 +60,8 @@ func (l *Log) Trim(below wire.Zxid) error {
 	return l.db.CompactRange(util.Range{Start: recordKey(0), Limit: recordKey(below)})
 }
 
-// dropBelow unlists the oldest segments whose records all have zxids less than below. It keeps the newest segment, and
-// does nothing while the base database still has records.
+// dropBelow removes from the segment list the oldest segments whose records all precede the given zxid. It keeps the
+// newest segment, and does nothing while the base database still has records.
 func (l *Log) dropBelow(below wire.Zxid) (dropped []segment, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -92,7 +93,7 @@ func (l *Log) dropBelow(below wire.Zxid) (dropped []segment, err error) {
 	return dropped, nil
 }
 
-// removeBelow removes records from the log's base database, step by step; trimmed reports whether
+// removeBelow removes the records before the given zxid from the log's base database, step by step, and reports whether
 // there were any.
 func (l *Log) removeBelow(below wire.Zxid) (trimmed bool, err error) {
 	for {
@@ -110,7 +111,8 @@ func (l *Log) removeBelow(below wire.Zxid) (trimmed bool, err error) {
 	}
 }
 
-// trimStep removes up to trimStep records from the base database, and advances l.low in the same batch.
+// trimStep removes a bounded number of the oldest records from the base database, and stores the new start of the log
+// in the same batch.
 func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	l.write.Lock()
 	defer l.write.Unlock()
@@ -139,8 +141,8 @@ func (l *Log) trimStep(below wire.Zxid) (n int, err error) {
 	return n, nil
 }
 
-// deleteBelow adds to batch the deletion of up to trimStep records between low and below. It returns the position of
-// the last deleted record, and their number.
+// deleteBelow adds to the batch the deletion of up to trimStep records, from the start of the log up to the given zxid.
+// It returns the position of the last deleted record, and their number.
 func (l *Log) deleteBelow(batch *leveldb.Batch, low position, below wire.Zxid) (position, int, error) {
 	it := l.db.Iterate(recordsAfter(low.zxid))
 	defer it.Release()

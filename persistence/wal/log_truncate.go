@@ -18,7 +18,7 @@ func (l *Log) TruncateAfter(z wire.Zxid) error {
 	}
 	defer l.db.EndOp()
 	dropped, err := l.truncateAfter(z)
-	return errors.Join(err, l.retire(dropped)) // without a lock, since it may wait for readers
+	return errors.Join(err, l.retire(dropped)) // delete the dropped segments without holding a lock, since that may wait for readers
 }
 
 func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
@@ -58,8 +58,8 @@ func (l *Log) truncateAfter(z wire.Zxid) (dropped []segment, err error) {
 	return dropped, l.raiseWatermark()
 }
 
-// dropAfter unlists the segments that have only records after z. It also stores the committed zxid in the metadata,
-// because the records that carry it may be among those removed.
+// dropAfter removes from the segment list the segments that have only records after z. It also stores the committed
+// zxid in the metadata, because the records that carry it may be among those removed.
 func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 	if len(l.segments.list) == 1 {
 		return nil, nil
@@ -69,8 +69,8 @@ func (l *Log) dropAfter(z, committed wire.Zxid) (dropped []segment, err error) {
 		kept.list = kept.list[:len(kept.list)-1]
 	}
 	dropped = l.segments.list[len(kept.list):]
-	// The segment that becomes the newest is checked before its successor is removed: only the
-	// successor tells where it must end.
+	// Verify the segment that becomes the newest before removing its successor, because only the successor records
+	// where that segment must end.
 	if err := kept.newest().reopen(); err != nil {
 		return nil, err
 	}

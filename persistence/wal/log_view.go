@@ -12,7 +12,7 @@ import (
 type view struct {
 	extent
 	parts []*segmentView // the segments with records in the view, in order
-	read  int            // number of parts that are read to their end
+	read  int            // number of segments that have been read completely
 	at    position       // the last record read; before the first, only its zxid is set
 	dir   string
 }
@@ -23,7 +23,7 @@ type segmentView struct {
 	from   wire.Zxid
 	end    position // position of the segment's last record
 	within *util.Range
-	ended  []wire.Zxid // a copy of store.ended from when the view was taken
+	ended  []wire.Zxid // last zxid of each epoch that ends in the segment, copied when the view was created
 	whole  bool
 	it     cursor // nil until reading begins
 }
@@ -43,8 +43,9 @@ func (p *segmentView) close() {
 	p.leave()
 }
 
-// view returns a view that starts at the zxid from. It waits only for trims and truncations, not for Append. They in
-// turn wait for the view's release before they close a database. A closed segment is opened when the view reaches it.
+// view returns a reader of the log that starts at the given zxid. Creating it waits for trims and truncations, but not
+// for Append. Trims and truncations wait for the reader's release before they close a database. A closed segment is
+// opened when the reader reaches it.
 func (l *Log) view(from wire.Zxid) (*view, error) {
 	l.cut.RLock()
 	defer l.cut.RUnlock()
@@ -60,7 +61,7 @@ func (l *Log) view(from wire.Zxid) (*view, error) {
 		}
 		p := &segmentView{segment: s, from: from, end: end, within: &util.Range{
 			Start: recordKey(from),
-			Limit: append(recordKey(end.zxid), 0), // the smallest key after it
+			Limit: append(recordKey(end.zxid), 0), // the smallest key after the segment's last record
 		}}
 		p.enter()
 		p.ended, p.whole = s.epochsEnded()
@@ -68,7 +69,7 @@ func (l *Log) view(from wire.Zxid) (*view, error) {
 		if !s.isOpen() {
 			continue
 		}
-		if err := p.open(); err != nil { // at once, since a truncation may change the newest segment
+		if err := p.open(); err != nil { // open the cursor now, since a later truncation may change the newest segment
 			v.release()
 			return nil, err
 		}

@@ -22,7 +22,7 @@ func encodeZxid(z wire.Zxid) []byte {
 	return binary.BigEndian.AppendUint64(nil, uint64(z))
 }
 
-// The decoders below take nil, a key that was never written, as zero.
+// The decoders below return zero for a nil value, which is that of a key that was never written.
 
 func decodeZxid(v []byte) (wire.Zxid, error) {
 	n, err := ldb.DecodeUint(v, 8)

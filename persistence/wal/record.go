@@ -54,8 +54,8 @@ func appendRecord(b, key []byte, r record) []byte {
 	return b
 }
 
-// recordSum returns the checksum over the zxid, which only the key holds, and the value after the
-// checksum.
+// recordSum returns a record's checksum. It covers the zxid in the key, and the part of the value that follows the
+// checksum field.
 func recordSum(key, rest []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key[1:], ldb.Castagnoli), ldb.Castagnoli, rest)
 }
@@ -82,9 +82,9 @@ func decodeRecord(key, value []byte) (record, error) {
 
 // chain verifies that the records of a segment, added in order, have no gap.
 type chain struct {
-	last      position    // the last record; at first, the one before the segment
+	last      position    // the last record added; initially the one before the segment
 	committed wire.Zxid   // the last zxid known committed
-	ended     []wire.Zxid // see store.ended
+	ended     []wire.Zxid // last zxid of each epoch that ends in the segment
 }
 
 // add checks that r follows the last record, and makes it the last one.

@@ -27,14 +27,14 @@ import (
 
 // remains holds the records and metadata that could be read from a damaged log.
 type remains struct {
-	keep               bool                 // whether to collect the records in next
-	next               map[wire.Zxid]record // by predecessor
+	keep               bool                 // whether to collect records, or only metadata
+	next               map[wire.Zxid]record // the readable records, by the zxid of their predecessor
 	metas              map[string]version
 	highest, committed wire.Zxid
 	seq                uint64 // sequence number of the operation being read
 }
 
-// version is a value of a meta key, nil for a deletion, with LevelDB's sequence number.
+// version is one value of a metadata key with its LevelDB sequence number. The value is nil for a deletion.
 type version struct {
 	seq   uint64
 	value []byte
@@ -76,7 +76,7 @@ func (r *remains) readLog(dir string) {
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		if e.IsDir() && strings.HasPrefix(e.Name(), segmentName) {
-			r.readLog(path) // a segment has no meta key that matters here
+			r.readLog(path) // recurse into a segment; its metadata keys do not matter here
 		}
 		if !ldb.IsData(e.Name()) {
 			continue
@@ -90,7 +90,7 @@ func (r *remains) readLog(dir string) {
 		} else {
 			r.readTable(f)
 		}
-		_ = f.Close() // only read
+		_ = f.Close() // the file was only read, so a Close error does not matter
 	}
 }
 
@@ -104,7 +104,7 @@ func (r *remains) readJournal(f io.Reader) {
 		var batch leveldb.Batch
 		if err == nil && len(b) >= ldb.BatchHeader && batch.Load(b[ldb.BatchHeader:]) == nil {
 			r.seq, _ = ldb.BatchHeaderOf(b)
-			_ = batch.Replay(r) // Load has checked it
+			_ = batch.Replay(r) // cannot fail: Load has validated the batch
 		}
 	}
 }
@@ -121,7 +121,7 @@ func (r *remains) readTable(f *os.File) {
 	it := t.NewIterator(nil, nil)
 	defer it.Release()
 	for it.Next() {
-		if n := len(it.Key()) - 8; n > 0 { // a key ends with its sequence number and a byte that is 0 for a deletion
+		if n := len(it.Key()) - 8; n > 0 { // LevelDB's internal key ends with 8 bytes: the sequence number, and a type that is 0 for a deletion
 			trailer := binary.LittleEndian.Uint64(it.Key()[n:])
 			if r.seq = trailer >> 8; trailer&0xff == 0 {
 				r.Delete(it.Key()[:n])
@@ -157,14 +157,14 @@ type Salvage struct {
 	CheckpointZxid wire.Zxid // zxid of the snapshot that the history starts from; 0 for the empty tree
 	EndZxid        wire.Zxid
 	LoggedZxid     wire.Zxid // the last zxid that the server is known to have logged
-	Complete       bool      // the watermark shows that no write follows EndZxid
+	Complete       bool      // the high-watermark file confirms that no write after EndZxid was lost
 
 	begin   InitialState
 	records []record
 }
 
-// PlanSalvage reads the damaged log in dir, and changes nothing. checkpoint is the snapshot's zxid, if the snapshot is
-// usable. w is the log's watermark, or nil.
+// PlanSalvage reads the damaged log in dir, and changes nothing. The other arguments are the snapshot's zxid, whether
+// that snapshot is usable, and the log's high watermark, which may be nil.
 func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *Salvage {
 	s := new(Salvage)
 	r := newRemains(true)
@@ -176,7 +176,7 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 	}
 	s.Complete = w != nil
 	w = cmp.Or(w, new(Watermark))
-	low, _ := decodePosition(r.meta(keyLow)) // here and below, an unreadable value counts as a missing one
+	low, _ := decodePosition(r.meta(keyLow)) // in this function, an unreadable metadata value counts as missing
 	s.LoggedZxid = max(w.LastZxid, r.highest, low.zxid, s.EndZxid)
 	s.Complete = s.Complete && s.EndZxid == s.LoggedZxid
 
@@ -195,13 +195,13 @@ func PlanSalvage(dir string, checkpoint wire.Zxid, usable bool, w *Watermark) *S
 	return s
 }
 
-// Rebuild writes the salvaged records as a new log in dir. If the server is an ensemble member and records may be lost,
-// the new log is marked as intact, so that the server can vote.
+// Rebuild writes the salvaged records as a new log in dir. An ensemble member's new log is marked as intact even if
+// records may be lost, so that the server can vote.
 func (s *Salvage) Rebuild(dir string, member bool) error {
 	begin := s.begin
 	if member && !s.Complete {
 		begin.Integrity, begin.AcceptedEpoch = LogIntact, max(begin.AcceptedEpoch, s.LoggedZxid.Epoch())
-		begin.CurrentEpoch = s.EndZxid.Epoch() // a later epoch would outrank servers that have the lost records
+		begin.CurrentEpoch = s.EndZxid.Epoch() // with a later epoch, this server would win elections against servers that still have the lost records
 	}
 	if err := Create(dir, ldb.Options{}, begin); err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 	"troupe/wire"
 )
 
-// ScrubTargets returns the files of the base database and of each segment as they are now, for a scrub.
+// ScrubTargets describes the current files of the log's base database and of each segment, whose checksums a scrub can
+// then verify.
 func (l *Log) ScrubTargets() (all []ldb.ScrubTarget) {
 	l.mu.RLock()
 	list := l.segments.list
@@ -32,7 +33,7 @@ func (l *Log) ScrubTargets() (all []ldb.ScrubTarget) {
 	return all
 }
 
-// fullSegment returns the scrub target of a full segment, whose records must reach end.
+// fullSegment returns the scrub target of a full log segment, whose records must reach the given zxid.
 func fullSegment(dir string, end wire.Zxid) ldb.ScrubTarget {
 	var last wire.Zxid
 	return ldb.ScrubTarget{
@@ -46,7 +47,8 @@ func fullSegment(dir string, end wire.Zxid) ldb.ScrubTarget {
 	}
 }
 
-// verifyEnd reads the journals of a full segment up to its last record. last is the last one in its tables.
+// verifyEnd reads the journals of a full segment, and checks that its records reach the expected end, given the last
+// zxid in its tables.
 func verifyEnd(t *ldb.ScrubTarget, last, end wire.Zxid) error {
 	entries, err := os.ReadDir(t.Dir)
 	for _, e := range entries {

@@ -15,29 +15,28 @@ import (
 	"troupe/wire"
 )
 
-// store is the database of a segment.
+// store is the database of one log segment.
 //
-// The newest segment is open for writing: usually by a journalWriter, or by LevelDB if the segment
-// was already full or an earlier start could not resume its journal. A full segment is closed
-// before LevelDB has made a table of its journal, which would write all records twice although they
-// are rarely read.
+// The newest segment is open for writing: usually by a journalWriter, or by LevelDB if the segment was already full or
+// an earlier start could not resume its journal. A full segment is closed before LevelDB has made a table of its
+// journal, which would write all records twice although they are rarely read.
 //
-// A full segment is reopened for reading on demand: directly if it is a single journal, or else by
-// LevelDB, read-only, which holds it in memory and writes nothing.
+// A full segment is reopened for reading on demand: directly if it is a single journal, or else by LevelDB, read-only,
+// which holds it in memory and writes nothing.
 type store struct {
 	dir  string
 	o    ldb.Options
 	idle *idleSegments
 
 	mu      sync.Mutex
-	free    sync.Cond      // signals that users has become 0
+	free    sync.Cond      // signaled when the last reader has finished
 	users   int            // readers in progress; the files are neither closed nor removed before they end
-	db      *ldb.DB        // nil: closed, or open as journal
-	journal *journalWriter // nil: closed, or open as db
+	db      *ldb.DB        // set while LevelDB has the segment open; otherwise nil
+	journal *journalWriter // set while the segment is open as a plain journal, without LevelDB; otherwise nil
 	end     *position      // the last record; nil while the segment is not full
-	ended   []wire.Zxid    // the last record of each epoch that another epoch follows in this segment, in order
-	whole   bool           // ended lists all epoch ends
-	size    int64          // bytes on disk while it is closed
+	ended   []wire.Zxid    // last zxid of each epoch that ends in this segment, in order
+	whole   bool           // the list of epoch ends is complete
+	size    int64          // size on disk, cached while the segment is closed
 }
 
 // newStore creates the store of a segment. db is nil except for the base database.
@@ -51,7 +50,7 @@ func (s *store) openWritable() (*ldb.DB, error) {
 	return ldb.Open(s.dir, ldb.KindLog, s.o, levelDBOptions(s.o, tableBuffer))
 }
 
-// commit writes a batch. first is the zxid of its first record.
+// commit writes a batch to the segment, given the zxid of its first record.
 func (s *store) commit(b *leveldb.Batch, first wire.Zxid) error {
 	if s.journal != nil {
 		return s.journal.commit(b, first)
@@ -66,7 +65,7 @@ func (s *store) remove(b *leveldb.Batch, z wire.Zxid) error {
 	}
 	s.mu.Lock()
 	n, _ := slices.BinarySearch(s.ended, z)
-	s.ended = slices.Clip(s.ended[:n]) // others may still read the rest
+	s.ended = slices.Clip(s.ended[:n]) // clip the slice, so that later appends do not overwrite entries that readers still use
 	s.mu.Unlock()
 	return s.journal.remove(b, z)
 }
@@ -82,13 +81,13 @@ func (s *store) open() (err error) {
 	return err
 }
 
-// openAsJournal opens a full segment as a journal, if it still is one, and checks that it ends at
-// s.end. The caller holds mu.
+// openAsJournal opens a full segment without LevelDB, if it still consists of a single journal, and checks that it ends
+// with the expected record. The caller holds mu.
 func (s *store) openAsJournal(open func(string, ldb.Options, func(record) error) (*journalWriter, error)) error {
 	var c chain
 	j, err := open(s.dir, s.o, func(r record) error {
 		if c.last == (position{}) {
-			c.last = position{r.prev, r.index - 1} // the end of the segment before is checked when that is read
+			c.last = position{r.prev, r.index - 1} // trust the first record's predecessor here; the previous segment's end is checked when that segment is read
 		}
 		return c.add(r)
 	})
@@ -107,7 +106,7 @@ func errWrongEnd(found, due position) error {
 	return diskerr.BadBytes("the segment ends at zxid %s, but the next one begins after %s", found.zxid, due.zxid)
 }
 
-// openSorted has LevelDB open the segment read-only, and checks that it ends at s.end.
+// openSorted opens the segment read-only with LevelDB, and checks that it ends with the expected record.
 func (s *store) openSorted() (*ldb.DB, error) {
 	lo := levelDBOptions(s.o, tableBuffer) // the buffer grows as needed
 	lo.ReadOnly = true
@@ -134,7 +133,7 @@ func (s *store) openSorted() (*ldb.DB, error) {
 	return db, nil
 }
 
-// enter begins an operation that needs the database; leave ends it.
+// enter registers a reader of the segment, so that its files stay open until the matching call of leave.
 func (s *store) enter() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -190,7 +189,7 @@ func (s *store) read(r *util.Range) (cursor, error) {
 	}
 	p, err := s.journal.read(r)
 	if err != nil {
-		return nil, err // returning p would make a non-nil interface
+		return nil, err // return a literal nil: a nil pointer would make a non-nil interface value
 	}
 	return p, nil
 }
@@ -209,7 +208,7 @@ func (s *store) current() *ldb.DB {
 	return s.db
 }
 
-// markFull records that the segment is full and ends with the record at end, and closes it if it has no readers.
+// markFull records that the segment is full, with the position of its last record, and closes it if it has no readers.
 func (s *store) markFull(end position) {
 	s.mu.Lock()
 	s.end = &end
@@ -222,7 +221,7 @@ func (s *store) markFull(end position) {
 func (s *store) closeIfIdle() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	written := s.journal != nil && s.journal.file != nil // cursors on a journal have their own file handles
+	written := s.journal != nil && s.journal.file != nil // a written journal can be closed despite readers, since their cursors have their own file handles
 	if s.end == nil || s.users > 0 && !written {
 		return
 	}
@@ -251,8 +250,8 @@ func (s *store) reopen() (err error) {
 	return err
 }
 
-// openByLevelDB has LevelDB open the segment for writing. It opens it read-only first: LevelDB
-// repairs damage when it opens for writing, and the damage must be reported instead.
+// openByLevelDB opens the segment for writing with LevelDB. It first opens it read-only, because LevelDB silently
+// repairs damage when it opens for writing, and damage must be reported instead.
 func (s *store) openByLevelDB() (err error) {
 	s.whole = false
 	if s.db, err = s.openSorted(); err == nil {
@@ -321,8 +320,8 @@ func (s *store) checkFiles() error {
 	return nil
 }
 
-// A full segment stays open for idleTime after a read, and at most maxIdle segments do: learners that catch up read the
-// log in many small parts.
+// A full segment stays open for idleTime after a read, because learners that catch up read the log in many small parts.
+// At most maxIdle segments are kept open that way.
 const (
 	idleTime = 2 * time.Second
 	maxIdle  = 4

@@ -23,8 +23,8 @@ import (
 // segmentFormat is the disk format of a log that has segments.
 const segmentFormat = 2
 
-// At these sizes a segment is full, and the next records go to a new one: segmentBytes if a
-// journalWriter writes it, tableBytes if LevelDB does, which keeps all of it in memory.
+// These are the sizes at which a log segment is full. A segment that LevelDB writes has the smaller limit, because
+// LevelDB keeps all of it in memory.
 const (
 	segmentBytes = 32 << 20
 	tableBytes   = 4 << 20
@@ -40,7 +40,7 @@ type segment struct {
 
 // segments lists a log's segments in order. It is copy-on-write.
 //
-// Invariant: each segment's low is the last record of the segment before it.
+// Invariant: each segment begins right after the last record of the segment before it.
 type segments struct {
 	next uint32 // number of the next segment; no number is used twice
 	list []segment
@@ -48,7 +48,7 @@ type segments struct {
 
 func (s segments) newest() segment { return s.list[len(s.list)-1] }
 
-// end returns the position of the last record of segment i. last is the position of the log's last record.
+// end returns the position of the last record of segment i, given the position of the log's last record.
 func (s segments) end(i int, last position) position {
 	if i+1 < len(s.list) {
 		return s.list[i+1].low
@@ -56,8 +56,7 @@ func (s segments) end(i int, last position) position {
 	return last
 }
 
-// after returns the position that the segment's first record follows, when all records up to low are
-// trimmed.
+// after returns the position just before the segment's first remaining record, given the log's last trimmed position.
 func (s segment) after(low position) position {
 	if s.low.zxid > low.zxid {
 		return s.low
@@ -83,7 +82,8 @@ func encodeSegments(s segments) []byte {
 	return b
 }
 
-// decodeSegments decodes the segment list. Only the first entry, the base database, gets a store: own.
+// decodeSegments decodes the segment list. The first entry, the base database, gets the given store; the others get
+// none yet.
 func decodeSegments(v []byte, own *store) (segments, error) {
 	s := segments{next: 1, list: []segment{{store: own}}}
 	if v == nil {
@@ -140,14 +140,14 @@ func (l *Log) loadSegments() error {
 	return l.clearSegments()
 }
 
-// loadSegment adds segment i of all to the log, and opens it if it is the newest.
+// loadSegment adds segment i of the stored segment list to the log, and opens it if it is the newest.
 func (l *Log) loadSegment(all segments, i int) error {
 	s := all.list[i]
 	s.store = l.newStore(l.segmentDir(s.number), nil)
 	if i == 1 && s.low != l.last {
 		return diskerr.NewDamageError(s.dir, diskerr.BadBytes("the segment begins after zxid %s, but the previous records end at %s", s.low.zxid, l.last.zxid))
 	}
-	if err := s.checkFiles(); err != nil { // LevelDB would create a missing segment as an empty one
+	if err := s.checkFiles(); err != nil { // check the files first, because LevelDB would recreate a missing segment as an empty one
 		return err
 	}
 	if i+1 < len(all.list) {
@@ -236,8 +236,8 @@ func recordsAfter(z wire.Zxid) *util.Range {
 	return &util.Range{Start: append(recordKey(z), 0), Limit: []byte{prefixRecord + 1}}
 }
 
-// clearSegments deletes the directories of unlisted segments: trimmed ones, and preallocated ones. A preallocated
-// segment with records is damage, because the segment list has then lost an entry.
+// clearSegments deletes the segment directories that are not in the segment list: trimmed ones, and preallocated ones.
+// A preallocated segment with records is damage, because the list has then lost an entry.
 func (l *Log) clearSegments() error {
 	files := l.files()
 	names, err := files.ReadDir(l.db.Dir)
@@ -302,16 +302,16 @@ func (l *Log) retire(list []segment) (err error) {
 	return err
 }
 
-// next is the segment that will follow the newest. It is preallocated in the background, since that takes several
-// syncs, and is not listed yet.
+// next is the log segment that will follow the newest. It is preallocated in the background, since that takes several
+// syncs, and is not in the segment list yet.
 type next struct {
 	*store
 	err  error
 	want func()        // tells the background goroutine to stop preallocating
-	done chan struct{} // closed when it is ready, or err is set
+	done chan struct{} // closed when the preallocation has finished or failed
 }
 
-// prepare begins to create the next segment. The caller holds write.
+// prepare starts preallocating the next segment in the background. The caller holds l.write.
 func (l *Log) prepare() {
 	wanted := make(chan struct{})
 	n := &next{store: l.newStore(l.segmentDir(l.segments.next), nil),
@@ -324,7 +324,7 @@ func (l *Log) prepare() {
 	}()
 }
 
-// prepared waits for the next segment. The caller holds write.
+// prepared waits until the next segment is preallocated, and returns it. The caller holds l.write.
 func (l *Log) prepared() (*store, error) {
 	n := l.next
 	n.want()

@@ -61,7 +61,7 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 			all = append(all, entry)
 		}
 	}
-	check := func(opened bool) { // opened: whether EpochEnds should have opened full segments
+	check := func(opened bool) { // the argument says whether EpochEnds should have had to open full segments
 		t.Helper()
 		got, err := l.EpochEnds(0)
 		if want := epochEnds(all); err != nil || !slices.Equal(got, want) {
@@ -101,8 +101,8 @@ func TestSegments_EpochEndsNeedNoReadOfFullSegments(t *testing.T) {
 	check(false)
 }
 
-// TestSegments_StaleReaderDoesNotCacheEpochEnds has a reader that began before the newest segment was full. The epoch
-// ends that it finds must not be stored as those of the whole segment.
+// A reader starts before the newest segment is full, and so sees only a part of it. The epoch ends that this reader
+// finds must not be cached as those of the whole segment.
 func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
 	dir, o := t.TempDir(), disktest.NoSyncOptions()
 	o.SegmentBytes, o.WriteBuffer = 8<<10, 64<<10
@@ -124,7 +124,7 @@ func TestSegments_StaleReaderDoesNotCacheEpochEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	l, _ = mustOpenLog(t, dir, o) // since it was truncated, LevelDB writes the newest segment from now on
+	l, _ = mustOpenLog(t, dir, o) // a truncated segment is reopened with LevelDB rather than as a plain journal
 	next := all[len(all)-1].Zxid.Epoch() + 1
 	write(next, next+1)
 	newest := l.segments.newest()
@@ -186,8 +186,8 @@ func TestSegments_TrimDeletesWholeSegments(t *testing.T) {
 	}
 }
 
-// counts polls until the log's size equals that of all files on the disk. The two differ briefly when LevelDB removes a
-// file.
+// counts polls until the size that the log reports equals that of all files on the disk. The two differ briefly when
+// LevelDB removes a file.
 func counts(t *testing.T, disk *faultfs.Disk, l *Log) {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -228,7 +228,7 @@ func TestSegments_MissingOrTruncatedSegmentIsDetected(t *testing.T) {
 			if err := edit(dir); err != nil {
 				t.Fatal(err)
 			}
-			for range 2 { // the first opening does not change the files
+			for range 2 { // the second opening must fail too, so the first must not have changed the files
 				l, _, err := Open(dir, o)
 				if err == nil && strings.Contains(name, "one") {
 					err = errors.Join(l.Scan(0, func(schema.Entry) error { return nil }), l.Close())
@@ -294,8 +294,7 @@ func TestSegments_OpenDeletesUnlistedSegments(t *testing.T) {
 	}
 }
 
-// TestSegments_UnlistedSegmentWithRecordsIsDamage checks that a segment with records is not removed when the list of
-// segments has lost it.
+// A segment that has records but is missing from the segment list must be reported as damage, not deleted.
 func TestSegments_UnlistedSegmentWithRecordsIsDamage(t *testing.T) {
 	dir, o, all := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
@@ -354,7 +353,6 @@ func TestSegments_FullSegmentsAreClosedAndReadOnly(t *testing.T) {
 	}
 }
 
-// TestSegments_StayOpenBetweenReads checks that segments stay open between the reads of several readers.
 func TestSegments_StayOpenBetweenReads(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
@@ -373,7 +371,6 @@ func TestSegments_StayOpenBetweenReads(t *testing.T) {
 	}
 }
 
-// TestSegments_FailedCloseStopsWrites checks that writes stop when a segment cannot be closed.
 func TestSegments_FailedCloseStopsWrites(t *testing.T) {
 	dir, o, _ := inSegments(t)
 	l, _ := mustOpenLog(t, dir, o)
@@ -404,7 +401,7 @@ func TestSegments_TruncationKeepsCommittedZxid(t *testing.T) {
 	}
 	scanning := make(chan error)
 	began := make(chan bool)
-	go func() { // its segments are removed meanwhile
+	go func() { // scan concurrently, while the truncation removes the segments being read
 		scanning <- l.Scan(1, func(e schema.Entry) error {
 			if e.Zxid == 1 {
 				began <- true

@@ -30,21 +30,21 @@ import (
 // Watermark is the content of the high-watermark file, which records how far the log has been synced.
 type Watermark struct {
 	Magic      [4]byte
-	Generation uint32 // generation of the snapshot and the log
-	// NextManifest is 1 + the number of the log's manifest, which increases at every opening. If the manifest on disk
-	// has reached it, a release without watermarks has opened the log since, and may have truncated it. 0 makes the
-	// watermark apply to any manifest. 0 is stored until the log has been verified, so that a refused start is refused
-	// again.
+	Generation uint32 // number of the snapshot and log directories to which the watermark applies
+	// NextManifest detects that an older release, which does not maintain the watermark, has opened and perhaps
+	// truncated the log. It is 1 + the number of the log's LevelDB manifest, which increases at every opening; the
+	// watermark is obsolete once the manifest on disk has reached it. 0 makes the watermark apply to any manifest. 0 is
+	// stored until the log has been verified, so that a refused start is refused again.
 	NextManifest                int64
 	File                        fileID // identity of the watermark file itself; a copy of the file has a different one
-	CleanShutdown               bool   // the log was closed, so the files could not change while they were copied
-	WasMember                   bool   // a membership file has been seen beside these data
+	CleanShutdown               bool   // the log was closed cleanly, so a copy of its files cannot be inconsistent
+	WasMember                   bool   // these data once had a membership file, so a missing one is damage
 	LastZxid, Committed         wire.Zxid
 	AcceptedEpoch, CurrentEpoch wire.Epoch
 	ClusterID                   [128]byte // padded with zeros
 }
 
-// fileID identifies a file. Inode numbers alone are reused.
+// fileID identifies a file by its inode and creation time, since inode numbers alone are reused.
 type fileID struct {
 	Inode uint64
 	Birth int64 // creation time in ns since 1970; 0 if the file system does not report it
@@ -52,7 +52,8 @@ type fileID struct {
 
 var watermarkMagic = [4]byte{'H', 'W', 'M', 1}
 
-// encode returns the fields in order, and a CRC-32C over them. They fit one sector, which a disk writes atomically.
+// encode serializes the watermark's fields, followed by a CRC-32C. The result fits in one sector, which a disk writes
+// atomically.
 func (w *Watermark) encode(b []byte) []byte {
 	be := binary.BigEndian
 	b = be.AppendUint64(be.AppendUint32(append(b[:0], watermarkMagic[:]...), w.Generation), uint64(w.NextManifest))
@@ -84,11 +85,11 @@ func (w *Watermark) SupersededBy(manifest storage.FileDesc) bool {
 	return w.NextManifest != 0 && manifest.Num >= w.NextManifest
 }
 
-// Watermarker verifies a log against its watermark, and maintains the watermark. A nil watermarker does neither.
-// Log.write guards it.
+// Watermarker checks a log against its high-watermark file, which records how far the log was synced, and keeps that
+// file up to date. A nil Watermarker does neither. The log's write mutex guards it.
 type Watermarker struct {
 	path     string
-	writable bool       // false in a read-only view, and with NoSync, where the log may fall behind any mark
+	writable bool       // false in a read-only view, and with NoSync, where a power loss may leave the log behind the watermark
 	remove   bool       // delete the watermark file; set with NoSync
 	found    *Watermark // the stored watermark, which the log must reach; nil if there is none
 	copied   bool       // the files are an unmodified copy of a running server's
@@ -97,15 +98,15 @@ type Watermarker struct {
 	buf      []byte
 }
 
-// NewWatermarker returns the watermarker of the file at path. found is the file's content, or nil; next has the
-// Generation and WasMember to store.
+// NewWatermarker returns a Watermarker for the file at path. The last two arguments are the stored watermark, which may
+// be nil, and a template with the Generation and WasMember to store.
 func NewWatermarker(path string, o ldb.Options, found *Watermark, next Watermark) *Watermarker {
 	own := o.Files == nil
 	return &Watermarker{path: path, writable: own && !o.NoSync, remove: own && o.NoSync, found: found, now: next}
 }
 
-// begin checks whether the stored watermark still applies, and makes it apply to any manifest until the log is
-// verified. It is called once the log is locked, before LevelDB changes its files.
+// begin decides whether the stored watermark still applies to the log. If so, it marks the watermark as valid for any
+// LevelDB manifest until the log is verified. It runs once the log is locked, before LevelDB changes its files.
 func (m *Watermarker) begin(dir string, s storage.Storage) error {
 	if m == nil || m.found == nil {
 		return nil
@@ -167,21 +168,21 @@ func (l *Log) verifyWatermark() error {
 	if l.copiedUpTo = l.mark.found.LastZxid; l.ensemble == "" {
 		return nil
 	}
-	b := new(leveldb.Batch) // the original has acknowledged more, so the copy must not vote
+	b := new(leveldb.Batch) // the original server has acknowledged more than this copy has, so the copy must not vote
 	b.Put(keyIntegrity, []byte{byte(LogIncomplete)})
 	l.integrity = LogIncomplete
 	return l.db.Commit(b)
 }
 
-// isLiveCopy reports whether the files were copied from a running server, the log before the watermark. Such a log is
-// an earlier version of the original, and ends with a complete write.
+// isLiveCopy reports whether the files were copied from a running server, with the log copied earlier than the
+// watermark file. Such a log is an older version of the original, and ends with a complete write.
 func (l *Log) isLiveCopy() bool {
 	newest := l.segments.newest()
 	return l.mark.copied && (newest.journal != nil || newest.db.JournalTail.Tail == ldb.TailClean && newest.db.JournalTail.Size > 0)
 }
 
-// isUnmodifiedCopy reports whether the watermark is a copy of an open log's, and no journal in dir was modified after
-// that copy was made. Otherwise the order of copying cannot explain a log that ends below the watermark.
+// isUnmodifiedCopy reports whether the watermark file was copied from a running server, and no journal in dir was
+// modified afterwards. Only then can the order of copying explain a log that ends below its watermark.
 func (m *Watermarker) isUnmodifiedCopy(dir string) bool {
 	id, err := identify(m.path)
 	if err != nil || m.found.CleanShutdown || id == m.found.File {
@@ -199,7 +200,7 @@ func (m *Watermarker) isUnmodifiedCopy(dir string) bool {
 	return err == nil && !modified
 }
 
-// startWatermark replaces the watermark once the log has been verified.
+// startWatermark writes a new watermark for the log, once the log has been verified against the old one.
 func (l *Log) startWatermark() error {
 	m := l.mark
 	if m != nil && m.remove {

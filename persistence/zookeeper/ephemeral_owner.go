@@ -8,15 +8,17 @@ import (
 // These are values of ephemeralOwner. An ordinary znode has 0, and an ephemeral its session's id.
 const (
 	containerOwner uint64 = 1 << 63
-	// A TTL node has ttlOwner, with its time to live in the bits of ttlMask. The bits between are 0.
+	// A TTL node's ephemeralOwner has 0xff in its top byte, and the time to live in its low bits (ttlMask). The bits
+	// between are 0.
 	ttlOwner uint64 = 0xff << 56
 	ttlMask  uint64 = 1<<40 - 1
-	// ZooKeeper 3.5.3 wrote earlyTTLOwner in place of ttlOwner. Session ids that server 128 created have the same first
-	// byte, but also a timestamp in the bits above ttlMask.
+	// ZooKeeper 3.5.3 marked TTL nodes with only the top bit. Session ids from server 128 have the same top byte, but
+	// also a timestamp in the bits above the TTL.
 	earlyTTLOwner uint64 = 1 << 63
 )
 
-// kindOf decodes an ephemeralOwner. The owner of a TTL node is its time to live in milliseconds.
+// kindOf decodes a znode's ephemeralOwner into its kind and its owning session. For a TTL node, the second result is
+// its time to live in milliseconds.
 func kindOf(ephemeralOwner int64) (kind wire.NodeKind, owner int64) {
 	u := uint64(ephemeralOwner)
 	switch {

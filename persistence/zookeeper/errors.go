@@ -41,7 +41,8 @@ func (t *FileError) Unwrap() []error {
 	return []error{ErrUnusable, t.cause}
 }
 
-// otherCopies tells an operator how to replace a damaged file by another copy of the data.
+// otherCopies is the advice in error messages on how to replace a damaged ZooKeeper file from a backup or another
+// server.
 const otherCopies = "restore the file from a backup; or, in an ensemble, move version-2 of this server away, " +
 	"so that it copies the data from its peers"
 
@@ -81,7 +82,7 @@ func reading(file string, err error) error {
 	}
 	why := err
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
-		why = p.Err // without the path, which the FileError names
+		why = p.Err // drop the path from the message, since the FileError already names the file
 	}
 	return &FileError{File: file, Offset: -1, Problem: "cannot be read: " + why.Error(), Remedy: remedy, cause: err}
 }

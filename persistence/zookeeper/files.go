@@ -93,12 +93,12 @@ func (f *Files) list(dir string) error {
 	}
 	for _, e := range entries {
 		kind, digits, _ := strings.Cut(e.Name(), ".")
-		digits, _, _ = strings.Cut(digits, ".") // .gz, .snappy
+		digits, _, _ = strings.Cut(digits, ".") // strip a compression suffix, such as .gz or .snappy
 		zxid, err := strconv.ParseUint(digits, 16, 64)
 		if err != nil || kind != "log" && kind != "snapshot" {
 			continue
 		}
-		info, err := os.Stat(filepath.Join(dir, e.Name())) // it may be a link
+		info, err := os.Stat(filepath.Join(dir, e.Name())) // use Stat, because the entry may be a symlink
 		if err != nil {
 			return reading(filepath.Join(dir, e.Name()), err)
 		}

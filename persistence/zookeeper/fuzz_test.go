@@ -8,7 +8,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// FuzzSnapshot reads arbitrary bytes as a snapshot: they are refused, or give a tree.
+// FuzzSnapshot reads arbitrary bytes as a ZooKeeper snapshot. They must be refused, or yield a tree with a root.
 func FuzzSnapshot(f *testing.F) {
 	var b bytes.Buffer
 	tree := newPlainTree()

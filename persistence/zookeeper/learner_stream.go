@@ -47,8 +47,8 @@ type FuzzySnapshot struct {
 	differs wire.Zxid // first zxid at which the tree's digest differed from the leader's; 0 if none
 }
 
-// ReadSnapshot reads the snapshot that follows a SNAP packet into the empty tree t. at is the packet's zxid. It calls
-// progress periodically.
+// ReadSnapshot reads the snapshot that follows a SNAP packet with the given zxid into the empty tree t. It calls the
+// progress callback periodically.
 func (r *LearnerStream) ReadSnapshot(at wire.Zxid, t Tree, progress func(bytes int64, nodes int)) (*FuzzySnapshot, error) {
 	c := &FuzzySnapshot{replay: newReplay(t), Zxid: at}
 	nodes, _ := c.replay.content(r.s, progress)

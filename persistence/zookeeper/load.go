@@ -25,9 +25,9 @@ type LoadResult struct {
 	Snapshot          string    // path of the snapshot that was read; "": there was none
 	SkippedSnapshots  []error   // why newer snapshots were skipped
 	Nodes             int       // znodes in the snapshot
-	Transactions      int       // transactions replayed on top of it
+	Transactions      int       // transactions replayed on top of the snapshot
 	TornLog           string    // path of the last log if it ends with an incomplete transaction, else ""
-	TornAt            int64     // where that transaction begins
+	TornAt            int64     // file offset of the incomplete last transaction
 	NoLog             bool      // there is a snapshot, but no log
 	RemovedEphemerals int       // ephemerals that were removed because their sessions had ended
 	// ComparedDigests counts the stored digests that were compared with the loaded tree. FirstMismatch is the zxid of the
@@ -41,8 +41,9 @@ type LoadResult struct {
 // maxSnapshots bounds how many snapshots are tried, as in ZooKeeper servers.
 const maxSnapshots = 100
 
-// Load reads the newest valid snapshot, and replays the later transactions of the logs. begin returns an empty tree to
-// fill. Load calls it again after a damaged snapshot, so only the last tree is valid. Load calls progress periodically.
+// Load reads the newest valid snapshot, and replays the later transactions of the logs. The first callback returns an
+// empty tree to fill; Load calls it again after a damaged snapshot, so only the last tree is valid. The second callback
+// reports progress.
 func (f *Files) Load(begin func() Tree, progress func(Progress)) (*LoadResult, error) {
 	l := &loading{files: f, progress: progress, found: new(LoadResult)}
 	if err := l.snapshot(begin); err != nil {
@@ -69,9 +70,9 @@ type loading struct {
 	found    *LoadResult
 	*replay
 	fuzzy  wire.Zxid // the snapshot may contain effects of transactions up to this zxid
-	summed uint64    // the tree's digest at fuzzy, as the snapshot has it
-	known  bool      // the snapshot has a digest, so fuzzy and summed are valid
-	before string    // path of the snapshot or log from which found.Zxid was read; "" if there is none yet
+	summed uint64    // the tree digest stored in the snapshot, valid at the zxid in the previous field
+	known  bool      // the snapshot contains a digest and its zxid
+	before string    // path of the snapshot or log that had the last zxid loaded so far; "" if there is none yet
 }
 
 // snapshot loads the newest valid snapshot.

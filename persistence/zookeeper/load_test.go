@@ -64,7 +64,8 @@ func (a *apache) files(kind string) []string {
 	return names
 }
 
-// refused checks that loading fails with an error that names the file and a remedy, and contains each string in says.
+// refused checks that loading fails with an error that names the file and a remedy, and contains each of the given
+// strings.
 func (a *apache) refused(file string, says ...string) {
 	a.Helper()
 	_, _, err := a.load()
@@ -165,7 +166,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 		t.Errorf("changes of %d of %d bytes were not noticed", tried-refused, tried)
 	}
 	require.NoError(a, os.WriteFile(log, append(whole[:len(whole)/2:len(whole)/2], make([]byte, 512)...), 0o600))
-	if _, l, err := a.load(); err != nil || l.TornLog != log { // a full disk leaves such a log
+	if _, l, err := a.load(); err != nil || l.TornLog != log { // a log that is cut short like this results from a full disk, and must load
 		t.Errorf("Load = %+v, %v; want %s reported as torn", l, err, log)
 	}
 	sector := append(make([]byte, 0, len(whole)), whole...)
@@ -174,7 +175,7 @@ func TestLoad_DetectsCorruptLog(t *testing.T) {
 	a.refused(log, "offset", "truncate -s")
 }
 
-// TestLoad_RefusesMissingLog removes a log between two others, and then the one before it.
+// The test first removes a log between two others, and then also the log before it. Loading must fail both times.
 func TestLoad_RefusesMissingLog(t *testing.T) {
 	a := newApache(t, 3, false)
 	a.steps(10)
@@ -185,7 +186,7 @@ func TestLoad_RefusesMissingLog(t *testing.T) {
 	}
 	logs := a.files("log")
 	require.NoError(a, os.Rename(logs[2], logs[2]+".away"))
-	if n := len(a.files("log")); n != len(logs) { // a file still counts as a log with a suffix on its name
+	if n := len(a.files("log")); n != len(logs) { // a file whose name has an extra suffix still counts as a log
 		t.Fatalf("got %d logs, want %d", n, len(logs))
 	}
 	require.NoError(a, os.Remove(logs[2]+".away"))
@@ -254,8 +255,7 @@ func TestLoad_ReadsCompressedSnapshots(t *testing.T) {
 	}
 }
 
-// TestLoad_ReplaysLogsWithoutSnapshot loads logs without a snapshot, as ZooKeeper 3.4 has them before its first
-// snapshot. If the first log is missing, loading fails.
+// ZooKeeper 3.4 has only logs until it writes its first snapshot. They must load, unless the first log is missing.
 func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	a := newApache(t, 6, true)
 	a.restart(true)
@@ -280,8 +280,8 @@ func TestLoad_ReplaysLogsWithoutSnapshot(t *testing.T) {
 	a.refused(logs[1], "missing", "there is no snapshot")
 }
 
-// TestLoad_RefusesSnapshotsWithoutLogs finds snapshots without logs. They are refused until dataLogDir is set, except
-// for a single snapshot, which may be a copy.
+// Snapshots without any log are refused, since dataLogDir is probably not set. A single snapshot is accepted, because
+// it may be a deliberate copy.
 func TestLoad_RefusesSnapshotsWithoutLogs(t *testing.T) {
 	a := newApache(t, 7, false)
 	a.snapshot(0)
@@ -394,7 +394,7 @@ func TestWriteFiles_SnapshotRoundTrips(t *testing.T) {
 	if err := WriteSnapshot(&b, c); err != nil {
 		t.Fatal(err)
 	}
-	if last := b.Bytes()[b.Len()-sealBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // otherwise ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
+	if last := b.Bytes()[b.Len()-sealBytes-8:]; wire.Zxid(binary.BigEndian.Uint64(last)) != a.last { // the snapshot must end with its zxid, or ZooKeeper 3.9 restarts at zxid 0 after a restore by HTTP
 		t.Errorf("the snapshot ends in % x, want zxid %v", last, a.last)
 	}
 	if err := WriteSnapshot(failing{}, c); err == nil {

@@ -23,7 +23,7 @@ type logFile struct {
 	in     *bufio.Reader
 	size   int64
 	offset int64 // where the last whole transaction ends
-	torn   bool  // an incomplete transaction, or header, begins at offset
+	torn   bool  // the log ends with an incomplete transaction or header
 	record []byte
 	last   wire.Zxid
 }
@@ -109,8 +109,8 @@ func (l *logFile) next() (*Txn, error) {
 	return t, nil
 }
 
-// end handles an apparent end of the log; err is the read error there, if any. If complete transactions follow, the log
-// is corrupt rather than finished, and end returns an error.
+// end handles an apparent end of the transaction log, given the read error there, if any. If complete transactions
+// follow, the log is corrupt rather than finished, and an error is returned.
 func (l *logFile) end(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errChanged(l.name) // the file has shrunk
@@ -134,9 +134,9 @@ func (l *logFile) end(err error) error {
 // preallocated is a buffer of zeros, to compare with the padding after the last transaction.
 var preallocated [bufferBytes]byte
 
-// findLater searches for a valid transaction after the apparent end of the log, and returns its offset and zxid, or
-// zeros. Candidates are easy to find: a transaction begins with a 32-bit checksum stored as a long, so with four to
-// seven zero bytes.
+// findLater searches for a valid transaction after the apparent end of the log, and returns its offset and zxid, or 0
+// for both. It looks for runs of four to seven zero bytes, because a transaction begins with a 32-bit checksum stored
+// as a long.
 func (l *logFile) findLater() (at int64, z wire.Zxid, err error) {
 	buf, zeros := make([]byte, bufferBytes), 0
 	for from := l.offset; ; from += int64(len(buf)) {
@@ -188,4 +188,4 @@ func (l *logFile) recordAt(at int64) (wire.Zxid, bool) {
 // as garbage.
 const maxEpochs = 1 << 16
 
-func (l *logFile) close() { _ = l.file.Close() } // nothing was written
+func (l *logFile) close() { _ = l.file.Close() } // the file was only read, so a Close error does not matter

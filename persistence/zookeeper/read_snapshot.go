@@ -8,7 +8,7 @@ import (
 
 // SnapshotInfo describes a snapshot that was read without logs.
 type SnapshotInfo struct {
-	Zxid  wire.Zxid // the last transaction that it may contain; 0 if it does not say
+	Zxid  wire.Zxid // the last transaction that the snapshot may contain; 0 if the snapshot does not record it
 	Exact bool      // the snapshot's digest shows that it is exactly the tree at Zxid
 }
 

@@ -15,7 +15,7 @@ type Tree interface {
 	Insert(path string, z *schema.Znode) bool
 	// Replace changes an existing znode.
 	Replace(path string, z *schema.Znode)
-	// Remove removes a znode and all znodes below it, and calls gone for each.
+	// Remove removes a znode and all znodes below it, and calls the callback for each removed znode.
 	Remove(path string, gone func(path string, z *schema.Znode))
 	// OpenSession adds a session, or changes its timeout, which is in milliseconds.
 	OpenSession(id wire.SessionID, timeout int32)
@@ -100,7 +100,7 @@ func (r *replay) do(op *Op, t *Txn) {
 	}
 	path := rooted(op.Path)
 	z := r.tree.Lookup(path)
-	if z == nil { // a later transaction deleted the znode before the snapshot reached it
+	if z == nil { // the fuzzy snapshot lacks the znode, because a later transaction had already deleted it
 		r.misfits(path)
 		return
 	}
@@ -146,7 +146,7 @@ func (r *replay) create(op *Op, t *Txn) {
 	if creates > parent.ChildrenCreated {
 		r.change(parentPath, parent, func(next *schema.Znode) { next.ChildrenCreated, next.Pzxid = creates, t.Zxid })
 	}
-	if z := r.tree.Lookup(op.Path); z != nil { // the snapshot has it from this transaction or a later one, with its data
+	if z := r.tree.Lookup(op.Path); z != nil { // the fuzzy snapshot already has the znode and its data, so set only its ACL
 		r.change(op.Path, z, func(next *schema.Znode) { next.ACL = r.acl(op.Path, op.ACL) })
 		return
 	}
@@ -169,14 +169,14 @@ func (r *replay) delete(path string, at wire.Zxid) {
 	}
 }
 
-// gone is called for each znode that was removed.
+// gone updates the digest and other bookkeeping for a znode that was removed.
 func (r *replay) gone(path string, z *schema.Znode) {
 	r.digest -= r.znodeDigest(path, z)
 	delete(r.early, path)
 	delete(r.lacking, path)
 }
 
-// rooted returns a path as Tree has it. In Apache's files, the root may also be "".
+// rooted normalizes the root's path to "/". Apache ZooKeeper's files may have "" instead.
 func rooted(path string) string {
 	if path == "" {
 		return "/"

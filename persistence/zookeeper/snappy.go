@@ -21,7 +21,7 @@ type snappyReader struct {
 	r      io.Reader
 	packed []byte
 	block  []byte
-	left   []byte // the part of block that was not read yet
+	left   []byte // decompressed bytes that Read has not returned yet
 }
 
 func newSnappyReader(r io.Reader) (*snappyReader, error) {
@@ -38,7 +38,7 @@ func (u *snappyReader) versions() error {
 	return cutShort(err)
 }
 
-// cutShort turns the end of a stream within a value into errShort.
+// cutShort converts an EOF in the middle of a value to errShort, the error for a truncated file.
 func cutShort(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errShort
@@ -67,7 +67,7 @@ func (u *snappyReader) next() error {
 		}
 		return cutShort(err)
 	}
-	if string(b[:]) == snappyMagic[:4] { // another stream, appended
+	if string(b[:]) == snappyMagic[:4] { // a second snappy-java stream is concatenated here
 		if _, err := io.ReadFull(u.r, b[:]); err != nil {
 			return cutShort(err)
 		}

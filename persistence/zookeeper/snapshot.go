@@ -17,7 +17,7 @@ const (
 	formatVersion = 2
 	// openACL is the ACL reference that stands for OPEN_ACL_UNSAFE, which the snapshot's ACL table does not list.
 	openACL = -1
-	// treeEnd follows the last znode, in place of another path.
+	// treeEnd is the path that marks the end of the znodes in a ZooKeeper snapshot.
 	treeEnd = "/"
 )
 
@@ -25,8 +25,8 @@ const (
 type snapshot struct {
 	nodes    int
 	sessions int
-	// The znodes may contain effects of transactions up to fuzzy, and digest is that of the tree at fuzzy.
-	// Both are 0 if the snapshot does not have them.
+	// These are the last zxid whose effects the fuzzy snapshot may contain, and the tree's digest at that zxid. Both
+	// are 0 if the snapshot does not record them.
 	fuzzy  wire.Zxid
 	digest uint64
 }
@@ -43,7 +43,7 @@ func (r *replay) load(in io.Reader, progress func(offset int64, nodes int)) (sna
 	if v := s.int32(); s.err == nil && v != formatVersion {
 		s.err = fmt.Errorf("the snapshot has format version %d, and this server reads %d only", v, formatVersion)
 	}
-	s.int64() // always -1
+	s.int64() // the header's database id, which is always -1
 	found.nodes, found.sessions = r.content(s, progress)
 	s.seal()
 	if s.err == nil && found.nodes == 0 {

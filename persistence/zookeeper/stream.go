@@ -20,11 +20,11 @@ type stream struct {
 	r         io.Reader
 	buf       []byte
 	next, end int   // buf[next:end] was not read yet
-	summed    int   // sum contains buf[:summed]
-	base      int64 // the offset of buf[0]
+	summed    int   // number of buffered bytes that the checksum already covers
+	base      int64 // file offset of the buffer's first byte
 	sum       hash.Hash32
 	err       error
-	finished  bool // r has ended
+	finished  bool // the underlying reader has reached EOF
 }
 
 func newStream(r io.Reader) *stream {

@@ -41,7 +41,7 @@ type Op struct {
 	Data           []byte
 	ACL            []wire.ACL // nil means OPEN_ACL_UNSAFE
 	EphemeralOwner int64      // a new znode's ephemeralOwner
-	Version        int32      // after the change: the parent's cversion, the znode's version or aversion
+	Version        int32      // the version after the change: the parent's cversion for a create, else the znode's data or ACL version
 }
 
 // unknownVersion is the Version of a create in the oldest logs, which lack the parent's cversion.
@@ -94,7 +94,8 @@ func (t *Txn) body(d *wire.Decoder) error {
 	return nil
 }
 
-// onlyDigest reports whether only a digest is left. Its version would otherwise be read as the length of a list.
+// onlyDigest reports whether the rest of a transaction is just its digest. Without this check, the digest's version
+// would be misread as the length of a list.
 func onlyDigest(d *wire.Decoder) bool {
 	return d.Left() == digestBytes && wire.NewDecoder(d.Rest()).Int32() == digestVersion
 }

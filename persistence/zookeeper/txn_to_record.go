@@ -45,7 +45,7 @@ func TxnToRecord(b []byte) (*peermsg.ApacheTxn, error) {
 	return r.ApacheTxn, err
 }
 
-// relay is a record under construction.
+// relay builds the Troupe log record for one Apache ZooKeeper transaction.
 type relay struct{ *peermsg.ApacheTxn }
 
 // set makes q the record's request.
@@ -55,7 +55,7 @@ func (r relay) set(q wire.Request) {
 	r.Op, r.Request, r.Body = q.Op(), q, e.Bytes()
 }
 
-// fail makes the record one that changes nothing.
+// fail turns the record into a failed write, which does not change the tree.
 func (r relay) fail(f schema.FailedWrite) { r.Op, r.Body = wire.OpError, f.Bytes() }
 
 func (r relay) multi(d *wire.Decoder) error {
@@ -125,9 +125,10 @@ func members(config []byte) (ids []wire.ServerID) {
 	return ids
 }
 
-// NextConfig returns the content of /zookeeper/config after a takeover: only a version, which is higher than last and
-// than the version in old. Clients that track the configuration then do not return to the old servers. Servers that
-// copy the tree at different zxids pass 0 as last, since all must get the same content.
+// NextConfig returns the content of /zookeeper/config after Troupe has taken over from Apache ZooKeeper. It has only a
+// version, which exceeds both the given zxid and the old content's version, so that clients which track the
+// configuration do not return to the old servers. Servers that copy the tree at different zxids pass zxid 0, since all
+// must get the same content.
 func NextConfig(old []byte, last wire.Zxid) []byte {
 	version := uint64(last)
 	for line := range bytes.Lines(old) {

@@ -51,8 +51,6 @@ func part(e *wire.Encoder, op wire.OpCode, body func(*wire.Encoder)) {
 	e.Buffer(p.Bytes())
 }
 
-// TestTxnToRecord_HasSameEffectAsTransaction checks that records have the same effect as the transactions from which
-// they are made.
 func TestTxnToRecord_HasSameEffectAsTransaction(t *testing.T) {
 	code := func(c wire.ErrorCode) func(*wire.Encoder) { return func(e *wire.Encoder) { e.Int32(int32(c)) } }
 	for _, c := range []struct {
@@ -174,7 +172,7 @@ func TestStream_ReadsPacketsAndFuzzySnapshot(t *testing.T) {
 	if p, err = s.Next(); err != nil || p.Kind != peermsg.PacketInform {
 		t.Fatalf("packet = %+v, %v; want INFORM", p, err)
 	}
-	for range 2 { // a transaction that comes twice changes nothing
+	for range 2 { // applying the same transaction twice must change nothing
 		if err := state.Add(p.Data); err != nil {
 			t.Fatal(err)
 		}

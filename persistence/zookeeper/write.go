@@ -21,9 +21,9 @@ import (
 // SnapshotContent is the content of a snapshot: the sessions and znodes at one zxid.
 type SnapshotContent struct {
 	Zxid     wire.Zxid
-	Sessions map[wire.SessionID]int32 // their timeouts in milliseconds
-	// Nodes yields all znodes, parents before their children. It is used twice, and each znode's ACL must
-	// be the same pointer both times.
+	Sessions map[wire.SessionID]int32 // session timeouts in milliseconds, by session id
+	// Nodes yields all znodes, parents before their children. It is iterated twice, and each znode's ACL must be the
+	// same pointer both times.
 	Nodes iter.Seq2[string, *schema.Znode]
 }
 
@@ -143,7 +143,7 @@ func (w *writer) node(path string, z *schema.Znode, acl, owner int64) {
 	w.int64(int64(z.Pzxid))
 }
 
-// seal writes the checksum of all bytes before it, and the string that follows it.
+// seal writes the checksum of all preceding bytes, followed by the string "/", as ZooKeeper's snapshot format requires.
 func (w *writer) seal() {
 	if err := w.out.Flush(); err != nil && w.err == nil {
 		w.err = err

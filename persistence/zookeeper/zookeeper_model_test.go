@@ -22,13 +22,13 @@ import (
 type apache struct {
 	*testing.T
 	rand    *rand.Rand
-	dir     string // version-2
+	dir     string // path of the directory version-2
 	tree    *plainTree
 	last    wire.Zxid
 	now     int64
 	log     *os.File
-	old     bool           // it writes as versions before 3.6: without digests and lists of removed ephemerals
-	opened  int            // sessions
+	old     bool           // write as ZooKeeper before 3.6 does: without digests and lists of removed ephemerals
+	opened  int            // number of sessions opened so far
 	as      wire.SessionID // the session of the multi in progress; 0: there is none
 	digests map[wire.Zxid]uint64
 }
@@ -48,7 +48,7 @@ func newApache(t *testing.T, seed uint64, old bool) *apache {
 	return a
 }
 
-// restart closes the log, so that the next transaction begins another, and may begin an epoch.
+// restart simulates a server restart: the next transaction begins a new log file and, if requested, a new epoch.
 func (a *apache) restart(epoch bool) {
 	if a.log != nil {
 		require.NoError(a, a.log.Close())
@@ -119,7 +119,7 @@ func (a *apache) begin() {
 	a.now += a.rand.Int64N(50)
 }
 
-// paths returns the sorted paths of all znodes for which fits returns true.
+// paths returns the sorted paths of all znodes for which the callback returns true.
 func (a *apache) paths(fits func(path string, z *schema.Znode) bool) (list []string) {
 	for path, z := range a.tree.nodes {
 		if fits(path, z) {
@@ -316,7 +316,8 @@ func (a *apache) close() {
 	a.append(wire.OpCloseSession, id, e.Bytes())
 }
 
-// snapshot writes a fuzzy snapshot as ZooKeeper does: it executes up to busy random requests between two znodes.
+// snapshot writes a fuzzy snapshot as ZooKeeper does. Between two znodes, it executes up to the given number of random
+// requests.
 func (a *apache) snapshot(busy int) string {
 	name := filepath.Join(a.dir, fmt.Sprintf("snapshot.%x", uint64(a.last)))
 	f, err := os.Create(name)
@@ -400,8 +401,9 @@ func (a *apache) load() (*plainTree, *LoadResult, error) {
 	return tree, l, err
 }
 
-// sameTree compares a loaded tree with the server's. Old logs do not list the ephemerals of a session that ended. If the
-// snapshot does not contain them either, the parent's pzxid is lost, as it is for ZooKeeper servers.
+// sameTree compares a loaded tree with the model server's. With logs from before ZooKeeper 3.6 it tolerates a lost
+// pzxid: they do not list a closed session's ephemerals, and if the snapshot lacks those too, ZooKeeper itself loses
+// the parent's pzxid.
 func sameTree(t *testing.T, got, want *plainTree, old bool) {
 	t.Helper()
 	for path, w := range want.nodes {

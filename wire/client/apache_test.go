@@ -13,7 +13,6 @@ import (
 	"troupe/wire"
 )
 
-// TestApache_EveryCallWorksAgainstZooKeeper makes every call of the client, to a server of Apache ZooKeeper.
 func TestApache_EveryCallWorksAgainstZooKeeper(t *testing.T) {
 	t.Parallel()
 	if err := servers.CheckInstalled(servers.Apache); err != nil {
@@ -119,7 +118,7 @@ func otherCalls(t *testing.T, c *Conn) {
 		"delete /a: Directory not empty <nil>")
 }
 
-// resume abandons a connection, resumes its session by another one, and closes the session.
+// resume drops a connection, resumes its session on a new connection, and closes the session.
 func resume(t *testing.T, server *servers.Server) {
 	ctx := wait.Context(t)
 	first := mustDial(t, Options{Servers: []string{server.Addr}})

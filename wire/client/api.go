@@ -39,7 +39,7 @@ func withRequest(req wire.Request, path string, err error) error {
 	return fmt.Errorf("%v %s: %w", req.Op(), path, err)
 }
 
-// ask sends a request like call, and checks that the reply's body has the expected type.
+// ask sends a request, waits for the reply, and checks that its body has the expected type.
 func ask[B wire.Body](ctx context.Context, a API, req wire.Request, path string) (body B, err error) {
 	b, err := a.call(ctx, req, path)
 	if err != nil {
@@ -60,8 +60,8 @@ func (a API) stat(ctx context.Context, req wire.Request, path string) (wire.Stat
 	return r.Stat, nil
 }
 
-// Create creates a znode and returns its path, which ends with a number if the mode is sequential.
-// Containers are created by an operation of their own.
+// Create creates a znode and returns its path, which ends with a number if the mode is sequential. For ModeContainer it
+// sends a createContainer request.
 func (a API) Create(ctx context.Context, path string, data []byte, acl []wire.ACL, mode wire.CreateMode) (string, error) {
 	req := &wire.Create{Kind: wire.OpCreate, Path: path, Data: data, ACL: acl, Mode: mode}
 	if mode == wire.ModeContainer {
@@ -76,7 +76,7 @@ func (a API) Create(ctx context.Context, path string, data []byte, acl []wire.AC
 	return r.Path, nil
 }
 
-// Create2 is Create that also returns the new znode's Stat.
+// Create2 is like Create, but also returns the new znode's Stat.
 func (a API) Create2(ctx context.Context, path string, data []byte, acl []wire.ACL, mode wire.CreateMode) (string, wire.Stat, error) {
 	req := &wire.Create{Kind: wire.OpCreate2, Path: path, Data: data, ACL: acl, Mode: mode}
 	if mode == wire.ModeContainer {
@@ -100,7 +100,7 @@ func (a API) create(ctx context.Context, req *wire.Create) (string, wire.Stat, e
 	return r.Path, r.Stat, nil
 }
 
-// Get returns a znode's data and Stat. With watch, it sets a watch.
+// Get returns a znode's data and Stat, and optionally sets a data watch.
 func (a API) Get(ctx context.Context, path string, watch bool) ([]byte, wire.Stat, error) {
 	r, err := ask[*wire.DataReply](ctx, a, &wire.GetData{Path: path, Watch: watch}, path)
 	if err != nil {
@@ -120,14 +120,13 @@ func (a API) Delete(ctx context.Context, path string, version int32) error {
 	return err
 }
 
-// Exists returns a znode's Stat. With watch it sets a watch, also if the znode does not exist
+// Exists returns a znode's Stat, and optionally sets a watch. The watch is set even if the znode does not exist
 // (NoNode).
 func (a API) Exists(ctx context.Context, path string, watch bool) (wire.Stat, error) {
 	return a.stat(ctx, &wire.Exists{Path: path, Watch: watch}, path)
 }
 
-// Children returns the names of a znode's children, in no order, and its Stat. With watch, it sets
-// a watch.
+// Children returns the unsorted names of a znode's children and its Stat, and optionally sets a child watch.
 func (a API) Children(ctx context.Context, path string, watch bool) ([]string, wire.Stat, error) {
 	r, err := ask[*wire.NamesStatReply](ctx, a, &wire.GetChildren{Path: path, Watch: watch, WithStat: true}, path)
 	if err != nil {

@@ -36,8 +36,8 @@ func addChroot(root string, req wire.Request) wire.Request {
 	return wire.WithPaths(req, func(path string) string { return join(root, path) })
 }
 
-// stripPath removes root from a path that the server sent. It leaves a path outside of root as it
-// is: a watch above the chroot can report one.
+// stripPath removes the chroot prefix from a path that the server sent. A path outside the chroot stays unchanged; a
+// watch above the chroot can report one.
 func stripPath(root, path string) string {
 	switch {
 	case root == "":

@@ -60,7 +60,6 @@ func rooted(req wire.Request) wire.Request {
 	return out
 }
 
-// TestChroot_IsStrippedFromEveryReply: no reply with a path keeps the chroot in it.
 func TestChroot_IsStrippedFromEveryReply(t *testing.T) {
 	for op := wire.OpCode(-20); op < 520; op++ {
 		body, err := wire.DecodeReply(op, wire.NewDecoder(make([]byte, 256)))

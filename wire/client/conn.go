@@ -25,14 +25,14 @@ type Conn struct {
 	timeout time.Duration
 
 	lastZxid atomic.Uint64
-	wake     chan struct{} // tells the flusher that out has frames to write
-	done     chan struct{} // closed once every call has its outcome
+	wake     chan struct{} // tells the writer goroutine that there are frames to send
+	done     chan struct{} // closed once the connection has ended and all pending calls have completed
 
 	mu         sync.Mutex
 	out        *wire.Encoder // frames not written yet
 	spare      *wire.Encoder // the second write buffer; nil while it is being written to the socket
 	writing    bool          // a goroutine is writing to the socket
-	reading    bool          // the reader is handling replies, and wakes the flusher afterwards
+	reading    bool          // the reader goroutine is handling replies, and will wake the writer goroutine afterwards
 	xid        wire.Xid
 	queue      fifo   // calls that are answered in order
 	outOfOrder []call // calls with special xids, whose replies may come out of order
@@ -225,11 +225,11 @@ func (c *Conn) failLocked(reason error) {
 		return
 	}
 	c.lost = reason
-	// Nothing is left to do about a socket that fails to close.
+	// Ignore the error: the connection is being abandoned anyway.
 	_ = c.socket.Close()
 }
 
-// ping keeps the session alive. Its replies also keep the read deadline from expiring.
+// ping sends pings periodically to keep the session alive. The replies also keep the read deadline from expiring.
 func (c *Conn) ping() {
 	ticker := time.NewTicker(max(c.timeout/3, time.Millisecond))
 	defer ticker.Stop()

@@ -137,7 +137,7 @@ func TestConn_TimesOutWhenServerIsSilent(t *testing.T) {
 	})
 }
 
-// TestConn_ToleratesEarlyPingReply: a busy server answers pings that have not reached it yet.
+// A busy server may send ping replies before it has read the pings. The client must tolerate such an unmatched reply.
 func TestConn_ToleratesEarlyPingReply(t *testing.T) {
 	s := startFake(t, func(c *fakeConn, r request) (wire.Reply, bool) {
 		if err := c.send(wire.Reply{ReplyHeader: wire.ReplyHeader{Xid: wire.XidPing}}, false); err != nil {

@@ -17,10 +17,10 @@ import (
 type fakeServer struct {
 	t        testing.TB
 	listener net.Listener
-	timeout  int32 // milliseconds granted
-	// answer makes the reply to a request; ok false leaves it unanswered.
+	timeout  int32 // the session timeout that the server grants, in milliseconds
+	// answer returns the reply to a request, or false to leave the request unanswered.
 	answer func(*fakeConn, request) (r wire.Reply, ok bool)
-	// hello, if set, may change the answer to a connect, or refuse it.
+	// hello, if set, may change the connect response, or refuse the connection.
 	hello func(wire.ConnectRequest, *wire.ConnectResponse) bool
 	// isro returns the answer to the four-letter word isro.
 	isro func() string
@@ -40,13 +40,13 @@ type fakeConn struct {
 	net.Conn
 	in    *bufio.Reader
 	pings atomic.Int32
-	reads atomic.Int64 // reads from the socket
+	reads atomic.Int64 // number of reads from the socket
 
 	mu  sync.Mutex
 	out *bufio.Writer
 }
 
-// Read counts what the buffer reads from the socket.
+// Read implements io.Reader, and counts the reads from the socket.
 func (c *fakeConn) Read(p []byte) (int, error) {
 	c.reads.Add(1)
 	return c.Conn.Read(p)
@@ -92,7 +92,7 @@ func (s *fakeServer) pipe() net.Conn {
 
 func (s *fakeServer) addr() string { return s.listener.Addr().String() }
 
-// drop cuts all connections.
+// drop closes all client connections.
 func (s *fakeServer) drop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -190,8 +190,7 @@ func (c *fakeConn) event(kind wire.EventType, path string) error {
 		Body: &wire.WatchEvent{Type: kind, State: wire.StateSyncConnected, Path: path}}, true)
 }
 
-// echo answers getData and sync with the path they ask about, all else with an
-// empty reply.
+// echo answers getData and sync with the requested path, and all other requests with an empty reply.
 func echo(_ *fakeConn, r request) (wire.Reply, bool) {
 	if get, ok := r.req.(*wire.GetData); ok {
 		return wire.Reply{ReplyHeader: wire.ReplyHeader{Zxid: 7}, Body: &wire.DataReply{Data: []byte(get.Path)}}, true

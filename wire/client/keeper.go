@@ -18,8 +18,8 @@ func (c *Conn) Features(ctx context.Context) (wire.Features, error) {
 	if err != nil || stat.Czxid != 0 || stat.Ctime == 0 {
 		return 0, err
 	}
-	// The server now treats this connection as ClickHouse's, and uses fewer error codes. A whoAmI, which ClickHouse
-	// never sends, undoes that.
+	// Reading the feature flags has made the server treat this connection as a ClickHouse client's, which gets fewer
+	// distinct error codes. A whoAmI request, which ClickHouse never sends, undoes that.
 	if _, err := c.WhoAmI(ctx); err != nil {
 		return 0, err
 	}

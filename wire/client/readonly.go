@@ -13,7 +13,7 @@ const (
 	maxSeekPause = 10 * time.Second
 )
 
-// errMoving ends a connection to a read-only server.
+// errMoving is the reason for closing the connection to a read-only server once a read-write server is found.
 var errMoving = errors.New("another server takes writes")
 
 // seekReadWrite runs while conn is connected to a read-only server. When it finds a read-write server, it closes conn,

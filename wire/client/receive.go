@@ -54,8 +54,9 @@ func (r Reply) Keep() Reply {
 	return r
 }
 
-// source is the io.Reader under the read buffer. Before each read, it wakes the flusher for the calls that callbacks
-// have queued. A read fails after two thirds of the session timeout, which leaves time to reconnect.
+// source is the io.Reader under the connection's read buffer. Before each read, it wakes the writer goroutine to send
+// the requests that callbacks have queued. A read fails after two thirds of the session timeout, which leaves time to
+// reconnect.
 type source struct{ *Conn }
 
 func (s source) Read(p []byte) (int, error) {
@@ -68,7 +69,7 @@ func (s source) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// setReading records whether the reader is handling replies, and wakes the flusher when it is done.
+// setReading records whether the reader goroutine is handling replies, and wakes the writer goroutine when it is done.
 func (c *Conn) setReading(reading bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -170,12 +171,13 @@ func (c *Conn) handle(frame []byte) error {
 	}
 	call, err := c.take(header.Xid)
 	if err != nil && header.Xid == wire.XidPing {
-		return nil // a busy server may send ping replies ahead of the pings
+		return nil // ignore a ping reply without a pending ping: a busy server may send it early
 	}
 	if err != nil {
 		return err
 	}
-	// Ignore zxid 0, which answers an auth request, and -1, which comes with errors before any transaction.
+	// Track the highest zxid. Ignore 0, which comes with auth replies, and -1, which comes with errors before any
+	// transaction.
 	if z := uint64(header.Zxid); int64(z) > 0 && z > c.lastZxid.Load() {
 		c.lastZxid.Store(z)
 	}

@@ -26,7 +26,7 @@ func (c *count) Step(token []byte) ([]byte, bool, error) {
 	return []byte{c.from}, false, nil
 }
 
-// userCount is the fake SASL mechanism count, extended to explain a rejection by the server.
+// userCount is a fake SASL mechanism that can also explain why the server has rejected it.
 type userCount struct{ count }
 
 func (*userCount) Refused() string { return "wrong user" }

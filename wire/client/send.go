@@ -61,8 +61,8 @@ var waiters = sync.Pool{New: func() any {
 	return w
 }}
 
-// submit queues req. If direct is set and no goroutine is writing, the caller writes it to the
-// socket; otherwise the flusher does.
+// submit queues a request. If direct is true and no other goroutine is writing, the caller writes it to the socket;
+// otherwise the writer goroutine does.
 func (c *Conn) submit(req wire.Request, done func(Reply), direct bool) error {
 	req = addChroot(c.opts.Chroot, req)
 	c.mu.Lock()
@@ -124,7 +124,7 @@ func (c *Conn) writeLocked() {
 	}
 }
 
-// wakeLocked wakes the flusher if there are queued frames and nobody is writing.
+// wakeLocked wakes the writer goroutine if frames are queued and no goroutine is writing. The caller holds the mutex.
 func (c *Conn) wakeLocked() {
 	if c.writing || c.out.Len() == 0 {
 		return
@@ -135,7 +135,7 @@ func (c *Conn) wakeLocked() {
 	}
 }
 
-// flush is the loop of the flusher goroutine, which writes queued request frames to the socket.
+// flush is the loop of the writer goroutine, which writes queued request frames to the socket.
 func (c *Conn) flush() {
 	for {
 		select {

@@ -46,10 +46,10 @@ type Session struct {
 	done    chan struct{}
 
 	mu      sync.Mutex
-	opts    Options // updated with what the next connection needs to resume the session
+	opts    Options // the options, updated with what the next connection needs to resume the session
 	next    int     // index of the server to try next
 	conn    *Conn   // the current connection; nil while disconnected
-	last    *Conn   // the final connection, which Close or Abandon still has to close
+	last    *Conn   // the connection that was open when the session ended; Close or Abandon still has to close it
 	state   State
 	failure error         // error of the last connection attempt
 	changed chan struct{} // closed, and replaced, with every change of state
@@ -261,8 +261,8 @@ func (s *Session) serve(conn *Conn) {
 	restore = append(restore, s.watches.requests(s.opts.LastZxidSeen)...)
 	s.mu.Unlock()
 	for _, req := range restore {
-		// If the request fails, the session cannot use this connection, so the callback closes it. If the connection is
-		// already closed, maintain notices through Done.
+		// If this request to restore the session's state fails, the callback closes the connection. Ignore a send
+		// error: the connection is then closed already, and the session reconnects.
 		_ = conn.Go(req, func(r Reply) {
 			if err := r.Err(); err != nil {
 				conn.fail(err)
@@ -295,7 +295,7 @@ func (s *Session) setState(state State, conn *Conn) {
 // track records the identities and watches that a call has set, to restore them after a reconnect.
 func (s *Session) track(conn *Conn, req wire.Request, outcome error) {
 	if outcome == wire.AuthFailed {
-		// The server closes this connection, so later calls have to wait for another one.
+		// The server closes the connection after a failed authentication, so later calls must wait for a new one.
 		conn.fail(outcome)
 	}
 	s.mu.Lock()

@@ -294,8 +294,7 @@ func TestSession_CloseWhileConnecting(t *testing.T) {
 	}
 }
 
-// TestSession_FixedRetryPauseDoesNotBackOff: a configured pause does not back off. With backoff, ten attempts would
-// take six seconds.
+// A configured RetryPause must stay constant. With exponential backoff, ten attempts would take six seconds.
 func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -326,8 +325,8 @@ func TestSession_FixedRetryPauseDoesNotBackOff(t *testing.T) {
 	}
 }
 
-// TestSession_AsyncCallsTrackWatches: watches that Go sets are noted like those of Do, and replies and events are
-// handled in the order in which they arrive.
+// Watches set through the asynchronous Go method are tracked like those set through Do. Replies and events are handled
+// in the order of their arrival.
 func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	var asked recorder
 	s := startFake(t, asked.answer)
@@ -365,7 +364,7 @@ func TestSession_AsyncCallsTrackWatches(t *testing.T) {
 	}
 }
 
-// TestSession_AbandonDoesNotSendCloseSession: Abandon sends no closeSession request, and later calls are not sent.
+// After Abandon, the client sends neither a closeSession request nor any later call.
 func TestSession_AbandonDoesNotSendCloseSession(t *testing.T) {
 	var asked recorder
 	s := startFake(t, asked.answer)

@@ -7,8 +7,7 @@ import (
 	"troupe/wire"
 )
 
-// setWatchesBytes bounds the paths in one setWatches2, well below the request
-// limit of any server.
+// setWatchesBytes limits the total size of the paths in one setWatches2 request, well below any server's request limit.
 const setWatchesBytes = 128 << 10
 
 type paths map[string]struct{}
@@ -55,7 +54,7 @@ func (w *watches) replied(req wire.Request, outcome error) {
 	}
 }
 
-// of returns the sets that hold the watches of a type.
+// of returns the path sets that track the watches of the given type.
 func (w *watches) of(kind wire.WatcherType) []paths {
 	switch kind {
 	case wire.WatcherChildren:

@@ -7,7 +7,6 @@ import (
 	"troupe/wire"
 )
 
-// TestWatches_RemovingOneTypeKeepsOthers: removing the watches of one type leaves the others.
 func TestWatches_RemovingOneTypeKeepsOthers(t *testing.T) {
 	all := WatchSet{Data: true, Child: true, Persistent: true, Recursive: true}
 	for kind, want := range map[wire.WatcherType]WatchSet{
@@ -31,8 +30,7 @@ func TestWatches_RemovingOneTypeKeepsOthers(t *testing.T) {
 	}
 }
 
-// TestWatches_TracksEveryWatchRequest: every request that can set a watch is noted, so that the watch is set again
-// after the client has reconnected.
+// The client must track every request that can set a watch, so that it can set the watch again after a reconnect.
 func TestWatches_TracksEveryWatchRequest(t *testing.T) {
 	for op := wire.OpCode(-20); op < 520; op++ {
 		q := wire.NewRequest(op)

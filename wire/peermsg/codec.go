@@ -11,8 +11,8 @@ import (
 // Packer encodes peer messages and Hellos. Only one goroutine may use it.
 type Packer struct {
 	w       *pack.Writer
-	records *schema.Packer // for records inside a message
-	scratch []byte         // buffer of records
+	records *schema.Packer // encodes the WAL records inside a message
+	scratch []byte         // reusable buffer for encoding those records
 }
 
 // NewPacker returns a Packer.
@@ -21,8 +21,8 @@ func NewPacker() *Packer { return &Packer{w: pack.NewWriter()} }
 // coder visits the fields of a message, and either encodes or decodes them, so that each message lists its fields only
 // once.
 type coder struct {
-	p *Packer      // encodes if not nil
-	u *pack.Reader // decodes if p is nil
+	p *Packer      // the encoder; nil when decoding
+	u *pack.Reader // the decoder; used if there is no encoder
 }
 
 func number[T ~uint8 | ~uint32 | ~uint64](c *coder, v *T) {
@@ -82,7 +82,7 @@ func (c *coder) bytes(v *[]byte) {
 	*v = c.u.Bytes()
 }
 
-// list handles a slice whose elements take at least min bytes each.
+// list encodes or decodes a slice whose elements take at least min bytes each.
 func list[T any, S ~[]T](c *coder, v *S, min int, each func(*T)) {
 	if c.p != nil {
 		c.p.w.Array(len(*v))
@@ -101,7 +101,7 @@ func (c *coder) logPosition(v *LogPosition) {
 	c.bool(&v.LogIntact)
 }
 
-// entries handles the entries of a Propose, which are the last field.
+// entries encodes or decodes the log entries of a Propose message, which are its last field.
 func (c *coder) entries(v *[]schema.Entry) {
 	if c.p != nil {
 		for i := range *v {
@@ -115,7 +115,7 @@ func (c *coder) entries(v *[]schema.Entry) {
 	}
 }
 
-// record handles a record, in its own encoding.
+// record encodes or decodes a WAL record that is embedded in a message.
 func (c *coder) record(v *schema.Record) {
 	if c.p != nil {
 		if c.p.records == nil {

@@ -48,13 +48,13 @@ type Hello struct {
 	ClusterVersions VersionRange
 	MaxMessageBytes uint64 // maximum size of a message that the server accepts, in bytes
 	Nonce           uint64 // random nonce of this handshake attempt
-	EchoedNonce     uint64 // ID of the last Hello received from the peer; 0 if there was none
+	EchoedNonce     uint64 // the Nonce of the last Hello received from the peer; 0 if there was none
 	// Address is the server's quorum address, for peers whose membership lacks the server. Commit a472d00 and before
 	// neither send nor read this and the following fields.
 	Address       string
 	ConfigVersion uint64 // version of the membership that Members come from; 0 for that of zoo.cfg
-	// Groups has the voters' groups and weights, as in /zookeeper/config; "" if there are none. It is GroupsUnknown
-	// from commit 33d0d4a and before.
+	// Groups has the voters' groups and weights, as in /zookeeper/config; "" if there are none. For peers up to commit
+	// 33d0d4a, which do not send it, it is GroupsUnknown.
 	Groups string
 	// Settings has the configuration keys that must be equal on all servers, and the address of the admin server.
 	// Releases of cluster version 5 and before do not send it.
@@ -71,7 +71,8 @@ type Hello struct {
 	Restore RestorePoint
 	// StaticMembership reports that the server's configuration has server.N lines.
 	StaticMembership bool
-	// Lineage is used to detect a split brain. It is nil from releases of cluster version 6 and before.
+	// Lineage describes the server's history, for split brain detection. It is nil if the peer supports only cluster
+	// version 6 or lower.
 	Lineage *Lineage
 }
 
@@ -105,11 +106,11 @@ type Setting struct{ Key, Value string }
 // GroupsUnknown is the value of Hello.Groups from releases that do not send the field.
 const GroupsUnknown = "?"
 
-// helloFormat never changes. Later releases append elements, which earlier ones ignore, so that any two releases can
-// exchange a Hello and report why they are incompatible.
+// These constants describe the encoding of Hello. Its format version never changes: later releases append fields, which
+// earlier ones ignore, so that any two releases can exchange a Hello and report why they are incompatible.
 const (
 	helloFormat  = 1
-	helloFields  = 14              // number of fields in commit 838eb4d
+	helloFields  = 14              // number of fields in the first release's Hello
 	helloListed  = helloFields + 2 // number of fields since Address and ConfigVersion were added
 	helloGroups  = helloListed + 1 // number of fields since Groups was added
 	helloShared  = helloGroups + 2 // number of fields since Settings and Imported were added

@@ -27,7 +27,7 @@ func TestHello_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestHello_IgnoresFieldsOfLaterReleases: a Hello with more fields at its end can be read.
+// A release must be able to decode a Hello to which a later release has appended fields.
 func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 	h := sampleHello()
 	b := NewPacker().PackHello(nil, &h)
@@ -38,7 +38,7 @@ func TestHello_IgnoresFieldsOfLaterReleases(t *testing.T) {
 	}
 }
 
-// TestHello_DecodesEarlierReleases: a Hello without the last fields can be read.
+// Earlier releases send a Hello without the last fields, which must still be decoded.
 func TestHello_DecodesEarlierReleases(t *testing.T) {
 	h := sampleHello()
 	h.Groups, h.Settings, h.Imported, h.StoredData, h.Leaderless = "", nil, false, DataSummary{}, false

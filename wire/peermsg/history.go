@@ -16,11 +16,12 @@ type Tenure struct {
 	Number uint64 // random id of the tenure; 0 if unknown
 }
 
-// History lists the tenures from which a log has its records, oldest first. The oldest ones may be missing. A tenure
-// may be preceded by a mark: an entry with the same First, whose Number is the last zxid before that tenure.
+// History lists the leader tenures that produced a log's records, oldest first. The oldest ones may be missing. A
+// tenure may be preceded by a marker entry with the same first epoch, whose Number field holds the last zxid before
+// that tenure.
 type History []Tenure
 
-// maxTenures is the maximum number of tenures and marks in a History.
+// maxTenures is the maximum number of entries in a History.
 const maxTenures = 128
 
 // Append returns the history with t appended. t replaces the tenures from its first epoch on.
@@ -35,16 +36,16 @@ func (h History) add(t Tenure) History {
 	return append(slices.Clone(h[max(0, len(h)+1-maxTenures):]), t)
 }
 
-// AppendAfter is like Append, and also marks that t continues from the zxid last.
+// AppendAfter is like Append, but also records the last zxid from which the tenure t continues.
 func (h History) AppendAfter(last wire.Zxid, t Tenure) History {
 	return h.Append(Tenure{t.First, uint64(last)}).add(t)
 }
 
-// IsAbandoned reports whether z was abandoned: a later tenure is known to continue from an earlier zxid. A trimmed log cannot
-// show that.
+// IsAbandoned reports whether a later leader has discarded the record at z, because its tenure is known to continue
+// from an earlier zxid. The log itself cannot show that once it is trimmed.
 func (h History) IsAbandoned(z wire.Zxid) bool {
 	for i := len(h) - 1; i > 0 && h[i].First > z.Epoch(); i-- {
-		if h[i-1].First != h[i].First { // without a mark, the tenure may continue from any zxid
+		if h[i-1].First != h[i].First { // skip a tenure without a marker entry: the zxid from which it continues is unknown
 			return false
 		}
 		i--
@@ -55,8 +56,8 @@ func (h History) IsAbandoned(z wire.Zxid) bool {
 	return false
 }
 
-// TrustedPart returns the part of a stored history that is reliable. latest is the server's current epoch, or that of its
-// last record. It may exceed the history, because a release that does not store tenures may have run since.
+// TrustedPart returns the reliable part of a stored history, given the server's current epoch or that of its last
+// record. That epoch may be later than the history, because a release that does not store tenures may have run since.
 func (h History) TrustedPart(latest wire.Epoch) History {
 	if n := len(h); n > 0 && h[n-1].First < latest {
 		return h.Append(Tenure{First: h[n-1].First + 1})

@@ -27,7 +27,7 @@ func TestServerID_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestServerID_SmallIDsEncodeAsInFirstRelease: ids from 1 to 254 are encoded as in commit 838eb4d, which supported no others.
+// Server ids from 1 to 254 must be encoded as in the first release, which supported no others.
 func TestServerID_SmallIDsEncodeAsInFirstRelease(t *testing.T) {
 	p := NewPacker()
 	for leader, packed := range map[wire.ServerID]string{

@@ -8,17 +8,17 @@ import (
 	"troupe/wire/internal/pack"
 )
 
-// Lineage describes the history and the state of a member, for split brain detection. Given both lineages, two servers
-// compute the same verdict on whether they belong to one ensemble and, if not, which is fenced: see package node.
+// Lineage describes a member's log history and state, for split brain detection. From each other's Lineage, two servers
+// reach the same verdict on whether they belong to one ensemble and, if not, which of them is fenced: see package node.
 //
 // It is sent as JSON in a NodeInfo and in a Hello, so that later versions can add fields. Releases of cluster version 6
 // and before ignore it.
 type Lineage struct {
 	Server    wire.ServerID `json:"server"`
 	Address   string        `json:"address"`           // the member's quorum address
-	ClusterID string        `json:"cluster,omitempty"` // the cluster id; "" while that may still change
+	ClusterID string        `json:"cluster,omitempty"` // the cluster id; "" until it is final
 
-	// Invariant: AppliedZxid is committed in the history that History describes.
+	// Invariant: AppliedZxid is committed in the leader history that this message carries.
 	AppliedZxid wire.Zxid `json:"applied"`
 	LastZxid    wire.Zxid `json:"last"` // the last record in the log
 	History     History   `json:"history,omitempty"`
@@ -27,15 +27,15 @@ type Lineage struct {
 	ConfigVersion wire.Zxid `json:"version"` // version of the committed configuration; 0 for the initial configuration
 	Voters        int       `json:"voters"`
 	Members       []string  `json:"members,omitempty"` // quorum addresses of the members in the committed configuration
-	LinkedMembers []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is linked to
+	LinkedMembers []string  `json:"linked,omitempty"`  // quorum addresses of this member and of the members that it is connected to
 	Seeds         []string  `json:"seeds,omitempty"`   // the member's discovery addresses
 
 	Serving     bool `json:"serving,omitempty"` // the member serves clients as part of a quorum
 	Leading     bool `json:"leading,omitempty"` // the member is the leader of that quorum
 	IsSoleVoter bool `json:"alone,omitempty"`   // the member's own vote is a quorum
-	Fenced      bool `json:"fenced,omitempty"`  // the member is fenced after losing a split brain
+	Fenced      bool `json:"fenced,omitempty"`  // the member has stopped serving, because it was on the losing side of a split brain
 
-	// StandaloneLog is set while all of the member's data were written when it ran standalone.
+	// StandaloneLog identifies the member's log if all of its records were written while the server ran standalone.
 	StandaloneLog LogFingerprint `json:"standalone,omitzero"`
 }
 
@@ -46,7 +46,7 @@ type LogFingerprint struct {
 	LastRecordHash  uint64    `json:"last"`
 }
 
-// pack returns a lineage as JSON, and nil as "".
+// pack encodes l as JSON. It returns "" if l is nil.
 func (l *Lineage) pack() string {
 	if l == nil {
 		return ""

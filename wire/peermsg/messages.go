@@ -36,12 +36,12 @@ func (s PeerState) String() string {
 // messages of an earlier attempt are dropped.
 type JoinID uint64
 
-// NewJoinID returns an id close to n that also encodes the direction: learner joins leader.
+// NewJoinID returns a JoinID close to n whose last byte also encodes which of the two servers is the learner.
 func NewJoinID(learner, leader wire.ServerID, n JoinID) JoinID {
 	return n&^0xff | JoinID(directionByte(learner, leader))
 }
 
-// MatchesDirection reports whether the id is that of learner joining leader, and not of the reverse.
+// MatchesDirection reports whether the JoinID belongs to this learner joining this leader, rather than to the reverse.
 func (j JoinID) MatchesDirection(learner, leader wire.ServerID) bool {
 	return uint8(j) == directionByte(learner, leader)
 }
@@ -77,7 +77,7 @@ type LogPosition struct {
 	CurrentEpoch wire.Epoch // the current epoch
 	LastZxid     wire.Zxid  // the last zxid in the log
 	LostLog      bool       // the log may lack records that the server has acknowledged
-	LogIntact    bool       // the server has been synchronized by a leader with a quorum since its disk was empty
+	LogIntact    bool       // a leader with a quorum has synchronized the server since its disk was last empty
 }
 
 // Messages of leader election.
@@ -110,10 +110,11 @@ type (
 		EpochEnds        []wire.Zxid       // last record of each epoch above CommittedZxid, newest first
 		AttachedSessions []AttachedSession // the sessions that are connected to the learner
 
-		// ClusterVersion is the highest cluster version that the learner supports. It comes from its Hello and is not
-		// encoded here. 0 means ClusterVersionFirst.
+		// ClusterVersion is the highest cluster version that the learner supports; 0 means the first. It is not encoded
+		// in this message, but copied from the link's handshake.
 		ClusterVersion uint8
-		// HoldsClusterVersion reports that the learner's configuration holds the cluster version. It comes from its Hello, too.
+		// HoldsClusterVersion reports that the learner's configuration forbids raising the cluster version
+		// automatically. It is also copied from the link's handshake.
 		HoldsClusterVersion bool
 	}
 	// NewEpoch asks the learner to accept an epoch.
@@ -128,7 +129,8 @@ type (
 		NewlyAccepted bool // the learner had not accepted this epoch before, so the promise counts towards the quorum
 		LogPosition
 	}
-	// Truncate tells the learner to remove the records after After, which the leader's history lacks.
+	// Truncate tells the learner to remove its records after a zxid, because the leader's history lacks them
+	// (ZooKeeper's TRUNC).
 	Truncate struct {
 		JoinID JoinID
 		After  wire.Zxid
@@ -139,8 +141,8 @@ type (
 		Epoch     wire.Epoch
 		ClusterID string
 	}
-	// AckNewLeader confirms that the learner has persisted the epoch as its current epoch. A learner whose log was not
-	// intact before sends it a second time, once it has persisted that the log is intact.
+	// AckNewLeader confirms that the learner has persisted the new current epoch. A learner that had lost its log sends
+	// it a second time, once it has also persisted that its log is complete again.
 	AckNewLeader struct {
 		JoinID    JoinID
 		Zxid      wire.Zxid // last record that is durable
@@ -151,7 +153,7 @@ type (
 		JoinID    JoinID
 		Committed wire.Zxid
 	}
-	// Leave ends the relation between a leader and a learner. Either side may send it.
+	// Leave announces that a learner no longer follows this leader. Either side may send it.
 	Leave struct {
 		JoinID JoinID
 		Reason string
@@ -176,7 +178,7 @@ type (
 		JoinID JoinID
 		Zxid   wire.Zxid
 	}
-	// Commit reports that all records up to Zxid are committed as soon as the learner has them in its own
+	// Commit tells a learner that all records up to Zxid are committed, provided that the learner has them in its own
 	// log.
 	Commit struct {
 		JoinID JoinID
@@ -198,7 +200,7 @@ type (
 		JoinID JoinID
 		Round  uint64
 	}
-	// VerifyLeaderAck answers VerifyLeader.
+	// VerifyLeaderAck confirms that the learner still follows this leader.
 	VerifyLeaderAck struct {
 		JoinID JoinID
 		Round  uint64
@@ -208,7 +210,7 @@ type (
 		JoinID JoinID
 		Epoch  wire.Epoch
 	}
-	// AckEpochRollover answers EpochRollover.
+	// AckEpochRollover confirms that the learner has accepted the next epoch under the same leader.
 	AckEpochRollover struct {
 		JoinID JoinID
 		Epoch  wire.Epoch
@@ -219,7 +221,7 @@ type (
 		JoinID JoinID
 		Zxid   wire.Zxid
 	}
-	// Digest answers DigestRequest.
+	// Digest reports the digest of a learner's tree at the zxid that the leader has asked for.
 	Digest struct {
 		JoinID JoinID
 		Zxid   wire.Zxid
@@ -254,8 +256,8 @@ type (
 
 // Messages that detect diverged logs.
 type (
-	// TenureHistory has the sender's History. A learner sends it before AckEpoch, and the leader before its first
-	// records.
+	// TenureHistory tells which leader produced each epoch of the sender's log. A learner sends it before AckEpoch, and
+	// the leader before its first records.
 	TenureHistory struct {
 		JoinID  JoinID
 		History History
@@ -296,7 +298,8 @@ type (
 		JoinID    JoinID
 		RequestID uint64
 	}
-	// SyncReply answers SyncRequest.
+	// SyncReply gives a learner the leader's last proposed zxid, which the learner must apply before it answers a
+	// client's sync.
 	SyncReply struct {
 		JoinID    JoinID
 		RequestID uint64
@@ -307,7 +310,8 @@ type (
 		JoinID   JoinID
 		Sessions []wire.SessionID
 	}
-	// SessionMovedNotice tells a server that a session has reconnected to another server, with this generation.
+	// SessionMovedNotice tells a server that a session has reconnected to another server. The session's new generation
+	// number fences the old connection.
 	SessionMovedNotice struct {
 		JoinID     JoinID
 		Session    wire.SessionID
@@ -324,7 +328,7 @@ type (
 		Digest uint64
 		Bytes  uint64 // approximate size of the snapshot
 	}
-	// SnapshotChunk contains a chunk of the snapshot.
+	// SnapshotChunk carries the next part of a snapshot from the leader to a learner.
 	SnapshotChunk struct {
 		JoinID JoinID
 		Last   bool
@@ -373,7 +377,7 @@ func (*QuorumCommit) kind() uint8       { return 36 }
 func (*PauseWrites) kind() uint8        { return 37 }
 func (*PauseWritesAck) kind() uint8     { return 38 }
 
-// newMessages has a function for each kind that returns an empty message.
+// newMessages maps each message kind to a constructor of an empty message.
 var newMessages = func() map[uint64]func() PeerMessage {
 	all := make(map[uint64]func() PeerMessage)
 	for _, f := range []func() PeerMessage{

@@ -30,7 +30,7 @@ func everyPeerMessage(rnd *rand.Rand) (all []PeerMessage) {
 	return all
 }
 
-// fill sets a field that is encoded to a random value.
+// fill sets a message field to a random value, by reflection.
 func fill(rnd *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -90,7 +90,8 @@ func TestPeer_EveryMessageRoundTrips(t *testing.T) {
 	}
 }
 
-// TestPropose_DecodesFourByteLengths: released servers write the length of each record in four bytes, however short it is.
+// Released servers encode the length of each record in a Propose in four bytes, however short the record is. That must
+// still be decoded.
 func TestPropose_DecodesFourByteLengths(t *testing.T) {
 	head := NewPacker().PackPeer(nil, &Propose{JoinID: 7, Committed: 5})
 	got, err := UnpackPeer(append(head, 6, msgpcode.Bin32, 0, 0, 0, 2, 'a', 'b'))

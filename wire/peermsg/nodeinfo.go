@@ -9,8 +9,8 @@ import (
 )
 
 // NodeInfo is the discovery message of the quorum port: a caller sends its own NodeInfo and receives the callee's. It
-// is used outside links, for bootstrap, membership requests, split brain probes and health checks. It is JSON, so that
-// later versions can add fields.
+// needs no established peer link, and serves bootstrap, membership requests, split brain probes and health checks. It
+// is JSON, so that later versions can add fields.
 type NodeInfo struct {
 	ProcessID    uint64 `json:"Process"` // random id of the process, by which a server recognizes itself at a seed address
 	ServerLine   string `json:"Server"`  // the sender's server.N line without id and role; "" while its address is unknown
@@ -18,14 +18,16 @@ type NodeInfo struct {
 	EnsembleSize int    `json:"Size"`    // the sender's ensemble.size
 	HasData      bool   `json:"Data"`    // the sender has standalone data, and is not a member yet
 
-	// Imported reports that the data come from a backup or an Apache ZooKeeper, so other servers may have the same. It
-	// is also set if the server has ZooKeeper's files and will import them once it is a member.
+	// Imported reports that the server's data come from a backup or from Apache ZooKeeper, so other servers may have
+	// the same data. It is also set if the server will import ZooKeeper's files once it is a member.
 	Imported bool `json:"Imported,omitempty"`
-	// Restore is the backup that the data descend from. A member is Imported until a record follows the restored data.
+	// Restore identifies the backup from which the server's data were restored. Imported stays set until a write
+	// follows the restored data.
 	Restore RestorePoint `json:"Restore,omitzero"`
-	// SeenDisks has the sorted disk ids that answered in the server's last discovery round.
+	// SeenDisks has the sorted disk ids of the servers that answered this server's last discovery poll.
 	SeenDisks []string `json:"Sees,omitempty"`
-	// InitialCluster is the initial membership that the server has promised or bootstrapped: see package bootstrap.
+	// InitialCluster is the initial membership with which the server has bootstrapped an ensemble, or has promised to:
+	// see package bootstrap.
 	InitialCluster string `json:"Founding,omitempty"`
 
 	// The following fields are set by members.
@@ -36,10 +38,10 @@ type NodeInfo struct {
 	Membership string        `json:"Servers,omitempty"`  // the committed membership, as in /zookeeper/config
 	Leader     string        `json:"Leader,omitempty"`   // the leader's quorum address; "" if there is no leader
 
-	// MovedPeers has the current addresses of the members that have moved from their listed ones.
+	// MovedPeers has the current addresses of the members whose addresses differ from those in the membership.
 	MovedPeers []string `json:"Peers,omitempty"`
 
-	// Lineage makes the message a split brain probe, or the response to one.
+	// Lineage describes the sender's log history. It is set only in a split brain probe and its response.
 	Lineage *Lineage `json:"Lineage,omitempty"`
 
 	// CallerHost is set in a response: the IP address from which the request came.
@@ -52,7 +54,8 @@ type NodeInfo struct {
 	// PendingReason says why the membership request has not been applied yet.
 	PendingReason string `json:"Why,omitempty"`
 
-	// HealthCheck asks for a response with only Health.
+	// HealthCheck asks the callee to respond with only its Health field, which a server with damaged files needs before
+	// it repairs itself.
 	HealthCheck bool    `json:"HealthCheck,omitempty"`
 	Health      *Health `json:"Health,omitempty"`
 
@@ -68,8 +71,8 @@ type MembershipRequest string
 const (
 	RequestJoin   MembershipRequest = "join"   // add this server
 	RequestLeave  MembershipRequest = "leave"  // remove this server
-	RequestHold   MembershipRequest = "hold"   // pause the autopilot
-	RequestResume MembershipRequest = "resume" // resume the autopilot
+	RequestHold   MembershipRequest = "hold"   // pause automatic membership changes
+	RequestResume MembershipRequest = "resume" // resume automatic membership changes
 )
 
 // MaxNodeInfoBytes is the maximum size of an encoded NodeInfo, in bytes.

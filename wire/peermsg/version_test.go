@@ -6,7 +6,7 @@ import (
 	"troupe/wire/schema"
 )
 
-// lastOriginalKind is the last kind of peer message that commit 838eb4d reads.
+// lastOriginalKind is the highest peer message kind of the first release, commit 838eb4d.
 const lastOriginalKind = 30
 
 func TestMinClusterVersion_IsSetForEveryNewMessageKind(t *testing.T) {

@@ -7,7 +7,7 @@ package schema
 // Invariant: a new record field, evaluation rule or peer message is used only after the version that introduces it is
 // active. The manual (contributing/extending.md) says how to add a version.
 const (
-	ClusterVersionFirst = 1 // the version of commit 838eb4d
+	ClusterVersionFirst = 1 // the cluster version of the first release, commit 838eb4d
 
 	// MaxClusterVersion is the highest cluster version that this release supports:
 	//
@@ -23,7 +23,7 @@ const (
 	ClusterVersionPrevious = 6
 
 	// ClusterVersionRelayed is the cluster version of records that hold Apache ZooKeeper's transactions during a live
-	// migration. They need no later rules, and a higher version would finalize an upgrade as a side effect.
+	// migration. It is fixed, because a higher version would finalize an upgrade as a side effect.
 	ClusterVersionRelayed = 6
 
 	// ClusterVersionTransferTo is the version from which a TransferLeadership may name another server than its sender.
@@ -57,5 +57,6 @@ const (
 	ClusterVersionKeeperPaths = 7
 )
 
-// ClusterVersionRestore is the cluster version that introduces OpRaiseCounters and OpMultiSetACL.
+// ClusterVersionRestore is the cluster version that introduces the operations for restoring a subtree: OpRaiseCounters
+// and OpMultiSetACL.
 const ClusterVersionRestore = 7

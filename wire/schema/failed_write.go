@@ -5,7 +5,7 @@ import "troupe/wire"
 // FailedWrite is the body of an OpError record: a write that failed before it was logged, such as one that Apache
 // ZooKeeper rejected during a live migration. It does not change the tree. Releases that do not know OpError ignore it.
 type FailedWrite struct {
-	Codes []wire.ErrorCode // one, or one for each operation of a multi
+	Codes []wire.ErrorCode // the write's error code or, for a multi, one code per operation
 	Multi bool
 }
 

@@ -9,12 +9,12 @@ import (
 	"troupe/wire/internal/wiretest"
 )
 
-// TestUnpack_BoundsAllocationOnBadLengths puts msgpack's headers of huge values at every place of every valid input.
+// The test inserts msgpack headers that announce huge values at every offset of every valid input.
 func TestUnpack_BoundsAllocationOnBadLengths(t *testing.T) {
 	for kind, frame := range packed() {
 		unpack := func(b []byte) { _, _ = unpackers[kind](b) }
 		for at := range frame {
-			for _, header := range []byte{0xdb, 0xc6, 0xdd, 0xdf, 0xc9} { // str, bin, array, map, ext with 32 bits
+			for _, header := range []byte{0xdb, 0xc6, 0xdd, 0xdf, 0xc9} { // msgpack's type codes for str, bin, array, map and ext with 32-bit lengths
 				for _, n := range wiretest.BadLengths {
 					long := binary.BigEndian.AppendUint32([]byte{header}, n)
 					inserted := append(append(bytes.Clone(frame[:at]), long...), frame[at:]...)

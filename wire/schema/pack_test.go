@@ -37,7 +37,7 @@ var unpackers = map[string]func([]byte) (any, error){
 	"session": func(b []byte) (any, error) { return UnpackSession(b) },
 }
 
-// packed returns an encoded value of each kind, with something in every field.
+// packed returns an encoded record, znode and session, each with every field set.
 func packed() map[string][]byte {
 	m := generator{wiretest.Rand{Rand: rand.New(rand.NewSource(2))}}
 	record, znode := m.record(), m.znode()
@@ -94,8 +94,7 @@ func TestUnpack_DoesNotAliasInput(t *testing.T) {
 	}
 }
 
-// TestUnpack_ReportsNewerFormat: data of a newer version is reported as such, and not as damaged, however many fields
-// it has.
+// Data of a newer format version must be reported as newer rather than as damaged, however many fields they have.
 func TestUnpack_ReportsNewerFormat(t *testing.T) {
 	for kind, b := range packed() {
 		newer := bytes.Clone(b)

@@ -27,7 +27,7 @@ const (
 	FlagSASL                                  // ACLs may use the sasl scheme
 	FlagX509                                  // ACLs may use the x509 scheme
 	FlagRelayed                               // from Apache ZooKeeper during a migration; its ACLs are already checked
-	FlagLocal                                 // the session is a local session; set by the client's server
+	FlagLocal                                 // the request comes from a local session, as in ZooKeeper's localSessionsEnabled; set by the client's server
 	FlagNoDigest                              // ACLs may not use the digest scheme
 	FlagMemoryFull                            // too few servers have free memory, so the record must not add data; since ClusterVersionMemory
 	FlagMemoryLow                             // a server lacks the memory to delete a large subtree in one record; since ClusterVersionMemory

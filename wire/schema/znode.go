@@ -25,8 +25,8 @@ type Znode struct {
 	Owner           int64 // the owning session of an ephemeral, or the time to live of a TTL node in milliseconds
 }
 
-// Stat returns the Stat of z, which has the given number of children. Cversion is the number of times
-// that a child was created or deleted.
+// Stat returns the Stat of z, given its number of children. It derives Cversion, which counts the creations and
+// deletions of children.
 func (z *Znode) Stat(children int) wire.Stat {
 	s := wire.Stat{Czxid: z.Czxid, Mzxid: z.Mzxid, Ctime: z.Ctime, Mtime: z.Mtime, Version: z.Version,
 		Cversion: 2*z.ChildrenCreated - int32(children), Aversion: z.Aversion,

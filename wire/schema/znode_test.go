@@ -56,7 +56,7 @@ func TestZnode_FastPathMatchesGeneralDecoder(t *testing.T) {
 	}
 }
 
-// packedACL encodes an ACL as a znode has it.
+// packedACL encodes an ACL as it is stored in a znode.
 func packedACL(acl *[]wire.ACL) []byte {
 	b := NewPacker().PackZnode(nil, &Znode{ACL: acl})
 	return b[2+len(znodeLimits) : len(b)-1]

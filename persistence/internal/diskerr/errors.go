@@ -25,8 +25,8 @@ var (
 	ErrClosed        = errors.New("closed")
 )
 
-// operatorError is an error worded for operators. text is the full message, kinds are the sentinel errors that it
-// matches, and cause is the underlying error.
+// operatorError is an error worded for operators. It has a full message, the sentinel errors that it matches, and the
+// underlying cause.
 type operatorError struct {
 	text  string
 	kinds []error
@@ -72,7 +72,7 @@ const RestoreAdvice = "If these files were copied from a running server, use 'tr
 // NewDamageError returns an ErrDamaged for dir.
 func NewDamageError(dir string, cause error) error { return &DamageError{dir, cause} }
 
-// NewerFormat returns an ErrNewerFormat for dir; found describes the format.
+// NewerFormat returns an ErrNewerFormat for a directory. The second argument describes the format that was found.
 func NewerFormat(dir, found string) error {
 	return &operatorError{fmt.Sprintf("data directory %s was written by a newer version (%s): "+
 		"run that version, or a later one", dir, found), []error{ErrNewerFormat}, nil}
@@ -140,5 +140,5 @@ func BadBytes(format string, args ...any) error {
 	return &operatorError{fmt.Sprintf(format, args...), []error{ErrBadBytes}, nil}
 }
 
-// New returns an error with the message text that matches each of kinds.
+// New returns an error with the given message, for which errors.Is matches each of the given sentinel errors.
 func New(text string, kinds ...error) error { return &operatorError{text, kinds, nil} }

@@ -74,7 +74,7 @@ func EditFile(t *testing.T, file string, f func(b []byte) []byte) {
 	}
 }
 
-// FlipBit returns an edit that flips one bit; at maps the size to the offset.
+// FlipBit returns a file edit that flips one bit. The callback picks the byte offset, given the file's size.
 func FlipBit(at func(n int) int) func([]byte) []byte {
 	return func(b []byte) []byte { b[at(len(b))] ^= 0x10; return b }
 }
@@ -170,8 +170,8 @@ type Node struct {
 	Value []byte
 }
 
-// Znodes yields the nodes of a checkpoint in this order. Each value is overwritten when
-// the next one is asked for, as Checkpoint.Nodes allows.
+// Znodes yields the given nodes in order, for a checkpoint. It reuses the value buffer between nodes, to catch code
+// that retains it.
 func Znodes(list ...Node) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		var value []byte

@@ -9,7 +9,7 @@ import (
 	"troupe/persistence/faultfs"
 )
 
-// TestDisk_ThrottlesCompactions checks that writes to a table are throttled only while no operation waits for it.
+// A compaction's writes to a table file are throttled, except while another operation waits for that table.
 func TestDisk_ThrottlesCompactions(t *testing.T) {
 	s, err := faultfs.New(1, nil).Open("state")
 	if err != nil {

@@ -30,10 +30,10 @@ type Options struct {
 	// OnLock is called once the directory is locked, and before LevelDB changes its files. It may be nil.
 	OnLock func(storage.Storage) error
 
-	// Sizes that tests override; 0 means the default.
+	// The following sizes are overridden only by tests; 0 means the default.
 	WriteBuffer   int   // size at which LevelDB starts a new journal
 	SegmentBytes  int64 // size at which a log starts a new segment
-	ManifestBytes int64 // size at which a snapshot replaces its manifest
+	ManifestBytes int64 // size at which a snapshot database rewrites its LevelDB manifest
 }
 
 // Format is the latest disk format that this package reads. A database is written in the oldest format that can express
@@ -64,13 +64,13 @@ func (o Options) LevelDBOptions(buffer int) *opt.Options {
 		DisableLargeBatchTransaction: true,
 		DisableSeeksCompaction:       true,
 		NoWriteMerge:                 true,
-		// LevelDB must not rotate its manifest by itself: it would lose the change that it was about to write. See
-		// DB.RewriteManifest.
+		// Disable LevelDB's own manifest rotation, which loses the change that it was about to write.
+		// DB.RewriteManifest rotates it instead.
 		MaxManifestFileSize: math.MaxInt64,
 	}
 }
 
-// A database's kind is the first byte of its "mformat" value.
+// These constants mark a database as a log or a snapshot. They are stored as the first byte of its format key's value.
 const (
 	KindLog      = 'l'
 	KindSnapshot = 's'
@@ -87,16 +87,16 @@ type DB struct {
 	options            *opt.Options
 	Disk               *Disk
 	Write              *opt.WriteOptions
-	JournalTail        JournalTail // how the last journal ended
-	Created            bool        // there was no database before
+	JournalTail        JournalTail // whether the last journal ended cleanly, or with a torn or corrupt write
+	Created            bool        // the database did not exist, and was created by this Open
 	MayHaveLostRecords bool        // acknowledged records may be missing: see SuspectMarker
 
 	mu        sync.Mutex
-	idle      sync.Cond // signals that users has become 0
+	idle      sync.Cond // signaled when the last operation in progress ends
 	users     int       // operations in progress, which may hold iterators
 	snapshots int       // open LevelDB snapshots
 	closed    bool
-	stuck     bool // LevelDB's Close would block: see abandon
+	stuck     bool // a failed transaction holds LevelDB's locks, so its Close would block
 }
 
 // Open opens or creates the database of the given kind in dir.
@@ -194,7 +194,8 @@ func (d *DB) RewriteManifest() error {
 	return nil
 }
 
-// checkFormat checks the kind and the format's version, or writes them to an empty database.
+// checkFormat verifies that the database is of the expected kind (log or snapshot) and has a supported format version.
+// In an empty database it stores both.
 func (d *DB) checkFormat(kind byte, writable bool) error {
 	v, err := d.Get(KeyFormat)
 	if err != nil {
@@ -300,7 +301,7 @@ var AllKeys = util.Range{Start: []byte{0}, Limit: []byte{0xff}}
 func (d *DB) CompactRange(r util.Range) error {
 	err := d.LevelDB.CompactRange(r)
 	if err == nil || errors.Is(err, leveldb.ErrClosed) && d.IsClosed() {
-		return nil // Close interrupted it; a later compaction frees the rest
+		return nil // Close interrupted the compaction; a later one frees the remaining space
 	}
 	d.Disk.Fail(err)
 	return d.WriteFailure()
@@ -372,7 +373,7 @@ func (d *DB) Release() error {
 	stuck := d.stuck
 	d.mu.Unlock()
 	if !stuck {
-		defer d.Disk.WithoutPauses()() // LevelDB waits for the compaction in progress
+		defer d.Disk.WithoutPauses()() // stop throttling, because LevelDB's Close waits for the running compaction
 		err = d.LevelDB.Close()
 	}
 	if d.Disk.WriteFailure() != nil {

@@ -11,15 +11,17 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/storage"
 )
 
-// HasOnly reports whether the directory has exactly the files that a journalWriter creates.
+// HasOnly reports whether the directory has only the given manifest and journal, as a log segment does that LevelDB has
+// never opened.
 func (d *Disk) HasOnly(b emptyFiles) bool {
-	data, err := d.List(storage.TypeJournal | storage.TypeTable | storage.TypeTemp) // SuspectMarker is a TypeTemp
+	data, err := d.List(storage.TypeJournal | storage.TypeTable | storage.TypeTemp) // include temporary files, because SuspectMarker has that file type
 	meta, err2 := d.GetMeta()
 	return err == nil && err2 == nil && meta == b.Manifest && len(data) == 1 && data[0] == b.Journal
 }
 
-// HasEmptyManifest reports whether the manifest equals that of an empty database, which the log's journalWriter
-// creates. Without this check, a corrupt manifest would go unnoticed until LevelDB opens the segment.
+// HasEmptyManifest reports whether the LevelDB manifest equals that of an empty database, as it must in a log segment
+// that was written without LevelDB. Without this check, a corrupt manifest would go unnoticed until LevelDB opens the
+// segment.
 func (d *Disk) HasEmptyManifest() bool {
 	want, err := EmptyDatabase()
 	if err != nil {

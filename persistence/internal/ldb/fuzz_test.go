@@ -123,8 +123,9 @@ func TestJournal_DistinguishesTruncationFromCorruption(t *testing.T) {
 	}
 }
 
-// spoilJournal writes a journal, and truncates it (change 0) or corrupts one byte. Only the records before the damage
-// may be read. Truncation must not be reported as corruption, and corruption must be detected.
+// spoilJournal writes a journal, and then corrupts one byte or, if the change argument is 0, truncates it. Only the
+// records before the damage may be read. Truncation must not be reported as corruption, and corruption must be
+// detected.
 func spoilJournal(t *testing.T, sizes [4]int, at uint32, change byte) {
 	for i := range sizes {
 		sizes[i] &= 1<<16 - 1

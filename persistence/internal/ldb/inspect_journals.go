@@ -45,9 +45,9 @@ func Inspect(d *Disk) (JournalTail, error) {
 // between its file storage and a read-only view.
 var errNoManifest = diskerr.BadBytes("file CURRENT is missing or corrupt, or the MANIFEST file that it names is missing")
 
-// clearManifests removes the manifests of a database whose creation a crash interrupted before
-// CURRENT named one: LevelDB would refuse the directory forever. If there are journals or tables,
-// the database is damaged, and its files stay as they are.
+// clearManifests removes the LevelDB manifests of a database whose creation crashed before the file CURRENT was
+// written; LevelDB would refuse such a directory forever. If there are journals or tables, the database is damaged, and
+// its files stay as they are.
 func clearManifests(s storage.Storage) error {
 	data, err := s.List(storage.TypeJournal | storage.TypeTable)
 	if err != nil {
@@ -79,7 +79,7 @@ func inspectJournals(d *Disk, m *manifest) (last JournalTail, err error) {
 	journals = slices.DeleteFunc(journals, func(fd storage.FileDesc) bool { return uint64(fd.Num) < m.journal })
 	slices.SortFunc(journals, func(a, b storage.FileDesc) int { return cmp.Compare(a.Num, b.Num) })
 	order := &batchOrder{next: m.last + 1}
-	var at storage.FileDesc // the journal whose tail is in last
+	var at storage.FileDesc // the journal file that the tail to be returned belongs to
 	for _, fd := range journals {
 		var e JournalTail
 		if err := walkFile(d, fd, &e, order.visit, order.begins); err != nil {
@@ -148,8 +148,8 @@ func (o *batchOrder) visit(c Fragment) error {
 
 func (o *batchOrder) follow() error {
 	seq, count := BatchHeaderOf(o.header)
-	// After replaying journals, LevelDB stores the next sequence number in the manifest; at all other times it stores
-	// the last one.
+	// Accept an off-by-one for the first batch: after replaying journals, LevelDB stores the next sequence number in
+	// the manifest rather than the last one.
 	if seq != o.next && (o.seen || seq != o.next-1) {
 		return diskerr.BadBytes("batch has sequence number %d, expected %d", seq, o.next)
 	}
@@ -157,8 +157,8 @@ func (o *batchOrder) follow() error {
 	return nil
 }
 
-// maxBatchJump is the largest sequence number gap at which bytes still count as a later batch. It is far above what one
-// journal can hold.
+// maxBatchJump is the largest gap in sequence numbers at which bytes found after damage are still taken for a later
+// write batch, rather than for garbage. It is far above what one journal can hold.
 const maxBatchJump = 1 << 32
 
 // begins reports whether payload could be the start of a batch later than those read so far.

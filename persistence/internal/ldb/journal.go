@@ -62,8 +62,8 @@ func (c Fragment) IsLast() bool  { return c.kind == fragmentFull || c.kind == fr
 type JournalReader struct {
 	R     io.Reader
 	block []byte // the current block; shorter at the end of the file
-	pos   int    // where the next fragment starts in block
-	Start int64  // offset of block in the file
+	pos   int    // offset of the next fragment within the current block
+	Start int64  // file offset of the current block
 	buf   [BlockSize]byte
 }
 
@@ -106,8 +106,8 @@ func (j *JournalReader) fill() error {
 
 var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// parseFragment parses the fragment at the start of b, the rest of a block. ok is false if there is none
-// that matches its checksum.
+// parseFragment parses the journal fragment at the start of b, which is the rest of a block. It returns false if the
+// fragment is incomplete or fails its checksum.
 func parseFragment(b []byte) (c Fragment, ok bool) {
 	if len(b) < FragmentHeader || b[6] < fragmentFull || b[6] > fragmentLast {
 		return Fragment{}, false
@@ -124,11 +124,11 @@ func parseFragment(b []byte) (c Fragment, ok bool) {
 	return Fragment{kind: b[6], Payload: b[FragmentHeader:end]}, true
 }
 
-// WalkJournal passes each valid fragment to visit, and returns how the journal ends.
+// WalkJournal passes each valid fragment of a LevelDB journal to the first callback, and returns how the journal ends.
 //
-// Each write is synced before the next, so a crash can tear only the last record. A record that begins after invalid
-// bytes shows that acknowledged records are lost, which is an ErrBadBytes. Garbage may look like a record by chance, so
-// begins reports whether a payload is plausible as the start of a later record.
+// Each write is synced before the next, so a crash can tear only the last record. If a record begins after invalid
+// bytes, acknowledged records are lost, and WalkJournal returns ErrBadBytes. Garbage may look like a record by chance,
+// so the second callback reports whether a payload is plausible as the start of a later record.
 func WalkJournal(r io.Reader, visit func(Fragment) error, begins func([]byte) bool) (JournalTail, error) {
 	j := &JournalReader{R: r}
 	good, open := int64(0), false // offset after the last complete record; whether a record is unfinished
@@ -181,9 +181,9 @@ func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) 
 		}
 	}
 	size := j.Start + int64(len(j.block))
-	end := max(bad, min(z.end, size)) // end of the lost record, without preallocated zeros
+	end := max(bad, min(z.end, size)) // end of the dropped record, excluding preallocated zeros
 	switch {
-	case z.end == 0 && !open: // nothing but zeros
+	case z.end == 0 && !open: // only preallocated zeros follow the last complete record
 		return JournalTail{Size: good}, nil
 	case z.end == 0, z.inside, due > end:
 		return JournalTail{Tail: TailTorn, Size: size, DroppedBytes: end - good}, nil
@@ -191,9 +191,8 @@ func (j *JournalReader) badEnd(good int64, open bool, begins func([]byte) bool) 
 	return JournalTail{Tail: TailCorrupt, Size: size, DroppedBytes: end - good}, nil
 }
 
-// recordIn reports whether a record begins in b, the rest of a block that starts with a valid or invalid fragment.
-// Client data inside an invalid fragment may look like a record, so a match there counts only if all fragments after it
-// are valid.
+// recordIn reports whether a journal record begins anywhere in b, the rest of a block. Client data inside a damaged
+// fragment may look like a record, so a match there counts only if all fragments after it are valid.
 func recordIn(b []byte, begins func([]byte) bool) bool {
 	own := announced(b)
 	if allZero(b[:min(FragmentHeader, len(b))]) {
@@ -232,11 +231,11 @@ func announced(b []byte) int64 {
 // zeros tracks the all-zero sectors of a file. Sectors that a torn write never reached read as zeros.
 type zeros struct {
 	end    int64 // offset after the last non-zero sector
-	inside bool  // there are zero sectors before end
-	some   bool  // there are zero sectors after end
+	inside bool  // an all-zero sector precedes the last non-zero sector
+	some   bool  // an all-zero sector follows the last non-zero sector
 }
 
-// look scans b, which starts at file offset at. Call it with consecutive parts of the file.
+// look scans b for all-zero sectors, given its offset in the file. Call it with consecutive parts of the file.
 func (z *zeros) look(b []byte, at int64) {
 	for len(b) > 0 {
 		n := min(SectorSize-int(at%SectorSize), len(b))

@@ -12,7 +12,7 @@ import (
 type manifest struct {
 	journal uint64           // number of the oldest journal to replay; 0: none yet
 	last    uint64           // sequence number of the last operation in a table
-	tables  map[uint64]int64 // size by number
+	tables  map[uint64]int64 // table sizes in bytes, by file number
 }
 
 // readManifest replays a manifest. It ignores a torn last record, which never took effect.
@@ -61,13 +61,13 @@ const (
 )
 
 var manifestFields = map[uint64]string{
-	1:               "s",     // comparer
+	1:               "s",     // name of the key comparator
 	manifestJournal: "n",     // oldest journal to replay
-	3:               "n",     // next file
+	3:               "n",     // next file number
 	manifestLast:    "n",     // sequence number of the last operation in a table
 	5:               "ns",    // compaction pointer: level, key
-	manifestDrop:    "nn",    // level, table
-	manifestAdd:     "nnnss", // level, table, size, smallest and largest key
+	manifestDrop:    "nn",    // deleted table: level, file number
+	manifestAdd:     "nnnss", // new table: level, file number, size, smallest and largest key
 	9:               "n",     // previous journal, no longer used
 }
 

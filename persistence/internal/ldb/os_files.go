@@ -60,7 +60,7 @@ type osFile interface {
 	Fd() uintptr
 }
 
-// dataFile is a journal. On Linux it is synced by fdatasync.
+// dataFile wraps a journal file, so that on Linux it is synced by fdatasync instead of fsync.
 type dataFile struct{ osFile }
 
 // SyncDir makes the entries of the directory durable.

@@ -9,14 +9,14 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// Syncing a file that has grown also writes its length and block map: two more disk round trips, and twice the latency.
-// So journals are preallocated with zeros. A log segment's journal is preallocated in full before its first record.
-// Other journals are extended in small steps, and only after small writes: for a large write, the two round trips
-// matter little.
+// Syncing a file that has grown also writes its length and block map, which takes two more disk round trips and doubles
+// the latency. So journals are preallocated with zeros. A log segment's journal is preallocated in full before its
+// first record. Other journals are extended in small steps, and only after small writes: for a large write, the two
+// round trips matter little.
 const (
 	PreallocateBytes = 64 << 10 // maximum size of one preallocation
 	journalPart      = 16       // a preallocation is at most 1/journalPart of the journal's size
-	smallWritePart   = 4        // a write is small up to 1/smallWritePart of a preallocation
+	smallWritePart   = 4        // only writes of up to 1/smallWritePart of the preallocation size trigger a preallocation
 )
 
 var zeroBytes [2 * PreallocateBytes]byte
@@ -28,8 +28,8 @@ type fillable interface {
 	Truncate(size int64) error
 }
 
-// Reopener is a storage that can open an existing journal for writing. The result of Reopen must be a
-// fillable.
+// Reopener is a storage that can open an existing journal for writing. The returned writer must support writes at any
+// offset.
 type Reopener interface {
 	Reopen(fd storage.FileDesc) (storage.Writer, error)
 }
@@ -55,7 +55,7 @@ func (a *PreallocatedWriter) Write(p []byte) (int, error) {
 	fill, err := a.WriteAt(zeroBytes[:2*a.by-a.end%a.by], a.end)
 	a.filled += int64(fill)
 	if diskerr.IsFull(err) {
-		err = nil // only the preallocation failed; a record that does not fit reports the full disk
+		err = nil // the record was written, and only the preallocation after it found the disk full
 	}
 	return n, err
 }

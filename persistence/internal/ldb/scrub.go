@@ -20,21 +20,22 @@ import (
 // ScrubTarget is a database whose checksums a scrub verifies, with the file sizes and records that it is expected to
 // have.
 type ScrubTarget struct {
-	storage.Storage // nil: readManifest only calls Open
+	storage.Storage // always nil; embedded only to satisfy the interface, of which only Open is called
 
 	Dir  string
 	Pace func(bytes int) error
 
-	// These are set for a database that is not being written.
+	// The following callbacks are set only for a database that is no longer written, such as a full log segment.
 	OnKey          func(key []byte)         // gets each key in the tables, with LevelDB's 8-byte trailer
 	VerifyJournals func(*ScrubTarget) error // runs after the tables are verified
 
-	// These are set for a database that is being written.
+	// The following fields are set only for a database that is being written: the expected file sizes, and the
+	// journal's end.
 	sizes   map[storage.FileDesc]int64
 	journal journalEnd
 }
 
-// ScrubTarget returns the files of the database in dir as they are now.
+// ScrubTarget returns a description of the database's current files, whose checksums a scrub can then verify.
 func (d *Disk) ScrubTarget(dir string) ScrubTarget {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -71,7 +72,7 @@ func (t *ScrubTarget) verifyFiles() error {
 		err := t.verifyTable(storage.FileDesc{Type: storage.TypeTable, Num: int64(num)}, size)
 		if errors.Is(err, fs.ErrNotExist) {
 			if _, now, unread := t.manifest(); unread == nil && now.tables[num] == 0 {
-				continue // a compaction has replaced it
+				continue // a compaction has removed this table meanwhile
 			}
 		}
 		if err != nil {
@@ -149,8 +150,8 @@ func (t *ScrubTarget) verifyFragments(fd storage.FileDesc, size int64) error {
 	return err
 }
 
-// Open implements storage.Storage. Reads come from the disk, not from the page cache, except for the journal being
-// written: the next append would have to read its last page back.
+// Open implements storage.Storage. It evicts the file from the page cache, so that the scrub reads the disk. The
+// journal being written is exempt, because the next append would have to read its last page back.
 func (t *ScrubTarget) Open(fd storage.FileDesc) (storage.Reader, error) {
 	f, err := os.Open(filepath.Join(t.Dir, fd.String()))
 	if err != nil {
@@ -163,7 +164,7 @@ func (t *ScrubTarget) Open(fd storage.FileDesc) (storage.Reader, error) {
 	return r, nil
 }
 
-// pacedFile passes the size of each read to pace, which rate-limits the scrub.
+// pacedFile reports the size of each read to a callback, which rate-limits the scrub.
 type pacedFile struct {
 	*os.File
 	pace     func(bytes int) error

@@ -31,11 +31,11 @@ type dirSyncer interface {
 //   - It counts the bytes in the files.
 type Disk struct {
 	storage.Storage
-	dir dirSyncer // nil: entries need no sync
+	dir dirSyncer // syncs the directory; nil if the storage needs no directory sync
 
 	failed              *WriteFailure
 	ahead               int64                      // bytes of zeros to preallocate ahead of journal writes
-	NoSync              bool                       // Options.NoSync
+	NoSync              bool                       // fsync is disabled
 	ThrottleCompactions atomic.Bool                // throttle compactions after each sync, unless TableWaiters > 0
 	TableWaiters        atomic.Int32               // number of operations that wait for a table to be written
 	journalSizes        map[storage.FileDesc]int64 // data size of each journal found at opening, without the preallocated zeros
@@ -86,8 +86,8 @@ func (f *WriteFailure) Record(err error) {
 	}
 }
 
-// NewDisk wraps a storage. journal is the expected size of its journals in bytes, which determines the preallocation
-// step.
+// NewDisk wraps a LevelDB storage. The last argument is the expected size of a journal in bytes, which determines the
+// preallocation step.
 func NewDisk(s storage.Storage, failed *WriteFailure, journal int) (*Disk, error) {
 	if failed == nil {
 		failed = new(WriteFailure)
@@ -160,8 +160,8 @@ func (d *Disk) Reopen(fd storage.FileDesc, end int64) (*DiskWriter, error) {
 	return &DiskWriter{Writer: a, disk: d, fd: fd}, nil
 }
 
-// Open implements storage.Storage. It hides the zeros at the end of a journal, which LevelDB would
-// take for damage.
+// Open implements storage.Storage. It hides the preallocated zeros at the end of a journal, which LevelDB would mistake
+// for corruption.
 func (d *Disk) Open(fd storage.FileDesc) (storage.Reader, error) {
 	r, err := d.Storage.Open(fd)
 	if size, cut := d.journalSizes[fd]; cut && err == nil {
@@ -190,8 +190,8 @@ func (d *Disk) SetMeta(fd storage.FileDesc) error {
 }
 
 // Remove implements storage.Storage. It still works after a write failure, since LevelDB removes only obsolete files.
-// The exception is a failed sync of a manifest: LevelDB then removes the files that this manifest names, although the
-// next start may need them.
+// It refuses after a failed manifest sync: LevelDB then removes the files that this manifest names, although the next
+// start may need them.
 func (d *Disk) Remove(fd storage.FileDesc) error {
 	if err := d.WriteFailure(); err != nil && d.manifestUnsynced() {
 		return err
@@ -284,7 +284,7 @@ func (d *Disk) grow(fd storage.FileDesc, n int64) {
 	d.total += n
 }
 
-// wroteJournal records that a journal is written up to end, and that its file has grown by n bytes.
+// wroteJournal records a journal's new end offset, and that its file has grown by n bytes.
 func (d *Disk) wroteJournal(fd storage.FileDesc, end, n int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -318,10 +318,10 @@ type DiskWriter struct {
 	fd     storage.FileDesc
 	behind int       // bytes written since the last sync
 	synced bool      // nothing was written since the last sync
-	since  time.Time // when the last pause ended, or the first write began
+	since  time.Time // start of the current work period, which determines the length of the next throttling pause
 }
 
-// pause throttles the writing of a table, unless an operation waits for it.
+// pause sleeps to throttle a compaction's writing of a table, unless an operation is waiting for that table.
 func (w *DiskWriter) pause() {
 	if w.disk.ThrottleCompactions.Load() && w.fd.Type == storage.TypeTable && w.disk.TableWaiters.Load() == 0 {
 		time.Sleep(min(pauseFactor*time.Since(w.since), maxPause))
@@ -329,7 +329,7 @@ func (w *DiskWriter) pause() {
 	}
 }
 
-// WithoutPauses turns compaction throttling off until done is called.
+// WithoutPauses turns compaction throttling off until the returned function is called.
 func (d *Disk) WithoutPauses() (done func()) {
 	d.TableWaiters.Add(1)
 	return func() { d.TableWaiters.Add(-1) }
@@ -340,7 +340,7 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := w.put(p)
-	w.disk.noteManifest(w.fd, err == nil) // a partly written manifest record names no file
+	w.disk.noteManifest(w.fd, err == nil) // a partly written manifest record is ignored at the next start, so only a complete one counts
 	if w.synced = false; w.since.IsZero() {
 		w.since = time.Now()
 	}
@@ -352,8 +352,8 @@ func (w *DiskWriter) Write(p []byte) (int, error) {
 	return n, w.disk.Fail(err)
 }
 
-// Preallocate preallocates the journal up to size, in steps of syncEvery. It stops early when wanted is closed, because a
-// writer then waits for the file.
+// Preallocate extends the journal with zeros up to the given size, in synced steps. It stops early when the channel is
+// closed, which means that a writer is waiting for the file.
 func (w *DiskWriter) Preallocate(size int64, wanted <-chan struct{}) error {
 	a, ok := w.Writer.(*PreallocatedWriter)
 	if !ok || w.disk.NoSync {

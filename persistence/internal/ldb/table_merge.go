@@ -10,14 +10,15 @@ import (
 	"troupe/persistence/internal/diskerr"
 )
 
-// merge is a k-way merge of LevelDB tables. It yields operations in key order, and for one key from newest to oldest.
+// merge is a k-way merge of LevelDB tables. It yields puts and deletes in key order, and for one key from newest to
+// oldest.
 type merge struct {
 	db      *DB
 	buffers *util.BufferPool
-	// heap is a binary min-heap of the tables, by their next operation.
+	// heap is a binary min-heap of the table cursors, ordered by their next key.
 	heap []*source
-	// second is the source with the smallest key other than the heap's top. While the top stays before it, the heap
-	// needs no fixing.
+	// second is the cursor with the second smallest key. As long as the top cursor's key stays below that key, the heap
+	// needs no reordering.
 	second *source
 }
 
@@ -25,7 +26,7 @@ type merge struct {
 type source struct {
 	It   iterator.Iterator
 	Key  []byte
-	Seq  uint64      // a later operation has a higher number; the lowest byte is 0 if it deletes the key
+	Seq  uint64      // LevelDB's key trailer: the sequence number, and a low byte that is 0 for a delete
 	more []tableFile // the tables after the one that is being read
 }
 
@@ -65,7 +66,7 @@ func (m *merge) add(tables []tableFile) error {
 	return err
 }
 
-// advance moves a source to its next operation. It returns false at the end, and after an error.
+// advance moves a table cursor to its next entry. It returns false at the end, and after an error.
 func (m *merge) advance(c *source) (there bool, err error) {
 	for {
 		if c.It != nil {
@@ -106,7 +107,7 @@ func (s *source) before(o *source) bool {
 	return s.Seq > o.Seq
 }
 
-// First returns the source at the next operation, or nil at the end.
+// First returns the table cursor that has the merge's next entry, or nil at the end.
 func (m *merge) First() *source {
 	if len(m.heap) == 0 {
 		return nil
@@ -114,7 +115,7 @@ func (m *merge) First() *source {
 	return m.heap[0]
 }
 
-// Next advances past the first operation.
+// Next advances the merge to its next entry.
 func (m *merge) Next() error {
 	there, err := m.advance(m.heap[0])
 	if err != nil {

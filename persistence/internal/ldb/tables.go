@@ -32,7 +32,7 @@ func (d *DB) PinTables() (levels [][]tableFile, release func(), err error) {
 			levels, err = parseTables(now)
 			return levels, pin.Release, err
 		}
-		pin.Release() // a compaction has replaced tables meanwhile
+		pin.Release() // a compaction has changed the list of tables meanwhile, so try again
 		before = now
 	}
 	return nil, nil, err
@@ -65,7 +65,7 @@ func (d *DB) openTable(t tableFile, buffers *util.BufferPool) (iterator.Iterator
 	}
 	r, err := table.NewReader(&aheadReader{Reader: file}, t.size, fd, nil, buffers, d.options)
 	if err != nil {
-		_ = file.Close() // err is the more useful error
+		_ = file.Close() // ignore the Close error in favor of the earlier one
 		return nil, err
 	}
 	it := r.NewIterator(nil, nil)
@@ -80,7 +80,7 @@ const readAhead = 32 << 10
 type aheadReader struct {
 	storage.Reader
 	b  []byte
-	at int64 // where in the file b begins
+	at int64 // file offset of the buffered bytes
 }
 
 func (r *aheadReader) ReadAt(p []byte, off int64) (int, error) {
@@ -99,7 +99,7 @@ func (r *aheadReader) ReadAt(p []byte, off int64) (int, error) {
 		return copy(p, r.b), err
 	}
 	if err == io.EOF {
-		err = nil // the file ends after p
+		err = nil // EOF hit only the read-ahead; the caller's buffer is full
 	}
 	return copy(p, r.b), err
 }

@@ -28,8 +28,8 @@ func (d *DB) Begin() (*transaction, error) {
 	return nil, err
 }
 
-// abandon stops all writes after a transaction has failed to begin or commit. LevelDB then still holds locks that its
-// Close would wait for forever, after stopping the compactions. So Close runs in a goroutine that nobody waits for.
+// abandon stops all writes after a transaction has failed to begin or commit. LevelDB then still holds locks on which
+// its Close would block forever, after it has stopped the compactions. So Close runs in a background goroutine.
 func (d *DB) abandon(err error) {
 	d.Disk.Fail(err)
 	d.mu.Lock()

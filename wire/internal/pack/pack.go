@@ -73,7 +73,7 @@ type Reader struct {
 	dec *msgpack.Decoder
 	err error
 
-	IDs Cache[[]wire.ID] // identities in records
+	IDs Cache[[]wire.ID] // caches the client identities of the last decoded record
 	ACL Cache[*[]wire.ACL]
 }
 
@@ -86,7 +86,8 @@ type Cache[T any] struct {
 // maxCachedSize is the maximum size of an encoded value that Cache caches.
 const maxCachedSize = 256
 
-// ReadCached returns the cached value if the input continues with its encoding, and otherwise calls read.
+// ReadCached returns the cached value if the next input bytes equal that value's encoding. Otherwise it decodes a new
+// value with the callback.
 func ReadCached[T any](u *Reader, last *Cache[T], read func() T) T {
 	at := len(u.all) - u.in.Len()
 	if len(last.Encoded) > 0 && u.err == nil && bytes.HasPrefix(u.all[at:], last.Encoded) {
@@ -132,8 +133,8 @@ func (u *Reader) Fail(err error) {
 	}
 }
 
-// maxFixint is the largest integer that msgpack encodes in one byte. codeUint8 precedes a larger one-byte integer; the
-// codes for two, four and eight bytes follow it.
+// These are msgpack constants: the largest integer that is encoded in a single byte, and the type code of uint8. The
+// codes of uint16, uint32 and uint64 follow it.
 const maxFixint, codeUint8 = 0x7f, 0xcc
 
 // number reads a non-negative integer, and returns false for any other value. It bypasses the msgpack decoder, because
@@ -282,7 +283,7 @@ func (u *Reader) Array(min int) int {
 	return max(0, u.length(n, err, min))
 }
 
-// ReadHeader reads the array header and the format version that start every value of a Writer.
+// ReadHeader reads and checks the array length and the format version with which every encoded value starts.
 func (u *Reader) ReadHeader(want int, version uint64) {
 	if n := u.Array(1); u.err == nil && n < 1 {
 		u.Fail(fmt.Errorf("%w: empty array", wire.ErrShort))

@@ -67,7 +67,7 @@ func (m Rand) Bytes() []byte {
 // Int32 returns an int32, and prefers the ends of the range.
 func (m Rand) Int32() int32 { return int32(m.Int64() >> (m.Intn(2) * 32)) }
 
-// Int64 is like Int32, with 64 bits.
+// Int64 returns a random int64, and prefers the ends of the range.
 func (m Rand) Int64() int64 {
 	edges := []int64{0, 1, -1, 1<<31 - 1, -1 << 31, 1<<32 - 1, 1 << 32, 1<<63 - 1, -1 << 63, 127, 128, -32, -33, 255, 256, 65535, 65536}
 	if m.Intn(2) == 0 {
