@@ -29,7 +29,7 @@ type ca struct {
 	last int64 // serial number of the last certificate issued
 }
 
-// validity is how long certificates are valid, before and after now.
+// validity is how long before and after its issue time a certificate is valid.
 const validity = 7 * 24 * time.Hour
 
 func newCA() (*ca, error) {
@@ -104,7 +104,7 @@ func replaceFile(file string, content []byte) error {
 	return os.Rename(file+".new", file)
 }
 
-// certify issues the servers' first certificates.
+// certify creates a CA, and issues each server's initial certificate.
 func certify(e *mesh.Ensemble) (*ca, error) {
 	a, err := newCA()
 	if err != nil {

@@ -94,7 +94,8 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// automatic is the value of --network that uses LAN if this machine allows it, and Proxies otherwise.
+// automatic is the value of --network that selects network namespaces (LAN) if this machine allows them, and TCP
+// proxies otherwise.
 const automatic = "auto"
 
 // selectNetwork sets the network between the servers. For LAN it re-executes this binary in a network namespace, and

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// damage returns a fault that kills a follower and then corrupts its data directory with the function how. The server
+// damage returns a fault that kills a follower and then corrupts its data directory with the given function. The server
 // may detect the corruption at its next start, or later.
 func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	return func(s *injector) error {
@@ -31,8 +31,8 @@ func damage(how func(data string, rnd *rand.Rand) error) func(*injector) error {
 	}
 }
 
-// replace restarts the previously damaged servers, except v, with empty disks. At most one server is thus damaged at a
-// time, never a quorum.
+// replace restarts the servers that earlier faults have corrupted, except server v, with empty disks. That way at most
+// one server is corrupt at a time, never a quorum.
 func (s *injector) replace(v int) error {
 	for r := range s.damaged {
 		if r == v {

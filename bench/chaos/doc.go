@@ -3,7 +3,7 @@
 //
 //	seed -> plan -> run -> ensemble (package mesh)
 //	                 |        ^
-//	                 '-> sessions (package history) -> evidence (package checks) -> report
+//	                 '-> sessions (package history) -> record (package checks) -> report
 //
 // The plan and the checks do no I/O, so a check finds the same violations in a history that was saved. An
 // operation with an unknown outcome may have been applied or not; both are right.

@@ -53,7 +53,7 @@ const (
 	RenewCertificates   Fault = "renew-certificates"
 )
 
-// FaultInfo describes a fault.
+// FaultInfo describes a fault that a chaos run can inject, and holds its implementation.
 type FaultInfo struct {
 	Fault       Fault
 	Description string
@@ -67,16 +67,17 @@ type FaultInfo struct {
 type trait int
 
 const (
-	// exclusive: no other fault may overlap, because a server loses acknowledged data, or because the fault hits all
-	// servers.
+	// exclusive marks a fault that must not overlap with another, because a server loses acknowledged data, or because
+	// the fault hits all servers.
 	exclusive trait = 1 << iota
-	// total: no server serves clients during the fault.
+	// total marks a fault during which no server serves clients.
 	total
-	// optIn: the fault runs only if the user names it, so that seeds keep producing the plans of earlier releases.
+	// optIn marks a fault that runs only if the user names it, so that seeds keep producing the plans of earlier
+	// releases.
 	optIn
-	// pauses: processes are suspended and later resumed.
+	// pauses marks a fault that suspends processes and later resumes them.
 	pauses
-	// silent: servers receive nothing from each other while their connections stay open.
+	// silent marks a fault during which servers receive nothing from each other, while their connections stay open.
 	silent
 )
 
@@ -88,12 +89,12 @@ type requirement int
 
 const (
 	nothing      requirement = iota
-	cuts                     // links between servers that can be cut
-	network                  // a private network that can drop and delay packets
-	knownFiles               // Troupe's on-disk format
-	commands                 // a binary with fault injection: see servers.CheckFaultsBuild
-	certificates             // servers that authenticate each other with certificates
-	oneList                  // a membership that all servers share and that can be reconfigured
+	cuts                     // the fault needs links between servers that can be partitioned
+	network                  // the fault needs a private network that can drop and delay packets
+	knownFiles               // the fault needs Troupe's on-disk format
+	commands                 // the fault needs a binary built with fault injection: see servers.CheckFaultsBuild
+	certificates             // the fault needs servers that authenticate each other with certificates
+	oneList                  // the fault needs one reconfigurable membership that all servers share
 )
 
 // Faults lists every fault with its description, requirement, traits and implementation.
@@ -228,7 +229,7 @@ func minority(s *injector) []int { return followers(s)[:(s.voters-1)/2] }
 
 func majority(s *injector) []int { return followers(s)[:s.voters/2+1] }
 
-// someone selects a random server, if possible one that no other fault of the step has hit.
+// someone selects a random server, preferably one that no concurrent fault has hit.
 func someone(s *injector) []int {
 	unhit := slices.DeleteFunc(everybody(s), func(i int) bool { return slices.Contains(s.hit, i) })
 	if len(unhit) == 0 {

@@ -75,7 +75,7 @@ func awaitSessions(ctx context.Context, addrs []string, want int) (all map[strin
 			done = done && len(all[addr]) == want && slices.Equal(all[addr], all[addrs[0]])
 		}
 		if done || time.Now().After(late) {
-			return all, nil // the check "equal" compares them
+			return all, nil // differing session lists are reported later, by the check named "equal"
 		}
 		if err := servers.Sleep(ctx, pollInterval); err != nil {
 			return nil, err

@@ -30,7 +30,7 @@ func inject(w selector, command func(*injector) string, heal string) func(*injec
 	}
 }
 
-// sendCommand sends a command to a server. It is no error if the server has ended.
+// sendCommand sends a fault-injection command to a server. It is not an error if the server has exited.
 func sendCommand(server *servers.Server, command string) error {
 	err := server.Inject(command)
 	if err == nil {
@@ -82,8 +82,8 @@ func jump(sign string) func(*injector) string {
 	}
 }
 
-// kinds lists the actors that faults can target. A server need not have such an actor at the moment. If the fault ends
-// the process, it is restarted.
+// kinds lists the actors that a fault can target. The chosen actor may not exist on the server at that moment. If the
+// fault makes the server exit, the server is restarted.
 var kinds = strings.Fields("txlog checkpoint tree peer elector leader follower link session replica gateway server")
 
 func (s *injector) kind(of []string) string { return of[s.rnd.IntN(len(of))] }
@@ -95,5 +95,6 @@ func delays(s *injector) string {
 		s.between(time.Millisecond, 200*time.Millisecond).Milliseconds())
 }
 
-// drops loses frames on links between servers. Messages between the actors of one server are never lost.
+// drops returns the fault-injection command that drops up to 20 frames on a server's links to its peers. Messages
+// between the actors of one server are never dropped.
 func drops(s *injector) string { return fmt.Sprintf("drop frame %d", 1+s.rnd.IntN(20)) }

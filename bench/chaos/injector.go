@@ -14,14 +14,15 @@ import (
 	"troupe/bench/servers/mesh"
 )
 
-// injector injects the faults of one step and repairs them. Servers are numbered from 0.
+// injector injects the one or two concurrent faults of a step in the fault plan, and repairs them. Servers are numbered
+// from 0.
 type injector struct {
 	*mesh.Ensemble
 	ctx     context.Context
 	leader  int // the server that led when the step began
 	rnd     *rand.Rand
 	hit     []int        // servers that a fault has hit
-	ended   []int        // servers that a fault has ended and the repair will start
+	ended   []int        // servers that a fault has killed, and that the repair will restart
 	damaged map[int]bool // servers with damaged files, from this step or an earlier one
 	voters  int          // number of voters, which precede the observers
 	ca      **ca         // signs the servers' certificates; CA rotation replaces it
@@ -67,8 +68,8 @@ func (s *injector) repair() error {
 	return nil
 }
 
-// restart returns a function that waits until servers have ended and starts them again, unless another fault's repair
-// has done that.
+// restart returns a function that waits until the given servers have exited and starts them again, unless the repair of
+// another fault has already done so.
 func (s *injector) restart(which ...int) func() error {
 	var ending []*servers.Server
 	for _, v := range which {
@@ -137,7 +138,8 @@ func (s *injector) others(some []int, f func(one, other int)) {
 	}
 }
 
-// cut partitions the given servers from all others. ways[0] drops their inbound traffic, and ways[1] their outbound.
+// cut partitions the given servers from all others. If ways[0] is true, their inbound traffic is dropped; if ways[1] is
+// true, their outbound traffic.
 func (s *injector) cut(some []int, ways [2]bool) {
 	s.others(some, func(one, other int) {
 		if ways[0] {
@@ -179,7 +181,7 @@ func flap(s *injector) error {
 	v := s.victims(func(s *injector) []int { return []int{s.rnd.IntN(len(s.Servers))} })
 	ctx, stop := context.WithCancel(s.ctx)
 	stopped := make(chan struct{})
-	rnd := injector{rnd: rand.New(rand.NewPCG(s.rnd.Uint64(), 0))} // not s.rnd, since another goroutine uses it
+	rnd := injector{rnd: rand.New(rand.NewPCG(s.rnd.Uint64(), 0))} // a separate random source, because another goroutine uses s.rnd
 	go func() {
 		defer close(stopped)
 		for servers.Sleep(ctx, rnd.between(shortest, longest)) == nil {
@@ -216,7 +218,7 @@ func lateLink(s *injector) error {
 	return nil
 }
 
-// terminate sends a signal to end servers and waits until they have ended.
+// terminate sends a signal to the given servers, and waits until they have exited.
 func (s *injector) terminate(sig syscall.Signal, which ...int) error {
 	err := s.signal(which, sig)
 	for _, v := range which {
@@ -225,7 +227,7 @@ func (s *injector) terminate(sig syscall.Signal, which ...int) error {
 	return err
 }
 
-// wipe is a fault that ends a follower and removes its data.
+// wipe is a fault that kills a follower and deletes its data.
 func wipe(s *injector) error {
 	v := s.victims(follower)[0]
 	s.starts = append(s.starts, s.restart(v))

@@ -50,7 +50,7 @@ func (l *leaderLog) ask(ctx context.Context) (leader int) {
 	for i, addr := range l.addrs {
 		asking.Go(func() {
 			mode, err := probe.Mode(ctx, addr)
-			leads[i] = err == nil && mode == "leader" // a server that does not answer in time does not lead
+			leads[i] = err == nil && mode == "leader" // a server that does not answer in time counts as not being the leader
 		})
 	}
 	asking.Wait()

@@ -9,7 +9,7 @@ import (
 	"troupe/bench/checks"
 )
 
-// Step is one fault of a plan, or two at once.
+// Step is one entry of a chaos run's fault plan: a fault, or two concurrent faults.
 type Step struct {
 	Fault       Fault
 	SecondFault Fault // a second fault that begins during Fault and is repaired with it; none if empty
@@ -23,10 +23,10 @@ type Step struct {
 const (
 	shortestCalm, longestCalm = 500 * time.Millisecond, 2 * time.Second
 	shortest, longest         = 200 * time.Millisecond, 4 * time.Second
-	// On average, one in every longPauses faults that suspend processes is extended, up to longestPause.
+	// On average, one in every longPauses process suspensions is made extra long: up to longestPause.
 	longestPause, longPauses = checks.MaxPause, 8
-	// On average, one in every longSilences partitions is extended, up to longestSilence. Some servers wait ten seconds
-	// before they give up on a silent leader, which shorter faults never exercise.
+	// On average, one in every longSilences partitions is made extra long: up to longestSilence. Some servers wait ten
+	// seconds before they give up on a silent leader, which shorter partitions never exercise.
 	longestSilence, longSilences = 14 * time.Second, 2
 	// doubles sets how often a step injects two faults at once: on average one step in this many.
 	doubles = 4
@@ -64,7 +64,7 @@ func plan(seed uint64, faults []Fault, span time.Duration) (steps []Step) {
 	return steps
 }
 
-// name is the name of a step or an event with one fault or two.
+// name returns the display name of a fault, or of two concurrent faults.
 func name(fault, with Fault) string {
 	if with == "" {
 		return string(fault)

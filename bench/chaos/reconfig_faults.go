@@ -14,7 +14,7 @@ import (
 	"troupe/wire/client"
 )
 
-// superuser may reconfigure the ensemble. superLine is the zoo.cfg line with its password hash.
+// superuser is the credential that may reconfigure the ensemble. superLine is the zoo.cfg line with its password hash.
 const (
 	superuser = "super:secret"
 	superLine = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -81,7 +81,7 @@ func (s *injector) reconfigure(change func([]string) []string) (err error) {
 	}
 }
 
-// reconfigureAt asks one server to carry out the change.
+// reconfigureAt sends a membership change to the server at addr.
 func reconfigureAt(ctx context.Context, addr string, change func([]string) []string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

@@ -18,16 +18,16 @@ import (
 	"troupe/bench/report"
 )
 
-// Report is the results of a run.
+// Report holds the results of a chaos run.
 type Report struct {
 	Target          string             `json:"target"`
 	Servers         int                `json:"servers"`
 	Seed            uint64             `json:"seed"`
-	Duration        time.Duration      `json:"lasted"` // nanoseconds
+	Duration        time.Duration      `json:"lasted"` // length of the run, in nanoseconds
 	Operations      map[string]int     `json:"operations"`
 	Rows            []FaultStats       `json:"rows"`
 	Events          []FaultEvent       `json:"events"`
-	Leaders         []checks.LeaderAt  `json:"-"` // for the timeline
+	Leaders         []checks.LeaderAt  `json:"-"` // which server led when; drawn in the HTML timeline
 	ResourceSamples []ResourceSample   `json:"usage"`
 	Violations      []checks.Violation `json:"violations"`
 
@@ -39,9 +39,9 @@ type Report struct {
 type FaultStats struct {
 	Fault Fault `json:"fault"`
 	Count int   `json:"times"`
-	// MedianOutage is the longest write outage between the start of the fault and the moment when all servers served again; for
-	// a fault that stops all servers, it counts from the end of the fault. MedianRecovery is the time from the end of the fault
-	// until all servers served again.
+	// MedianOutage is the median, over the fault's injections, of the longest time without a successful write. For a
+	// fault that stops all servers, that time counts from the end of the fault. MedianRecovery is the median time from
+	// the end of the fault until all servers served again.
 	MedianOutage   float64 `json:"gapMs"`
 	MaxOutage      float64 `json:"gapWorstMs"`
 	MedianRecovery float64 `json:"backMs"`
@@ -66,7 +66,7 @@ func newReport(o *Options, events []FaultEvent, usage []ResourceSample, e *check
 // twoAtOnce names the report row that combines all steps with two simultaneous faults.
 const twoAtOnce Fault = "two at once"
 
-// row adds a row for the events for which belongs returns true, if there are any.
+// row adds a row of statistics over the fault events that satisfy the predicate. It adds no row if there are none.
 func (r *Report) row(name Fault, belongs func(FaultEvent) bool) {
 	var gaps, backs []float64
 	for _, e := range r.Events {
@@ -84,7 +84,7 @@ func (r *Report) row(name Fault, belongs func(FaultEvent) bool) {
 	r.Rows = append(r.Rows, row)
 }
 
-// gap is the longest time without a successful write because of the event, see FaultStats.MedianOutage.
+// gap returns the longest write outage that the fault caused: see FaultStats.MedianOutage.
 func (e *FaultEvent) gap(ops []history.Op) time.Duration {
 	if !e.Fault.info().has(total) {
 		return gap(ops, e.InjectedAt, e.RecoveredAt)
@@ -99,9 +99,9 @@ func at(ops []history.Op, t time.Duration) int {
 	return i
 }
 
-// gap returns the longest interval between two successive acknowledged writes, of which the second ended between from
-// and to, or was the first after to. If no write succeeded after to, the time from the last write until to counts as
-// well. The operations must be sorted by their end.
+// gap returns the longest interval between two successive acknowledged writes that overlaps the period [from, to]. If
+// no write succeeded after that period, the time from the last write to the period's end counts as well. The operations
+// must be sorted by end time.
 func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
 	first, last := at(ops, from), time.Duration(-1)
 	for i := first - 1; i >= 0 && last < 0; i-- {
@@ -121,13 +121,13 @@ func gap(ops []history.Op, from, to time.Duration) (longest time.Duration) {
 			return longest
 		}
 	}
-	if last >= 0 { // no write succeeded after to
+	if last >= 0 { // no write succeeded after the end of the period
 		longest = max(longest, to-last)
 	}
 	return longest
 }
 
-// Write writes the summary.
+// Write writes the report's summary as text.
 func (r *Report) Write(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(t, "\n%s, %d servers, seed %d: %.0f s, %d faults, %d operations done, %d unknown, %d not done\n\n", r.Target, r.Servers,
@@ -174,7 +174,7 @@ func (r *Report) verdict(c checks.Check, found int) string {
 	return "holds"
 }
 
-// Save writes the history, the report and the pictures of violations into a directory.
+// Save writes the operation history, the report and the visualizations of violations into a directory.
 func (r *Report) Save(dir string) error {
 	err := errors.Join(
 		save(filepath.Join(dir, "history.jsonl"), func(w io.Writer) error { return write(w, r.ops) }),
@@ -202,7 +202,7 @@ func save(name string, write func(io.Writer) error) error {
 	return errors.Join(write(b), b.Flush(), f.Close())
 }
 
-// write writes operations, one JSON object a line.
+// write writes operations as JSON Lines.
 func write(w io.Writer, ops []history.Op) error {
 	e := json.NewEncoder(w)
 	for i := range ops {

@@ -85,7 +85,7 @@ func (t *timeline) drawChart(c chart) g.Node {
 	}
 }
 
-// rect is a rectangle with its text as a tooltip.
+// rect renders the bar as an SVG rectangle, with its text as a tooltip.
 func (b *bar) rect(class string, more ...g.Node) g.Node {
 	return g.El("rect", g.Attr("class", class), number("x", b.X), number("y", b.Y), number("width", b.Width), number("height", b.High),
 		g.Group(more), g.El("title", g.Text(b.Text)))

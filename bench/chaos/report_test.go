@@ -59,9 +59,9 @@ func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 		{Kind: history.Write, End: 100, Outcome: history.Done},
 		{Kind: history.Read, End: 150, Outcome: history.Done},
 		{Kind: history.Write, End: 180, Outcome: history.Unknown},
-		{Kind: history.Create, End: 300, Outcome: history.Done}, // 200 after the previous write
+		{Kind: history.Create, End: 300, Outcome: history.Done}, // acknowledged 200 ns after the previous write
 		{Kind: history.CompareAndSet, End: 350, Outcome: history.Refused},
-		{Kind: history.Write, End: 700, Outcome: history.Done}, // a gap of 400 that ends after the interval
+		{Kind: history.Write, End: 700, Outcome: history.Done}, // ends a gap of 400 ns that began within the queried period
 		{Kind: history.Write, End: 2000, Outcome: history.Done},
 	}
 	if got := gap(ops, 200, 500); got != 400 {
@@ -75,8 +75,8 @@ func TestOutage_IsLongestTimeWithoutAWrite(t *testing.T) {
 	}
 }
 
-// TestOutage_CountsFromFaultEndIfAllServersWereDown: for faults that stop all servers, the gap begins with the end of
-// the fault.
+// TestOutage_CountsFromFaultEndIfAllServersWereDown: for a fault that stops all servers, the write outage is measured
+// from the end of the fault.
 func TestOutage_CountsFromFaultEndIfAllServersWereDown(t *testing.T) {
 	ops := []history.Op{
 		{Kind: history.Write, End: 100, Outcome: history.Done},
@@ -170,7 +170,7 @@ func TestOptions_CheckRejectsInvalidValues(t *testing.T) {
 	}
 }
 
-// TestInjector_RestartsKilledServerOnce: a server that two faults have ended is started again only once.
+// TestInjector_RestartsKilledServerOnce: a server that two concurrent faults have killed is restarted only once.
 func TestInjector_RestartsKilledServerOnce(t *testing.T) {
 	s := &injector{}
 	if got := s.notEnded([]int{1, 2}); !slices.Equal(got, []int{1, 2}) {

@@ -13,14 +13,14 @@ import (
 	"troupe/bench/servers/mesh"
 )
 
-// ResourceSample is the resources that the servers used at a moment between two faults.
+// ResourceSample records the servers' resource usage at a moment between two faults.
 type ResourceSample struct {
 	At      time.Duration   `json:"at"` // nanoseconds from the start of the run
 	Servers []servers.Usage `json:"servers"`
 }
 
-// usage measures all servers. It waits for servers that do not serve, since a fault may have consequences after its
-// repair.
+// usage samples the resource usage of all servers. It waits for servers that are not serving, since a fault's effects
+// may outlast its repair.
 func (o *Options) usage(ctx context.Context, e *mesh.Ensemble, at time.Duration) (u ResourceSample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.RecoveryTimeout)
 	defer cancel()
@@ -69,10 +69,11 @@ func (r *Report) draw(w resource, top float64, x func(time.Duration) float64) ch
 	return c
 }
 
-// sixth is the number of equal parts into which a run is divided. Comparing the first part with the last reveals leaks.
+// sixth is the number of equal parts into which a run is divided to look for leaks: the report compares resource usage
+// in the first and the last part.
 const sixth = 6
 
-// writeUsage writes medians of the first and of the last sixth of the run, which show whether anything grows.
+// writeUsage writes the median resource usage in the first and in the last sixth of the run, so that leaks show.
 func (r *Report) writeUsage(w io.Writer) error {
 	n := len(r.ResourceSamples) / sixth
 	if n == 0 {
@@ -99,8 +100,8 @@ func (r *Report) writeUsage(w io.Writer) error {
 	return err
 }
 
-// latency is the median and the 99th percentile of the latencies of operations that ended in a part of the run, in
-// milliseconds.
+// latency returns the median and the p99 latency, in milliseconds, of the operations whose end time satisfies the
+// predicate.
 func (r *Report) latency(when func(ended time.Duration) bool) [2]float64 {
 	var all []float64
 	for i := range r.ops {

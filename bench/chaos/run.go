@@ -18,7 +18,7 @@ import (
 	"troupe/bench/servers/mesh"
 )
 
-// Options describe a run.
+// Options configure a chaos run.
 type Options struct {
 	Target    string // troupe or apache
 	Servers   int    // number of voters
@@ -35,7 +35,7 @@ type Options struct {
 	Sessions          int
 	OpInterval        time.Duration // the shortest time between two operations of a session, so that fast and slow systems get the same load
 	RecoveryTimeout   time.Duration // how long all servers may take to serve again after a fault
-	Config            []string      // further lines of every zoo.cfg
+	Config            []string      // extra lines for every server's zoo.cfg
 	JVMHeap           string        // -Xmx of the JVM
 	Binary            string        // path of the troupe binary
 	Dir               string        // absolute path of the directory for the servers' files and the report
@@ -54,7 +54,7 @@ func Defaults() Options {
 	return o
 }
 
-// check refuses options that cannot be run.
+// check validates the options.
 func (o *Options) check() error {
 	var wrong report.OptionErrors
 	if o.Target != string(servers.Troupe) && o.Target != string(servers.Apache) {
@@ -92,8 +92,9 @@ type FaultEvent struct {
 	RecoveredAt     time.Duration `json:"served"` // when all servers served again
 }
 
-// Run injects faults into an ensemble and checks what its clients have seen. Violations are in the report, also if
-// the servers do not serve again. It returns an error if there is no report. When it returns, all servers have ended.
+// Run injects faults into an ensemble and checks the history that its clients have recorded. Violations, including a
+// failure to recover, are returned in the report; an error means that there is no report. All servers have exited when
+// Run returns.
 func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		spec.Config = append(spec.Config, "reconfigEnabled=true", superLine, expiryCheckLine)
 		spec.Binary = o.Binary
 	}
-	if o.LinearizableReads { // added first, so that --config can turn the setting off and show that the check notices
+	if o.LinearizableReads { // added first, so that --config can override the setting to show that the check then fails
 		spec.Config = append([]string{"linearizableReads=true"}, spec.Config...)
 	}
 	if o.TLS {
@@ -174,7 +175,7 @@ func (o *Options) test(ctx context.Context, e *mesh.Ensemble) (*Report, error) {
 	return newReport(o, events, usage, evidence), nil
 }
 
-// steps carries out the plan. It returns an error if the servers do not serve again.
+// steps injects and repairs the planned faults in sequence. It returns an error if the servers do not recover.
 func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Workload, l *leaderLog) (events []FaultEvent, all []ResourceSample, err error) {
 	damaged := make(map[int]bool)
 	for _, s := range plan(o.Seed, o.Faults, o.Duration) {
@@ -205,7 +206,7 @@ func (o *Options) steps(ctx context.Context, e *mesh.Ensemble, c *history.Worklo
 	return events, all, servers.Sleep(ctx, cooldown)
 }
 
-// step carries out one step of the plan.
+// step injects one step of the fault plan, repairs it, and waits until all servers serve.
 func (o *Options) step(ctx context.Context, e *mesh.Ensemble, c *history.Workload, damaged map[int]bool, s Step) (event FaultEvent, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Duration+o.RecoveryTimeout)
 	defer cancel()

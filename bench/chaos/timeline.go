@@ -31,13 +31,13 @@ type chart struct {
 	Lines []string // points of SVG polylines
 }
 
-// bar is a rectangle over a span of time.
+// bar is a rectangle in the report's timeline that covers a time span.
 type bar struct {
 	X, Y, Width, High float64
-	Name, Text, Color string // Text is the tooltip
+	Name, Text, Color string // Text is shown as the tooltip
 }
 
-// timeline is the layout of the drawing.
+// timeline is the layout of the SVG timeline in the HTML report.
 type timeline struct {
 	Width   float64
 	Height  float64
@@ -70,7 +70,7 @@ func newTimeline(r *Report) *timeline {
 	x := func(at time.Duration) float64 { return margin + wide*float64(at)/float64(r.Duration) }
 	top := 40.0
 	t.Charts = append(t.Charts, plot("operations a second", top, done))
-	t.Names = top + chartHigh + 35 // at the top of the next chart, whose line is mostly at its bottom
+	t.Names = top + chartHigh + 35 // put the fault names in the top of the latency chart, which is mostly empty
 	t.Charts = append(t.Charts, plot("99 % within, ms", top+chartHigh+30, late))
 	top += 2 * (chartHigh + 30)
 	for _, w := range resources {
@@ -100,7 +100,7 @@ func newTimeline(r *Report) *timeline {
 	return t
 }
 
-// plot returns a chart with one line. Successive values are 200 ms (the constant slot) apart.
+// plot returns a chart with one line through the values, which are 200 ms apart.
 func plot(title string, top float64, values []float64) chart {
 	highest := max(slices.Max(values), 1)
 	var points strings.Builder
@@ -110,7 +110,7 @@ func plot(title string, top float64, values []float64) chart {
 	return chart{title, top, fmt.Sprintf("%.0f", highest), []string{points.String()}}
 }
 
-// span is a time during which the same server led, or none.
+// span is a period during which the ensemble had the same leader, or no leader.
 type span struct {
 	from, to time.Duration
 	leader   int

@@ -13,7 +13,7 @@ import (
 
 // Chart is a line chart over discrete X values.
 type Chart struct {
-	Name           string // base name of its files
+	Name           string // base name of the chart's SVG and PNG files
 	Title          string
 	XLabel, YLabel string // labels of the axes, with units
 	XTicks         []XTick
@@ -35,10 +35,11 @@ type Line struct {
 	Points    []Point
 }
 
-// Point is a data point, with the lowest and highest run as its error bar. Both are 0 if it has none.
+// Point is a data point. Low and High are its error bar, from the lowest and the highest run; both are 0 if it has no
+// error bar.
 type Point struct{ X, Y, Low, High float64 }
 
-// LineStyle is a line style.
+// LineStyle says whether a line is solid, dashed or dotted.
 type LineStyle int
 
 // Line styles. Each server implementation has its own, so that charts are readable without colour.

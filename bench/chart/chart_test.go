@@ -125,10 +125,10 @@ func checkFiles(t *testing.T, c *Chart) {
 func TestFromSweep_OmitsCPUTimeOfExternalServers(t *testing.T) {
 	r := madeUp([]string{load.ExternalTarget}, []int{3}, []int{50})
 	charts := FromSweep(r)
-	if len(charts) != 2 { // no CPU time charts, and no charts by ensemble size
+	if len(charts) != 2 { // external servers have no CPU time charts, and a single ensemble size has no chart by size
 		t.Errorf("got %d charts; want 2", len(charts))
 	}
-	r.Sizes[0].Rows[0].Targets[0].Median = load.Sample{} // nothing was answered
+	r.Sizes[0].Rows[0].Targets[0].Median = load.Sample{} // simulate a run in which no request was answered
 	for _, c := range append(charts, FromSweep(r)...) {
 		checkFiles(t, &c)
 	}

@@ -7,8 +7,8 @@ import (
 	"troupe/bench/sweep"
 )
 
-// FromModel returns charts of the throughput that package model predicts from a sweep; none if the sweep has too little
-// data.
+// FromModel returns charts of the throughput that the performance model predicts from a benchmark sweep. It returns
+// none if the sweep has too little data.
 func FromModel(r *sweep.Report) (charts []Chart) {
 	var all []model.Costs
 	for _, target := range r.Targets() {
@@ -67,7 +67,7 @@ func byObservers(all []model.Costs) Chart {
 	return c
 }
 
-// predicted returns the point at x = at for an ensemble's predicted throughput.
+// predicted returns a chart point with the given X value, and the ensemble's predicted throughput as its Y value.
 func predicted(c *model.Costs, at int, e model.Ensemble) Point {
 	e.Outstanding = model.ReferenceOutstanding
 	rate, _ := c.Predict(e, model.ReferenceMachine)

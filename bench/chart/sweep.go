@@ -9,16 +9,17 @@ import (
 	"troupe/bench/sweep"
 )
 
-// palette is the colours of Okabe and Ito, which colour-blind people can tell apart.
+// palette is the Okabe-Ito palette, whose colours colour-blind people can tell apart.
 var palette = []color.Color{
 	color.RGBA{0x00, 0x72, 0xb2, 0xff}, color.RGBA{0xd5, 0x5e, 0x00, 0xff}, color.RGBA{0x00, 0x9e, 0x73, 0xff},
 	color.RGBA{0xcc, 0x79, 0xa7, 0xff}, color.RGBA{0xe6, 0x9f, 0x00, 0xff}, color.RGBA{0x56, 0xb4, 0xe9, 0xff},
 }
 
-// kinds maps targets to line styles.
+// kinds gives each benchmarked server implementation its line style.
 var kinds = map[string]LineStyle{load.Troupe: Solid, load.ExternalTarget: Solid, load.Apache: Dashed, load.NoOpBaseline: Dotted}
 
-// colors are the colours of lines, by target, in charts where colours do not stand for ensemble sizes.
+// colors gives each benchmarked server implementation its line colour, for charts in which colour does not encode the
+// ensemble size.
 var colors = map[string]color.Color{load.Troupe: palette[0], load.ExternalTarget: palette[0], load.Apache: palette[1], load.NoOpBaseline: palette[2]}
 
 var names = map[string]string{load.Troupe: "Troupe", load.Apache: "Apache ZooKeeper", load.NoOpBaseline: "echo server", load.ExternalTarget: "this ensemble"}
@@ -57,7 +58,7 @@ func byReads(r *sweep.Report, name, title, y string, of func(*load.Series) Point
 			if s == nil {
 				continue
 			}
-			if p := of(s); p.Y > 0 { // a logarithmic axis has no 0
+			if p := of(s); p.Y > 0 { // a logarithmic axis cannot show 0
 				p.X = float64(percent)
 				l.Points = append(l.Points, p)
 			}

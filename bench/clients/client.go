@@ -10,9 +10,9 @@ import (
 	"troupe/wire/client"
 )
 
-// Client is a session that records its requests in a RequestLog. One goroutine at a time may send; any may read the
-// log. Requests sent directly on the Session are not recorded. A caller with its own connections may use Go without a
-// Session.
+// Client is a ZooKeeper session that records its requests in a RequestLog. Only one goroutine at a time may send, but
+// any goroutine may read the log. Requests sent directly on the embedded Session are not recorded. A caller that
+// manages its own connections may leave Session nil and use the method Go.
 type Client struct {
 	Session *client.Session
 
@@ -23,7 +23,7 @@ type Client struct {
 	log RequestLog
 }
 
-// Open begins a session, and returns at once.
+// Open starts a session. It does not wait for the session to connect.
 func Open(o client.Options) (*Client, error) {
 	s, err := client.Open(o, nil)
 	if err != nil {
@@ -67,8 +67,8 @@ func (c *Client) Go(conn *client.Conn, req wire.Request, done func(Entry)) error
 	return err
 }
 
-// Do sends a request once there is a connection, and waits until it has ended. It returns an error if the session or the
-// context ends first; the outcome of the request is in the entry.
+// Do waits for a connection, sends a request, and waits until it completes. The request's outcome is in the returned
+// entry; Do returns an error only if the session or the context ends first.
 func (c *Client) Do(ctx context.Context, req wire.Request) (Entry, error) {
 	ended := make(chan Entry, 1)
 	for {

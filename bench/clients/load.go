@@ -20,7 +20,7 @@ const (
 	interval                  = 10 * time.Millisecond // pause between connection attempts, and between polls of the writers
 )
 
-// Options describe a load.
+// Options configure a group of writing test clients.
 type Options struct {
 	// Servers are the client addresses. Writer i first connects to server i modulo their number.
 	Servers []string
@@ -37,7 +37,8 @@ type Options struct {
 	ThinkTime time.Duration
 	// FailFast makes writers leave a server that is silent for a few seconds, such as a paused or partitioned one.
 	FailFast bool
-	// OptionalACL, if not nil, is used by some creates; servers may refuse it as invalid. It needs a MaxInFlight of 1.
+	// OptionalACL, if not nil, is an ACL that some of the creates use, and that servers may reject as invalid. It
+	// requires MaxInFlight to be 1.
 	OptionalACL []wire.ACL
 }
 
@@ -156,7 +157,7 @@ func (l *Load) RequestLogs() map[string]RequestLog {
 	return all
 }
 
-// LogsAsOfRestore returns the logs as an ensemble restored to a zxid reflects them: see RequestLog.AsOfRestore.
+// LogsAsOfRestore returns the writers' request logs without the requests that a restore to the given zxid undoes.
 func (l *Load) LogsAsOfRestore(to wire.Zxid) map[string]RequestLog {
 	all := l.RequestLogs()
 	for root, a := range all {
@@ -165,7 +166,7 @@ func (l *Load) LogsAsOfRestore(to wire.Zxid) map[string]RequestLog {
 	return all
 }
 
-// String says how many writes were acknowledged, and of how many the outcome is unknown.
+// String reports the number of acknowledged writes, and the number with an unknown outcome.
 func (l *Load) String() string {
 	unknown := 0
 	for _, account := range l.RequestLogs() {

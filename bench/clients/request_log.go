@@ -14,7 +14,7 @@ type Entry struct {
 	Request    wire.Request
 	Session    wire.SessionID
 	ConnNumber int    // number of the client's connection
-	Server     string // address of that connection
+	Server     string // address of the server that the request was sent to
 	// EndedAt is when the reply arrived or the connection was lost. It is zero while the request is in flight.
 	SentAt, EndedAt time.Time
 
@@ -24,7 +24,7 @@ type Entry struct {
 	Zxid      wire.Zxid
 	Code      wire.ErrorCode
 	Body      wire.Body // nil unless Code is OK
-	DecodeErr error     // why the body cannot be read
+	DecodeErr error     // error from decoding the reply's body
 }
 
 // Acknowledged reports whether the client was told that the request has succeeded.
@@ -93,8 +93,8 @@ func (a RequestLog) AsOf(moment time.Time) (then RequestLog) {
 	return then
 }
 
-// AsOfRestore returns the log as an ensemble restored to a zxid reflects it: without later requests, and without creates
-// of ephemerals, since a restore ends all sessions.
+// AsOfRestore returns the log without the requests that a restore to the given zxid undoes: later requests, and creates
+// of ephemeral znodes, since a restore ends all sessions.
 func (a RequestLog) AsOfRestore(to wire.Zxid) (kept RequestLog) {
 	for _, e := range a {
 		if e.Zxid > to {

@@ -12,7 +12,7 @@ import (
 	"troupe/wire/client"
 )
 
-// Node is a znode as a server shows it.
+// Node is a znode's data, stat and ACL, as read from a server.
 type Node struct {
 	Data       string
 	DataIsNull bool // the data are null, and not merely empty
@@ -34,8 +34,8 @@ func (t Tree) Subtree(root string) Tree {
 	return part
 }
 
-// ReadTree reads the subtree at root, after a sync. No client may write there meanwhile, except that znodes below the
-// optional extra paths may be deleted. If the context ends first, ReadTree closes the connection.
+// ReadTree reads the subtree at root, after a sync. No client may write to the subtree meanwhile, but znodes below the
+// paths in the variadic argument may be deleted. If the context ends first, ReadTree closes the connection.
 func ReadTree(ctx context.Context, conn *client.Conn, root string, fleeting ...string) (Tree, error) {
 	defer context.AfterFunc(ctx, conn.Abandon)()
 	err := conn.Sync(ctx, "/")

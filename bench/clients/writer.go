@@ -13,7 +13,7 @@ import (
 	"troupe/wire/client"
 )
 
-// Writer is one client of a Load. The data of each of its writes are unique, and each is meant to succeed.
+// Writer is one client of a Load. Each of its writes has unique data, and is expected to succeed.
 type Writer struct {
 	*Client
 	Root string
@@ -21,7 +21,7 @@ type Writer struct {
 	o            Options
 	number       int                    // sequence number of the next write
 	version      int32                  // the counter znode's version once all requests in flight are applied
-	pair         atomic.Pointer[string] // common path prefix of two znodes, "a" and "b", whose multi was acknowledged
+	pair         atomic.Pointer[string] // path prefix of the last two znodes ("a" and "b") that an acknowledged multi created
 	acknowledged atomic.Int64
 	failed       atomic.Pointer[error]
 }
@@ -34,7 +34,7 @@ func create(path string, data []byte, mode wire.CreateMode) *wire.Create {
 	return &wire.Create{Kind: wire.OpCreate, Path: path, Data: data, ACL: wire.OpenACL, Mode: mode}
 }
 
-// prepare creates the root, the counter and the ephemeral.
+// prepare creates the writer's root znode, its counter znode and its ephemeral znode.
 func (w *Writer) prepare(ctx context.Context) error {
 	for _, req := range []*wire.Create{create(w.Root, nil, wire.ModePersistent), create(w.counter(), nil, wire.ModePersistent),
 		create(w.Root+"/alive", nil, wire.ModeEphemeral)} {

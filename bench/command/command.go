@@ -79,7 +79,7 @@ func (f *flags) bindTimes(cmd *cobra.Command, o *load.Options) {
 	fs.Float64Var(&f.warm, "warm", f.warm, "seconds of warm-up for the JVM; other targets get at most 2")
 }
 
-// bindRun adds the flags for a single run.
+// bindRun adds the flags that configure a single benchmark run.
 func (f *flags) bindRun(cmd *cobra.Command, o *load.Options) {
 	f.bindTimes(cmd, o)
 	fs := cmd.Flags()

@@ -9,8 +9,8 @@ import (
 	"troupe/bench/scenario/greedy"
 )
 
-// newGreedy returns the hidden command that runs one greedy client application. The "overload" scenario starts it as a
-// child process.
+// newGreedy returns the hidden command that runs one client application which sends requests as fast as it can. The
+// "overload" scenario starts it as a child process.
 func newGreedy() *cobra.Command {
 	return &cobra.Command{
 		Use:          greedy.Command + " LOAD SESSIONS FROM SERVERS",

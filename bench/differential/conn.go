@@ -26,7 +26,7 @@ type conn struct {
 	in      *bufio.Reader
 	pending []request // sent and not answered yet, oldest first
 	xid     int32     // xid of the last request that was numbered automatically
-	mute    bool      // if set, the connection is not pinged for watch events after other connections' steps
+	mute    bool      // if set, watch events on this connection are not collected after other connections' requests
 }
 
 func dial(addr string) (*conn, error) {
@@ -49,7 +49,7 @@ func (c *conn) write(b []byte) error {
 	return nil
 }
 
-// frame reads one frame without its length.
+// frame reads one frame, and returns it without its length prefix.
 func (c *conn) frame() ([]byte, error) {
 	if err := c.tcp.SetReadDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return nil, err

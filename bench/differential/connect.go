@@ -138,7 +138,8 @@ func (s *Target) connected(r *wire.ConnectResponse, raw []byte) string {
 	return line
 }
 
-// setBase numbers zxids so that the first session's creation is 1, as on a fresh Apache ZooKeeper.
+// setBase fixes the origin from which zxids are rendered, so that the first session's creation shows as zxid 1, as on a
+// fresh Apache ZooKeeper.
 func (s *Target) setBase(name string) error {
 	if s.based || s.conns[name] == nil {
 		return nil

@@ -134,7 +134,8 @@ func TestSortedBlocks_NormalizesOrderOfFourLetterWordOutput(t *testing.T) {
 	}
 }
 
-// Which connection first sees a transaction is nondeterministic; the replies themselves are not.
+// TestCompare_IgnoresWhichConnectionSeesAZxidFirst: in an ensemble, it is nondeterministic which idle connection first
+// sees a new zxid, so the comparison ignores that. It still compares the replies themselves.
 func TestCompare_IgnoresWhichConnectionSeesAZxidFirst(t *testing.T) {
 	is := same("b")
 	for _, lines := range [][2]string{{"c ping ok @4", "w ping ok @4"}, {"b closed", "b closed"}} {

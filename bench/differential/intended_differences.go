@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// IntendedDifference describes an intended difference from Apache ZooKeeper. It applies if all three patterns match; replies
-// are matched as one text, with lines joined by newlines.
+// IntendedDifference describes a reply in which Troupe deliberately differs from Apache ZooKeeper. It applies if its
+// patterns match the request, Apache's reply and Troupe's reply. A reply of several lines is matched as one text.
 type IntendedDifference struct {
 	Name          string // the difference's heading in the manual's page on differences
 	StepPattern   *regexp.Regexp
@@ -14,7 +14,8 @@ type IntendedDifference struct {
 	TroupePattern *regexp.Regexp
 }
 
-// IntendedDifferences lists every intended difference. A run of all scripts must encounter each.
+// IntendedDifferences lists every deliberate difference from Apache ZooKeeper. Each must occur in at least one test
+// script.
 var IntendedDifferences = []IntendedDifference{
 	{
 		Name:          "A wrong session password does not disconnect the session's owner",
@@ -84,7 +85,7 @@ var IntendedDifferences = []IntendedDifference{
 	},
 }
 
-// explain returns the explanation of a difference, nil if there is none.
+// explain returns the intended difference that accounts for two differing replies, or nil if there is none.
 func explain(step string, apache, troupe []string) *IntendedDifference {
 	a, t := strings.Join(apache, "\n"), strings.Join(troupe, "\n")
 	for i := range IntendedDifferences {

@@ -16,7 +16,7 @@ type Generator struct {
 	rng      *rand.Rand
 	conns    []string
 	ensemble bool            // generate steps for an ensemble, not for a standalone server
-	burst    int             // maximum requests in a burst
+	burst    int             // maximum number of requests that are pipelined in one write
 	open     map[string]bool // connections that are open
 	known    map[string]bool // connections whose session can be resumed
 }
@@ -27,13 +27,14 @@ const super = "super"
 // SuperUserConfig is the zoo.cfg line that makes the Generator's super connection the super user.
 const SuperUserConfig = "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
-// NewGenerator returns a generator of bursts of a maximum size, for standalone servers or for ensembles.
+// NewGenerator returns a generator of random requests, which pipelines at most burst requests at a time. If many is
+// true, the requests are meant for an ensemble, otherwise for a standalone server.
 func NewGenerator(seed uint64, burst int, many bool) *Generator {
 	return &Generator{rng: rand.New(rand.NewPCG(seed, 0)), conns: []string{super, "a", "b", "c"}, ensemble: many,
 		burst: burst, open: make(map[string]bool), known: make(map[string]bool)}
 }
 
-// Next returns the next random step, and the number of requests in it.
+// Next returns the next random script step, and the number of requests in it.
 func (g *Generator) Next() (*Step, int) {
 	name := pick(g, g.conns)
 	if !g.open[name] {
@@ -107,7 +108,7 @@ func (g *Generator) chance(p float64) bool { return g.rng.Float64() < p }
 
 func pick[T any](g *Generator, list []T) T { return list[g.rng.IntN(len(list))] }
 
-// choices are the requests of a burst, with their weights.
+// choices lists the generators of pipelined requests, with their relative frequencies.
 var choices = []struct {
 	weight int
 	make   func(g *Generator) (op string, args []Token)
@@ -246,7 +247,7 @@ func (g *Generator) create() (string, []Token) {
 	args := []Token{path, g.data(), g.acl(), flags}
 	switch op {
 	case "createContainer":
-		// With the ephemeral flag, ZooKeeper treats the znode as ephemeral until the create is applied.
+		// Avoid the ephemeral flag here: ZooKeeper would treat the container as ephemeral until the create is applied.
 		args[3] = pick(g, []Token{"0", "2", "4", "4", "5"})
 	case "createTTL":
 		if g.chance(0.8) {
@@ -364,7 +365,7 @@ func (g *Generator) other() (string, []Token) {
 	case "sync":
 		path := g.path()
 		if path == "null" {
-			path = "/a" // the reply to a sync of other paths is an intended difference, which a script covers
+			path = "/a" // avoid a sync of a null path, to which Troupe deliberately replies differently; a script covers it
 		}
 		return op, []Token{path}
 	case "reconfig":

@@ -20,11 +20,11 @@ var (
 
 const (
 	episodeOps  = 10000 // maximum number of requests on one pair of fresh servers
-	fewestOps   = 700   // minimum, except in the last episode: fewer requests take less time than starting the servers
+	fewestOps   = 700   // minimum number of requests per pair of servers, since fewer are not worth the startup time
 	shrinkTries = 200
 )
 
-// variant is one way to run random requests.
+// variant is a configuration of the random differential test: deployment, settings and pipelining.
 type variant struct {
 	name       string
 	burst      int // maximum number of requests in one TCP segment
@@ -42,8 +42,8 @@ var variants = []variant{
 	{"short bursts without ACLs through followers", 5, []string{"skipACL=yes"}, ensemble},
 }
 
-// TestRandom_RepliesMatchApache compares seeded random requests. An episode is one pair of fresh
-// servers; each failure names the seed that repeats it.
+// TestRandom_RepliesMatchApache sends seeded random requests to fresh Apache ZooKeeper and Troupe servers, and compares
+// the replies. Each failure names the seed that reproduces it.
 func TestRandom_RepliesMatchApache(t *testing.T) {
 	servertest.ClassPath(t)
 	t.Parallel()

@@ -19,8 +19,8 @@ import (
 	"troupe/wire/client"
 )
 
-// changes are reconfig requests, sent in order to an ensemble of three. $2 is server 2's address and ports, and %2 its
-// client port.
+// changes are the reconfig requests that the test sends, in order, to a three-server ensemble. In them, $N stands for
+// server N's address and ports, and %N for its client port.
 var changes = []struct{ joining, leaving, members string }{
 	{leaving: "3"},
 	{leaving: "2"},

@@ -12,10 +12,10 @@ import (
 	"troupe/wire"
 )
 
-// masks normalize the values that may differ between two correct servers. They learn from the frames in the order in
-// which these are rendered.
+// masks normalizes the values that may differ between two correct servers, such as zxids and session ids. It numbers
+// them in the order in which the frames are rendered.
 type masks struct {
-	base     int64 // the origin of rendered zxids; valid once based is set
+	base     int64 // zxids are rendered relative to this zxid; valid once based is true
 	based    bool
 	last     int64 // the last zxid seen in a header
 	sessions map[wire.SessionID]string

@@ -67,8 +67,8 @@ func (d Difference) String() string {
 	return b.String()
 }
 
-// same compares the lines of two replies to a step. Which other connection first sees a new zxid is nondeterministic in
-// an ensemble, and is ignored.
+// same returns an equality function for the output lines of a step. It ignores which connection, other than the
+// requester, first sees a new zxid, because that is nondeterministic in an ensemble.
 func same(requester string) func(a, b string) bool {
 	const rise = " ping ok @"
 	return func(a, b string) bool {
@@ -78,8 +78,8 @@ func same(requester string) func(a, b string) bool {
 	}
 }
 
-// Compare lists the unexplained differences between a script's recorded answers
-// and another server's, and counts the explained ones by name.
+// Compare compares the replies recorded from Apache ZooKeeper with another server's replies to the same script. It
+// returns the unintended differences, and counts the intended ones by name.
 func Compare(recorded, played *Script, many bool) (differences []Difference, explained map[string]int) {
 	explained = make(map[string]int)
 	for i, want := range recorded.Lines {

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// Markers of recorded lines: a standalone server's reply, and an ensemble's where that differs.
+// Line prefixes of recorded replies: one for a standalone server's reply, and one for an ensemble's reply where that
+// differs.
 const (
 	answer         = "< "
 	ensembleAnswer = "<< "
@@ -27,8 +28,8 @@ type Script struct {
 	JVMArgs        []string // arguments for Apache's JVM, for settings that it does not read from zoo.cfg
 	OnlyDeployment string   // the only deployment (standalone or ensemble) that the script runs on; "" for both
 	Lines          []Line
-	// RecordedDeployment is the only kind of ZooKeeper deployment (standalone or ensemble) that answers the script; "" if both
-	// do. An ensemble never answers a write that it cannot decode.
+	// RecordedDeployment is set if Apache ZooKeeper's replies can be recorded only from a standalone server or only
+	// from an ensemble. For example, an Apache ensemble never answers a write that it cannot decode.
 	RecordedDeployment string
 	Checksum           string // checksum of the text that Apache ZooKeeper has confirmed; see HasValidChecksum
 }
@@ -38,7 +39,7 @@ type Line struct {
 	Number              int // 1-based line number in the file
 	Text                string
 	Step                *Step
-	WantReplies         []string // a standalone server's replies, or those of the only kind that the script runs on
+	WantReplies         []string // the replies recorded from a standalone server, or from an ensemble if the script is ensemble-only
 	WantEnsembleReplies []string // an ensemble's replies; nil if they equal the standalone replies
 }
 
@@ -73,7 +74,7 @@ func (l *Line) answers(many bool) []string {
 //	- values srvr Mode Zxid       lists the values of these keys
 type Step struct {
 	ConnName string
-	Verb     string // one of the verbs listed above, "request" or "burst"
+	Verb     string // "request", "burst" (several pipelined requests), or a special action such as "connect"
 	Op       string // the operation, if the step is a request
 	Xid      *int32 // the request's explicit xid, or nil
 	Args     []Token
@@ -218,7 +219,7 @@ func (s *Script) UpdateChecksum() { s.Checksum = sum(s.text()) }
 
 func sum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))[:16] }
 
-// Text is the script with its recorded answers.
+// Text formats the script, with its recorded replies.
 func (s *Script) Text() string {
 	if s.Checksum == "" {
 		return s.text()

@@ -103,7 +103,7 @@ func (s *Script) differsInEnsemble() bool {
 	return slices.ContainsFunc(s.Lines, func(l Line) bool { return l.WantEnsembleReplies != nil })
 }
 
-// confirm writes a script with the answers that Apache has given.
+// confirm saves a script with the replies that Apache ZooKeeper has given, and updates its checksum.
 func confirm(t *testing.T, s *Script) {
 	t.Helper()
 	s.UpdateChecksum()
@@ -112,8 +112,9 @@ func confirm(t *testing.T, s *Script) {
 	}
 }
 
-// replayUntilRecorded replays a script if an Apache ensemble's replies differ from the recorded ones. They occasionally
-// depend on thread scheduling, since its leader checks hard quotas against what it has applied.
+// replayUntilRecorded runs a script again if an Apache ensemble's replies differ from the recorded ones. Those replies
+// occasionally depend on thread scheduling, because Apache's leader checks hard quotas against the writes that it has
+// applied so far.
 func replayUntilRecorded(t *testing.T, p scriptRun, played *Script) *Script {
 	t.Helper()
 	for range replays {

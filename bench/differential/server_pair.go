@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// ServerPair runs each step on both servers at once.
+// ServerPair runs each script step on Apache ZooKeeper and on Troupe at the same time.
 type ServerPair struct{ apache, troupe *Target }
 
 // NewServerPair connects to two fresh servers or ensembles.
@@ -26,8 +26,8 @@ func (p *ServerPair) Close() {
 	p.troupe.Close()
 }
 
-// Run does one step and returns the difference, nil if there is none that is not
-// explained. An error is a server that does not answer.
+// Run runs one step on both servers, and returns the difference between their replies, or nil if there is none or it is
+// intended. An error means that a server did not answer.
 func (p *ServerPair) Run(step *Step) (*Difference, error) {
 	var lines [2][]string
 	var errs [2]error

@@ -15,7 +15,7 @@ import (
 const startTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
-	// Most tests wait for servers and timers rather than for the CPU.
+	// Run more tests in parallel than there are CPUs, since most of them wait for servers and timers.
 	servertest.SetParallelism(6)
 	os.Exit(servertest.Run(m))
 }
@@ -35,7 +35,8 @@ func start(t *testing.T, f deployment, kind servers.Kind, config, jvm []string) 
 	return servers
 }
 
-// launch is like start, and also returns a function that stops all servers except home; nil for a standalone server.
+// launch is like start, and also returns a function that stops all servers except the one that the script connects to
+// by default. That function is nil for a standalone server.
 func launch(t *testing.T, f deployment, kind servers.Kind, config, jvm []string) (_ ServerAddrs, alone func() error) {
 	t.Helper()
 	spec := servers.EnsembleSpec{Kind: kind, Dir: t.TempDir(), Servers: 3, Config: config}
@@ -43,7 +44,7 @@ func launch(t *testing.T, f deployment, kind servers.Kind, config, jvm []string)
 		spec.ClassPath, spec.Args, spec.JVMHeap = servertest.ClassPath(t), slices.Concat(jvm, fewThreads), "128m"
 	} else {
 		spec.Binary = servertest.TroupeBinary(t)
-		spec.Config = append(slices.Clone(config), "peerTimeout=5000") // a server that stalls for seconds causes no election
+		spec.Config = append(slices.Clone(config), "peerTimeout=5000") // a long timeout, so that a stall of the test machine causes no election
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
 	defer cancel()

@@ -8,8 +8,8 @@ import (
 	"troupe/wire"
 )
 
-// ServerAddrs maps the names that a script can use to addresses. A standalone server has only "home". In an ensemble,
-// "home" and "other" are followers, and there is a "leader".
+// ServerAddrs maps the server names that a test script can use to addresses. The default server is "home", which is the
+// only one in a standalone deployment. In an ensemble, "home" and "other" are followers, and "leader" is the leader.
 type ServerAddrs map[string]string
 
 const (
@@ -61,7 +61,7 @@ func (s *Target) catchUp(name string) ([]string, error) {
 	}
 }
 
-// upToDate returns a ping's reply from a server that has caught up with all others.
+// upToDate returns the rendered ping reply that a server gives once it has reached the highest zxid seen so far.
 func (s *Target) upToDate() string { return "ping ok " + s.zxid(s.lastZxid()) }
 
 const catchUpEvery = time.Millisecond

@@ -67,7 +67,8 @@ func (s *Target) await(step *Step) ([]string, error) {
 	}
 }
 
-// rebase renumbers zxids from the latest one or, given a path, from the zxid that created that znode.
+// rebase sets the origin from which zxids are rendered: the latest zxid or, given a path, the zxid of that znode's
+// create.
 func (s *Target) rebase(name string, args []Token) error {
 	first := ping
 	if len(args) > 0 {
@@ -80,7 +81,7 @@ func (s *Target) rebase(name string, args []Token) error {
 	return nil
 }
 
-// alone stops the other servers, and waits until the home server serves in read-only mode.
+// alone stops all servers except the script's default server, and waits until that one serves in read-only mode.
 func (s *Target) alone() error {
 	if s.StopOthers == nil {
 		return errors.New("there are no other servers")

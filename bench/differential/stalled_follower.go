@@ -22,7 +22,7 @@ func (s *Target) readWithWakePings(c *conn) ([]byte, error) {
 		}
 		err := c.wait(stalledAfter)
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
-			break // the read reports the error
+			break // stop pinging: the following read reports the error
 		}
 		s.StallPings++
 		n := len(c.pending)

@@ -16,7 +16,7 @@ type request struct {
 	xid      int32
 	op       wire.OpCode
 	named    bool // the script specifies the request's xid
-	wakePing bool // a ping that only wakes the server
+	wakePing bool // the request is a ping sent only to unblock a stalled Apache follower
 }
 
 // Target is one side of a comparison, Apache ZooKeeper or Troupe. It holds all connections to that server or ensemble,
@@ -25,7 +25,7 @@ type Target struct {
 	MayStall   bool // the servers may stall a request until they are pinged
 	StallPings int  // number of pings sent to unblock a stalled server
 
-	// StopOthers stops all servers but home; nil if there are no others.
+	// StopOthers stops all servers except the script's default server; nil for a standalone server.
 	StopOthers func() error
 
 	servers ServerAddrs
@@ -36,7 +36,7 @@ type Target struct {
 
 var errNotOpen = errors.New("connection is not open")
 
-// NewTarget connects to servers that nobody else may use meanwhile.
+// NewTarget returns a Target for the given servers. No other client may use them while it is open.
 func NewTarget(servers ServerAddrs) *Target {
 	return &Target{servers: servers, conns: make(map[string]*conn), logins: make(map[string]credentials), masks: newMasks()}
 }
@@ -101,7 +101,7 @@ func (s *Target) run(step *Step) ([]string, error) {
 	}
 	c, ok := s.conns[step.ConnName]
 	if !ok && step.Verb == "drop" {
-		return nil, nil // the server closed the connection first
+		return nil, nil // the server has already closed the connection
 	}
 	if !ok {
 		return nil, errNotOpen
@@ -307,13 +307,13 @@ func (s *Target) drain(step *Step) ([]string, error) {
 	return lines, s.awaitApplied()
 }
 
-// connects reports whether the step makes a connection with a session.
+// connects reports whether the step opens a connection and creates or resumes a session on it.
 func (step *Step) connects() bool {
 	return step.Verb == "connect" || step.Verb == "burst" && step.Burst[0].Verb == "connect"
 }
 
-// closes reports whether the step may delete ephemerals, which ZooKeeper does
-// in hash order.
+// closes reports whether the step may end a session, and so delete ephemeral znodes. ZooKeeper deletes those in hash
+// order, so their events must be sorted.
 func (step *Step) closes() bool {
 	return step.Verb == "await" || step.Verb == "eof" || step.Verb == "release" || step.Op == wire.OpCloseSession.String() ||
 		slices.ContainsFunc(step.Burst, func(s Step) bool { return s.closes() })

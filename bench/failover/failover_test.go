@@ -25,7 +25,7 @@ func TestMeasure_ComputesGapsAndFailedWrites(t *testing.T) {
 	}
 	s := measure([]clients.Entry{
 		write("a", -5000, -4990, true),
-		write("a", -900, -890, true), // ends a gap of 4100 ms within the window, though the gap began before it
+		write("a", -900, -890, true), // ends a 4100 ms gap that began before the comparison window, and still counts
 		write("a", -40, -20, true),
 		write("a", -30, -10, false),
 		write("a", -10, 5, true),

@@ -27,7 +27,7 @@ const (
 // Faults are all faults, in the order in which they are measured.
 var Faults = []Fault{KillLeader, StopLeader, PauseLeader, IsolateLeader, KillFollower, RestartFollower}
 
-// Targets are the kinds of ensembles that can be started.
+// Targets lists the server implementations that the failover benchmark can measure.
 var Targets = []string{string(servers.Troupe), string(servers.Apache)}
 
 // Options configure the failover benchmark.
@@ -35,7 +35,7 @@ type Options struct {
 	runner.Options
 
 	Servers          int           // voters per ensemble
-	Faults           []Fault       // a subset of Faults
+	Faults           []Fault       // the faults to measure
 	Znodes           int           // size of the tree before the first fault
 	Sessions         int           // number of writing sessions
 	ValueBytes       int           // bytes of data in each write
@@ -46,7 +46,7 @@ type Options struct {
 	RecoveryTimeout  time.Duration // how long an ensemble may take to accept writes again
 }
 
-// Defaults are the options that the published tables are measured with.
+// Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 20), Servers: 3, Faults: slices.Clone(Faults), Znodes: 10000,
 		Sessions: 20, ValueBytes: 100, Warmup: 1500 * time.Millisecond, LoadAfterFault: 1200 * time.Millisecond, ComparisonWindow: time.Second, Downtime: 2 * time.Second,

@@ -8,7 +8,7 @@ import (
 	"troupe/bench/report"
 )
 
-// Report is the results of one call of Run.
+// Report holds the results of a failover benchmark.
 type Report struct {
 	report.Header
 	Settings Settings `json:"settings"`
@@ -32,13 +32,13 @@ type Row struct {
 	Targets []Series `json:"targets"`
 }
 
-// Series holds the rounds of one fault on one target, in the order measured.
+// Series holds the repeated measurements of one fault on one server implementation, in the order taken.
 type Series struct {
 	Target  string   `json:"target"`
 	Samples []Sample `json:"samples"`
 }
 
-// goal is the project's target for a fault: a metric in milliseconds, and its maximum.
+// goal is the project's performance goal for a fault: which metric it limits, and its maximum in milliseconds.
 type goal struct {
 	name   string
 	most   float64

@@ -11,8 +11,8 @@ import (
 	"troupe/bench/servers"
 )
 
-// Run measures the faults that the options ask for. When it returns, all servers that it has started have
-// ended. Their files stay below Options.Dir.
+// Run measures the write outage for each fault in the options. All servers that it started have exited when it returns.
+// Their files remain below Options.Dir.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -127,7 +127,8 @@ func (o *Options) round(ctx context.Context, t *target, fault Fault) (Sample, er
 	return s, nil
 }
 
-// roundTimes are the times of one round's events. For RestartFollower, fault is when the killed server was started again.
+// roundTimes are the times of the events in one fault measurement. For RestartFollower, fault is when the killed server
+// was started again.
 type roundTimes struct {
 	fault          time.Time
 	killed, served time.Time // set only for the fault RestartFollower

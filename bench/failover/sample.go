@@ -8,8 +8,8 @@ import (
 	"troupe/bench/report"
 )
 
-// Sample holds the results of one round, with times in milliseconds. The windows before and after the fault have the
-// length Options.ComparisonWindow.
+// Sample holds the results of injecting one fault once, with times in milliseconds. The windows before and after the
+// fault have the length Options.ComparisonWindow.
 type Sample struct {
 	// WriteGapMillis is the longest time between two successful writes after the fault. BaselineGapMillis is the same in the window before
 	// the fault, as a measure of the machine's noise.

@@ -47,7 +47,8 @@ func (t *target) start(ctx context.Context, o *Options) error {
 	return tree.GrowTo(ctx, o.Znodes)
 }
 
-// victim waits until all servers lead or follow, and picks the one that a fault is to hit.
+// victim waits until every server is a leader or a follower, and returns the index of the server into which the fault
+// is to be injected.
 func (t *target) victim(ctx context.Context, fault Fault) (int, error) {
 	const interval = 20 * time.Millisecond
 	for {

@@ -93,7 +93,7 @@ func (c *writers) write(ctx context.Context, i int) error {
 	return nil
 }
 
-// successAfter waits until a write that began after a moment has succeeded.
+// successAfter waits until a write that was sent after the given time has succeeded.
 func (c *writers) successAfter(ctx context.Context, moment time.Time) error {
 	for {
 		c.mu.Lock()
@@ -117,7 +117,7 @@ func (c *writers) stop() (writes []clients.Entry) {
 	for _, w := range c.clients {
 		writes, sessions = append(writes, w.RequestLog()...), append(sessions, w.Session)
 	}
-	// A session that cannot be closed now expires later.
+	// Errors are ignored: a session that cannot be closed now expires later.
 	late, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = loadgen.CloseAll(late, sessions)

@@ -16,12 +16,12 @@ import (
 	"troupe/wire/client"
 )
 
-// ClickHouse lists the workloads of RunClickHouse in table order. Production comes last, because its tree is not
-// removed.
+// ClickHouse lists the workloads of RunClickHouse in the order of the report. The "production" workload comes last,
+// because its large tree is not removed afterwards.
 var ClickHouse = []Workload{"prod-mix", "read", "write", "read-multi", "write-multi", "list-heavy", "churn", "large-payload", "single-hot-get",
 	"multi-large", ClickHouseProduction}
 
-// ClickHouseDefaults are the options of the published table.
+// ClickHouseDefaults returns the options with which the published ClickHouse results are measured.
 func ClickHouseDefaults() Options {
 	o := Defaults()
 	o.Targets, o.Workloads, o.ConcurrencyLevels = []string{Troupe, Apache}, slices.Clone(ClickHouse), []Concurrency{{640, 1}}
@@ -49,8 +49,8 @@ func RunClickHouse(ctx context.Context, o Options) (ClickHouseReport, error) {
 	return ClickHouseReport{r}, err
 }
 
-// measureClickHouse performs one run, and counts errors instead of stopping. Each run of a stress workload gets a fresh
-// tree.
+// measureClickHouse performs one run of a ClickHouse workload, and counts errors instead of stopping at the first. Each
+// run of a Keeper stress test workload gets a fresh tree.
 func (t *target) measureClickHouse(ctx context.Context, r run) (Sample, error) {
 	play := func(script func(int) loadgen.Script) (Sample, error) {
 		var failed atomic.Int64

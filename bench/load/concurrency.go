@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Concurrency is a load's concurrency: the number of sessions, and of the requests that each keeps outstanding.
+// Concurrency is the number of sessions of a load, and the number of requests that each keeps outstanding.
 type Concurrency struct {
 	Sessions    int `json:"sessions"`
 	Outstanding int `json:"outstanding"`
@@ -20,7 +20,7 @@ const (
 	maxOutstanding = 1000 // per session; servers do not read further ahead than this
 )
 
-// ParseConcurrency parses a shape such as 10x40: 10 sessions with 40 outstanding requests each.
+// ParseConcurrency parses a concurrency such as 10x40: 10 sessions with 40 outstanding requests each.
 func ParseConcurrency(s string) (Concurrency, error) {
 	bad := fmt.Errorf("shape %q: want sessions x outstanding, such as 10x40; at most %dx%d", s, maxSessions, maxOutstanding)
 	left, right, found := strings.Cut(s, "x")
@@ -35,7 +35,7 @@ func ParseConcurrency(s string) (Concurrency, error) {
 	return Concurrency{sessions, outstanding}, nil
 }
 
-// String is the shape's name in the tables.
+// String returns the concurrency as the report's tables show it.
 func (s Concurrency) String() string {
 	switch {
 	case s.Outstanding > 1:

@@ -19,9 +19,9 @@ func cpuTime(pid int) (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("processor time: %w", err)
 	}
-	// The second field is the program's name in parentheses, which may hold anything.
+	// Skip to the last ')': the second field of /proc/PID/stat is the command name, which may contain any character.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	const user, system = 14 - 3, 15 - 3 // indexes of utime and stime: fields 14 and 15 in proc(5), less the offset
+	const user, system = 14 - 3, 15 - 3 // utime and stime are fields 14 and 15 in proc(5); the slice starts at field 3
 	if len(fields) <= system {
 		return 0, fmt.Errorf("CPU time of process %d: %q", pid, stat)
 	}

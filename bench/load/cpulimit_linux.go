@@ -83,7 +83,7 @@ func ration(processors float64) (enter, undo func() error, err error) {
 		return nil, nil, fmt.Errorf("a CPU quota needs root: %w", err)
 	}
 	undo = func() error {
-		for range 1000 { // the thread that has started a process leaves the group soon after its end
+		for range 1000 { // retry, because the thread that started a server leaves the cgroup only when it exits
 			if err = os.Remove(group); err == nil {
 				break
 			}
@@ -91,7 +91,7 @@ func ration(processors float64) (enter, undo func() error, err error) {
 		}
 		return err
 	}
-	const period = 100000 // microseconds
+	const period = 100000 // the CFS quota period, in microseconds
 	if err := errors.Join(write(group, "cpu.cfs_period_us", period),
 		write(group, "cpu.cfs_quota_us", int(math.Round(processors*period)))); err != nil {
 		return nil, nil, errors.Join(err, undo())

@@ -13,14 +13,14 @@ import (
 
 const multiSets = 4 // operations in a multi
 
-// dataset holds the znodes and the prebuilt requests for one target. All znodes are below a root that is unique to the
-// run.
+// dataset holds the znodes and the prebuilt requests for one benchmarked server or ensemble. All znodes are below a
+// root that is unique to the run.
 type dataset struct {
 	root    string
 	paths   []string // paths of the keys: the znodes that get and set choose from
 	keys    *loadgen.KeyChooser
 	gets    []wire.Request // one per key; requests are immutable, so all sessions share them
-	exists  []wire.Request // one per key
+	exists  []wire.Request // one exists request for each path
 	values  loadgen.ValueGenerator
 	created []int // by session: how many znodes there are below the session's own parent
 }
@@ -91,7 +91,7 @@ func (d *dataset) child(session int) string {
 	return d.parent(session) + "/" + strconv.Itoa(d.created[session])
 }
 
-// undo deletes the znodes that a session has created, the newest first.
+// undo returns a script that deletes the znodes that a session has created, newest first.
 func (d *dataset) undo(session int) loadgen.Script {
 	return func() wire.Request {
 		if d.created[session] == 0 {
@@ -127,7 +127,7 @@ func (d *dataset) tearDown() loadgen.Script {
 	return loadgen.ScriptOf(reqs)
 }
 
-// inner returns the znodes that have children, parents first.
+// inner returns the dataset's non-leaf znodes, parents first.
 func (d *dataset) inner() []string {
 	paths := []string{d.root, d.family()}
 	for session := range d.created {

@@ -52,7 +52,7 @@ func (t *target) fillEtcd(ctx context.Context) error {
 				return err
 			}
 		}
-		// A member answers a put only after it has applied all earlier ones.
+		// Send one more put to each member, which answers only after it has applied all earlier puts.
 		for _, c := range clients {
 			if err := c.Put(ctx, t.data.root, nil); err != nil {
 				return err

@@ -12,7 +12,8 @@ import (
 
 const etcdVersion = "3.4.16"
 
-// Every get checks the size of its reply, so a run without errors shows that etcd understood the requests.
+// TestRun_MeasuresAnEtcdCluster runs the benchmark against a real etcd. Every get checks the size of its reply, so a
+// run without errors shows that etcd understood the requests.
 func TestRun_MeasuresAnEtcdCluster(t *testing.T) {
 	servertest.SkipUnlessLong(t)
 	program, err := servertest.FromCondaForge("etcd", etcdVersion, "etcd")

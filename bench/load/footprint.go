@@ -14,7 +14,7 @@ import (
 
 const (
 	stopTimeout = 30 * time.Second // how long a server may take to exit after SIGTERM before it is killed
-	fillData    = 100              // bytes of each znode
+	fillData    = 100              // data size of each znode, in bytes
 	// Memory counts as stable once stableReadings successive readings differ by at most the fraction stableWithin.
 	stableReadings = 8
 	stableWithin   = 0.01
@@ -23,8 +23,8 @@ const (
 // Footprint is how much memory servers need, and how long they take to start.
 type Footprint struct {
 	Znodes    int               `json:"znodes"`
-	DataBytes int               `json:"dataBytes"` // per znode
-	PathBytes float64           `json:"pathBytes"` // per znode, mean
+	DataBytes int               `json:"dataBytes"` // data size of each znode
+	PathBytes float64           `json:"pathBytes"` // mean length of a znode's path
 	Targets   []TargetFootprint `json:"targets"`
 }
 
@@ -34,7 +34,7 @@ type TargetFootprint struct {
 	Target           string    `json:"target"`
 	EmptyRSS         int64     `json:"emptyBytes"`
 	FilledRSS        int64     `json:"filledBytes"`
-	RestartedRSS     int64     `json:"restartedBytes"` // after a clean restart
+	RestartedRSS     int64     `json:"restartedBytes"` // resident memory after a clean restart
 	FillRate         float64   `json:"fillRate"`       // creates per second
 	EmptyStartMillis []float64 `json:"startEmptyMillis"`
 	CleanStartMillis []float64 `json:"startCleanMillis"` // startup times with a full tree, after SIGTERM

@@ -14,18 +14,18 @@ import (
 // a fixed rate.
 const ClickHouseProduction Workload = "production"
 
-// Parameters of the ClickHouseProduction workload at full scale. Its tree consists of groups of 3,021 znodes: a root
-// with groupOthers leaves and groupLists directories, each of which has listLength children.
+// Parameters of the ClickHouseProduction workload at full scale. Its tree consists of equal subtrees of 3,021 znodes.
+// Each has a root with groupOthers leaves and groupLists directories, and each directory has listLength children.
 const (
 	productionGroups   = 1242
 	productionSessions = 226
 	productionReads    = 30_000 // reads per second
-	productionWrites   = 15_000 // multis a second
-	productionLasting  = 3_600  // multis per second that leave a new znode
+	productionWrites   = 15_000 // multis per second
+	productionLasting  = 3_600  // multis per second that create a znode which is not deleted again
 	groupLists         = 3
 	listLength         = 1000
 	groupOthers        = 17
-	productionValue    = 100 // bytes
+	productionValue    = 100 // data size of each znode, in bytes
 	productionRoot     = "/production"
 )
 
@@ -66,9 +66,9 @@ func (t *target) fillProduction(ctx context.Context, scale float64) error {
 	})
 }
 
-// productionScript makes the requests of one session.
+// productionScript returns one session's request generator for the ClickHouseProduction workload.
 func productionScript(groups int) loadgen.Script {
-	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // each run leaves znodes of other names
+	values, rng := loadgen.NewValueGenerator(productionValue), rand.New(rand.NewPCG(rand.Uint64(), 0)) // a random seed, so that each run creates znodes with different names
 	return func() wire.Request {
 		list := listPath(rng.IntN(groups), rng.IntN(groupLists))
 		part := func() string { return fmt.Sprintf("%s/part-%d", list, rng.IntN(listLength)) }

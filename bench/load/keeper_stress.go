@@ -13,7 +13,7 @@ type stress struct {
 	get, list, create, set, multi int // relative frequencies of the request types
 	parts, bytes                  span
 	removes                       float64 // the chance that an earlier znode is deleted in place of a create
-	wide                          bool    // creates also go below /churn and /pool, and sets also to /hot
+	wide                          bool    // creates also go to the subtrees /churn and /pool, and sets also to the znode /hot
 	onlyHot                       bool    // reads go only to the znode /hot
 }
 

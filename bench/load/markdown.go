@@ -88,7 +88,7 @@ func (r *Report) summary(b *report.Markdown) {
 		}
 		verdict := row.TargetVerdict(r.Settings.Servers)
 		if r.Settings.Rate > 0 || r.Settings.BurstSeconds > 0 {
-			verdict = "" // the rate was set by an option
+			verdict = "" // throughput goals do not apply when an option fixes the request rate
 		}
 		cells = append(cells, report.FormatRatio(row.Ratio(Troupe, Apache)), report.FormatPercent(row.Ratio(Troupe, NoOpBaseline)), cmp.Or(verdict, "-"))
 		b.Row(cells...)
@@ -115,7 +115,8 @@ func (r *Report) details(b *report.Markdown) {
 	b.WriteByte('\n')
 }
 
-// slow writes a table of where slow requests spent their time, per row. It writes nothing if none were recorded.
+// slow writes a table of the stages in which slow requests spent their time, for each workload. It writes nothing if no
+// slow requests were recorded.
 func (r *Report) slow(b *report.Markdown) {
 	begun := false
 	for i := range r.Rows {
@@ -145,7 +146,7 @@ func (r *Report) slow(b *report.Markdown) {
 
 func (r *Row) title() string { return fmt.Sprintf("%s, %s", r.Workload, r.Concurrency) }
 
-// tables writes a table with a column for each target.
+// tables writes the memory and startup results as a table, with a column for each server implementation.
 func (f *Footprint) tables(b *report.Markdown) {
 	columns := []string{"memory and start"}
 	for _, t := range f.Targets {

@@ -17,14 +17,14 @@ type Sample struct {
 	Rate    float64 `json:"rate"` // operations per second
 	// Errors counts failed requests and lost sessions. Only ClickHouse's workloads continue after an error.
 	Errors int64 `json:"errors,omitempty"`
-	// Latencies in microseconds, until the reply's callback runs. They begin before the request is encoded, or, at a
-	// fixed rate, when the request was due.
+	// Latency percentiles in microseconds. A latency ends when the reply's callback runs. It starts before the request
+	// is encoded or, at a fixed rate, at the request's scheduled send time.
 	P50  float64 `json:"p50"`
 	P90  float64 `json:"p90"`
 	P99  float64 `json:"p99"`
 	P999 float64 `json:"p999"`
 	Max  float64 `json:"max"`
-	// CPU time per operation, in microseconds. The servers' is 0 if the benchmark did not start them.
+	// CPU time per operation, in microseconds. ServerCPU is 0 if the benchmark did not start the servers.
 	ServerCPU float64 `json:"serverCPU"`
 	ClientCPU float64 `json:"clientCPU"`
 	// LeaderCPU is the leader's part of ServerCPU; 0 for a standalone server.
@@ -41,8 +41,8 @@ type Sample struct {
 // usage is a sample of the cumulative resource use of the processes and the machine.
 type usage struct {
 	at             time.Time
-	server, client time.Duration // CPU time
-	leader         time.Duration // the leader's part of server
+	server, client time.Duration // CPU time of the servers, and of the load generator
+	leader         time.Duration // the leader's share of the servers' CPU time
 	wire, flushes  uint64
 }
 
@@ -69,7 +69,7 @@ func (t *target) usage() (usage, error) {
 type run struct {
 	Workload
 	Concurrency
-	rate       float64       // requests a second in an open loop; 0 is a closed one
+	rate       float64       // requests per second in an open loop; 0 selects a closed loop
 	burst      time.Duration // interval between bursts; 0 for a steady load
 	lead, long time.Duration // durations of the warm-up and of the measurement
 }
@@ -82,7 +82,7 @@ func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 	}
 	if r.Workload == Delete { // the delete workload needs znodes to delete
 		stock := run{Workload: Create, Concurrency: r.Concurrency, long: stockShare * r.long}
-		r.lead = 0 // the sessions are already warm
+		r.lead = 0 // skip the warm-up: creating the znodes has already warmed the servers up
 		if _, err := t.play(ctx, stock); err != nil {
 			return Sample{}, err
 		}
@@ -94,11 +94,11 @@ func (t *target) measure(ctx context.Context, r run) (Sample, error) {
 	return sample, t.undo(ctx, r.Sessions)
 }
 
-// stockShare is the time spent creating znodes for a delete run, as a multiple of its duration. The run ends early if a
-// session runs out of znodes.
+// stockShare is how long the benchmark creates znodes before a delete run, as a multiple of the run's duration. The run
+// ends early if a session runs out of znodes to delete.
 const stockShare = 2
 
-// play performs one run, and leaves the znodes that it creates.
+// play performs one benchmark run. It does not delete the znodes that the run creates.
 func (t *target) play(ctx context.Context, r run) (Sample, error) {
 	switch {
 	case t.name == Etcd:

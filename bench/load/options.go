@@ -30,16 +30,16 @@ type Options struct {
 	ConcurrencyLevels []Concurrency
 	Duration          time.Duration // measured duration of a run
 	Warmup            time.Duration // unmeasured time at the start of a run
-	InitialWarmup     time.Duration // warm-up of every target before the first row
-	SettleTimeout     time.Duration // maximum wait for idle servers before a run; doubled for stable memory
+	InitialWarmup     time.Duration // warm-up of each target before its first measurement
+	SettleTimeout     time.Duration // maximum wait for the servers to become idle before a run; twice this for memory to stabilize
 	ValueBytes        int           // bytes of data per znode
-	Keys              int           // znodes that get and set choose from
-	ZipfExponent      float64       // exponent of the Zipf distribution of those znodes; 0 is uniform
+	Keys              int           // number of znodes from which the get and set workloads choose
+	ZipfExponent      float64       // exponent of the Zipf distribution by which znodes are chosen; 0 is uniform
 	Rate              float64       // requests per second of all sessions, in an open loop; 0 is a closed loop
 	ProductionScale   float64       // size and rate of the ClickHouseProduction workload, relative to the original
 	BurstInterval     time.Duration // interval at which all sessions send at once; 0 for a steady load
 	Znodes            int           // tree size for the memory and startup benchmarks; 0 skips them
-	TLS               bool          // clients use TLS, which the baseline does not support
+	TLS               bool          // clients use TLS, which the no-op baseline server does not support
 	GOMAXPROCS        int           // GOMAXPROCS of a troupe server; 0 is all cores
 	// CPUs limits each target's servers. A whole number pins them to the first CPUs, and the load generator to the
 	// rest; a fraction is a cgroup quota; 0 is no limit.
@@ -48,7 +48,7 @@ type Options struct {
 	enter             func() error // applies the CPU limit; see servers.ServerSpec.EnterNamespace
 }
 
-// Defaults are the options that the published tables are measured with.
+// Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{
 		Options: runner.Defaults(Targets, 5), Workloads: slices.Clone(Workloads), ConcurrencyLevels: slices.Clone(ConcurrencyLevels),
@@ -76,7 +76,7 @@ func (o *Options) check() error {
 	wrong.CheckRange("slow", o.SlowRequestMillis, 0, 60000)
 	wrong.CheckRange("procs", o.GOMAXPROCS, 0, runtime.NumCPU())
 	if slices.Contains(o.Workloads, Multi) {
-		wrong.CheckRange("value", o.ValueBytes, 0, maxValue/multiSets) // all operations of a multi are in one frame
+		wrong.CheckRange("value", o.ValueBytes, 0, maxValue/multiSets) // a multi sends multiSets values in one frame, which must fit maxValue
 	}
 	if o.ZipfExponent < 0 || o.ZipfExponent > maxSkew {
 		wrong = append(wrong, fmt.Errorf("skew is %v, want 0 to %v", o.ZipfExponent, maxSkew))
@@ -84,7 +84,7 @@ func (o *Options) check() error {
 	if o.Rate < 0 || o.Rate > maxRate {
 		wrong = append(wrong, fmt.Errorf("rate is %v, want 0 to %v", o.Rate, maxRate))
 	}
-	if !(o.CPUs >= 0 && o.CPUs <= float64(runtime.NumCPU())) || // also rejects NaN
+	if !(o.CPUs >= 0 && o.CPUs <= float64(runtime.NumCPU())) || // the negated form also rejects NaN
 		o.CPUs > 0 && o.ExternalServers != "" {
 		wrong = append(wrong, fmt.Errorf("processors is %v, want 0 to %d, for servers that are started here", o.CPUs, runtime.NumCPU()))
 	}

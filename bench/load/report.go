@@ -7,7 +7,7 @@ import (
 	"troupe/bench/report"
 )
 
-// Report is the results of one call of Run.
+// Report holds the results of a load benchmark.
 type Report struct {
 	report.Header
 	Settings  Settings   `json:"settings"`
@@ -47,7 +47,8 @@ type Row struct {
 	Targets     []Series    `json:"targets"`
 }
 
-// Series holds the runs of a row on one target. Each field of Median is the median of that field over all samples.
+// Series holds the repeated runs of one workload on one target. Each field of Median is the median of that field over
+// all samples.
 type Series struct {
 	Target  string   `json:"target"`
 	Samples []Sample `json:"samples"`
@@ -75,7 +76,7 @@ func (s *Series) summarize() {
 	s.MinRate, s.MaxRate = slices.MinFunc(s.Samples, byRate).Rate, slices.MaxFunc(s.Samples, byRate).Rate
 }
 
-// Series is the runs of the row against a target; nil if there are none.
+// Series returns the row's runs against the named target, or nil if there are none.
 func (r *Row) Series(target string) *Series {
 	for i := range r.Targets {
 		if r.Targets[i].Target == target {

@@ -12,8 +12,8 @@ import (
 	"troupe/bench/report"
 )
 
-// Run measures the rows and the footprint that the options ask for. When it returns, all servers that it
-// has started have ended. Their files stay below Options.Dir.
+// Run measures the throughput, latency, memory and startup time that the options select. All servers that it started
+// have exited when it returns. Their files remain below Options.Dir.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.ExternalServers != "" {
 		o.Targets = nil
@@ -28,7 +28,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// measure fills in a report's rows and footprint, under the CPU limit of the options.
+// measure runs the benchmarks under the options' CPU limit, and stores their results in the report.
 func (o *Options) measure(ctx context.Context, r *Report) (err error) {
 	enter, undo, err := limit(o.CPUs)
 	if err != nil {
@@ -160,7 +160,7 @@ func (t *target) fill(ctx context.Context, workloads []Workload) error {
 	return t.verify(ctx, workloads)
 }
 
-// row measures one row, alternating between the targets (A B B A).
+// row measures one workload at one concurrency, alternating between the targets (A B B A).
 func (o *Options) row(ctx context.Context, targets []*target, w Workload, shape Concurrency) (Row, error) {
 	rate := o.Rate
 	if w == ClickHouseProduction {

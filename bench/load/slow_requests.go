@@ -96,7 +96,7 @@ func (s *SlowRequestStats) read(path string, from int64) (n int64, err error) {
 		n += int64(len(line))
 		var fields map[string]any
 		if json.Unmarshal(line, &fields) != nil || fields["message"] != "slow request" {
-			continue // a Java server logs no JSON
+			continue // skip lines that are not JSON, such as Apache ZooKeeper's
 		}
 		s.Requests++
 		for _, stage := range slowStages {

@@ -48,7 +48,8 @@ func brief(t *testing.T, targets ...string) load.Options {
 	return o
 }
 
-// TestRun_MeasuresEveryWorkload runs every row briefly, and reads the results back. It makes no assertion about timings.
+// TestRun_MeasuresEveryWorkload runs every workload briefly, and reads the results back. It makes no assertion about
+// timings.
 func TestRun_MeasuresEveryWorkload(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe, load.NoOpBaseline)
@@ -73,7 +74,8 @@ func TestRun_MeasuresEveryWorkload(t *testing.T) {
 	checkFormats(t, report)
 }
 
-// checkRows reports rows that are missing or whose results are inconsistent. No target of these tests has a leader.
+// checkRows fails the test if the report lacks a workload, or has inconsistent results. All targets in these tests are
+// standalone servers.
 func checkRows(t *testing.T, report *load.Report, o load.Options) {
 	t.Helper()
 	if len(report.Rows) != len(o.Workloads)*len(o.ConcurrencyLevels) {
@@ -87,7 +89,8 @@ func checkRows(t *testing.T, report *load.Report, o load.Options) {
 				s.MinRate > m.Rate || s.MaxRate < m.Rate || m.LeaderCPU != 0 {
 				t.Errorf("%s %s: %+v; want consistent statistics", row.Workload, row.Concurrency, s)
 			}
-			// On a busy machine a whole run may pass without an operation, but not all runs.
+			// On a busy machine, one short run may complete no operation, so only the total over all runs must be
+			// positive.
 			if total += m.Ops; m.Ops > 0 && (m.P50 <= 0 || m.ClientCPU <= 0 || m.Rate <= 0) {
 				t.Errorf("%s %s: %+v; want positive latency, CPU time and rate", row.Workload, row.Concurrency, s)
 			}
@@ -112,7 +115,7 @@ func checkFormats(t *testing.T, r *load.Report) {
 	if !r.StartTime.Equal(again.StartTime) {
 		t.Errorf("Began is %v, but %v after a JSON round trip", r.StartTime, again.StartTime)
 	}
-	again.StartTime = r.StartTime // JSON leaves out the monotonic clock
+	again.StartTime = r.StartTime // copied, because the monotonic clock reading does not survive JSON
 	if !reflect.DeepEqual(r, again) {
 		t.Errorf("read  %+v\nwrote %+v", again, r)
 	}
@@ -196,14 +199,15 @@ func TestRun_SupportsAFixedRate(t *testing.T) {
 	checkRows(t, report, o)
 	for _, row := range report.Rows {
 		for _, s := range row.Targets[0].Samples {
-			if row.Workload != load.Connect && float64(s.Ops) > o.Rate*s.Seconds+1 { // connects have no rate
+			if row.Workload != load.Connect && float64(s.Ops) > o.Rate*s.Seconds+1 { // the rate limit does not apply to the connect workload
 				t.Errorf("%s: %d requests in %v s exceed the fixed rate", row.Workload, s.Ops, s.Seconds)
 			}
 		}
 	}
 }
 
-// TestRun_SupportsBursts also checks that the report includes a troupe server's slow-request breakdown.
+// TestRun_SupportsBursts runs a bursty load, and checks that the report shows where Troupe's slow requests spent their
+// time.
 func TestRun_SupportsBursts(t *testing.T) {
 	t.Parallel()
 	o := brief(t, load.Troupe)

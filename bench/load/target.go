@@ -78,7 +78,8 @@ func startTarget(ctx context.Context, name, dir string, o *Options) (_ *target, 
 	return t, nil
 }
 
-// spec extends the shared server configuration with the options of the load benchmark.
+// spec returns the configuration of a target's servers: the settings common to all benchmarks, plus the load
+// benchmark's options.
 func (o *Options) spec(name, dir string) servers.ServerSpec {
 	s := o.Spec(name, dir)
 	s.EnterNamespace = o.enter
@@ -189,8 +190,8 @@ func (t *target) leads(ctx context.Context) int {
 	return -1
 }
 
-// awaitIdle waits until all targets together use less than a tenth of a core during one polling interval, since they
-// may go on working after a run. The two durations are that interval and the maximum wait.
+// awaitIdle waits until all servers together use less than a tenth of a CPU during one polling interval, since they may
+// keep working after a run. The two durations are that interval and the maximum wait.
 func awaitIdle(ctx context.Context, targets []*target, while, atMost time.Duration) error {
 	deadline := time.Now().Add(atMost)
 	ticker := time.NewTicker(while)

@@ -7,8 +7,8 @@ import "fmt"
 // than Apache's.
 const MinBaselineShare = 0.6
 
-// aims are the throughput targets, as multiples of Apache's, on one server and on three. They apply to creates of 100
-// bytes and other operations of 1 KiB.
+// aims holds the throughput goals as multiples of Apache ZooKeeper's throughput: the first number for a standalone
+// server, the second for three servers. They apply to creates of 100 bytes, and to other operations of 1 KiB.
 var aims = map[Workload]map[Concurrency][2]float64{
 	Get:    {{1, 1}: {2, 2}, {10, 40}: {6, 6}},
 	Mixed:  {{10, 40}: {6, 5}},
@@ -17,8 +17,8 @@ var aims = map[Workload]map[Concurrency][2]float64{
 }
 
 const (
-	aimLarge = 2.0 // target for all rows on more than three servers
-	aimOther = 1.0 // target for rows that are not in aims
+	aimLarge = 2.0 // throughput goal, as a multiple of Apache's, on more than three servers
+	aimOther = 1.0 // throughput goal, as a multiple of Apache's, for workloads that aims does not list
 )
 
 func (r *Row) aim(servers int) float64 {

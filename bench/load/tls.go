@@ -49,7 +49,7 @@ func secure(spec *servers.ServerSpec) (*tls.Config, error) {
 	spec.Config = append(spec.Config, "client.portUnification=true", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
 		"authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
 		"ssl.keyStore.location="+own, "ssl.trustStore.location="+trust)
-	if spec.Kind == servers.Apache && spec.ClassPath == "" { // a release of Apache's includes Netty
+	if spec.Kind == servers.Apache && spec.ClassPath == "" { // only Debian's package needs extra jars: an Apache release bundles Netty
 		spec.ClassPath = servers.ClassPath
 		for _, part := range netty {
 			spec.ClassPath += ":/usr/share/java/netty-" + part + ".jar"

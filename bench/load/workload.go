@@ -9,7 +9,7 @@ import (
 // Workload is the kind of requests that the sessions send: one of the names below, or "mixed:R" with R % of reads.
 type Workload string
 
-// The workloads. All except create and delete pick their znode from Options.Keys.
+// The workloads. All except create and delete choose their znode from a fixed set of Options.Keys znodes.
 const (
 	Get         Workload = "get"
 	Set         Workload = "set"

@@ -23,7 +23,7 @@ import (
 // maxParallelDials is how many clients are opened or closed at the same time.
 const maxParallelDials = 100
 
-// Client is one connection, or a session that outlives several.
+// Client is a connection or a session that the load generator can close.
 type Client interface{ Close(context.Context) error }
 
 // OpenAll opens n clients. open gets the servers' addresses, rotated so that clients spread over the servers. If some

@@ -13,8 +13,8 @@ type KeyChooser struct {
 	upTo []float64
 }
 
-// NewKeyChooser makes n keys. Key i is drawn in proportion to 1/(i+1)^skew (Zipf's law); with a skew of 0 all
-// keys have the same chance.
+// NewKeyChooser returns a chooser among n keys. Key i is drawn with a probability proportional to 1/(i+1)^skew (Zipf's
+// law); a skew of 0 gives a uniform distribution.
 func NewKeyChooser(n int, skew float64) *KeyChooser {
 	k := &KeyChooser{N: n}
 	if skew == 0 {

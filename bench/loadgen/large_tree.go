@@ -81,7 +81,7 @@ func ExecuteInMultis(ctx context.Context, addr string, writes iter.Seq[wire.Requ
 	if err != nil {
 		return err
 	}
-	defer c.Abandon() // has no effect after Close
+	defer c.Abandon() // cleans up on errors; has no effect after Close
 	replies, open := make(chan error, outstanding), 0
 	await := func(limit int) error {
 		for ; open > limit; open-- {

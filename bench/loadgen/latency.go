@@ -22,7 +22,7 @@ func NewLatencies() Latencies {
 // Record adds a latency.
 func (l Latencies) Record(d time.Duration) {
 	if err := l.RecordValue(int64(min(max(d, 0), maxLatency))); err != nil {
-		panic(err) // the value is within the bounds
+		panic(err) // cannot happen: the value was clamped to the histogram's range
 	}
 }
 

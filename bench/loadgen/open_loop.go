@@ -14,14 +14,14 @@ import (
 // omission.
 type pace struct {
 	every time.Duration // interval between due times
-	at    int           // requests per due time
+	at    int           // number of requests that become due at each scheduled time
 
 	mu     sync.Mutex // guards the fields below and the session's script
 	due    time.Time  // when the first request that has not been sent was due
 	sent   int        // number of requests that have been sent
 	owed   int        // number of requests that are due and not sent
-	idle   []*slot    // slots without a request
-	slots  int        // number of all slots
+	idle   []*slot    // request slots that have no request in flight
+	slots  int        // total number of request slots, which is the maximum in flight
 	closed bool       // no more requests become due
 	ended  bool       // the session's end has been sent to workers.ended
 }
@@ -90,7 +90,7 @@ func (c *workers) keepTime(start time.Time, interval time.Duration, due func(k i
 	}
 }
 
-// stop ends the pacer. Requests that are due are still sent.
+// stop stops scheduling new requests. Requests that are already due are still sent.
 func (c *workers) stop() {
 	if c.pacer == nil {
 		return
@@ -168,7 +168,7 @@ func (s *session) fail(err error) {
 	}
 }
 
-// paced handles a reply in an open loop. It records the latency of every request that was scheduled during the
+// paced handles a reply in an open-loop run. It records the latency of every request that was scheduled during the
 // measurement period, however late its reply is.
 func (s *slot) paced(r client.Reply) {
 	ok, err := s.outcome(&r)

@@ -85,7 +85,7 @@ func TestOpenLoop_LatencyCountsFromScheduledSendTime(t *testing.T) {
 			t.Fatal("requests do not become due")
 		}
 	}
-	c.stop() // stop first, so that all requests become due while the server is stalled
+	c.stop() // stop the pacer first, so that every request was scheduled while the server was stalled
 	g.gate.Unlock()
 	if err := c.wait(ctx); err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func TestOpenLoop_EachSessionSendsEquallyManyRequestsPerBurst(t *testing.T) {
 			t.Fatal("requests do not become due")
 		}
 	}
-	c.stop() // stop first, so that all requests become due while the server is stalled
+	c.stop() // stop the pacer first, so that every request was scheduled while the server was stalled
 	g.gate.Unlock()
 	if err := c.wait(ctx); err != nil {
 		t.Fatal(err)
@@ -166,5 +166,5 @@ func TestOpenLoop_SessionEndsWhenItsRequestsRunOut(t *testing.T) {
 	if err := c.wait(ctx); err == nil {
 		t.Error("a lost connection is not reported")
 	}
-	_ = c.closeSessions(ctx) // the connection is lost
+	_ = c.closeSessions(ctx) // closing fails, because the test has broken the connection
 }

@@ -10,14 +10,14 @@ import (
 
 const (
 	parents   = 200       // number of parent znodes over which a Tree is spread
-	fillers   = 10        // sessions that create a tree
-	noiseSize = 256 << 10 // bytes
+	fillers   = 10        // number of sessions that create a tree's znodes in parallel
+	noiseSize = 256 << 10 // bytes of random data from which values are sliced
 )
 
 // ValueGenerator generates incompressible random data of one size for znodes.
 type ValueGenerator struct {
 	noise []byte
-	Size  int // in bytes
+	Size  int // size of each value, in bytes
 }
 
 // NewValueGenerator returns a generator of values with the given size in bytes.

@@ -32,7 +32,8 @@ type Run struct {
 	Rate             float64       // requests a second of all sessions together, sent at fixed times; 0 sends the next one after each reply
 	BurstInterval    time.Duration // if not 0, the interval at which all sessions send Outstanding requests at once
 	Warmup, Duration time.Duration // durations of the warm-up and of the measurement
-	// Errors, if not nil, counts requests that fail and sessions that are lost, from the beginning on. Otherwise the first one ends the run.
+	// Errors, if not nil, counts failed requests and lost sessions, including those during the warm-up. If it is nil,
+	// the first error ends the run.
 	Errors *atomic.Int64
 }
 
@@ -55,7 +56,7 @@ func (r Run) Measure(ctx context.Context, o client.Options, addrs []string, scri
 		err = w.watch(ctx, r, mark)
 	}
 	all := NewLatencies()
-	// After a failed run each session may fail to close, for the same reason: only the run's error is returned then.
+	// If the run has failed, return its error only: closing the sessions usually fails for the same reason.
 	if err = cmp.Or(err, w.count(w.closeSessions(ctx))); err != nil {
 		return all, err
 	}
@@ -100,9 +101,9 @@ type workers struct {
 	phase    atomic.Int32
 	from     time.Time     // when measuring began; written before phase changes
 	ended    chan error    // each session sends its error, or nil, when it ends
-	over     int           // number of sessions that have been received from ended
-	pacer    *pacer        // nil in a closed loop, and after stop
-	errors   *atomic.Int64 // see Run.Errors
+	over     int           // number of sessions whose end has been received from the channel ended
+	pacer    *pacer        // schedules the requests of an open loop; nil in a closed loop, and once stopped
+	errors   *atomic.Int64 // counts failed requests; if nil, the first failure ends the run
 }
 
 // session is a connection that keeps several requests outstanding. Only the goroutine that reads the
@@ -111,9 +112,9 @@ type session struct {
 	workers *workers
 	conn    *client.Conn
 	next    Script
-	open    int // in a closed loop: slots that still send requests
+	open    int // in a closed loop, the number of request slots that are still sending
 	latency Latencies
-	pace    *pace // nil in a closed loop
+	pace    *pace // the session's send schedule in an open loop; nil in a closed loop
 }
 
 // slot sends one request at a time. A session has as many slots as it keeps requests outstanding.
@@ -231,10 +232,10 @@ func (s *slot) reply(r client.Reply) {
 	s.send(now)
 }
 
-// end ends the slot. The session ends with its last slot, or with the first error.
+// end stops a request slot. The session ends when its last slot stops, or at the first error.
 func (s *slot) end(err error) {
 	if s.session.open <= 0 {
-		return // an error has ended the session
+		return // an earlier error has already ended the session
 	}
 	if s.session.open--; err != nil {
 		s.session.open = 0
@@ -244,7 +245,7 @@ func (s *slot) end(err error) {
 	}
 }
 
-// watch drives the workers through the phases of a run.
+// watch takes the workers through the phases of a run: warm-up, measurement, and waiting for the last replies.
 func (c *workers) watch(ctx context.Context, r Run, mark func() (time.Time, error)) (err error) {
 	if r.Warmup > 0 {
 		if exhausted, err := c.during(ctx, r.Warmup); err != nil || exhausted {

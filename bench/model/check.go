@@ -10,9 +10,9 @@ import (
 // Comparison compares the model's prediction with a measurement on the sweep's own machine, where servers and clients
 // share the cores.
 type Comparison struct {
-	Servers, ReadPercent int     // percent of reads
-	CPU, MeasuredCPU     float64 // microseconds of all servers per operation
-	Rate, MeasuredRate   float64 // operations per second, with all cores busy
+	Servers, ReadPercent int     // ensemble size, and percentage of reads
+	CPU, MeasuredCPU     float64 // predicted and measured CPU time of all servers per operation, in microseconds
+	Rate, MeasuredRate   float64 // predicted and measured operations per second, with all cores busy
 }
 
 // RelativeError returns the predicted throughput's deviation, as a fraction of the measured one.
@@ -41,7 +41,7 @@ func CompareWithSweep(r *sweep.Report, target string) (all []Comparison) {
 	return all
 }
 
-// most returns the highest read percentage below 100.
+// most returns the highest percentage of reads, below 100, that the sweep has measured.
 func most(r *sweep.Report) (percent int) {
 	for _, p := range r.ReadPercents() {
 		if p < 100 {

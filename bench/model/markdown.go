@@ -31,7 +31,8 @@ const Assumptions = `- Each server has a machine of its own, with cores as fast 
 - A write waits for one sync and two round trips; syncs are shared by all writes that wait.
 `
 
-// WriteMarkdown writes the costs of all targets of a sweep, their checks, and the predictions.
+// WriteMarkdown writes the per-operation costs that a benchmark sweep implies, a comparison of the model with the
+// sweep's measurements, and the predictions for larger ensembles.
 func WriteMarkdown(out io.Writer, r *sweep.Report, m Machine, outstanding int) error {
 	var b report.Markdown
 	fmt.Fprintf(&b, "Costs from a sweep: %s\n\n%s\n\n", r.Describe(r.Settings.JVMHeap), r.Settings.Describe())
@@ -83,7 +84,7 @@ func costs(b *report.Markdown, all []Costs) {
 	b.WriteByte('\n')
 }
 
-// fitAll derives the costs of all targets at a share of reads.
+// fitAll derives the per-operation costs of each benchmarked server at the given percentage of reads.
 func fitAll(r *sweep.Report, percent int) (all []Costs, err error) {
 	for _, target := range r.Targets() {
 		c, err := Fit(r, target, percent)
@@ -95,7 +96,7 @@ func fitAll(r *sweep.Report, percent int) (all []Costs, err error) {
 	return all, nil
 }
 
-// checks writes the table that compares the model with the sweep's own machine.
+// checks writes the table that compares the model's predictions with the throughput that the sweep measured.
 func checks(b *report.Markdown, r *sweep.Report, target string) {
 	all := CompareWithSweep(r, target)
 	fmt.Fprintf(b, "%s on the machine of the sweep, by the model and as measured; the rate is off by %.0f %% (median).\n\n", target, 100*MedianError(all))
@@ -106,7 +107,7 @@ func checks(b *report.Markdown, r *sweep.Report, target string) {
 	b.WriteByte('\n')
 }
 
-// voters writes the predictions by number of voters, next to the paper's results.
+// voters writes the predicted throughput by number of voters, next to the results of the ZooKeeper paper.
 func voters(b *report.Markdown, all []Costs, m Machine, outstanding int) {
 	columns := []string{"voters"}
 	for _, c := range all {

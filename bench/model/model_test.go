@@ -12,7 +12,7 @@ import (
 	"troupe/bench/sweep"
 )
 
-// truth holds the costs from which the synthetic sweeps are generated.
+// truth holds the per-operation costs from which the tests generate synthetic benchmark results.
 var truth = Costs{Target: load.Troupe, ReadCPU: 10, LeaderWriteCPU: 40, LeaderCPUPerFollower: 8, FollowerWriteCPU: 20, ForwardingCPU: 15,
 	ReadBytes: 1200, WriteBytes: 1300, PeerBytes: 1500}
 

@@ -4,7 +4,7 @@ import "time"
 
 // Machine is the hardware of each server.
 type Machine struct {
-	Cores          float64       // number of cores, each as fast as those of the sweep's machine
+	Cores          float64       // number of cores, each as fast as those of the benchmark machine
 	BytesPerSecond float64       // network bandwidth, in bytes per second
 	FsyncTime      time.Duration // the time of a disk sync
 	RoundTrip      time.Duration // network round trip between two servers
@@ -21,7 +21,7 @@ const ReferenceOutstanding = 25_000
 // Ensemble is an ensemble and its load, for a prediction.
 type Ensemble struct {
 	Voters, Observers int
-	ReadFraction      float64 // share of all operations, 0 to 1
+	ReadFraction      float64 // fraction of operations that are reads, from 0 to 1
 	Outstanding       int     // requests that all clients together keep outstanding
 }
 
@@ -40,7 +40,7 @@ const (
 func (c *Costs) Predict(e Ensemble, m Machine) (rate float64, by Bottleneck) {
 	servers := float64(e.Voters + e.Observers)
 	others := servers - 1
-	w, r := 1-e.ReadFraction, e.ReadFraction/servers // writes of the ensemble and reads of one server, per operation
+	w, r := 1-e.ReadFraction, e.ReadFraction/servers // per client operation: writes that the ensemble handles, and reads that one server handles
 	const micros = 1e6
 	leader := w*(c.LeaderWriteCPU+c.LeaderCPUPerFollower*others) + r*c.ReadCPU
 	rate, by = m.Cores*micros/leader, LeaderBound

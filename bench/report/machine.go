@@ -84,7 +84,7 @@ func (m *Machine) describe(began time.Time, heap string) string {
 
 // RecordVersion records a target's version from a line such as the first of its reply to the four-letter word srvr.
 func (m *Machine) RecordVersion(target, answer string) {
-	_, version, _ := strings.Cut(answer, ": ") // Zookeeper version: 3.8.0-commit, built on date
+	_, version, _ := strings.Cut(answer, ": ") // the line looks like "Zookeeper version: 3.8.0-commit, built on date"
 	version, _, _ = strings.Cut(version, ",")
 	if m.ServerVersions == nil {
 		m.ServerVersions = make(map[string]string)

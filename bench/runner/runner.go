@@ -14,13 +14,13 @@ import (
 
 // Options are the options that all benchmarks have.
 type Options struct {
-	Targets      []string  // the kinds of servers to start, in the order of the first round
-	Rounds       int       // measurements of each row on each target
-	Config       []string  // further lines of every zoo.cfg
+	Targets      []string  // the server implementations to benchmark, in the order of the first repetition
+	Rounds       int       // how many times each measurement is repeated on each target
+	Config       []string  // extra lines for every server's zoo.cfg
 	JVMHeap      string    // -Xmx of the JVM
 	ClassPath    string    // Java class path of Apache ZooKeeper; that of Debian's packages if empty
 	Binary       string    // path of the troupe binary to measure
-	HelperBinary string    // a binary that has the hidden commands of "troupe bench": troupe, or a test
+	HelperBinary string    // the binary that runs the benchmark's child processes: troupe itself, or a test binary
 	Dir          string    // absolute path of the directory for the servers' data
 	Progress     io.Writer // receives one progress line per step
 }
@@ -54,8 +54,8 @@ func (o *Options) Run(ctx context.Context, header *report.Header, measure func()
 	return nil
 }
 
-// Spec returns the configuration of a target's servers, with their data below dir. They have no connection limit, and
-// otherwise their default settings, so that both kinds sync every write.
+// Spec returns the configuration of a target's servers, with their data below dir. It removes the connection limit and
+// keeps all other defaults, so that Troupe and Apache ZooKeeper both sync every write.
 func (o *Options) Spec(target, dir string) servers.ServerSpec {
 	s := servers.ServerSpec{Kind: servers.Kind(target), Dir: dir, JVMHeap: o.JVMHeap, ClassPath: o.ClassPath,
 		Config: append([]string{"maxClientCnxns=0"}, o.Config...)}

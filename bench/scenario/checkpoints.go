@@ -13,8 +13,8 @@ import (
 
 const (
 	keys      = 1000
-	valueSize = 1024             // bytes
-	warming   = 8 * time.Second  // unmeasured load before each measurement, for the JVM
+	valueSize = 1024             // data size of each write, in bytes
+	warming   = 8 * time.Second  // unmeasured load before each measurement, to warm up the JVM
 	maximumOf = 5 * time.Second  // how long Apache's peak throughput is measured
 	away      = 5 * time.Second  // how long a killed follower stays down
 	rejoining = 20 * time.Second // measured duration of the "rejoin" scenario; the kill comes a second into it

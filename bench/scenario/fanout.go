@@ -16,7 +16,7 @@ import (
 
 const (
 	watched       = "/watched"
-	fanOutWarm    = 10 // unmeasured warm-up changes
+	fanOutWarm    = 10 // number of changes that are made before the measurement, as a warm-up
 	fanOutChanges = 20
 )
 

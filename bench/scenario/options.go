@@ -19,21 +19,21 @@ type Options struct {
 	runner.Options
 	Sizes
 
-	Scenarios    []string // empty for those of Names
+	Scenarios    []string // the scenarios to run; empty for the default ones
 	EnsembleSize int      // servers per target; 1 is standalone
 
-	Watchers       []int         // fan-out: numbers of sessions that watch
-	Sessions       int           // sessions: how many are idle
-	OverloadKinds  []string      // overload: a subset of LoadNames; empty for all
-	LockContenders int           // locks: how many clients want the lock
-	Znodes         []int         // trees, writes, checkpoints: sizes of the tree, in ascending order
-	Rate           float64       // checkpoints, rejoin: writes a second; 0 is half of what Apache ZooKeeper reaches
-	Duration       time.Duration // writes, checkpoints, locks: the length of a measurement; overload: four times that
+	Watchers       []int         // numbers of watching sessions in the fan-out scenario
+	Sessions       int           // number of idle sessions in the scenario "sessions"
+	OverloadKinds  []string      // the loads of the scenario "overload", from LoadNames; empty for all
+	LockContenders int           // number of clients that compete for the lock in the scenario "locks"
+	Znodes         []int         // tree sizes, in ascending order, for the scenarios "trees", "writes" and "checkpoints"
+	Rate           float64       // writes per second in "checkpoints" and "rejoin"; 0 selects half of Apache ZooKeeper's maximum
+	Duration       time.Duration // length of a measurement; the scenario "overload" measures four times as long
 	SettleTimeout  time.Duration // the longest wait for stable memory
 
 }
 
-// Defaults are the options that the published tables are measured with.
+// Defaults returns the options with which the published results are measured.
 func Defaults() Options {
 	return Options{Options: runner.Defaults(Targets, 5), Sizes: defaultSizes(), EnsembleSize: 1,
 		Watchers: []int{1000, 10000}, Sessions: 10000, LockContenders: 50, Znodes: []int{10_000, 200_000, 1_000_000}, Duration: 20 * time.Second, SettleTimeout: 20 * time.Second}

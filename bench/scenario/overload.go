@@ -93,7 +93,7 @@ func (w *Env) share(ctx context.Context, load string) (share float64, err error)
 	}
 	defer func() { err = errors.Join(err, small.stop()) }()
 	addrs := w.Addrs
-	if load == "reads" { // each server answers reads alone, so only one is shared
+	if load == "reads" { // reads are served locally, so the two applications compete only if they use the same server
 		addrs = addrs[:1]
 	}
 	large, err := w.spawn(load, 200, greedyAddress, addrs)
@@ -241,7 +241,7 @@ func (w *Env) spawn(load string, sessions int, from string, addrs []string) (*ap
 	}
 	cmd := exec.Command(w.HelperBinary, "bench", greedy.Command, load, strconv.Itoa(sessions), from, strings.Join(addrs, ","))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, os.Stderr
-	cmd.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", max(runtime.NumCPU()/2, 1))) // leaves CPUs to the servers
+	cmd.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", max(runtime.NumCPU()/2, 1))) // use at most half of the CPUs, to leave the rest to the servers
 	child, err := subprocess.Spawn(cmd)
 	if err = errors.Join(err, stdout.Close()); err != nil {
 		return nil, errors.Join(err, ask.Close(), out.Close())

@@ -9,7 +9,7 @@ import (
 	"troupe/bench/report"
 )
 
-// Report is the results of one call of Run.
+// Report holds the results of the scenario benchmarks.
 type Report struct {
 	report.Header
 	EnsembleSize int    `json:"servers"` // number of servers per target
@@ -51,8 +51,8 @@ func (r *Row) Ratio() float64 {
 	return report.Median(ours) / report.Median(theirs)
 }
 
-// share returns the baseline's median divided by troupe's, so 1 is as good as the baseline. It is 0 if either was not
-// measured.
+// share returns the no-op baseline server's median divided by Troupe's, so 1 means that Troupe matches the baseline. It
+// is 0 if either was not measured.
 func (r *Row) share() float64 {
 	ours, most := r.Values[load.Troupe], r.Values[load.NoOpBaseline]
 	if len(ours) == 0 || len(most) == 0 || report.Median(ours) == 0 {
@@ -88,7 +88,7 @@ func (r *Row) cell(target string) string {
 	return fmt.Sprintf("%s (%s to %s)", number(report.Median(v)), number(slices.Min(v)), number(slices.Max(v)))
 }
 
-// number formats a figure with about three digits.
+// number formats a value with about three significant digits.
 func number(x float64) string {
 	switch {
 	case x >= 100:

@@ -76,8 +76,9 @@ func (o *Options) play(ctx context.Context, s Scenario, target string) (results 
 	return results, err
 }
 
-// world starts a target's servers, with no connection limit and otherwise default settings. If collector is set, they
-// log their garbage collections. The returned function kills them and, unless the run has failed, removes their data.
+// world starts a target's servers, with no connection limit and otherwise default settings. If the last argument is
+// true, they log their garbage collections. The returned function kills them and, unless the run has failed, removes
+// their data.
 func (o *Options) world(ctx context.Context, target string, collector bool) (w *Env, end func(succeeded bool) error, err error) {
 	w = &Env{Options: *o, Target: target, collector: collector}
 	w.Dir = filepath.Join(o.Dir, target)

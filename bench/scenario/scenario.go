@@ -12,9 +12,9 @@ import (
 // Scenario is a benchmark of one situation, such as a watch fan-out.
 type Scenario struct {
 	Name        string
-	Description string // one line
+	Description string // a one-line description for the help text
 	least, most int    // supported ensemble sizes
-	ceiling     bool   // the no-op baseline takes part
+	ceiling     bool   // the scenario also runs against the no-op baseline server
 	collector   bool   // the servers log their garbage collections
 	run         func(context.Context, *Env) ([]Result, error)
 }

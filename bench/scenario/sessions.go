@@ -16,7 +16,7 @@ import (
 
 const (
 	idleTimeout  = 10 * time.Second // session timeout; the clients ping automatically
-	idleTimeouts = 3                // for how many timeouts the sessions are left idle
+	idleTimeouts = 3                // the sessions are left idle for this many session timeouts
 )
 
 // sessions opens many sessions at once, measures their memory, leaves them idle, and counts those that have lost

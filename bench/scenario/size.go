@@ -30,8 +30,8 @@ func isSizeScenario(name string) bool {
 type Sizes struct {
 	FailoverSessions, FailoverWatches int
 	StormSessions                     int
-	Watches                           []int // in ascending order
-	TreeZnodes                        []int // in ascending order; a fifth of the znodes have one parent
+	Watches                           []int // numbers of watches, in ascending order
+	TreeZnodes                        []int // tree sizes, in ascending order; a fifth of the znodes are children of one parent
 	JoinZnodes                        int
 	JoinRate                          int // requests per second, half of them writes
 	SessionTimeout                    time.Duration
@@ -79,7 +79,8 @@ const (
 var sizeTargets = map[string]float64{allBack: 10, expired: 0, eventsLost: 0, allServed: 20, establishedAt: 50, beyondPath: 100,
 	restarted: 60, ofSmallTree: 1.3, ofBefore: 2}
 
-// sizeTarget returns the highest value that meets the target of a size scenario's row, and reports whether it has one.
+// sizeTarget returns the upper limit that the performance goals set for this result of a large-scale scenario, and
+// reports whether there is such a limit.
 func (r *Row) sizeTarget() (most float64, is bool) {
 	for suffix, most := range sizeTargets {
 		if isSizeScenario(r.Scenario) && strings.HasSuffix(r.Name, suffix) {

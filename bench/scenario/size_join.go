@@ -11,8 +11,8 @@ import (
 	"troupe/bench/servers"
 )
 
-// joinVariants are the ways in which the new server runs. With the lowest priority it takes almost no CPU time from the
-// others, as if it had a machine of its own. It still shares their disk.
+// joinVariants lists the CPU priorities at which the joining server runs. At the lowest priority it takes almost no CPU
+// time from the other servers, as if it had its own machine, although it still shares their disk.
 var joinVariants = []struct {
 	name string
 	nice int
@@ -75,7 +75,7 @@ func (w *Env) joinEmpty(ctx context.Context, i, nice int) (period, error) {
 	began := time.Now()
 	err := s.StartWithoutWaiting()
 	if err == nil && nice != 0 {
-		err = syscall.Setpriority(syscall.PRIO_PGRP, s.Pid(), nice) // all threads: a server leads its own process group
+		err = syscall.Setpriority(syscall.PRIO_PGRP, s.Pid(), nice) // a server is its own process group, so this covers all its threads
 	}
 	if err == nil {
 		err = s.WaitServing(ctx)

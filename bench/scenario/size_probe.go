@@ -18,7 +18,7 @@ type probe struct {
 	conns   []*client.Conn
 	keys    []string
 	cancel  func()
-	pending sync.WaitGroup // the sender, and each request in flight
+	pending sync.WaitGroup // counts the sending goroutine, and each request in flight
 
 	mu      sync.Mutex
 	samples []probeSample
@@ -45,7 +45,7 @@ func startProbe(ctx context.Context, addrs []string, rate int) (p *probe, err er
 	if p.conns, err = loadgen.Connect(ctx, 2*len(addrs), addrs, client.Options{SessionTimeout: loadgen.SessionTimeout}); err != nil {
 		return nil, errors.Join(err, loadgen.CloseAll(ctx, p.conns))
 	}
-	context.AfterFunc(ctx, p.abandon) // ends the requests that stop would wait for
+	context.AfterFunc(ctx, p.abandon) // on cancellation, drop the connections, so that stop does not wait for replies
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.pending.Go(func() { p.send(ctx, rate) })
 	return p, nil

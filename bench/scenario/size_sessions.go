@@ -14,7 +14,7 @@ import (
 
 const (
 	stormProbeRate  = 500 // requests per second of the established clients
-	sessionsInGroup = 100 // failover: sessions that watch the same znodes
+	sessionsInGroup = 100 // number of sessions that watch the same znodes in the failover scenario
 	electionTimeout = 2 * time.Minute
 )
 
@@ -59,9 +59,9 @@ func storm(ctx context.Context, w *Env) (results []Result, err error) {
 	}, nil
 }
 
-// failover kills the leader under many sessions with data watches. The first znode of each group is set as soon as there
-// is a new leader, while sessions are still reconnecting, and all others once the sessions are back. Every watch must
-// fire exactly once.
+// failover kills the leader while many sessions hold data watches, and checks that every watch fires exactly once. Some
+// watched znodes are set as soon as there is a new leader, while sessions are still reconnecting, and the rest once all
+// sessions are back.
 func failover(ctx context.Context, w *Env) (results []Result, err error) {
 	n := w.FailoverSessions
 	plan := swarm.Plan{Servers: w.Addrs, Sessions: n, Timeout: w.SessionTimeout, Watches: (w.FailoverWatches + n - 1) / n, Groups: max(n/sessionsInGroup, 1)}
@@ -112,9 +112,9 @@ func failover(ctx context.Context, w *Env) (results []Result, err error) {
 	}, nil
 }
 
-// fireRest triggers the remaining watches by setting all znodes but the first of each group. It returns the sessions'
-// status once the events have arrived or have stopped coming. It takes at least 1.5 times Options.Duration, by default
-// a session timeout, so that sessions which the new leader does not hear from have time to expire.
+// fireRest sets the watched znodes that were not set during the failover, and returns the sessions' status once the
+// events have arrived or have stopped coming. It takes at least 1.5 times Options.Duration (by default one session
+// timeout), so that sessions that have not reached the new leader have time to expire.
 func (w *Env) fireRest(ctx context.Context, all *swarm.Swarm, addrs []string, p *swarm.Plan) (swarm.Status, error) {
 	began := time.Now()
 	if err := setWatched(ctx, addrs, p, 1, p.Watches); err != nil {
@@ -145,8 +145,8 @@ func createWatched(ctx context.Context, p *swarm.Plan) error {
 	return syncAll(ctx, p.Servers)
 }
 
-// setWatched sets some znodes of each group. It tries again while the ensemble has no leader: setting a znode twice
-// fires no further watch.
+// setWatched sets the watched znodes with indexes in [from, to) of each group of sessions. It retries while the
+// ensemble has no leader, which is safe because setting a znode twice fires no further watch.
 func setWatched(ctx context.Context, addrs []string, p *swarm.Plan, from, to int) error {
 	set := func(yield func(wire.Request) bool) {
 		for g := range p.Groups {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	smallTree    = 10_000 // znodes of the tree that large ones are compared with
+	smallTree    = 10_000 // size of the small tree that serves as the baseline for the large ones
 	startTimeout = 15 * time.Minute
 )
 
@@ -86,7 +86,8 @@ func (w *Env) measureTree(ctx context.Context, tree *loadgen.LargeTree, n int, e
 	return results, err
 }
 
-// treeWrites are the writes whose cost is compared. script returns the requests of one session.
+// treeWrites lists the kinds of writes whose CPU cost is compared between tree sizes. Each has a function that returns
+// one session's requests.
 var treeWrites = []struct {
 	name   string
 	script func(t *loadgen.LargeTree, rng *rand.Rand) loadgen.Script

@@ -10,7 +10,7 @@ import (
 	"troupe/bench/scenario/swarm"
 )
 
-// watchingSessions is how many sessions add the watches of each step.
+// watchingSessions is the number of sessions that register watches each time the watch count is increased.
 const watchingSessions = 100
 
 // watches adds exist watches in steps, each watch on a path of its own: watches that share a path take less memory.
@@ -29,7 +29,7 @@ func watches(ctx context.Context, w *Env) (results []Result, err error) {
 		if startErr != nil {
 			return results, startErr
 		}
-		defer func() { err = errors.Join(err, all.Stop()) }() // the watches stay for the later steps
+		defer func() { err = errors.Join(err, all.Stop()) }() // stop the sessions only on return, so that their watches count in the later, larger measurements
 		cpu := newCPUMeter(pids(w.Servers)...)
 		_, addErr := all.Await(ctx, func(s *swarm.Status) bool { return s.TotalReady() == plan.Sessions })
 		spent, cpuErr := cpu.spent()

@@ -8,8 +8,8 @@ import (
 	"troupe/bench/report"
 )
 
-// aims are the project's performance targets: the maximum of a result, as a fraction of Apache's. A * in a name matches
-// any text.
+// aims holds the project's performance goals: the upper limit of each result, as a fraction of Apache ZooKeeper's. A *
+// in a result's name matches any text.
 var aims = []struct {
 	scenario, name string
 	most           float64

@@ -18,7 +18,7 @@ import (
 // would otherwise count as CPU time of the measured writes.
 const filled = 15 * time.Minute
 
-// smallValue is the size of most znodes' data, in bytes.
+// smallValue is the data size, in bytes, of the znodes that fill the tree.
 const smallValue = 100
 
 // writes measures the CPU time of a set at full load, and the garbage collector's share of it: without other
@@ -116,8 +116,8 @@ func collections(lines *regexp.Regexp, log string) (each []float64) {
 	return each
 }
 
-// spent estimates the time of all collections as their number times the median. Both collectors measure elapsed time,
-// so a few collections show far too much if other processes had the cores meanwhile.
+// spent estimates the total time of all garbage collections as their number times the median. A sum would be distorted:
+// the logs show elapsed time, which is far too high for collections during which other processes had the CPUs.
 func spent(each []float64) float64 {
 	if len(each) == 0 {
 		return 0

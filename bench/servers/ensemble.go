@@ -19,8 +19,8 @@ type EnsembleSpec struct {
 	Dir string
 	// Servers is the number of voters, and Observers the number of observers. The voters have the lower indexes.
 	Servers, Observers int
-	// Config has further lines of every zoo.cfg, as ServerSpec.Config does. In addition to the lines of ServerSpec, the
-	// server lines, initLimit and syncLimit are generated.
+	// Config has extra lines for every server's zoo.cfg. The server.N lines, initLimit, syncLimit and the settings that
+	// ServerSpec describes are generated.
 	Config []string
 	// Binary, Args, Env, ClassPath, JVMHeap and EnterNamespace are as in ServerSpec.
 	Binary         string
@@ -96,9 +96,8 @@ func StartServers(ctx context.Context, spec ServerSpec, servers int) (*Ensemble,
 	return &Ensemble{Servers: []*Server{s}}, nil
 }
 
-// Start writes the zoo.cfg of these servers, starts them in parallel, and waits until each serves. Without
-// arguments it starts all servers. It leaves out those that run already. If a server does not start, the others
-// still run.
+// Start writes the zoo.cfg of the servers with the given indexes (all by default), starts them in parallel, and waits
+// until each serves. It skips servers that are already running. If one server fails to start, the others keep running.
 func (e *Ensemble) Start(ctx context.Context, which ...int) error {
 	return e.start(ctx, false, which)
 }
@@ -166,7 +165,7 @@ func (e *Ensemble) launch(ctx context.Context, servers []*Server) error {
 	return errors.Join(errs...)
 }
 
-// Restart starts the servers that have ended, with their zoo.cfg as it is, and waits until each serves.
+// Restart starts the servers that have exited, without rewriting their zoo.cfg, and waits until each serves.
 func (e *Ensemble) Restart(ctx context.Context) error {
 	return e.launch(ctx, slices.DeleteFunc(e.started(), (*Server).Running))
 }

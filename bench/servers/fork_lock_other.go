@@ -2,5 +2,5 @@
 
 package servers
 
-// holdForks does nothing: on other systems package net holds the same lock while it opens a socket.
+// holdForks does nothing: outside Linux, package net already holds syscall.ForkLock while it opens a socket.
 func holdForks() (release func()) { return func() {} }

@@ -19,8 +19,8 @@ const (
 	faultsTag      = "faults"
 	faultsVariable = "TROUPE_FAULTS"
 	faultsName     = "faults.sock" // the socket's name in the server's directory, which is its working directory
-	maxSocketPath  = 100           // bytes that the path of a socket may have on any system
-	injectTimeout  = time.Minute   // "disk lose" waits for syncs, which may take long on a busy machine
+	maxSocketPath  = 100           // the longest Unix socket path that works on every system, in bytes
+	injectTimeout  = time.Minute   // long, because the command "disk lose" waits for fsyncs, which are slow on a busy machine
 )
 
 // ErrNotInjectable is the error for a troupe binary that was built without the "faults" build tag.
@@ -44,7 +44,8 @@ func CheckFaultsBuild(binary string) error {
 		ErrNotInjectable, binary, faultsTag)
 }
 
-// Inject sends a command to the server, such as "disk error", and returns an error if the server refuses it.
+// Inject sends a fault-injection command, such as "disk error", to the server. It returns an error if the server
+// refuses it.
 func (s *Server) Inject(command string) error {
 	answer, err := s.inject(command)
 	switch {

@@ -27,7 +27,7 @@ type Layout struct {
 	AdjustSpec func(server int, spec *ServerSpec)
 }
 
-// LoopbackMembers returns n members with the numbers 1, 2 and so on, and claims their ports.
+// LoopbackMembers returns n members on loopback, with ids from 1, and reserves their ports.
 func LoopbackMembers(n int) (members []Member, err error) {
 	ports, err := FreePorts(3 * n)
 	for own := range slices.Chunk(ports, 3) {

@@ -2,17 +2,18 @@ package history
 
 import "strings"
 
-// kept is how many of its znodes a session keeps. It deletes older ones, so that trees and disks stop growing in a
-// long run.
+// kept is how many of the znodes that it has created a session keeps. The session deletes older ones, so that the tree
+// and the disk usage stay bounded in a long run.
 const kept = 200
 
-// CleanupPath returns the path under which the operation's znodes are later deleted; "" if it creates none.
+// CleanupPath returns the path by which a later cleanup deletes the znodes that this operation creates, or "" if it
+// creates none.
 func (o *Op) CleanupPath() string {
 	switch o.Kind {
 	case Create:
 		return o.Path
 	case CreateSequential:
-		return o.Result // "" if the outcome, and so the name, is unknown
+		return o.Result // empty if the create's outcome is unknown, since only the reply has the sequence number
 	case GroupWrite:
 		return PairsRoot + "/" + o.Value
 	}

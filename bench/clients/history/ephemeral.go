@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Every session creates an ephemeral, and all sessions look for each other's now and then, on their own servers. An
-// ephemeral must exist while its session is alive, and be gone soon after.
+// Every session creates an ephemeral znode, and now and then reads the other sessions' ephemerals through its own
+// server. An ephemeral must exist while its session is alive, and be deleted soon after the session ends.
 
 const (
 	lives    = Root + "/live"

@@ -6,7 +6,8 @@ import (
 	"troupe/wire"
 )
 
-// Some znodes are deleted by the servers: TTL nodes when their time is over, and containers when their last child has gone.
+// This file has the operations on znodes that the servers delete by themselves: TTL znodes when they expire, and
+// containers when their last child is deleted.
 
 // Paths of the expiring znodes, and the TTL.
 const (
@@ -42,7 +43,8 @@ func (w *worker) nextExpiring() Op {
 	return Op{Kind: CreateTTL, Path: ExpiringRoot + "/" + w.newText()}
 }
 
-// recordExpiring records the outcome of nextExpiring's operation.
+// recordExpiring remembers the outcome of an operation on a TTL znode or a container, which decides the worker's next
+// such operation.
 func (w *worker) recordExpiring(o *Op) {
 	switch o.Kind {
 	case CreateTTL:

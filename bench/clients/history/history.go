@@ -13,7 +13,8 @@ import (
 // Kind is the kind of an operation.
 type Kind string
 
-// The kinds of operations. The last group are client-side events, which involve no request.
+// The kinds of operations. A register is a znode that sessions read and write for the linearizability check. The kinds
+// in the last group are client-side events, which involve no request.
 const (
 	Read             Kind = "read"     // a read of a register, after a sync
 	StaleRead        Kind = "peek"     // a read of a register without a sync
@@ -26,19 +27,19 @@ const (
 	PipelinedCreate Kind = "push"  // a pipelined create
 	PipelinedWrite  Kind = "stamp" // a pipelined write
 
-	GroupWrite      Kind = "group"  // a multi that writes all members of a group and creates a pair of znodes
-	FailingMulti    Kind = "doomed" // a GroupWrite whose last operation must fail
-	ReadGroupMember Kind = "member" // a read of one member of a group
-	All             Kind = "all"    // a read of all members of a group, in one multiRead
+	GroupWrite      Kind = "group"  // a multi that writes the same value to all znodes of a group, and creates two new znodes
+	FailingMulti    Kind = "doomed" // a multi like GroupWrite, but its last operation must fail
+	ReadGroupMember Kind = "member" // a read of one znode of a group that multis update together
+	All             Kind = "all"    // a read of all znodes of such a group, in one multiRead
 
-	ReadLists Kind = "gather" // a read of several lists in one multiRead, after a sync
-	Append    Kind = "append" // a multi that appends to several lists if they have not changed
+	ReadLists Kind = "gather" // a read of several list znodes in one multiRead, after a sync
+	Append    Kind = "append" // a multi that appends to several list znodes if their versions are unchanged
 
 	Increment   Kind = "count"  // increases a counter if it has a given version
-	QuotaCreate Kind = "fill"   // a create below a quota
-	QuotaWrite  Kind = "refill" // a write of a znode below a quota
-	QuotaDelete Kind = "drain"  // a delete of a znode below a quota
-	QuotaList   Kind = "list"   // a read of the names below the quota
+	QuotaCreate Kind = "fill"   // a create in a subtree that has a quota
+	QuotaWrite  Kind = "refill" // a write in a subtree that has a quota
+	QuotaDelete Kind = "drain"  // a delete in a subtree that has a quota
+	QuotaList   Kind = "list"   // a getChildren of the znode that has a quota
 
 	SetACL            Kind = "permit" // sets the ACL of a znode of the session
 	CreateTTL         Kind = "brief"  // creates a TTL node
@@ -51,7 +52,7 @@ const (
 	ReadEphemeral   Kind = "look"  // a read of another session's ephemeral, after a sync
 	Close           Kind = "close" // closes the session
 
-	GuardedWrite Kind = "guard" // a write that succeeds only while the session's znode of a lock exists
+	GuardedWrite Kind = "guard" // a write that succeeds only while the session's lock znode exists
 
 	AddWatch      Kind = "follow" // sets a persistent watch
 	Watch         Kind = "watch"  // a read that sets a watch
@@ -60,10 +61,10 @@ const (
 	WriteWatched  Kind = "touch"  // a write of a watched znode
 	DeleteWatched Kind = "remove" // a delete of a watched znode
 
-	LockAcquired   Kind = "hold"  // the session has got a lock
+	LockAcquired   Kind = "hold"  // the session has acquired a lock
 	WatchFired     Kind = "fired" // a watch has fired
 	ConnectionLost Kind = "lost"  // the connection is lost
-	DropConnection Kind = "drop"  // the session drops its connection, to expire
+	DropConnection Kind = "drop"  // the client drops its connection without closing the session, so that the session expires
 	SessionExpired Kind = "dead"  // the session has learned that it has expired
 )
 
@@ -122,7 +123,7 @@ func (o *Op) IsEvent() bool { return slices.Contains(notes, o.Kind) }
 func (o *Op) ended(err error) {
 	switch {
 	case err == nil, errors.Is(err, wire.NoNode) && slices.Contains([]Kind{ReadEphemeral, ReadTTL, Watch, ReadWatched}, o.Kind):
-		o.Outcome = Done // the reply says that there is no znode
+		o.Outcome = Done // for a read, NoNode is a valid result and not a failure
 		return
 	case o.IsWrite() && (errors.Is(err, wire.BadVersion) || errors.Is(err, wire.NoNode)), o.Kind != Create && errors.Is(err, wire.NodeExists):
 		o.Outcome = Refused
@@ -134,12 +135,12 @@ func (o *Op) ended(err error) {
 	o.Error = err.Error()
 }
 
-// History holds the operations of all sessions, in fixed-size chunks. Growing one slice would copy gigabytes, and stall
-// all sessions and the servers' network, which this process forwards.
+// History holds the operations of all sessions, in fixed-size chunks. Growing a single slice would copy gigabytes and
+// stall this process, which also forwards the servers' network traffic.
 type History struct {
 	began time.Time
 	mu    sync.Mutex
-	parts [][]Op // each with partSize operations, except the last one
+	parts [][]Op // each chunk has partSize operations, except the last
 }
 
 const partSize = 1 << 16
@@ -156,14 +157,15 @@ func (h *History) add(o *Op) {
 	*last = append(*last, *o)
 }
 
-// All is all operations that have ended, in the order of their ends.
+// All returns all completed operations, in order of completion.
 func (h *History) All() []Op {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Concat(h.parts...)
 }
 
-// Since returns the operations that ended since t, and some earlier ones, and the total number of operations.
+// Since returns the operations that completed at or after time t, possibly preceded by some earlier ones. It also
+// returns the total number of operations in the history.
 func (h *History) Since(t time.Duration) (late []Op, all int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -32,19 +32,21 @@ func lockPaths() (paths []string) {
 	return paths
 }
 
-// lock holds the lock for a while. It then mostly deletes its ephemeral, and sometimes closes the session.
+// lock acquires the lock and holds it for a while. It usually releases the lock by deleting its ephemeral znode, and
+// sometimes by closing the session.
 func (w *worker) lock(ctx context.Context) error {
 	mine, err := w.hold(ctx, locks)
 	if err != nil || w.rnd.IntN(5) == 0 {
 		return cmp.Or(err, errClose)
 	}
 	if err := w.session.Delete(ctx, mine, client.AnyVersion); err != nil {
-		return errClose // the ephemeral may still exist
+		return errClose // the lock's ephemeral znode may still exist, so close the session to release it
 	}
 	return nil
 }
 
-// candidate wins the election, leads for a while, and ends its session.
+// candidate takes part in a leader election among the sessions: it waits until it wins, acts as leader for a while, and
+// ends its session.
 func (w *worker) candidate(ctx context.Context) error {
 	if _, err := w.hold(ctx, elections); err != nil {
 		return err
@@ -110,7 +112,7 @@ func (w *worker) awaitTurn(ctx context.Context, dir, mine string) (bool, error) 
 	if over(err) || ctx.Err() != nil {
 		return false, cmp.Or(err, ctx.Err())
 	}
-	return false, nil // the caller looks at the queue again, also after an error
+	return false, nil // the caller rereads the lock queue, even after an error
 }
 
 // guarded returns a write of the znode that the lock protects. The write fails if the session's ephemeral is gone.

@@ -7,16 +7,16 @@ import (
 	"troupe/wire/client"
 )
 
-// A group is several znodes, its members, which are written only by multis that write the same text to all of them.
-// Each multi also creates a pair of znodes with new names. So all members must always have the same history, and either
-// both znodes of a pair exist or none.
+// A group is a set of znodes that are written only by multis, which write the same value to all of them. Each multi
+// also creates two new znodes. If multis are atomic, all znodes of a group have the same history, and either both new
+// znodes exist or neither.
 
 const (
 	PairsRoot = Root + "/pairs"
 	groups    = 3
 )
 
-// GroupMembers are the names of a group's znodes.
+// GroupMembers are the names of the znodes that one multi updates together.
 var GroupMembers = []string{"/a", "/b", "/c"}
 
 func groupPath(g int) string { return fmt.Sprintf("%s/group%d", Root, g) }
@@ -31,7 +31,8 @@ func groupPaths() (paths []string) {
 	return paths
 }
 
-// group returns a random operation on a group: a multi, a multi that must fail, or a read of one member.
+// group returns a random operation on a group of znodes that are updated together: a multi, a multi that must fail, or
+// a read of one of the znodes.
 func (w *worker) group() Op {
 	path := groupPath(w.rnd.IntN(groups))
 	switch n := w.rnd.IntN(8); n {
@@ -45,7 +46,7 @@ func (w *worker) group() Op {
 	return Op{Kind: ReadGroupMember, Path: path + GroupMembers[w.rnd.IntN(len(GroupMembers))]}
 }
 
-// all returns an atomic read of all members of a group.
+// all returns a multiRead of all znodes that a multi updates together.
 func (o *Op) all() wire.Request {
 	m := &wire.MultiRead{}
 	for _, member := range GroupMembers {

@@ -17,9 +17,9 @@ import (
 
 const (
 	ordered   = Root + "/ordered"
-	batch     = 8  // outstanding requests
+	batch     = 8  // number of requests that a session pipelines at once
 	cutEvery  = 25 // on average, one in this many batches loses its connection
-	stampEach = 4  // one in this many requests is a write; the others are creates
+	stampEach = 4  // one in this many pipelined requests is a setData; the others are creates
 )
 
 // pipeline sends a batch of requests and waits for all replies, or for the loss of the connection.

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Sessions create, change and delete znodes below two quotas, one of which has ephemerals. They also increase a
-// counter by compare and set.
+// In this part of the workload, sessions create, change and delete znodes in two subtrees with quotas, one of which has
+// ephemeral znodes. They also increment a counter znode by compare-and-set.
 
 const (
 	QuotaParent    = Root + "/quotaed"
@@ -15,8 +15,8 @@ const (
 	QuotaRoot      = "/zookeeper/quota"
 	QuotaStatsName = "/zookeeper_stats"
 	limitsName     = "/zookeeper_limits"
-	filled         = 50  // maximum number of znodes below the quota
-	largest        = 200 // maximum bytes of data in one of them
+	filled         = 50  // maximum number of znodes in the subtree with a quota
+	largest        = 200 // maximum data size of a znode in that subtree, in bytes
 )
 
 // noLimits is the data of the quota znodes. It sets no limit, but makes the servers track the subtree's usage.

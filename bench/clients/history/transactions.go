@@ -8,13 +8,13 @@ import (
 	"troupe/wire"
 )
 
-// Some sessions read several lists atomically, and append to them in one transaction if no other session has changed
-// them since. A list is the data of a znode, as EDN, so that its version is the number of its elements. The workload
+// Some sessions read several list znodes atomically, and append to them in one multi if no other session has changed
+// them since. A list is stored as EDN in a znode's data, so the znode's version is the list's length. The workload
 // switches to new lists every registerPeriod.
 
 const (
 	ListsPerPeriod = 3    // number of list znodes in use at a time
-	EmptyList      = "[]" // commas separate the elements, and no data has a space
+	EmptyList      = "[]" // an empty EDN list; elements are separated by commas, so that list data never contain a space
 )
 
 func listPath(period, k int) string { return fmt.Sprintf("%s/list%d-%d", Root, period, k) }
@@ -30,7 +30,7 @@ func (w *worker) transact(ctx context.Context) error {
 	return err
 }
 
-// gather returns an atomic read of several lists.
+// gather returns a multiRead of several list znodes.
 func (o *Op) gather() wire.Request {
 	m := &wire.MultiRead{}
 	for _, path := range strings.Fields(o.Path) {

@@ -13,7 +13,7 @@ import (
 const (
 	watched  = Root + "/watched"
 	once     = watched + "/once"     // parent of znodes with one-time watches
-	parent   = watched + "/parent"   // parent of znodes with one-time watches, which has child watches itself
+	parent   = watched + "/parent"   // a znode that gets child watches, and whose children get one-time watches
 	followed = watched + "/followed" // parent of znodes with persistent watches
 	below    = watched + "/below"    // root of a persistent recursive watch
 	subjects = 3                     // number of watched znodes below each of these parents
@@ -35,7 +35,7 @@ var EventNames = map[wire.EventType]string{wire.EventNodeCreated: "created", wir
 func watchedPaths() []string {
 	paths := []string{watched, once, parent, followed, below}
 	for i := range subjects {
-		paths = append(paths, subject(followed, i)) // these always exist
+		paths = append(paths, subject(followed, i)) // znodes with persistent watches are created up front
 	}
 	return paths
 }

@@ -23,15 +23,15 @@ const (
 	connectTimeout = 200 * time.Millisecond // timeout for connecting to one server, after which the session tries the next
 	retryPause     = 10 * time.Millisecond
 	closeTime      = 20 * time.Second // the longest wait for the reply to a close
-	// Sessions switch to new registers and lists in each period, because a long history of one register takes too long
-	// to check.
+	// The workload uses this many register znodes at a time, and switches to new registers and lists every
+	// registerPeriod, because checking a long history of one register takes too long.
 	registers      = 4
 	registerPeriod = 5 * time.Second
 	// changeServerEvery is the average number of operations after which a session voluntarily moves to another server.
 	changeServerEvery = 400
 )
 
-// workerRole describes one group of workers.
+// workerRole describes a group of workers that perform the same kind of operations, such as taking locks.
 type workerRole struct {
 	many    int           // number of workers; the first role uses Options.Sessions instead
 	timeout time.Duration // session timeout of these workers
@@ -55,29 +55,29 @@ var (
 	errDrop  = errors.New("drop the connection, so that the session expires")
 )
 
-// Workload is all workers of a run, and the history of their operations.
+// Workload is the client load of a chaos run: all its workers, and the history of their operations.
 type Workload struct {
 	StartTime time.Time // times in the history count from here
 	addrs     []string
 	pace      time.Duration
 	passes    bool
-	noSync    bool // see Options.LinearizableReads
-	periods   int  // number of periods with registers and lists of their own
+	noSync    bool // reads are sent without a sync: see Options.LinearizableReads
+	periods   int  // number of time periods in the run; each period uses its own register and list znodes
 	History   History
 	numbers   atomic.Int64 // number of the most recently opened session
 
 	cancel context.CancelFunc
 	works  sync.WaitGroup
 	mu     sync.Mutex
-	failed error // errors of workers; mu guards it
+	failed error // the errors of all workers; guarded by mu
 }
 
-// Options describe a workload.
+// Options configure the client load of a chaos run.
 type Options struct {
 	Seed        uint64
-	Sessions    int           // sessions that send one request at a time; the other roles' sessions are additional
+	Sessions    int           // number of sessions that send one request at a time; sessions for locks, watches and pipelining come on top
 	OpInterval  time.Duration // the shortest time between two operations of a session
-	Duration    time.Duration // how long it is expected to run
+	Duration    time.Duration // expected duration of the run
 	CheckExpiry bool          // the servers support TTL znodes, and their clocks do not jump
 	// LinearizableReads says that the servers guarantee linearizable reads. The workload then sends no sync before its
 	// reads, but they are checked as if it did.
@@ -160,12 +160,13 @@ func (c *Workload) Stop() ([]Op, error) {
 	return c.History.All(), c.failed
 }
 
-// worker performs a role with one session at a time. When a session ends, it opens the next.
+// worker performs one kind of operations (its workerRole), with one session at a time. When a session ends, the worker
+// opens a new one.
 type worker struct {
 	*Workload
 	workerRole workerRole
 	place      int  // number of the worker, from 0
-	pinned     bool // its sessions connect only to one server
+	pinned     bool // the worker's sessions always connect to the same server
 	rnd        *rand.Rand
 	made       int      // number of unique values that newText has returned
 	own        []string // paths that the worker has created and will delete, the oldest first
@@ -178,7 +179,7 @@ type worker struct {
 	seen    map[string]int32 // last known versions of registers and the counter
 	fired   chan struct{}    // gets a value when a watch fires
 	conn    *client.Conn     // the connection of the last pipelined requests
-	conns   int              // number of such connections
+	conns   int              // number of connections on which the session has pipelined requests
 	sent    int              // number of pipelined requests
 	ready   bool             // the role's own znodes or watches are set up
 }
@@ -248,7 +249,7 @@ func (w *worker) leave(ctx context.Context, last error) error {
 	}
 	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTime)
 	defer cancel()
-	// If the connection is lost, the session expires later.
+	// If the close fails because the connection is lost, the session expires later.
 	_, err := w.ask(late, Op{Kind: Close})
 	if err == nil || ctx.Err() == nil || errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLost) {
 		return nil
@@ -256,9 +257,9 @@ func (w *worker) leave(ctx context.Context, last error) error {
 	return fmt.Errorf("session %d does not close: %w", w.number, err)
 }
 
-// servers returns the addresses that the session may connect to. A pinned worker has a single server. Without pinned
-// workers, all sessions could be connected to one unresponsive server, and the measured write outage would be just the
-// clients' timeout.
+// servers returns the addresses that the session may connect to. Each server has one worker pinned to it. Otherwise all
+// sessions could end up on one unresponsive server, and the measured write outage would only reflect the clients'
+// timeout.
 func (w *worker) servers() []string {
 	first := w.place % len(w.addrs)
 	if w.pinned {
@@ -326,7 +327,7 @@ func (w *worker) peek() Op { return Op{Kind: StaleRead, Path: w.register()} }
 // period returns the index of the current time period. Each period has its own registers and lists.
 func (w *worker) period() int { return min(int(time.Since(w.StartTime)/registerPeriod), w.periods-1) }
 
-// register is the path of a random register of this period.
+// register returns the path of a random register znode among those currently in use.
 func (w *worker) register() string { return registerPath(w.period(), w.rnd.IntN(registers)) }
 
 // swap returns a compare-and-set of a register, conditional on this session's last read.

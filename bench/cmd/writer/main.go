@@ -155,7 +155,7 @@ func check(servers []string) error {
 
 // millis parses a znode's name, which is the Unix time in milliseconds at which the znode was written.
 func millis(name string) (t int64) {
-	_, _ = fmt.Sscan(name, &t) // cannot fail: write formatted the name
+	_, _ = fmt.Sscan(name, &t) // cannot fail: this program formatted the name as a number
 	return t
 }
 

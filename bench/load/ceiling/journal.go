@@ -27,7 +27,7 @@ type journal struct {
 	syncing bool
 }
 
-// batch is the writes that one sync makes durable.
+// batch holds the writes that one fsync makes durable (group commit).
 type batch struct {
 	buf  []byte
 	lead chan struct{} // receives a value to make one of the waiting goroutines do the sync
@@ -72,7 +72,8 @@ func (j *journal) commit(p []byte) error {
 	return b.err
 }
 
-// sync makes a batch durable and hands the next sync to a goroutine that has committed meanwhile, if there is one.
+// sync makes a batch durable. If more writes have arrived meanwhile, it wakes one of their goroutines to sync the next
+// batch.
 func (j *journal) sync(b *batch) {
 	j.mu.Lock()
 	j.waiting, j.spare = newBatch(j.spare), nil

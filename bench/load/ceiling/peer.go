@@ -11,11 +11,11 @@ import (
 	"sync"
 )
 
-// The protocol between servers, all numbers big-endian: a peer gets batches, each as its length (4 bytes)
-// and its bytes, and answers with how many of them are durable so far (8 bytes).
+// The baseline's replication protocol, big-endian: the server sends each batch as a 4-byte length and its bytes, and a
+// peer answers with the 8-byte count of the batches that it has synced so far.
 const (
 	batchHead = 4
-	batchMax  = 64 << 20 // bytes; more than all clients together have outstanding
+	batchMax  = 64 << 20 // maximum batch size in bytes; more than all clients together have outstanding
 	ackSize   = 8
 	peerInput = 1 << 20 // bytes of a peer's input buffer
 )
@@ -41,7 +41,7 @@ func ServePeer(dir string, journal int64, l net.Listener) error {
 	}
 }
 
-// follow appends one server's batches until that server hangs up.
+// follow appends the batches that arrive on a connection to the journal, until the sender closes the connection.
 func (j *journal) follow(socket net.Conn) error {
 	in := bufio.NewReaderSize(socket, peerInput)
 	var pending []byte

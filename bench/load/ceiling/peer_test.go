@@ -99,7 +99,7 @@ func TestServer_AcknowledgesWritesOnceReplicated(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := listen(t)
-	go func() { _ = s.Serve(l) }() // until the listener is closed
+	go func() { _ = s.Serve(l) }() // Serve returns when the listener is closed
 	var conns [2]*client.Conn
 	for i := range conns {
 		if conns[i], err = client.Dial(t.Context(), client.Options{Servers: []string{l.Addr().String()}, SessionTimeout: time.Minute}); err != nil {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	inputSize = 256 << 10 // bytes of a connection's input buffer, and so its longest frame
-	outputMax = 1 << 20   // bytes of replies that one write may carry
+	inputSize = 256 << 10 // size of a connection's input buffer in bytes, which also limits the frame size
+	outputMax = 1 << 20   // maximum bytes of replies in one socket write
 )
 
 // Server answers every request with a canned reply.
@@ -219,7 +219,7 @@ func multiReply(d *wire.Decoder) (wire.Body, error) {
 	return r, nil
 }
 
-// peekFrame waits for a whole frame and returns it with its length, without taking it out of the buffer.
+// peekFrame waits for a whole frame and returns it, including its length prefix, without consuming it.
 func peekFrame(in *bufio.Reader) ([]byte, error) {
 	head, err := in.Peek(4)
 	if err != nil {

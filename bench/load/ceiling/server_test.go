@@ -66,7 +66,7 @@ func TestServer_RepliesAreAsLargeAsARealServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	left := content(t, dir)
-	for range 2 { // the create and the set
+	for range 2 { // the journal has two frames: the create and the setData
 		n := 4 + int(binary.BigEndian.Uint32(left))
 		if n < 1000 {
 			t.Fatalf("a frame of %d bytes in the journal", n)
@@ -126,7 +126,7 @@ func TestServer_WatchesFireOnce(t *testing.T) {
 	}
 }
 
-// content is the whole journal: all writes, then zeros.
+// content returns the whole journal file: all writes, followed by the preallocated zeros.
 func content(t *testing.T, dir string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, journalName))

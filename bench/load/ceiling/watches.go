@@ -28,7 +28,7 @@ func (w *watches) add(path string, c net.Conn) {
 	w.set[path][c] = true
 }
 
-// any reports whether there are any watches.
+// any reports whether any connection has a watch.
 func (w *watches) any() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

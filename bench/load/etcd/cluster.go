@@ -62,7 +62,7 @@ func Start(ctx context.Context, dir string, n int, enter func() error) (_ *Clust
 		cmd := exec.Command(program, "--name", name, "--data-dir", filepath.Join(dir, name),
 			"--listen-client-urls", "http://"+c.Addrs[i], "--advertise-client-urls", "http://"+c.Addrs[i],
 			"--listen-peer-urls", peerURL, "--initial-advertise-peer-urls", peerURL, "--initial-cluster", strings.Join(initial, ","),
-			// etcd keeps every revision, and would stop accepting writes at its default quota of 2 GiB.
+			// Raise the quota: etcd keeps every revision, and would reject writes at its default of 2 GiB.
 			"--quota-backend-bytes", fmt.Sprint(int64(8<<30)))
 		if err := c.spawn(cmd, filepath.Join(dir, name+".log"), enter); err != nil {
 			return nil, err

@@ -49,8 +49,8 @@ func dial(from, address string) (*conn, error) {
 
 // reset closes the connection without leaving its port in TIME_WAIT.
 func (c *conn) reset() {
-	_ = c.SetLinger(0) // on failure the port is free a little later
-	_ = c.Close()      // nothing is left to send
+	_ = c.SetLinger(0) // if this fails, the port only stays in TIME_WAIT
+	_ = c.Close()      // the error is irrelevant: nothing is left to send
 }
 
 // frame encodes a request. Servers only echo the xid, so all requests can have the same one.

@@ -17,14 +17,14 @@ import (
 // Command is the subcommand of "troupe bench" that calls RunLoad.
 const Command = "greedy-client"
 
-// Load is a kind of greedy application.
+// Load is a request pattern of a client application that sends as fast as the servers accept.
 type Load struct {
 	Name     string
 	Sessions int
 	run      func(r *runner, session int) error
 }
 
-// Loads are the applications that most often overload an ensemble.
+// Loads lists the request patterns that most often overload an ensemble.
 var Loads = []Load{
 	{"long-lists", 50, pipeline(4, func(int) wire.Request { return &wire.GetChildren{Path: "/greedy/long"} })},
 	{"big-reads", 50, pipeline(10, func(int) wire.Request { return &wire.GetData{Path: "/greedy/big"} })},
@@ -134,7 +134,7 @@ func RunLoad(name string, sessions int, from string, servers []string, in io.Rea
 	return <-ended
 }
 
-// pipeline returns a session that keeps a number of requests outstanding.
+// pipeline returns a session's main loop, which keeps depth requests outstanding.
 func pipeline(depth int, request func(session int) wire.Request) func(*runner, int) error {
 	return func(r *runner, session int) error {
 		c, err := r.open(session)
@@ -144,7 +144,7 @@ func pipeline(depth int, request func(session int) wire.Request) func(*runner, i
 		one := frame(request(session))
 		all, free := bytes.Repeat(one, depth), make(chan int, depth)
 		free <- depth
-		go func() { // writes and reads must not wait for each other: both directions may be full
+		go func() { // write in a separate goroutine: if writes and reads waited for each other, full socket buffers would deadlock
 			for n := range free {
 				if _, err := c.Write(all[:n*len(one)]); err != nil {
 					return // the reading goroutine fails too, and reports the error
@@ -178,7 +178,7 @@ func churn(r *runner, session int) error {
 			r.done.Add(1)
 		}
 		c.reset()
-		for c, err = r.dial(session); err != nil; c, err = r.dial(session) { // the server's accept queue may overflow
+		for c, err = r.dial(session); err != nil; c, err = r.dial(session) { // retry, because the server's accept queue may overflow
 			time.Sleep(10 * time.Millisecond)
 		}
 	}

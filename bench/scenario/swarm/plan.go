@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// Plan describes the sessions of a swarm. Session i first connects to server i modulo the number of servers.
+// Plan describes a large number of client sessions, and their watches. Session i first connects to server i modulo the
+// number of servers.
 type Plan struct {
 	Servers         []string
 	First, Sessions int // the sessions are numbered from First
 	Timeout         time.Duration
 
-	// Each session watches Watches paths of one group. Session i uses group i modulo Groups; see Path.
+	// The watched znodes form Groups groups, each below its own parent. Session i watches Watches znodes of group i
+	// modulo Groups.
 	Watches, Groups int
 	Exist           bool // the paths do not exist, and get exist watches instead of data watches
 }
 
-// WatchedRoot is the parent of all groups.
+// WatchedRoot is the root of all watched znodes.
 const WatchedRoot = "/watched"
 
 // PathBytes is the length of every watched path.
@@ -25,20 +27,20 @@ const PathBytes = len(WatchedRoot) + 2*(1+digits)
 
 const digits = 7
 
-// GroupPath returns the parent of a group's paths.
+// GroupPath returns the parent path of one group of watched znodes.
 func GroupPath(group int) string { return string(appendNumber([]byte(WatchedRoot), group)) }
 
-// Path returns path i of a group.
+// Path returns the path of the ith watched znode in a group.
 func Path(group, i int) string { return string(appendNumber([]byte(GroupPath(group)), i)) }
 
 func appendNumber(b []byte, n int) []byte {
 	slash := len(b)
 	b = strconv.AppendInt(b, int64(1e7+n), 10)
-	b[slash] = '/' // replaces the leading 1, which has padded n to digits
+	b[slash] = '/' // n was zero-padded by adding a power of ten; overwrite that leading 1 with the slash
 	return b
 }
 
-// sessionsPerHost is how many sessions share a source address, and so are one client to the server's fair queuing.
+// sessionsPerHost is how many sessions share a source address. The server's fair queuing treats them as one client.
 const sessionsPerHost = 250
 
 // source returns the loopback address that a session connects from.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxPerProcess = 15_000 // sessions; fits a limit of 16,384 file descriptors
+	maxPerProcess = 15_000 // maximum sessions per child process, to fit a limit of 16,384 file descriptors
 	pollInterval  = 200 * time.Millisecond
 	// stallTimeout ends a wait during which the sessions make no progress.
 	stallTimeout = time.Minute
@@ -23,7 +23,7 @@ const (
 // ErrStalled means that the sessions have stopped making progress.
 var ErrStalled = errors.New("the sessions make no progress")
 
-// Swarm is the child processes that run a Plan.
+// Swarm is a set of child processes that together run the client sessions of a Plan.
 type Swarm struct {
 	servers   int
 	processes []*process
@@ -66,7 +66,7 @@ func (s *Swarm) spawn(self string, p Plan) error {
 	}
 	cmd := exec.Command(self, "bench", "scenario", Subcommand, string(plan))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, os.Stderr
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // no CPU time for idle spinning, and little for scanning stacks
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // one P avoids idle spinning, and a high GOGC limits the scanning of many stacks
 	child, err := subprocess.Spawn(cmd)
 	if err = errors.Join(err, stdout.Close()); err != nil {
 		return errors.Join(err, ask.Close(), out.Close())

@@ -13,7 +13,7 @@ import (
 const Subcommand = "swarm"
 
 // startBatch is how many sessions are started before the loop yields to those that have already connected. Otherwise
-// all would dial before the first sends its connect request, seconds later, which no fleet of separate clients does.
+// all sessions would dial seconds before the first sends its connect request, which real clients never do.
 const startBatch = 128
 
 // fleet is what the sessions of one process share.
@@ -29,8 +29,9 @@ func (f *fleet) update(change func(*Status)) {
 	change(&f.status)
 }
 
-// Serve is the child process. plan is a Plan in JSON. It writes a Status when it has started, and one for each line of
-// input. The sessions connect at the first line. They run until the process ends.
+// Serve is the main function of a child process that runs client sessions. plan is a Plan in JSON. Serve writes a
+// Status at startup, and another for each line of input. The sessions connect when the first line arrives, and run
+// until the process exits.
 func Serve(plan string, in io.Reader, out io.Writer) error {
 	f := new(fleet)
 	if err := json.Unmarshal([]byte(plan), &f.Plan); err != nil {

@@ -20,7 +20,7 @@ import (
 const (
 	maxBackoff      = time.Second // maximum delay before a reconnect, as in the Java client
 	setWatchesBytes = 128 << 10   // bytes of paths per setWatches request, as in the Java client
-	readBuffer      = 2 << 10     // holds any frame that a session gets
+	readBuffer      = 2 << 10     // buffer size; large enough for any frame that a session receives
 )
 
 var errExpired = errors.New("the session has expired")
@@ -32,8 +32,8 @@ var encoders = sync.Pool{New: func() any { return new(wire.Encoder) }}
 type session struct {
 	*fleet
 	number int
-	group  []byte // the parent of its watched paths
-	fired  []bool // by path; nil until the first event
+	group  []byte // the parent path of the session's watched znodes
+	fired  []bool // which of the session's watches have fired; nil until the first event
 	hello  wire.ConnectRequest
 
 	conn        net.Conn
@@ -67,7 +67,7 @@ func (s *session) serve(server int) (err error) {
 	if s.conn, err = d.Dial("tcp", s.Servers[server]); err != nil {
 		return err
 	}
-	defer s.conn.Close() // the error that ended the connection is the useful one
+	defer s.conn.Close() // ignore Close's error, in favor of the error that ended the connection
 	s.in.Reset(s.conn)
 	if err := s.handshake(deadline); err != nil {
 		return err
@@ -116,7 +116,7 @@ func (s *session) register() error {
 	for from := 0; from < s.Watches; from += setWatchesBytes / PathBytes {
 		count := 0
 		if err := s.call(func(e *wire.Encoder) { count = s.encodeWatches(e, since, from) }); err != nil {
-			s.hello.LastZxidSeen = since // register the remaining watches from the old zxid next time
+			s.hello.LastZxidSeen = since // if the connection breaks now, the next one must register the watches relative to the old zxid
 			return err
 		}
 		s.update(func(st *Status) { st.Registered += count })
@@ -145,7 +145,7 @@ func (s *session) encodeWatches(e *wire.Encoder, since wire.Zxid, from int) (cou
 	if !s.Exist {
 		e.Strings([]string{})
 	}
-	e.Strings([]string{}) // child watches
+	e.Strings([]string{}) // the request has no child watches
 	e.EndFrame(frame)
 	return count
 }
@@ -167,8 +167,8 @@ func (s *session) call(encode func(*wire.Encoder)) error {
 	return s.awaitReply()
 }
 
-// awaitReply reads up to the next reply. Meanwhile it counts events, and pings after a third of the session timeout.
-// After two thirds without a word from the server, the connection counts as lost.
+// awaitReply reads frames until the next reply. Meanwhile it counts watch events, and pings after a third of the
+// session timeout. After two thirds without any frame, the connection counts as lost.
 func (s *session) awaitReply() error {
 	for events := 0; ; {
 		if events > 0 && s.in.Buffered() == 0 {
@@ -205,7 +205,7 @@ func (s *session) awaitReply() error {
 // event handles a watch event. It returns 1 if this is the first change of one of the session's paths. Otherwise it
 // counts the event as unexpected and returns 0.
 func (s *session) event(body []byte) int {
-	const pathAt = 12 // after the type, the state and the length
+	const pathAt = 12 // offset of the path in a watch event, after the type, the state and the path's length
 	if s.fired == nil {
 		s.fired = make([]bool, s.Watches)
 	}

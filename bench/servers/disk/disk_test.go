@@ -62,7 +62,7 @@ func contents(image Image) string {
 }
 
 func TestPowerLoss_DropsUnsyncedWrites(t *testing.T) {
-	for script, want := range map[string][TornWrites]string{ // for LoseNothing, LoseAll, LoseData and LoseDirEntries
+	for script, want := range map[string][TornWrites]string{ // the expected files for the loss modes LoseNothing, LoseAll, LoseData and LoseDirEntries
 		"printf a >f":                 {"f=a old=was", "old=was", "f= old=was", "old=was"},
 		"printf a >f; sync f":         {"f=a old=was", "old=was", "f=a old=was", "old=was"},
 		"printf a >f; sync .":         {"f=a old=was", "f= old=was", "f= old=was", "f=a old=was"},

@@ -41,7 +41,7 @@ const (
 
 // Step is one recorded file system operation: a create, remove, rename, write, truncate or sync.
 type Step struct {
-	// At is a time after the previous operation and before this one.
+	// At is a timestamp taken between the previous file system operation and this one.
 	At time.Time
 	// Path is the file's path relative to the root of the disk. For a rename it is the new path.
 	Path string
@@ -80,7 +80,7 @@ func newFiles() files { return files{root: newFile(fs.ModeDir | 0o755)} }
 
 func newFile(mode fs.FileMode) *file { return &file{mode: mode, names: map[string]inode{}} }
 
-// apply carries out a step.
+// apply applies a recorded file system operation to the files.
 func (all files) apply(s *Step) {
 	if s.op == opCreate && all[s.file] == nil {
 		all[s.file] = newFile(s.mode)

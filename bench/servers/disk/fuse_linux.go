@@ -22,16 +22,16 @@ const cached = time.Hour
 
 // fileSystem implements FUSE in memory. The kernel handles file locks and most argument checks itself.
 type fileSystem struct {
-	fuse.RawFileSystem // refuses all other operations
+	fuse.RawFileSystem // the default implementation, which rejects all operations that are not overridden
 
 	mu       sync.Mutex
 	files    files
-	slots    map[inode]slot // the last name of each file
+	slots    map[inode]slot // the most recent directory entry of each inode
 	steps    []*Step
 	listings map[uint64][]fuse.DirEntry // contents of the open directories, by handle
 	handles  uint64
 	stalled  string        // path prefix of the files whose syncs block; see Disk.StallSyncs
-	released chan struct{} // closed when that stall ends; nil if there was none
+	released chan struct{} // closed when the blocked syncs may continue; nil if no syncs were ever blocked
 }
 
 func newFileSystem() *fileSystem {
@@ -43,7 +43,7 @@ func (f *fileSystem) lock() (unlock func()) {
 	return f.mu.Unlock
 }
 
-// do carries out a step and records it.
+// do applies a file system operation and records it.
 func (f *fileSystem) do(s *Step) fuse.Status {
 	s.At = time.Now()
 	f.files.apply(s)

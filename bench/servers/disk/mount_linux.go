@@ -17,7 +17,7 @@ import (
 
 const largest = 1 << 20 // maximum bytes in one FUSE read or write
 
-// Disk is a mounted file system.
+// Disk is a mounted FUSE file system that records all operations, to simulate a power loss.
 type Disk struct {
 	dir       string
 	system    *fileSystem
@@ -25,8 +25,9 @@ type Disk struct {
 	namespace *os.File
 }
 
-// Mount puts a disk over a directory, an absolute path. The disk begins with a copy of the directory's files, and leaves
-// the directory as it is. The error wraps ErrUnavailable if this machine allows no such mount.
+// Mount mounts a recording FUSE file system over dir, an absolute path. The file system starts with a copy of the
+// directory's files, and never modifies the originals. The error wraps ErrUnavailable if this machine allows no such
+// mount.
 func Mount(dir string) (*Disk, error) {
 	d := &Disk{dir: dir, system: newFileSystem()}
 	if err := d.load(); err != nil {
@@ -121,7 +122,7 @@ func (d *Disk) Steps() []*Step {
 	return d.system.steps[d.found:]
 }
 
-// Unmount removes the disk, and returns what has happened on it. Processes that still use it get errors.
+// Unmount unmounts the disk, and returns the recorded operations. Processes that still use the disk get errors.
 func (d *Disk) Unmount() (*Recording, error) {
 	err := thread.RunLocked(func() error {
 		if err := d.Enter(); err != nil {

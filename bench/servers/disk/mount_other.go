@@ -2,20 +2,20 @@
 
 package disk
 
-// Disk is a mounted file system. Only Linux has one.
+// Disk is a stub: the recording FUSE file system exists only on Linux.
 type Disk struct{}
 
-// Mount returns ErrUnavailable.
+// Mount returns ErrUnavailable, because the FUSE disk needs Linux.
 func Mount(string) (*Disk, error) { return nil, ErrUnavailable }
 
-// Enter returns ErrUnavailable.
+// Enter returns ErrUnavailable, because the FUSE disk needs Linux.
 func (*Disk) Enter() error { return ErrUnavailable }
 
-// Steps returns no steps.
+// Steps returns no recorded operations, because the FUSE disk needs Linux.
 func (*Disk) Steps() []*Step { return nil }
 
-// Unmount returns ErrUnavailable.
+// Unmount returns ErrUnavailable, because the FUSE disk needs Linux.
 func (*Disk) Unmount() (*Recording, error) { return nil, ErrUnavailable }
 
-// StallSyncs does nothing.
+// StallSyncs does nothing, because the FUSE disk needs Linux.
 func (*Disk) StallSyncs(string) (release func()) { return func() {} }

@@ -70,7 +70,7 @@ func (r *Recording) ImageAfterPowerLoss(n int, loss LossMode, spared ...string) 
 	return p.durable.image()
 }
 
-// platter is the durable content of the disk, and the steps that are not durable yet.
+// platter models a disk: its durable content, and the file system operations that have not been synced yet.
 type platter struct {
 	durable files
 	names   []*Step

@@ -23,7 +23,7 @@ type LAN struct {
 	hosts  []*host
 	mu     sync.Mutex      // guards paths and healed
 	paths  [][]LinkQuality // indexed by source and destination host
-	healed chan struct{}   // closed and replaced by Heal
+	healed chan struct{}   // closed and replaced by Heal, which releases all delayed packets
 	queues [][]*queue      // indexed by source and destination host
 	work   sync.WaitGroup
 }
@@ -37,7 +37,7 @@ type host struct {
 // queue has the delayed packets from one host to another.
 type queue struct {
 	packets chan delayed
-	// The last queued packet's due time and heal channel.
+	// When the last queued packet is due, and the channel whose closing releases it early.
 	due    time.Time
 	healed <-chan struct{}
 }
@@ -49,11 +49,11 @@ type delayed struct {
 	healed <-chan struct{}
 }
 
-// queueLength is how many packets can be delayed on a path. More are lost.
+// queueLength is how many packets can be delayed between two hosts. Further packets are dropped.
 const queueLength = 4096
 
-// New makes hosts 1 to n. Host 0 is this process, which must be in a Private network. The seed decides which
-// packets are lost, and how late the others are.
+// New creates a network with hosts 1 to n. Host 0 is this process, which must run in its own network namespace (see
+// Private). The seed decides which packets are lost, and how long the others are delayed.
 func New(n int, seed uint64) (*LAN, error) {
 	if n < 1 || n > 200 {
 		return nil, fmt.Errorf("a network of %d hosts", n)

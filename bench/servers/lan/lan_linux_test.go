@@ -184,7 +184,7 @@ func TestLAN_HealDeliversDelayedPackets(t *testing.T) {
 		if _, err := fmt.Fprintf(c, "%d ", i); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Millisecond) // so that there are several packets
+		time.Sleep(time.Millisecond) // pause between writes, so that they go out as separate packets
 	}
 	if err := servertest.ExpectEcho(c, "0", soon); err == nil {
 		t.Fatal("the data is not delayed")
@@ -227,7 +227,7 @@ func TestLAN_DropsConfiguredShareOfPackets(t *testing.T) {
 			_, failed := out.Write([]byte("datagram"))
 			err = errors.Join(err, failed)
 		}
-		for range 20 { // at least one of these packets gets through
+		for range 20 { // send the packet 20 times, so that at least one gets through
 			_, failed := out.Write([]byte(last))
 			err = errors.Join(err, failed)
 		}

@@ -10,10 +10,10 @@ var errNeedsLinux = errors.New("a private network needs Linux")
 
 func newHost(int) (*host, error) { return nil, errNeedsLinux }
 
-// Private returns an error: there are no network namespaces.
+// Private returns an error, because network namespaces exist only on Linux.
 func Private() (inside bool, status int, err error) { return false, 0, errNeedsLinux }
 
-// Enter returns an error: there are no network namespaces.
+// Enter returns an error, because network namespaces exist only on Linux.
 func (l *LAN) Enter(int) error { return errNeedsLinux }
 
 func (h *host) close() error { return h.tun.Close() }

@@ -10,13 +10,13 @@ import (
 
 // Spec describes an ensemble.
 type Spec struct {
-	// EnsembleSpec has what all servers have in common.
+	// EnsembleSpec has the settings that all servers have in common.
 	servers.EnsembleSpec
 	// PerServerConfig, if not nil, returns extra zoo.cfg lines for the server with that index. They replace lines with the same
 	// key.
 	PerServerConfig func(server int) []string
-	// Partitionable allows Cut, Isolate and Heal. The servers reach each other through proxies, or, if LAN is not
-	// nil, on that network, where server.1 is host 1, and so on. Kill closes the LAN.
+	// Partitionable enables the methods Cut, Isolate and Heal. The servers then reach each other through proxies or, if
+	// LAN is not nil, over that network, where server.N is host N. Ensemble.Kill closes the LAN.
 	Partitionable bool
 	LAN           *lan.LAN
 	// ProxySourceAddr is the source address of the proxies' connections, to simulate a service mesh; 127.0.0.1 if
@@ -29,8 +29,8 @@ type Spec struct {
 	ServerIDs []int64
 }
 
-// Ensemble is an ensemble, and the network between its servers. Only one goroutine at a time may call its methods that
-// change it.
+// Ensemble is a group of server processes, and the network between them. Only one goroutine at a time may call the
+// methods that modify it.
 type Ensemble struct {
 	*servers.Ensemble
 	spec    Spec
@@ -80,7 +80,7 @@ func (spec *Spec) members() (all []servers.Member, err error) {
 	return all, err
 }
 
-// adapt gives a server its own lines of zoo.cfg, and its host of the LAN.
+// adapt gives a server its individual zoo.cfg lines and, on a LAN, its network namespace.
 func (e *Ensemble) adapt(server int, spec *servers.ServerSpec) {
 	if e.spec.PerServerConfig != nil {
 		spec.Config = servers.MergeConfig(spec.Config, e.spec.PerServerConfig(server))

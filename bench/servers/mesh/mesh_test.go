@@ -39,8 +39,8 @@ func echo(t *testing.T) (address string) {
 	return l.Addr().String()
 }
 
-// TestLink_PartitionDelaysTrafficWithoutLoss: a closed gate holds back data, new connections and the ends of
-// connections, in either direction, and loses nothing.
+// TestLink_PartitionDelaysTrafficWithoutLoss: a partitioned proxy holds back data, new connections and closes, in
+// either direction, and delivers all of them when it is healed.
 func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	t.Parallel()
 	forward, back := newGate(), newGate()
@@ -91,7 +91,7 @@ func TestLink_PartitionDelaysTrafficWithoutLoss(t *testing.T) {
 	if _, err := held.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.close(); err != nil { // close must not wait for the closed gate
+	if err := l.close(); err != nil { // closing the proxy must not block while it is partitioned
 		t.Fatal(err)
 	}
 }

@@ -34,8 +34,8 @@ func (e *Ensemble) connect() error {
 	return nil
 }
 
-// Cut interrupts the path from one server to another. Proxies hold the data back until Heal; a LAN loses the
-// packets.
+// Cut blocks the traffic from one server to another. With proxies, the data are held back until Heal; on a LAN, the
+// packets are dropped.
 func (e *Ensemble) Cut(from, to int) {
 	if e.spec.LAN != nil {
 		e.spec.LAN.SetQuality(from+1, to+1, lan.Blackhole)
@@ -47,7 +47,7 @@ func (e *Ensemble) Cut(from, to int) {
 // Degrade sets the packet loss and delay from one server to another. It needs a LAN.
 func (e *Ensemble) Degrade(from, to int, p lan.LinkQuality) { e.spec.LAN.SetQuality(from+1, to+1, p) }
 
-// Isolate cuts all paths from and to a server.
+// Isolate partitions a server from all others, in both directions.
 func (e *Ensemble) Isolate(server int) {
 	for other := range e.Servers {
 		e.Cut(server, other)
@@ -55,7 +55,7 @@ func (e *Ensemble) Isolate(server int) {
 	}
 }
 
-// Heal opens all paths again, without loss or delay.
+// Heal ends all partitions, packet loss and delays.
 func (e *Ensemble) Heal() {
 	if e.spec.LAN != nil {
 		e.spec.LAN.Heal()

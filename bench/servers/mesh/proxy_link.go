@@ -11,7 +11,7 @@ type link struct {
 	listener      net.Listener
 	target        string // address of the other server
 	dialer        net.Dialer
-	forward, back *gate // the gates for traffic to the target and from the target
+	forward, back *gate // block the traffic to and from the target during a partition
 	quit          chan struct{}
 	work          sync.WaitGroup
 }
@@ -49,7 +49,8 @@ func (l *link) accept() {
 	}
 }
 
-// carry forwards one connection. It waits for both gates first, since a TCP handshake has packets in both directions.
+// carry forwards one connection. It first waits until neither direction is partitioned, since a TCP handshake needs
+// packets in both.
 func (l *link) carry(near *net.TCPConn) {
 	defer near.Close()
 	if !l.forward.pass(l.quit) || !l.back.pass(l.quit) {

@@ -2,7 +2,7 @@ package mesh
 
 import "sync"
 
-// gate holds back the data from one server to another while it is closed.
+// gate simulates a one-way partition: while it is closed, it holds back the data from one server to another.
 type gate struct {
 	mu   sync.Mutex
 	open chan struct{} // this channel is closed while traffic may pass, so that receives do not block
